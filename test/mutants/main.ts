@@ -4,6 +4,7 @@
  *
  *   npm run test:mutants                              the lines that were changed since the branch was pushed, or else in the last commit
  *   npm run test:mutants -- src/store/core src/store/api/key.ts   whole modules or files
+ *   npm run test:mutants -- src/store/api/key.ts:40-52             some lines, for example to see that a new test notices a mistake
  *
  * Options: --sample N (120) makes at most N mistakes, chosen at random; --seed N (1) chooses others; --since REF compares with another commit;
  * --constants also makes those in constants of modules, for each of which nearly all tests run: a fifth of the mistakes takes most of the time;
@@ -16,6 +17,7 @@ import type { LogLevel, Mutant, MutantResult, Position } from '@stryker-mutator/
 import { Stryker } from '@stryker-mutator/core';
 import { Instrumenter } from '@stryker-mutator/instrumenter';
 import { Prng } from '../../src/lib/prng.ts';
+import { isSurvivor } from './survivors.ts';
 
 /** Lines of a file, both included. */
 interface Place {
@@ -92,7 +94,8 @@ async function testAll(mutants: readonly Mutant[], { tests, jobs, constants }: O
     concurrency: jobs,
     timeoutMS: 20_000,
     dryRunTimeoutMinutes: 20,
-    reporters: [process.stdout.isTTY ? 'progress' : 'progress-append-only'],
+    appendPlugins: [`${import.meta.dirname}/survivors.ts`],
+    reporters: [process.stdout.isTTY ? 'progress' : 'progress-append-only', 'survivors'],
     tempDirName: '.mutants',
     // It would be rewritten with functions that TypeScript 7 does not have. The tests need no types.
     tsconfigFile: 'none.json',
@@ -105,18 +108,14 @@ async function testAll(mutants: readonly Mutant[], { tests, jobs, constants }: O
 
 function report(all: readonly MutantResult[], least: number): void {
   const results = all.filter(({ status }) => status !== 'Ignored');
-  const survivors = results.filter(({ status }) => status === 'Survived' || status === 'NoCoverage');
-  for (const { fileName, location, replacement, status } of survivors) {
-    const [file = fileName] = /src\/.*/.exec(fileName) ?? [];
-    const line = readFileSync(file, 'utf8').split('\n')[location.start.line - 1] ?? '';
-    const why = status === 'NoCoverage' ? 'no test runs this line' : 'all tests pass';
-    console.log(`\n${file}:${location.start.line}  ${why}\n  - ${line.trim()}\n  + ${replacement}`);
-  }
-  const noticed = results.length - survivors.length;
+  const noticed = results.filter((result) => !isSurvivor(result)).length;
+  const timeouts = results.filter(({ status }) => status === 'Timeout').length;
   const share = results.length === 0 ? 100 : (100 * noticed) / results.length;
   if (results.length < all.length)
     console.log(`\n${all.length - results.length} mistakes in constants were not made: --constants makes them`);
-  console.log(`\nnoticed: ${noticed} of ${results.length} mistakes (${share.toFixed(0)} %)`);
+  console.log(
+    `\nnoticed: ${noticed} of ${results.length} mistakes (${share.toFixed(0)} %), ${timeouts} of them because the tests did not end`,
+  );
   if (share < least) process.exitCode = 1;
 }
 
@@ -136,8 +135,10 @@ function listTests(results: readonly MutantResult[]): void {
   for (const [test, { runs, noticed, alone }] of sorted) console.log(`${runs}\t${noticed}\t${alone}\t${test}`);
 }
 
-/** Returns the files of a module, or the file itself. */
+/** Returns the files of a module, the file itself, or the lines after its colon. */
 function filesAt(path: string): Place[] {
+  const [, file, first, last = first] = /^(.+):(\d+)(?:-(\d+))?$/.exec(path) ?? [];
+  if (file !== undefined) return [{ file, first: Number(first), last: Number(last) }];
   const files = statSync(path).isDirectory() ? globSync(`${path.replace(/\/$/, '')}/**/*.ts`) : [path];
   return files.map((file) => ({ file, first: 1, last: Number.POSITIVE_INFINITY }));
 }

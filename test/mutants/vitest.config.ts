@@ -1,5 +1,21 @@
 import { defineConfig } from 'vitest/config';
+import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { THOROUGH } from '../../vitest.config.ts';
+
+/** The longest time that each file has taken. Later runs have only some of its tests. */
+const durations = new Map<string, number>();
+
+/** The first test that fails ends the run of a mistake, so the quick files begin. */
+class QuickestFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const durationOf = (file: TestSpecification) => durations.get(file.moduleId) ?? 0;
+    for (const file of files) {
+      const last = this.ctx.cache.getTestSpecificationResult(file)?.duration ?? 0;
+      durations.set(file.moduleId, Math.max(durationOf(file), last));
+    }
+    return files.toSorted((a, b) => durationOf(a) - durationOf(b));
+  }
+}
 
 /** The tests of `npm test` without those that only start programs: a program of its own does not have the mistake. */
 export default defineConfig({
@@ -21,6 +37,7 @@ export default defineConfig({
     // All tests run in one thread first, with the sources that note which lines they run. StrykerJS has its own limit for the mistakes.
     testTimeout: 200_000,
     hookTimeout: 200_000,
+    sequence: { sequencer: QuickestFirst },
     isolate: false,
     restoreMocks: true,
   },
