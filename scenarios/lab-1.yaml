@@ -4,7 +4,6 @@ why: >-
   Lab 1, a FastAPI service in memory: 100 writes, 10 in flight, delays of 0 to 1000 ms in whole milliseconds. The lab's example reports 234 ms at write quorum 3.
   Five independent delays need 500 ms, so this value is impossible. The lab's service also lets a late old write overwrite a newer one. Therefore this scenario
   compares the replicas at every quorum.
-seed: 10
 cluster:
   followers: 5
   quorum: 1
