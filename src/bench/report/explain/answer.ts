@@ -104,10 +104,10 @@ function higherText(
     return `Waiting for ${next.quorum} protects writes against ${next.survives} failures, but ${cost}${end} ${limit}.`;
   }
   const costs = higher.flatMap((step) => (hasCost(step) && step.quorum !== slow?.quorum ? [step.more.ms] : []));
-  const begin = costs.length === 0 ? 'Further followers protect' : `Each further follower adds ${msRange(costs)} and protects`;
+  const begin = costs.length === 0 ? 'Higher quorums do' : `Each higher quorum adds ${msRange(costs)} but does`;
   const nodes = followers + 1;
-  const why = elects ? `, because a failover needs ${majorityOf(nodes)} of the ${nodes} nodes anyway` : '';
-  return `${begin} against no further failure${why}.`;
+  const why = elects ? `, because a failover to a new leader needs ${majorityOf(nodes)} of all ${nodes} nodes` : '';
+  return `${begin} not survive more failures${why}.`;
 }
 
 /** A leader and all followers in its zone fail together. */
