@@ -1,5 +1,5 @@
 /**
- * Chooses a write quorum. docs/measuring.md documents the rule.
+ * Chooses a write quorum. docs/choose-a-quorum.md documents the rule.
  *
  * Two failures matter. Followers that are down stop writes at a high quorum. Nodes that are lost with the leader take
  * acknowledged writes with them at a low one. The best quorum tolerates the most failures of both kinds; of several, the lowest

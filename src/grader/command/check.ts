@@ -55,7 +55,7 @@ export function describe(command: Command): void {
     .option('--print-mapping', 'print the detected HTTP API as a file for --mapping')
     .option('--delay <delays>', 'the configured delays of the servers in ms, for example 0-100', parsedBy(parseDistribution))
     .option('--strict', 'exit with 5 if a required check could not be decided')
-    .option('--durable', 'also require that data survive a restart of all nodes')
+    .option('--durable', 'also check that data survive a restart of all nodes')
     .addOption(durationOption('--timeout <duration>', 'timeout of a request', DEFAULT_TIMEOUT_MS))
     .option('--follower <url>', 'with --leader URL: followers, for example URL,name=URL', collectPeers)
     .option('--quorum <k>', 'with --leader URL: the write quorum that the servers were started with', integer(0))
