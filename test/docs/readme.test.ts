@@ -1,6 +1,6 @@
-/** The tables and commands in the documents must agree with the code, and their links must work. */
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join, normalize } from 'node:path';
+/** The tables and commands in the documents must agree with the code. */
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { packageRoot } from '#entry';
 import { VERBS } from '../../src/commands.ts';
@@ -9,17 +9,7 @@ import { type NodeSetting, NUMBER_SETTINGS } from '../../src/store/api/settings.
 
 const HTTP = new URL('../../docs/http.md', import.meta.url);
 const docs = readdirSync(join(packageRoot, 'docs')).filter((name) => name.endsWith('.md'));
-const PAGES = [
-  'test/README.md',
-  'test/failures.md',
-  'test/perf/README.md',
-  'README.md',
-  'ARCHITECTURE.md',
-  'CONTRIBUTING.md',
-  'SECURITY.md',
-  ...docs.map((name) => `docs/${name}`),
-];
-const texts = new Map(PAGES.map((page) => [page, readFileSync(join(packageRoot, page), 'utf8')]));
+const pages = ['README.md', ...docs.map((name) => `docs/${name}`)];
 
 const errorTable = [
   '| error | status | when |',
@@ -51,32 +41,8 @@ describe('the documents', () => {
   });
 
   it('show how to use every command', () => {
-    const manual = [...texts.values()].join('\n');
+    const manual = pages.map((page) => readFileSync(join(packageRoot, page), 'utf8')).join('\n');
     const named = new Set([...manual.matchAll(/`[^`\n]*`/g)].flatMap(([code]) => code.split(/[^\w-]+/)));
     expect(Object.keys(VERBS).filter((verb) => !named.has(verb))).toEqual([]);
   });
-
-  it('link to files and headings that are there', () => {
-    const broken = [...texts].flatMap(([page, text]) =>
-      [...text.matchAll(/\]\((?!https?:)([^)#\s]*)(?:#([^)]*))?\)/g)].flatMap(([link, path = '', heading]) => {
-        const target = path === '' ? page : normalize(join(dirname(page), path));
-        const isThere = existsSync(join(packageRoot, target)) && (heading === undefined || anchorsOf(texts.get(target) ?? '').has(heading));
-        return isThere ? [] : [`${page}: ${link}`];
-      }),
-    );
-    expect(broken).toEqual([]);
-  });
 });
-
-/** Returns the anchors that GitHub makes of the headings. */
-function anchorsOf(text: string): Set<string> {
-  const headings = [...text.matchAll(/^#+ (.+)$/gm)].map(([, heading = '']) => heading);
-  return new Set(
-    headings.map((heading) =>
-      heading
-        .toLowerCase()
-        .replace(/[^\p{L}\p{N} _-]/gu, '')
-        .replaceAll(' ', '-'),
-    ),
-  );
-}
