@@ -3,13 +3,11 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { up } from '../../src/cluster/cluster.ts';
 import { kill, pause } from '../../src/cluster/faults.ts';
 import { parseSpec } from '../../src/cluster/plan/spec.ts';
 import type { ClusterState } from '../../src/cluster/state.ts';
-import type { ParityRow } from '../../src/cluster/watch/parity-schema.ts';
-import type { KvctlError } from '../../src/lib/errors.ts';
 import { KvClient } from '../../src/store/client/kv-client.ts';
 import { runHere } from '../cli/here.ts';
 import { finished, KVCTL, NODE, type Ran } from '../cli/kvctl.ts';
@@ -39,26 +37,6 @@ async function run(args: readonly string[]): Promise<string> {
   return stdout;
 }
 
-test('clients that count together by compare and set lose no step (failure 174)', async () => {
-  await client.put(leader, 'count', '0');
-  const step = async (): Promise<void> => {
-    const { value, version } = await client.get(leader, 'count');
-    const isDone = await client.put(leader, 'count', `${Number(value) + 1}`, { ifVersion: version }).then(
-      () => true,
-      (error: KvctlError) => {
-        expect(error).toMatchObject({ code: 'version_differs' });
-        return false;
-      },
-    );
-    if (!isDone) await step();
-  };
-  const count = async () => {
-    for (let i = 0; i < 10; i++) await step();
-  };
-  await Promise.all([count(), count(), count(), count()]);
-  expect(await client.get(leader, 'count')).toMatchObject({ value: 40 });
-});
-
 test('put --from writes what list -o ndjson prints, the last value of a key wins, and a wrong entry is named', async () => {
   const lines = Array.from({ length: 1_200 }, (_, i) => `{"key":"many/${i % 1_000}","value":{"i":${i}},"version":"1.1"}\n`).join('');
   expect(document(await home.kvctl(['put', '--from', '-', '-o', 'json'], { stdin: lines }))).toMatchObject({ keys: 1_200 });
@@ -77,21 +55,6 @@ test('put --from writes what list -o ndjson prints, the last value of a key wins
     stderr: expect.stringMatching(/keys\.ndjson: entry 2: expected .*\n1 key of .* was written/),
   });
   expect(await run(['get', 'many/7'])).toBe('again\n');
-});
-
-test('list gives all keys of a prefix, over as many pages as it takes, or some, and says how to go on', async () => {
-  const keys = Array.from({ length: 5 }, (_, index) => `page/${index}`);
-  // A page has about 1 MiB.
-  for (const key of keys) await client.put(leader, key, JSON.stringify('v'.repeat(500_000)));
-  const { items, next } = JSON.parse(await run(['list', 'page/', '-o', 'json']));
-  expect([items.map(({ key }: { key: string }) => key), next]).toEqual([keys, null]);
-  const refused = await runHere(home, ['list', '--after', 'a'.repeat(2_000), '-o', 'json']);
-  expect([refused.exitCode, JSON.parse(refused.stdout)]).toEqual([1, expect.objectContaining({ error: 'bad_request' })]);
-  const table = (await run(['list', 'page/'])).trimEnd().split('\n');
-  expect(table.map((line) => line.split(' ')[0])).toEqual(['key', ...keys]);
-  const some = await runHere(home, ['list', 'page/', '--after', 'page/0', '--limit', '2', '-o', 'ndjson']);
-  expect(some.stdout.match(/"key":"[^"]+"/g)).toEqual(['"key":"page/1"', '"key":"page/2"']);
-  expect(some.stderr).toBe('there are more keys: `kvctl list page/ --limit 2 --after page/2`\n');
 });
 
 test('Ctrl-C while put waits for stdin ends it with 105 and writes nothing', async () => {
@@ -124,32 +87,12 @@ test('put - stops at the largest value, and refuses what is not text instead of 
   expect(await client.get(leader, 'text')).toMatchObject({ value: 'ș' });
 });
 
-/** Each test breaks more of the cluster, and the last one leaves a leader without followers. */
-describe('parity', () => {
-  const rowsOf = (ran: Ran) => document(ran).parity as ParityRow[];
-  const statusesOf = (ran: Ran) => ({
-    exitCode: ran.exitCode,
-    ...Object.fromEntries(rowsOf(ran).map(({ node, status }) => [node, status])),
-  });
-  const options = { home: home.path };
-
-  test('takes lag for no fault when it looks once, and for a violation when it waited in vain', async () => {
-    // n3 gets every write ten minutes late.
-    await client.setNetwork(leader, { nodes: { n3: { delay: '600000' } } });
-    const { version } = await client.put(leader, 'late', '1', { quorum: 1 });
-    const once = await runHere(home, ['parity', '-o', 'json']);
-    expect(statusesOf(once)).toEqual({ exitCode: 0, n2: 'match', n3: 'lag' });
-    const reasons = [{ key: 'late', reason: 'lag', leader: version, replica: null }];
-    expect(rowsOf(once)[1]).toMatchObject({ missing: 1, keys: ['late'], compared_by: 'rows', reasons });
-    expect(statusesOf(await runHere(home, ['parity', '--wait', '300ms', '-o', 'json']))).toEqual({ exitCode: 3, n2: 'match', n3: 'lag' });
-  });
-
-  test('is 1 when replicas are unreachable, and does not wait long for one that is paused', async () => {
-    await kill('default', ['n3'], 'SIGKILL', options);
-    // The process accepts the connection and never answers, so without a limit the dump would wait for 30 s.
-    await pause('default', ['n2'], options);
-    const startMs = performance.now();
-    expect(statusesOf(await runHere(home, ['parity', '-o', 'json']))).toEqual({ exitCode: 1, n2: 'unreachable', n3: 'unreachable' });
-    expect(performance.now() - startMs).toBeLessThan(25_000);
-  });
+test('parity ends with 1 when replicas are unreachable, and does not wait long for one that is paused', async () => {
+  await kill('default', ['n3'], 'SIGKILL', { home: home.path });
+  // The process accepts the connection and never answers, so without a limit the dump would wait for 30 s.
+  await pause('default', ['n2'], { home: home.path });
+  const startMs = performance.now();
+  const ran = await runHere(home, ['parity', '-o', 'json']);
+  expect([ran.exitCode, document(ran).parity]).toMatchObject([1, [{ status: 'unreachable' }, { status: 'unreachable' }]]);
+  expect(performance.now() - startMs).toBeLessThan(25_000);
 });

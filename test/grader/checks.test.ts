@@ -10,7 +10,7 @@ import { pass } from '../../src/grader/check.ts';
 import { Grader } from '../../src/grader/grade.ts';
 import type { GradedServers } from '../../src/grader/graded-servers.ts';
 import { causeOutage } from '../../src/grader/outage.ts';
-import type { ProbeResult } from '../../src/grader/probe.ts';
+import { type ProbeResult, probeServers } from '../../src/grader/probe.ts';
 import { mapConcurrently, Subject } from '../../src/grader/subject.ts';
 import { measureTiming, type Timing } from '../../src/grader/timing.ts';
 import type { Reading, Reply } from '../../src/labs/api.ts';
@@ -291,6 +291,14 @@ test('what the checks say of servers with one mistake, and what they need', { ti
     unmetOf('cannot be stopped', {}),
   ]);
   expectGolden('test/grader/testdata/checks.txt', `${[...analysed, ...texts, ...needs].join('\n')}\n`);
+});
+
+test('a leader that sends a write only to its quorum is examined further at the highest quorum', { timeout: 120_000 }, async () => {
+  const subject = await start(
+    (call, servers) => call.kind === 'write' && changeAt(call, servers, ...[0, 1, 2, 3].slice(0, servers.quorum + 1)),
+  );
+  const { lost, safeQuorum } = await probeServers(subject);
+  expect([new Set(lost.map(({ peer }) => peer.name)), safeQuorum]).toEqual([new Set(['f2', 'f3']), 3]);
 });
 
 test('a server that fails is shown with the end of its log', async () => {

@@ -55,6 +55,13 @@ test.each(cases)('a leader that waits like "%s", and handles %s', (way, _how, fa
   expect(new Set(known.map(({ way: seen, isQueued }) => `${seen} ${isQueued}`))).toEqual(new Set([`${way} ${factor > 1}`]));
 });
 
+test('latencies that two ways explain equally well name neither', () => {
+  // With twenty followers, waiting for one more adds only a tenth of the mean delay.
+  const many = Array.from({ length: 20 }, () => DELAYS[0] as Distribution);
+  const means = [1, 3, 5].map((quorum) => ({ quorum, meanMs: (LONGEST_MS * quorum) / 21 }));
+  expect(sendingOf(means, many, 1)).toBeNull();
+});
+
 test('too few quorums, or a program that takes much time itself, tell nothing', () => {
   const means = meansOf('in turn', [1, 2, 3], 0, new Prng(1));
   expect(sendingOf(means, DELAYS, IN_FLIGHT)).not.toBeNull();

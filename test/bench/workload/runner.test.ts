@@ -89,6 +89,14 @@ test('a duration ends the load when no number of writes does', async () => {
   expect(samples.filter((sample) => sample.startMs >= 100).length).toBeLessThanOrEqual(CLOSED.connections);
 });
 
+test('a duration also ends a load whose ramp uses no connection', async () => {
+  const node = await peer(answers);
+  const spec = { ...CLOSED, writes: null, durationMs: 50, inFlight: { start: 0, stages: [{ target: 0, durationMs: 50 }] } };
+  const calledMs = performance.now();
+  expect(await runLoad(spec, toNode(node.url), { signal: never })).toMatchObject({ samples: [], isInterrupted: false });
+  expect(performance.now() - calledMs).toBeGreaterThanOrEqual(50);
+});
+
 test('reads alone end with the duration, although a number of writes was named that they never make', async () => {
   const node = await peer(answersAfter(2));
   const { samples } = await runLoad({ ...CLOSED, durationMs: 100, readShare: 1 }, toNode(node.url), { signal: never });
