@@ -79,8 +79,8 @@ describe('events become operations', () => {
     expect(operations.map(({ process }) => process)).toEqual(['"2"', '2', 'c']);
   });
 
-  test('empty lines and members of others are passed over', () => {
-    expect(parse('', { ...WRITE, mode: 'committed' } as Loose, '  ').operations).toHaveLength(1);
+  test('empty lines, members of others and those that are null are passed over', () => {
+    expect(parse('', { ...WRITE, mode: 'committed', node: null, time: null } as Loose, '  ').operations).toHaveLength(1);
   });
 });
 

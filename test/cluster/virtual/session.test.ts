@@ -81,8 +81,9 @@ test('with quorum 1, an acknowledged write is lost with the two nodes that have 
 });
 
 test.each([
-  ['followers=99', 'expected followers from 1 to 31, got "99"'],
-  ['followers=2 quorum=3', 'expected a quorum from 0 to 2, got 3'],
+  ['followers=32', 'expected followers from 1 to 31, got "32"'],
+  ['followers=31 colour=red', 'got "colour"'],
+  ['followers=1 quorum=2', 'expected a quorum from 0 to 1, got 2'],
   ['delay=<b>', 'expected a delay'],
   ['colour=red', 'expected followers, quorum, failover, rate, seed, until or delay, got "colour"'],
   ['followers=2\nkill n1', 'expected a time in ms, in order, and a command, like "5000 kill n1", got "kill n1"'],

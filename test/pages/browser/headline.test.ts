@@ -89,7 +89,7 @@ test('the last leader is back, and needs other nodes: their number, and what bri
   expect(back({ n3: 'paused', n4: 'stopped', n5: 'stopped', n6: 'stopped' })).toBe(
     'n1 is back, but needs 4 of 6 nodes: resume n3, or restart n4, n5 or n6, 2 of them.',
   );
-  expect(back({ n6: 'stopped' })).toBe('n1 is running again. It contacts the other nodes before it leads.');
+  expect(back({ n5: 'stopped', n6: 'stopped' })).toBe('n1 is running again. It contacts the other nodes before it leads.');
 });
 
 test('there is no leader, and another node is about to take over by itself', () => {

@@ -143,11 +143,23 @@ test('who is to lead commits without stopping its event loop, and misses no comm
     return !hasTurned;
   };
   expect(await stopsLoop(1)).toBe(true);
+  // After a failed sync, a new thread must not take commits either.
+  const failed = await openSqliteStore({
+    dataDir: await makeTempDirectory(),
+    hasWriterThread: false,
+    fault: { name: 'fail-fsync', pass: 1 },
+  });
+  onTestFinished(() => failed.close());
+  const isRefused = () => expect(failed.commit({ records: [record('a', version(1))] })).rejects.toThrow('disk I/O error');
+  await isRefused();
+  failed.setFault?.(null);
+  failed.lead?.();
   store.lead?.();
   store.lead?.();
   let seq = 1;
   // Several at once, so that some are under way while the thread takes over.
   await until('commits go to the thread', async () => (await Promise.all([1, 2, 3].map(() => stopsLoop(++seq)))).includes(false));
+  await isRefused();
   const rows = [seq - 2, seq - 1, seq].map((each) => record(`key${each % 3}`, version(each)));
   expect([store.count(), store.content()]).toEqual([3, contentOf(rows)]);
   await store.close();
