@@ -13,15 +13,14 @@ function start() {
   process.on('exit', leaveLostTerminal);
   if (isBare()) return refuse(`expected a clone with its packages, got one without: run \`npm ci --include=dev\` in ${ROOT}`);
   if (isNewEnough()) return run();
-  let node;
-  try {
-    node = require('./newer-node.cjs').newerNode();
-  } catch (error) {
-    const [major, minor] = OLDEST.split('.');
-    const found = `${process.version} (${process.execPath}), and ${error.message}`;
-    return refuse(`expected Node.js >= ${major}.${minor}, got ${found}: install Node.js ${major}.${minor} or newer`);
-  }
-  runWith(node);
+  return require('./newer-node.cjs').newerNode().then(runWith, refuseOldNode);
+}
+
+/** @param {Error} error says why a newer Node is not available */
+function refuseOldNode(error) {
+  const needed = OLDEST.split('.').slice(0, 2).join('.');
+  const found = `${process.version} (${process.execPath}), and ${error.message}`;
+  refuse(`expected Node.js >= ${needed}, got ${found}: install Node.js ${needed} or newer`);
 }
 
 /**
@@ -45,8 +44,8 @@ function isBare() {
 }
 
 function isNewEnough() {
-  const [major, minor] = process.versions.node.split('.').map(Number);
-  const [oldestMajor, oldestMinor] = OLDEST.split('.').map(Number);
+  const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
+  const [oldestMajor = 0, oldestMinor = 0] = OLDEST.split('.').map(Number);
   return major > oldestMajor || (major === oldestMajor && minor >= oldestMinor);
 }
 
@@ -81,7 +80,8 @@ function runWith(node) {
   const env = { ...process.env, KVCTL_WRAPPER: `${process.pid}` };
   const child = require('node:child_process').spawn(node, args, { stdio: 'inherit', env });
   // What a terminal sends arrives twice, as under npm; src/cli/interrupts.ts counts it once.
-  for (const signal of ['SIGINT', 'SIGHUP', 'SIGTERM']) process.on(signal, () => child.kill(signal));
+  for (const signal of /** @type {const} */ (['SIGINT', 'SIGHUP', 'SIGTERM'])) process.on(signal, () => child.kill(signal));
+  child.on('error', (error) => refuseOldNode(new Error(`the newer one does not start (${error.message})`)));
   child.on('exit', (code, signal) => {
     if (signal === null) process.exit(code);
     process.removeAllListeners(signal);

@@ -9,7 +9,7 @@ import { packageRoot } from '#entry';
 
 const read = (name: string) => readFileSync(join(packageRoot, '.github', name), 'utf8');
 
-test.each(['ci.yml', 'pages.yml'])('the workflow %s is valid for the parser of GitHub', (name) => {
+test.each(['ci.yml', 'pages.yml', 'release.yml'])('the workflow %s is valid for the parser of GitHub', (name) => {
   const { context } = parseWorkflow({ name, content: read(`workflows/${name}`) }, new NoOperationTraceWriter());
   expect(context.errors.getErrors().map(({ message }) => message)).toEqual([]);
 });

@@ -1,8 +1,6 @@
 /** Clusters of containers: the same commands as for processes, with real containers, volumes and networks. */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import { afterAll, beforeEach, describe, expect, test } from 'vitest';
 import { restart } from '../../src/cluster/cluster.ts';
 import { imageName } from '../../src/cluster/compose/image.ts';
@@ -13,8 +11,7 @@ import { type ClusterStatus, clusterStatus } from '../../src/cluster/status.ts';
 import { runHere } from '../cli/here.ts';
 import { finished, Home, type Ran } from '../cli/kvctl.ts';
 import { freePorts, until } from '../cluster/sandbox.ts';
-import { belongingsOf, composeCommand, docker, whyNoDocker } from '../support/docker.ts';
-import { packOfToday, unpack } from '../support/packed.ts';
+import { belongingsOf, docker, whyNoDocker } from '../support/docker.ts';
 import { requireOrSkip } from '../support/require.ts';
 
 const missing = whyNoDocker();
@@ -225,44 +222,3 @@ test('an `up` whose node ends says why at once, with its last words, and leaves 
   expect(belongingsOf(`kvctl-cut${hash}`)).toEqual([]);
   expect(readFileSync(/the end of its log, (.*):\n/.exec(stderr)?.[1] ?? '', 'utf8')).toContain('DIALECT: expected native or one of');
 });
-
-test(
-  'the npm package has what a plain `docker compose up --build` needs: six nodes, by their defaults or as the environment says',
-  async () => {
-    const directory = mkdtempSync(join(tmpdir(), 'kvctl-package-'));
-    const project = `kvctl-plain${hash}`;
-    // Six ports are needed, the first of which ends with 0.
-    const base = `${Math.ceil((await freePorts(15)) / 10)}`;
-    const image = `kvctl-node:plain${hash}`;
-    const [file = '', ...words] = composeCommand() ?? [];
-    const run = (command: string, args: readonly string[], cwd: string) => {
-      const env = home.env({ KVCTL_IMAGE: image, PORT_PREFIX: base, DELAY: '0-20', WRITE_QUORUM: '5', CLUSTER_TOKEN: 'plain-token' });
-      const { status, stdout, stderr } = spawnSync(command, args, { cwd, env, encoding: 'utf8' });
-      expect(status, `${stdout}${stderr}`).toBe(0);
-    };
-    const compose = (...args: string[]) => run(file, [...words, '--project-name', project, ...args], join(directory, 'package'));
-    try {
-      unpack(await packOfToday(), join(directory, 'package'));
-      compose('up', '--build', '--detach');
-      const leader = `http://127.0.0.1:${base}0`;
-      const isWritten = async () => {
-        const answer = await write(leader, 'plain');
-        return answer.status === 200 && ((await answer.json()) as { required: number }).required === 5;
-      };
-      await until('a write is acknowledged by all five followers', () => isWritten().catch(() => false), 60_000);
-      expect(await (await fetch(`http://127.0.0.1:${base}5/kv/plain`)).json()).toMatchObject({ value: 1, node: 'n6' });
-      expect((await fetch(`${leader}/admin/quorum`)).status).toBe(401);
-      // The addresses inside of the network mean nothing here; the nodes know those that do.
-      const { stdout } = await home.kvctl(['status', '--leader', leader, '-o', 'json']);
-      expect((JSON.parse(stdout) as { nodes: { state: string }[] }).nodes.map(({ state }) => state)).toEqual(Array(6).fill('running'));
-      const states = () => docker('ps', '--filter', `name=${project}`, '--format', '{{.Status}}').stdout.split('\n');
-      await until('all nodes are healthy', () => states().filter((state) => state.includes('(healthy)')).length === 6, 100_000);
-    } finally {
-      compose('down', '--volumes');
-      docker('image', 'rm', image);
-      rmSync(directory, { recursive: true, force: true });
-    }
-    expect(belongingsOf(project)).toEqual([]);
-  },
-  IMAGE_MS,
-);

@@ -1,0 +1,50 @@
+/** What can go wrong while kvctl downloads a newer Node. release.test.ts downloads the real one. */
+import { execFileSync, spawn } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { packageRoot } from '#entry';
+import nodes from '../../bin/node/package.json' with { type: 'json' };
+import lock from '../../package-lock.json' with { type: 'json' };
+import { finished, Home } from '../cli/kvctl.ts';
+import { freePorts } from '../cluster/sandbox.ts';
+
+test('the checksums are those of the lock file', () => {
+  const locked = Object.keys(nodes.optionalDependencies).map((name) => [
+    name,
+    Reflect.get(lock.packages, `node_modules/${name}`).integrity,
+  ]);
+  expect(nodes.integrity).toEqual(Object.fromEntries(locked));
+});
+
+test('only a complete download with the right checksum stays, also after Ctrl-C and if two run at a time', async () => {
+  using home = new Home();
+  const cache = join(home.path, 'cache');
+  for (const directory of [cache, join(home.path, 'package', 'bin')]) mkdirSync(directory, { recursive: true });
+  writeFileSync(join(home.path, 'package', 'bin', 'node'), '#!/bin/sh\n', { mode: 0o755 });
+  const archive = execFileSync('tar', ['-cz', 'package'], { cwd: home.path });
+  const right = `sha512-${createHash('sha512').update(archive).digest('base64')}`;
+  await using server = createServer(({ url, headers }, response) => {
+    const versions = { '1.0.0': { name: 'small', version: '1.0.0', dist: { tarball: `http://${headers.host}/archive` } } };
+    if (url !== '/silent') response.end(url === '/archive' ? archive : JSON.stringify({ versions }));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const start = (name: string, integrity: string, port = (server.address() as AddressInfo).port) => {
+    const args = JSON.stringify([{ name, version: '1.0.0', integrity }, cache, join(cache, 'done', 'node')]);
+    const env = { PATH: process.env['PATH'], HOME: home.path, npm_config_registry: `http://127.0.0.1:${port}` };
+    return spawn(process.execPath, ['-e', `require('./bin/download-node.cjs').downloadNode(...${args})`], { cwd: packageRoot, env });
+  };
+  expect((await finished(start('small', 'sha512-other'))).stderr).toContain('has a wrong checksum');
+  expect((await finished(start('small', right, await freePorts(1)))).stderr).toMatch(/npm could not download one \(.*ECONNREFUSED/);
+  const waiting = start('silent', right);
+  await once(server, 'request');
+  waiting.kill('SIGINT');
+  expect(await finished(waiting)).toMatchObject({ exitCode: 105, stderr: '' });
+  expect(readdirSync(cache)).toEqual([]);
+  expect(await Promise.all([1, 2].map(() => finished(start('small', right))))).toMatchObject([{ exitCode: 0 }, { exitCode: 0 }]);
+  expect(readdirSync(cache, { recursive: true })).toEqual(['done', 'done/node']);
+});
