@@ -155,6 +155,19 @@ const slimPackages = {
   },
 };
 
+/**
+ * src/cli/output.ts gives cli-table3 only characters of one column, and control characters of none. The package that it would measure them with
+ * needs longer to compile its list of emojis than the table takes.
+ * @type {import('rolldown').Plugin}
+ */
+const plainWidths = {
+  name: 'plain-widths',
+  transform(code, id) {
+    if (!id.replaceAll('\\', '/').endsWith('/cli-table3/src/utils.js')) return null;
+    return code.replace("require('string-width')", String.raw`(text) => text.replace(/[\x00-\x1f\x7f]/g, '').length`);
+  },
+};
+
 async function build() {
   // An installed package has a build, and no sources.
   if (!existsSync(join(root, 'src', 'cli'))) return;
@@ -258,6 +271,7 @@ async function bundle(directory, programs, codeSplitting, onGraph) {
     transform: { define: { esbuildDetection: 'true' } },
     plugins: [
       lightBuiltins,
+      plainWidths,
       ...(NODE.includes(programs[0] ?? '') ? [slimPackages] : []),
       {
         name: 'graph',

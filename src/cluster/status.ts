@@ -70,12 +70,12 @@ export async function clusterStatus(cluster: Cluster): Promise<ClusterStatus> {
   const inspected = await inspectNodes(cluster);
   const running = inspected.filter(({ process }) => process === 'running');
   const client = new KvClient({ ...accessTo(cluster), timeoutMs: ANSWER_MS });
-  const [answers, networks, failures, refusals] = await Promise.all([
+  const [answers, refusals] = await Promise.all([
     askNodes(running, cluster.target === 'remote' ? { timeoutMs: REMOTE_ANSWER_MS, lineage: cluster.lineage } : { timeoutMs: ANSWER_MS }),
-    Promise.all(inspected.map(async ({ url, process }) => (process === 'running' ? client.network(url).catch(() => null) : null))),
-    failuresOf(client, running),
     refusalsOf(inspected),
   ]);
+  const answerOf = ({ id }: InspectedNode) => answers.find(({ node }) => node === id) ?? null;
+  const said = await Promise.all(inspected.map(async (item) => ({ item, ...(await completeAnswer(client, item, answerOf(item))) })));
   const leader = leaderOf(answers);
   const newest = newestOf(answers);
   return {
@@ -87,14 +87,25 @@ export async function clusterStatus(cluster: Cluster): Promise<ClusterStatus> {
     epoch: newest?.epoch ?? null,
     write_quorum: leader?.write_quorum ?? null,
     failover: failoverOf(cluster, leader, answers, running),
-    nodes: inspected.map((item, index) => {
-      const answer = answers.find(({ node }) => node === item.id) ?? null;
-      // A database may be down for many reasons. Its own state tells that already.
-      const failure = refusals.get(item.id) ?? (answer === null || traitsOf(answer.store).hasGateway ? undefined : failures.get(item.id));
+    nodes: said.map(({ item, answer, failure, cutFrom }) => {
       const isOld = answer !== null && isReplaced(answer, answers);
-      return { ...rowOf(item, { answer, failure: failure ?? null, network: networks[index] ?? null }, leader), is_replaced: isOld };
+      return { ...rowOf(item, { answer, failure: refusals.get(item.id) ?? failure, cutFrom }, leader), is_replaced: isOld };
     }),
   };
+}
+
+/** Adds the failure and the partitions of a node to its status. Only databases and the nodes of an older kvctl need more requests for them. */
+async function completeAnswer(client: KvClient, node: InspectedNode, answer: NodeStatus | null): Promise<NodeAnswers> {
+  if (answer === null) return { answer, failure: null, cutFrom: null };
+  if (answer.cut_from !== undefined) return { answer, failure: answer.failure ?? null, cutFrom: answer.cut_from };
+  // A database may be down for many reasons. Its own state tells that already.
+  const checked = traitsOf(answer.store).hasGateway ? [] : [node];
+  const [failures, cutFrom] = await Promise.all([failuresOf(client, checked), client.network(node.url).then(cutsIn, () => null)]);
+  return { answer, failure: failures.get(node.id) ?? null, cutFrom };
+}
+
+function cutsIn({ nodes }: NetworkAnswer): string[] {
+  return Object.keys(nodes).filter((id) => nodes[id]?.is_partitioned || nodes[id]?.one_way);
 }
 
 /** Returns the ids of the nodes that run, but take nothing more until they are started again. */
@@ -177,12 +188,12 @@ function failoverOf(
 interface NodeAnswers {
   readonly answer: NodeStatus | null;
   readonly failure: string | null;
-  readonly network: NetworkAnswer | null;
+  readonly cutFrom: readonly string[] | null;
 }
 
 function rowOf(
   { id, url, process: state, pid, isDisconnected, data_dir, log }: InspectedNode,
-  { answer, failure, network }: NodeAnswers,
+  { answer, failure, cutFrom }: NodeAnswers,
   leader: NodeStatus | null,
 ): Omit<NodeRow, 'is_replaced'> {
   const isLeader = answer !== null && answer.node === leader?.node;
@@ -200,7 +211,7 @@ function rowOf(
     watermark: answer?.watermark ?? null,
     lag_records: isLeader ? 0 : (link?.lag_records ?? null),
     lag_ms: isLeader ? 0 : (link?.lag_ms ?? null),
-    cut_from: network && Object.keys(network.nodes).filter((id) => network.nodes[id]?.is_partitioned || network.nodes[id]?.one_way),
+    cut_from: cutFrom,
     waiting_for: isDisconnected ? OFF_NETWORK : (failure ?? answer?.waiting_for ?? null),
     data_dir: data_dir ?? answer?.data_dir ?? null,
     log,

@@ -120,6 +120,10 @@ export const nodeStatus = z.object({
   failover: z.optional(
     z.nullable(z.object({ timeout_ms: z.number(), missing_ms: z.nullable(z.number()), waiting_for: z.nullable(z.string()) })),
   ),
+  /** Why the node needs a restart, as in `GET /health`; null if it does not. Absent for a real database, and from nodes of an older kvctl. */
+  failure: z.optional(z.nullable(z.string())),
+  /** The nodes from which a simulated partition separates it, in one direction or both. Absent where `failure` is. */
+  cut_from: z.optional(z.array(z.string())),
   /** Number of writes whose clients wait for the quorum. */
   waiting_writes: z.int(),
   /** Number of rows in the store, including tombstones. */

@@ -134,6 +134,8 @@ function statusOf({ runtime, config, nodeName, incarnation, notices }: NodeConte
       missing_ms: status.failover.missingMs,
       waiting_for: status.failover.waitingFor,
     },
+    failure: status.storageFailure === null ? null : status.waitingFor,
+    cut_from: [...replica.network.settings].flatMap(([id, { cut }]) => (cut === null ? [] : [id])),
     waiting_writes: status.leading?.waitingWrites ?? 0,
     keys: store.count(),
     store: config.store,
