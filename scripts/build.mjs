@@ -233,7 +233,7 @@ async function writePrograms(directory) {
   const groups = [{ debugName: 'chunks', name: (/** @type {string} */ id) => chunks.get(id) ?? null }];
   const files = await bundle(directory, [COMMAND_LINE], { groups, includeDependenciesRecursively: false }, (graph) => {
     const commands = QUICK_VERBS.map((verb) => join(root, 'src', 'cli', 'commands', `${verb}.ts`));
-    for (const id of loadedWith(graph, commands)) chunks.set(id, 'ask');
+    for (const id of loadedWith(graph, [...commands, join(root, 'src', 'cli', 'output.ts')])) chunks.set(id, 'ask');
     for (const id of loadedWith(graph, [sourceOf(COMMAND_LINE)])) chunks.set(id, 'start');
   });
   for (const program of SINGLE_FILES) files.push(...(await bundle(directory, [program], false)));

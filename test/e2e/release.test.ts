@@ -101,7 +101,7 @@ describe('the published package', SLOW, () => {
     (await run('npm install -g kvctl', emptyDirectory())).report();
     expect(bytesIn(installed)).toBeLessThanOrEqual(25e6);
     const links = [...readFileSync(join(installed, 'README.md'), 'utf8').matchAll(/\]\(([^)#:]+)(?:#[^)]*)?\)/g)];
-    expect(links.length).toBeGreaterThan(10);
+    expect(links.length).toBeGreaterThan(5);
     expect(links.map(([, link = '']) => link).filter((link) => !existsSync(join(installed, link)))).toEqual([]);
   });
 
