@@ -20,17 +20,28 @@ import type { Run, StepOutcome, Testbed } from './run.ts';
 import { runStaleStep } from './stale-step.ts';
 import { perform, type StepContext } from './step-context.ts';
 import { connectorOf } from './workload/connect.ts';
-import { runLoad } from './workload/runner.ts';
+import { type LoadOutcome, type LoadSpec, runLoad } from './workload/runner.ts';
 
 /** Opens the cluster of the plan, or for a step of the kind `cluster` the one that replaces it. */
 export type OpenCluster = (instead: RebuildStep | null) => Promise<ExperimentCluster>;
 
 /**
  * Writes before the first step, which are not measured. They warm up the programs on both sides (compiled code, connections, pages
- * of the store); otherwise the first row would look slower than the others. They wait for every follower, as measured writes wait
- * for some, because code that is not used is not warmed; and for short delays, so that this takes little time.
+ * of the store); otherwise the first row would look slower than the others (`npm run bench:warm-up`).
  */
-const WARM_UP = { writes: 1_500, connections: 10, delay: '0-3' };
+const WARM_UP = { writes: 1_500, connections: 10 };
+/**
+ * V8 discards optimised code when it meets a new case. So the warm-up has all cases of a row: new connections, new settings, writes with
+ * and without a delay, and writes that wait for all followers or for the cluster's quorum. The delays are short, so that this takes
+ * little time.
+ */
+const WARM_UP_ROUNDS = [
+  { delay: '0-3', waitsForAll: true },
+  { delay: '0', waitsForAll: false },
+  { delay: '0-3', waitsForAll: false },
+  { delay: '0', waitsForAll: false },
+  { delay: '0', waitsForAll: false },
+];
 /**
  * The same for a cluster whose delays must stay, for example one that other clients use. There each write
  * takes longer, so more of them are in flight. With short delays, few in flight are better: V8 optimises a
@@ -144,22 +155,36 @@ async function warmUp(cluster: ExperimentCluster, { plan, signal }: Run): Promis
   // A database waits for the quorum that it is set to, or for no standby. A cluster
   // that others use keeps its network, also if this process is killed.
   const isFree = plan.cluster.kind === 'own' && !traitsOf(cluster.store).hasGateway;
-  const { writes, connections } = isFree
-    ? WARM_UP
-    : { ...WARM_UP_AS_IT_IS, connections: Math.max(concurrency, WARM_UP_AS_IT_IS.connections) };
   const { client, leader } = cluster;
   const { delays, quorum } = await readConditions(cluster);
   const before = settingsOf(await client.network(leader.url));
-  const requestQuorum = isFree ? (await client.replicaStatus(leader.url)).replicas.filter(isHeard).length : 0;
-  const spec = { quorum: requestQuorum, requestQuorum, phase: 'warmup', writes: warmUpWrites() ?? writes, connections } as const;
-  if (isFree) await client.setNetwork(leader.url, { nodes: { '*': { delay: WARM_UP.delay, loss: 0 } } });
+  const connect = await connectorOf(cluster, { quorum, delays: [] });
+  const common = { phase: 'warmup', keyPrefix: cluster.keyPrefix, keys, valueBytes, seed } as const;
+  const send: SendWarmUp = (load) => runLoad({ ...common, ...load, quorum: load.requestQuorum ?? quorum }, connect, { signal });
   try {
-    await runLoad({ ...spec, keyPrefix: cluster.keyPrefix, keys, valueBytes, seed }, await connectorOf(cluster, { quorum, delays: [] }), {
-      signal,
-    });
+    if (isFree) await sendRounds(cluster, quorum, send);
+    else {
+      const connections = Math.max(concurrency, WARM_UP_AS_IT_IS.connections);
+      await send({ writes: warmUpWrites() ?? WARM_UP_AS_IT_IS.writes, connections, requestQuorum: 0 });
+    }
     await waitForParity(cluster, settleTimeoutMs(delays), signal);
   } finally {
     if (isFree) await client.setNetwork(leader.url, before);
+  }
+}
+
+type SendWarmUp = (load: Required<Pick<LoadSpec, 'writes' | 'connections' | 'requestQuorum'>>) => Promise<LoadOutcome>;
+
+/** Leaves the network with the delay of the last round. `quorum` is that of the cluster. */
+async function sendRounds({ client, leader }: ExperimentCluster, quorum: number, send: SendWarmUp): Promise<void> {
+  const heard = (await client.replicaStatus(leader.url)).replicas.filter(isHeard).length;
+  const writes = Math.ceil((warmUpWrites() ?? WARM_UP.writes) / WARM_UP_ROUNDS.length);
+  for (const { delay, waitsForAll } of WARM_UP_ROUNDS) {
+    await client.setNetwork(leader.url, { nodes: { '*': { delay, loss: 0 } } });
+    // No write may wait for a follower that is silent.
+    const requestQuorum = waitsForAll || heard < quorum ? heard : null;
+    const { isInterrupted } = await send({ writes, connections: WARM_UP.connections, requestQuorum });
+    if (isInterrupted) return;
   }
 }
 

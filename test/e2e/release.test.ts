@@ -74,13 +74,14 @@ test('`npm run release` publishes once, and only a tagged commit that has a chan
   writeFileSync(join(clone, '.ci', 'run'), '#!/bin/sh\nexit "$TESTS"\n');
   writeFileSync(join(clone, 'CHANGELOG.md'), '## Unreleased\n');
   const release = `npm run release -- --registry ${registry} --image ${image}`;
-  const refusal = async (before: string) => (await run(`${before} && TESTS=1 ${release}`, clone, regular, [1])).stderr;
+  const maintainer = newUser();
+  const refusal = async (before: string) => (await run(`${before} && TESTS=1 ${release}`, clone, maintainer, [1])).stderr;
   expect(await refusal('git init')).toContain(`expected "## ${version}" as the first section`);
   expect(await refusal(`printf '## ${version}\\n\\nNew.\\n' >CHANGELOG.md`)).toContain('commit or remove them');
   expect(await refusal('git add . && git -c user.name=a -c user.email=a@example.com commit -qm a')).toContain(`git tag v${version}`);
   expect(await refusal(`git tag v${version}`)).toContain('.ci/run` ended with 1');
   expect(await (await fetch(`http://${image.split('/')[0]}/v2/_catalog`)).json()).toEqual({ repositories: [] });
-  (await run(`TESTS=0 ${release}`, clone)).report('npm run release, without its tests');
+  (await run(`TESTS=0 ${release}`, clone, maintainer)).report('npm run release, without its tests');
   expect(await refusal('true')).toContain(`expected a newer version than ${version}`);
 });
 
