@@ -35,7 +35,7 @@ describe('check-history', () => {
     writeFileSync(there('cut.json'), `[${lines[0]}`);
     expect(await runHere(home, ['check-history', there('cut.json')])).toMatchObject({
       exitCode: 2,
-      stderr: expect.stringContaining('expected a JSON array of events'),
+      stderr: expect.stringMatching(/expected a JSON array of events.*\[: \w/),
     });
   });
 

@@ -7,7 +7,6 @@ import { mustTakePage, writePage } from '../../bench/runs/overwrite.ts';
 import { JUDGES, type JudgeName, type Verdict } from '../../history/judgement.ts';
 import { readFileWithin, readStream, textOf } from '../../io/incoming.ts';
 import { EXIT } from '../../lib/errors.ts';
-import { parseJson } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { showJudgement } from '../judgement-view.ts';
 import { durationOption, examples, path, someOf, usage } from '../options.ts';
@@ -83,7 +82,10 @@ function isList(bytes: Uint8Array): boolean {
 
 /** Returns the events of a JSON array, one a line. */
 function linesOf(text: string, file: string): string {
-  const events = parseJson(text);
-  if (!Array.isArray(events)) throw usage(`${file}: expected a JSON array of events, or one event a line, got a text that begins with [`);
-  return events.map((event) => JSON.stringify(event)).join('\n');
+  try {
+    return (JSON.parse(text) as unknown[]).map((event) => JSON.stringify(event)).join('\n');
+  } catch (error) {
+    const reason = (error as Error).message.replaceAll(/\s+/g, ' ');
+    throw usage(`${file}: expected a JSON array of events, or one event a line, got a text that begins with [: ${reason}`);
+  }
 }
