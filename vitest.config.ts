@@ -16,7 +16,7 @@ const GRADING = ['test/grader/e2e/check-*.test.ts'];
 /** These take longest. They begin, so that in the end no core idles until one of them is done. */
 const LONGEST = [
   ...['check-course', 'check-guards', 'check-submission', 'check-continued'],
-  ...['scenarios', 'engines-alone', 'engines', 'products', 'failover-scenario'],
+  ...['release', 'scenarios', 'engines-alone', 'engines', 'products', 'failover-scenario'],
 ];
 /** One more than there are cores, because tests also wait for processes and timers. */
 const FIRST_GROUP = availableParallelism() + 1;

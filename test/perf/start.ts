@@ -64,14 +64,14 @@ for (const name of Object.keys(QUICK)) {
   );
 }
 
-/** Returns the processor time of a run of Node, in ms. A shell measures it, because Node does not tell that of its children. */
+/** Returns the processor time of a run of Node, in ms. bash measures it, because Node does not tell that of its children, and dash counts in steps of 10 ms. */
 function cpuMs(args: readonly string[]): number {
   const options = {
-    env: { ...process.env, ...environment },
+    env: { ...process.env, ...environment, LC_ALL: 'C' },
     encoding: 'utf8' as const,
     stdio: ['ignore' as const, 'pipe' as const, 'inherit' as const],
   };
-  const { stdout } = spawnSync('sh', ['-c', '"$@" >/dev/null || exit; times', 'sh', process.execPath, ...args], options);
+  const { stdout } = spawnSync('bash', ['-c', '"$@" >/dev/null || exit; times', 'bash', process.execPath, ...args], options);
   const [, user = '', system = ''] = /(\S+) (\S+)\s*$/.exec(stdout) ?? [];
   const ms = [user, system]
     .map((text) => /^(\d+)m([\d.]+)s$/.exec(text))
