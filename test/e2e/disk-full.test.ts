@@ -45,6 +45,7 @@ test('a full disk on a follower: no ack, a node that says it is unhealthy, a lea
   await client.setFaults(node.url, { disk: 'fail-write' });
   expectError(await write(leader, 'torn'), 'quorum_not_met');
   await expectUnhealthy(node, 'database or disk is full');
+  expect((await client.status(node.url)).failure).toContain('database or disk is full');
   // Later writes are not stored or acknowledged, either.
   expect(expectOk<{ follower_acks: number }>(await write(leader, 'later', '?quorum=1')).follower_acks).toBe(1);
   const trace = await client.trace(leader.url, '0.0');
