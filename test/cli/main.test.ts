@@ -30,7 +30,8 @@ test('in a directory that was removed it says so, and names no bug', async () =>
 });
 
 test('`kvctl check` in the directory of kvctl says what it grades', async () => {
-  const { stderr } = await home.kvctl(['check'], { cwd: packageRoot, env: { PATH: '/nonexistent' } });
+  // A whole grading would first read every file of node_modules, to compare it with the last one.
+  const { stderr } = await home.kvctl(['check', '--print-mapping'], { cwd: packageRoot, env: { PATH: '/nonexistent' } });
   expect(stderr).toMatch(/^this directory is kvctl itself, so its own nodes are graded\n/);
 });
 
