@@ -9,7 +9,7 @@ import { fileError } from '../io/file-error.ts';
 import { untilItWorks } from '../io/wait.ts';
 import { KvctlError } from '../lib/errors.ts';
 import type { Ms } from '../lib/units.ts';
-import type { EngineName } from '../store/api/store.ts';
+import type { DatabaseName } from '../store/api/store.ts';
 import type { LoadAnswer, LoadClient } from '../store/client/load-client.ts';
 import type { Address } from './address.ts';
 
@@ -23,7 +23,7 @@ export interface ExistingReplica {
 
 /** What can be read without a change. */
 export interface FoundDatabase {
-  readonly engine: EngineName;
+  readonly engine: DatabaseName;
   /** For example `PostgreSQL 15.18`. */
   readonly version: string;
   /** The address, without a password. */
@@ -40,6 +40,8 @@ export interface FoundDatabase {
   readonly outage: string | null;
   /** For how many replicas the server lets each write wait; null where each write says that itself, and if it is not known. */
   readonly waitsFor: number | null;
+  /** Present if the writes of a run wait for these replicas, too, so that no load can have a lower quorum. */
+  readonly alwaysWaits?: true;
   /** A failure that deletes data whatever the quorum is, and how to prevent that; null if none is known. */
   readonly risk: string | null;
   /** What a run writes to the server, and when that is removed. */
@@ -80,7 +82,7 @@ export interface OwnDatabase {
    * report it.
    */
   lags?(signal: AbortSignal, count?: number): Promise<Lags>;
-  /** The levels of `synchronous_commit` that differ on this server; empty for other databases. */
+  /** The ways to commit with the present settings of the server, like the levels of `synchronous_commit`; may be empty. */
   readonly levels: readonly string[];
   writerAt?(level: string): LoadClient;
   /** The times until each replica had received and replayed writes, by its id. Absent where the server does not report them. */

@@ -9,7 +9,7 @@ import type { EngineName } from '../store/api/store.ts';
 export interface StoreTraits {
   /** As its makers write it. */
   readonly title: string;
-  /** The directory of the database here; null for kvctl's own nodes. */
+  /** The directory of the database here; null for kvctl's own nodes, and for what kvctl cannot start. */
   readonly engine: EngineName | null;
   /** False for a program of which kvctl does not know what it does without its quorum, and what a failover needs. */
   readonly hasKnownRules: boolean;
@@ -89,7 +89,7 @@ export interface Advice {
 /** A place where an administrator sets the quorum, with what to write there. */
 export type Setting = readonly [place: string, text: string];
 
-/** What only the report of an existing database has. */
+/** What reports say about the database. Only that of an existing one has more than the surprises. */
 export interface OwnReport {
   /** Returns how to configure a quorum above 0. `remote` are the names of the replicas in other zones than the primary. */
   readonly settingsOf: (k: number, setting: string, remote: readonly string[]) => readonly Setting[];
@@ -99,12 +99,20 @@ export interface OwnReport {
   readonly forecast: string | null;
   /** Explains the columns `received after` and `replayed after`; null if the server does not report these times. */
   readonly stages: string | null;
+  /** The name of the rows whose commits have the present settings of the server (`OwnDatabase.levels`); null if there are none. */
+  readonly level: string | null;
+  /** What its administrators often do not expect and the values of a run do not show, in sentences. */
+  readonly surprises: readonly string[];
 }
 
-export interface DatabaseRecord {
+/** What advice and reports need of a database. */
+export interface MeasuredRecord {
   readonly traits: StoreTraits;
-  readonly program: Program;
-  readonly url: UrlForm;
   readonly advice: Advice;
   readonly report: OwnReport;
+}
+
+export interface DatabaseRecord extends MeasuredRecord {
+  readonly program: Program;
+  readonly url: UrlForm;
 }

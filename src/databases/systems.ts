@@ -2,13 +2,12 @@
  * The replicated databases that people run, whether kvctl starts them or not: their rules for waiting for replicas, and the
  * settings for that. Advice for a database comes from its own record or row here, never from the rules of another one.
  *
- * Sources: the manuals of MySQL 8.4 (semisynchronous replication), MongoDB 8 (write concern, rollbacks) and Apache Kafka 4
- * (min.insync.replicas).
+ * Sources: the manuals of MongoDB 8 (write concern, rollbacks) and Apache Kafka 4 (min.insync.replicas).
  */
 import { majorityOf } from '../lib/majority.ts';
-import { ENGINES } from '../store/api/store.ts';
+import { MEASURED_DATABASES } from '../store/api/store.ts';
 import type { Advice, StoreTraits } from './record.ts';
-import { RECORDS } from './traits.ts';
+import { MEASURED_RECORDS } from './traits.ts';
 
 export interface System extends Advice, Pick<StoreTraits, 'title' | 'successor' | 'namesReplicas' | 'onlyQuorum' | 'mostQuorum'> {
   /** True if a write waits for all followers that are in sync, whatever the setting is. */
@@ -16,7 +15,7 @@ export interface System extends Advice, Pick<StoreTraits, 'title' | 'successor' 
 }
 
 export const SYSTEMS: readonly System[] = [
-  ...ENGINES.map((name) => ({ ...RECORDS[name].traits, ...RECORDS[name].advice })),
+  ...MEASURED_DATABASES.map((name) => ({ ...MEASURED_RECORDS[name].traits, ...MEASURED_RECORDS[name].advice })),
   {
     title: 'MongoDB',
     namesReplicas: false,
@@ -27,16 +26,6 @@ export const SYSTEMS: readonly System[] = [
     mostQuorum: null,
     settingOf: (k, followers) => mongoSetting(k, followers),
     remark: 'A write with a lower number can be rolled back when the primary changes.',
-  },
-  {
-    title: 'MySQL',
-    namesReplicas: false,
-    successor: 'any',
-    withoutQuorum: 'commits wait for 10 s, and then go on unprotected',
-    onlyQuorum: null,
-    mostQuorum: null,
-    settingOf: (k) => (k === 0 ? 'asynchronous replication' : `rpl_semi_sync_source_wait_for_replica_count = ${k}`),
-    remark: 'This needs the semisynchronous plugin; rpl_semi_sync_source_timeout sets the 10 s.',
   },
   {
     title: 'Kafka',

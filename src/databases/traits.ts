@@ -2,13 +2,16 @@
  * What differs between the stores of a cluster: kvctl's own nodes, and databases. A further database is a directory here, its
  * name in `ENGINES`, and a line each in records.ts and modules.ts.
  */
-import { ENGINES, type EngineName, type MeasuredStore } from '../store/api/store.ts';
-import type { DatabaseRecord, StoreTraits } from './record.ts';
+import { type DatabaseName, type EngineName, MEASURED_DATABASES, type MeasuredStore } from '../store/api/store.ts';
+import { mysql } from './mysql/record.ts';
+import type { DatabaseRecord, MeasuredRecord, StoreTraits } from './record.ts';
 import * as records from './records.ts';
 
-export type { DatabaseRecord, Setting, StoreTraits } from './record.ts';
+export type { MeasuredRecord, Setting, StoreTraits } from './record.ts';
 
 export const RECORDS: Readonly<Record<EngineName, DatabaseRecord>> = records;
+
+export const MEASURED_RECORDS: Readonly<Record<DatabaseName, MeasuredRecord>> = { ...RECORDS, mysql };
 
 const KVCTL: StoreTraits = {
   title: 'kvctl',
@@ -29,7 +32,8 @@ const KVCTL: StoreTraits = {
   trialMs: 700,
 };
 
-const ofDatabases = Object.fromEntries(ENGINES.map((name) => [name, RECORDS[name].traits])) as Record<EngineName, StoreTraits>;
+const entries = MEASURED_DATABASES.map((name) => [name, MEASURED_RECORDS[name].traits]);
+const ofDatabases = Object.fromEntries(entries) as Record<DatabaseName, StoreTraits>;
 
 const TRAITS: Readonly<Record<MeasuredStore, StoreTraits>> = {
   sqlite: KVCTL,
@@ -44,9 +48,14 @@ export function traitsOf(store: MeasuredStore): StoreTraits {
 }
 
 /** Returns null for what is not a database: kvctl's own nodes and users' programs. */
-export function recordOf(store: MeasuredStore): DatabaseRecord | null {
-  const { engine } = traitsOf(store);
-  return engine === null ? null : RECORDS[engine];
+export function recordOf(store: MeasuredStore): MeasuredRecord | null {
+  const name = MEASURED_DATABASES.find((database) => database === store);
+  return name === undefined ? null : MEASURED_RECORDS[name];
+}
+
+/** Returns the name of the rows whose commits have the present settings of the server. */
+export function levelNameOf(store: MeasuredStore = 'postgres'): string {
+  return recordOf(store)?.report.level ?? 'level';
 }
 
 /** Returns the highest quorum of a cluster, and the reason in brackets for messages. */

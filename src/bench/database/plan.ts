@@ -1,5 +1,6 @@
 /** Plans what is measured on an existing database, from what was read on it. */
 import type { FoundDatabase } from '../../databases/existing.ts';
+import { levelNameOf } from '../../databases/traits.ts';
 import { count, visible } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import { describeLoad, expectedLoadMs, type LoadOptions } from '../plan/load.ts';
@@ -11,7 +12,7 @@ import { describeThresholds, type ExperimentPlan, formatEstimate, type MeasureSt
  * - `forecast`: computed from the writes of the first row
  * - `observed`: a write ends when the server reports enough replicas
  * - `waited`: the server itself waits
- * - `level`: one of PostgreSQL's levels of `synchronous_commit`, with the server's own settings
+ * - `level`: commits with the server's own settings, for example at a level of PostgreSQL's `synchronous_commit`
  */
 export type MeasuringWay = 'noted' | 'forecast' | 'observed' | 'waited' | 'level';
 
@@ -47,7 +48,7 @@ export function planDatabase({ found, rows, levels, load, seed }: DatabasePlanOp
     return { ...common, step, title, label, way, sweep: 0, value: `${quorum}`, quorum, expectedMs: way === 'forecast' ? 0 : expectedMs };
   });
   const ofLevels = levels.map((level): DatabaseStep => {
-    const step = `synchronous_commit=${level}`;
+    const step = `${levelNameOf(found.engine)}=${level}`;
     return { ...common, step, title: step, label: step, way: 'level', sweep: NO_SWEEP, value: level, quorum: 0, expectedMs };
   });
   const steps = [...ofRows, ...ofLevels];

@@ -1,4 +1,5 @@
 /** How the mean latencies of several runs of one measurement differ. What differs between runs, no single run can know. */
+import { levelNameOf } from '../../databases/traits.ts';
 import type { RunResult } from './result.ts';
 import { mean, meanInterval95 } from './statistics.ts';
 
@@ -19,8 +20,9 @@ export interface Spread {
 export function spreadOf(results: readonly Pick<RunResult, 'sweeps' | 'database'>[]): Spread[] {
   const rows = results.flatMap(({ sweeps }) => sweeps.flatMap((sweep) => sweep.results));
   const levels = results.flatMap(({ database }) => database?.commit_levels ?? []);
+  const name = levelNameOf(results[0]?.sweeps[0]?.cluster.store);
   // A level has no expected latency, so it is never inconclusive.
-  const rowsOfLevels = levels.map(({ level, avg_latency_ms }) => ({ row: `synchronous_commit=${level}`, avg_latency_ms, verdict: 'ok' }));
+  const rowsOfLevels = levels.map(({ level, avg_latency_ms }) => ({ row: `${name}=${level}`, avg_latency_ms, verdict: 'ok' }));
   return [...Map.groupBy([...rows, ...rowsOfLevels], ({ row }) => row)].map(([row, runs]) => {
     const means = runs.flatMap(({ avg_latency_ms }) => avg_latency_ms ?? []);
     const hasMeans = means.length > 0;

@@ -1,6 +1,6 @@
 /** How to configure real databases for the measured latencies: the quorum that the rules of each one recommend, and its settings. */
 import { SYSTEMS } from '../../databases/systems.ts';
-import { traitsOf } from '../../databases/traits.ts';
+import { recordOf, traitsOf } from '../../databases/traits.ts';
 import { type Elsewhere, elsewhere } from '../measure/elsewhere.ts';
 import type { Answer } from '../measure/result.ts';
 import { exampleQuorum } from './explain/answer.ts';
@@ -17,7 +17,7 @@ const COLUMNS: readonly ColumnDefinition<Elsewhere>[] = [
 
 /** Returns one row per database; null for a run on a database, which has settings of its own, and if no write succeeded. */
 export function equivalentsTable(answer: Answer): Table | null {
-  const rows = traitsOf(answer.store ?? 'sqlite').engine === null && answer.followers > 0 ? elsewhere(answer) : [];
+  const rows = recordOf(answer.store ?? 'sqlite') === null && answer.followers > 0 ? elsewhere(answer) : [];
   return rows.length === 0
     ? null
     : tableOf(COLUMNS, rows, ['These databases have other rules than kvctl, so another quorum can be the best.']);

@@ -1,5 +1,5 @@
 /** The parts of a report that only an existing database has: its replicas, its settings, and how its values were measured. */
-import { type DatabaseRecord, recordOf, type Setting, traitsOf } from '../../databases/traits.ts';
+import { levelNameOf, type MeasuredRecord, recordOf, type Setting, traitsOf } from '../../databases/traits.ts';
 import { survivedFailures } from '../../lib/majority.ts';
 import { capitalised, count, list } from '../../lib/text.ts';
 import { settableNames } from '../measure/answer-run.ts';
@@ -29,7 +29,6 @@ const STAGE_COLUMNS: readonly ColumnDefinition<Replica>[] = [
   { heading: 'replayed after', unit: 'ms', isNumber: true, rank: 1, value: ({ replayed_ms: replayed = null }) => replayed },
 ];
 const LEVEL_COLUMNS: readonly ColumnDefinition<Level>[] = [
-  { heading: 'synchronous_commit', value: ({ level }) => level },
   { heading: 'ok', isNumber: true, rank: 2, value: ({ successes }) => `${successes}` },
   { heading: 'failed', isNumber: true, rank: 1, value: ({ requests, successes }) => `${requests - successes}` },
   { heading: 'mean', unit: 'ms', isNumber: true, isBrief: true, value: (row) => row.avg_latency_ms },
@@ -61,10 +60,11 @@ export function databaseTables({ database, sweeps }: RunResult): readonly (reado
     ...(hasStages ? STAGE_COLUMNS : []),
   ];
   const settings = settingsOf(database, sweeps[0]);
+  const named: ColumnDefinition<Level> = { heading: levelNameOf(sweeps[0]?.cluster.store), value: ({ level }) => level };
   return [
     ...(replicas.length === 0 ? [] : [['Replicas', tableOf(columns, replicas, hasStages ? stageNotes(sweeps) : [])] as const]),
     ...(compared.length === 0 ? [] : [['Forecast and measurement', tableOf(COMPARED_COLUMNS, compared)] as const]),
-    ...(levels.length === 0 ? [] : [['With the present settings of the server', tableOf(LEVEL_COLUMNS, levels)] as const]),
+    ...(levels.length === 0 ? [] : [['With the present settings of the server', tableOf([named, ...LEVEL_COLUMNS], levels)] as const]),
     ...(settings === null ? [] : [['Settings', settings] as const]),
   ];
 }
@@ -100,7 +100,7 @@ function remoteNames({ nodes, leader }: BenchCluster): readonly string[] {
 }
 
 /** Returns the record of the database that a run measured; null for other runs. */
-function measuredRecord(sweeps: RunResult['sweeps']): DatabaseRecord | null {
+function measuredRecord(sweeps: RunResult['sweeps']): MeasuredRecord | null {
   return sweeps[0] === undefined ? null : recordOf(sweeps[0].cluster.store);
 }
 
@@ -251,6 +251,6 @@ export function databaseMethod({ address, version }: DatabaseResult, cluster: Be
       'mean time that the k-th fastest replica took to store a write after the primary had it. There is none if the server does not report it.',
     Overhead: 'latency minus that time, for each write: the network to the server and the disk of the server.',
     ...(writes === null ? {} : { Writes: writes }),
-    ...(delay === '0' || followers === 0 ? {} : { Reproduce: simulation }),
+    ...(delay === '0' || followers === 0 || traitsOf(store).engine === null ? {} : { Reproduce: simulation }),
   };
 }

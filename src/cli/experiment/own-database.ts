@@ -10,7 +10,7 @@ import { quorumLimit, type StoreTraits, traitsOf } from '../../databases/traits.
 import { EXIT, KvctlError } from '../../lib/errors.ts';
 import { list } from '../../lib/text.ts';
 import type { Zones } from '../../lib/zones.ts';
-import { ENGINES } from '../../store/api/store.ts';
+import { MEASURED_DATABASES } from '../../store/api/store.ts';
 import type { Context } from '../context.ts';
 import { orUsage, usage } from '../options.ts';
 import { type RowLimit, withLimits } from './fail-on.ts';
@@ -25,7 +25,7 @@ export interface DatabaseOptions extends Pick<ExperimentOptions, 'out' | 'openRe
   readonly quorums: readonly number[] | null;
   readonly load: LoadOptions;
   readonly seed: number;
-  /** True if each quorum of a PostgreSQL is measured with separate writes. Despite the name of the option, no setting is changed. */
+  /** True if each quorum is measured with separate writes. Despite the name of the option, no setting is changed. */
   readonly hasSeparateLoads: boolean;
   readonly runs: number;
   readonly failOn: readonly RowLimit[];
@@ -69,17 +69,20 @@ async function look(address: Address): Promise<Pick<OwnDatabase, 'found' | 'leve
 type DatabaseRow = Parameters<typeof planDatabase>[0]['rows'][number];
 
 /** The databases in which all writes wait for the same number of replicas, which is a setting. */
-const SETTABLE = ENGINES.map(traitsOf).flatMap(({ title, ...traits }) => (hasOneSetting(traits) ? title : []));
+const SETTABLE = MEASURED_DATABASES.map(traitsOf).flatMap(({ title, ...traits }) => (hasOneSetting(traits) ? title : []));
 
 function hasOneSetting({ onlyQuorum, hasQuorumPerWrite }: Pick<StoreTraits, 'onlyQuorum' | 'hasQuorumPerWrite'>): boolean {
   return onlyQuorum === null && !hasQuorumPerWrite;
 }
 
-function rowsOf({ replicas, engine }: FoundDatabase, { quorums: wanted, hasSeparateLoads, load }: DatabaseOptions): readonly DatabaseRow[] {
+function rowsOf(found: FoundDatabase, { quorums: wanted, hasSeparateLoads, load }: DatabaseOptions): readonly DatabaseRow[] {
+  const { replicas, engine, alwaysWaits = false } = found;
   const traits = traitsOf(engine);
   const { title, onlyQuorum, hasQuorumPerWrite } = traits;
   if (hasSeparateLoads && !hasOneSetting(traits))
     throw usage(`--separate-loads: expected only for ${list(SETTABLE)}, because each write to ${engine} waits for its quorum anyway`);
+  if (hasSeparateLoads && alwaysWaits)
+    throw usage(`--separate-loads: every commit of this ${title} waits for replicas, so no load can have quorum 0: leave the option away`);
   if (onlyQuorum !== null) {
     const majority = onlyQuorum(replicas.length);
     if (wanted !== null && `${wanted}` !== `${majority}`)

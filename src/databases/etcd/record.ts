@@ -40,5 +40,5 @@ export const etcd: DatabaseRecord = {
     settingOf: (_k, followers) => `${majorityOf(followers + 1)} of ${followers + 1} members, which is not a setting`,
     remark: '',
   },
-  report: { settingsOf: () => [], writes: null, forecast: null, stages: null },
+  report: { settingsOf: () => [], writes: null, forecast: null, stages: null, level: null, surprises: [] },
 };

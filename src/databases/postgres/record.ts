@@ -53,6 +53,8 @@ export const postgres: DatabaseRecord = {
     forecast: 'The server reports how long each standby took to store a write, and a synchronous commit waits that long.',
     stages:
       'Medians. A commit waits for "received" with synchronous_commit = remote_write, for "stored" with on, and for "replayed" with remote_apply.',
+    level: 'synchronous_commit',
+    surprises: [],
   },
 };
 

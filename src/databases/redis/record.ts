@@ -51,5 +51,7 @@ export const redis: DatabaseRecord = {
     writes: null,
     forecast: null,
     stages: null,
+    level: null,
+    surprises: [],
   },
 };

@@ -10,9 +10,10 @@ import { type Action, type MarkKind, TRAITS } from '../../../cluster/watch/actio
 import { parseDelays } from '../../../lib/delay-plan.ts';
 import { DELAY_KINDS, meanOf, parseDistribution } from '../../../lib/distribution.ts';
 import { API_ERRORS } from '../../../lib/errors.ts';
+import { list } from '../../../lib/text.ts';
 import { parseDuration } from '../../../lib/units.ts';
 import { MAX_KEY_BYTES } from '../../../store/api/key.ts';
-import { STORES } from '../../../store/api/store.ts';
+import { ENGINES, STORES } from '../../../store/api/store.ts';
 import { EXECUTORS, MAX_CLOSED_LOOP_REQUESTS, MAX_RATE, MAX_VALUE_BYTES } from '../load.ts';
 
 const NAME = /^[a-z0-9][a-z0-9-]{0,39}$/;
@@ -74,7 +75,7 @@ const slownessOf = (kind: MarkKind) =>
 const nodes = z.string().min(1).describe('A name, a comma list, leader, followers or all.');
 const groups = z.union([nodes, z.array(nodes).min(1)]).describe('Groups of nodes; one alone is cut from all the others.');
 const followers = z.int().min(0).max(31).describe('Default 5.');
-const store = z.enum(STORES).describe('postgres, redis and etcd are real databases, which must be installed.');
+const store = z.enum(STORES).describe(`${list(ENGINES)} are real databases, which must be installed.`);
 const share = z.number().min(0).max(1);
 const quorum = z.int().min(0).describe('Follower acks that a write needs; the leader is not counted.');
 const count = z.int().min(1).max(MAX_REQUESTS);

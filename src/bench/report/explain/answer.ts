@@ -124,6 +124,8 @@ function zoneText(answer: Answer, { quorum }: ExplainedQuorum): string {
     );
   if (quorum > zone.followers) return `Acknowledged writes also survive ${failure}.`;
   if (traitsOf(store).namesReplicas) return `Acknowledged writes survive ${failure} only if commits wait for a replica in another zone.`;
+  if (zone.followers >= (traitsOf(store).mostQuorum ?? followers))
+    return `Acknowledged writes survive ${failure} only if no replica in that zone acknowledges commits.`;
   return `That does not protect against ${failure}, which needs quorum ${zone.followers + 1}.`;
 }
 

@@ -1,6 +1,6 @@
 /** Sentences about a real database: what its locks cost, and how its delays differ from those of kvctl's own store. */
 
-import { traitsOf } from '../../../databases/traits.ts';
+import { recordOf, traitsOf } from '../../../databases/traits.ts';
 import { list } from '../../../lib/text.ts';
 import { STORES } from '../../../store/api/store.ts';
 import type { BenchResult, RunResult } from '../../measure/result.ts';
@@ -24,6 +24,11 @@ export function explainRowLocks({ measured, result, name }: Facts): string | nul
     `${msRange(notable.map(({ waitMs }) => waitMs))} more, ${list(models)} in all at ${name(notable)}. ` +
     'This is not caused by this machine. Longer delays increase it, and more keys (--keys) reduce it.'
   );
+}
+
+export function explainSurprises({ result }: Facts): string | null {
+  const surprises = recordOf(result.cluster.store)?.report.surprises ?? [];
+  return surprises.length === 0 ? null : surprises.join(' ');
 }
 
 /** What `kvctl bench --engine` calls the databases that it measures one after the other. */

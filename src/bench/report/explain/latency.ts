@@ -116,7 +116,7 @@ export function explainReplication({ rows, isQuorumSweep }: Facts): string | nul
 export function explainQuorumZero({ measured, result, isQuorumSweep }: Facts): string | null {
   const zero = measured.find((row) => row.quorum === 0);
   if (zero === undefined || !isQuorumSweep) return null;
-  const copy = traitsOf(result.cluster.store).isDurable ? 'own durable copy' : 'own copy in memory';
+  const copy = traitsOf(result.cluster.store).isDurable ? 'own durable copy' : 'own copy';
   return (
     `Quorum 0 is asynchronous replication: the ${ms(zero.avg_latency_ms)} are the request and the leader’s ${copy}, ` +
     'and a write that only the leader has is lost if the leader fails.'

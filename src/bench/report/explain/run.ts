@@ -7,7 +7,7 @@ import type { BenchResult, RunResult, StaleReads } from '../../measure/result.ts
 import { staleFinding } from '../charts/stale-reads.ts';
 import { type Facts, factsOf } from '../facts.ts';
 import { measuredText, ms, percent } from '../wording.ts';
-import { databasesOf, engineFinding, explainRowLocks } from './engine.ts';
+import { databasesOf, engineFinding, explainRowLocks, explainSurprises } from './engine.ts';
 import { explainFailover } from './failover.ts';
 import { explainConclusion, explainQuorumZero, explainReplication, explainRise } from './latency.ts';
 import { explainFailures, explainLittlesLaw, explainOverlaps, explainReads } from './load.ts';
@@ -123,6 +123,7 @@ const SENTENCES: Readonly<Record<string, (facts: Facts) => string | null>> = {
   lag: explainLagAtLastAck,
   mismatch: explainMismatch,
   guarantee: explainGuarantee,
+  surprises: explainSurprises,
   counterfactual: explainCounterfactual,
 };
 
