@@ -46,15 +46,16 @@ function find(engine: EngineName): Found {
     tooOld.push(`${version} (${file})`);
   }
   const title = traitsOf(engine).title;
-  const fromConda = `conda install -c conda-forge ${conda}`;
-  const commands = [...packages, fromConda].map((command) => `\`${command}\``).join(', ');
+  const fromConda = conda === null ? [] : [`conda install -c conda-forge ${conda}`];
+  const commands = [...packages, ...fromConda].map((command) => `\`${command}\``).join(', ');
   if (tooOld.length === 0)
     throw new KvctlError(
       'no_engine',
       `expected ${title} on this machine, found no ${names.join(' or ')}; install it with one of ${commands}`,
     );
   // The packages of an old system may have none.
-  const advice = `install a newer one (\`${fromConda}\` has one), or use --target compose, which runs one in containers`;
+  const source = fromConda.map((command) => ` (\`${command}\` has one)`).join('');
+  const advice = `install a newer one${source}, or use --target compose, which runs one in containers`;
   throw new KvctlError('no_engine', `expected ${title} ${least} or newer on this machine, found ${tooOld.join(', ')}: ${advice}`);
 }
 

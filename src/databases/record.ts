@@ -55,8 +55,8 @@ export interface Program {
   readonly directories: readonly string[];
   /** The commands that install it. */
   readonly packages: readonly string[];
-  /** Its package on conda-forge, which needs no administrator rights and is often newer than that of the system. */
-  readonly conda: string;
+  /** Its package on conda-forge, which needs no administrator rights and is often newer than that of the system; null: none. */
+  readonly conda: string | null;
   /** The oldest version that has all that kvctl uses. */
   readonly least: string;
   /** What `--version` of another database says whose program has one of these names. */
