@@ -27,8 +27,8 @@ export function newPrefix(): string {
 /** Removes the keys that begin with `prefix`, by default those of all runs. Returns a message if some remain. */
 export async function removeOwnKeys({ client, leader, store }: KeyPlace, prefix: string = OWN_PREFIX): Promise<string[]> {
   const deadlineMs = performance.now() + REMOVE_MS;
-  // A delete that waits for no follower does not wait for the simulated delays either. etcd has no such quorum.
-  const options = traitsOf(store).onlyQuorum === null ? { quorum: 0 } : {};
+  // A delete that waits for no follower does not wait for the simulated delays either.
+  const options = traitsOf(store).canSkipQuorum ? { quorum: 0 } : {};
   try {
     while (performance.now() < deadlineMs) {
       const { items } = await client.list(leader.url, { prefix, limit: PAGE });

@@ -24,6 +24,8 @@ export interface StoreTraits {
   readonly mostQuorum: number | null;
   /** True if each write names its quorum, so that one server can have writes with different ones. */
   readonly hasQuorumPerWrite: boolean;
+  /** True if a single write can have quorum 0 while all others wait. */
+  readonly canSkipQuorum: boolean;
   /** What happens to a write that fewer followers acknowledge than its quorum. `waits for a time`: then it succeeds unprotected. */
   readonly withoutQuorum: 'fails' | 'waits' | 'waits for a time' | 'is kept';
   /** True if the leader and the followers acknowledge what is on their disks. */

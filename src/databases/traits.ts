@@ -21,6 +21,7 @@ const KVCTL: StoreTraits = {
   onlyQuorum: null,
   mostQuorum: null,
   hasQuorumPerWrite: false,
+  canSkipQuorum: true,
   withoutQuorum: 'fails',
   isDurable: true,
   namesReplicas: false,

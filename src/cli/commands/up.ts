@@ -1,4 +1,5 @@
 /** `kvctl up`: starts a cluster and returns when it is ready. */
+
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { adopt } from '../../cluster/adopt.ts';
 import { DEFAULT_WAIT_MS, type UpOutcome, up } from '../../cluster/cluster.ts';
@@ -11,6 +12,7 @@ import { type ClusterSpec, DEFAULT_BASE_PORT, DEFAULT_DELAY, DEFAULT_FOLLOWERS, 
 import { planUp, specOf } from '../../cluster/prepare.ts';
 import { isStateLost, readState } from '../../cluster/state.ts';
 import { whyUseless } from '../../cluster/succession.ts';
+import { quorumLimit } from '../../databases/traits.ts';
 import { formatMs } from '../../lib/units.ts';
 import { OWN_STORES } from '../../store/api/store.ts';
 import type { Context } from '../context.ts';
@@ -162,9 +164,15 @@ function describeOutcome(
     'next:',
     `  kvctl put${name} greeting hello`,
     `  kvctl status${name}`,
-    `  kvctl bench${name} --quorums ${spec.followers > 1 ? `1-${spec.followers}` : spec.followers}`,
+    `  kvctl bench${name} --quorums ${suggestedQuorums(spec)}`,
     `stop: kvctl down${name}${spec.store === 'memory' ? '' : '   (its data stays; --purge removes it)'}`,
   ].join('\n');
+}
+
+function suggestedQuorums({ store, followers }: ClusterSpec): string {
+  const { most } = quorumLimit(store, followers);
+  if (most < followers) return `0-${most}`;
+  return followers > 1 ? `1-${followers}` : `${followers}`;
 }
 
 function describeSpec(spec: ClusterSpec): string {

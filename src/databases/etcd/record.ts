@@ -11,6 +11,7 @@ export const etcd: DatabaseRecord = {
     onlyQuorum: (followers) => majorityOf(followers + 1) - 1,
     mostQuorum: null,
     hasQuorumPerWrite: false,
+    canSkipQuorum: false,
     withoutQuorum: 'fails',
     isDurable: true,
     namesReplicas: false,

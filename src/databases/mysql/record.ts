@@ -13,6 +13,7 @@ export const mysql: MeasuredRecord = {
     onlyQuorum: null,
     mostQuorum: null,
     hasQuorumPerWrite: false,
+    canSkipQuorum: false,
     withoutQuorum: 'waits for a time',
     isDurable: false,
     namesReplicas: false,

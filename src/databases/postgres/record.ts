@@ -10,6 +10,7 @@ export const postgres: DatabaseRecord = {
     onlyQuorum: null,
     mostQuorum: null,
     hasQuorumPerWrite: false,
+    canSkipQuorum: true,
     withoutQuorum: 'waits',
     isDurable: true,
     namesReplicas: true,

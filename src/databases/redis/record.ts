@@ -10,6 +10,7 @@ export const redis: DatabaseRecord = {
     onlyQuorum: null,
     mostQuorum: null,
     hasQuorumPerWrite: true,
+    canSkipQuorum: true,
     withoutQuorum: 'is kept',
     isDurable: false,
     namesReplicas: false,
