@@ -84,6 +84,8 @@ export interface Advice {
   readonly withoutQuorum: string;
   /** Returns what makes a write wait for `k` followers. `names` are those of the replicas; without them, every connected one counts. */
   readonly settingOf: (k: number, followers: number, names: readonly string[]) => string;
+  /** A setting without which that of `settingOf` has no effect, and which a server that waits for no replica may lack. */
+  readonly needs?: string;
   /** What else a reader has to know before relying on it; may be empty. */
   readonly remark: string;
 }

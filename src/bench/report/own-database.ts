@@ -206,7 +206,9 @@ function explainPresent(database: DatabaseResult, sweep: BenchResult): string {
   }
   if (present === chosen.quorum) return 'The server is configured that way.';
   const setting = settingOf(database, sweep, chosen.quorum);
-  const change = setting.includes('*') || traitsOf(cluster.store).hasQuorumPerWrite ? '' : ` To change that, set ${setting}.`;
+  const needed = present === 0 ? recordOf(cluster.store)?.advice.needs : undefined;
+  const settings = needed === undefined ? setting : `${needed} and ${setting}`;
+  const change = setting.includes('*') || traitsOf(cluster.store).hasQuorumPerWrite ? '' : ` To change that, set ${settings}.`;
   if (present === 0) return `The server waits for none now, so the failure of the primary loses acknowledged writes.${change}`;
   if (present < chosen.quorum) return `The server waits for ${present} now.${change}`;
   const survived = survivedFailures(present, answer.followers, answer.elects_by_majority);

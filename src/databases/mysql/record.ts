@@ -27,6 +27,7 @@ export const mysql: MeasuredRecord = {
   advice: {
     withoutQuorum: 'commits wait for 10 s, and then go on unprotected',
     settingOf: (k) => (k === 0 ? 'asynchronous replication' : `rpl_semi_sync_source_wait_for_replica_count = ${k}`),
+    needs: 'rpl_semi_sync_source_enabled = ON',
     remark: 'This needs the semisynchronous plugin; rpl_semi_sync_source_timeout sets the 10 s.',
   },
   report: {

@@ -2,6 +2,7 @@
  * Sentences about the model: how far the measured latency is from it and why, and what other quorums would have cost according to
  * a trace.
  */
+import { quorumLimit } from '../../../databases/traits.ts';
 import { list } from '../../../lib/text.ts';
 import type { Facts } from '../facts.ts';
 import { lossOf } from '../sweep.ts';
@@ -63,8 +64,9 @@ export function explainLoss({ result, rows, followers }: Facts): string | null {
 /** Says what quorums that did not run would have cost, by the trace of the row in the middle of those that did. */
 export function explainCounterfactual({ isQuorumSweep, result, rows }: Facts): string | null {
   const run = result.counterfactual[Math.floor((result.counterfactual.length - 1) / 2)];
+  const { most } = quorumLimit(result.cluster.store, result.cluster.followers);
   const known = (run?.costs ?? []).flatMap((cost) =>
-    cost.mean_ms === null || cost.quorum === 0 || rows.some(({ quorum }) => quorum === cost.quorum)
+    cost.mean_ms === null || cost.quorum === 0 || cost.quorum > most || rows.some(({ quorum }) => quorum === cost.quorum)
       ? []
       : [{ ...cost, mean: cost.mean_ms }],
   );
