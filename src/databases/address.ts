@@ -61,7 +61,8 @@ export function parseAddress(text: string): Result<Address> {
     return fail(`expected ${known.length === 0 ? 'nothing' : `only ${known.join(', ')}`} after the ? of the URL`);
   const shown = new URL(url);
   shown.password = '';
-  shown.searchParams.delete('password');
+  // This also escapes the colons and commas of the other parameters.
+  if (shown.searchParams.has('password')) shown.searchParams.delete('password');
   if (user === '') shown.username = '';
   const given = (part: string) => (part === '' ? null : part);
   return ok({
