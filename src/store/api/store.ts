@@ -3,7 +3,7 @@
  * differences.
  */
 
-export const ENGINES = ['postgres', 'redis', 'etcd'] as const;
+export const ENGINES = ['postgres', 'redis', 'etcd', 'mariadb'] as const;
 export type EngineName = (typeof ENGINES)[number];
 
 export const OWN_STORES = ['sqlite', 'memory'] as const;

@@ -1,0 +1,132 @@
+/**
+ * An existing MariaDB or MySQL, measured without changing a setting. After each commit, every replica is asked when it has
+ * received it (replica.ts), which is what a semi-synchronous commit waits for.
+ *
+ * A session cannot turn off the waiting of a server that is semi-synchronous already. There the server's own measurement of that
+ * wait is moved from the commit to the times of the replicas.
+ */
+import { KvctlError } from '../../../lib/errors.ts';
+import type { Ms } from '../../../lib/units.ts';
+import type { Address } from '../../address.ts';
+import { CONNECT_MS, type FoundDatabase, type Lags, type OwnDatabase, openError, Refusal, type Standing } from '../../existing.ts';
+import { hasErrno } from '../connection.ts';
+import type { ReplicaStatus } from './dialect.ts';
+import { Line } from './line.ts';
+import { Login } from './login.ts';
+import type { Arrival } from './replica.ts';
+import { ScratchTable } from './scratch-table.ts';
+import { type Survey, survey } from './survey.ts';
+import { type Commit, MariadbWriter, type WriterOptions } from './writer.ts';
+
+/** How long it may take to read the primary and to log in to the replicas. */
+const SURVEY_MS = 4 * CONNECT_MS;
+const TABLE_DENIED = 1142;
+
+export class MariadbDatabase implements OwnDatabase {
+  readonly found: FoundDatabase;
+  readonly levels: readonly string[];
+  readonly refusal = new Refusal();
+  readonly stages = new Map<string, { written: Ms[]; replayed: Ms[] }>();
+  readonly #login: Login;
+  readonly #survey: Survey;
+  readonly #table: ScratchTable;
+  readonly #writers = new Set<MariadbWriter>();
+  #last: Commit | null = null;
+
+  private constructor(login: Login, surveyed: Survey) {
+    this.#login = login;
+    this.#survey = surveyed;
+    this.#table = new ScratchTable(login, surveyed.dialect);
+    this.found = surveyed.found;
+    this.levels = this.found.alwaysWaits ? ['on'] : [];
+    for (const { id } of surveyed.replicas) this.stages.set(id, { written: [], replayed: [] });
+  }
+
+  /** Reads, and changes nothing. Throws `unreachable`, `usage`, and `not_ready` for a server that takes no writes. */
+  static async open(address: Address): Promise<MariadbDatabase> {
+    const login = new Login(address);
+    const line = new Line(() => login.toPrimary());
+    try {
+      return new MariadbDatabase(login, await line.use((primary) => survey(primary, login, address), SURVEY_MS));
+    } catch (error) {
+      throw openError(error, address);
+    } finally {
+      line.close();
+    }
+  }
+
+  async prepare(): Promise<void> {
+    // A commit of the run would hang, too, and then make the server stop waiting for all of its clients.
+    if (this.found.outage !== null) throw new KvctlError('not_ready', this.found.outage);
+    await this.#table.name().catch((error: Error) => {
+      const database = `\`${this.#login.database.replaceAll('`', '``')}\``;
+      const grant = `; this allows it: GRANT CREATE, DROP, INSERT, UPDATE, SELECT ON ${database}.* TO ${this.#survey.account}`;
+      const advice = hasErrno(error, TABLE_DENIED) ? grant : '';
+      throw new KvctlError('not_ready', `could not create the table of the run: ${error.message}${advice}`, {}, error);
+    });
+  }
+
+  writer(): MariadbWriter {
+    const onCommit = (commit: Commit): void => {
+      this.#last = commit;
+    };
+    return this.#writer({ wait: this.found.alwaysWaits ? 'subtracted' : null, onCommit: this.stages.size === 0 ? null : onCommit });
+  }
+
+  writerAt(): MariadbWriter {
+    return this.#writer({ wait: 'included', onCommit: null });
+  }
+
+  async lags(signal: AbortSignal, count = this.stages.size): Promise<Lags> {
+    const commit = this.#last;
+    if (commit === null) return new Map();
+    const lags = new Map<string, Ms | null>(this.found.replicas.map(({ id }) => [id, null]));
+    const enough = Promise.withResolvers<void>();
+    let arrived = 0;
+    const followed = this.#survey.replicas.map(async ({ id, replica }) => {
+      const stages = this.stages.get(id);
+      const arrival = await replica.follow(commit.mark, signal, (applied) => stages?.replayed.push(lagOf(commit, applied)));
+      if (arrival === null) return;
+      arrived += 1;
+      const isAwaited = arrived <= (this.found.waitsFor ?? 0);
+      const lagMs = isAwaited && commit.waitMs !== null ? commit.waitMs : lagOf(commit, arrival);
+      lags.set(id, lagMs);
+      stages?.written.push(lagMs);
+      if (arrived >= count) enough.resolve();
+    });
+    await Promise.race([enough.promise, Promise.all(followed)]);
+    return new Map(lags);
+  }
+
+  async standing(): Promise<Standing> {
+    if (this.stages.size === 0) return { connected: null, behindBytes: null };
+    const all = await Promise.all(this.#survey.replicas.map(({ replica }) => replica.status().catch(() => null)));
+    const connected = all.filter((status) => status !== null);
+    return { connected: connected.length, behindBytes: Math.max(0, ...connected.map(unappliedBytes)) };
+  }
+
+  async close(): Promise<readonly string[]> {
+    await Promise.all([...this.#writers].map((writer) => writer.close()));
+    for (const { replica } of this.#survey.replicas) replica.close();
+    return this.#table.close();
+  }
+
+  #writer(options: Pick<WriterOptions, 'wait' | 'onCommit'>): MariadbWriter {
+    const { dialect } = this.#survey;
+    const writer = new MariadbWriter({ login: this.#login, dialect, table: this.#table, refusal: this.refusal, ...options });
+    this.#writers.add(writer);
+    return writer;
+  }
+}
+
+/** A replica that had the commit when it was first asked got it during the wait of the server, or within one round trip. */
+function lagOf({ endMs, waitMs }: Commit, { atMs, isEarly }: Arrival): Ms {
+  const afterMs = atMs - endMs;
+  return isEarly ? Math.max(waitMs ?? 0, afterMs) : (waitMs ?? 0) + afterMs;
+}
+
+/** A lower bound if the replica receives another file of the log than it applies. */
+function unappliedBytes(status: ReplicaStatus): number {
+  const isSameFile = status['master_log_file'] === status['relay_master_log_file'];
+  return Number(status['read_master_log_pos']) - (isSameFile ? Number(status['exec_master_log_pos']) : 0);
+}

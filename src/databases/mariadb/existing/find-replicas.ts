@@ -1,0 +1,110 @@
+/** Finds the replicas of a primary and logs in to them. For each one that cannot be measured, it returns why, and what to do. */
+import { KvctlError } from '../../../lib/errors.ts';
+import { list } from '../../../lib/text.ts';
+import type { ExistingReplica } from '../../existing.ts';
+import { type Connection, hasErrno } from '../connection.ts';
+import { type Dialect, type ReplicaStatus, withOldNames } from './dialect.ts';
+import { ACCESS_DENIED, DEFAULT_PORT, type Login, nameOf, type Place, reasonOf } from './login.ts';
+import { Replica } from './replica.ts';
+
+export interface FoundReplica extends ExistingReplica {
+  readonly replica: Replica;
+}
+
+export interface FoundReplicas {
+  readonly replicas: readonly FoundReplica[];
+  readonly remarks: readonly string[];
+}
+
+export interface Primary {
+  readonly connection: Connection;
+  readonly login: Login;
+  readonly dialect: Dialect;
+  readonly serverId: number;
+  /** The user as statements name it. */
+  readonly account: string;
+}
+
+export const NO_PRIVILEGE = 1227;
+/** The server knows no user of this host, or rejects the user. */
+const NO_LOGIN = [1130, 1698, ACCESS_DENIED];
+const NAME_THEM = '`?replicas=HOST:PORT,HOST:PORT` after the URL';
+const LOOPBACK = /^(?:localhost|127\..*|::1)$/;
+
+/** Parses the option `replicas` of the URL. Throws `usage`, which does not repeat the text. */
+export function parsePlaces(text: string): readonly Place[] {
+  const places = text.split(',').map((part): Place => {
+    const [, host, port = DEFAULT_PORT] = /^([\w.-]+|\[[\da-f:]+\])(?::(\d+))?$/i.exec(part.trim()) ?? [];
+    if (host === undefined || Number(port) < 1 || Number(port) > 65_535)
+      throw new KvctlError('usage', '--database: expected replicas=HOST:PORT,HOST:PORT after the ? of the URL');
+    return { host: host.replace(/^\[|\]$/g, ''), port: Number(port) };
+  });
+  return [...new Map(places.map((place) => [nameOf(place), place])).values()];
+}
+
+/** @param named the replicas that the user has named; null for those that the primary lists */
+export async function findReplicas(primary: Primary, named: readonly Place[] | null): Promise<FoundReplicas> {
+  const { places, remarks } = named === null ? await listedBy(primary) : { places: named, remarks: [] };
+  const visits = await Promise.all(places.map((place) => visit(primary, place)));
+  const reached = visits.filter((each) => 'replica' in each);
+  // Two names may lead to one server, which acknowledges only once.
+  const distinct = reached.filter((each) => reached.find(({ serverId }) => serverId === each.serverId) === each);
+  for (const each of reached) if (!distinct.includes(each)) each.replica.close();
+  const missed = visits.filter((each) => 'problem' in each);
+  const problems = [...Map.groupBy(missed, ({ problem }) => problem)].map(
+    ([problem, own]) => `not measured: ${list(own.map(({ name }) => name))}, because ${problem}`,
+  );
+  return {
+    replicas: distinct.map(({ name, state, replica }, index) => ({ id: `n${index + 2}`, name, state, replica })),
+    remarks: [...remarks, ...problems],
+  };
+}
+
+async function listedBy(primary: Primary): Promise<{ readonly places: readonly Place[]; readonly remarks: readonly string[] }> {
+  const { connection, dialect, login, account } = primary;
+  const rows = await connection.query<ReplicaStatus>(dialect.listReplicas).catch((error: unknown) => {
+    if (hasErrno(error, NO_PRIVILEGE, ACCESS_DENIED)) return null;
+    throw error;
+  });
+  if (rows === null) {
+    const grant = `GRANT ${dialect.listing} ON *.* TO ${account}`;
+    const remark = `this user may not list the replicas, so only quorum 0 is measured: name them with ${NAME_THEM}, or run \`${grant}\``;
+    return { places: [], remarks: [remark] };
+  }
+  const listed = rows.map(withOldNames).sort((a, b) => Number(a['server_id']) - Number(b['server_id']));
+  const places = listed.flatMap((row): Place[] => {
+    const host = `${row['host'] ?? ''}`;
+    // Loopback means the machine of the primary, and any program may have that port on this one.
+    return host === '' ? [] : [{ host: LOOPBACK.test(host) ? login.primary.host : host, port: Number(row['port']) }];
+  });
+  const hidden = `not measured: replicas without report_host, because the primary does not know their addresses: name all with ${NAME_THEM}`;
+  return { places, remarks: places.length < listed.length ? [hidden] : [] };
+}
+
+type Visit = { readonly name: string } & (
+  | { readonly replica: Replica; readonly state: string; readonly serverId: string }
+  | { readonly problem: string }
+);
+
+async function visit(primary: Primary, place: Place): Promise<Visit> {
+  const name = nameOf(place);
+  const replica = new Replica(() => primary.login.toReplica(place), primary.dialect, primary.serverId);
+  try {
+    const status = await replica.status();
+    if (status === null) throw new Error('it is not connected to this primary');
+    const variables = await replica.variables();
+    const isSemiSync = [...variables].some(([variable, value]) => /_(?:slave|replica)_enabled$/.test(variable) && value === 'ON');
+    return { name, replica, state: isSemiSync ? 'semi-synchronous' : 'asynchronous', serverId: variables.get('server_id') ?? name };
+  } catch (error) {
+    replica.close();
+    return { name, problem: problemOf(error, primary) };
+  }
+}
+
+function problemOf(error: unknown, { account, dialect }: Primary): string {
+  const grant = `GRANT ${dialect.monitoring} ON *.* TO ${account}`;
+  if (hasErrno(error, NO_PRIVILEGE)) return `this user may not see how far a replica is: run \`${grant}\` there`;
+  if (hasErrno(error, ...NO_LOGIN))
+    return `kvctl needs a login on each replica, with the same password: run \`CREATE USER ${account} IDENTIFIED BY '…'; ${grant}\` there`;
+  return `${reasonOf(error)}: ${NAME_THEM} names other addresses`;
+}

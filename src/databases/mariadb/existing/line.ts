@@ -1,0 +1,48 @@
+/** A connection that is opened when it is needed, and again after it broke or a call took too long. */
+import type { Ms } from '../../../lib/units.ts';
+import { within } from '../../engine.ts';
+import { WRITE_MS } from '../../existing.ts';
+import type { Connection } from '../connection.ts';
+
+export class LateError extends Error {}
+
+export class Line {
+  readonly #open: () => Promise<Connection>;
+  #connection: Promise<Connection> | null = null;
+  #isClosed = false;
+
+  constructor(open: () => Promise<Connection>) {
+    this.#open = open;
+  }
+
+  /** Throws what opening and the work throw, and `LateError`. */
+  async use<T>(work: (connection: Connection) => Promise<T>, timeoutMs: Ms = WRITE_MS): Promise<T> {
+    const connection = await this.#connect();
+    const answer = await within(
+      timeoutMs,
+      work(connection).then((value) => ({ value })),
+    );
+    if (answer !== null) return answer.value;
+    connection.close();
+    throw new LateError(`no response within ${timeoutMs / 1_000} s`);
+  }
+
+  /** Calls that wait for the server are rejected. */
+  close(): void {
+    this.#isClosed = true;
+    this.#connection?.then(
+      (connection) => connection.close(),
+      () => undefined,
+    );
+  }
+
+  async #connect(): Promise<Connection> {
+    const known = this.#connection;
+    const connection = await known?.catch(() => null);
+    if (this.#isClosed) throw new Error('the connection was closed');
+    if (connection?.isOpen) return connection;
+    // Another call may have begun to open one meanwhile.
+    if (this.#connection === null || this.#connection === known) this.#connection = this.#open();
+    return this.#connection;
+  }
+}

@@ -1,0 +1,102 @@
+/**
+ * Follows commits to one replica. A semi-synchronous commit waits until the replica has received it, which only polling shows.
+ * Polling is as inexact as the way to the replica is long, so a second connection waits on the replica until it has applied the
+ * commit. The earlier response counts. Both include the way back, as an acknowledgement does.
+ */
+import { pause } from '../../../io/wait.ts';
+import type { Ms } from '../../../lib/units.ts';
+import { within } from '../../engine.ts';
+import { WRITE_MS } from '../../existing.ts';
+import { SharedQuestion } from '../../shared-question.ts';
+import type { Connection } from '../connection.ts';
+import { type Dialect, type Mark, type ReplicaStatus, withOldNames } from './dialect.ts';
+import { Line } from './line.ts';
+
+export interface Arrival {
+  /** By `performance.now()`. */
+  readonly atMs: Ms;
+  /** True if the replica had the commit when it was first asked. */
+  readonly isEarly: boolean;
+}
+
+/** A shorter pause costs the replica more. */
+const POLL_MS = 1;
+/** After this number of misses in a row, no write waits for a replica until it is back. */
+const MAX_MISSED = 3;
+
+export class Replica {
+  readonly #polling: Line;
+  readonly #waiting: Line;
+  readonly #status: SharedQuestion<ReplicaStatus | null>;
+  #last: ReplicaStatus = {};
+  /** The waits for commits to be applied. Behind two others, one would return too late to tell anything. */
+  #waits = 0;
+  #missed = 0;
+
+  /** @param primary the `server_id` of the primary, because a replica may follow several */
+  constructor(open: () => Promise<Connection>, { replicaStatus }: Dialect, primary: number) {
+    this.#polling = new Line(open);
+    this.#waiting = new Line(open);
+    this.#status = new SharedQuestion(async () => {
+      const rows = await this.#polling.use((replica) => replica.query<ReplicaStatus>(replicaStatus));
+      const own = rows.map(withOldNames).find((row) => row['master_server_id'] === primary && row['slave_io_running'] === 'Yes');
+      this.#last = own ?? this.#last;
+      return own ?? null;
+    });
+  }
+
+  /** Returns null unless the server is connected to the primary. */
+  status(): Promise<ReplicaStatus | null> {
+    return this.#status.ask();
+  }
+
+  /** Returns the id of the server and its settings for semi-synchronous replication. Also opens the second connection. */
+  variables(): Promise<ReadonlyMap<string, string>> {
+    const wanted = `variable_name = 'server_id' or variable_name like 'rpl_semi_sync%'`;
+    return this.#waiting.use((replica) => replica.show(`global variables where ${wanted}`));
+  }
+
+  /** Returns when the replica had received the commit; null if it is disconnected, or takes longer than `WRITE_MS`. */
+  async follow(mark: Mark, signal: AbortSignal, onApplied: (arrival: Arrival) => void): Promise<Arrival | null> {
+    const received = Promise.withResolvers<Arrival | null>();
+    let [isEarly, isOver] = [true, false];
+    const wait = async (): Promise<void> => {
+      if (!(await this.#untilApplied(mark))) return;
+      const arrival = { atMs: performance.now(), isEarly };
+      onApplied(arrival);
+      received.resolve(arrival);
+    };
+    const poll = async (): Promise<Arrival | null> => {
+      while (!isOver && !signal.aborted) {
+        const status = await this.status().catch(() => null);
+        if (status === null) break;
+        if (mark.isReceived(status)) return { atMs: performance.now(), isEarly };
+        isEarly = false;
+        await pause(POLL_MS, signal);
+      }
+      return null;
+    };
+    void poll().then(received.resolve);
+    void wait();
+    const isAway = this.#missed >= MAX_MISSED;
+    const noted = within(WRITE_MS, received.promise).then((arrival) => {
+      isOver = true;
+      this.#missed = arrival === null ? this.#missed + 1 : 0;
+      return arrival;
+    });
+    return isAway ? null : noted;
+  }
+
+  close(): void {
+    this.#polling.close();
+    this.#waiting.close();
+  }
+
+  async #untilApplied(mark: Mark): Promise<boolean> {
+    if (this.#waits >= 2) return false;
+    this.#waits += 1;
+    const isApplied = await this.#waiting.use((replica) => mark.untilApplied(replica, this.#last), 3 * WRITE_MS).catch(() => false);
+    this.#waits -= 1;
+    return isApplied;
+  }
+}

@@ -1,0 +1,98 @@
+/** What a primary reports about its semi-synchronous replication, and what follows from that for its clients. */
+import { count } from '../../../lib/text.ts';
+import type { Ms } from '../../../lib/units.ts';
+import type { Connection } from '../connection.ts';
+
+/** MySQL's newer plugin has "source" and "replica" in its names, where the older one and MariaDB have "master" and "slave". */
+const PREFIX = /^rpl_semi_sync_(?:master|source)_/;
+
+export interface Counters {
+  /** False after a timeout: commits do not wait until enough replicas have caught up. */
+  readonly isWaiting: boolean;
+  readonly replicas: number;
+  /** The commits that no replica acknowledged. */
+  readonly unprotected: number;
+  /** The commits that have waited, and how long all of them took. */
+  readonly waits: number;
+  readonly waitedMs: Ms;
+}
+
+export interface SemiSync {
+  /** For how many replicas a commit is to wait; 0 if semi-synchronous replication is off. */
+  readonly quorum: number;
+  readonly timeoutMs: Ms;
+  /** How the names of this server begin. */
+  readonly prefix: string;
+  readonly settings: Readonly<Record<string, string>>;
+  readonly counters: Counters;
+}
+
+export async function semiSyncOf(primary: Connection): Promise<SemiSync> {
+  const variables = await primary.show(`global variables like 'rpl_semi_sync%'`);
+  const own = withoutPrefix(variables);
+  const isShown = (name: string): boolean => PREFIX.test(name) && /_(?:enabled|timeout|wait_point|count)$/.test(name);
+  const settings = [...variables].filter(([name]) => isShown(name));
+  const wanted = Number(own.get('wait_for_replica_count') ?? own.get('wait_for_slave_count') ?? 1);
+  return {
+    quorum: own.get('enabled') === 'ON' ? wanted : 0,
+    timeoutMs: Number(own.get('timeout')),
+    prefix: PREFIX.exec(settings[0]?.[0] ?? '')?.[0] ?? '',
+    settings: settings.length === 0 ? { 'semisynchronous plugin': 'not installed' } : Object.fromEntries(settings),
+    counters: await countersOf(primary),
+  };
+}
+
+export async function countersOf(primary: Connection): Promise<Counters> {
+  const own = withoutPrefix(await primary.show(`global status like 'rpl_semi_sync%'`));
+  const numberOf = (name: string): number => Number(own.get(name) ?? 0);
+  return {
+    isWaiting: own.get('status') === 'ON',
+    replicas: numberOf('clients'),
+    unprotected: numberOf('no_tx'),
+    waits: numberOf('tx_waits'),
+    waitedMs: numberOf('tx_wait_time') / 1_000,
+  };
+}
+
+/** Returns the mean time that commits have waited between two readings; null if none has. */
+export function waitBetween(before: Counters, after: Counters): Ms | null {
+  return after.waits > before.waits ? (after.waitedMs - before.waitedMs) / (after.waits - before.waits) : null;
+}
+
+/** Returns why the next commit hangs; null if it does not. */
+export function outageOf(semiSync: SemiSync): string | null {
+  const { quorum, counters, timeoutMs } = semiSync;
+  if (quorum === 0 || !counters.isWaiting || counters.replicas >= quorum) return null;
+  return `Commits hang now for ${timeoutMs / 1_000} s, and then succeed unprotected: ${lackOf(semiSync)}`;
+}
+
+/** Returns a warning if the server has stopped waiting. */
+export function riskOf(semiSync: SemiSync): string | null {
+  const { quorum, counters } = semiSync;
+  if (quorum === 0 || counters.isWaiting) return null;
+  const next =
+    counters.replicas < quorum ? lackOf(semiSync) : 'it waits again when its replicas have caught up. Check why they are behind.';
+  return `Commits are unprotected now, because the server has stopped waiting for replicas: ${next}`;
+}
+
+function lackOf({ quorum, counters: { replicas }, prefix }: SemiSync): string {
+  const setting = `rpl_semi_sync_${prefix.includes('source') ? 'replica' : 'slave'}_enabled = ON`;
+  const connected = `${replicas === 0 ? 'none' : `only ${replicas}`} ${replicas > 1 ? 'are' : 'is'} connected`;
+  return `it needs ${count(quorum, 'semi-synchronous replica')}, and ${connected}. Start ${quorum - replicas} more with ${setting}.`;
+}
+
+export function remarksOn({ quorum, counters, prefix }: SemiSync): readonly string[] {
+  if (quorum === 0) return [];
+  const counter = (name: string): string => `R${prefix.slice(1)}${name}`;
+  return [
+    `every commit of this server waits for ${count(quorum, 'replica')}, so quorum 0 is a commit minus the wait that the server reports ` +
+      `(${counter('tx_wait_time')})`,
+    quorum > 1 && `the server does not report when fewer replicas had a commit, so lower quorums show the latency of quorum ${quorum}`,
+    counters.unprotected > 0 &&
+      `${count(counters.unprotected, 'commit')} succeeded without the acknowledgement of a replica (${counter('no_tx')})`,
+  ].filter((line) => line !== false);
+}
+
+function withoutPrefix(values: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
+  return new Map([...values].filter(([name]) => PREFIX.test(name)).map(([name, value]) => [name.replace(PREFIX, ''), value]));
+}

@@ -1,0 +1,110 @@
+/** Reads what an existing MariaDB or MySQL is like, and changes nothing. */
+import { KvctlError } from '../../../lib/errors.ts';
+import { isAtLeast } from '../../../lib/program-version.ts';
+import type { Ms } from '../../../lib/units.ts';
+import type { Address } from '../../address.ts';
+import { type FoundDatabase, NAME } from '../../existing.ts';
+import { traitsOf } from '../../traits.ts';
+import { type Connection, hasErrno } from '../connection.ts';
+import { type Dialect, dialectOf, type ReplicaStatus } from './dialect.ts';
+import { type FoundReplica, findReplicas, NO_PRIVILEGE, type Primary, parsePlaces } from './find-replicas.ts';
+import type { Login } from './login.ts';
+import { leftoversOn } from './scratch-table.ts';
+import { outageOf, remarksOn, riskOf, semiSyncOf } from './semi-sync.ts';
+
+export interface Survey {
+  readonly found: FoundDatabase;
+  readonly dialect: Dialect;
+  readonly account: string;
+  readonly replicas: readonly FoundReplica[];
+}
+
+/** The oldest versions that have all statements and privileges that are used here. */
+const LEAST = { mariadb: '10.6', mysql: '8.0.26' } as const;
+const VARIABLES = ['version', 'server_id', 'server_uuid', 'gtid_mode', 'read_only', 'log_bin'];
+/** A longer way to the primary is mentioned, because it makes the replicas look slower than they are. */
+const FAR_MS: Ms = 3;
+const PINGS = 5;
+
+/** Throws `usage`, and `not_ready` for a server that takes no writes or is too old. The caller closes the replicas. */
+export async function survey(connection: Connection, login: Login, address: Address): Promise<Survey> {
+  const typed = address.options.get('replicas');
+  const named = typed === undefined ? null : parsePlaces(typed);
+  const variables = await connection.show(`global variables where variable_name in ('${VARIABLES.join(`', '`)}')`);
+  const dialect = dialectOf(variables);
+  const version = requireUsable(variables, dialect, address);
+  const account = await accountOf(connection);
+  const primary: Primary = { connection, login, dialect, account, serverId: Number(variables.get('server_id')) };
+  const semiSync = await semiSyncOf(connection);
+  const leftovers = await leftoversOn(connection);
+  const distanceMs = await roundTripOf(connection);
+  const obstacle = await logObstacleOf(primary, variables);
+  const { replicas, remarks } = obstacle === null ? await findReplicas(primary, named) : { replicas: [], remarks: [obstacle] };
+  const far =
+    `the primary is ${Math.round(distanceMs)} ms away, and the times of the replicas include their way to this machine: ` +
+    'run kvctl near the primary to leave that out';
+  const found: FoundDatabase = {
+    engine: dialect.name,
+    version,
+    address: address.shown,
+    replicas: replicas.map(({ id, name, state }) => ({ id, name, state })),
+    hidesReplicas: remarks.length > 0,
+    settings: semiSync.settings,
+    limits: [...remarks, ...remarksOn(semiSync), ...(distanceMs > FAR_MS && replicas.length > 0 ? [far] : []), ...leftovers],
+    outage: outageOf(semiSync),
+    waitsFor: semiSync.quorum,
+    ...(semiSync.quorum > 0 ? { alwaysWaits: true } : {}),
+    risk: riskOf(semiSync),
+    makes: `a table ${NAME}_…, which the server drops when the run ends or is killed`,
+    space: null,
+  };
+  return { found, dialect, account, replicas };
+}
+
+/** Returns the name of the server with its version. */
+function requireUsable(variables: ReadonlyMap<string, string>, { name }: Dialect, { shown }: Address): string {
+  const { title } = traitsOf(name);
+  const number = (variables.get('version') ?? '').replace(/-.*/, '');
+  if (!isAtLeast(number, LEAST[name]))
+    throw new KvctlError('not_ready', `${shown}: expected ${title} ${LEAST[name]} or newer, got ${number}`);
+  if (variables.get('read_only') !== 'OFF')
+    throw new KvctlError('not_ready', `${shown} is read-only, as replicas are: name the server that takes the writes`);
+  return `${title} ${number}`;
+}
+
+async function accountOf(connection: Connection): Promise<string> {
+  const [{ user = '' } = {}] = await connection.query<{ user?: string }>('select current_user() as user');
+  const at = user.lastIndexOf('@');
+  return [user.slice(0, at), user.slice(at + 1)].map((part) => `'${part.replaceAll("'", "''")}'`).join('@');
+}
+
+async function roundTripOf(connection: Connection): Promise<Ms> {
+  const times: Ms[] = [];
+  while (times.length < PINGS) {
+    const startMs = performance.now();
+    await connection.query('do 0');
+    times.push(performance.now() - startMs);
+  }
+  return Math.min(...times);
+}
+
+/** Returns why the writes of a run cannot be followed through the binary log; null if they can, as far as this user sees. */
+async function logObstacleOf(
+  { connection, dialect, login, account }: Primary,
+  variables: ReadonlyMap<string, string>,
+): Promise<string | null> {
+  if (variables.get('log_bin') !== 'ON') return 'the server has no binary log (log_bin), which replicas need, so only quorum 0 is measured';
+  const rows = await connection.query<ReplicaStatus>(dialect.logStatus).catch((error: unknown) => {
+    if (hasErrno(error, NO_PRIVILEGE)) return null;
+    throw error;
+  });
+  if (rows === null) {
+    const needsPosition = dialect.name === 'mysql' && variables.get('gtid_mode') !== 'ON';
+    const grant = `GRANT ${dialect.monitoring} ON *.* TO ${account}`;
+    return needsPosition ? `this user may not see the position of the log, so only quorum 0 is measured: run \`${grant}\`` : null;
+  }
+  const namesIn = (column: string): string[] => `${rows[0]?.[column] ?? ''}`.split(',').filter((name) => name !== '');
+  const only = namesIn('Binlog_Do_DB');
+  const isLogged = only.length > 0 ? only.includes(login.database) : !namesIn('Binlog_Ignore_DB').includes(login.database);
+  return isLogged ? null : `writes to ${login.database} are not replicated, so only quorum 0 is measured: name another database in the URL`;
+}

@@ -1,0 +1,102 @@
+/** A connection that writes to an existing MariaDB or MySQL, one commit at a time. */
+import type { Ms } from '../../../lib/units.ts';
+import type { LoadAnswer, LoadClient } from '../../../store/client/load-client.ts';
+import { type Refusal, timed } from '../../existing.ts';
+import { type Connection, hasErrno, isRejected } from '../connection.ts';
+import type { Dialect, Mark } from './dialect.ts';
+import { LateError, Line } from './line.ts';
+import type { Login } from './login.ts';
+import type { ScratchTable } from './scratch-table.ts';
+import { countersOf, waitBetween } from './semi-sync.ts';
+
+export interface Commit {
+  readonly mark: Mark;
+  /** When the server responded, by `performance.now()`. */
+  readonly endMs: Ms;
+  /** How long the server itself has waited for replicas; null if it has not. */
+  readonly waitMs: Ms | null;
+}
+
+export interface WriterOptions {
+  readonly login: Login;
+  readonly dialect: Dialect;
+  readonly table: ScratchTable;
+  readonly refusal: Refusal;
+  /** On a server whose commits wait for replicas: whether the wait counts for the latency. Null on other servers. */
+  readonly wait: 'included' | 'subtracted' | null;
+  /** Gets each successful write just before its caller does; null if no replica is followed. */
+  readonly onCommit: ((commit: Commit) => void) | null;
+}
+
+/** Of the server, of this user, and of this user's account. */
+const TOO_MANY_CONNECTIONS = [1040, 1203, 1226];
+/** The table was dropped because a connection broke, or the statement met a deadlock. The next write can succeed. */
+const PASSING = [1146, 1213];
+
+export class MariadbWriter implements LoadClient {
+  readonly #options: WriterOptions;
+  readonly #line: Line;
+
+  constructor(options: WriterOptions) {
+    this.#options = options;
+    this.#line = new Line(async () => {
+      const connection = await options.login.toPrimary();
+      // The default of the server may be another, and then nothing would be committed.
+      await connection.query('set autocommit = 1');
+      return connection;
+    });
+  }
+
+  async open(): Promise<void> {
+    await this.get('');
+  }
+
+  put(key: string, valueText: string): Promise<LoadAnswer> {
+    return this.#answer(async (primary, table) => {
+      const { dialect, wait, onCommit } = this.#options;
+      // A write that changed nothing would not be replicated.
+      const text = `insert into ${table} values (?, ?, 1) on duplicate key update value = ?, writes = writes + 1`;
+      const before = wait === null ? null : await countersOf(primary);
+      const answer = await timeOf(() => primary.execute(text, [key, valueText, valueText]));
+      const mark = onCommit === null ? null : await dialect.markOf(primary);
+      const after = wait === null ? null : await countersOf(primary);
+      const waitMs = before === null || after === null ? null : waitBetween(before, after);
+      const ownWaitMs = waitMs === null ? null : Math.min(waitMs, answer.endMs - answer.startMs);
+      if (mark !== null) onCommit?.({ mark, endMs: answer.endMs, waitMs: ownWaitMs });
+      if (wait === 'subtracted') return { ...answer, endMs: answer.endMs - (ownWaitMs ?? 0) };
+      // After its timeout the server reports success without a replica.
+      return after?.isWaiting === false ? { ...answer, ok: false, status: 0, error: 'quorum_not_met' } : answer;
+    });
+  }
+
+  get(key: string): Promise<LoadAnswer> {
+    return this.#answer((primary, table) => timeOf(() => primary.execute(`select value from ${table} where name = ?`, [key])));
+  }
+
+  async close(): Promise<void> {
+    this.#line.close();
+  }
+
+  /** Never rejects. An error that would come again ends the run. */
+  async #answer(work: (primary: Connection, table: string) => Promise<LoadAnswer>): Promise<LoadAnswer> {
+    const { table, refusal, wait } = this.#options;
+    const startMs = performance.now();
+    try {
+      const name = await table.name();
+      return await this.#line.use((primary) => work(primary, name));
+    } catch (error) {
+      const isFull = hasErrno((error as Error).cause, ...TOO_MANY_CONNECTIONS);
+      if (isFull) refusal.refuse(error as Error, '; open fewer connections with --concurrency or --rate');
+      if (isRejected(error) && !PASSING.includes(error.errno)) refusal.refuse(error);
+      const code = error instanceof LateError && wait === 'included' ? 'quorum_not_met' : 'unreachable';
+      return { ...(await timed(async () => ({ error: code }))), startMs };
+    }
+  }
+}
+
+/** Times one statement, without the questions before and after it. Rejects if the statement does. */
+async function timeOf(run: () => Promise<unknown>): Promise<LoadAnswer> {
+  const startMs = performance.now();
+  await run();
+  return { ...(await timed(async () => ({}))), startMs };
+}

@@ -1,0 +1,136 @@
+/**
+ * Makes a MariaDB that kvctl started the primary or a replica. Each function can be repeated after it was interrupted.
+ *
+ * The transactions of an epoch are numbered after all of earlier ones, so a GTID never means two transactions, and the number of
+ * a server's last one is its position in the log.
+ */
+import { EPOCH_SIZE } from '../engine.ts';
+import type { Connection } from './connection.ts';
+import { USERS } from './schema.ts';
+
+/** What a server reports about its replication. */
+export interface Role {
+  readonly isReadOnly: boolean;
+  /** The number of the last transaction that it has committed, and of the last that it has received. */
+  readonly position: number;
+  readonly received: number;
+  /** Null for a server that follows no other. */
+  readonly link: ReplicaLink | null;
+}
+
+export interface ReplicaLink {
+  readonly port: number;
+  /** `rejected`: the source lacks the last transaction of this replica. `failed`: it could not apply one. */
+  readonly state: 'streaming' | 'connecting' | 'stopped' | 'rejected' | 'failed';
+  /** Empty if there is none. */
+  readonly error: string;
+}
+
+interface SlaveStatus {
+  readonly Master_Port: number;
+  readonly Master_Log_File: string;
+  readonly Slave_IO_Running: string;
+  readonly Slave_SQL_Running: string;
+  readonly Last_IO_Error: string;
+  readonly Last_SQL_Error: string;
+  readonly Gtid_IO_Pos: string;
+}
+
+interface Positions {
+  readonly isReadOnly: number;
+  readonly logged: string;
+  readonly applied: string;
+}
+
+/** The number of this error, 1236, also stands for a log that cannot be read. */
+const REJECTED = /not in the master's binlog|missing the GTID/;
+/** How long a replica may take to apply what it has received, in s. */
+const APPLY_S = 20;
+
+export async function roleOf(server: Connection): Promise<Role> {
+  const [status] = await server.query<SlaveStatus>('show slave status');
+  const text = 'select @@read_only + 0 as isReadOnly, @@gtid_binlog_pos as logged, @@gtid_slave_pos as applied';
+  const [{ isReadOnly, logged, applied }] = (await server.query<Positions>(text)) as [Positions];
+  const position = numberOf(status === undefined ? logged : applied);
+  if (status === undefined) return { isReadOnly: isReadOnly === 1, position, received: position, link: null };
+  // A replica discards what it has not applied when both of its threads start again.
+  const pending = status.Slave_SQL_Running === 'Yes' ? numberOf(status.Gtid_IO_Pos) : 0;
+  const link = { port: status.Master_Port, state: stateOf(status), error: status.Last_SQL_Error || status.Last_IO_Error };
+  return { isReadOnly: isReadOnly === 1, position, received: Math.max(position, pending), link };
+}
+
+function stateOf(status: SlaveStatus): ReplicaLink['state'] {
+  if (status.Slave_SQL_Running === 'No') return status.Last_SQL_Error === '' ? 'stopped' : 'failed';
+  if (status.Slave_IO_Running === 'No') return REJECTED.test(status.Last_IO_Error) ? 'rejected' : 'stopped';
+  // The source names its file after it has accepted the position of the replica.
+  return status.Slave_IO_Running === 'Yes' && status.Master_Log_File !== '' ? 'streaming' : 'connecting';
+}
+
+function numberOf(gtid: string): number {
+  return Number(gtid.split('-').at(-1));
+}
+
+/** Opens a server for writes, after it has applied all that it has received: it may have acknowledged that. */
+export async function becomePrimary(server: Connection, epoch: number, quorum: number): Promise<void> {
+  await server.query('stop slave io_thread');
+  await applyReceived(server);
+  await server.query('stop slave');
+  await server.query('reset slave all');
+  await setQuorum(server, 0);
+  const first = (epoch - 1) * EPOCH_SIZE;
+  if ((await roleOf(server)).position < first) await server.query('set gtid_seq_no = ?', [first]);
+  await server.query('alter sequence kv_seq restart with ?', [first + ((await headOf(server)) % EPOCH_SIZE)]);
+  // The first number takes a commit of its own, for which no write should wait.
+  await server.query('do nextval(kv_seq)');
+  await setQuorum(server, quorum);
+  await server.query('set global read_only = 0');
+}
+
+async function applyReceived(server: Connection): Promise<void> {
+  const { position, received } = await roleOf(server);
+  if (position >= received) return;
+  const [row] = await server.query<{ result: number }>('select master_gtid_wait(?, ?) as result', [`0-0-${received}`, APPLY_S]);
+  if (row?.result !== 0) throw new Error(`it has not applied its relay log within ${APPLY_S} s`);
+}
+
+/** Returns the number of the newest write that a server shows. */
+export async function headOf(server: Connection): Promise<number> {
+  const [row] = await server.query<{ head: number | null }>('select max(seq) as head from kv');
+  return row?.head ?? 0;
+}
+
+export async function setQuorum(server: Connection, quorum: number): Promise<void> {
+  await server.query('set global rpl_semi_sync_master_enabled = ?', [quorum]);
+}
+
+/** Ends the writes of a primary. Commits that wait for a replica return first, because they would hold up the change. */
+export async function stepDown(server: Connection): Promise<void> {
+  await setQuorum(server, 0);
+  await server.query('set global read_only = 1');
+}
+
+/** Lets a server follow the one behind a port, from its own last transaction on. */
+export async function becomeReplica(server: Connection, port: number, password: string): Promise<void> {
+  await stepDown(server);
+  await server.query('stop slave');
+  await server.query('reset slave all');
+  await server.query('set global gtid_slave_pos = @@gtid_binlog_pos');
+  const source = `master_host = '127.0.0.1', master_port = ?, master_user = ?, master_password = ?, master_ssl = 0`;
+  await server.query(`change master to ${source}, master_use_gtid = slave_pos, master_connect_retry = 1`, [port, USERS.replica, password]);
+  await resume(server);
+}
+
+/** Starts the threads of a replica that do not run. */
+export async function resume(server: Connection): Promise<void> {
+  // As an option of the server, this would make some versions cut the log of a primary that recovers from a crash.
+  await server.query('set global rpl_semi_sync_slave_enabled = 1');
+  await server.query('start slave');
+}
+
+/** Deletes the rows and the log of a replica, which then gets all transactions of its source again. */
+export async function forget(server: Connection): Promise<void> {
+  await server.query('stop slave');
+  await server.query('set statement sql_log_bin = 0 for truncate kv');
+  await server.query('reset master');
+  await server.query('reset slave all');
+}

@@ -1,0 +1,31 @@
+/** The users and the table of a MariaDB that kvctl starts. All users have the cluster's token as their password. */
+
+export const DATABASE = 'kvctl';
+
+export const USERS = {
+  /** Changes the role of a server. */
+  admin: 'root',
+  /** Reads and writes rows. Unlike the administrator, it cannot write to a server that is read-only. */
+  client: 'kvctl',
+  /** A replica that stops ends a connection of this user by its number, which another primary may have given to another one. */
+  replica: 'replica',
+} as const;
+
+/**
+ * Returns the statements that each server runs when it starts, one per line. They bypass the binary log, so that all servers
+ * begin with the same empty one. A larger cache of the sequence means fewer commits of its own, each of which waits for a replica.
+ */
+export function startStatements(token: string): string {
+  const account = (user: string): string => `${user}@'127.0.0.1'`;
+  const statements = [
+    'set sql_log_bin = 0',
+    ...Object.values(USERS).map((user) => `create or replace user ${account(user)} identified by '${token}'`),
+    `grant all on *.* to ${account(USERS.admin)}`,
+    `grant select, insert, update on ${DATABASE}.* to ${account(USERS.client)}`,
+    `grant replication slave on *.* to ${account(USERS.replica)}`,
+    `create database if not exists ${DATABASE}`,
+    `create sequence if not exists ${DATABASE}.kv_seq minvalue 0 cache 1000000`,
+    `create table if not exists ${DATABASE}.kv (name varbinary(1024) primary key, value longblob, seq bigint not null, existed bool not null)`,
+  ];
+  return statements.map((statement) => `${statement};\n`).join('');
+}
