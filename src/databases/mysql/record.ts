@@ -40,7 +40,9 @@ export const mysql: MeasuredRecord = {
     ],
     writes: 'rows of a table kvctl_bench_…, which the server drops when the run ends.',
     forecast: 'Each replica reports when it has received a write, and a semi-synchronous commit waits that long.',
-    stages: 'Medians. A commit waits until a replica has received it, and not until readers see it there ("replayed").',
+    stages:
+      'Medians. A commit waits until a replica has received it, and not until readers see it there ("replayed"), ' +
+      'which a replica without GTIDs reports only at its next checkpoint.',
     level: 'semi_sync',
     surprises: [
       'After rpl_semi_sync_source_timeout (10 s by default), a commit of MySQL succeeds without its replicas and without a warning, ' +

@@ -37,7 +37,7 @@ export class Login {
   /** Throws `usage`, and `io` for a file that cannot be read. */
   constructor({ host, port, user, password, database, options, shown }: Address) {
     if (database === null) {
-      const example = 'like mysql://bench@db1.internal/test';
+      const example = 'like mysql://db1.internal/test';
       throw new KvctlError('usage', `--database: expected the name of a database in which the run may create a table, ${example}`);
     }
     const file = readOptionFile();
