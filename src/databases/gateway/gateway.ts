@@ -17,6 +17,7 @@ import {
   type AcknowledgedWrite,
   type Engine,
   type EngineStanding,
+  type EngineWritten,
   EPOCH_SIZE,
   formatSeq,
   isRefused,
@@ -26,6 +27,7 @@ import {
 import { quorumLimit, traitsOf } from '../traits.ts';
 import type { Network } from './network.ts';
 import { pidIn } from './owners.ts';
+import { Trace, type TracedFollower } from './trace.ts';
 
 export interface GatewayConfig {
   readonly engine: EngineName;
@@ -60,6 +62,7 @@ export class Gateway {
   readonly config: GatewayConfig;
   readonly engine: Engine;
   readonly network: Network;
+  readonly trace = new Trace();
   /** 1 for the first primary, one more for each that was promoted. */
   epoch: number;
   /** Whether the primary takes writes: not before it has started, and not while another node is promoted. */
@@ -327,9 +330,14 @@ export class Gateway {
     const timeoutMs = clientMs ?? this.config.quorumTimeoutMs;
     const epoch = this.epoch;
     this.waiting += 1;
-    const written = await this.engine.write({ key, value, quorum: required, timeoutMs, ...(ifSeq !== null && { ifSeq }) }).finally(() => {
+    const traceEnd = this.trace.begin(required, () => this.#tracedFollowers());
+    let written: EngineWritten | undefined;
+    try {
+      written = await this.engine.write({ key, value, quorum: required, timeoutMs, ...(ifSeq !== null && { ifSeq }) });
+    } finally {
       this.waiting -= 1;
-    });
+      traceEnd(written?.seq ?? null, written?.unmet === null && epoch === this.epoch);
+    }
     this.network.writes += 1;
     // Replicas may have confirmed it to the old primary without the new one.
     if (written.unmet === null && epoch === this.epoch) return { ...written, required, floorMs: this.network.floorMs(required) };
@@ -344,6 +352,15 @@ export class Gateway {
       required,
       version: seq === null ? null : formatSeq(seq),
     });
+  }
+
+  #tracedFollowers(): readonly TracedFollower[] {
+    const followers = this.config.members.map(({ id }, node) => ({ id, node })).filter(({ node }) => node !== this.engine.primary);
+    return followers.map(({ id, node }) => ({
+      id,
+      delayMs: this.network.delayOf(node),
+      head: async () => (await this.standing(node)).head,
+    }));
   }
 
   /** Whether a read at this node shows nothing that was not acknowledged; null if that is unknown. */

@@ -22,6 +22,7 @@ import { keyInUrl } from '../../store/api/key.ts';
 import { integerParameter, parseQuery, READ_MODES, wordParameter } from '../../store/api/query.ts';
 import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import { parseWriteBody } from '../../store/api/value.ts';
+import { parseVersion } from '../../store/core/version.ts';
 import { PROOF_PATH, Prover } from '../../store/introduction/proof.ts';
 import { nativeErrorFormat, sendError } from '../../store/node/answer.ts';
 import { authorizer, hostChecker, needsToken, proofFor } from '../../store/node/auth.ts';
@@ -31,7 +32,7 @@ import { inOrder } from '../../store/node/in-order.ts';
 import { METRICS_TYPE } from '../../store/node/metrics.ts';
 import { parseBody } from '../../store/node/routes/body.ts';
 import { ignoredMembers, MAX_TIMEOUT_MS, parseWriteOptions } from '../../store/node/routes/write.ts';
-import { formatSeq } from '../engine.ts';
+import { EPOCH_SIZE, formatSeq } from '../engine.ts';
 import { dumpText, itemText, listRows } from './dump.ts';
 import { type Gateway, OWN_STANDING_MS } from './gateway.ts';
 import { promote } from './promotion.ts';
@@ -237,9 +238,14 @@ function addAdministration({ router, gateway, node, id, bodies }: Routed): void 
     context.body = { node: id, epoch: gateway.epoch, head, replicas } satisfies z.infer<typeof replicaStatusAnswer>;
   });
 
-  /** An engine does not tell when each replica had which write. */
+  /** The trace is exact enough only for watching, which is what `stride` is for. Measurements get none. */
   router.get('/admin/trace', (context) => {
-    context.body = { now_ms: performance.now(), items: [], next: null } satisfies TraceAnswer;
+    const { since = '0.0', stride } = parseQuery(context.querystring, ['since', 'limit', 'stride']);
+    const version = parseVersion(since);
+    if (version === null) throw new KvctlError('bad_request', `expected since to be a version like 1.42, got ${JSON.stringify(since)}`);
+    const seq = (version.epoch - 1) * EPOCH_SIZE + version.seq;
+    const items = stride === undefined ? [] : gateway.trace.sample(seq, integerParameter('stride', stride, 1, EPOCH_SIZE));
+    context.body = { now_ms: performance.now(), items, next: null } satisfies TraceAnswer;
   });
 
   router.post('/admin/promote', async (context) => {

@@ -55,11 +55,11 @@ select key, value, seq::float8 from kv where key > $1 and key >= $2 and starts_w
 const TABLE = `
 create sequence if not exists kv_seq;
 create table if not exists kv (key text primary key, value text, seq bigint not null)`;
-/** The number is taken after the row was locked, so that the numbers of a key are in the order of its writes. */
+/** The numbers of a key are in the order of its writes: one that was overtaken while it waited for the row takes another number. */
 const WRITE = `
 with before as (select value is not null as existed from kv where key = $1)
 insert into kv values ($1, $2, nextval('kv_seq'))
-on conflict (key) do update set value = excluded.value, seq = nextval('kv_seq')
+on conflict (key) do update set value = excluded.value, seq = case when excluded.seq > kv.seq then excluded.seq else nextval('kv_seq') end
 returning seq::float8, coalesce((select existed from before), false) as existed`;
 
 /** The oldest file of the log, without its timeline, and the size of each. */

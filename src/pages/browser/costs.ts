@@ -7,6 +7,7 @@ import { expectedKth } from '../../bench/measure/order-statistic.ts';
 import type { ShownCluster, ShownWrite } from '../../cluster/watch/line.ts';
 import { answerTime } from '../../cluster/watch/trace.ts';
 import { reachedFrom } from '../../cluster/watch/trouble.ts';
+import { quorumLimit, traitsOf } from '../../databases/traits.ts';
 import { type Distribution, quantileOf } from '../../lib/distribution.ts';
 import { survivedFailures } from '../../lib/majority.ts';
 import type { Ms } from '../../lib/units.ts';
@@ -35,13 +36,15 @@ const LATE_MS: Ms = 500;
 /** Part of the writes that must have had enough acks. The mean over fewer would leave out the slow ones. */
 const ENOUGH = 0.95;
 
-/** Returns the costs of the quorums 0 to N, for N followers. */
+/** Returns the costs of the quorums from 0 to the highest one of the cluster. */
 export function costsOf(feed: Feed, cluster: ShownCluster): readonly Cost[] {
   const followers = followersOf(cluster);
   const there = reachedFrom(cluster);
   const ids = there.map(({ id }) => id);
   const writes = countedWrites(feed);
-  return Array.from({ length: followers.length + 1 }, (_, quorum) => {
+  const { most } = quorumLimit(cluster.store, followers.length);
+  const needsMajority = traitsOf(cluster.store).successor !== 'any';
+  return Array.from({ length: most + 1 }, (_, quorum) => {
     const isPossible = quorum <= there.length;
     const taken = writes.map((write) => answerTime(write, quorum)).filter(Number.isFinite);
     const isMeasured = isPossible && taken.length > 0 && taken.length >= writes.length * ENOUGH;
@@ -51,7 +54,7 @@ export function costsOf(feed: Feed, cluster: ShownCluster): readonly Cost[] {
       measuredMs: isMeasured ? mean(taken) : null,
       drawnMs: isMeasured ? mean(writes.map((write) => drawnDelay(write, ids, quorum))) : null,
       predictedMs: predictedMs(cluster, quorum),
-      survives: survivedFailures(quorum, followers.length),
+      survives: survivedFailures(quorum, followers.length, needsMajority),
     };
   });
 }

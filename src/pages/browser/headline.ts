@@ -3,6 +3,7 @@
 import { nodesOf } from '../../cluster/watch/action.ts';
 import type { ShownCluster, ShownNode } from '../../cluster/watch/line.ts';
 import { bringBack, isThere, type Remedy, type Return, troubleOf } from '../../cluster/watch/trouble.ts';
+import { quorumLimit, traitsOf } from '../../databases/traits.ts';
 import { meanOf } from '../../lib/distribution.ts';
 import { majorityOf } from '../../lib/majority.ts';
 import { capitalised, count, list } from '../../lib/text.ts';
@@ -188,7 +189,7 @@ function newsOfLoss(feed: Feed, began: { readonly atMs: Ms; readonly cluster: Sh
   const told = `${lost === 1 ? 'It was' : 'They were'} acknowledged while the quorum was ${list(needs.map(String))}.`;
   const reason = `Only ${holdersOf(gone, began.cluster)} had ${them}. The new leader removes ${them} there after a restart. ${told}`;
   const quorum = 1 + Math.max(...needs, ...gone.map(({ copies }) => copies));
-  const isPossible = quorum < began.cluster.nodes.length;
+  const isPossible = quorum <= quorumLimit(began.cluster.store, began.cluster.nodes.length - 1).most;
   return { ...alarm(finding, reason), wayOut: { beforeMs: beforeLoss(feed, gone), quorum: isPossible ? quorum : null } };
 }
 
@@ -286,8 +287,9 @@ function theCost({ feed, cluster, costs, source }: FactsOfCluster): PageHeadline
       'It is acknowledged as soon as the leader ' +
         `and the ${quorum === 1 ? 'fastest follower' : `${quorum} fastest followers`} have stored it.`,
     );
-  if (drawnMs < 0.05) return calm(finding, 'No delay is simulated. All of this time is the cost of kvctl and of this machine.');
-  return calm(finding, `The delays alone take ${ms(drawnMs)} ms of it; kvctl adds ${ms(Math.max(0, measuredMs - drawnMs))} ms.`);
+  const { title } = traitsOf(cluster.store);
+  if (drawnMs < 0.05) return calm(finding, `No delay is simulated. All of this time is the cost of ${title} and of this machine.`);
+  return calm(finding, `The delays alone take ${ms(drawnMs)} ms of it; ${title} adds ${ms(Math.max(0, measuredMs - drawnMs))} ms.`);
 }
 
 function sidesOf(cluster: ShownCluster) {

@@ -183,10 +183,11 @@ async function chooseCluster(
       const why = `cluster "${clusterName}" runs already, ${failoverMsOf(state) === 0 ? 'without it' : `with ${failoverMsOf(state)}ms`}`;
       throw usage(`--failover: ${why}: leave the option away, or stop the cluster first with \`kvctl down${nameOption(clusterName)}\``);
     }
-    if (traitsOf(state.spec.store).hasGateway) {
-      const why = `${traitsOf(state.spec.store).title} does not tell when each replica had which write`;
-      throw usage(`expected a cluster of kvctl's own nodes, because ${why}: choose another one with --name`);
-    }
+    const { title, onlyQuorum } = traitsOf(state.spec.store);
+    if (onlyQuorum !== null)
+      throw usage(
+        `expected a cluster whose quorum can be chosen, but ${title} always waits for a majority: choose another one with --name`,
+      );
     return { name: clusterName, isOwn: false, find: () => readState(clusterPaths(clusterName)) };
   }
   // A stopped cluster has data that its owner may still need.

@@ -1,0 +1,138 @@
+/**
+ * The trace of a database for the dashboard: the writes that passed the gateway, and when each follower had them.
+ *
+ * A database does not report that, so the followers are polled, and only while a dashboard asks for the trace. The times are
+ * therefore late by up to `POLL_MS`. A write appears when it has ended, because its version is not known before.
+ */
+import { pause } from '../../io/wait.ts';
+import type { Ms } from '../../lib/units.ts';
+import type { TraceItem } from '../../store/api/api.ts';
+import { EPOCH_SIZE, formatSeq } from '../engine.ts';
+
+export interface TracedFollower {
+  readonly id: string;
+  readonly delayMs: Ms;
+  /** Returns the number of the newest write that it shows. */
+  readonly head: () => Promise<number>;
+}
+
+/** Notes the result of a write; `seq` is null if it has none. */
+export type EndOfWrite = (seq: number | null, isAcknowledged: boolean) => void;
+
+interface TracedWrite {
+  readonly seq: number;
+  readonly atMs: Ms;
+  readonly endMs: Ms;
+  readonly need: number;
+  readonly isAcknowledged: boolean;
+  readonly followers: readonly TracedFollower[];
+}
+
+/** When a follower was first seen with this head. */
+interface Sighting {
+  readonly head: number;
+  readonly atMs: Ms;
+}
+
+const POLL_MS = 20;
+/** The pause after a slow answer is this many times as long, so that polling takes little of a server's time. */
+const REST = 3;
+/** Writes are traced for this long after the last request for the trace, and kept for this long. */
+const KEPT_MS = 10_000;
+/** How long an acknowledged write is held back until the followers that acknowledged it have applied it. */
+const APPLY_MS = 500;
+
+export class Trace {
+  #writes: TracedWrite[] = [];
+  /** The writes that are under way, the oldest first. */
+  readonly #open = new Set<{ readonly atMs: Ms }>();
+  readonly #sightings = new Map<string, Sighting[]>();
+  readonly #polled = new Set<string>();
+  #askedMs = Number.NEGATIVE_INFINITY;
+  #newest = 0;
+
+  begin(need: number, followersOf: () => readonly TracedFollower[]): EndOfWrite {
+    const atMs = performance.now();
+    if (atMs - this.#askedMs > KEPT_MS) return () => undefined;
+    const open = { atMs };
+    const followers = followersOf();
+    this.#open.add(open);
+    for (const follower of followers) void this.#poll(follower);
+    return (seq, isAcknowledged) => {
+      this.#open.delete(open);
+      if (seq === null) return;
+      this.#newest = Math.max(this.#newest, seq);
+      this.#writes.push({ seq, atMs, endMs: performance.now(), need, isAcknowledged, followers });
+    };
+  }
+
+  /** Returns the writes after `since` whose number in their epoch is a multiple of `stride`, the oldest first. */
+  sample(since: number, stride: number): TraceItem[] {
+    const nowMs = performance.now();
+    this.#askedMs = nowMs;
+    this.#writes = this.#writes.filter(({ endMs }) => nowMs - endMs < KEPT_MS);
+    const wanted = this.#writes.filter(({ seq }) => seq > since && (seq % EPOCH_SIZE) % stride === 0).sort((a, b) => a.seq - b.seq);
+    // A reader ignores a write that comes after a newer one, so none is given before all that began earlier.
+    const [oldest] = this.#open;
+    const items: TraceItem[] = [];
+    for (const write of wanted) {
+      const acks = write.followers.map(({ id }) => this.#ackOf(id, write));
+      const lacksAcks = write.isAcknowledged && acks.filter(Number.isFinite).length < write.need && nowMs - write.endMs < APPLY_MS;
+      if (lacksAcks || write.atMs > (oldest?.atMs ?? nowMs)) break;
+      items.push(itemOf(write, acks));
+    }
+    return items;
+  }
+
+  /** Returns Infinity if the follower was not seen with the write. */
+  #ackOf(id: string, { seq, atMs }: TracedWrite): Ms {
+    const first = this.#sightings.get(id)?.find(({ head }) => head >= seq);
+    // A follower with writes of a later epoch may have given this one up.
+    const isSameEpoch = first !== undefined && Math.floor(first.head / EPOCH_SIZE) === Math.floor(seq / EPOCH_SIZE);
+    return isSameEpoch ? Math.max(0, first.atMs - atMs) : Number.POSITIVE_INFINITY;
+  }
+
+  /** Asks a follower as long as it may lack a write. */
+  async #poll({ id, head: headOf }: TracedFollower): Promise<void> {
+    if (this.#polled.has(id)) return;
+    this.#polled.add(id);
+    let last = 0;
+    while ((this.#open.size > 0 || last < this.#newest) && performance.now() - this.#askedMs < KEPT_MS) {
+      const askedMs = performance.now();
+      const head = await headOf().catch(() => last);
+      const atMs = performance.now();
+      const kept = (this.#sightings.get(id) ?? []).filter((sighting) => atMs - sighting.atMs < 3 * KEPT_MS);
+      if (head !== last) this.#sightings.set(id, [...kept, { head, atMs }]);
+      last = head;
+      await pause(Math.max(POLL_MS, REST * (atMs - askedMs)));
+    }
+    this.#polled.delete(id);
+  }
+}
+
+/** The followers that were seen first have acknowledged the write before it ended, and the leader had it one delay before them. */
+function itemOf({ seq, atMs, endMs, need, isAcknowledged, followers }: TracedWrite, acks: readonly Ms[]): TraceItem {
+  const endedMs = endMs - atMs;
+  const lastNeededMs = isAcknowledged ? (acks.toSorted((a, b) => a - b)[need - 1] ?? 0) : 0;
+  const times = followers.map(({ id, delayMs }, index) => {
+    const seenMs = acks[index] as Ms;
+    const ackedMs = Number.isFinite(seenMs) && seenMs <= lastNeededMs ? Math.min(seenMs, endedMs) : seenMs;
+    return { id, delayMs, ackedMs };
+  });
+  // The end of a failed write shows only how long it has waited.
+  const latestMs = isAcknowledged ? endedMs : 0;
+  const storedMs = Math.max(0, Math.min(latestMs, ...times.map(({ delayMs, ackedMs }) => ackedMs - delayMs)));
+  const entries = times.map(({ id, delayMs, ackedMs }) => {
+    const knownMs = Number.isFinite(ackedMs) ? ackedMs : null;
+    return [id, { delay_ms: delayMs, sent_ms: knownMs, acked_ms: knownMs }] as const;
+  });
+  return {
+    version: formatSeq(seq),
+    at_ms: atMs,
+    need,
+    stored_ms: storedMs,
+    ended: isAcknowledged ? 'ok' : 'quorum_not_met',
+    ended_ms: endedMs,
+    followers: Object.fromEntries(entries),
+  };
+}
