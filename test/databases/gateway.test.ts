@@ -73,7 +73,7 @@ async function start(name: EngineName): Promise<readonly string[]> {
   return urls;
 }
 
-test.for<EngineName>(['redis', 'postgres', 'etcd'])('%s.txt', { timeout: 60_000 }, async (name, ctx) => {
+test.for<EngineName>(['redis', 'postgres', 'etcd', 'mariadb'])('%s.txt', { timeout: 60_000 }, async (name, ctx) => {
   requireEngine(ctx, name);
   const urls = await start(name);
   await expectPlay(`test/databases/plays/${name}.txt`, async (input) => {

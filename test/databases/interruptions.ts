@@ -6,12 +6,28 @@ import { Link } from '../../src/databases/gateway/link.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import { finished, type Home } from '../cli/kvctl.ts';
 import { freePorts } from '../cluster/sandbox.ts';
-import { type OwnPostgres, PASSWORD, startPostgres } from './own-postgres.ts';
+import type { OwnPostgres } from './own-postgres.ts';
 
 const KINDS = ['Ctrl-C', 'dead standby', 'broken connection', 'killed', 'changed setting', 'failover'] as const;
 /** Runs last longer than this, so that most are hit while they write. */
 const LONGEST_MS = 4_000;
-const NAMES = "alter system set synchronous_standby_names = 'FIRST 1 (near)'";
+
+// KVCTL_ROUNDS=50 runs more of them, and KVCTL_SEED begins with another seed.
+export const SEEDS = Array.from({ length: Number(process.env.KVCTL_ROUNDS ?? 6) }, (_, i) => Number(process.env.KVCTL_SEED ?? 1) + i);
+
+type Server = Pick<OwnPostgres, 'port' | 'standbyPorts' | 'kill' | 'revive' | 'stop'> & { failOver(standby: number): Promise<unknown> };
+
+export interface Subject {
+  readonly server: Server;
+  /** Starts a primary with one standby. */
+  readonly startOther: () => Promise<Server>;
+  readonly urlOf: (port: number) => string;
+  readonly env: Readonly<Record<string, string>>;
+  /** Makes the commits of `server` wait for a standby, or ends that. */
+  readonly setWaiting: (isWaiting: boolean) => Promise<unknown>;
+  /** Returns what must be as the administrator last set it, of the server on a port. */
+  readonly state: (port: number, isAfter: boolean) => Promise<unknown>;
+}
 
 export interface Round {
   readonly text: string;
@@ -20,23 +36,21 @@ export interface Round {
   readonly output: string;
 }
 
-/** `state` returns what must be as the administrator last set it, of the server on a port. */
-export async function interrupt(server: OwnPostgres, home: Home, seed: number, state: (port: number) => Promise<unknown>): Promise<Round> {
+export async function interrupt({ server, startOther, urlOf, env, setWaiting, state }: Subject, home: Home, seed: number): Promise<Round> {
   const random = new Prng(seed);
   const kind = KINDS[seed % KINDS.length] as (typeof KINDS)[number];
   const afterMs = random.fork('moment').int(LONGEST_MS);
   const hasOwnWrites = random.fork('change').int(4) > 0;
   const standby = random.fork('standby').int(server.standbyPorts.length);
   // A failover ends a server, so it gets one of its own.
-  const target = kind === 'failover' ? await startPostgres({ standbys: { near: 0 } }) : server;
+  const target = kind === 'failover' ? await startOther() : server;
   let port = target.port;
   const link = new Link(await freePorts(1), () => port);
   await link.open();
   try {
-    const url = `postgres://postgres@127.0.0.1:${link.port}/postgres`;
-    const args = ['bench', '--database', url, '--writes', '15', ...(hasOwnWrites ? ['--change-settings'] : [])];
-    let before = await state(port);
-    const child = home.start(args, { env: { PGPASSWORD: PASSWORD } });
+    const args = ['bench', '--database', urlOf(link.port), '--writes', '15', ...(hasOwnWrites ? ['--change-settings'] : [])];
+    let before = await state(port, false);
+    const child = home.start(args, { env });
     const ended = finished(child);
     await Promise.race([ended, new Promise((resolve) => setTimeout(resolve, afterMs))]);
     if (kind === 'Ctrl-C') child.kill('SIGINT');
@@ -44,24 +58,20 @@ export async function interrupt(server: OwnPostgres, home: Home, seed: number, s
     if (kind === 'broken connection') link.reset();
     if (kind === 'dead standby') await target.kill(standby);
     if (kind === 'changed setting') {
-      await target.query(NAMES);
-      await target.query('select pg_reload_conf()');
-      before = await state(port);
+      await setWaiting(true);
+      before = await state(port, false);
     }
     if (kind === 'failover') {
       // The address of the primary leads to the new one, as a virtual IP address does.
       port = target.standbyPorts[0] as number;
-      before = await state(port);
+      before = await state(port, false);
       await target.failOver(0);
       link.reset();
     }
     const { stdout, stderr } = await ended;
     if (kind === 'dead standby') await target.revive(standby);
-    const after = await state(port);
-    if (kind === 'changed setting') {
-      await target.query('alter system reset synchronous_standby_names');
-      await target.query('select pg_reload_conf()');
-    }
+    const after = await state(port, true);
+    if (kind === 'changed setting') await setWaiting(false);
     return { text: `seed ${seed}: ${kind} after ${afterMs} ms, ${args.slice(5).join(' ')}`, before, after, output: stdout + stderr };
   } finally {
     link.close();

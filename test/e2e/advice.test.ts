@@ -9,11 +9,12 @@ import { answerOf } from '../../src/bench/measure/answer.ts';
 import { parseAddress } from '../../src/databases/address.ts';
 import { openExisting } from '../../src/databases/databases.ts';
 import type { Link } from '../../src/databases/gateway/link.ts';
-import { traitsOf } from '../../src/databases/traits.ts';
+import { quorumLimit } from '../../src/databases/traits.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import type { EngineName } from '../../src/store/api/store.ts';
 import { until } from '../cluster/sandbox.ts';
 import { startEtcd } from '../databases/own-etcd.ts';
+import { startMariadb } from '../databases/own-mariadb.ts';
 import { type OwnPostgres, PASSWORD, startPostgres } from '../databases/own-postgres.ts';
 import { PASSWORD as REDIS_PASSWORD, startRedis } from '../databases/own-redis.ts';
 import { requireEngine } from '../support/require.ts';
@@ -83,9 +84,28 @@ async function redisLab(): Promise<Lab> {
   };
 }
 
-const LABS = { postgres: postgresLab, redis: redisLab } as const;
+async function mariadbLab(): Promise<Lab> {
+  const { links, query, set, standbyPorts, failOver, stop } = await startMariadb('mariadb', [0, 0]);
+  onTestFinished(stop);
+  await set('timeout', 600_000);
+  return {
+    links,
+    write: (text, k) => set('enabled', k).then(() => query(`insert into app.writes values ('${text}')`)),
+    shows: async (text, replica) => {
+      const port = replica === null ? undefined : standbyPorts[replica];
+      // A replica acknowledges a commit before it applies it.
+      const [status] = await query<{ Gtid_IO_Pos: string }>('show slave status', port);
+      await query(`do master_gtid_wait('${status?.Gtid_IO_Pos ?? ''}')`, port);
+      return (await query(`select 1 from app.writes where text = '${text}'`, port)).length > 0;
+    },
+    failOver,
+  };
+}
 
-test.for((['postgres', 'redis'] as const).flatMap((store) => [0, 1, 2].map((quorum) => [store, quorum] as const)))(
+const LABS = { postgres: postgresLab, redis: redisLab, mariadb: mariadbLab } as const;
+const quorumsOf = (store: EngineName) => [0, 1, 2].slice(0, quorumLimit(store, 2).most + 1);
+
+test.for((['postgres', 'redis', 'mariadb'] as const).flatMap((store) => quorumsOf(store).map((quorum) => [store, quorum] as const)))(
   '%s at quorum %d: as many can be down, and as many can fail, as the advice says',
   async ([store, quorum], ctx) => {
     requireEngine(ctx, store);
@@ -99,7 +119,7 @@ test.for((['postgres', 'redis'] as const).flatMap((store) => [0, 1, 2].map((quor
       next.isCut = true;
       const late = lab.write('late', quorum);
       expect(await isEnded(late)).toBe(false);
-      expect(await lab.shows('late', null)).toBe(traitsOf(store).withoutQuorum === 'is kept');
+      await expect.poll(() => lab.shows('late', null)).toBe(store !== 'postgres');
       next.isCut = false;
       await late;
     }

@@ -17,7 +17,7 @@ import { requireOrSkip } from '../support/require.ts';
 const STAND_IN = 'kvctl-test-engines';
 /** It has the users, directories and paths of the official images, as far as kvctl uses them. */
 const DOCKERFILE = `FROM node:24-slim
-RUN apt-get update && apt-get install -y --no-install-recommends postgresql redis-server etcd-server
+RUN apt-get update && apt-get install -y --no-install-recommends postgresql redis-server etcd-server mariadb-server
 RUN install -d -o postgres /var/lib/postgresql/data && install -d -o redis /data && ln -s /usr/bin/etcd /usr/local/bin/etcd
 ENV PATH=$PATH:/usr/lib/postgresql/15/bin
 COPY docker-entrypoint.sh /usr/local/bin/
@@ -68,8 +68,8 @@ test.each(ENGINES)('%s in containers goes on with its data', { timeout: 400_000 
   const cluster = ['--target', 'compose', '--followers', engine === 'etcd' ? '2' : '1', '--delay', '0', '--port', port];
   expect(await run(...up, '--engine', engine, ...cluster)).toContain('in the volumes');
   await run('put', 'a', '1', '--timeout', '20s');
-  if (engine === 'postgres') {
-    // In a container a script decides whether an old primary needs a copy of the new one's data: this one does, for a write that only it has.
+  if (engine === 'postgres' || engine === 'mariadb') {
+    // In a container of PostgreSQL a script decides whether an old primary needs a copy of the new one's data: this one does, for a write that only it has.
     await run('partition', 'n2');
     expect((await home.kvctl(['put', '-n', engine, 'a', '0', '--timeout', '500ms'])).exitCode).not.toBe(0);
     await run('kill', 'n1');
@@ -83,7 +83,7 @@ test.each(ENGINES)('%s in containers goes on with its data', { timeout: 400_000 
   await run('down');
   await run(...up);
   await run('parity', '--wait', '30s');
-  expect(await run('get', 'a', '--node', 'n1')).toBe(engine === 'postgres' ? '2\n' : '1\n');
+  expect(await run('get', 'a', '--node', 'n1')).toBe(['postgres', 'mariadb'].includes(engine) ? '2\n' : '1\n');
   await run('down', '--purge');
   expect(belongingsOf(clusterPaths(engine, home.path).project)).toEqual([]);
 });

@@ -15,6 +15,7 @@ import { KvClient } from '../../src/store/client/kv-client.ts';
 import { until } from '../cluster/sandbox.ts';
 import { requireEngine } from '../support/require.ts';
 import {
+  askMariadb,
   client,
   cutOff,
   healAll,
@@ -38,7 +39,9 @@ import { homePerTest, sharedHome } from './home-per-test.ts';
 
 homePerTest(useHome);
 
-describe.each(['postgres', 'redis'] as const)('%s', (engine) => {
+describe.each(['postgres', 'redis', 'mariadb'] as const)('%s', (engine) => {
+  /** MariaDB waits for one replica at most. */
+  const most = engine === 'mariadb' ? 1 : 2;
   beforeEach((ctx) => requireEngine(ctx, engine));
 
   const shared = sharedHome();
@@ -60,16 +63,27 @@ describe.each(['postgres', 'redis'] as const)('%s', (engine) => {
     const status = JSON.parse(await run('status', '-o', 'json'));
     expect(status).toMatchObject({ leader: 'n1', write_quorum: 1 });
     expect(status.nodes.map((node: { state: string }) => node.state)).toEqual(['running', 'running', 'running']);
-    expect(await run('quorum', '2')).toContain('1 → 2');
-    expect(await home.kvctl(['dashboard'])).toMatchObject({
-      exitCode: 2,
-      stderr: expect.stringContaining('does not tell when each replica had'),
-    });
+    expect(await run('quorum', '0')).toContain('1 → 0');
+  });
+
+  test('the trace for the dashboard shows which followers have a write', async () => {
+    await goOn(1);
+    const admin = new KvClient({ token: loadState('default', home.path).token });
+    const traced = async () => (await admin.traceSample(urlOf('n1'), '0.0', 1)).items.at(-1);
+    await cutOff('n3');
+    await traced();
+    await put('traced', '1');
+    const acked = { acked_ms: expect.any(Number) };
+    await expect.poll(traced).toMatchObject({ need: 1, ended: 'ok', followers: { n2: acked, n3: { acked_ms: null } } });
+    await healAll();
+    // On a busy machine, that write may have left the trace by now.
+    await expect.poll(() => put('traced', '2').then(traced)).toMatchObject({ followers: { n2: acked, n3: acked } });
   });
 
   test('a write that a frozen, cut off or dead replica leaves without its quorum is told as unknown, and there when the replica is back', async () => {
-    await goOn(2);
+    await goOn(most);
     await put('a', '0');
+    if (most === 1) await killNode('n2');
     const faults = [
       [() => pause('default', ['n3'], options()), () => resume('default', ['n3'], options())],
       [() => cutOff('n3'), healAll],
@@ -78,14 +92,18 @@ describe.each(['postgres', 'redis'] as const)('%s', (engine) => {
     for (const [index, [hurt, mend]] of faults.entries()) {
       const value = index + 1;
       await hurt();
-      const message = expect.stringContaining(engine === 'redis' ? 'WAIT 2 returned 1' : 'waits for its standbys');
+      const message = expect.stringMatching(
+        engine === 'redis' ? /WAIT 2 returned 1/ : /waits for (its standbys|a replica)|without waiting/,
+      );
       await expect(put('a', `${value}`, 500)).rejects.toMatchObject({ code: 'quorum_not_met', message });
-      // PostgreSQL hides the write on the primary and shows it on the standbys; Redis shows it everywhere.
-      expect(await valueAt('n1', 'a')).toBe(engine === 'redis' ? value : index);
-      await until('the other replica shows the write', async () => (await valueAt('n2', 'a')) === value);
+      // PostgreSQL hides the write on the primary and shows it on the standbys; the others show it everywhere.
+      if (engine === 'postgres') expect(await valueAt('n1', 'a')).toBe(index);
+      else await until('the primary shows it early', async () => (await valueAt('n1', 'a')) === value);
+      if (most === 2) await until('the other replica shows the write', async () => (await valueAt('n2', 'a')) === value);
       await mend();
       await until('the primary shows the write', async () => (await valueAt('n1', 'a')) === value);
     }
+    if (most === 1) await restartNodes('n2');
   });
 
   test('a paused database is reported as silent in time, and the result of its writes as unknown (failure 91)', async () => {
@@ -107,8 +125,9 @@ describe.each(['postgres', 'redis'] as const)('%s', (engine) => {
     await goOn(1);
     const code = 'bad_request';
     const [taken, reason] = engine === 'redis' ? ['kvctl:seq', 'kvctl numbers the writes'] : ['a\0b', 'U+0000'];
-    await expect(put(taken, '1')).rejects.toMatchObject({ code, message: expect.stringContaining(reason) });
-    await expect(valueAt('n2', taken)).rejects.toMatchObject({ code, message: expect.stringContaining(reason) });
+    // MariaDB holds any key.
+    for (const ask of engine === 'mariadb' ? [] : [() => put(taken, '1'), () => valueAt('n2', taken)])
+      await expect(ask()).rejects.toMatchObject({ code, message: expect.stringContaining(reason) });
     const misspelt = await fetch(`${urlOf('n1')}/kv/a?read=comitted`);
     expect([misspelt.status, await misspelt.text()]).toEqual([400, expect.stringContaining('comitted')]);
     const { token } = loadState('default', home.path);
@@ -183,10 +202,31 @@ describe.each(['postgres', 'redis'] as const)('%s', (engine) => {
     });
   }
 
+  if (engine === 'mariadb') {
+    test('a commit that succeeds after the timeout is not an acknowledgement, nor is the next one, which does not wait', async () => {
+      await goOn(1);
+      await askMariadb('n1', 'set global rpl_semi_sync_master_timeout = 100');
+      await cutOff('n1');
+      const unprotected = { code: 'quorum_not_met', message: expect.stringContaining('committed it without waiting') };
+      for (const value of ['1', '2']) await expect(put('a', value)).rejects.toMatchObject(unprotected);
+      await askMariadb('n1', 'set global rpl_semi_sync_master_timeout = default');
+      await healAll();
+      await until('it waits again', () =>
+        put('a', '3').then(
+          () => true,
+          () => false,
+        ),
+      );
+    });
+  }
+
   test('a replica takes over from a dead primary with what only another replica had, and the old primary follows it', async () => {
     await goOn(1);
     await cutOff('n3');
     await put('a', '5');
+    // Only the old primary has this write, and gives it up.
+    await cutOff('n2');
+    await expect(put('a', '"lost"', 300)).rejects.toMatchObject({ code: 'quorum_not_met' });
     await killNode('n1');
     await healAll();
     expect(await run('promote', 'n3')).toContain('n3 leads now');
@@ -254,12 +294,12 @@ describe.each(['postgres', 'redis'] as const)('%s', (engine) => {
     const scenario = `name: mine
 why: a test
 accept_inconclusive: true
-cluster: { followers: 2, quorum: 2, store: ${engine}, network: { delay: "n2=0,n3=800" } }
+cluster: { followers: 2, quorum: ${most}, store: ${engine}, network: { delay: "n2=${most === 1 ? 100 : 0},n3=800" } }
 steps:
   - load: { writes: 10, read_share: 0.5 }
   - stale-reads: { writes: 8, quorum: 1, nodes: n3, after: [0ms] }
 expect:
-  load: [failed==0, min>=800]
+  load: [failed==0, min>=${most === 1 ? 100 : 800}]
   # On a busy machine most reads come after the delay is over.
   after=0ms: [share>=0.1, gap<=0.9]
 `;
@@ -268,7 +308,7 @@ expect:
   });
 
   test('parity waits for a node with many rows as long as it reads them (failure 95)', async () => {
-    await goOn(2);
+    await goOn(most);
     const { token } = loadState('default', home.path);
     const { node } = await client.status(urlOf('leader'));
     const count = 60_000;
@@ -277,6 +317,8 @@ expect:
       const write = `redis.call('SET', 'many' .. i, i) redis.call('HSET', 'kvctl:versions', 'many' .. i, redis.call('INCR', 'kvctl:seq'))`;
       await database.sendCommand(['EVAL', `for i = 1, ${count} do ${write} end`, '0']);
       database.destroy();
+    } else if (engine === 'mariadb') {
+      await askMariadb(node, `insert into kv select concat('many', seq), seq, nextval(kv_seq), false from seq_1_to_${count}`);
     } else {
       const database = await postgresOf(node);
       await database.query(`insert into kv select 'many' || i, i, nextval('kv_seq') from generate_series(1, ${count}) i`);

@@ -8,7 +8,7 @@ import { openExisting } from '../../src/databases/databases.ts';
 import type { Sample } from '../../src/store/client/sample.ts';
 import { finished, MEASURED, type Ran } from '../cli/kvctl.ts';
 import { until } from '../cluster/sandbox.ts';
-import { interrupt } from '../databases/interruptions.ts';
+import { interrupt, SEEDS, type Subject } from '../databases/interruptions.ts';
 import { adminOf, type OwnPostgres, PASSWORD, startPostgres } from '../databases/own-postgres.ts';
 import { requireEngine, whyNoEngine } from '../support/require.ts';
 import { home, homePerTest } from './home-per-test.ts';
@@ -210,18 +210,25 @@ test.each([
   expect(expectQuorums(resultOf()).database?.forecast).toEqual([]);
 });
 
-// KVCTL_ROUNDS=50 runs more of them, and KVCTL_SEED begins with another seed.
-const rounds = Array.from({ length: Number(process.env.KVCTL_ROUNDS ?? 6) }, (_, i) => Number(process.env.KVCTL_SEED ?? 1) + i);
 test(
   'a run that is interrupted at a random moment changes nothing on the server (failure 172)',
   async () => {
-    for (const seed of rounds) {
-      const { text, before, after, output } = await interrupt(server, home, seed, stateOfServer);
-      if (rounds.length > 6) console.log(text);
+    const subject: Subject = {
+      server,
+      startOther: () => startPostgres({ standbys: { near: 0 } }),
+      urlOf: (port) => urlOf('postgres', port),
+      env: { PGPASSWORD: PASSWORD },
+      setWaiting: (is) =>
+        configure(`alter system ${is ? "set synchronous_standby_names = 'FIRST 1 (near)'" : 'reset synchronous_standby_names'}`),
+      state: stateOfServer,
+    };
+    for (const seed of SEEDS) {
+      const { text, before, after, output } = await interrupt(subject, home, seed);
+      if (SEEDS.length > 6) console.log(text);
       expect(after, `${text}\n${output}`).toEqual(before);
     }
   },
-  60_000 + 60_000 * rounds.length,
+  60_000 + 60_000 * SEEDS.length,
 );
 
 test('a server whose commits hang is reported first, and Ctrl-C cancels the one of the run', async () => {

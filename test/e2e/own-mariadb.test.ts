@@ -1,0 +1,125 @@
+/** `kvctl bench --database` on a MariaDB and a MySQL that kvctl did not start, with two replicas at different distances. */
+import { rmSync } from 'node:fs';
+import { afterAll, beforeEach, describe, expect, test } from 'vitest';
+import { MariadbEngine } from '../../src/databases/mariadb/engine.ts';
+import { runHere } from '../cli/here.ts';
+import { finished, MEASURED } from '../cli/kvctl.ts';
+import { interrupt, SEEDS, type Subject } from '../databases/interruptions.ts';
+import { hasMysql, type OwnMariadb, startMariadb } from '../databases/own-mariadb.ts';
+import { PASSWORD } from '../databases/own-redis.ts';
+import { requireEngine, requireOrSkip } from '../support/require.ts';
+import { home, homePerTest } from './home-per-test.ts';
+import { expectNoSecret, resultOf } from './own-run.ts';
+
+homePerTest();
+
+describe.each(['mariadb', 'mysql'] as const)('%s', (kind) => {
+  let server: OwnMariadb;
+  beforeEach(async (ctx) => {
+    if (kind === 'mysql') requireOrSkip(ctx, kind, hasMysql(), 'no mysqld of MySQL in PATH');
+    else requireEngine(ctx, kind);
+    server ??= await startMariadb(kind, [20, 60]);
+  });
+  afterAll(() => server?.stop());
+
+  const env = { MYSQL_PWD: PASSWORD };
+  const urlOf = (port = server.port, user = 'bench') => `mysql://${user}@127.0.0.1:${port}/app`;
+  const bench = (url: string, ...more: string[]) => {
+    const out = `${home.path}/runs/latest`;
+    rmSync(out, { recursive: true, force: true });
+    return runHere(home, ['bench', '--database', url, '--writes', '5', '--out', out, ...more], { env });
+  };
+  const tablesOf = async (port?: number) => (await server.query(`show tables from app like 'kvctl%'`, port)).length;
+  const quorumsOf = () => resultOf().sweeps[0]?.results.map(({ quorum, successes }) => [quorum, successes]);
+
+  /** Returns the settings. The server drops the table of a killed run a moment later. */
+  async function state(port = server.port, isAfter = true): Promise<unknown> {
+    if (isAfter) await expect.poll(() => tablesOf(port)).toBe(0);
+    return server.query(`show global variables where variable_name not rlike '^gtid_|read_only'`, port);
+  }
+
+  test.each([0, 1])('measures every quorum of a server that waits for %d, changes nothing, and keeps no password', async (waitsFor) => {
+    await server.set('enabled', waitsFor);
+    const before = await state();
+    const ran = await bench(urlOf().replace('@', `:${encodeURIComponent(PASSWORD)}@`));
+    expect(MEASURED, ran.stderr).toContain(ran.exitCode);
+    expect([await tablesOf(), await state()]).toEqual([0, before]);
+    await server.set('enabled', 0);
+    const { sweeps, database } = resultOf();
+    expect(quorumsOf()).toEqual([0, 1, 2].slice(0, kind === 'mysql' ? 3 : 2).map((quorum) => [quorum, 5]));
+    for (const { quorum, avg_latency_ms: mean } of sweeps[0]?.results ?? []) expect(mean).toBeGreaterThan([0, 20, 60][quorum] as number);
+    const replicas = server.standbyPorts.map((port) => ({ name: `127.0.0.1:${port}`, noted: 5 }));
+    expect(database).toMatchObject({ replicas, waits_for: waitsFor, commit_levels: waitsFor === 0 ? [] : [{ successes: 5 }] });
+    expectNoSecret(ran, PASSWORD, 's3cret');
+  });
+
+  test('names the statement for each right that is missing, and measures what is possible without it', async () => {
+    const onPrimary = (text: string) => server.query(`set sql_log_bin = 0; ${text}`);
+    const guest = urlOf(server.port, 'guest');
+    await onPrimary(`create user guest@localhost identified by '${PASSWORD}'; grant select on app.* to guest@localhost`);
+    expect(await bench(guest)).toMatchObject({
+      exitCode: 4,
+      stderr: expect.stringMatching(/may not list the replicas.*GRANT CREATE, DROP/s),
+    });
+    await onPrimary('grant all on app.* to guest@localhost');
+    const named = `${guest}?replicas=127.0.0.1:${server.standbyPorts[0]}`;
+    const [, statement = ''] = /`(CREATE USER .*?)`/.exec((await bench(named)).stdout) ?? [];
+    expect(quorumsOf()).toEqual([[0, 5]]);
+    await server.query(`set sql_log_bin = 0; ${statement.replace('…', PASSWORD)}`, server.standbyPorts[0]);
+    expect((await bench(named, '--dry-run')).stdout).toMatch(/replicas +n2 127.0.0.1:\d+: semi-synchronous\nsettings/);
+  });
+
+  test.each([
+    [() => urlOf(server.standbyPorts[0]), 4, 'name the server that takes the writes'],
+    [() => urlOf().replace('@', ':wr0ng@'), 1, 'Access denied'],
+    [() => `${urlOf()}?replicas=wr0ng:0`, 2, 'HOST:PORT'],
+    [() => `${urlOf()}?ssl-mode=VERIFY_CA`, 1, 'could not connect'],
+  ])('rejects address %#, and names the cause', async (url, exitCode, cause) => {
+    const ran = await bench(url());
+    expect(ran).toMatchObject({ exitCode, stderr: expect.stringContaining(cause) });
+    expect(ran.stderr).not.toContain('wr0ng');
+  });
+
+  test('says first that commits hang, and after the timeout that they are unprotected', async () => {
+    await Promise.all([server.kill(0), server.kill(1), server.set('timeout', 100)]);
+    // The primary detects that a replica is gone when it sends something.
+    const hangs = () =>
+      server
+        .query(`insert into app.writes values ('')`)
+        .then(() => server.set('enabled', 0))
+        .then(() => server.set('enabled', 1));
+    await expect
+      .poll(() =>
+        hangs()
+          .then(() => bench(urlOf(), '--dry-run'))
+          .then(({ stdout }) => stdout),
+      )
+      .toMatch(/^Commits hang now/);
+    expect(await bench(urlOf())).toMatchObject({ exitCode: 4, stderr: expect.stringContaining('Start 1 more') });
+    await server.query(`insert into app.writes values ('')`);
+    expect((await bench(urlOf())).stdout).toMatch(/^Commits are unprotected now.*_no_tx/s);
+    expect(resultOf().database?.commit_levels).toMatchObject([{ successes: 0 }]);
+    await Promise.all([server.set('enabled', 0), server.set('timeout', 'default'), server.revive(0), server.revive(1)]);
+  });
+
+  test('the server drops the table of a run that was killed', async () => {
+    const child = home.start(['bench', '--database', urlOf(), '--duration', '100s'], { env });
+    await expect.poll(() => tablesOf()).toBe(1);
+    child.kill('SIGKILL');
+    await Promise.all([finished(child), state()]);
+  });
+
+  test('a run that is interrupted at a random moment changes nothing on the server', { timeout: 60_000 * (1 + SEEDS.length) }, async () => {
+    const setWaiting = (isWaiting: boolean) => server.set('enabled', Number(isWaiting));
+    const subject: Subject = { server, startOther: () => startMariadb(kind, [0]), urlOf, env, setWaiting, state };
+    for (const seed of SEEDS) {
+      const { text, before, after, output } = await interrupt(subject, home, seed);
+      expect(after, `${text}\n${output}`).toEqual(before);
+    }
+  });
+
+  test('a server that kvctl did not start on the port of a node gets no login', async () => {
+    const engine = new MariadbEngine({ ports: [server.port], linkPorts: [], password: 'token', primary: 0, isOwn: () => false });
+    await expect(engine.standing(0)).rejects.toThrow('another program listens there');
+  });
+});
