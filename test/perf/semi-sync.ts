@@ -11,7 +11,7 @@ import { PASSWORD } from '../databases/own-redis.ts';
 
 const kind = process.argv[2] === 'mysql' ? 'mysql' : 'mariadb';
 const server = await startMariadb(kind, [60, 150]);
-await server.query('create table app.kv (name int primary key, writes int)');
+await server.query('create table app.kv (name varbinary(255) primary key, value longblob, writes bigint)');
 using home = new Home();
 
 /** Returns the mean latency of a client that pauses after each commit, as kvctl does while it waits for the slow replica. */
@@ -19,8 +19,13 @@ async function commits(count: number, key: number, pauseMs: number): Promise<num
   const client = await adminOf(server.port);
   const times: number[] = [];
   while (times.length < count + 2) {
+    const value = `${times.length}`.padStart(16);
     const startMs = performance.now();
-    await client.execute('insert into app.kv values (?, 1) on duplicate key update writes = writes + 1', [key]);
+    await client.execute('insert into app.kv values (?, ?, 1) on duplicate key update value = ?, writes = writes + 1', [
+      `${key}`,
+      value,
+      value,
+    ]);
     times.push(performance.now() - startMs);
     await pause(pauseMs);
   }
@@ -52,7 +57,8 @@ for (const link of server.links) link.delayMs = 200;
 await server.set('enabled', 1);
 for (const point of ['AFTER_COMMIT', 'AFTER_SYNC']) {
   await server.set('wait_point', point);
-  const means = await Promise.all(Array.from({ length: 10 }, (_, key) => commits(30, key, 0)));
+  // Writers in step would share each commit.
+  const means = await Promise.all(Array.from({ length: 10 }, (_, key) => commits(30, key, 5 * key)));
   console.log(`ten writers, ${point}: ${mean(means).toFixed(0)} ms`);
 }
 await server.stop();

@@ -21,6 +21,9 @@ export interface Arrival {
 
 /** A shorter pause costs the replica more. */
 const POLL_MS = 1;
+/** After the first question, polling rests for this share of the shortest time that one of the recent commits took. */
+const DUE = 0.9;
+const RECENT = 10;
 /** After this number of misses in a row, no write waits for a replica until it is back. */
 const MAX_MISSED = 3;
 
@@ -32,6 +35,8 @@ export class Replica {
   /** The waits for commits to be applied. Behind two others, one would return too late to tell anything. */
   #waits = 0;
   #missed = 0;
+  /** How long the last commits took to arrive. */
+  #recent: readonly Ms[] = [];
 
   /** @param primary the `server_id` of the primary, because a replica may follow several */
   constructor(open: () => Promise<Connection>, { replicaStatus }: Dialect, primary: number) {
@@ -59,6 +64,8 @@ export class Replica {
   /** Returns when the replica had received the commit; null if it is disconnected, or takes longer than `WRITE_MS`. */
   async follow(mark: Mark, signal: AbortSignal, onApplied: (arrival: Arrival) => void): Promise<Arrival | null> {
     const received = Promise.withResolvers<Arrival | null>();
+    const beganMs = performance.now();
+    const dueMs = beganMs + (this.#recent.length === 0 ? 0 : DUE * Math.min(...this.#recent));
     let [isEarly, isOver] = [true, false];
     const wait = async (): Promise<void> => {
       if (!(await this.#untilApplied(mark))) return;
@@ -72,7 +79,7 @@ export class Replica {
         if (status === null) break;
         if (mark.isReceived(status)) return { atMs: performance.now(), isEarly };
         isEarly = false;
-        await pause(POLL_MS, signal);
+        await pause(Math.max(POLL_MS, dueMs - performance.now()), signal);
       }
       return null;
     };
@@ -82,6 +89,7 @@ export class Replica {
     const noted = within(WRITE_MS, received.promise).then((arrival) => {
       isOver = true;
       this.#missed = arrival === null ? this.#missed + 1 : 0;
+      if (arrival !== null) this.#recent = [...this.#recent, arrival.atMs - beganMs].slice(-RECENT);
       return arrival;
     });
     return isAway ? null : noted;
