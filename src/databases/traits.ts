@@ -56,7 +56,7 @@ export function recordOf(store: MeasuredStore): MeasuredRecord | null {
 
 /** Returns the name of the rows whose commits have the present settings of the server. */
 export function levelNameOf(store: MeasuredStore = 'postgres'): string {
-  return recordOf(store)?.report.level ?? 'level';
+  return recordOf(store)?.report.level ?? 'synchronous_commit';
 }
 
 /** Returns the highest quorum of a cluster, and the reason in brackets for messages. */

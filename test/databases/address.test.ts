@@ -23,7 +23,7 @@ test.each([
   'postgres://db1,scret/test',
   'postgres://db1/test?secret=scret',
   'postgres://db1:5432,scret:5432/test',
-  'mysql://bench:scret@db1/test',
+  'mongodb://bench:scret@db1/test',
   'bench:scret@db1',
 ])('%s is refused, and nothing of it is repeated', (text) => {
   const parsed = parseAddress(text);
