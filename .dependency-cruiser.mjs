@@ -47,7 +47,7 @@ const TABLE = {
   cli: ['bench', 'labs', 'cluster', 'databases', 'store', 'history', 'io', 'lib'],
   'grader/judge': ['bench/measure', 'lib'],
   grader: ['cli', 'bench', 'labs', 'cluster', 'store', 'io', 'lib'],
-  'pages/browser': ['bench/measure', 'cluster/virtual', 'cluster/watch', 'store/api', 'store/core', 'lib'],
+  'pages/browser': ['databases/traits.ts', 'bench/measure', 'cluster/virtual', 'cluster/watch', 'store/api', 'store/core', 'lib'],
   pages: ['cli', 'bench', 'cluster', 'databases/traits.ts', 'store', 'io', 'lib'],
 };
 

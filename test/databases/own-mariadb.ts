@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import { Link } from '../../src/databases/gateway/link.ts';
 import { Connection } from '../../src/databases/mariadb/connection.ts';
 import { findProgram } from '../../src/databases/programs.ts';
-import { untilItWorks } from '../../src/io/wait.ts';
+import { until, untilItWorks } from '../../src/io/wait.ts';
 import { freePorts } from '../cluster/sandbox.ts';
 import { end, PASSWORD } from './own-redis.ts';
 
@@ -81,7 +81,12 @@ export async function startMariadb(kind: keyof typeof KINDS, delays: readonly nu
     /** Sets a variable of semi-synchronous replication on the primary. */
     set: (name: string, value: string | number) => query(`set global rpl_semi_sync_${words.source}_${name} = ${value}`),
     revive: (standby: number) => start(standbyPorts[standby] as number).then(settle),
-    failOver: (standby: number) => kill(-1).then(() => query('stop replica; set global read_only = 0', standbyPorts[standby])),
+    failOver: async (standby: number) => {
+      await kill(-1);
+      const statusOf = async () => JSON.stringify(await query('show replica status', standbyPorts[standby]));
+      await until(async () => (await statusOf()).includes('read all relay log'), PATIENCE);
+      await query('stop replica; set global read_only = 0', standbyPorts[standby]);
+    },
     stop: async () => {
       for (const link of links) link.close();
       await Promise.all([...children.values()].map(end));

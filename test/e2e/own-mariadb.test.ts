@@ -111,7 +111,9 @@ describe.each(['mariadb', 'mysql'] as const)('%s', (kind) => {
 
   test('a run that is interrupted at a random moment changes nothing on the server', { timeout: 60_000 * (1 + SEEDS.length) }, async () => {
     const setWaiting = (isWaiting: boolean) => server.set('enabled', Number(isWaiting));
-    const subject: Subject = { server, startOther: () => startMariadb(kind, [0]), urlOf, env, setWaiting, state };
+    // Its commits wait, so that a failover cannot lose the one that drops the table.
+    const startOther = () => startMariadb(kind, [0]).then((other) => other.set('enabled', 1).then(() => other));
+    const subject: Subject = { server, startOther, urlOf, env, setWaiting, state };
     for (const seed of SEEDS) {
       const { text, before, after, output } = await interrupt(subject, home, seed);
       expect(after, `${text}\n${output}`).toEqual(before);

@@ -7,7 +7,7 @@ import { randomBytes } from 'node:crypto';
 import { untilItWorks } from '../../../io/wait.ts';
 import { within } from '../../engine.ts';
 import { NAME, WRITE_MS } from '../../existing.ts';
-import type { Connection } from '../connection.ts';
+import { type Connection, isRejected } from '../connection.ts';
 import type { Dialect } from './dialect.ts';
 import { Line } from './line.ts';
 import type { Login } from './login.ts';
@@ -80,6 +80,8 @@ export class ScratchTable {
       this.#made.push(table);
       return table;
     } catch (error) {
+      // Without a response, the table may exist, and may have reached the next primary.
+      if (!isRejected(error)) this.#made.push(table);
       holder.close();
       guard.close();
       throw error;
