@@ -63,17 +63,20 @@ export function planExperiment({ cluster, load, seed, stores = [], ...options }:
     const name = store === null ? 'bench' : traitsOf(store).title;
     // `kvctl quorum` without the colon would be taken for a command.
     const prefix = store === null ? '' : `${name}: `;
+    // In a comparison, each database is measured up to its own highest quorum.
+    const most = store === null ? followers : quorumLimit(store, followers).most;
+    const own = quorums.some((quorum) => quorum <= most) ? quorums.filter((quorum) => quorum <= most) : quorums;
     if (store !== null && index > 0) {
       const rebuilt = planner.rebuild({
         step: `${prefix}cluster`,
         title: `a cluster of ${name}`,
         followers,
         store,
-        quorum: planner.quorum,
+        quorum: Math.min(planner.quorum, most),
       });
       if (!rebuilt.ok) return rebuilt;
     }
-    const rows = quorums.map((value) => ({
+    const rows = own.map((value) => ({
       step: `${prefix}quorum=${value}`,
       value: `${value}`,
       label: `${prefix}quorum ${value}`,

@@ -45,12 +45,14 @@ function recommendedMark({ measured, result: { answer } }: Facts): ChartSpec {
   const values = measured
     .filter(({ quorum }) => quorum === answer?.recommended)
     .map(({ x, avg_latency_ms: mean }) => ({ x, ms: mean, text: 'recommended' }));
+  // The labels of the lines are to the right of the last point.
+  const align = measured.at(-1)?.quorum === answer?.recommended ? 'right' : 'center';
   return {
     data: { values },
     layer: [
       { mark: { type: 'point', filled: true, opacity: 1, color: COLORS.text, size: 210 } },
       {
-        mark: { type: 'text', align: 'center', baseline: 'bottom', dy: -14, color: COLORS.text, fontWeight: 'bold' },
+        mark: { type: 'text', align, baseline: 'bottom', dy: -14, color: COLORS.text, fontWeight: 'bold' },
         encoding: TEXT,
       },
     ],
