@@ -41,7 +41,7 @@ for (let round = 0; round < 5; round += 1) {
     if (kind === 'mysql') await server.set('wait_for_replica_count', Math.max(1, quorum));
     await server.set('enabled', Math.min(1, quorum));
     computed.push(results[quorum]?.avg_latency_ms ?? Number.NaN);
-    real.push(await commits(40, 0, [150, 90, 0][quorum] as number));
+    real.push(await commits(40, 0, [175, 115, 25][quorum] as number));
   }
   await server.set('enabled', 0);
 }

@@ -5,6 +5,7 @@
  * A session cannot turn off the waiting of a server that is semi-synchronous already. There the server's own measurement of that
  * wait is moved from the commit to the times of the replicas.
  */
+import { pause } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { Address } from '../../address.ts';
@@ -20,6 +21,8 @@ import { type Commit, MariadbWriter, type WriterOptions } from './writer.ts';
 
 /** How long it may take to read the primary and to log in to the replicas. */
 const SURVEY_MS = 4 * CONNECT_MS;
+/** The time for the last replica to apply a commit. On a shared disk or processor, that would slow the next one. */
+const REST_MS = 20;
 const TABLE_DENIED = 1142;
 
 export class MariadbDatabase implements OwnDatabase {
@@ -77,7 +80,8 @@ export class MariadbDatabase implements OwnDatabase {
     return this.#writer({ wait: 'included', onCommit: null });
   }
 
-  async lags(signal: AbortSignal, count = this.stages.size): Promise<Lags> {
+  async lags(signal: AbortSignal, wanted?: number): Promise<Lags> {
+    const count = wanted ?? this.stages.size;
     const commit = this.#last;
     if (commit === null) return new Map();
     const lags = new Map<string, Ms | null>(this.found.replicas.map(({ id }) => [id, null]));
@@ -95,7 +99,9 @@ export class MariadbDatabase implements OwnDatabase {
       if (arrived >= count) enough.resolve();
     });
     await Promise.race([enough.promise, Promise.all(followed)]);
-    return new Map(lags);
+    const found = new Map(lags);
+    if (wanted === undefined) await pause(REST_MS, signal);
+    return found;
   }
 
   async standing(): Promise<Standing> {
