@@ -56,8 +56,8 @@ export const mariadb: DatabaseRecord = {
       'After rpl_semi_sync_master_timeout (10 s by default), a commit of MariaDB succeeds without a replica and without a warning, ' +
         'and so do all further ones until a replica has caught up. Monitor Rpl_semi_sync_master_no_tx, which counts them.',
       'With rpl_semi_sync_master_wait_point = AFTER_COMMIT, the default, readers see a write before a replica has it. ' +
-        'AFTER_SYNC, the default of MySQL, hides it, but a commit then also waits for those before it, ' +
-        'so concurrent writers can take twice as long.',
+        'AFTER_SYNC, the default of MySQL, hides it, but a commit of MariaDB then also waits for those before it, ' +
+        'so concurrent writers take longer than a single one.',
     ],
   },
 };

@@ -47,8 +47,8 @@ export const mysql: MeasuredRecord = {
     surprises: [
       'After rpl_semi_sync_source_timeout (10 s by default), a commit of MySQL succeeds without its replicas and without a warning, ' +
         'and so do all further ones until the replicas have caught up. Monitor Rpl_semi_sync_source_no_tx, which counts them.',
-      'With rpl_semi_sync_source_wait_point = AFTER_SYNC, the default, a commit also waits for those before it, ' +
-        'so concurrent writers can take twice as long as a single one. AFTER_COMMIT avoids that, but shows a write to readers before a replica has it.',
+      'With rpl_semi_sync_source_wait_point = AFTER_SYNC, the default, rows stay locked while a commit waits. ' +
+        'AFTER_COMMIT releases them, but shows a write to readers before a replica has it.',
     ],
   },
 };
