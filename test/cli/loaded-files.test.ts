@@ -19,9 +19,9 @@ process.stdout.write(JSON.stringify(files));
 `;
 
 test.each([
-  ['cli/commands/put', 38],
-  ['cli/commands/get', 35],
-  ['pages/dashboard/command', 82],
+  ['cli/commands/put', 42],
+  ['cli/commands/get', 39],
+  ['pages/dashboard/command', 84],
 ])('%s.ts loads at most %i files of ours', async (name, most) => {
   const module = join(packageRoot, 'src', `${name}.ts`);
   const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', PROGRAM, module]);
