@@ -9,7 +9,7 @@ import type { EngineName } from '../store/api/store.ts';
 export interface StoreTraits {
   /** As its makers write it. */
   readonly title: string;
-  /** The directory of the database here; null for kvctl's own nodes. */
+  /** The directory of the database here; null for kvctl's own nodes, and for what kvctl cannot start. */
   readonly engine: EngineName | null;
   /** False for a program of which kvctl does not know what it does without its quorum, and what a failover needs. */
   readonly hasKnownRules: boolean;
@@ -24,6 +24,8 @@ export interface StoreTraits {
   readonly mostQuorum: number | null;
   /** True if each write names its quorum, so that one server can have writes with different ones. */
   readonly hasQuorumPerWrite: boolean;
+  /** True if a single write can have quorum 0 while all others wait. */
+  readonly canSkipQuorum: boolean;
   /** What happens to a write that fewer followers acknowledge than its quorum. `waits for a time`: then it succeeds unprotected. */
   readonly withoutQuorum: 'fails' | 'waits' | 'waits for a time' | 'is kept';
   /** True if the leader and the followers acknowledge what is on their disks. */
@@ -55,8 +57,8 @@ export interface Program {
   readonly directories: readonly string[];
   /** The commands that install it. */
   readonly packages: readonly string[];
-  /** Its package on conda-forge, which needs no administrator rights and is often newer than that of the system. */
-  readonly conda: string;
+  /** Its package on conda-forge, which needs no administrator rights and is often newer than that of the system; null: none. */
+  readonly conda: string | null;
   /** The oldest version that has all that kvctl uses. */
   readonly least: string;
   /** What `--version` of another database says whose program has one of these names. */
@@ -82,6 +84,8 @@ export interface Advice {
   readonly withoutQuorum: string;
   /** Returns what makes a write wait for `k` followers. `names` are those of the replicas; without them, every connected one counts. */
   readonly settingOf: (k: number, followers: number, names: readonly string[]) => string;
+  /** A setting without which that of `settingOf` has no effect, and which a server that waits for no replica may lack. */
+  readonly needs?: string;
   /** What else a reader has to know before relying on it; may be empty. */
   readonly remark: string;
 }
@@ -89,7 +93,7 @@ export interface Advice {
 /** A place where an administrator sets the quorum, with what to write there. */
 export type Setting = readonly [place: string, text: string];
 
-/** What only the report of an existing database has. */
+/** What reports say about the database. Only that of an existing one has more than the surprises. */
 export interface OwnReport {
   /** Returns how to configure a quorum above 0. `remote` are the names of the replicas in other zones than the primary. */
   readonly settingsOf: (k: number, setting: string, remote: readonly string[]) => readonly Setting[];
@@ -99,12 +103,20 @@ export interface OwnReport {
   readonly forecast: string | null;
   /** Explains the columns `received after` and `replayed after`; null if the server does not report these times. */
   readonly stages: string | null;
+  /** The name of the rows whose commits have the present settings of the server (`OwnDatabase.levels`); null if there are none. */
+  readonly level: string | null;
+  /** What its administrators often do not expect and the values of a run do not show, in sentences. */
+  readonly surprises: readonly string[];
 }
 
-export interface DatabaseRecord {
+/** What advice and reports need of a database. */
+export interface MeasuredRecord {
   readonly traits: StoreTraits;
-  readonly program: Program;
-  readonly url: UrlForm;
   readonly advice: Advice;
   readonly report: OwnReport;
+}
+
+export interface DatabaseRecord extends MeasuredRecord {
+  readonly program: Program;
+  readonly url: UrlForm;
 }

@@ -11,6 +11,7 @@ export const etcd: DatabaseRecord = {
     onlyQuorum: (followers) => majorityOf(followers + 1) - 1,
     mostQuorum: null,
     hasQuorumPerWrite: false,
+    canSkipQuorum: false,
     withoutQuorum: 'fails',
     isDurable: true,
     namesReplicas: false,
@@ -40,5 +41,5 @@ export const etcd: DatabaseRecord = {
     settingOf: (_k, followers) => `${majorityOf(followers + 1)} of ${followers + 1} members, which is not a setting`,
     remark: '',
   },
-  report: { settingsOf: () => [], writes: null, forecast: null, stages: null },
+  report: { settingsOf: () => [], writes: null, forecast: null, stages: null, level: null, surprises: [] },
 };

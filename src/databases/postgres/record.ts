@@ -10,6 +10,7 @@ export const postgres: DatabaseRecord = {
     onlyQuorum: null,
     mostQuorum: null,
     hasQuorumPerWrite: false,
+    canSkipQuorum: true,
     withoutQuorum: 'waits',
     isDurable: true,
     namesReplicas: true,
@@ -53,6 +54,8 @@ export const postgres: DatabaseRecord = {
     forecast: 'The server reports how long each standby took to store a write, and a synchronous commit waits that long.',
     stages:
       'Medians. A commit waits for "received" with synchronous_commit = remote_write, for "stored" with on, and for "replayed" with remote_apply.',
+    level: 'synchronous_commit',
+    surprises: [],
   },
 };
 
