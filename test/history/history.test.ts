@@ -75,8 +75,8 @@ describe('events become operations', () => {
   });
 
   test('a client may be a text, which is another one than the number', () => {
-    const { operations } = parse({ ...READ, process: '2' }, READ, { ...READ, process: 'c' });
-    expect(operations.map(({ process }) => process)).toEqual(['"2"', '2', 'c']);
+    const { operations } = parse({ ...READ, process: '2' }, READ, { ...READ, process: 'c1' });
+    expect(operations.map(({ process }) => process)).toEqual(['"2"', '2', 'c1']);
   });
 
   test('empty lines, members of others and those that are null are passed over', () => {
@@ -108,6 +108,7 @@ describe('a file that is not a history is refused with its line, what was expect
       [READ, { ...SEEN, value: undefined }],
       'line 2: expected value: what the read returned (null: the key is absent); got none',
     ],
+    ['a cas without values', [{ ...CAS, value: undefined }], 'line 1: expected value: the [from, to] of a cas; got none'],
     ['half a cas', [{ ...CAS, value: [5] }], 'line 1: expected value: the [from, to] of a cas; got [5]'],
     [
       'a number that JSON rounds',

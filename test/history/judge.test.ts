@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { parseHistory } from '../../src/history/history.ts';
 import { judgeHistory } from '../../src/history/judge.ts';
+import { judgeLinearizability } from '../../src/history/linearizability.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import { cas, historyOf, operation, randomHistory } from './histories.ts';
 
@@ -73,6 +74,12 @@ describe('a judgement', () => {
     expect(judgement.judges[0]?.keys).toEqual({ ok: 3, violation: 0, unknown: 1, not_applicable: 0 });
   });
 
+  test('is ok if a key needs more steps than the first round of the search has', () => {
+    const history = historyOf(randomHistory({ operations: 3000, clients: 30, reads: 0.3, cas: 0.3, values: 4 }, new Prng(1)));
+    expect(judgeLinearizability(history.operations, { maxSteps: 2 ** 18 })).toMatchObject({ limit: 'steps' });
+    expect(judgeHistory(history, { only: ['linearizability'] }).verdict).toBe('ok');
+  });
+
   test('is a violation also if a cas was refused, which leaves the search few shortcuts', () => {
     const stale = randomHistory({ operations: 600, clients: 30, reads: 0.5, wrong: 0.004 }, new Prng(1));
     const end = Math.max(...stale.map((each) => each.end));
@@ -99,5 +106,6 @@ describe('a judgement', () => {
     expect(judgement.judges.map((row) => row.judge)).toEqual(['zones', 'monotonic-reads']);
     // Only the zones were asked, and they cannot judge a cas.
     expect(judgement).toMatchObject({ verdict: 'unknown', why: 'linearizability of 3 of the keys is not decided: there is a cas' });
+    expect(judgeHistory(historyOf(keys.flat()), { only: [] })).toMatchObject({ verdict: 'unknown', why: 'no judge was asked' });
   });
 });
