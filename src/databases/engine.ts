@@ -99,6 +99,8 @@ export interface EngineStanding {
   readonly received: number;
   /** Whether it receives the log of the present primary; true for the primary itself. */
   readonly isStreaming: boolean;
+  /** True if it may have discarded writes that it had acknowledged, and has not reached a primary since. */
+  readonly mayHaveForgotten?: boolean;
 }
 
 export interface Engine {

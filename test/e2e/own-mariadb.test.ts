@@ -1,5 +1,5 @@
 /** `kvctl bench --database` on a MariaDB and a MySQL that kvctl did not start, with two replicas at different distances. */
-import { rmSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeEach, describe, expect, test } from 'vitest';
 import { MariadbEngine } from '../../src/databases/mariadb/engine.ts';
 import { runHere } from '../cli/here.ts';
@@ -61,6 +61,8 @@ describe.each(['mariadb', 'mysql'] as const)('%s', (kind) => {
       exitCode: 4,
       stderr: expect.stringMatching(/may not list the replicas.*GRANT CREATE, DROP/s),
     });
+    await onPrimary('grant create, insert, update on app.* to guest@localhost');
+    expect([(await bench(guest)).stderr, await tablesOf()]).toEqual([expect.stringContaining('GRANT CREATE, DROP'), 0]);
     await onPrimary('grant all on app.* to guest@localhost');
     const named = `${guest}?replicas=127.0.0.1:${server.standbyPorts[0]}`;
     const [, statement = ''] = /`(CREATE USER .*?)`/.exec((await bench(named)).stdout) ?? [];
@@ -78,6 +80,15 @@ describe.each(['mariadb', 'mysql'] as const)('%s', (kind) => {
     const ran = await bench(url());
     expect(ran).toMatchObject({ exitCode, stderr: expect.stringContaining(cause) });
     expect(ran.stderr).not.toContain('wr0ng');
+  });
+
+  test('takes from ~/.my.cnf what the URL leaves open, and does not connect with less security than it asks for', async () => {
+    const withFile = (more: string) => {
+      writeFileSync(`${home.path}/.my.cnf`, `[client]\nuser=bench\nport = ${server.port}\n${more}`);
+      return home.kvctl(['bench', '--database', 'mysql://127.0.0.1/app', '--dry-run'], { env: { ...env, HOME: home.path } });
+    };
+    expect(await withFile('')).toMatchObject({ exitCode: 0 });
+    expect(await withFile('ssl-verify-server-cert')).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('VERIFY_IDENTITY') });
   });
 
   test('says first that commits hang, and after the timeout that they are unprotected', async () => {

@@ -39,10 +39,11 @@ export async function promote(gateway: Gateway, node: number, request: PromoteRe
   const found = await standingsSeenBy(gateway, node);
   const silent = all.filter((other) => found[other] === null);
   const namesOf = (nodes: readonly number[]) => nodes.map((other) => gateway.idOf(other));
-  // A write with quorum k is on k + 1 nodes, so one of them answers unless more than k are silent. The primary has all writes.
-  const losslessForQuorum = silent.includes(engine.primary) ? silent.length : 0;
+  const forgetful = all.filter((other) => found[other]?.mayHaveForgotten === true);
+  // A write with quorum k is on k + 1 nodes, so one of them shows it unless more than k are silent or forgetful. The primary has all writes.
+  const losslessForQuorum = silent.includes(engine.primary) ? silent.length + forgetful.length : 0;
   const isLossless = gather === 'all' && losslessForQuorum <= usual;
-  if (!isLossless && !force) throw notLossless(gather, namesOf(silent));
+  if (!isLossless && !force) throw notLossless(gather, namesOf(silent), namesOf(forgetful));
 
   const isChange = !isDryRun && node !== engine.primary;
   const { recovered, strays } = isChange ? await takeOver(gateway, node, found, request) : { recovered: 0, strays: [] };
@@ -78,8 +79,10 @@ function standingsSeenBy(gateway: Gateway, node: number): Promise<Standings> {
   return Promise.all(gateway.config.members.map((_, other) => standingOf(other)));
 }
 
-function notLossless(gather: PromoteRequest['gather'], silent: readonly string[]): KvctlError {
-  const why = gather === 'none' ? 'other nodes may have more writes' : `${silent.join(', ')} may have writes that no other node has`;
+function notLossless(gather: PromoteRequest['gather'], silent: readonly string[], forgetful: readonly string[]): KvctlError {
+  const restarted = forgetful.length === 0 ? '' : `, because a restart of ${forgetful.join(', ')} discarded what was not applied`;
+  const why =
+    gather === 'none' ? 'other nodes may have more writes' : `${silent.join(', ')} may have writes that no other node has${restarted}`;
   const message = `expected to lose no acknowledged write, but ${why}: start what is missing, or go on with --force`;
   return new KvctlError('not_lossless', message, { missing: silent });
 }

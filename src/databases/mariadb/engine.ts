@@ -184,7 +184,8 @@ export class MariadbEngine implements Engine {
       this.#positions.set(node, position);
       if (!this.#goals.has(node)) this.#aim(node);
       const hasCaughtUp = link?.state === 'streaming' && position >= (this.#goals.get(node) ?? 0);
-      return { head: await headOf(server), position, received, isStreaming: node === this.primary || hasCaughtUp };
+      const isStreaming = node === this.primary || hasCaughtUp;
+      return { head: await headOf(server), position, received, isStreaming, mayHaveForgotten: link?.hasConnected === false };
     });
   }
 

@@ -24,10 +24,13 @@ export interface ReplicaLink {
   readonly state: 'streaming' | 'connecting' | 'stopped' | 'rejected' | 'failed';
   /** Empty if there is none. */
   readonly error: string;
+  /** False until it has reached a source after its start, which discards what it had received and not applied. */
+  readonly hasConnected: boolean;
 }
 
 interface SlaveStatus {
   readonly Master_Port: number;
+  readonly Master_Server_Id: number;
   readonly Master_Log_File: string;
   readonly Slave_IO_Running: string;
   readonly Slave_SQL_Running: string;
@@ -55,7 +58,8 @@ export async function roleOf(server: Connection): Promise<Role> {
   if (status === undefined) return { isReadOnly: isReadOnly === 1, position, received: position, link: null };
   // A replica discards what it has not applied when both of its threads start again.
   const pending = status.Slave_SQL_Running === 'Yes' ? numberOf(status.Gtid_IO_Pos) : 0;
-  const link = { port: status.Master_Port, state: stateOf(status), error: status.Last_SQL_Error || status.Last_IO_Error };
+  const error = status.Last_SQL_Error || status.Last_IO_Error;
+  const link = { port: status.Master_Port, state: stateOf(status), error, hasConnected: status.Master_Server_Id !== 0 };
   return { isReadOnly: isReadOnly === 1, position, received: Math.max(position, pending), link };
 }
 

@@ -70,7 +70,10 @@ async function mariadbMark(writer: Connection): Promise<Mark> {
   const gtid = `${await resultOf(writer, '@@last_gtid')}`;
   const [domain, , number] = gtid.split('-');
   const isLater = ([own, , last]: readonly string[]): boolean => own === domain && Number(last) >= Number(number);
-  const positionsOf = (status: ReplicaStatus): string[][] => `${status['gtid_io_pos']}`.split(',').map((each) => each.trim().split('-'));
+  const positionsOf = (status: ReplicaStatus): string[][] => {
+    const gtids = `${status['gtid_io_pos']},${status['gtid_slave_pos']}`.split(',');
+    return gtids.map((each) => each.trim().split('-'));
+  };
   return {
     isReceived: (status) => positionsOf(status).some(isLater),
     untilApplied: async (replica) => (await resultOf(replica, 'master_gtid_wait(?, ?)', [gtid, WAIT_S])) === 0,

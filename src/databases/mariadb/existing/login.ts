@@ -42,15 +42,16 @@ export class Login {
     }
     const file = readOptionFile();
     const option = (name: string): string | undefined => options.get(name) ?? file.get(name);
-    this.primary = { host: host || 'localhost', port: port ?? DEFAULT_PORT };
+    this.primary = { host: host || (file.get('host') ?? 'localhost'), port: port ?? portIn(file) };
     this.database = database;
     this.#shown = shown;
-    this.#socket = options.get('socket');
+    const isLocal = this.primary.host === 'localhost' && port === null;
+    this.#socket = isLocal ? option('socket') : options.get('socket');
     this.#account = {
       user: user ?? file.get('user') ?? userInfo().username,
-      password: password ?? file.get('password') ?? process.env['MYSQL_PWD'] ?? '',
+      password: password ?? (file.get('password') || process.env['MYSQL_PWD']) ?? '',
     };
-    this.#mode = option('ssl-mode')?.toUpperCase() ?? (option('ssl-ca') === undefined ? 'PREFERRED' : 'VERIFY_CA');
+    this.#mode = option('ssl-mode')?.toUpperCase() ?? impliedMode(option);
     if (!MODES.includes(this.#mode)) throw new KvctlError('usage', `ssl-mode: expected one of ${MODES.join(', ')}`);
     const files = ['ca', 'cert', 'key'].flatMap((name) => {
       const path = option(`ssl-${name}`);
@@ -99,13 +100,28 @@ export function reasonOf(error: unknown): string {
   return message || `${code}`;
 }
 
+function portIn(file: ReadonlyMap<string, string>): number {
+  const port = Number(file.get('port') ?? DEFAULT_PORT);
+  if (Number.isInteger(port) && port >= 1 && port <= 65_535) return port;
+  throw new KvctlError('usage', 'port in ~/.my.cnf: expected a number from 1 to 65535');
+}
+
+/** MariaDB's client has two switches instead of `ssl-mode`. */
+function impliedMode(option: (name: string) => string | undefined): string {
+  const isOn = (name: string): boolean => /^(|1|on|true)$/i.test(option(name) ?? 'off');
+  if (isOn('ssl-verify-server-cert')) return 'VERIFY_IDENTITY';
+  if (option('ssl-ca') !== undefined) return 'VERIFY_CA';
+  return isOn('ssl') ? 'REQUIRED' : 'PREFERRED';
+}
+
+/** A switch without a value has the empty text. */
 function readOptionFile(): ReadonlyMap<string, string> {
   const file = join(homedir(), '.my.cnf');
   const options = new Map<string, string>();
   let group = '';
   for (const line of existsSync(file) ? readNamed(file, file).split(/\r?\n/) : []) {
     group = /^\s*\[(.*?)\]/.exec(line)?.[1] ?? group;
-    const [, name, , quoted, plain = ''] = /^\s*([\w-]+)\s*=\s*(?:(["'])(.*?)\2|([^#]*))/.exec(line) ?? [];
+    const [, name, , quoted, plain = ''] = /^\s*([\w-]+)\s*(?:=\s*(?:(["'])(.*?)\2|([^#]*)))?/.exec(line) ?? [];
     if (group === 'client' && name !== undefined) options.set(name.replaceAll('_', '-'), quoted ?? plain.trim());
   }
   return options;

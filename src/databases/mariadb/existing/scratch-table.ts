@@ -89,6 +89,8 @@ export class ScratchTable {
   }
 
   async #guardAndCreate({ name, holder, guard }: GuardedTable): Promise<unknown> {
+    // Fails without the right to drop the table, before it exists.
+    await holder.query(`drop table if exists ${name}`);
     await holder.query(`set wait_timeout = ${LOCK_S}`);
     await holder.query('do get_lock(?, 0)', [name]);
     const statements = `do get_lock('${name}', ${LOCK_S}); drop table if exists ${name}`;
