@@ -4,7 +4,6 @@ import { expect, test } from 'vitest';
 import * as bench from '../../src/cli/commands/bench.ts';
 import * as chaos from '../../src/cli/commands/chaos.ts';
 import { pagePort, path, share } from '../../src/cli/options.ts';
-import * as check from '../../src/grader/command/check.ts';
 
 test.each([
   ['0.1', 0.1],
@@ -22,7 +21,6 @@ test.each(['', '%', '1.1', '101%', '0,5', '-1'])('%j is not a fraction', (text) 
 test.each([
   [bench, '--change-settings', '--separate-loads'],
   [chaos, '--judge-timeout 7s', '--check-timeout 7s'],
-  [check, '--unwatched 3', '--other-followers 3'],
 ])('earlier names of options keep working: %s %s', (verb, former, present) => {
   const valuesOf = (words: string) => {
     const command = new Command().exitOverride();

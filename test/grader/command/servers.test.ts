@@ -1,6 +1,8 @@
 /** The options of `kvctl check` that describe running servers. */
+import { Command } from 'commander';
 import { expect, test } from 'vitest';
 import { parsePeers, refuseServerOptions, runningServers, type ServerFlags } from '../../../src/cli/running-servers.ts';
+import { describe } from '../../../src/grader/command/check.ts';
 import { readMapping } from '../../../src/labs/mapping-file.ts';
 
 const LEADER = { url: 'http://127.0.0.1:1', token: null, nodeUrls: new Map() };
@@ -45,4 +47,10 @@ test('whether the leader has other followers is not known unless it is said', ()
     null,
     0,
   ]);
+});
+
+test('--unwatched, the earlier name of --other-followers, keeps working', () => {
+  const command = new Command();
+  describe(command);
+  expect(command.parse(['--unwatched', '3'], { from: 'user' }).opts()).toMatchObject({ otherFollowers: 3 });
 });
