@@ -61,8 +61,9 @@ await withCleanup(end, async () => {
   for (const connections of options.connections.split(',').map(Number)) {
     const costs = new Map<Cluster, Cost[]>(clusters.map((cluster) => [cluster, []]));
     for (let round = 0; round < Number(options.rounds); round += 1) {
-      // Always in the same order: a cluster that had its turn twice in a row would have warm caches.
-      for (const cluster of clusters) costs.get(cluster)?.push(await measure(cluster, connections));
+      // The versions swap places, so that none profits from its place. None has two turns in a row, which would warm its caches.
+      const versions = round % 2 === 0 ? clusters.slice(1) : clusters.slice(1).reverse();
+      for (const cluster of [...clusters.slice(0, 1), ...versions]) costs.get(cluster)?.push(await measure(cluster, connections));
     }
     print(
       connections,
