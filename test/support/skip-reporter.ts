@@ -8,7 +8,8 @@ export default class SkipReporter implements Reporter {
       for (const test of module.children.allTests('skipped')) {
         const result = test.result();
         const note = result.state === 'skipped' ? result.note : undefined;
-        lines.push(`  ${module.relativeModuleId} > ${test.fullName}: ${note ?? 'no reason given'}`);
+        // Tests that `-t` leaves out have no reason.
+        if (note !== undefined) lines.push(`  ${module.relativeModuleId} > ${test.fullName}: ${note}`);
       }
     }
     if (lines.length > 0) process.stdout.write(`\nSkipped ${lines.length}, and why:\n${lines.join('\n')}\n`);

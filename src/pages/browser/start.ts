@@ -133,8 +133,9 @@ export function start(to: Way): void {
       }),
   };
   shown = shownOf(state, nowMs, way.source);
-  requestAnimationFrame(frame);
   way.listen(tell);
+  // Keys act on what is shown, and a busy browser delivers them before it asks for a picture.
+  frame();
 }
 
 async function act(action: PageAction): Promise<boolean> {

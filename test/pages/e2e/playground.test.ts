@@ -53,6 +53,19 @@ test('thirty links have the same end in a browser as in Node', async () => {
 
 const squares = (page: Page) => page.evaluate<string>(SQUARES);
 
+test('a key that is pressed before the browser asks for the first picture sets the quorum', async () => {
+  const page = await newPage();
+  // A busy browser asks late. This one does not ask until the key was pressed.
+  await page.addInitScript(`{
+    const [ask, waiting] = [requestAnimationFrame, []];
+    window.requestAnimationFrame = (draw) => waiting.push(draw);
+    addEventListener('keyup', () => { window.requestAnimationFrame = ask; for (const draw of waiting) ask(draw); }, { once: true });
+  }`);
+  await page.goto(FILE);
+  await page.keyboard.press('1');
+  await says(page, /^A write waits for 1 of 5 followers/);
+});
+
 test('the space bar pauses after any click, and “Continue” is there in each view', async () => {
   const page = await open();
   await button(page, 'Kill n4').click();
