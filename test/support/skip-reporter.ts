@@ -4,12 +4,12 @@ import type { Reporter, TestModule } from 'vitest/node';
 export default class SkipReporter implements Reporter {
   onTestRunEnd(modules: readonly TestModule[]): void {
     const lines: string[] = [];
-    for (const module of modules) {
+    // With `-t`, every other test counts as skipped.
+    for (const module of modules.filter(({ project }) => project.globalConfig.testNamePattern === undefined)) {
       for (const test of module.children.allTests('skipped')) {
         const result = test.result();
         const note = result.state === 'skipped' ? result.note : undefined;
-        // Tests that `-t` leaves out have no reason.
-        if (note !== undefined) lines.push(`  ${module.relativeModuleId} > ${test.fullName}: ${note}`);
+        lines.push(`  ${module.relativeModuleId} > ${test.fullName}: ${note ?? 'no reason given'}`);
       }
     }
     if (lines.length > 0) process.stdout.write(`\nSkipped ${lines.length}, and why:\n${lines.join('\n')}\n`);
