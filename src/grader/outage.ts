@@ -71,11 +71,6 @@ const DELETED_KEYS = 3;
  * one time-out would answer the next ones with success.
  */
 const UNMET_WRITES = 3;
-/**
- * How long a restarted follower may take to catch up, in ms. Most systems need seconds;
- * some look for missing data only every ten seconds.
- */
-const CATCH_UP_MS = 15_000;
 
 export async function causeOutage(subject: Subject, probe: ProbeResult): Promise<Outage> {
   const { followers } = subject;
@@ -171,7 +166,7 @@ async function watchReturn(
   startedMs: Ms,
 ): Promise<ReturnOfNodes> {
   subject.onDetail('waiting until the followers have caught up');
-  const lacking = await subject.mismatches(new Map([...written, ...had, ...gone]), stopped, CATCH_UP_MS);
+  const lacking = await subject.mismatches(new Map([...written, ...had, ...gone]), stopped, subject.pace.catchUpMs);
   const waitedMs = performance.now() - startedMs;
   const of = (expected: Expected) => lacking.filter(({ key }) => expected.has(key));
   return {

@@ -32,6 +32,8 @@ export interface GradingPace extends Pick<ProbeTimes, 'readMs' | 'longestMs' | '
   readonly overheadMs: Ms;
   /** How long to wait until all replication that is under way has ended. */
   readonly settleMs: Ms;
+  /** How long a restarted follower may take to catch up. */
+  readonly catchUpMs: Ms;
   /** As `visibleDelay` returns it. */
   readonly visibleMs: Ms;
 }
@@ -48,6 +50,8 @@ const LEAST_MARGIN_MS = 5;
  * tell them apart (test/grader/timing-odds.test.ts).
  */
 const POLLS_PER_GAP = 1;
+/** Most systems catch up within seconds; some look for missing data only every ten seconds. */
+const CATCH_UP_MS = 15_000;
 const ROUND_MS = [50, 100, 200, 300, 500, 1_000, 2_000, 3_000, 5_000];
 
 export function choosePace({ followers, quickReadMs, readMs, slowReadMs, longestMs, isSerial }: ProbeTimes): GradingPace {
@@ -62,6 +66,7 @@ export function choosePace({ followers, quickReadMs, readMs, slowReadMs, longest
     marginMs,
     overheadMs: Math.max(10, 0.1 * longestMs, 2 * marginMs, 3 * slowReadMs),
     settleMs: 5_000 + 5 * longestMs,
+    catchUpMs: CATCH_UP_MS,
     longestMs,
     readMs,
     isSerial,

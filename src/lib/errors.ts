@@ -44,7 +44,7 @@ export const API_ERRORS = {
     definite: true,
     when: 'the leader has not opened its epoch, or a majority does not respond; names the missing nodes',
   },
-  not_caught_up: { status: 503, definite: true, when: 'this replica has not caught up to the requested version yet' },
+  not_caught_up: { status: 503, definite: true, when: 'the replica lacks the requested version, or no majority confirmed a read' },
   storage_failed: { status: 503, definite: true, when: 'the local store failed before a version was taken' },
   quorum_not_met: {
     status: 503,

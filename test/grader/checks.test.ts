@@ -48,7 +48,8 @@ const MAPPING: Mapping = {
 };
 const PROBE: ProbeResult = { silent: [], unreadable: [], refused: null, lost: [], safeQuorum: 3, writes: [] };
 /** Waits for what these servers never do are short. */
-const PACE = { ...FIRST_PACE, pollMs: 2, watchMs: 20, settleMs: 40, concurrency: 8, marginMs: 5, longestMs: 1, readMs: 0.1, visibleMs: 50 };
+const SHORT_WAITS = { pollMs: 2, watchMs: 20, settleMs: 40, catchUpMs: 40 };
+const PACE = { ...FIRST_PACE, ...SHORT_WAITS, concurrency: 8, marginMs: 5, longestMs: 1, readMs: 0.1, visibleMs: 50 };
 
 /** Stores or deletes at these nodes only. */
 function changeAt({ kind, key, value }: Call, { stores }: Servers, ...nodes: readonly number[]): Answer {
@@ -154,7 +155,6 @@ const right: Mistake = () => false;
 /** `kind` is that of the requests with the mistake; '' for all. */
 type Case = readonly [what: string, ids: string, kind?: string, mistake?: Mistake, options?: Options];
 const SERVERS: readonly Case[] = [
-  // What followers missed is waited for 15 s, so these two begin.
   ['sends no writes again', 'catch-up', 'read', ({ node }, { starts }) => starts > 0 && node > 0 && [404]],
   ['sends no deletes again', 'deletes-away', 'vain read', ({ node }, { starts }) => starts > 0 && node > 0 && [200, { value: 'old' }]],
   ['is right', 'leader-only round-trip late-writes parity deletes delete-missing odd-keys odd-bodies restart analysis'],

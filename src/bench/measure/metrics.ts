@@ -107,7 +107,7 @@ export const METRICS: readonly Metric[] = [
   { csv: 'lost', names: ['lost'], value: (row) => row.lost ?? null },
   // 0 where the gap was not over, and would have been longer in a longer load.
   { csv: 'gap_is_over', value: (row) => (row.gap == null ? null : Number(row.gap.is_over)) },
-  { csv: 'may_be_away', value: (row) => mayBeAway(row.quorum, followersOf(row)) },
+  { csv: 'may_be_away', value: (row) => mayBeAway(row.quorum, followersOf(row) - row.parity_at_last_ack.unreachable) },
 ];
 
 /** Returns the row of the reads, whose metrics are among those of the writes. */

@@ -76,8 +76,8 @@ interface BenchOptions extends Omit<ClusterChoiceOptions, 'followers'> {
   readonly trust?: boolean;
 }
 
-/** Each trial takes about a second. */
 const SEPARATE_LOADS = new Option('--separate-loads', 'with --database: write separately for each quorum of an SQL database');
+/** Each trial takes about a second. */
 const MAX_TRIALS = 10_000;
 const DEFAULT_TRIALS = 20;
 const MAX_RUNS = 100;

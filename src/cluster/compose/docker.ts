@@ -1,7 +1,7 @@
 /**
  * Runs the command lines of Docker and Compose, without a shell, with a time limit, and with errors that say what to do.
  *
- * Compose is `docker compose` (version 2) or, where that is missing, `docker-compose` (1.27 and newer). A command that
+ * Compose is `docker compose` (version 2) or, where that is missing, `docker-compose` (1.29 and newer). A command that
  * must not be interrupted runs in a process group of its own, so that Ctrl-C in the terminal reaches only kvctl.
  * Otherwise half of a `compose up` would go on inside Docker.
  */

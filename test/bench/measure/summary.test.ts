@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { METRICS } from '../../../src/bench/measure/metrics.ts';
 import { summariseQuorum } from '../../../src/bench/measure/summary.ts';
 import type { WriteTrace } from '../../../src/cluster/watch/trace.ts';
 import type { Sample } from '../../../src/store/client/sample.ts';
@@ -99,6 +100,7 @@ test('a row of four writes, two of them failed, worked out by hand', () => {
     replication_unacked: 1,
     reads: null,
   });
+  expect(METRICS.find(({ csv }) => csv === 'may_be_away')?.value(row)).toBe(2);
 });
 
 test('warm-up counts nowhere, neither in latencies nor in replication', () => {
