@@ -52,8 +52,6 @@ export default defineConfig({
     reporters: ['default', new SkipReporter()],
     // CommonJS packages are imported as Node does it, so that the sources behave here as they do in a node.
     deps: { interopDefault: false },
-    // This package imports JSON in a way that only bundlers take.
-    server: { deps: { inline: ['@actions/workflow-parser'] } },
     globalSetup: ['test/support/run-directory.ts'],
     setupFiles: ['test/support/programs.ts', 'test/support/property-seed.ts'],
     teardownTimeout: 30_000,
@@ -61,6 +59,7 @@ export default defineConfig({
     // All test files of a worker share the modules that they import, which halves the processor time of those that only compute. So a module that tests have in
     // common registers no hooks when it is imported, and a test puts back what it changes in this process.
     isolate: false,
+    experimental: { viteModuleRunner: false, nodeLoader: false },
     restoreMocks: true,
     // Longer than a busy machine needs, and shorter than the time of a test, so that what was expected is said.
     expect: { poll: { timeout: 50_000 } },

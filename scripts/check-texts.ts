@@ -1,8 +1,12 @@
 /** `npm run check:texts`: prints what the linter of the code cannot find in texts, and exits with 1 if there is anything. */
+import { invalidDeployments } from './lint/deploy-schemas.ts';
 import { wrongFailureNumbers } from './lint/failure-numbers.ts';
+import { invalidForms, invalidWorkflows } from './lint/github-files.ts';
 import { brokenLinks } from './lint/links.ts';
+import { incompleteLists } from './lint/lists.ts';
 import { unusualPhrases } from './lint/phrases.ts';
 
-const findings = [...brokenLinks(), ...unusualPhrases(), ...wrongFailureNumbers()];
+const checks = [brokenLinks, unusualPhrases, wrongFailureNumbers, incompleteLists, invalidDeployments, invalidForms, invalidWorkflows];
+const findings = (await Promise.all(checks.map((check) => check()))).flat();
 for (const finding of findings) console.error(finding);
 process.exitCode = findings.length === 0 ? 0 : 1;

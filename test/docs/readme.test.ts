@@ -1,15 +1,10 @@
-/** The tables and commands in the documents must agree with the code. */
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+/** The tables in the documents must agree with the code. */
+import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { packageRoot } from '#entry';
-import { VERBS } from '../../src/commands.ts';
 import { API_ERRORS } from '../../src/lib/errors.ts';
 import { type NodeSetting, NUMBER_SETTINGS } from '../../src/store/api/settings.ts';
 
 const HTTP = new URL('../../docs/http.md', import.meta.url);
-const docs = readdirSync(join(packageRoot, 'docs')).filter((name) => name.endsWith('.md'));
-const pages = ['README.md', ...docs.map((name) => `docs/${name}`)];
 
 const errorTable = [
   '| error | status | when |',
@@ -38,11 +33,5 @@ describe('the documents', () => {
     const made = `${before}${open}${table.join('\n')}\n${rest.slice(rest.indexOf(`<!-- /${name} -->`))}`;
     if (process.env.KVCTL_UPDATE_GOLDEN === '1') writeFileSync(HTTP, made);
     else expect(text).toBe(made);
-  });
-
-  it('show how to use every command', () => {
-    const manual = pages.map((page) => readFileSync(join(packageRoot, page), 'utf8')).join('\n');
-    const named = new Set([...manual.matchAll(/`[^`\n]*`/g)].flatMap(([code]) => code.split(/[^\w-]+/)));
-    expect(Object.keys(VERBS).filter((verb) => !named.has(verb))).toEqual([]);
   });
 });

@@ -21,7 +21,6 @@ class QuickestFirst extends BaseSequencer {
 export default defineConfig({
   test: {
     deps: { interopDefault: false },
-    server: { deps: { inline: ['@actions/workflow-parser'] } },
     setupFiles: ['test/support/programs.ts', 'test/support/property-seed.ts'],
     globalSetup: ['test/support/run-directory.ts'],
     include: ['test/!(e2e|docs|deploy|docker|mutants)/**/*.test.ts'],
