@@ -50,8 +50,6 @@ class LongestFirst extends BaseSequencer {
 export default defineConfig({
   test: {
     reporters: ['default', new SkipReporter()],
-    // CommonJS packages are imported as Node does it, so that the sources behave here as they do in a node.
-    deps: { interopDefault: false },
     globalSetup: ['test/support/run-directory.ts'],
     setupFiles: ['test/support/programs.ts', 'test/support/property-seed.ts'],
     teardownTimeout: 30_000,
@@ -61,6 +59,8 @@ export default defineConfig({
     isolate: false,
     experimental: { viteModuleRunner: false, nodeLoader: false },
     restoreMocks: true,
+    // Node runs the sources itself, as in a checkout of kvctl. Vite's transformation takes a tenth more processor time.
+    experimental: { viteModuleRunner: false, nodeLoader: false },
     // Longer than a busy machine needs, and shorter than the time of a test, so that what was expected is said.
     expect: { poll: { timeout: 50_000 } },
     sequence: { sequencer: LongestFirst },
