@@ -15,11 +15,13 @@ const PAGES = ['test/pages/e2e/{dashboard,lesson}.test.ts'];
 const GRADING = ['test/grader/e2e/check-*.test.ts'];
 /** These take longest. They begin, so that in the end no core idles until one of them is done. */
 const LONGEST = [
-  ...['check-course', 'check-guards', 'check-submission', 'check-continued'],
+  ...['grader/checks', 'cli/cluster', 'cluster/engine', 'experiment/run', 'cluster/cluster', 'witnesses', 'gateway', 'grader/submission'],
+  ...['compose/containers', 'cli/scenario', 'node/reads', 'odd-servers', 'lab/programs', 'mutants'],
+  ...['check-course', 'check-guards', 'check-submission', 'check-continued', 'labs-compose', 'engine-containers', 'upgrade', 'chaos'],
   ...['release', 'scenarios', 'engines-alone', 'engines', 'products', 'failover-scenario'],
 ];
-/** One more than there are cores, because tests also wait for processes and timers. */
-const FIRST_GROUP = availableParallelism() + 1;
+/** More than there are cores, because tests also wait for processes and timers. */
+const FIRST_GROUP = availableParallelism() + 2;
 const SIDE_BY_SIDE = 4;
 export const THOROUGH = [
   'test/grader/{*-odds,acquaintance,odd-servers}.test.ts',
@@ -41,7 +43,7 @@ export const THOROUGH = [
 
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const isLong = ({ moduleId }: TestSpecification) => LONGEST.some((name) => moduleId.endsWith(`/e2e/${name}.test.ts`));
+    const isLong = ({ moduleId }: TestSpecification) => LONGEST.some((name) => moduleId.endsWith(`/${name}.test.ts`));
     const { long = [], others = [] } = Object.groupBy(await super.sort(files), (file) => (isLong(file) ? 'long' : 'others'));
     return [...long, ...others];
   }
@@ -57,7 +59,6 @@ export default defineConfig({
     // All test files of a worker share the modules that they import, which halves the processor time of those that only compute. So a module that tests have in
     // common registers no hooks when it is imported, and a test puts back what it changes in this process.
     isolate: false,
-    experimental: { viteModuleRunner: false, nodeLoader: false },
     restoreMocks: true,
     // Node runs the sources itself, as in a checkout of kvctl. Vite's transformation takes a tenth more processor time.
     experimental: { viteModuleRunner: false, nodeLoader: false },

@@ -5,7 +5,7 @@
  * with or without a mark, or UTF-16 with its mark, as PowerShell writes it. Anything else is refused, because a damaged text
  * would be stored or judged as if it were meant.
  */
-import { constants, createReadStream, fstatSync, openSync } from 'node:fs';
+import { constants, createReadStream, fstatSync, openSync, statSync } from 'node:fs';
 import { addAbortSignal, type Readable } from 'node:stream';
 import { decodeText } from '../lib/decode.ts';
 import { KvctlError } from '../lib/errors.ts';
@@ -53,6 +53,8 @@ export async function readFileWithin(
   { alternative = '', signal }: IncomingLimits = {},
 ): Promise<Buffer> {
   try {
+    const found = statSync(file);
+    if (found.isFile() && found.size > maxBytes) throw tooLarge(file, maxBytes);
     return await readStream(await open(file), file, maxBytes, { signal });
   } catch (error) {
     if (error instanceof KvctlError || signal?.aborted) throw error;

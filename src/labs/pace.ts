@@ -32,7 +32,7 @@ export interface GradingPace extends Pick<ProbeTimes, 'readMs' | 'longestMs' | '
   readonly overheadMs: Ms;
   /** How long to wait until all replication that is under way has ended. */
   readonly settleMs: Ms;
-  /** How long a restarted follower may take to catch up. */
+  /** How long a restarted node may take to show its data. */
   readonly catchUpMs: Ms;
   /** As `visibleDelay` returns it. */
   readonly visibleMs: Ms;

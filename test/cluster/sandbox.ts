@@ -84,7 +84,7 @@ function listen(port: number): Promise<Listener | null> {
 }
 
 /** Polls until the condition holds. Fails after `timeoutMs`, which is long, because starting a node can take ten seconds on a busy machine. */
-export async function until(what: string, condition: () => boolean | Promise<boolean>, timeoutMs = 30_000): Promise<void> {
+export async function until(what: string, condition: () => boolean | Promise<boolean>, timeoutMs = 30_000, everyMs = 20): Promise<void> {
   const deadline = performance.now() + timeoutMs;
   for (;;) {
     const askedAt = performance.now();
@@ -92,6 +92,6 @@ export async function until(what: string, condition: () => boolean | Promise<boo
     const now = performance.now();
     if (now > deadline) throw new Error(`waited ${timeoutMs} ms in vain until ${what}`);
     // Where asking is work, as with a command, the tests beside this one need the processors more.
-    await new Promise((resolve) => setTimeout(resolve, Math.max(20, now - askedAt)));
+    await new Promise((resolve) => setTimeout(resolve, Math.max(everyMs, now - askedAt)));
   }
 }

@@ -1,10 +1,12 @@
 /** An existing etcd of three members, which kvctl did not start. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { findProgram } from '../../src/databases/programs.ts';
 import { freePorts, until } from '../cluster/sandbox.ts';
+import { killAtExit } from '../support/kill-at-exit.ts';
 
 export interface OwnEtcd {
   /** Where each member takes clients. */
@@ -32,9 +34,7 @@ export async function startEtcd(settings: readonly string[] = []): Promise<OwnEt
       `--initial-cluster=${names.map((other, i) => `${other}=${local(port + 3 + i)}`).join(',')}`,
     ];
     const child = spawn(findProgram('etcd'), [...args, ...settings], { stdio: 'ignore' });
-    // A test run that dies takes its servers along.
-    process.once('exit', () => child.kill('SIGKILL'));
-    return child;
+    return killAtExit(child);
   });
   const ask = async <T>(path: string, body: object, member = 0): Promise<T> => {
     const answer = await fetch(`${local(port + member)}/v3/${path}`, { method: 'POST', body: JSON.stringify(body) });

@@ -1,4 +1,5 @@
 /** An existing MariaDB or MySQL with replicas, which kvctl did not start. Each replica follows through a link that delays what it gets. */
+
 import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
@@ -9,6 +10,7 @@ import { Connection } from '../../src/databases/mariadb/connection.ts';
 import { findProgram } from '../../src/databases/programs.ts';
 import { until, untilItWorks } from '../../src/io/wait.ts';
 import { freePorts } from '../cluster/sandbox.ts';
+import { killAtExit } from '../support/kill-at-exit.ts';
 import { end, PASSWORD } from './own-redis.ts';
 
 export const hasMysql = (): boolean => /Ver (?!.*MariaDB)/.test(`${spawnSync('mysqld', ['--version']).stdout}`);
@@ -56,11 +58,7 @@ export async function startMariadb(kind: keyof typeof KINDS, delays: readonly nu
     const child = spawn(kind === 'mysql' ? 'mysqld' : findProgram(kind), [...commonOf(at), ...place, ...role, ...options], {
       stdio: 'ignore',
     });
-    // A test run that dies takes its servers along.
-    const killChild = () => child.kill('SIGKILL');
-    process.once('exit', killChild);
-    child.once('exit', () => process.off('exit', killChild));
-    children.set(at, child);
+    children.set(at, killAtExit(child));
     await untilItWorks(() => query('do 0', at), PATIENCE);
   };
   const links = delays.map((delayMs, index) => Object.assign(new Link(port + 1 + delays.length + index, () => port), { delayMs }));

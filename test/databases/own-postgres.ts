@@ -2,6 +2,7 @@
  * An existing PostgreSQL with standbys: started with its own programs and its own replication, and not by kvctl. Each standby follows the primary through a link
  * that delays what it gets, as another data centre does.
  */
+
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
 import { appendFileSync, chownSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,6 +11,7 @@ import { Client, type ClientConfig } from 'pg';
 import { Link } from '../../src/databases/gateway/link.ts';
 import { findProgram } from '../../src/databases/programs.ts';
 import { freePorts, until } from '../cluster/sandbox.ts';
+import { killAtExit } from '../support/kill-at-exit.ts';
 
 export const PASSWORD = 'top:s3cret/word';
 
@@ -98,9 +100,7 @@ export async function startPostgres({ standbys, settings = [] }: Options): Promi
       ...as,
       stdio: ['ignore', 'ignore', process.env['OWN_LOG'] ? 'inherit' : 'ignore'],
     });
-    // A test run that dies takes its servers along.
-    process.once('exit', () => child.kill('SIGKILL'));
-    return child;
+    return killAtExit(child);
   };
   const first = start(primary, port);
   const followers = directories.map((directory, index) => start(directory, port + 1 + index));

@@ -1,4 +1,5 @@
 /** An existing Redis with replicas, which kvctl did not start. Each replica follows the primary through a link that delays what it gets. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -7,6 +8,7 @@ import { createClient } from '@redis/client';
 import { Link } from '../../src/databases/gateway/link.ts';
 import { findProgram } from '../../src/databases/programs.ts';
 import { freePorts, until } from '../cluster/sandbox.ts';
+import { killAtExit } from '../support/kill-at-exit.ts';
 
 export const PASSWORD = 's3cret/word';
 
@@ -29,9 +31,7 @@ export async function startRedis(delays: readonly number[], settings: readonly s
     const common = ['--port', `${at}`, '--bind', '127.0.0.1', '--dir', root, '--save', '', '--repl-diskless-sync-delay', '0'];
     const secret = ['--requirepass', PASSWORD, '--masterauth', PASSWORD, '--dbfilename', `${at}.rdb`];
     const child = spawn(findProgram('redis'), [...common, ...secret, ...more], { stdio: 'ignore' });
-    // A test run that dies takes its servers along.
-    process.once('exit', () => child.kill('SIGKILL'));
-    return child;
+    return killAtExit(child);
   };
   const portOf = (replica: number) => port + 1 + replica;
   const links = delays.map((delayMs, index) => {

@@ -114,11 +114,11 @@ describe('a cluster of containers', () => {
         [[ $each != /proc/1 && $(tr '\\0' ' ' <$each/cmdline) == node*main.js* ]] && kill -${name} "\${each#/proc/}"
       done; true`,
       );
-    await until('n2 is healthy', () => health() === 'healthy', 30_000);
+    await until('n2 is healthy', () => health() === 'healthy', 30_000, 500);
     signal('STOP');
-    await until('n2 is unhealthy', () => health() === 'unhealthy', 60_000);
+    await until('n2 is unhealthy', () => health() === 'unhealthy', 60_000, 500);
     signal('CONT');
-    await until('n2 is healthy again', () => health() === 'healthy', 30_000);
+    await until('n2 is healthy again', () => health() === 'healthy', 30_000, 500);
   });
 
   test('has followers that name the leader by a URL that is one outside, too', async () => {

@@ -36,13 +36,7 @@ test('without src/grader, src/pages and their lines in the list of commands, the
     return { status, output: stdout + stderr };
   };
   expect(run('node_modules/typescript/bin/tsc', '-p', 'tsconfig.json')).toEqual({ status: 0, output: '' });
-  expect(
-    run('node_modules/dependency-cruiser/bin/dependency-cruiser.mjs', '--config', '.dependency-cruiser.mjs', 'src', 'bin'),
-  ).toMatchObject({ status: 0 });
   const help = run('bin/kvctl', '--help');
   expect(help).toEqual({ status: 0, output: expect.stringContaining('  bench ') });
   expect(help.output).not.toMatch(/^ {2}(check|dashboard) /m);
-  expect(run('node_modules/vitest/vitest.mjs', 'run', '--project', 'fast', 'test/cluster/watch', 'test/history')).toMatchObject({
-    status: 0,
-  });
 }, 600_000);

@@ -175,7 +175,7 @@ describe('the published package', SLOW, () => {
     onTestFinished(async () => void (await run(`${compose} down --volumes`, cwd, user)), SLOW.timeout);
     (await run(`${compose} up --detach`, cwd, user)).report('docker compose up, where the base image exists');
     const states = () => docker('ps', '--filter', `name=${project}`, '--format', '{{.Status}}').stdout;
-    await until('all nodes are healthy', () => states().match(/\(healthy\)/g)?.length === 6, 200_000);
+    await until('all nodes are healthy', () => states().match(/\(healthy\)/g)?.length === 6, 200_000, 500);
     const leader = `http://127.0.0.1:${base}0`;
     const answerOf = async (line: string) => JSON.parse((await run(`~/bin/kvctl ${line} --leader ${leader} -o json`, cwd)).stdout);
     await expect.poll(() => answerOf('put a 1')).toMatchObject({ follower_acks: 5 });

@@ -13,10 +13,13 @@ export function docker(...args: readonly string[]): DockerRan {
   return { exitCode: status, stdout: (stdout ?? '').trim(), stderr: (stderr ?? '').trim() };
 }
 
+let compose: readonly string[] | undefined;
+
 /** Returns the command `docker compose` or `docker-compose`, or null if there is neither. */
 export function composeCommand(): readonly string[] | null {
   const candidates = [['docker', 'compose'], ['docker-compose']] as const;
-  return candidates.find(([file, ...args]) => spawnSync(file, [...args, 'version']).status === 0) ?? null;
+  compose ??= candidates.find(([file, ...args]) => spawnSync(file, [...args, 'version']).status === 0);
+  return compose ?? null;
 }
 
 /** Returns null if containers can be run, else what is missing. */

@@ -4,6 +4,7 @@
  * Unlike `kvctl up` it writes no state file and no logs, and the processes are not detached. A test can read what its nodes print, and
  * every node is ended when the test or its process ends.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { request } from 'node:http';
@@ -13,6 +14,7 @@ import { compileCache, packageRoot, resolveEntry } from '#entry';
 import { type NodeStatus, nodeStatus } from '../../src/store/api/api.ts';
 import { DIALECT_HEADER, NATIVE } from '../../src/store/api/dialect-header.ts';
 import { freePorts, until } from '../cluster/sandbox.ts';
+import { killAtExit } from './kill-at-exit.ts';
 
 const NODE = join(packageRoot, 'node_modules', '.bin', 'node');
 /** The only variables that a node inherits. A stray PORT or DELAY of the shell would change what is tested. */
@@ -78,20 +80,15 @@ export class RealNode {
       env: { ...Object.fromEntries(inherited), ...(CACHE === null ? {} : { NODE_COMPILE_CACHE: CACHE }), ...this.environment, ...more },
       stdio: ['ignore', 'pipe', 'pipe'],
     });
-    const atExit = () => child.kill('SIGKILL');
-    process.once('exit', atExit);
     for (const stream of [child.stdout, child.stderr]) {
       stream.setEncoding('utf8').on('data', (text: string) => {
         this.output += text;
       });
     }
-    this.#child = child;
+    this.#child = killAtExit(child);
     this.#ended = new Promise((resolve, reject) => {
       child.on('error', reject);
-      child.on('close', (exitCode, signal) => {
-        process.off('exit', atExit);
-        resolve({ exitCode, signal });
-      });
+      child.on('close', (exitCode, signal) => resolve({ exitCode, signal }));
     });
   }
 

@@ -2,7 +2,6 @@ import type { LabExchange } from '../../labs/exchange.ts';
 import { type Check, doesNotApply, failed, pass, unknown } from '../check.ts';
 
 const KEYS = 8;
-const SETTLE_MS = 10_000;
 
 /** All nodes are stopped at once, so what they show afterwards can only come from their disks. */
 export const RESTART: Check = {
@@ -27,7 +26,7 @@ export const RESTART: Check = {
     } finally {
       await subject.startStopped();
     }
-    const lost = await subject.mismatches(written, peers, SETTLE_MS);
+    const lost = await subject.mismatches(written, peers, pace.catchUpMs);
     if (lost.length > 0) {
       const names = [...new Set(lost.map(({ peer }) => peer.name))].join(', ');
       return failed(

@@ -1,17 +1,19 @@
 // Checks that apply to every chart.
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { Ajv } from 'ajv';
+import { Ajv, type ValidateFunction } from 'ajv';
 import { compile, type TopLevelSpec } from 'vega-lite';
 import { expect } from 'vitest';
 import type { Chart, ChartSpec } from '../../../src/bench/report/charts/chart.ts';
 
 const schemaFile = createRequire(import.meta.url).resolve('vega-lite/vega-lite-schema.json');
-// The formats in the schema (uri, color-hex) do not matter for the structure.
-const isVegaLite = new Ajv({ strict: false, validateFormats: false }).compile(JSON.parse(readFileSync(schemaFile, 'utf8')));
+// The formats in the schema (uri, color-hex) do not matter for the structure. The other options shorten the compilation.
+const ajv = new Ajv({ strict: false, validateFormats: false, validateSchema: false, inlineRefs: false, code: { optimize: false } });
+let isVegaLite: ValidateFunction | undefined;
 
 /** Checks a chart against the schema of vega-lite, and compiles it. */
 export function expectValid({ name, spec }: Chart): void {
+  isVegaLite ??= ajv.compile(JSON.parse(readFileSync(schemaFile, 'utf8')));
   expect(isVegaLite(spec), `${name}: ${JSON.stringify(isVegaLite.errors?.slice(0, 3))}`).toBe(true);
   expect(warningsOf(spec), name).toEqual([]);
 }

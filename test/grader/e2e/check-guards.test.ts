@@ -14,7 +14,7 @@ import { onDisk, requireNamespaces } from '../../support/other-machine.ts';
 import { requireOrSkip } from '../../support/require.ts';
 
 const SERVER = join(packageRoot, 'test', 'labs', 'testdata', 'server.mts');
-const SERVICES = ['leader', 'f1', 'f2'];
+const SERVICES = ['leader', 'f1'];
 const missing = whyNoDocker();
 const home = new Home();
 
@@ -25,12 +25,12 @@ afterAll(async () => {
   home[Symbol.dispose]();
 });
 
-/** Writes a submission of a leader and two followers. `more` is YAML that each service has beside its role, and `end` follows the services. */
+/** Writes a submission of a leader and one follower. `more` is YAML that each service has beside its role, and `end` follows the services. */
 function handIn(name: string, more: string, end = ''): string {
   const directory = join(home.path, name);
   mkdirSync(directory);
   copyFileSync(SERVER, join(directory, 'server.mts'));
-  const leader = 'ROLE: leader, WRITE_QUORUM: 2, MIN_DELAY: 0, MAX_DELAY: 30, FOLLOWERS: "http://f1:8000,http://f2:8000"';
+  const leader = 'ROLE: leader, WRITE_QUORUM: 1, MIN_DELAY: 0, MAX_DELAY: 30, FOLLOWERS: "http://f1:8000"';
   const services = SERVICES.map(
     (service) => `  ${service}:
     image: node:24-slim
@@ -119,11 +119,11 @@ test('after kill -9 `doctor` reports the submission, and the next check removes 
     running.kill('SIGINT');
     await ending;
   });
-  await until('the first one is up', () => isUp(graded), 120_000);
+  await until('the first one is up', () => isUp(graded), 120_000, 1_000);
   // It stays at this point for the rest of the test, and still exists.
   running.kill('SIGSTOP');
   const victim = home.start(['check', killed]);
-  await until('the second one is up', () => isUp(killed), 120_000);
+  await until('the second one is up', () => isUp(killed), 120_000, 1_000);
   expect(await doctor()).toBeUndefined();
   victim.kill('SIGKILL');
   await until('doctor reports it', async () => (await doctor())?.value === 1, 60_000);

@@ -39,6 +39,13 @@ beforeAll(() => {
 }, 300_000);
 afterAll(() => home[Symbol.dispose]());
 
+/** Each container costs seconds. */
+const TWO_FOLLOWERS = [
+  [',http://f3:5000,http://f4:5000,http://f5:5000\n      WRITE_QUORUM: 5', '\n      WRITE_QUORUM: 2'],
+  [', f3, f4, f5', ''],
+  ['  f3: *follower\n  f4: *follower\n  f5: *follower\n', ''],
+] as const;
+
 /** Copies the submission, with one text in one of its files replaced. */
 function handIn(name: string, file = 'app.py', before = '', after = ''): string {
   const directory = join(home.path, name);
@@ -50,6 +57,7 @@ function handIn(name: string, file = 'app.py', before = '', after = ''): string 
   };
   exchange('Dockerfile', 'FROM python:3.11-slim', `FROM ${IMAGE}`);
   exchange(file, before, after);
+  if (!WHOLE) for (const [from, to] of TWO_FOLLOWERS) exchange('docker-compose.yml', from, to);
   return directory;
 }
 

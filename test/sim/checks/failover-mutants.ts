@@ -6,7 +6,7 @@ import { Leader } from '../../../src/store/core/leader.ts';
 import type { Link } from '../../../src/store/core/link.ts';
 import { Opening } from '../../../src/store/core/opening.ts';
 import { ClusterQuorum } from '../../../src/store/core/quorum.ts';
-import { from, type Mutant, mutant } from './mutants.ts';
+import { type Mutant, mutant } from './mutants.ts';
 
 export const FAILOVER_MUTANTS: readonly Mutant[] = [
   mutant('a node takes over although the others hear the leader', Opening.prototype, 'outlook', (right, isLate) => {
@@ -26,11 +26,8 @@ export const FAILOVER_MUTANTS: readonly Mutant[] = [
     return !isBehind && right(isLate);
   }),
   mutant('a raised quorum covers the writes from before', ClusterQuorum.prototype, 'ended', () => undefined),
-  from(
-    180,
-    mutant('all nodes that miss their leader look around at the same moment', Prng.prototype, 'fork', (right, name: string) => {
-      const stream = right(name) as Prng;
-      return name.startsWith('failover of') ? Object.assign(stream, { next: () => 0 }) : stream;
-    }),
-  ),
+  mutant('all nodes that miss their leader look around at the same moment', Prng.prototype, 'fork', (right, name: string) => {
+    const stream = right(name) as Prng;
+    return name.startsWith('failover of') ? Object.assign(stream, { next: () => 0 }) : stream;
+  }),
 ];

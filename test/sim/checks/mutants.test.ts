@@ -5,13 +5,23 @@ import { MUTANTS, type Mutant } from './mutants.ts';
 import { PROMOTION_MUTANTS } from './promotion-mutants.ts';
 import { SETTINGS_MUTANTS } from './settings-mutants.ts';
 
-/** Each was caught within 126 when this was written. */
 const SEEDS = 200;
+/** Where the search begins for mistakes that few seeds show. For the others it begins with 1. */
+const FIRST_SEEDS: Readonly<Record<string, number>> = {
+  'what comes while the candidate stores what it has is taken for stored': 436,
+  'all nodes that miss their leader look around at the same moment': 180,
+  'a lost record is not sent again': 50,
+  "a birth's fence counts all nodes that respond": 97,
+  'candidates are compared by seq alone, whatever epoch they reached': 48,
+  'who promised an epoch to the one who lost refuses the one who won it': 199,
+  'a write after a forced lower quorum reports no risk': 38,
+};
 const OPTIONS = { events: DEFAULT_EVENTS, followers: null, faults: null };
 
 test.each([...MUTANTS, ...PROMOTION_MUTANTS, ...FAILOVER_MUTANTS, ...SETTINGS_MUTANTS])(
   'a core is caught in which $name (failures 56, 125, 126)',
-  ({ name, seed: first = 1, apply }: Mutant) => {
+  ({ name, apply }: Mutant) => {
+    const first = FIRST_SEEDS[name] ?? 1;
     const repair = apply();
     try {
       let failure: SimFailure | null = null;

@@ -21,8 +21,6 @@ import { sha256 } from '../../../src/store/node/store/sha256.ts';
 export interface Mutant {
   /** What is broken, as one would say it in a review. */
   readonly name: string;
-  /** Where the search begins, for what only one seed of thousands shows; otherwise 1. */
-  readonly seed?: number;
   /** Breaks it; the answer repairs it. */
   readonly apply: () => () => void;
 }
@@ -44,11 +42,6 @@ export function patch(prototype: object, name: string, broken: Broken): () => vo
   }
   Object.defineProperty(prototype, name, { ...descriptor, [kind]: replaced });
   return () => Object.defineProperty(prototype, name, descriptor);
-}
-
-/** The search begins there. */
-export function from(seed: number, rare: Mutant): Mutant {
-  return { ...rare, seed };
 }
 
 export function mutant(name: string, prototype: object, member: string, broken: Broken): Mutant {

@@ -9,7 +9,7 @@ import { Replica } from '../../../src/store/core/replica.ts';
 import { Rollback, type SuspectPage } from '../../../src/store/core/rollback.ts';
 import { ZERO } from '../../../src/store/core/version.ts';
 import { Disk } from '../disk.ts';
-import { effects, from, type Mutant, mutant, together } from './mutants.ts';
+import { effects, type Mutant, mutant, together } from './mutants.ts';
 
 /** Changes what an opening was won with. */
 function opened(name: string, change: (opened: WonEpoch) => WonEpoch): Mutant {
@@ -46,20 +46,17 @@ export const PROMOTION_MUTANTS: readonly Mutant[] = [
       right(request, isLater ? { ...answer, rows: [] } : answer, now);
     },
   ),
-  from(
-    401,
-    mutant(
-      'what comes while the candidate stores what it has is taken for stored',
-      Replica.prototype,
-      'step',
-      function (right, now, input: Input) {
-        if (input.t === 'persisted') storing.delete(this);
-        const isLate = input.t === 'answer' && input.message.t === 'rows' && storing.has(this);
-        const effects = right(now, isLate ? { ...input, message: { ...input.message, rows: [] } } : input) as Effect[];
-        if (effects.some(({ t }) => t === 'persist')) storing.add(this);
-        return effects;
-      },
-    ),
+  mutant(
+    'what comes while the candidate stores what it has is taken for stored',
+    Replica.prototype,
+    'step',
+    function (right, now, input: Input) {
+      if (input.t === 'persisted') storing.delete(this);
+      const isLate = input.t === 'answer' && input.message.t === 'rows' && storing.has(this);
+      const effects = right(now, isLate ? { ...input, message: { ...input.message, rows: [] } } : input) as Effect[];
+      if (effects.some(({ t }) => t === 'persist')) storing.add(this);
+      return effects;
+    },
   ),
   together(
     'nodes of an older lineage are gathered from, with all that they hold',
