@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { formatEvent, type HistoryEvent } from '../../src/history/event.ts';
-import { type History, linesOf, type Operation, parseHistory } from '../../src/history/history.ts';
+import { type History, linesOf, parseHistory } from '../../src/history/history.ts';
+import { expectPlay } from '../support/play.ts';
 
 type Loose = Partial<Record<keyof HistoryEvent, unknown>>;
 
@@ -40,124 +41,40 @@ describe('events become operations', () => {
     ]);
   });
 
-  test('at the same time calls come before ends, so that a coarse clock makes operations concurrent', () => {
-    const { operations } = parse({ ...WRITE, time: 1 }, { ...WRITTEN, time: 2 }, { ...READ, time: 2 }, { ...SEEN, time: 2 });
-    expect(momentsOf(operations)).toEqual([
-      ['write', 0, 2],
-      ['read', 1, 3],
-    ]);
-  });
-
-  test('without times the order is that of index, and without index that of the lines', () => {
-    const { operations } = parse({ ...WRITE, index: 7 }, { ...WRITTEN, index: 9 }, { ...READ, index: 3 }, { ...SEEN, index: 5 });
-    expect(operations.map(({ f, calledAt }) => [f, calledAt])).toEqual([
-      ['read', 3],
-      ['write', 7],
-    ]);
-  });
-
   test('values are the same if their JSON is, whatever the order of members; null is absent', () => {
     const value = (json: unknown, process: number) => ({ ...WRITE, process, value: json });
     const all = [{ a: 1, b: [2] }, { b: [2], a: 1 }, '5', 5, null, [1, 2], [12], { a: 1 }];
     expect(parse(...all.map(value)).operations.map((operation) => operation.value)).toEqual([1, 1, 2, 3, 0, 4, 5, 6]);
   });
-
-  test('what the nemesis did is kept beside the operations', () => {
-    const { marks, operations } = parse({ ...READ, time: 3 }, {
-      process: 'nemesis',
-      time: 4,
-      type: 'info',
-      f: 'kill',
-      value: ['n3'],
-    } as Loose);
-    expect(operations).toHaveLength(1);
-    expect(marks).toEqual([{ time: 4, text: 'kill ["n3"]' }]);
-  });
-
-  test('a client may be a text, which is another one than the number', () => {
-    const { operations } = parse({ ...READ, process: '2' }, READ, { ...READ, process: 'c1' });
-    expect(operations.map(({ process }) => process)).toEqual(['"2"', '2', 'c1']);
-  });
-
-  test('empty lines, members of others and those that are null are passed over', () => {
-    expect(parse('', { ...WRITE, mode: 'committed', node: null, time: null } as Loose, '  ').operations).toHaveLength(1);
-  });
 });
 
-function momentsOf(operations: readonly Operation[]): unknown[] {
-  return operations.map(({ f, call, end }) => [f, call, end]);
-}
+/** A line of the play is events between `|`: a text, or one of these with other members. */
+const EVENTS: Readonly<Record<string, Loose>> = {
+  WRITE,
+  WRITTEN,
+  READ,
+  SEEN,
+  CAS,
+  FAULT: { process: 'nemesis', f: 'kill', value: ['n3'] },
+};
 
-describe('a file that is not a history is refused with its line, what was expected, and what was got', () => {
-  test.each<[string, (Loose | string)[], string]>([
-    ['the EDN of Jepsen', ['{:type :invoke, :f :read, :value nil, :process 0}'], 'line 1: expected an event as JSON, got EDN: convert it'],
-    ['a table', ['time,process,type,f', '1,2,invoke,read'], 'line 1: expected an event as JSON, got CSV: convert it'],
-    ['no JSON', [WRITE, '{"index":'], 'line 2: expected an event as JSON, got "{\\"index\\":"'],
-    ['no object', ['7'], 'line 1: expected an event as a JSON object, got 7'],
-    ['a list', ['[]'], 'line 1: expected one event a line, got JSON in another form'],
-    ['no client', [{ ...WRITE, process: null }], 'line 1: expected process: a number or a text; got null'],
-    ['another type', [{ ...WRITE, type: 'done' }], 'line 1: expected type: invoke, ok, fail, info; got "done"'],
-    ['another action', [{ ...WRITE, f: 'append' }], 'line 1: expected f: read, write, cas, delete; got "append"'],
-    ['no key', [{ ...WRITE, key: 3 }], 'line 1: expected key: a text; got 3'],
-    ['an invalid time', [{ ...WRITE, time: '3' }], 'line 1: expected time: a number; got "3"'],
-    ['a version that is not a text', [WRITE, { ...WRITTEN, version: 3 }], 'line 2: expected version: a text; got 3'],
-    ['a node that is not a text', [WRITE, { ...WRITTEN, node: 3 }], 'line 2: expected node: a text; got 3'],
-    ['a write of nothing', [{ ...WRITE, value: undefined }], 'line 1: expected value: what the write wrote; got none'],
-    [
-      'a read of nothing',
-      [READ, { ...SEEN, value: undefined }],
-      'line 2: expected value: what the read returned (null: the key is absent); got none',
-    ],
-    ['a cas without values', [{ ...CAS, value: undefined }], 'line 1: expected value: the [from, to] of a cas; got none'],
-    ['half a cas', [{ ...CAS, value: [5] }], 'line 1: expected value: the [from, to] of a cas; got [5]'],
-    [
-      'a number that JSON rounds',
-      ['{"process":1,"type":"invoke","f":"write","key":"a","value":9007199254740993}'],
-      'line 1: expected integers up to 2^53 - 1',
-    ],
-    [
-      'a value that is infinite',
-      ['{"process":1,"type":"invoke","f":"write","key":"a","value":1e999}'],
-      'line 1: expected integers up to 2^53 - 1',
-    ],
-    ['times that are missing', [{ ...WRITE, time: 1 }, WRITTEN], 'line 2: expected a time, as the lines before have one, got none'],
-    ['times that come late', [WRITE, { ...WRITTEN, time: 1 }], 'line 2: expected no time, because the lines before have none, got one'],
-    [
-      'two invokes',
-      [WRITE, { ...READ, process: 1 }],
-      'line 2: expected process 1 to complete its write of line 1 first (as info if it timed out), got another invoke',
-    ],
-    ['a completion of nothing', [WRITTEN], 'line 1: expected an invoke by process 1 before its ok, got none that is still open'],
-    ['two completions', [WRITE, WRITTEN, WRITTEN], 'line 3: expected an invoke by process 1 before its ok, got none that is still open'],
-    [
-      'the completion of something else',
-      [WRITE, { ...SEEN, process: 1 }],
-      'line 2: expected the completion of the write of line 1 by process 1, got that of a read',
-    ],
-    ['the completion for another key', [WRITE, { ...WRITTEN, key: 'b' }], 'line 2: expected the key of line 1, "a", got "b"'],
-    [
-      'another value than the invoke’s',
-      [WRITE, { ...WRITTEN, value: 6 }],
-      'line 2: expected the value of the invoke in line 1 again, or none, got 6',
-    ],
-    [
-      'an end before its call',
-      [
-        { ...WRITE, time: 5 },
-        { ...WRITTEN, time: 4 },
-      ],
-      'line 2: expected a time of at least 5, that of the invoke in line 1, got 4',
-    ],
-  ])('%s', (_name, events, message) => {
-    const parsed = parseHistory(events.map((event) => (typeof event === 'string' ? event : JSON.stringify(event))));
-    expect(parsed.ok ? 'a history' : parsed.message).toContain(message);
+test('a file that is not a history is refused with its line, what was expected, and what was got', async () => {
+  await expectPlay('test/history/events.txt', async (input) => {
+    const lines = input.split(' | ').map((text) => {
+      const [name = '', ...words] = text.split(' ');
+      if (EVENTS[name] === undefined) return text;
+      const members = words.map((word) => word.split('=')).map(([member, json]) => [member, json ? JSON.parse(json) : undefined]);
+      return JSON.stringify({ ...EVENTS[name], ...Object.fromEntries(members) });
+    });
+    const parsed = parseHistory(lines);
+    // The rest is the text of V8.
+    if (!parsed.ok) return parsed.message.replace(/(?<="): Unexpected .*/, '');
+    const { operations, marks, hasTimes } = parsed.value;
+    const texts = operations.map(({ process, f, call, end, calledAt }) => `${f} by ${process} at ${calledAt} (${call}-${end})`);
+    return [hasTimes ? 'times' : 'positions', ...texts, ...marks.map(({ time, text }) => `${text} at ${time}`)].join(', ');
   });
-
-  test('a value nested deeper than the stack', () => {
-    const deep = `${'['.repeat(200_000)}${']'.repeat(200_000)}`;
-    const parsed = parseHistory([`{"process":1,"type":"invoke","f":"write","key":"a","value":${deep}}`]);
-    expect(parsed).toEqual({ ok: false, message: 'line 1: expected a value, got one that is nested too deeply' });
-  });
+  const deep = `{"process":1,"type":"invoke","f":"write","key":"a","value":${'['.repeat(200_000)}${']'.repeat(200_000)}}`;
+  expect(parseHistory([deep])).toEqual({ ok: false, message: 'line 1: expected a value, got one that is nested too deeply' });
 });
 
 test('what is formatted is read back', () => {

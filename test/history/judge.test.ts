@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest';
-import { parseHistory } from '../../src/history/history.ts';
 import { judgeHistory } from '../../src/history/judge.ts';
 import { judgeLinearizability } from '../../src/history/linearizability.ts';
 import { Prng } from '../../src/lib/prng.ts';
@@ -37,15 +36,6 @@ describe('a history that is right says why', () => {
     expect(judgeHistory(history, { only: ['zones'] }).orders).toHaveLength(1);
     expect(judgeHistory(history, { only: ['monotonic-reads'] })).toMatchObject({ verdict: 'ok', orders: [] });
   });
-});
-
-test('a text that was read where a number was written is explained', () => {
-  const line = (type: string, f: string, value?: unknown) => JSON.stringify({ process: 0, type, f, key: 'x', value });
-  const parsed = parseHistory([line('invoke', 'write', 1), line('ok', 'write'), line('invoke', 'read'), line('ok', 'read', '1')]);
-  if (!parsed.ok) throw new Error(parsed.message);
-  expect(new Set(judgeHistory(parsed.value).violations.map(({ hint }) => hint))).toEqual(
-    new Set(['1 was written (line 1) and "1" was read: a text and a number differ, so record both in the type that was written']),
-  );
 });
 
 describe('a judgement', () => {
@@ -96,7 +86,11 @@ describe('a judgement', () => {
   });
 
   test('is unknown of an empty history, and of one in which nothing was read', () => {
-    expect(judgeHistory(historyOf([]))).toMatchObject({ verdict: 'unknown', why: 'the history is empty' });
+    expect(judgeHistory(historyOf([]))).toMatchObject({
+      verdict: 'unknown',
+      why: 'the history is empty',
+      judges: Array(6).fill({ why: 'the history is empty' }),
+    });
     const blind = randomHistory({ operations: 30, clients: 3, reads: 0 }, random);
     expect(judgeHistory(historyOf(blind))).toMatchObject({ verdict: 'unknown', why: 'nothing was read, so nothing could be found' });
   });
