@@ -228,18 +228,12 @@ function isSameFile(one: string, other: string): boolean {
 
 function parseState(paths: ClusterPaths): ClusterState | null {
   const text = readStateFile(paths.stateFile);
-  if (text === null) return stateOfDeletedFile(paths);
+  if (text === null) return null;
   try {
     return clusterState.parse(JSON.parse(text));
   } catch (error) {
     return readSecondCopy(paths) ?? refuse(paths, text, error);
   }
-}
-
-/** A second copy without data of nodes is what an older kvctl leaves of a cluster that it has removed. */
-function stateOfDeletedFile(paths: ClusterPaths): ClusterState | null {
-  const copy = readSecondCopy(paths);
-  return copy !== null && hasNodeData(paths) ? copy : null;
 }
 
 /** Returns null if there is no such file. */
@@ -327,11 +321,11 @@ export function writeState(paths: ClusterPaths, state: ClusterState): void {
 
 /** Removes the state file and its second copy. */
 export function removeState({ stateFile }: ClusterPaths): void {
-  removePath(secondCopyOf(stateFile));
   removePath(stateFile);
+  removePath(secondCopyOf(stateFile));
 }
 
-/** Is read if the state file is damaged or missing. */
+/** Is read if the state file is damaged. */
 function secondCopyOf(stateFile: string): string {
   return `${stateFile}.copy`;
 }
@@ -339,12 +333,10 @@ function secondCopyOf(stateFile: string): string {
 /** Returns the names of all clusters that have a state file, sorted. */
 export function listNames(home = stateHome()): string[] {
   const root = join(home, 'clusters');
-  const hasState = (name: string): boolean => {
-    const paths = clusterPaths(name, home);
-    return existsSync(paths.stateFile) || stateOfDeletedFile(paths) !== null;
-  };
   try {
-    return readdirSync(root).filter(hasState).sort();
+    return readdirSync(root)
+      .filter((name) => existsSync(join(root, name, 'state.json')))
+      .sort();
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
     throw fileError(`expected to list ${root}`, error, ANOTHER_HOME);

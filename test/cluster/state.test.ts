@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { observeForChange } from '../../src/cluster/before-change.ts';
 import { clusterPaths, stateHome } from '../../src/cluster/home.ts';
-import { listNames, loadState, observe, readState, removeState, withProcess, writeState } from '../../src/cluster/state.ts';
+import { loadState, observe, readState, removeState, withProcess, writeState } from '../../src/cluster/state.ts';
 import { findProcess } from '../../src/io/process.ts';
 import { makeHome, stateOf } from './sandbox.ts';
 
@@ -32,20 +32,15 @@ test('an invalid state file is an error that names it', () => {
   rmSync(paths.stateFile);
 });
 
-test('a damaged or deleted state file is replaced by its second copy (failure 213)', () => {
+test('a damaged state file is replaced by its second copy (failure 213)', () => {
   const home = makeHome();
   const paths = clusterPaths('lab', home);
   const state = stateOf('lab', home);
   writeState(paths, state);
   writeFileSync(paths.stateFile, '{');
   expect(loadState('lab', home)).toEqual(state);
-  rmSync(paths.stateFile);
-  expect([readState(paths), listNames(home)]).toEqual([null, []]);
-  mkdirSync(join(paths.dataRoot, 'n1'), { recursive: true });
-  writeFileSync(join(paths.dataRoot, 'n1', 'hard-state.json'), '');
-  expect([readState(paths), listNames(home)]).toEqual([state, ['lab']]);
   removeState(paths);
-  expect(readdirSync(paths.directory)).toEqual(['data']);
+  expect(readdirSync(paths.directory)).toEqual([]);
 });
 
 test('a node is running only if the process with its pid has its start time', () => {

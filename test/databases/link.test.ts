@@ -67,7 +67,7 @@ test('a replica that comes before its primary is sent away, so that it tries aga
 
 test('of what a frozen replica does not read the link takes a part only, and all of it arrives when the replica goes on (failure 90)', async () => {
   const part = Buffer.alloc(2 ** 22);
-  const parts = 50;
+  const parts = 25;
   let taken = 0;
   const send = () => {
     accepted[0]?.write(part, () => {

@@ -82,8 +82,9 @@ export function actionsOf(step: LessonStep, leader: string): readonly PageAction
   return parsed.flatMap((action) => (action.ok ? action.value : []));
 }
 
+/** A frame that has just loaded must not scroll the page around it. */
 function focus(element: HTMLElement | null): void {
-  element?.focus();
+  element?.focus({ preventScroll: !document.hasFocus() });
 }
 
 /** A click on the current lesson restarts it. The browser itself ignores such a click. */

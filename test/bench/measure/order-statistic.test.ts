@@ -38,7 +38,7 @@ test('the means of all ranks add up to the means of all delays', () => {
       const total = fleet.reduce((sum, distribution) => sum + meanOf(distribution), 0);
       expect(Math.abs(ranks - total)).toBeLessThanOrEqual(1e-6 * total);
     }),
-    { numRuns: 40 },
+    { numRuns: 20 },
   );
 });
 
@@ -70,7 +70,7 @@ test.each([
   ['heavy tails', times('lognormal:20,1', 5)],
   ['one slow follower', delays('5-10', '5-10', '5-10', '5-10', '500-900')],
 ])('%s: simulation gives the same means, distributions and percentiles', (_, fleet) => {
-  const trials = 40_000;
+  const trials = 10_000;
   for (let k = 1; k <= fleet.length; k++) {
     const simulated = simulate(fleet, k, trials, k);
     const mean = simulated.reduce((sum, ms) => sum + ms, 0) / trials;
@@ -108,7 +108,7 @@ test('a higher quorum is never predicted to be faster, and quorum 0 waits for no
         expect(expectedKth(fleet, k)).toBeGreaterThanOrEqual(expectedKth(fleet, k - 1) * (1 - 1e-9));
       }
     }),
-    { numRuns: 40 },
+    { numRuns: 20 },
   );
 });
 

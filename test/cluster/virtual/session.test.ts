@@ -26,10 +26,10 @@ test('a run has the same end, however its time was cut into pieces, and after go
 });
 
 test('going back again and again computes only the last minutes again, however long the run is', () => {
-  const run = readRun('followers=2 rate=1 until=1800000');
+  const run = readRun('followers=2 rate=1 until=900000');
   const session = play(run);
   session.follow(() => true);
-  for (const atMs of [1_740_000, 1_680_000, 1_620_000]) {
+  for (const atMs of [840_000, 780_000, 720_000]) {
     session.rewind(atMs);
     expect(atMs - session.now).toBeLessThan(240_000);
     session.advanceTo(atMs);

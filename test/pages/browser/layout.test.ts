@@ -110,6 +110,7 @@ describe('the page', () => {
   const resize = async (page: Page, size: string) => {
     const [width = 0, height = 0] = size.split('x').map(Number);
     await page.setViewportSize({ width, height });
+    await page.evaluate('new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn)))');
     return [width, height];
   };
   const sizeOf = (page: Page) =>
@@ -146,10 +147,10 @@ describe('the page', () => {
     const page = await open(STATES['slow writes']);
     for (const size of ['1440x900', '1280x720', '900x500', '390x844']) {
       const [, height = 0] = await resize(page, size);
+      await expect.poll(() => page.locator('.column').count()).toBe({ '900x500': 14, '390x844': 10 }[size] ?? 20);
       const parts = await boxesOf(page, size.startsWith('390') ? '.cluster .cell, .quorum, .play' : '.cluster, .quorums, .minute, footer');
       const lowest = Math.max(...parts.map((part) => part.y + part.height));
       expect([size, lowest <= height]).toEqual([size, true]);
-      expect((await boxesOf(page, '.column')).length).toBe({ '900x500': 14, '390x844': 10 }[size] ?? 20);
     }
     await page.close();
   });

@@ -98,6 +98,7 @@ export function openPage(hash: string, texts: Readonly<Record<string, string>>) 
   const globals = {
     document: {
       documentElement: root,
+      hasFocus: () => true,
       getElementById: (id: string) => elements.get(id) ?? null,
       querySelector: () => null,
       createElementNS: (_: string, name: string) => new SmallElement(name),

@@ -82,15 +82,14 @@ describe('the dashboard', () => {
   const says = (what: RegExp, page = tab) => expect.poll(() => page.locator('header').innerText()).toMatch(what);
   const textOf = (selector: string, page = tab) => page.locator(selector).innerText();
   /** A dashboard that was just started sends writes of its own. */
-  const stopWrites = () =>
-    until(
-      'there are no other writes',
-      async () => {
-        await tab.getByRole('button', { name: 'Fewer writes per second' }).press('Enter');
-        return (await textOf('.clients .box p')) === '0 writes/s';
-      },
-      PATIENCE_MS,
-    );
+  async function stopWrites(): Promise<void> {
+    const fewer = tab.getByRole('button', { name: 'Fewer writes per second' });
+    const isOff = () => fewer.press('Enter').then(async () => (await fewer.getAttribute('aria-disabled')) === 'true');
+    await until('the load is off', isOff, PATIENCE_MS);
+    await expect.poll(() => textOf('.clients .box p')).toBe('0 writes/s');
+  }
+  /** The headline may change before the action is answered. */
+  const answers = (command: string) => expect.poll(() => textOf('.command')).toBe(`$ kvctl ${command}`);
 
   beforeEach(requireBrowser);
   beforeAll(async () => {
@@ -119,7 +118,7 @@ describe('the dashboard', () => {
 
   test('a screen reader is told what happens, and not every new number', async () => {
     const controls = async () => (await tab.locator('body').ariaSnapshot()).match(/(?:button|slider) "[^"]*"/g);
-    await expect.poll(() => textOf('#news')).toMatch(/^A write waits for 3 of 5 followers/);
+    await expect.poll(() => textOf('#news')).toMatch(/^A write waits for 3 of 5 followers: \d+ ms on average/);
     const [told, named, shown] = [await textOf('#news'), await controls(), await textOf('h1')];
     await until('the page shows another time', async () => (await textOf('h1')) !== shown, PATIENCE_MS);
     expect([await textOf('#news'), await controls()]).toEqual([told, named]);
@@ -153,7 +152,7 @@ describe('the dashboard', () => {
     await tab.locator('[data-quorum="5"]').click();
     await says(/^A write waits for 5 of 5 followers/);
     expect((await client.quorum(`http://127.0.0.1:${portOf('n1')}`)).write_quorum).toBe(5);
-    await expect.poll(() => textOf('.command')).toBe('$ kvctl quorum 5');
+    await answers('quorum 5');
     await run('quorum', '3');
     await says(/^A write waits for 3 of 5 followers/);
     await expect
@@ -164,23 +163,27 @@ describe('the dashboard', () => {
   test('a follower that dies at the highest quorum stops all writes, and the page names both ways out', async () => {
     const pid = nodes()[5]?.pid ?? 0;
     await tab.locator('[data-quorum="5"]').click();
+    await answers('quorum 5');
     await tab.getByRole('button', { name: 'Kill n6' }).click();
+    await answers('kill n6');
     await says(/^Every write fails: 5 followers must store it, and only 4 can\.\s+Restart n6, or lower the quorum to 4\./);
     expect(findProcess(pid)).toBeNull();
     await tab.getByRole('button', { name: 'write once' }).click();
     await tab.getByRole('alert').getByText('too few followers').waitFor();
     await tab.locator('[data-quorum="4"]').click();
     await says(/^n6 is stopped\. Writes now need all of the other 4\./);
+    await answers('quorum 4');
     await tab.getByRole('button', { name: 'write once' }).click();
     await expect.poll(() => textOf('.command')).toMatch(/kvctl put/);
     await expect.poll(() => tab.getByRole('alert').count()).toBe(0);
     await tab.getByRole('button', { name: 'Restart n6' }).click();
     await says(/^A write waits for 4 of 5 followers/);
+    await answers('restart n6');
   });
 
   test('by the keyboard alone the leader is killed and another one made, and what was answered is still there', async () => {
     await tab.keyboard.press('3');
-    await says(/^A write waits for 3 of 5 followers/);
+    await answers('quorum 3');
     await tab.getByRole('button', { name: 'write once' }).press('Enter');
     let command = '';
     const readCommand = async () => {
@@ -223,7 +226,8 @@ describe('the dashboard', () => {
     await says(/^A write waits for 2 of 5 followers/);
     await tab.reload();
     await expect.poll(() => tab.locator('.minute li').allTextContents()).toContainEqual(expect.stringMatching(/quorum \d → 2/));
-    complaints.length = 0;
+    // A stream that is broken off is no mistake of the page.
+    expect(complaints.filter((complaint) => !complaint.startsWith('Failed to load resource'))).toEqual([]);
     await dashboard.end();
     await says(/^kvctl dashboard has ended\. This is its last state, at \d\d:\d\d:\d\d\.\s+The cluster is still running\./);
     // What it saw plays on without it, from the beginning.
@@ -250,6 +254,6 @@ describe('the dashboard', () => {
     await tab.getByRole('button', { name: `Promote ${heir} anyway` }).click();
     // The page sends no writes, so it cannot know.
     await says(new RegExp(`^${heir} leads now, and acknowledged writes may have been lost`));
-    await expect.poll(() => textOf('.command')).toBe(`$ kvctl promote ${heir} --force`);
+    await answers(`promote ${heir} --force`);
   });
 });

@@ -41,7 +41,6 @@ test('“Embed” copies a frame that waits with one large button, and plays the
   const page = await open(LOSS);
   await page.evaluate("Object.defineProperty(navigator, 'clipboard', { value: { writeText: async (text) => { window.copied = text; } } })");
   await button(page, 'Embed').click();
-  await button(page, 'Copied').waitFor();
   const copied = await page.evaluate<string>('window.copied');
   expect(copied).toMatch(/^<iframe src="playground\.html#[^"]*until=9100\+embed=1;3500[^"]*" title="[^"]+" width="900" height="500"/);
 

@@ -75,6 +75,7 @@ test('the space bar pauses after any click, and “Continue” is there in each 
   expect(await page.locator('[data-node=n4]').getAttribute('aria-label')).toBe('n4, stopped');
   const before = await squares(page);
   await button(page, 'Projector').click();
+  await button(page, 'Normal view').waitFor();
   expect(await squares(page)).toBe(before);
   await button(page, 'Continue').click();
   await expect.poll(() => squares(page)).not.toBe(before);
@@ -82,6 +83,8 @@ test('the space bar pauses after any click, and “Continue” is there in each 
   await page.getByRole('combobox', { name: 'Speed of time' }).focus();
   await page.keyboard.press('1');
   await page.keyboard.press('Escape');
+  await button(page, 'Pause').click();
+  await button(page, 'Continue').waitFor();
   expect(await page.locator('[data-quorum="3"]').getAttribute('aria-pressed')).toBe('true');
   expect(complaints).toEqual([]);
 });
@@ -114,8 +117,9 @@ test('a link says what was done, without a clipboard and after an hour, and work
   await page.evaluate("Object.defineProperty(navigator, 'clipboard', { value: undefined })");
   await button(page, 'Continue').waitFor();
   const seen = await squares(page);
+  await page.evaluate("addEventListener('copy', () => { window.isCopied = true; })");
   await button(page, 'Copy link').click();
-  await button(page, 'Copied').waitFor();
+  await expect.poll(() => page.evaluate('window.isCopied')).toBe(true);
   const other = await page.context().newPage();
   await other.goto(FILE);
   await button(other, 'Pause').waitFor();
@@ -184,6 +188,8 @@ test('what a dashboard saw can be played again, and turned back; what stood in i
   expect(await page.locator('.past p').innerText()).toMatch(/^0:00\s.*\s0:02 of 0:04$/s);
   // At its end it begins again.
   await page.getByRole('slider', { name: 'Moment that is shown' }).fill('4000');
+  await says(page, /A write waits for 5 of 5 followers/);
+  await page.getByRole('combobox', { name: 'Speed of time' }).selectOption('0.001');
   await button(page, 'Continue').click();
   await says(page, /A write waits for 3 of 5 followers/);
   expect(await page.title()).toBe('Recording of a replicated database');

@@ -28,7 +28,7 @@ test('the first task: 4 writes are lost, waiting for 2 would have kept them, and
   await page.keyboard.press('1');
   await says(page, /^A write waits for 1 of 5 followers/);
   // Both nodes that have the next write are broken before it reaches another one.
-  await expect.poll(() => page.locator('.column.acknowledged:has(.cell:nth-child(4):not(.full))').count()).toBeGreaterThan(1);
+  await expect.poll(() => page.locator('.column.acknowledged:not(:has(.full:nth-child(n+4)))').count()).toBeGreaterThan(1);
   await page.keyboard.press('Space');
   await button(page, 'Continue').waitFor();
   await breakBoth(page, ['Promote n3', 'Promote n3 anyway']);

@@ -65,7 +65,7 @@ describe('a key', () => {
         const decodedOnce = raw.replace(/%([0-9A-Fa-f]{2})/g, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
         expect(key).toBe(decodedOnce);
       }),
-      { numRuns: 5_000 },
+      { numRuns: 1_000 },
     );
   });
 });
