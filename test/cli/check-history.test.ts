@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { PAGE_BEGIN } from '../../src/bench/report/page.ts';
-import { formatEvent } from '../../src/history/event.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import { sharedHome } from '../e2e/home-per-test.ts';
 import { randomHistory } from '../history/histories.ts';
+import { historyLines } from '../perf/history-lines.ts';
 import { runHere } from './here.ts';
 
 const home = sharedHome();
@@ -52,24 +52,7 @@ describe('check-history', () => {
 
   test('of a history that cannot be judged in time says unknown, and ends with 5', async () => {
     const shape = { operations: 20_000, clients: 60, reads: 0.3, cas: 0.3, unknown: 0.3, wrong: 0.01, values: 4 };
-    const operations = randomHistory(shape, new Prng(1));
-    const moments = operations.flatMap(({ process, f, outcome, value, from, call, end }) => {
-      const event = { process, f, key: 'hard' };
-      const asked = f === 'cas' ? [json(from), json(value)] : f === 'write' ? value : undefined;
-      return [
-        { at: call, text: formatEvent({ ...event, type: 'invoke', ...(asked === undefined ? {} : { value: asked }) }) },
-        ...(Number.isFinite(end)
-          ? [{ at: end, text: formatEvent({ ...event, type: outcome, ...(f === 'read' ? { value: json(value) } : {}) }) }]
-          : []),
-      ];
-    });
-    writeFileSync(
-      there('hard.ndjson'),
-      moments
-        .sort((a, b) => a.at - b.at)
-        .map(({ text }) => text)
-        .join(''),
-    );
+    writeFileSync(there('hard.ndjson'), historyLines(randomHistory(shape, new Prng(1), 'hard')).join('\n'));
     const ran = await runHere(home, ['check-history', there('hard.ndjson'), '--timeout', '1ms']);
     expect(ran.exitCode).toBe(5);
     expect(ran.stdout).toMatch(/key "hard" is unknown: not decided in the time given \(\d+ steps of the search\)/);
@@ -90,7 +73,3 @@ describe('check-history', () => {
     expect(exitCode).toBe(105);
   });
 });
-
-function json(value: number): number | null {
-  return value === 0 ? null : value;
-}

@@ -1,5 +1,5 @@
 /** What the command line answers, as plays. */
-import { writeFileSync } from 'node:fs';
+import { truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'vitest';
 import { packageRoot } from '#entry';
@@ -10,6 +10,7 @@ import { expectCliPlay } from '../support/cli-play.ts';
 const home = sharedHome();
 
 const FILES = {
+  'large.ndjson': '',
   empty: '\n',
   'wrong.yaml': 'name: mine\nwhy: a test\nsteps:\n  - load: { writess: 5 }\n',
   'lesson.yaml': 'title: Mine\ncluster: followers=2\nsteps:\n  - { say: a, ask: b, answers: [1, 2], right: 3, look: c }\n',
@@ -18,6 +19,7 @@ const FILES = {
   'blind.ndjson': formatEvent({ process: 1, type: 'invoke', f: 'write', key: 'a', value: 1 }),
 };
 for (const [name, content] of Object.entries(FILES)) writeFileSync(join(home.path, name), content);
+truncateSync(join(home.path, 'large.ndjson'), 2 ** 28 + 1);
 
 /** The first command of each kind loads its modules. */
 const LOADING_MS = 120_000;

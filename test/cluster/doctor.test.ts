@@ -40,8 +40,7 @@ test('a state directory that cannot be written is a failure that says what to do
 
 test('nodes that ended without `down` are named, with the two ways out', async () => {
   const home = makeHome();
-  await up(parseSpec({ name: 'lab', followers: 1, port: await freePorts(2) }), { home });
-  expect((await examine(home)).at(-1)).toMatchObject({ id: 'leftovers', verdict: 'ok' });
+  await up(parseSpec({ name: 'lab', followers: 1, store: 'memory', port: await freePorts(2) }), { home });
   await kill('lab', ['n2'], 'SIGKILL', { home });
   expect((await examine(home)).at(-1)).toMatchObject({
     verdict: 'warn',

@@ -4,17 +4,8 @@ import type { KvctlError } from '../../src/lib/errors.ts';
 
 describe('options become a spec', () => {
   test('nothing asked for is the course lab', () => {
-    expect(parseSpec({})).toEqual({
-      name: 'default',
-      followers: 5,
-      quorum: 3,
-      delay: '0-1000',
-      store: 'sqlite',
-      port: null,
-      seed: 1,
-      target: 'local',
-      settings: {},
-    });
+    const lab = { followers: 5, quorum: 3, delay: '0-1000', store: 'sqlite' };
+    expect(parseSpec({})).toEqual({ ...lab, name: 'default', port: null, seed: 1, target: 'local', settings: {} });
   });
 
   test.each([

@@ -1,6 +1,5 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
-import { connect } from 'node:net';
 import { join } from 'node:path';
 import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { BenchResult, RunResult } from '../../src/bench/measure/result.ts';
@@ -9,6 +8,7 @@ import { kill } from '../../src/cluster/faults.ts';
 import { parseSpec } from '../../src/cluster/plan/spec.ts';
 import { listNames, loadState } from '../../src/cluster/state.ts';
 import type { WriteTrace } from '../../src/cluster/watch/trace.ts';
+import { isAnswered } from '../../src/io/listening.ts';
 import { KvClient } from '../../src/store/client/kv-client.ts';
 import type { Sample } from '../../src/store/client/sample.ts';
 import { finished, type Home, KVCTL, MEASURED, NODE, type Ran } from '../cli/kvctl.ts';
@@ -32,16 +32,6 @@ const linesOf = <T>(file: string): T[] =>
     .filter((line) => line !== '')
     .map((line) => JSON.parse(line) as T);
 
-/** Returns true if the port of this URL is in use. */
-function isListening(url: string): Promise<boolean> {
-  const { hostname, port } = new URL(url);
-  return new Promise((resolve) => {
-    const socket = connect({ host: hostname, port: Number(port) });
-    socket.on('connect', () => resolve(true)).on('error', () => resolve(false));
-    socket.on('connect', () => socket.destroy());
-  });
-}
-
 /** Waits until some writes of the first quorum were made. Their values say so (`q1.` and their number); those of the warm-up begin with another letter. */
 async function untilUnderWay(nodes: readonly { readonly url: string }[]): Promise<void> {
   await until(
@@ -63,7 +53,9 @@ async function expectNothingLeft(result: BenchResult): Promise<void> {
   expect(listNames(home.path)).toEqual([]);
   const clusters = join(home.path, 'clusters');
   expect(existsSync(clusters) ? readdirSync(clusters) : []).toEqual([]);
-  expect(await Promise.all(result.cluster.nodes.map(({ url }) => isListening(url)))).toEqual(result.cluster.nodes.map(() => false));
+  expect(await Promise.all(result.cluster.nodes.map(({ url }) => isAnswered(Number(new URL(url).port))))).toEqual(
+    result.cluster.nodes.map(() => false),
+  );
 }
 
 describe('without a running cluster', () => {

@@ -19,16 +19,8 @@ import { homeOfTest, sharedHome } from './home-per-test.ts';
 /** A program of util-linux that runs a command on its own terminal. */
 const PSEUDO_TERMINAL = 'script';
 
-const upArguments = async (followers: number, ...more: string[]) => [
-  'up',
-  '--followers',
-  `${followers}`,
-  '--delay',
-  '0',
-  '--port',
-  `${await freePorts(followers + 1)}`,
-  ...more,
-];
+const upArguments = async (followers: number, ...more: string[]) =>
+  `up --followers ${followers} --delay 0 --port ${await freePorts(followers + 1)}`.split(' ').concat(more);
 
 const pidsOf = ({ nodes }: Pick<ClusterState, 'nodes'>) => nodes.flatMap(({ pid }) => pid ?? []);
 const living = (pids: readonly number[]) => pids.filter((pid) => findProcess(pid) !== null);

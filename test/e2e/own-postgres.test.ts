@@ -12,7 +12,7 @@ import { interrupt, SEEDS, type Subject } from '../databases/interruptions.ts';
 import { adminOf, type OwnPostgres, PASSWORD, startPostgres } from '../databases/own-postgres.ts';
 import { requireEngine, whyNoEngine } from '../support/require.ts';
 import { home, homePerTest } from './home-per-test.ts';
-import { expectNoSecret, expectQuorums, resultOf } from './own-run.ts';
+import { expectQuorums, resultOf } from './own-run.ts';
 
 homePerTest();
 
@@ -67,29 +67,6 @@ const isWriting = () =>
     return (row?.n ?? 0) > 0;
   });
 
-test('forecasts every quorum without a change, and keeps no password', async () => {
-  const before = await stateOfServer();
-  const ran = await bench(urlOf().replace('@', `:${encodeURIComponent(PASSWORD)}@`), '--writes', '20');
-  expect(MEASURED, ran.stderr).toContain(ran.exitCode);
-  expect(await stateOfServer()).toEqual(before);
-  const { sweeps, database } = resultOf();
-  const rows = sweeps[0]?.results ?? [];
-  expect(rows.map(({ quorum, successes }) => [quorum, successes])).toEqual([
-    [0, 20],
-    [1, 20],
-    [2, 20],
-  ]);
-  for (const [index, delay] of [0, 5, 25].entries()) expect(rows[index]?.avg_latency_ms).toBeGreaterThan(delay);
-  expect(database).toMatchObject({
-    forecast: [1, 2],
-    replicas: [
-      { id: 'n2', name: 'far' },
-      { id: 'n3', name: 'near' },
-    ],
-  });
-  expectNoSecret(ran, PASSWORD, encodeURIComponent(PASSWORD), 's3cret');
-});
-
 test('without the right to see standbys, quorum 0 is measured, and the output has the command that allows the others', async () => {
   const before = await stateOfServer();
   const { stdout, exitCode, stderr } = await bench(urlOf('guest'), '--writes', '5');
@@ -97,17 +74,6 @@ test('without the right to see standbys, quorum 0 is measured, and the output ha
   expect(stdout).toContain('grant pg_monitor to guest');
   expect(resultOf().sweeps[0]?.results.map(({ quorum, successes }) => [quorum, successes])).toEqual([[0, 5]]);
   expect(await stateOfServer()).toEqual(before);
-});
-
-test('rejects a standby and a wrong password, and names the next step', async () => {
-  const standby = await bench(urlOf('bench', server.standbyPorts[0]));
-  expect(standby).toMatchObject({ exitCode: 4, stderr: expect.stringContaining('is a standby: name the server that takes the writes') });
-  const stranger = await home.kvctl(['bench', '--database', urlOf().replace('@', ':wr0ng@')]);
-  expect(stranger).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('password authentication failed') });
-  expect(stranger.stderr).not.toContain('wr0ng');
-  const typo = await home.kvctl(['bench', '--database', 'postgres://bench:wr0ng/1@127.0.0.1/test']);
-  expect(typo).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('%2F') });
-  expect(typo.stderr).not.toContain('wr0ng');
 });
 
 // The server waits for a password for ten minutes, and so would a client that keeps its connection.

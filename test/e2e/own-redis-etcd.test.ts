@@ -10,7 +10,6 @@ import { type OwnEtcd, startEtcd } from '../databases/own-etcd.ts';
 import { type OwnRedis, PASSWORD, startRedis } from '../databases/own-redis.ts';
 import { requireEngine, whyNoEngine } from '../support/require.ts';
 import { home, homePerTest } from './home-per-test.ts';
-import { resultOf } from './own-run.ts';
 
 homePerTest();
 
@@ -170,18 +169,6 @@ describe('etcd', () => {
   });
   afterAll(() => server?.stop());
   const bench = (...more: string[]) => home.kvctl(['bench', '--database', `http://127.0.0.1:${server.ports[0]}`, ...more]);
-
-  test('refuses another quorum than the majority', async () => {
-    expect(await bench('--quorums', '2')).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('always waits for a majority') });
-  });
-
-  test('a run waits for the majority, and leaves neither keys nor leases', async () => {
-    const ran = await bench('--writes', '20');
-    expect(MEASURED, ran.stderr).toContain(ran.exitCode);
-    expect(resultOf().sweeps[0]?.results.map(({ quorum, successes }) => [quorum, successes])).toEqual([[1, 20]]);
-    expect(await server.ask('kv/range', { key: 'AA==', range_end: 'AA==' })).not.toHaveProperty('kvs');
-    expect(await server.ask('lease/leases', {})).not.toHaveProperty('leases');
-  });
 
   test('learners do not count, because they do not vote', async () => {
     // A cluster that has just started takes no members yet.

@@ -6,36 +6,16 @@ import {
   judgeMonotonicReads,
   judgeReadYourWrites,
 } from '../../src/history/guarantees.ts';
-import { type Operation, parseHistory } from '../../src/history/history.ts';
 import { judgeLinearizability } from '../../src/history/linearizability.ts';
 import { Prng } from '../../src/lib/prng.ts';
-import { randomHistory } from './histories.ts';
-
-type Line = readonly [process: number, type: string, f: string, value?: unknown, more?: object];
-
-function history(...lines: readonly Line[]): readonly Operation[] {
-  const parsed = parseHistory(
-    lines.map(([process, type, f, value, more]) => JSON.stringify({ process, type, f, key: 'k', value, ...more })),
-  );
-  if (!parsed.ok) throw new Error(parsed.message);
-  return parsed.value.operations;
-}
-
-/** These operations run one after the other. */
-const write = (process: number, value: number, version?: string): readonly Line[] => [
-  [process, 'invoke', 'write', value],
-  [process, 'ok', 'write', value, { version }],
-];
-const read = (process: number, value: number | null, version?: string): readonly Line[] => [
-  [process, 'invoke', 'read'],
-  [process, 'ok', 'read', value, { version }],
-];
+import { operation, randomHistory, read, write } from './histories.ts';
 
 test('a long history that is loaded first and read afterwards is judged in less than the square of its length', () => {
   const count = 15_000;
-  const loaded = Array.from({ length: count }, (_, i) => write(1, i, `1.${i}`)).flat();
-  const last = Array.from({ length: count }, () => read(2, count - 1, `1.${count - 1}`)).flat();
-  expect(judgeAcknowledgedWrites(history(...loaded, ...last))).toEqual({ verdict: 'ok' });
+  const at = (i: number, kind: ReturnType<typeof read>, seq: number) => ({ ...operation(kind, 2 * i, 2 * i + 1), version: `1.${seq}` });
+  const loaded = Array.from({ length: count }, (_, i) => at(i, write(i + 1), i + 1));
+  const last = Array.from({ length: count }, (_, i) => at(count + i, read(count), count));
+  expect(judgeAcknowledgedWrites([...loaded, ...last])).toEqual({ verdict: 'ok' });
 });
 
 test('what is linearizable breaks none of these', () => {

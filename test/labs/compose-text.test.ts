@@ -3,25 +3,7 @@ import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { composeText, parseResolved } from '../../src/labs/compose-text.ts';
 
-const TEXTS = [
-  'yes',
-  'no',
-  'on',
-  'off',
-  '12:30',
-  '1_000',
-  '10:00:00',
-  '2026-12-20',
-  '0755',
-  '0x1f',
-  '1e3',
-  '1.10',
-  '',
-  '~',
-  'null',
-  'true',
-  '5$$',
-];
+const TEXTS = ['', ...'yes no on off 12:30 1_000 10:00:00 2026-12-20 0755 0x1f 1e3 1.10 ~ null true 5$$'.split(' ')];
 
 test('texts reach Compose as the author wrote them', () => {
   const text = composeText({ services: { a: { environment: TEXTS } } });

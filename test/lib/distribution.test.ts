@@ -39,30 +39,11 @@ test.each(EXAMPLES)('"%s" is understood', (text, expected) => {
   expect(parseDistribution(text)).toEqual({ ok: true, value: expected });
 });
 
-test.each([
-  '',
-  'fast',
-  '-5',
-  '5-',
-  '10-5',
-  '1s-1000',
-  '5m',
-  'lognormal:20,5ms',
-  '0,5',
-  'normal:50',
-  'normal:50,0',
-  'pareto:0,2',
-  'pareto:10,1',
-  'lognormal:0,1',
-  'lognormal:20,6',
-  'exponential:0',
-  'uniform:5',
-  'gamma:1,2',
-  'NaN',
-  '0x10',
-  '3600001',
-  '0-1e9',
-])('"%s" is refused with what was expected and what was got', (text) => {
+const WRONG_RANGES = ['', 'fast', '-5', '5-', '10-5', '1s-1000', '5m', '0,5', 'NaN', '0x10', '3600001', '0-1e9'];
+const WRONG_KINDS = ['normal:50', 'uniform:5', 'gamma:1,2', 'lognormal:20,5ms'];
+const OUT_OF_RANGE = ['normal:50,0', 'pareto:0,2', 'pareto:10,1', 'lognormal:0,1', 'lognormal:20,6', 'exponential:0'];
+
+test.each([...WRONG_RANGES, ...WRONG_KINDS, ...OUT_OF_RANGE])('"%s" is refused with what was expected and what was got', (text) => {
   const parsed = parseDistribution(text);
   expect(parsed.ok).toBe(false);
   if (!parsed.ok) expect(parsed.message).toMatch(/^expected .*, got /);

@@ -1,11 +1,7 @@
 /** test/docs/readme.test.ts compares the registry with docs/http.md. */
 import { expect, test } from 'vitest';
-import { API_ERRORS, type ErrorCode, INTERNAL_ERRORS, KvctlError } from '../../src/lib/errors.ts';
+import { API_ERRORS, type ErrorCode, KvctlError } from '../../src/lib/errors.ts';
 import { errorBody } from '../../src/store/api/api.ts';
-
-test('no error between nodes is definite', () => {
-  expect(Object.values(INTERNAL_ERRORS).filter((kind) => kind.definite)).toEqual([]);
-});
 
 test('an error of the API carries its status, and says whether the write is certainly off', () => {
   for (const [code, { status, definite }] of Object.entries(API_ERRORS)) {

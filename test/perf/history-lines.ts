@@ -8,16 +8,8 @@ export function historyLines(operations: readonly Operation[]): string[] {
   return moments.map(({ text }) => text.trimEnd());
 }
 
-function eventsOf({
-  process: client,
-  f,
-  key,
-  outcome,
-  value,
-  from,
-  call,
-  end,
-}: Operation): { readonly at: number; readonly text: string }[] {
+function eventsOf(operation: Operation): { readonly at: number; readonly text: string }[] {
+  const { process: client, f, key, outcome, value, from, call, end } = operation;
   const event = { process: `${key}-${client}`, f, key };
   const asked = f === 'cas' ? { value: [json(from), json(value)] } : f === 'write' ? { value } : {};
   const invoke = { at: call, text: formatEvent({ ...event, time: call, type: 'invoke', ...asked }) };

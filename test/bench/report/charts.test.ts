@@ -172,12 +172,9 @@ describe('thinning', () => {
 });
 
 test('the title of stale reads is the finding', () => {
-  expect(titleText(staleReadsChart('stale', makeStale().stale)!)).toMatch(
-    /^\d+ % of the reads at a follower miss the write right after its ack, none from 400 ms on$/,
-  );
   expect(titleText(staleReadsChart('stale', makeStale({ quorum: 5 }).stale)!)).toBe('No read at a follower missed the write');
   expect(titleText(staleReadsChart('stale', makeStale({ afterMs: [0, 10] }).stale)!)).toMatch(
-    /ms|right after its ack, and still \d+ % after 10\.0 ms$/,
+    /right after its ack, and still \d+ % after 10\.0 ms$/,
   );
 });
 

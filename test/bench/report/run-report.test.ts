@@ -21,6 +21,8 @@ describe.each(Object.entries(RUNS))('%s', (_, story) => {
     const { input, result } = makeRun(story);
     const texts = [htmlOf(input), markdownOf(input), toCsv(runRows(input.result)), toCsv(runRecords(input.result))];
     for (const text of texts) expect(text.replaceAll(/"[^"]*null[^"]*"|:null/g, '')).not.toMatch(/NaN|undefined|Infinity|\bnull\b/);
+    expect(requestRows(input.requests)).toHaveLength(input.requests.length);
+    expect(runRecords(result).filter(({ kind }) => kind === 'mark')).toHaveLength(result.marks.length);
     const sentences = [
       ...explainRun(result),
       ...result.sweeps.flatMap((sweep) => explainSweep(result, sweep)),
@@ -139,13 +141,6 @@ describe('sentences', () => {
   });
 });
 
-test('every request is a line with its latency', () => {
-  const { input } = makeBenchRun({ quorums: [1, 3], writes: 20 });
-  const rows = requestRows(input.requests);
-  expect(rows).toHaveLength(40);
-  expect(rows[0]).toMatchObject({ row: 'quorum=1', quorum: 1, op: 'put', ok: 1, status: 200, latency_ms: expect.any(Number) });
-});
-
 test('Markdown keeps text from outside text', () => {
   const { input } = makeRun({ why: '[x](y) <b>', steps: [stepOf('a|b', 'put', 0, 1)] });
   const text = markdownOf({ ...input, environment: { os: '[x](y)' }, command: 'kvctl bench `x`' });
@@ -153,13 +148,6 @@ test('Markdown keeps text from outside text', () => {
   expect(text).toContain('\\[x\\](y) \\<b\\>');
   expect(text).toContain('| a\\|b |');
   expect(text).toContain('(charts/overview.svg)');
-});
-
-test('line by line there is everything, each line with its kind', () => {
-  const { result } = makeRun({ sweeps: [singleLoad('b')], marks: [markOf('kill', 'kill n6', 1, 2)] });
-  const kinds = runRecords(result).map(({ kind }) => kind);
-  expect(new Set(kinds)).toEqual(new Set(['row', 'expectation', 'parity', 'mark', 'step']));
-  expect(runRecords(result).find(({ kind }) => kind === 'mark')).toMatchObject({ mark_kind: 'kill', at_ms: 1, until_ms: 2 });
 });
 
 test('the bundle names every file of a report once', () => {

@@ -226,7 +226,7 @@ describe('the dashboard', () => {
     await says(/^A write waits for 2 of 5 followers/);
     await tab.reload();
     await expect.poll(() => tab.locator('.minute li').allTextContents()).toContainEqual(expect.stringMatching(/quorum \d → 2/));
-    // A stream that is broken off is no mistake of the page.
+    // The browser also reports streams that a reload has ended.
     expect(complaints.filter((complaint) => !complaint.startsWith('Failed to load resource'))).toEqual([]);
     await dashboard.end();
     await says(/^kvctl dashboard has ended\. This is its last state, at \d\d:\d\d:\d\d\.\s+The cluster is still running\./);

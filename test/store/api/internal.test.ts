@@ -138,11 +138,11 @@ describe('an internal message', () => {
     const program = `
       const { encodeRequest } = await import(${JSON.stringify(import.meta.resolve('../../../src/store/api/internal.ts'))});
       const { replicateRequest } = await import(${JSON.stringify(import.meta.resolve('./replicate-request.ts'))});
-      for (let seq = 1; seq <= 100; seq++) {
+      for (let seq = 1; seq <= 40; seq++) {
         const value = JSON.stringify(String(seq).padEnd(1_000_000, 'x'));
         encodeRequest(replicateRequest({ records: [{ key: 'k', value, version: { epoch: 1, seq }, need: 1, timestampMs: 3 }] }));
       }`;
-    const run = spawnSync(process.execPath, ['--max-old-space-size=96', '--input-type=module', '--eval', program], { encoding: 'utf8' });
+    const run = spawnSync(process.execPath, ['--max-old-space-size=32', '--input-type=module', '--eval', program], { encoding: 'utf8' });
     expect(run.status, run.stderr).toBe(0);
   });
 
