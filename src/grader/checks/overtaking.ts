@@ -116,7 +116,7 @@ export const DELETES: Check = {
   id: 'deletes',
   part: 'beyond',
   title: 'A deleted key stays deleted',
-  about: 'A delete is a write too. A follower that only forgets the key takes a late old write for a new one, and the key is back.',
+  about: 'A delete is a write too. If a follower keeps no record of it, a late old write restores the key.',
   needs: ['writes', 'reads', 'remove'],
   run: async (context) => {
     const { subject } = context;

@@ -15,8 +15,8 @@ export const AT_QUORUM: Check = {
   part: 'task',
   title: 'A write is acknowledged when the quorum has stored it, not before and not later',
   about:
-    'Earlier, the leader promises copies that do not exist. ' +
-    'Later, a small quorum saves no time: a leader that waits for all followers has the same latency at every quorum.',
+    'If early, the leader promises copies that do not exist. ' +
+    'If late, a small quorum saves no time: a leader that waits for all followers has the same latency at every quorum.',
   needs: ['writes', 'followers', 'reads', 'all followers'],
   isTimed: true,
   expected: 'The acknowledgement should come right after the follower that makes the quorum full: with a quorum of 1, after the first one.',
@@ -146,10 +146,10 @@ function tooLate(diagnosis: DiagnosisOf<'late'>, writes: readonly WatchedWrite[]
   const { example, lateMs, quorum, waitsForAll } = diagnosis;
   const figures = tableOf(writes);
   const whom = waitsForAll ? `all ${followers} followers` : 'more followers than the quorum asks for';
-  const when = `at quorum ${quorum} it comes about ${lateMs.toFixed(0)} ms after the follower that makes the quorum full`;
+  const when = `at quorum ${quorum} it responds about ${lateMs.toFixed(0)} ms after the quorum is reached`;
   const finding = failed(
     waitsForAll ? 'waits for all' : 'waits for more',
-    `Success waits for ${whom}: ${when}. ${curveOf(figures)}`.trim(),
+    `The leader waits for ${whom}: ${when}. ${curveOf(figures)}`.trim(),
     lateRequests(example),
     figures,
   );
