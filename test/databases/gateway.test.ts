@@ -86,7 +86,11 @@ test.for<EngineName>(['redis', 'postgres', 'etcd', 'mariadb'])('%s.txt', { timeo
     return `${response.status} ${steady.replace(/(?<="(?:now_ms|silent_ms|lag_ms|blocked)":)[\d.]+/g, '0')}`;
   });
   const roles = await Promise.all(urls.map(async (url) => ((await (await fetch(`${url}/health`)).json()) as { role: string }).role));
-  await expectOrder(urls[roles.indexOf('leader')] as string);
+  const leader = urls[roles.indexOf('leader')] as string;
+  await expectOrder(leader);
+  const status = { node: IDS[urls.indexOf(leader)], role: 'leader', phase: 'open', waiting_for: null, store: name, replicas: [{}, {}] };
+  await expect.poll(async () => (await fetch(`${leader}/status`)).json()).toMatchObject(status);
+  expect(await (await fetch(`${leader}/metrics`)).text()).toMatch(/^kvctl_writes_total.* 1\d$.*^kvctl_write_quorum \d$/ms);
 });
 
 /** Sends writes to one key at once, on one connection. They must take effect in this order. */

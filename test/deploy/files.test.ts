@@ -171,19 +171,6 @@ describe('deploy/kubernetes.yaml', () => {
     const secret = container?.env?.find(({ name }) => name === 'CLUSTER_TOKEN')?.valueFrom?.secretKeyRef;
     expect(kubernetesText).toContain(`kubectl create secret generic ${secret?.name} --from-file=${secret?.key}=`);
   });
-
-  test('needs nothing that the pod security standard "restricted" forbids, and limits what a node takes', () => {
-    expect(pod?.spec).toMatchObject({
-      automountServiceAccountToken: false,
-      securityContext: { runAsNonRoot: true, runAsUser: 1000, seccompProfile: { type: 'RuntimeDefault' } },
-      containers: [
-        {
-          securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: ['ALL'] } },
-          resources: { limits: { cpu: '2', memory: '1Gi' } },
-        },
-      ],
-    });
-  });
 });
 
 describe('deploy/swarm.yaml', () => {

@@ -82,17 +82,22 @@ test('the outline of each report: what it begins with, and its sections with the
     const begin = first.flatMap((block) => (block.kind === 'table' ? block.table.columns.map(({ heading }) => heading) : []));
     // All reports end with the same two sections.
     const parts = [{ title: `begins with ${begin.join(', ')}`, blocks: first }, ...sections.slice(0, -2)];
-    return [`${name}: ${title}`, ...parts.map(({ isOpen, ...part }) => `  ${isOpen ? '[open] ' : ''}${outlineOf(part)}`)].join('\n');
+    const csv = toCsv(runRows(input.result).slice(-1)).trimEnd().split('\n').at(-1);
+    return [
+      `${name}: ${title} · CSV ${csv?.replace(/(\.\d{3})\d+/g, '$1')}`,
+      ...parts.map(({ isOpen, ...part }) => `  ${isOpen ? '[open] ' : ''}${outlineOf(part)}`),
+    ].join('\n');
   });
   expectGolden(`${TESTDATA}/outlines.txt`, `${outlines.join('\n')}\n`);
 });
 
-/** Returns the title, and then the headings, captions and first sentences of charts. */
+/** Returns the title, and then the headings, texts, descriptions of charts, and of each table its caption, last row and notes. */
 function outlineOf({ title, blocks }: Section): string {
   const parts = blocks.flatMap((block) => {
-    if (block.kind === 'table') return block.caption;
+    if (block.kind === 'table') return `${block.caption} (${[block.table.rows.at(-1)?.join(' | '), ...block.table.notes].join('; ')})`;
+    if (block.kind === 'text') return block.text;
     if (block.kind === 'heading') return `${block.text}:`;
-    return block.kind === 'charts' ? block.charts.map(({ alt }) => `chart "${alt.split(/[.:] /)[0]}"`) : [];
+    return block.kind === 'charts' ? block.charts.map(({ alt }) => `chart "${alt}"`) : [];
   });
   return [title, ...parts].join(' · ');
 }

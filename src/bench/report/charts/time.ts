@@ -172,7 +172,8 @@ function altOf({ marks }: RunResult, writes: readonly TimePoint[], reads: readon
     { noun: 'read', points: reads },
   ].flatMap(({ noun, points }) => {
     const slowest = points.reduce((most, point) => (point.ok ? Math.max(most, point.latency_ms) : most), 0);
-    return points.length === 0 ? [] : [`${count(points.length, noun)}, the slowest answered after ${ms(slowest)}`];
+    const outcome = points.some(({ ok }) => ok) ? `the slowest answered after ${ms(slowest)}` : 'none of which succeeded';
+    return points.length === 0 ? [] : [`${count(points.length, noun)}, ${outcome}`];
   });
   const done = marks.slice(0, 12).map((mark) => `${mark.text} at ${ms(mark.at_ms)}`);
   return `Latency against the time since the run began: ${kinds.join('; ')}.${done.length === 0 ? '' : ` Marks: ${done.join('; ')}.`}`;
