@@ -18,7 +18,7 @@ const LONGEST = [
   ...['grader/checks', 'cli/cluster', 'cluster/engine', 'experiment/run', 'cluster/cluster', 'witnesses', 'gateway', 'grader/submission'],
   ...['databases/own', 'lab/running', 'compose/containers', 'cli/scenario', 'node/reads', 'odd-servers', 'lab/programs', 'mutants'],
   ...['check-course', 'check-guards', 'check-submission', 'check-continued', 'labs-compose', 'engine-containers', 'upgrade', 'chaos'],
-  ...['release', 'scenarios', 'engines-alone', 'engines', 'products', 'failover-scenario'],
+  ...['release', 'scenarios', 'engines-alone', 'engines', 'products', 'failover-scenario', 'inherited', 'check-dialects'],
 ];
 /** More than there are cores, because tests also wait for processes and timers. */
 const FIRST_GROUP = availableParallelism() + 2;

@@ -119,7 +119,7 @@ test('several submissions: a table of who has what, a page for each, and none ke
     'anna',
     'app.py',
     '    with lock:\n        if key not in store:',
-    '    time.sleep(0.02)\n    with lock:\n        if key not in store:',
+    '    time.sleep(0.06)\n    with lock:\n        if key not in store:',
   );
   const boris = handIn('boris', 'app.py', 'if ROLE != "leader":', 'if ROLE == "nobody":');
   mkdirSync(join(boris, 'data'));
