@@ -20,7 +20,7 @@ export function incompleteLists(): string[] {
 }
 
 function missingOn(page: string, kind: string, names: readonly string[], text = textOf(page)): string[] {
-  if (names.length === 0) throw new Error(`expected to find a ${kind} in the sources, but there is none`);
+  if (names.length === 0) throw new Error(`expected at least one ${kind} in the sources`);
   const named = new Set(wordsOf(text));
   return names.filter((name) => !named.has(name)).map((name) => `${page}: the ${kind} "${name}" is not mentioned`);
 }

@@ -107,7 +107,7 @@ export const METRICS: readonly Metric[] = [
   { csv: 'lost', names: ['lost'], value: (row) => row.lost ?? null },
   // 0 where the gap was not over, and would have been longer in a longer load.
   { csv: 'gap_is_over', value: (row) => (row.gap == null ? null : Number(row.gap.is_over)) },
-  { csv: 'may_be_away', value: (row) => mayBeAway(row.quorum, followersOf(row) - row.parity_at_last_ack.unreachable) },
+  { csv: 'may_be_away', value: mayBeAwayIn },
 ];
 
 /** Returns the row of the reads, whose metrics are among those of the writes. */
@@ -118,6 +118,11 @@ export function rowOfReads(row: QuorumResult): QuorumResult | null {
 /** Returns half the width of the mean's 95 % interval, in ms; null with fewer than two successes. */
 export function halfInterval({ ci95_ms: interval }: Pick<QuorumResult, 'ci95_ms'>): number | null {
   return interval === null ? null : (interval[1] - interval[0]) / 2;
+}
+
+/** Returns how many more followers can fail without stopping writes. */
+export function mayBeAwayIn(row: Pick<QuorumResult, 'quorum' | 'parity_at_last_ack'>): number {
+  return mayBeAway(row.quorum, followersOf(row) - row.parity_at_last_ack.unreachable);
 }
 
 /** Returns the number of followers of the row's cluster, including those that were down. */

@@ -8,12 +8,11 @@
 import type { ParityTotals } from '../../cluster/watch/parity-schema.ts';
 import { replicationTimes, type WriteTrace } from '../../cluster/watch/trace.ts';
 import type { Distribution } from '../../lib/distribution.ts';
-import { mayBeAway } from '../../lib/majority.ts';
 import { percentile } from '../../lib/quantile.ts';
 import type { Ms } from '../../lib/units.ts';
 import { latencyOf, measured, type Sample } from '../../store/client/sample.ts';
 import { longestGap } from './gap.ts';
-import { followersOf } from './metrics.ts';
+import { mayBeAwayIn } from './metrics.ts';
 import { expectedKth } from './order-statistic.ts';
 import type { QuorumResult, ReadResult } from './result.ts';
 import { lockWait } from './row-locks.ts';
@@ -107,7 +106,7 @@ export function summariseQuorum(run: QuorumRun): QuorumResult {
     replication_ms:
       replicated === null ? null : { mean: replicated.mean, median: replicated.median, p95: replicated.p95, p99: replicated.p99 },
     parity_at_last_ack: run.parityAtLastAck,
-    may_be_away: mayBeAway(run.quorum, followersOf({ parity_at_last_ack: run.parityAtLastAck }) - run.parityAtLastAck.unreachable),
+    may_be_away: mayBeAwayIn({ quorum: run.quorum, parity_at_last_ack: run.parityAtLastAck }),
     settle_ms: run.settleMs,
     thin: [
       ...thinFields(LATENCY_PERCENTILES, latency?.n),

@@ -57,7 +57,7 @@ export function judgeRow(row: JudgedRow, changes: readonly string[] = []): Pick<
   const isDisturbed = (row.others_busy ?? 0) > MANY_OTHERS;
   const isOwn = !isStill && !isDisturbed;
   const doubts: readonly (readonly [isFound: boolean, reason: string])[] = [
-    [requests === 0, 'no write was made, so there is no write latency'],
+    [requests === 0, 'no write was made, so write latency was not measured'],
     [successes > 0 && fails > MAX_FAILED * requests, MEAN_LACKS_FAILED],
     [dropped > 0, 'the cluster does not keep up with the rate: requests were never sent, because too many waited for their answers'],
     [isStill, 'everything stood still for more than a second: was this machine asleep, or were its processes stopped? Run it again'],

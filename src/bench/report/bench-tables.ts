@@ -2,9 +2,8 @@
 
 import type { ParityRow } from '../../cluster/watch/parity-schema.ts';
 import { traitsOf } from '../../databases/traits.ts';
-import { mayBeAway } from '../../lib/majority.ts';
 import { list } from '../../lib/text.ts';
-import { followersOf, METRICS, type Metric, rowOfReads } from '../measure/metrics.ts';
+import { METRICS, type Metric, mayBeAwayIn, rowOfReads } from '../measure/metrics.ts';
 import type { BenchResult, Mark, QuorumResult, RunResult } from '../measure/result.ts';
 import { comparedEngines, explainRowLocks } from './explain/engine.ts';
 import { explainDoubts, explainFailures } from './explain/load.ts';
@@ -64,7 +63,7 @@ const AWAY_COLUMN: ColumnDefinition<QuorumResult> = {
   heading: 'may be down',
   isNumber: true,
   rank: 4,
-  value: (row) => `${mayBeAway(row.quorum, followersOf(row) - row.parity_at_last_ack.unreachable)}`,
+  value: (row) => `${mayBeAwayIn(row)}`,
 };
 
 /** What became of a cluster whose leader changed during the load. */

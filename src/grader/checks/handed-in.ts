@@ -104,7 +104,7 @@ export const INTEGRATION_TEST: Check = {
   title: "The submission's integration test passes",
   about:
     'kvctl starts the servers with the settings of the Compose file, and runs the test in a container beside them. ' +
-    'The servers have the names of their services. Test files also reach their published ports on localhost.',
+    'The servers have the names of their services. Test files can also use the published ports on localhost.',
   needs: [],
   run: async ({ subject }) => {
     const { handedIn } = subject.target;
@@ -161,7 +161,7 @@ export function findingOf(what: string, { exitCode, output, seconds }: ProgramRu
   if (refused !== undefined)
     return unknown(
       `Not decided: ${what} reached no server at one of its addresses: ${refused}. ` +
-        'It can use the names of the services, and a test file also the published ports.',
+        'Use the names of the services. Test files can also use the published ports.',
     );
   if (unmet.length > 0)
     return unknown(

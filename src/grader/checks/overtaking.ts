@@ -116,7 +116,7 @@ export const DELETES: Check = {
   id: 'deletes',
   part: 'beyond',
   title: 'A deleted key stays deleted',
-  about: 'A delete is a write too. If a follower keeps no record of it, a late old write restores the key.',
+  about: 'A delete is a write too. If a follower keeps no record of it, an older write that arrives late restores the key.',
   needs: ['writes', 'reads', 'remove'],
   run: async (context) => {
     const { subject } = context;

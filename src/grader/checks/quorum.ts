@@ -15,8 +15,8 @@ export const AT_QUORUM: Check = {
   part: 'task',
   title: 'A write is acknowledged when the quorum has stored it, not before and not later',
   about:
-    'If early, the leader promises copies that do not exist. ' +
-    'If late, a small quorum saves no time: a leader that waits for all followers has the same latency at every quorum.',
+    'An early acknowledgement promises copies that do not exist. ' +
+    'With a late one, a small quorum saves no time: a leader that waits for all followers has the same latency at every quorum.',
   needs: ['writes', 'followers', 'reads', 'all followers'],
   isTimed: true,
   expected: 'The acknowledgement should come right after the follower that makes the quorum full: with a quorum of 1, after the first one.',

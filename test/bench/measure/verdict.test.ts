@@ -31,7 +31,7 @@ test.each<[string, Partial<typeof HEALTHY>, readonly RegExp[]]>([
   ['other programs, and a busy leader', { leader_busy: 0.9, others_busy: 0.4 }, [/^other programs kept this machine busy/]],
   ['a second without a sign of life', { still_ms: 1_000 }, []],
   ['a request that was not sent', { dropped: 1 }, [/^the cluster does not keep up with the rate/]],
-  ['no write', { requests: 0, successes: 0 }, [/^no write was made, so there is no write latency$/]],
+  ['no write', { requests: 0, successes: 0 }, [/^no write was made, so write latency was not measured$/]],
   ['a machine that slept', { ...SLOW, others_busy: 0.4, still_ms: 15_000 }, [/^everything stood still .*asleep/]],
   ['one failed write in a hundred', { successes: 99, fails: 1 }, []],
   [
