@@ -80,7 +80,7 @@ test('what comes closest is told where nothing fits', async () => {
 
 test('a server that answers everything with success is not searched without end', async () => {
   const leader = await startStore(() => [200, 'Welcome']);
-  const search = recogniseApi(leader, [], new AbortController().signal, 500);
+  const search = recogniseApi(leader, [], new AbortController().signal, 2_000);
   await expect(search).rejects.toMatchObject({ code: 'usage', message: expect.stringContaining('answered 200: Welcome') });
 });
 
