@@ -13,11 +13,11 @@
 import { execFileSync } from 'node:child_process';
 import { globSync, readFileSync, statSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import type { LogLevel, Mutant, MutantResult, Position } from '@stryker-mutator/api/core';
+import type { LogLevel, Mutant, MutantResult } from '@stryker-mutator/api/core';
 import { Stryker } from '@stryker-mutator/core';
 import { Instrumenter } from '@stryker-mutator/instrumenter';
 import { Prng } from '../../src/lib/prng.ts';
-import { isSurvivor } from './survivors.ts';
+import { isSurvivor, nameOf } from './plugins.ts';
 
 /** Lines of a file, both included. */
 interface Place {
@@ -37,9 +37,6 @@ interface Options {
   readonly jobs: number;
 }
 
-/** A place with more mistakes within it is not drawn, because a few such places would be the whole sample. */
-const MOST_WITHIN = 5;
-
 const options = readOptions();
 const places = options.paths.length > 0 ? options.paths.flatMap(filesAt) : changedSince(options.since ?? baseOfChange());
 const possible = (await Promise.all(places.map(mutantsAt))).flat();
@@ -47,6 +44,8 @@ const chosen = drawFrom(possible, options);
 console.log(`${chosen.length} of ${possible.length} possible mistakes, in ${new Set(chosen.map(({ fileName }) => fileName)).size} files`);
 const results = chosen.length === 0 ? [] : await testAll(chosen, options);
 if (options.tests) listTests(results);
+if (results.length < chosen.length)
+  console.log(`\n${chosen.length - results.length} mistakes in constants were not made: --constants makes them`);
 if (results.length > 0) report(results, options.least);
 
 /** Returns the mistakes that StrykerJS can make there. */
@@ -61,26 +60,14 @@ async function mutantsAt({ file, first, last }: Place): Promise<Mutant[]> {
   return mutants.filter(({ location: { start, end } }) => start.line + 1 >= first && end.line + 1 <= last);
 }
 
-/** Draws mistakes at random until there are enough. StrykerJS takes places, so a drawn one brings those within it. */
+/** Each mistake has the same chance, so the share of a sample is an estimate for all. */
 function drawFrom(mutants: readonly Mutant[], { sample, seed }: Options): Mutant[] {
-  if (mutants.length <= sample) return [...mutants];
   const prng = new Prng(seed);
   const drawn = mutants.map((mutant) => ({ mutant, order: prng.next() })).sort((a, b) => a.order - b.order);
-  const chosen = new Set<Mutant>();
-  for (const { mutant } of drawn) {
-    const within = mutants.filter((other) => isWithin(other, mutant));
-    if (within.length <= MOST_WITHIN && chosen.size + within.length <= sample) for (const other of within) chosen.add(other);
-    if (chosen.size === sample) break;
-  }
-  return [...chosen];
+  return drawn.slice(0, sample).map(({ mutant }) => mutant);
 }
 
-function isWithin(inner: Mutant, outer: Mutant): boolean {
-  const isBefore = (a: Position, b: Position) => a.line < b.line || (a.line === b.line && a.column <= b.column);
-  const [a, b] = [inner.location, outer.location];
-  return inner.fileName === outer.fileName && isBefore(b.start, a.start) && isBefore(a.end, b.end);
-}
-
+/** Returns the results of the mistakes that were made. */
 async function testAll(mutants: readonly Mutant[], { tests, jobs, constants }: Options): Promise<MutantResult[]> {
   const stryker = new Stryker({
     mutate: mutants.map(
@@ -94,7 +81,8 @@ async function testAll(mutants: readonly Mutant[], { tests, jobs, constants }: O
     concurrency: jobs,
     timeoutMS: 20_000,
     dryRunTimeoutMinutes: 20,
-    appendPlugins: [`${import.meta.dirname}/survivors.ts`],
+    appendPlugins: [`${import.meta.dirname}/plugins.ts`],
+    checkers: ['drawn'],
     reporters: [process.stdout.isTTY ? 'progress' : 'progress-append-only', 'survivors'],
     tempDirName: '.mutants',
     // It would be rewritten with functions that TypeScript 7 does not have. The tests need no types.
@@ -103,20 +91,23 @@ async function testAll(mutants: readonly Mutant[], { tests, jobs, constants }: O
     ignorePatterns: ['dist', '/runs', '.mutants'],
     logLevel: 'warn' as LogLevel,
   });
-  return stryker.runMutationTest();
+  process.env['KVCTL_DRAWN'] = mutants.map(nameOf).join();
+  const results = await stryker.runMutationTest();
+  return results.filter(({ status }) => status !== 'CompileError' && status !== 'Ignored');
 }
 
-function report(all: readonly MutantResult[], least: number): void {
-  const results = all.filter(({ status }) => status !== 'Ignored');
-  const noticed = results.filter((result) => !isSurvivor(result)).length;
+function report(results: readonly MutantResult[], least: number): void {
+  const shareOf = (some: readonly MutantResult[]) => {
+    const noticed = some.filter((result) => !isSurvivor(result)).length;
+    const percent = some.length === 0 ? 100 : (100 * noticed) / some.length;
+    return { percent, text: `${noticed} of ${some.length} (${percent.toFixed(0)} %)` };
+  };
   const timeouts = results.filter(({ status }) => status === 'Timeout').length;
-  const share = results.length === 0 ? 100 : (100 * noticed) / results.length;
-  if (results.length < all.length)
-    console.log(`\n${all.length - results.length} mistakes in constants were not made: --constants makes them`);
+  console.log(`\nnoticed: ${shareOf(results).text}, ${timeouts} of them because the tests did not end`);
   console.log(
-    `\nnoticed: ${noticed} of ${results.length} mistakes (${share.toFixed(0)} %), ${timeouts} of them because the tests did not end`,
+    `of the mistakes within one line: ${shareOf(results.filter(({ location }) => location.start.line === location.end.line)).text}`,
   );
-  if (share < least) process.exitCode = 1;
+  if (shareOf(results).percent < least) process.exitCode = 1;
 }
 
 /** Lists the tests that ran a line with a mistake, those first that noticed the fewest. */
