@@ -41,7 +41,7 @@ const options = readOptions();
 const places = options.paths.length > 0 ? options.paths.flatMap(filesAt) : changedSince(options.since ?? baseOfChange());
 const possible = (await Promise.all(places.map(mutantsAt))).flat();
 const chosen = drawFrom(possible, options);
-console.log(`${chosen.length} of ${possible.length} possible mistakes, in ${new Set(chosen.map(({ fileName }) => fileName)).size} files`);
+console.log(`${chosen.length} of ${possible.length} possible mistakes, in ${filesOf(chosen).length} files`);
 const results = chosen.length === 0 ? [] : await testAll(chosen, options);
 if (options.tests) listTests(results);
 if (results.length < chosen.length)
@@ -65,6 +65,10 @@ function drawFrom(mutants: readonly Mutant[], { sample, seed }: Options): Mutant
   const prng = new Prng(seed);
   const drawn = mutants.map((mutant) => ({ mutant, order: prng.next() })).sort((a, b) => a.order - b.order);
   return drawn.slice(0, sample).map(({ mutant }) => mutant);
+}
+
+function filesOf(mutants: readonly Mutant[]): string[] {
+  return [...new Set(mutants.map(({ fileName }) => fileName))];
 }
 
 /** Returns the results of the mistakes that were made. */
@@ -92,6 +96,7 @@ async function testAll(mutants: readonly Mutant[], { tests, jobs, constants }: O
     logLevel: 'warn' as LogLevel,
   });
   process.env['KVCTL_DRAWN'] = mutants.map(nameOf).join();
+  process.env['KVCTL_DRAWN_FILES'] = filesOf(mutants).join();
   const results = await stryker.runMutationTest();
   return results.filter(({ status }) => status !== 'CompileError' && status !== 'Ignored');
 }

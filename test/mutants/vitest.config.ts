@@ -21,7 +21,7 @@ class QuickestFirst extends BaseSequencer {
 export default defineConfig({
   test: {
     deps: { interopDefault: false },
-    setupFiles: ['test/support/programs.ts', 'test/support/property-seed.ts'],
+    setupFiles: ['test/support/programs.ts', 'test/support/property-seed.ts', 'test/mutants/load-first.ts'],
     globalSetup: ['test/support/run-directory.ts'],
     include: ['test/!(e2e|docs|deploy|docker|mutants)/**/*.test.ts'],
     // `saved-run` changes the working directory, which the threads of StrykerJS cannot do. `file` notices every change of a source.
