@@ -115,7 +115,7 @@ export function durabilitySentence(result: DurabilityResult): string {
 function priceOf(first: AcknowledgedRow, last: AcknowledgedRow): string {
   const moreMs = last.avg_latency_ms - first.avg_latency_ms;
   if (moreMs > 0) return `That cost ${ms(moreMs)} more per write.`;
-  return `What that costs was not to be seen: a write took ${ms(first.avg_latency_ms)} and ${ms(last.avg_latency_ms)} on average.`;
+  return `The higher quorum was not slower in this run: a write took ${ms(first.avg_latency_ms)} and ${ms(last.avg_latency_ms)} on average.`;
 }
 
 export const DURABILITY_CHART = 'loss-vs-latency';

@@ -1,8 +1,9 @@
 /** What the report says of users' own programs. The figures are those that the delays predict, with 5 ms for the program. */
-import { expect, test } from 'vitest';
+import { test } from 'vitest';
 import { expectedKth } from '../../../src/bench/measure/order-statistic.ts';
 import type { LabResult, QuorumResult, RunResult } from '../../../src/bench/measure/result.ts';
 import { documentOf } from '../../../src/bench/report/document.ts';
+import { reportMarkdown } from '../../../src/bench/report/files.ts';
 import { headlineOf } from '../../../src/bench/report/headline.ts';
 import { exampleOfDifference, programsText } from '../../../src/bench/report/lab.ts';
 import type { Distribution } from '../../../src/lib/distribution.ts';
@@ -83,10 +84,31 @@ test('the first sentences say how the leader sends, and the others why a key dif
 });
 
 test('the report recommends no quorum, claims no failures that a quorum survives, and points to the grader', () => {
-  const result = runOf(LEADERS['waits for its quorum'] as never);
-  const text = JSON.stringify(
-    documentOf({ result, requests: [], distributions: new Map(), environment: {}, startedAt: '', command: '' } as never),
-  );
-  expect(text).not.toMatch(/may be down|failures survived|Durability:|synchronous_standby_names/);
-  expect(text).toContain('kvctl check my-lab');
+  const differences = [1, 3].map((quorum) => ({
+    row: `quorum=${quorum}`,
+    node: 'f2',
+    key: 'k',
+    leader: 'a',
+    follower: 'b',
+    writes: WRITES,
+  }));
+  const textOf = (lab: Partial<LabResult>) => {
+    const result = runOf(LEADERS['waits for its quorum'] as never, lab);
+    const input = {
+      result,
+      requests: [],
+      distributions: new Map(),
+      environment: {},
+      startedAt: '2026-01-02',
+      command: 'kvctl bench my-lab',
+    };
+    // Other reports have the tables and charts.
+    return reportMarkdown(documentOf(input), false)
+      .replace(/^## Distribution.*?(?=^## )/ms, '')
+      .match(/^[^|!\n].*/gm)!;
+  };
+  const submission = textOf({ differences, remarks: ['A remark.'], connections: { closed: 250, writes: 100 } });
+  const running = textOf({ is_submission: false, has_known_delays: false, connections: { closed: 249, writes: 100 } });
+  const others = running.filter((line) => !submission.includes(line));
+  expectGolden('test/bench/report/testdata/lab.md', `${[...submission, '', 'Of running servers:', ...others].join('\n')}\n`);
 });

@@ -70,13 +70,15 @@ function findingOf(facts: Facts, losses: readonly Loss[], able: readonly Loss[])
   const isWhole = facts.isQuorumSweep && losses.length === facts.rows.length;
   if (isWhole && exceptions.length > 0 && over.length > 0 && over.length === able.length)
     return `When ${who} failed, writes continued after ${gaps(over)}, except at ${at(exceptions)}.`;
+  const groups = facts.isQuorumSweep ? [over] : over.map((loss) => [loss]);
   const parts = [
-    ...(facts.isQuorumSweep && over.length > 0 ? [over] : over.map((loss) => [loss])).map((some) => `after ${gaps(some)} at ${at(some)}`),
+    ...(over.length === 0 ? [] : [list(groups.map((some) => `after ${gaps(some)} at ${at(some)}`))]),
     ...(returned.length === 0 ? [] : [`at ${at(returned)} only when it was back after ${gaps(returned)}, because no other node took over`]),
     ...(late.length === 0 ? [] : [`at ${at(late)} only when missing nodes were back`]),
     ...(open.length === 0 || open.length === losses.length ? [] : [`at ${at(open)} not before the load ended`]),
   ];
-  const text = open.length === losses.length ? `no write succeeded at ${at(open)} until the load ended` : `writes continued ${list(parts)}`;
+  const text =
+    open.length === losses.length ? `no write succeeded at ${at(open)} until the load ended` : `writes continued ${parts.join('; ')}`;
   return `When ${who} failed, ${text}.`;
 }
 
