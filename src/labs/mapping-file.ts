@@ -87,10 +87,8 @@ function* misplaced(parsed: Mapping): Iterable<Mistake> {
         yield [[name, 'path'], `expected a placeholder as one whole segment, like /kv/{key}, got ${JSON.stringify(segment)}`];
   }
   for (const name of ['read', 'followerRead'] as const) {
-    const {
-      ok: { body },
-    } = parsed[name] ?? parsed.read;
-    if (!placeholdersIn(body).includes('value'))
+    const body = parsed[name]?.ok.body;
+    if (body !== undefined && !placeholdersIn(body).includes('value'))
       yield [[name, 'ok', 'body'], `expected {value} in it: what was read is told by it alone${hintFor(body)}`];
   }
 }
