@@ -2,12 +2,12 @@
  * How the page looks in a real browser, from phones to projectors: nothing is cut off, no text covers another one, and what belongs together stands
  * together. The server is that of the dashboard; what it streams is made here, so that each state is there at once.
  */
-import { type Browser, chromium, type Page } from 'playwright-core';
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import type { BrowserContextOptions, Page } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Line } from '../../../src/cluster/watch/line.ts';
 import { DashboardServer } from '../../../src/pages/dashboard/server.ts';
 import { freePorts } from '../../cluster/sandbox.ts';
-import { CHROME, hasBrowser, requireBrowser } from '../../support/require.ts';
+import { useBrowser } from '../e2e/browser.ts';
 import { clusterLine, makeNode, makeWrite, NODES } from './lines.ts';
 
 const TOKEN = 'a'.repeat(48);
@@ -77,31 +77,22 @@ const FOCUSED = `(() => {
 describe('the page', () => {
   let port = 0;
   let state: State = STATES['slow writes'];
-  let browser: Browser;
-  const acted: unknown[] = [];
+  const { newPage } = useBrowser();
   const server = new DashboardServer({
     token: TOKEN,
     history: () => state(performance.timeOrigin + performance.now()),
-    act: async (body) => {
-      acted.push(body);
-      return { ok: true, command: null, version: null };
-    },
+    act: async () => ({ ok: true, command: null, version: null }),
   });
 
-  beforeEach(requireBrowser);
   beforeAll(async () => {
     port = await freePorts(1);
     expect(await server.listen(port)).toBe(true);
-    if (hasBrowser) browser = await chromium.launch({ executablePath: CHROME, args: ['--no-sandbox'] });
   });
-  afterAll(async () => {
-    await browser?.close();
-    await server.close();
-  });
+  afterAll(() => server.close());
 
-  async function open(shown: State, options: Parameters<Browser['newPage']>[0] = {}): Promise<Page> {
+  async function open(shown: State, options: BrowserContextOptions = {}): Promise<Page> {
     state = shown;
-    const page = await browser.newPage({ reducedMotion: 'reduce', ...options });
+    const page = await newPage(options);
     await page.goto(`http://127.0.0.1:${port}/#${TOKEN}`);
     await page.locator('.column, .candidate').first().waitFor();
     return page;
@@ -139,7 +130,6 @@ describe('the page', () => {
     for (const size of WINDOWS) await look(size);
     await page.locator('.view').click();
     for (const size of PROJECTORS) await look(size);
-    await page.close();
     expect(found).toEqual([]);
   });
 
@@ -152,7 +142,6 @@ describe('the page', () => {
       const lowest = Math.max(...parts.map((part) => part.y + part.height));
       expect([size, lowest <= height]).toEqual([size, true]);
     }
-    await page.close();
   });
 
   test('zoom and the font size of the browser make the text larger', async () => {
@@ -168,7 +157,6 @@ describe('the page', () => {
     expect((await sizeAt(1.25)) / usual).toBeGreaterThan(1.1);
     expect((await sizeAt(2)) / usual).toBeGreaterThan(1.7);
     expect((await sizeAt(1, 24)) / usual).toBeGreaterThan(1.2);
-    await page.close();
   });
 
   test('reads from top to bottom on a phone, has room for a finger on each control, and shows where the focus is', async () => {
@@ -201,6 +189,5 @@ describe('the page', () => {
       .poll(() => page.locator('dialog').evaluate(({ scrollTop, scrollHeight, clientHeight }) => [scrollTop, scrollHeight > clientHeight]))
       .toEqual([0, true]);
     await page.getByRole('button', { name: 'Close' }).tap();
-    await page.close();
   });
 });

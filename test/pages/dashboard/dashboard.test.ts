@@ -7,6 +7,7 @@ import { parseSpec } from '../../../src/cluster/plan/spec.ts';
 import type { ActionAnswer, Line, ShownCluster } from '../../../src/cluster/watch/line.ts';
 import { formatDistribution } from '../../../src/lib/distribution.ts';
 import { LineSplitter } from '../../../src/lib/line-splitter.ts';
+import { Recording } from '../../../src/pages/dashboard/recording.ts';
 import { runHere } from '../../cli/here.ts';
 import { Home } from '../../cli/kvctl.ts';
 import { freePorts, until } from '../../cluster/sandbox.ts';
@@ -91,11 +92,35 @@ test('the stream shows what each action has done, and the saved page has it, too
     for (const listener of process.listeners('SIGINT')) if (!before.includes(listener)) listener('SIGINT');
     await ended;
   }
-  const { exitCode, stdout } = await ended;
-  expect([exitCode, stdout]).toEqual([105, expect.stringContaining(`http://127.0.0.1:${port}/#${token}\nit shows cluster "lab", which`)]);
+  const { exitCode, stdout, stderr } = await ended;
+  const what = 'it shows cluster "lab", which was running already. Ctrl-C ends only the dashboard';
+  expect([exitCode, stdout]).toEqual([105, `the dashboard is at http://127.0.0.1:${port}/#${token}\n${what}\n`]);
+  expect(stderr).toContain(`the last minutes are in ${file}: open it in a browser or share it\n`);
+  expect((await runHere(home, ['dashboard', '-n', 'lab', '--failover', '2s'])).stderr).toContain(
+    '--failover: cluster "lab" runs already, without it: leave the option away, or stop the cluster first with `kvctl down -n lab`\n',
+  );
+  const withLesson = await runHere(home, ['dashboard', '--lesson', 'holes', '--leader', `http://127.0.0.1:${port}`]);
+  expect(withLesson.stderr).toContain('--lesson: expected no --leader, because a lesson gets a cluster of its own\n');
   const [, recorded = ''] = /id="recording">(.*?)<\/script>/.exec(readFileSync(file, 'utf8')) ?? [];
   const saved = JSON.parse(recorded) as Line[];
   expect(writesOf(saved).find(({ version }) => version === '1.1')).toMatchObject({ need: 0, lostMs: expect.any(Number) });
   const marks = ['n3 paused', 'n3 resumed', 'n2 cut off', 'n2 connected again', 'delay 9 of n2', 'quorum 2 → 0', 'n1 stopped', 'n2 leads'];
   expect(saved.flatMap((line) => (line.kind === 'mark' ? [line.text] : []))).toEqual(expect.arrayContaining(marks));
+});
+
+test('a recording has the last five minutes: the cluster as it was then, and the writes', () => {
+  const [recording, cluster] = [new Recording(), (atMs: number): Line => ({ kind: 'cluster', atMs, cluster: null })];
+  const [write, refusal] = [(atMs: number) => ({ version: `1.${atMs}`, atMs }) as never, (atMs: number) => ({ atMs }) as never];
+  const line = { kind: 'writes', atMs: 10, writes: [write(9), write(10)], refused: [refusal(9), refusal(10)] } as const;
+  recording.add([cluster(1), cluster(10), line, cluster(12), { kind: 'time', atMs: 300_010 }]);
+  const kept = [
+    { ...line, writes: [write(10)], refused: [] },
+    { ...line, writes: [], refused: [refusal(10)] },
+  ];
+  expect(recording.lines).toEqual([cluster(10), ...kept, cluster(12)]);
+  recording.add([{ kind: 'mark', atMs: 900_000, text: '</script>', nodes: [] }]);
+  const data = '[{"kind":"cluster","atMs":12,"cluster":null},{"kind":"mark","atMs":900000,"text":"\\u003c/script>","nodes":[]}]';
+  expect(recording.pageOf('<title>Play</title>\n  <meta property="og:title" content="Play">\n<main id="page">')).toBe(
+    `<title>Recording of a replicated database</title>\n<script type="application/json" id="recording">${data}</script>\n    <main id="page">`,
+  );
 });

@@ -69,6 +69,15 @@ describe('the dashboard', () => {
     expect((await call(port, { path, headers: host() })).status).toBe(401);
   });
 
+  test.each([
+    ['/stream?since=-1', 'bad_request', 'expected since to be the time of a line, its atMs'],
+    ['/open/0', 'unauthorized', 'this address was good once, for a minute: open the one that `kvctl dashboard` printed'],
+    ['/a', 'not_found', 'expected a part of the page, got "/a"'],
+  ])('says why it refuses %s', async (path, error, message) => {
+    const { text } = await call(port, { path, headers: { ...BEARER, host: `localhost:${port}` } });
+    expect(JSON.parse(text)).toEqual({ ok: false, command: null, error, message });
+  });
+
   test('takes no token out of an address, where it would be in histories and logs', async () => {
     expect((await post({}, { path: `/actions?token=${TOKEN}` })).status).toBe(401);
     expect((await call(port, { path: `/stream?token=${TOKEN}`, headers: host() })).status).toBe(401);
@@ -101,7 +110,11 @@ describe('the dashboard', () => {
   test('serves a page that runs no script of others, and stands in no frame', async () => {
     const { status, headers, text } = await call(port, { path: '/', headers: host() });
     const policy = headers['content-security-policy'];
-    expect(status).toBe(200);
+    const origin = { 'cross-origin-opener-policy': 'same-origin', 'cross-origin-resource-policy': 'same-origin' };
+    const content = { 'cache-control': 'no-store', 'content-type': 'text/html; charset=utf-8', 'x-content-type-options': 'nosniff' };
+    expect({ status, headers }).toMatchObject({ status: 200, headers: { ...origin, ...content, 'referrer-policy': 'no-referrer' } });
+    expect(text).toMatch(/<html data-source="dashboard" .*<title>kvctl dashboard<\/title>/s);
+    expect(text).not.toContain('content-security-policy');
     for (const rule of ["default-src 'none'", "connect-src 'self'", "frame-ancestors 'none'"]) expect(policy).toContain(rule);
     expect(policy).not.toContain('unsafe');
     expect(text).not.toContain(TOKEN);

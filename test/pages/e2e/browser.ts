@@ -2,6 +2,7 @@ import { pathToFileURL } from 'node:url';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished } from 'vitest';
 import { PLAYGROUND_FILE } from '../../../src/pages/playground-file.ts';
+import { until } from '../../cluster/sandbox.ts';
 import { CHROME, hasBrowser, requireBrowser } from '../../support/require.ts';
 
 export const FILE = pathToFileURL(PLAYGROUND_FILE).href;
@@ -46,3 +47,31 @@ export function useBrowser() {
 
 export const says = (page: Page, what: RegExp) => expect.poll(() => page.locator('header').innerText()).toMatch(what);
 export const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true });
+
+/**
+ * Pauses the page of a dashboard at a moment of the last minute at which its header says this. A new leader is news for only some
+ * seconds, which a busy machine may miss.
+ */
+export async function findNews(page: Page, what: RegExp): Promise<void> {
+  const headerAt = async (ms: number) => {
+    await page.getByRole('slider').fill(`${ms}`);
+    await page.evaluate('new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn)))');
+    return page.locator('header').innerText();
+  };
+  const isFound = async () => {
+    for (let ms = 60_000; ms >= 0; ms -= 2_000) {
+      const header = await headerAt(ms);
+      if (what.test(header)) return true;
+      if (header.startsWith('No leader')) break;
+    }
+    await followAgain(page);
+    return false;
+  };
+  await until(`the page has said ${what}`, isFound, PATIENCE_MS, 500);
+}
+
+/** Lets a paused page show the newest moment. */
+export async function followAgain(page: Page): Promise<void> {
+  await page.getByRole('slider').fill('60000');
+  await button(page, 'Continue').press('Enter');
+}

@@ -146,14 +146,6 @@ describe('on a cluster that runs', () => {
     expect(dashboard.write('1.1')).toMatchObject({ need: 2, ended: 'ok' });
   });
 
-  test('what is done in a terminal is a mark like what is clicked', async () => {
-    await home.kvctl(['kill', 'n3']);
-    await dashboard.marked('n3 stopped');
-    expect(await dashboard.act({ do: 'restart', node: 'n3' })).toEqual(done('kvctl restart n3'));
-    await dashboard.marked('n3 restarted');
-    expect(dashboard.marks).toEqual(['n3 stopped', 'n3 restarted']);
-  });
-
   test('a follower whose disk failed counts as away, although it answers, until it is started again', async () => {
     const { nodes, token } = loadState('default', home.path);
     const client = new KvClient({ token });

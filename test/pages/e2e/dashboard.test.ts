@@ -15,6 +15,7 @@ import { freePorts, until } from '../../cluster/sandbox.ts';
 import { sharedHome } from '../../e2e/home-per-test.ts';
 import { put } from '../../support/raw-http.ts';
 import { CHROME, hasBrowser, requireBrowser } from '../../support/require.ts';
+import { findNews, followAgain } from './browser.ts';
 import { urlOf } from './url-of.ts';
 
 const WIDE = { width: 1280, height: 720 };
@@ -195,7 +196,9 @@ describe('the dashboard', () => {
     await tab.getByRole('button', { name: 'Kill n1' }).press('Enter');
     await says(/^No leader: every write fails\./);
     await tab.getByRole('button', { name: 'Promote n3' }).press('Enter');
-    await says(/^n3 leads now, and no acknowledged write was lost\./);
+    await answers('promote n3');
+    await findNews(tab, /^n3 leads now, and no acknowledged write was lost\./);
+    await followAgain(tab);
     await expect.poll(() => tab.locator('[data-node=n3]').getAttribute('aria-label')).toBe('n3, leader');
     expect((await run('get', key)).trim()).toBe(value);
     await run('restart', 'n1');
@@ -252,8 +255,8 @@ describe('the dashboard', () => {
     await tab.getByRole('button', { name: `Promote ${heir}` }).click();
     await tab.getByRole('dialog').getByText('With quorum 1, an acknowledged write may be only there').waitFor();
     await tab.getByRole('button', { name: `Promote ${heir} anyway` }).click();
-    // The page sends no writes, so it cannot know.
-    await says(new RegExp(`^${heir} leads now, and acknowledged writes may have been lost`));
     await answers(`promote ${heir} --force`);
+    // The page sends no writes, so it cannot know.
+    await findNews(tab, new RegExp(`^${heir} leads now, and acknowledged writes may have been lost`));
   });
 });

@@ -1,4 +1,4 @@
-/** The playground within other pages, and on paper. */
+/** The playground on a phone, within other pages, and on paper. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -6,13 +6,20 @@ import { inflateSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { PLAYGROUND_FILE } from '../../../src/pages/playground-file.ts';
 import { Home } from '../../cli/kvctl.ts';
-import { button, FILE, useBrowser } from './browser.ts';
+import { button, FILE, says, useBrowser } from './browser.ts';
 
 const { complaints, newPage, open } = useBrowser();
 
 const LOSS = '#followers=5+quorum=3+delay=800-1600,n2=20+rate=5+until=9100;3500+quorum+1;7000+kill+n1;7500+kill+n2;9000+promote+n3+--force';
 const inFrame = (html: string) =>
   `<title>A course</title><iframe width="900" height="500" srcdoc="${html.replaceAll('&', '&amp;').replaceAll('"', '&quot;')}"></iframe>`;
+
+test('a link shows two runs, on a phone, too', async () => {
+  const page = await open(LOSS.replace('rate=5', 'rate=5+compare=3'), { viewport: { width: 390, height: 844 }, colorScheme: 'dark' });
+  await says(page, /^Waiting for 3 followers loses nothing/);
+  expect(await page.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(390);
+  expect(complaints).toEqual([]);
+});
 
 test('a frame without an address shows the playground, and its links stay within it', async () => {
   const page = await newPage();

@@ -1,17 +1,16 @@
-import { chromium } from 'playwright-core';
 import { expect, onTestFinished, test } from 'vitest';
 import { listNames, loadState } from '../../../src/cluster/state.ts';
 import { runHere } from '../../cli/here.ts';
 import { freePorts, until } from '../../cluster/sandbox.ts';
 import { homeOfTest } from '../../e2e/home-per-test.ts';
-import { CHROME, requireBrowser } from '../../support/require.ts';
+import { findNews, useBrowser } from './browser.ts';
 import { urlOf } from './url-of.ts';
 
 /** Longer than a busy machine needs to start nodes and to look at them. */
 const PATIENCE_MS = 60_000;
+const { newPage } = useBrowser();
 
-test('with a quorum of 1, writes that two nodes have acknowledged are lost', async (context) => {
-  requireBrowser(context);
+test('with a quorum of 1, writes that two nodes have acknowledged are lost', async () => {
   const home = homeOfTest();
   const dashboard = home.start(['dashboard', '--lesson', 'quorum-1', '--port', `${await freePorts(1)}`, '-o', 'json']);
   const ended = new Promise((resolve) => dashboard.once('close', resolve));
@@ -22,10 +21,7 @@ test('with a quorum of 1, writes that two nodes have acknowledged are lost', asy
   });
   const url = await urlOf(dashboard);
   expect(loadState('default', home.path).spec).toMatchObject({ followers: 5, quorum: 1, delay: '2000,n2=5' });
-  const browser = await chromium.launch({ executablePath: CHROME, args: ['--no-sandbox'] });
-  onTestFinished(() => browser.close());
-  const page = await browser.newPage({ reducedMotion: 'reduce' });
-  page.setDefaultTimeout(PATIENCE_MS);
+  const page = await newPage();
   await page.goto(url);
 
   const lesson = page.getByRole('region', { name: 'Lesson' });
@@ -42,10 +38,9 @@ test('with a quorum of 1, writes that two nodes have acknowledged are lost', asy
   await page.getByText(/^Only n1 and n2 have the last about \d+ acknowledged writes/).waitFor();
   await next();
   await guess('an older value');
-  const heading = page.getByRole('heading', { name: /^At least \d+ writes are lost, though the client was told “stored”/ });
-  await heading.waitFor();
+  await findNews(page, /^At least \d+ writes are lost, though the client was told “stored”.*Same failures/s);
   // n3 lacks the writes of the last two seconds.
-  expect(Number(/\d+/.exec(await heading.innerText())?.[0])).toBeGreaterThanOrEqual(5);
+  expect(Number(/\d+/.exec(await page.locator('h1').innerText())?.[0])).toBeGreaterThanOrEqual(5);
   // What another quorum would have kept follows from the acks of the real nodes.
   await page.getByRole('button', { name: 'Same failures, but wait for 2' }).click();
   await page.getByRole('heading', { name: 'Waiting for 2 followers loses nothing in the same failures.' }).waitFor();
