@@ -16,7 +16,7 @@ const GRADING = ['test/grader/e2e/check-*.test.ts'];
 /** These take longest. They begin, so that in the end no core idles until one of them is done. */
 const LONGEST = [
   ...['grader/checks', 'cli/cluster', 'cluster/engine', 'experiment/run', 'cluster/cluster', 'witnesses', 'gateway', 'grader/submission'],
-  ...['databases/own', 'lab/running', 'compose/containers', 'cli/scenario', 'node/reads', 'odd-servers', 'lab/programs', 'mutants'],
+  ...['databases/own', 'lab/running', 'compose/containers', 'cli/scenario', 'node/reads', 'lab/programs', 'mutants'],
   ...['check-course', 'check-guards', 'check-submission', 'check-continued', 'labs-compose', 'engine-containers', 'upgrade', 'chaos'],
   ...['release', 'scenarios', 'engines-alone', 'engines', 'products', 'failover-scenario', 'inherited', 'check-dialects'],
 ];
@@ -24,8 +24,7 @@ const LONGEST = [
 const FIRST_GROUP = availableParallelism() + 2;
 const SIDE_BY_SIDE = 4;
 export const THOROUGH = [
-  'test/grader/{*-odds,acquaintance,odd-servers}.test.ts',
-  'test/labs/leader-settings.test.ts',
+  'test/grader/*-odds.test.ts',
   'test/cli/report.test.ts',
   'test/bench/lab/programs.test.ts',
   'test/history/linearizability.test.ts',

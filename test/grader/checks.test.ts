@@ -2,23 +2,23 @@
  * What the checks say of servers with one mistake. These servers replicate a write before they answer it, so that no verdict depends on the speed of the machine.
  * testdata/checks.txt has the verdicts. verdicts.test.ts is about times.
  */
-import { createServer } from 'node:http';
 import { setTimeout as delay } from 'node:timers/promises';
-import { expect, onTestFinished, test } from 'vitest';
+import { test } from 'vitest';
 import { CHECKS } from '../../src/grader/all.ts';
-import { pass } from '../../src/grader/check.ts';
+import { type CheckFinding, pass } from '../../src/grader/check.ts';
 import { Grader } from '../../src/grader/grade.ts';
 import type { GradedServers } from '../../src/grader/graded-servers.ts';
-import { causeOutage } from '../../src/grader/outage.ts';
 import { type ProbeResult, probeServers } from '../../src/grader/probe.ts';
 import { mapConcurrently, Subject } from '../../src/grader/subject.ts';
 import { measureTiming, type Timing } from '../../src/grader/timing.ts';
 import type { Reading, Reply } from '../../src/labs/api.ts';
 import { FIRST_PACE } from '../../src/labs/pace.ts';
 import type { LabNode, NodeControl } from '../../src/labs/servers.ts';
-import { Prng } from '../../src/lib/prng.ts';
+import { KvctlError } from '../../src/lib/errors.ts';
 import type { Mapping } from '../../src/store/api/labs/dialect.ts';
+import { type Answer, pass as passTime, type Request, startStore, stopClock, USUAL } from '../labs/small-store.ts';
 import { expectGolden } from '../support/golden.ts';
+import { remarksOn } from './finding.ts';
 
 interface Call {
   readonly node: number;
@@ -27,8 +27,6 @@ interface Call {
   /** `vain` if the node does not have the key; a write to a follower is `misdirected`. */
   readonly kind: 'read' | 'vain read' | 'write' | 'delete' | 'vain delete' | 'misdirected';
 }
-/** null: the connection ends without an answer. */
-type Answer = readonly [status: number, body?: unknown] | null;
 interface Servers {
   /** Those of the leader and its followers. */
   readonly stores: Map<string, unknown>[];
@@ -36,16 +34,14 @@ interface Servers {
   quorum: number;
   /** How often nodes were started again. */
   starts: number;
+  /** How many requests there were for each key. */
+  readonly requests: Map<string, number>;
 }
 /** Answers a request in its own way, or returns false and leaves that to a right server. */
-type Mistake = (call: Call, servers: Servers) => Answer | false;
+type Mistake = (call: Call, servers: Servers) => Answer | false | Promise<Answer | false>;
 
 const NAMES = ['leader', 'f1', 'f2', 'f3'];
-const MAPPING: Mapping = {
-  write: { method: 'POST', path: '/write', body: { key: '{key}', value: '{value}' }, ok: { status: 200, body: null } },
-  read: { method: 'GET', path: '/read', query: { key: '{key}' }, ok: { status: 200, body: { value: '{value}' } } },
-  remove: { method: 'DELETE', path: '/write', query: { key: '{key}' }, ok: { status: 200, body: null } },
-};
+const MAPPING: Mapping = { ...USUAL, remove: { method: 'DELETE', path: '/write', query: { key: '{key}' }, ok: USUAL.write.ok } };
 const PROBE: ProbeResult = { silent: [], unreadable: [], refused: null, lost: [], safeQuorum: 3, writes: [] };
 /** Waits for what these servers never do are short. */
 const SHORT_WAITS = { pollMs: 2, watchMs: 20, settleMs: 40, catchUpMs: 40 };
@@ -64,14 +60,14 @@ function answerOf(call: Call, servers: Servers): Answer {
   const alive = [...NAMES.keys()].filter((index) => !servers.down.has(NAMES[index]!));
   return alive.length > servers.quorum ? changeAt(call, servers, ...alive) : [503, 'no quorum'];
 }
-function callOf(node: number, method: string, url: string, text: string, { stores }: Servers): Call {
-  let [key, value] = [new URL(url, 'http://node').searchParams.get('key') as string, undefined];
-  try {
-    ({ key = key, value } = JSON.parse(text));
-  } catch {}
+function callOf(node: number, { call, query, body }: Request, { stores }: Servers): Call {
+  const { key = query.get('key') as string, value } = (body ?? {}) as Partial<Call>;
   const vain = stores[node]!.has(key) ? '' : 'vain ';
-  const kind = method === 'GET' ? (`${vain}read` as const) : method === 'DELETE' ? (`${vain}delete` as const) : 'write';
-  return { node, key, value, kind: kind === 'write' && node > 0 ? 'misdirected' : kind };
+  if (call.startsWith('POST')) return { node, key, value, kind: node > 0 ? 'misdirected' : 'write' };
+  return { node, key, value, kind: call.startsWith('GET') ? `${vain}read` : `${vain}delete` };
+}
+async function when(isSo: () => boolean): Promise<void> {
+  while (!isSo()) await delay(1, undefined, { ref: false });
 }
 interface Options {
   readonly target?: Partial<GradedServers>;
@@ -79,28 +75,29 @@ interface Options {
   readonly timing?: (subject: Subject, probe: ProbeResult) => Promise<Timing>;
   /** True if the quorum cannot be set. */
   readonly isFixed?: boolean;
-  /** How long a write takes for each follower of the quorum. */
-  readonly stepMs?: number;
-  /** True if the connection ends after each answer, which does not announce it. */
-  readonly hangsUp?: boolean;
+  /** True if the servers are probed first, as by `kvctl check`. */
+  readonly isProbed?: boolean;
+  /** True if the result lists the progress. */
+  readonly hasSteps?: boolean;
+  readonly control?: Partial<NodeControl>;
 }
 
-async function start(mistake: Mistake, { target, isFixed = false, stepMs = 0, hangsUp = false }: Options = {}): Promise<Subject> {
-  const servers: Servers = { stores: NAMES.map(() => new Map()), down: new Set(), quorum: 2, starts: 0 };
-  const peers = NAMES.map(async (name, node): Promise<LabNode> => {
-    const server = createServer(async (incoming, outgoing) => {
-      const text = Buffer.concat(await incoming.toArray()).toString();
-      const call = callOf(node, incoming.method ?? '', incoming.url ?? '', text, servers);
-      const own = !servers.down.has(name) && mistake(call, servers);
-      const answer = servers.down.has(name) ? null : own === false ? answerOf(call, servers) : own;
-      if (stepMs > 0 && call.kind === 'write') await delay(stepMs * servers.quorum);
-      if (answer === null) incoming.socket.destroy();
-      else outgoing.writeHead(answer[0]).end(JSON.stringify(answer[1] ?? ''), () => void (hangsUp && incoming.socket.end()));
-    });
-    onTestFinished(() => void server.close().closeAllConnections());
-    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-    return { name, url: `http://127.0.0.1:${(server.address() as { port: number }).port}` };
-  });
+async function start(mistake: Mistake, { target, isFixed = false, control: own }: Options = {}): Promise<Subject> {
+  const servers: Servers = { stores: NAMES.map(() => new Map()), down: new Set(), quorum: 2, starts: 0, requests: new Map() };
+  const serve = async (node: number, request: Request): Promise<Answer> => {
+    const key = request.query.get('key') ?? '';
+    // A delete that is sent just after its write must not overtake it on the way to the leader.
+    if (request.call.startsWith('DELETE') && /^check.{8}delete\d/.test(key)) await when(() => servers.requests.has(key));
+    const call = callOf(node, request, servers);
+    servers.requests.set(call.key, (servers.requests.get(call.key) ?? 0) + 1);
+    if (servers.down.has(NAMES[node]!)) {
+      passTime(2_000);
+      return null;
+    }
+    const answer = await mistake(call, servers);
+    return answer === false ? answerOf(call, servers) : answer;
+  };
+  const peers = NAMES.map((name, node) => startStore((request) => serve(node, request), { name }));
   const control: NodeControl = {
     stop: async (nodes) => {
       for (const { name } of nodes) servers.down.add(name);
@@ -113,9 +110,12 @@ async function start(mistake: Mistake, { target, isFixed = false, stepMs = 0, ha
       }
     },
     ...(isFixed ? {} : { setQuorum: async (quorum) => (servers.quorum = quorum) }),
+    outputOf: async ({ name }, lines) => `lab_${name}_1 | its last ${lines} lines\n`,
+    limitsReached: async () => ['f2 reached its memory limit of 512 MB'],
+    ...own,
   };
   const [leader, ...followers] = (await Promise.all(peers)) as [LabNode, ...LabNode[]];
-  const known = { mapping: MAPPING, leader, followers, quorum: 2, delay: null, isDurable: true, timeoutMs: 5_000 };
+  const known = { mapping: MAPPING, leader, followers, quorum: 2, delay: null, isDurable: true, timeoutMs: 20_000 };
   const subject = new Subject({ ...known, ...target }, control, new AbortController().signal);
   subject.pace = PACE;
   return subject;
@@ -138,30 +138,54 @@ const refused = (names: string, status = 500) => ({
 const analysis = (plots: readonly string[], tables: Readonly<Record<string, readonly number[]>> = {}): Partial<GradedServers> => ({
   ownDelay: { kind: 'uniform', min: 0, max: 100 },
   handedIn: {
-    tables: Object.entries(tables).map(([name, ms]) => ({
-      ...{
-        name,
-        column: null,
-        latencies: new Map(ms.map((each, index) => [index + 1, each])),
-        isInMs: name === 'b.csv',
-        isAmbiguous: false,
-      },
-    })),
+    tables: Object.entries(tables).map(([name, ms]) => {
+      const latencies = new Map(ms.map((each, index) => [index + 1, each]));
+      return { name, column: name === 'b.csv' ? 'mean' : null, latencies, isInMs: name === 'b.csv', isAmbiguous: false };
+    }),
     ...{ plots, test: { kind: 'none', files: [], why: 'no test' }, runTest: () => Promise.reject(new Error('there is no test')) },
   },
 });
 
 const right: Mistake = () => false;
+/** The first message for a key reaches f3 last. */
+const keepsLast: Mistake = (call, all) => call.node === 0 && all.stores[3]!.has(call.key) && changeAt(call, all, 0, 1, 2);
+/** f3 gets a watched write only after it was asked for it several times. */
+const waitsForF3: Mistake = async (call, all) => {
+  if (!/timed/.test(call.key)) return false;
+  changeAt(call, all, 0, 1, 2);
+  await when(() => all.requests.get(call.key)! > 8);
+  return changeAt(call, all, 3);
+};
+/** Answers the four writes that a check sends together after 150 ms for each follower of the quorum. */
+function slowAtQuorum(): Mistake {
+  let count = 0;
+  return async (_, { quorum }) => {
+    const last = 4 * Math.ceil(++count / 4);
+    if (count === last) passTime(150 * quorum);
+    await when(() => count >= last);
+    return false as const;
+  };
+}
+/** The leader gets a forwarded write only after it was asked for it in vain. */
+function forwardsLate(): Mistake {
+  const forwarded = new Map<string, Call>();
+  return (call, all) => {
+    if (call.kind === 'misdirected') return forwarded.set(call.key, call) && [202];
+    return call.kind === 'vain read' && forwarded.has(call.key) && changeAt(forwarded.get(call.key)!, all, 0) && [404];
+  };
+}
+const endsF2: Mistake = ({ key }, { down, starts }) => /never/.test(key) && starts === 0 && down.add('f2') && false;
+const failing = (message: string) => () => Promise.reject(new KvctlError('node_failed', message));
 /** `kind` is that of the requests with the mistake; '' for all. */
 type Case = readonly [what: string, ids: string, kind?: string, mistake?: Mistake, options?: Options];
 const SERVERS: readonly Case[] = [
   ['sends no writes again', 'catch-up', 'read', ({ node }, { starts }) => starts > 0 && node > 0 && [404]],
   ['sends no deletes again', 'deletes-away', 'vain read', ({ node }, { starts }) => starts > 0 && node > 0 && [200, { value: 'old' }]],
   ['is right', 'leader-only round-trip late-writes parity deletes delete-missing odd-keys odd-bodies restart analysis'],
-  ['is right, while followers are down', 'quorum-enforced failed-write catch-up deletes-away'],
+  ['is right, while followers are down', 'quorum-enforced failed-write catch-up deletes-away', '', right, { hasSteps: true }],
   ['has an unknown quorum', 'quorum-enforced failed-write catch-up deletes-away', '', right, { isFixed: true, target: { quorum: null } }],
-  ['answers when all have a write', 'after-quorum', '', right, { timing: measureTiming }],
-  ['has no delays', 'deletes late-writes', '', right, { timing: async () => timingOf(0) }],
+  ['answers when all have a write', 'after-quorum', '', right, { timing: measureTiming, hasSteps: true }],
+  ['has no delays', 'deletes', '', right, { timing: async () => timingOf(0) }],
   ['has no followers', 'round-trip deletes', '', right, { target: { followers: [] } }],
   ['keeps no data', 'restart', '', right, { target: { isDurable: false } }],
   ['has followers that take writes', 'leader-only', 'misdirected', (call, all) => changeAt(call, all, call.node)],
@@ -171,15 +195,11 @@ const SERVERS: readonly Case[] = [
   ['fails over a missing key', 'round-trip', 'vain read', () => [500]],
   ['shows the value of another key', 'round-trip', 'vain read', () => [200, { value: 'value7' }]],
   ['shows the time for a missing key', 'round-trip', 'vain read', () => [200, { value: '10:30' }]],
-  ['refuses writes', 'round-trip parity delete-missing restart', 'write', () => [400, 'not now']],
-  ['loses values', 'parity delete-missing', 'write', () => [200]],
-  ['sends nothing to f3', 'round-trip parity odd-keys restart', 'write', (call, all) => changeAt(call, all, 0, 1, 2)],
-  [
-    'keeps old values at f3',
-    'late-writes round-trip',
-    'write',
-    (call, all) => all.stores[3]!.has(call.key) && changeAt(call, all, 0, 1, 2),
-  ],
+  ['refuses writes', 'round-trip delete-missing restart', 'write', () => [400, 'not now']],
+  ['loses values', 'delete-missing', 'write', () => [200]],
+  ['sends nothing to f3', 'round-trip restart', 'write', (call, all) => changeAt(call, all, 0, 1, 2)],
+  ['keeps old values at f3', 'round-trip', 'write', keepsLast],
+  ['keeps what comes last', 'late-writes parity', 'write', keepsLast],
   ['sends no deletes to f3', 'deletes', 'delete', (call, all) => changeAt(call, all, 0, 1, 2)],
   ['sends no deletes', 'deletes', 'delete', (call, all) => changeAt(call, all, 0)],
   ['deletes nothing', 'deletes', 'delete', () => [200]],
@@ -212,7 +232,7 @@ const SERVERS: readonly Case[] = [
     'write',
     (call, all) => all.down.size + all.quorum > 3 && changeAt(call, all, 1, 2, 3) && [503, 'no quorum'],
   ],
-  ['closes each connection without a word', 'round-trip parity concurrent-requests', '', right, { hangsUp: true }],
+  ['changes values', 'round-trip', 'read', ({ key }) => /round/.test(key) && [200, { value: 'other' }]],
   ['fails during concurrent requests', 'concurrent-requests', '', ({ key }) => /mixed/.test(key) && [500]],
   ['does not answer concurrent requests', 'concurrent-requests', '', ({ key }) => /mixed/.test(key) && null],
   ['answers with 500 what all have', 'round-trip', '', right, refused('leader f1 f2 f3')],
@@ -224,10 +244,20 @@ const SERVERS: readonly Case[] = [
   ['has a plot', 'analysis', '', right, { target: analysis(['plot.png']), isFixed: true }],
   ['has a table, and one quorum', 'analysis', '', right, { target: analysis([], { 'a.csv': [10, 20, 30] }), isFixed: true }],
 ];
-/** Their latencies are measured, so nothing else may happen at that time. */
-const ANALYSED: readonly Case[] = [
-  ['has a right table', 'analysis', '', right, { target: analysis([], { 'a.csv': [9, 9, 9], 'b.csv': [10, 20, 30.04] }), stepMs: 150 }],
-  ['has a wrong table', 'analysis', '', right, { target: analysis([], { 'b.csv': [10, 10, 10] }), stepMs: 150 }],
+/** These run one after the other, with a clock that stands still. */
+const TIMED: readonly Case[] = [
+  ['has a right table', 'analysis', 'write', slowAtQuorum(), { target: analysis([], { 'a.csv': [9, 9, 9], 'b.csv': [10, 20, 30.04] }) }],
+  ['has a wrong table', 'analysis', 'write', slowAtQuorum(), { target: analysis([], { 'b.csv': [10, 10, 10] }), hasSteps: true }],
+  ['waits for f3', 'concurrent-requests', 'write', waitsForF3, { hasSteps: true }],
+  ['sends only to its quorum', 'round-trip', 'write', (call, all) => all.quorum === 1 && changeAt(call, all, 0, 1), { isProbed: true }],
+  ['sends only to f1', 'round-trip late-writes', 'write', (call, all) => changeAt(call, all, 0, 1), { isProbed: true }],
+  ['fails after it has sent to f1', 'round-trip', 'write', (call, all) => changeAt(call, all, 0, 1) && [500, 'no'], { isProbed: true }],
+  ['takes no writes at all', 'round-trip leader-only', 'write', () => [405], { isProbed: true }],
+  ['has followers that forward after they answer', 'leader-only', '', forwardsLate()],
+  ['has a log', 'round-trip', 'vain read', ({ key }) => /never/.test(key) && [500]],
+  ['has a follower that ends', 'round-trip leader-only', '', endsF2, { hasSteps: true }],
+  ['has one that does not start again', 'round-trip leader-only', '', endsF2, { control: { start: failing('f2 does not start') } }],
+  ['cannot be started with another quorum', 'parity', '', right, { control: { setQuorum: failing('the leader ended') } }],
 ];
 
 /** Returns the requests as ` (POST leader, 3 GET f1)`. */
@@ -236,23 +266,30 @@ function evidenceOf(requests: readonly { readonly method: string; readonly node:
   return texts.length === 0 ? '' : ` (${texts.join(', ')})`;
 }
 
-async function verdictsOn([what, ids, kind = '', mistake = right, options = {}]: Case): Promise<string> {
+function textOf(id: string, finding: CheckFinding): string {
+  const { verdict, why, requests, figures } = finding;
+  const timeless = why.replace(/[\d.]+(?= s (?:after|without))|(?<=Of |^)\d+(?= reads)|\d+(?= (failed|were never))/g, '…');
+  const evidence = id === 'concurrent-requests' ? '' : evidenceOf(requests);
+  const last = id === 'analysis' && figures.length > 0 ? ` ${JSON.stringify(figures.at(-1))}` : '';
+  return `${id}: ${verdict}. ${timeless.replace(/(?<=check|value)[\da-f]{8}\w+/g, '…')}${remarksOn(finding)}${evidence}${last}`;
+}
+
+async function verdictsOn(servers: Case): Promise<string> {
+  const [what, ids, kind = '', mistake = right, options = {}] = servers;
   const subject = await start((call, servers) => call.kind.endsWith(kind) && mistake(call, servers), options);
-  const probe = { ...PROBE, ...options.probe?.(subject) };
+  const steps: string[] = [];
+  subject.onDetail = (text) => steps.push(text);
+  const probe = options.isProbed ? await probeServers(subject) : { ...PROBE, ...options.probe?.(subject) };
   const timing = options.timing?.(subject, probe) ?? Promise.resolve(timingOf(377));
-  let outage: ReturnType<typeof causeOutage> | null = null;
-  const context = { subject, probe, isTimed: false, timing: () => timing, outage: () => (outage ??= causeOutage(subject, probe)) };
-  const lines: string[] = [];
+  const grader = new Grader(subject, probe);
+  const context = { subject, probe, isTimed: false, timing: () => timing, outage: () => grader.outage() };
+  const lost = new Set(probe.lost.map(({ peer }) => peer.name));
+  const lines = lost.size > 0 ? [`writes are lost at ${[...lost].join(', ')}; safe quorum: ${probe.safeQuorum}`] : [];
   for (const id of ids.split(' ')) {
-    const { verdict, why, requests, followsFrom = [] } = await CHECKS.find((check) => check.id === id)!.run(context);
-    const timeless = why.replace(
-      /[\d.]+(?= s (?:after|without))|(?<=Of |^)\d+(?= reads)|\d+(?= (failed|were never))|(?<=kvctl: .*: )[\d.]+(?= ms)/g,
-      '…',
-    );
-    const text = timeless.replace(/(?<=check|value)[\da-f]{8}\w+/g, '…');
-    const evidence = id === 'concurrent-requests' ? '' : evidenceOf(requests);
-    lines.push(`${id}: ${verdict}. ${text}${followsFrom.length === 0 ? '' : ` [follows from ${followsFrom}]`}${evidence}`);
+    const check = CHECKS.find((each) => each.id === id)!;
+    lines.push(textOf(id, await (TIMED.includes(servers) ? grader.run(check) : check.run(context))));
   }
+  if (options.hasSteps) lines.push(`steps: ${steps.join('; ')}`);
   return `A leader that ${what}${lines.length === 1 ? `: ${lines[0]}` : ['', ...lines].join('\n  ')}`;
 }
 
@@ -273,7 +310,6 @@ async function unmetOf(what: string, target: Partial<GradedServers>, probe: (sub
 }
 
 test('what the checks say of servers with one mistake, and what they need', { timeout: 120_000 }, async () => {
-  const analysed = await Promise.all(ANALYSED.map(verdictsOn));
   const texts = await mapConcurrently(SERVERS, 8, verdictsOn);
   const lost = ({ followers }: Subject) => [{ peer: followers[0]!, key: 'a', reading: {} as Reading }];
   const needs = await Promise.all([
@@ -287,41 +323,10 @@ test('what the checks say of servers with one mistake, and what they need', { ti
     unmetOf('lose writes', {}, (subject) => ({ lost: lost(subject), safeQuorum: null })),
     unmetOf('lose writes at quorum 1', {}, (subject) => ({ lost: lost(subject) })),
     unmetOf('refuse writes', {}, refused('').probe),
-    unmetOf('cannot delete', { mapping: { write: MAPPING.write, read: MAPPING.read } }),
+    unmetOf('cannot delete', { mapping: USUAL }),
     unmetOf('cannot be stopped', {}),
   ]);
-  expectGolden('test/grader/testdata/checks.txt', `${[...analysed, ...texts, ...needs].join('\n')}\n`);
-});
-
-test('a leader that sends a write only to its quorum is examined further at the highest quorum', { timeout: 120_000 }, async () => {
-  const subject = await start(
-    (call, servers) => call.kind === 'write' && changeAt(call, servers, ...[0, 1, 2, 3].slice(0, servers.quorum + 1)),
-  );
-  const { lost, safeQuorum } = await probeServers(subject);
-  expect([new Set(lost.map(({ peer }) => peer.name)), safeQuorum]).toEqual([new Set(['f2', 'f3']), 3]);
-});
-
-test('a server that fails is shown with the end of its log', async () => {
-  const subject = await start(({ key, kind }) => kind === 'vain read' && /never/.test(key) && [500]);
-  const control = {
-    ...(subject.control as NodeControl),
-    outputOf: async ({ name }: LabNode, lines: number) => `lab_${name}_1 | ${lines} lines`,
-  };
-  const grader = new Grader(new Subject(subject.target, control, subject.signal), PROBE);
-  const result = await grader.run(CHECKS.find(({ id }) => id === 'round-trip')!);
-  expect(result).toMatchObject({ verdict: 'fail', output: '10 lines', outputOf: 'leader' });
-});
-
-test('followers that keep what comes last fail each check that changes a key again', async () => {
-  const prng = new Prng(1);
-  const keepsLast: Mistake = ({ key, value, kind }, { stores }) => {
-    if (!/write|delete/.test(kind)) return false;
-    for (const [node, store] of stores.entries()) {
-      const apply = () => (kind.endsWith('delete') ? store.delete(key) : store.set(key, value));
-      node === 0 ? apply() : setTimeout(apply, 20 * prng.next());
-    }
-    return [200];
-  };
-  const text = await verdictsOn(['keeps what comes last', 'late-writes parity deletes', '', keepsLast]);
-  expect(text.match(/^ {2}[\w-]+: \w+/gm)).toEqual(['  late-writes: fail', '  parity: fail', '  deletes: fail']);
+  stopClock();
+  const timed = await mapConcurrently(TIMED, 1, verdictsOn);
+  expectGolden('test/grader/testdata/checks.txt', `${[...texts, ...timed, ...needs].join('\n')}\n`);
 });

@@ -1,20 +1,14 @@
 /** A page and a row for each submission, whatever the names of their directories, without overwriting files of the user. */
-import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { appendFileSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { dockerError } from '../../src/cluster/compose/docker.ts';
 import { namesOf, Pages } from '../../src/grader/pages.ts';
 import { withReason } from '../../src/labs/containers.ts';
 import { findComposeFile } from '../../src/labs/submission-files.ts';
 import { blameOf, failedStart, forStudent, inItsWords, troubleOf } from '../../src/labs/trouble.ts';
 import { KvctlError } from '../../src/lib/errors.ts';
-
-function temporary(): string {
-  const directory = mkdtempSync(join(tmpdir(), 'kvctl-pages-'));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
-  return directory;
-}
+import { directoryWith } from '../labs/directory.ts';
 
 test.each([
   ['anna boris/', 'anna boris'],
@@ -27,7 +21,7 @@ test.each([
 });
 
 test('each submission has a page of its own, in every alphabet', () => {
-  const directory = temporary();
+  const directory = directoryWith({});
   const pages = new Pages(directory);
   for (const name of ['Анна', 'Борис', '李', 'a/lab', 'a-lab', 'Lab', 'lab', '../..', 'é', 'e\u0301']) pages.write(name, name);
   expect(readdirSync(directory).sort()).toEqual(
@@ -36,7 +30,7 @@ test('each submission has a page of its own, in every alphabet', () => {
 });
 
 test('only unchanged pages of kvctl are replaced', () => {
-  const directory = temporary();
+  const directory = directoryWith({});
   const own = join(directory, 'own.md');
   new Pages(directory).write('own', 'first');
   expect(new Pages(directory).write('own', 'second')).toBeNull();
@@ -51,7 +45,7 @@ test('only unchanged pages of kvctl are replaced', () => {
 });
 
 test('a result that is not new replaces a page that is older still, and no page that was edited', () => {
-  const directory = temporary();
+  const directory = directoryWith({});
   const read = () => readFileSync(join(directory, 'anna.md'), 'utf8');
   new Pages(directory).write('anna', 'failed');
   new Pages(directory).keep('anna', 'passed');
@@ -62,8 +56,8 @@ test('a result that is not new replaces a page that is older still, and no page 
 });
 
 test('a page does not follow a link, which another user could have put there', () => {
-  const directory = temporary();
-  const elsewhere = temporary();
+  const directory = directoryWith({});
+  const elsewhere = directoryWith({});
   new Pages(elsewhere).write('anna', 'older');
   for (const name of ['anna', 'boris']) symlinkSync(join(elsewhere, `${name}.md`), join(directory, `${name}.md`));
   const pages = new Pages(directory);
@@ -117,8 +111,7 @@ test.each([
   ['an archive', 'lab4.zip', 'expected a Compose file (docker-compose.yml) in the directory, found only an archive: unpack lab4.zip'],
   ['other files', 'notes.txt', 'expected a Compose file (docker-compose.yml) in the directory, found none'],
 ])('a student with %s reads neither a path of this machine nor advice for the teacher', (_what, file, expected) => {
-  const directory = temporary();
-  writeFileSync(join(directory, file), '');
+  const directory = directoryWith({ [file]: '' });
   expect.assertions(1);
   try {
     findComposeFile(directory);

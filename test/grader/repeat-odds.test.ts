@@ -1,18 +1,29 @@
-/** The script with which a student repeats a failure that single requests show only by chance. */
+/** The scripts with which a student repeats a failure that single requests do not show, in a real shell. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { expect, onTestFinished, test } from 'vitest';
-import { repeatRace } from '../../src/grader/repeat.ts';
+import { expect, test } from 'vitest';
+import { repeatRace, repeatTimes } from '../../src/grader/repeat.ts';
+import { requestRow } from '../../src/labs/exchange.ts';
 import { LAB_1 } from '../../src/store/api/labs/lab-1.ts';
-import { startCluster } from './odd-cluster.ts';
+import { startStore, usual } from '../labs/small-store.ts';
 
-test.each([
-  ['prints the copies that differ', true, /^f\d has value\doftest\d+n\d+, and the leader value\doftest/m],
-  ['prints nothing of a right program', false, /^$/],
-])('the script for messages that overtake each other %s', { timeout: 300_000 }, async (_what, isWrong, printed) => {
-  const { leader, followers } = await startCluster((_, usual) => usual(), { onTestFinished }, isWrong);
-  const nodes = { mapping: LAB_1, leader: leader.url, followers: followers.map(({ url }) => url), follower_names: ['f1', 'f2', 'f3'] };
-  const text = repeatRace([], nodes, { writes: 4, gap_ms: 2, is_deleted: false }).join('\n');
-  const { stdout, stderr } = await promisify(execFile)('sh', ['-c', /```sh\n([\s\S]*?)```/.exec(text)?.[1] ?? '']);
-  expect(stdout, stderr).toMatch(printed);
+/** Returns the lines that the script in these paragraphs prints. */
+async function printedBy(paragraphs: readonly string[]): Promise<string[]> {
+  const { stdout } = await promisify(execFile)('sh', ['-c', /```sh\n([\s\S]*?)```/.exec(paragraphs.join('\n'))?.[1] ?? '']);
+  return stdout.trim().split('\n');
+}
+
+test('one script prints when each node has a write, and the other one prints the copies that differ', async () => {
+  const [leader, empty] = [await startStore(usual), await startStore(usual)];
+  const nodes = { mapping: LAB_1, leader: leader.url, followers: [leader.url], follower_names: ["f'1", 'f2'] };
+  const row = requestRow(
+    { node: '', method: 'POST', url: '', body: null, contentType: '', status: 200, answer: '', sentMs: 0, endMs: 1 },
+    0,
+  );
+  const times = await printedBy(repeatTimes([row], nodes, ''));
+  expect(times.map((line) => line.replace(/^\d+\.\d{3} s: /, '')).sort()).toEqual(["f'1 has it", 'the leader acknowledges it']);
+  const copies = await printedBy(
+    repeatRace([], { ...nodes, followers: [leader.url, empty.url] }, { writes: 1, gap_ms: 2, is_deleted: false }),
+  );
+  expect(copies).toEqual(Array(20).fill(expect.stringMatching(/^f2 has nothing, and the leader value1oftest\d+n\d+$/)));
 });

@@ -14,7 +14,6 @@ import { Subject } from '../../src/grader/subject.ts';
 import type { ComposeNode } from '../../src/labs/compose-file.ts';
 import { lackingIn } from '../../src/labs/compose-file.ts';
 import { failedStart } from '../../src/labs/trouble.ts';
-import type { Distribution } from '../../src/lib/distribution.ts';
 import { KvctlError } from '../../src/lib/errors.ts';
 import { LAB_1 } from '../../src/store/api/labs/lab-1.ts';
 import { expectGolden } from '../support/golden.ts';
@@ -22,7 +21,6 @@ import { expectGolden } from '../support/golden.ts';
 const leader = { name: 'leader', url: 'http://127.0.0.1:1' };
 const TARGET: GradedServers = { mapping: LAB_1, leader, followers: [], quorum: 1, delay: null, isDurable: false, timeoutMs: 1 };
 const subjectOf = (more: Partial<GradedServers> = {}) => new Subject({ ...TARGET, ...more }, null, new AbortController().signal);
-const _uniform = (max: number): Distribution => ({ kind: 'uniform', min: 0, max });
 
 const CHECK = { title: 'A title', about: 'Why.', needs: [], run: async () => pass('') } as const;
 const resultOf = (id: string, finding: CheckFinding, more: Partial<Check> = {}): CheckResult => ({
@@ -119,20 +117,10 @@ test('what is checked is listed before the first run', () => {
   expectGolden('docs/checks.md', requirementsPage());
 });
 
-test('a submission that does not start has the command that shows it', () => {
-  const command = 'docker compose up --build';
-  const paragraphs = [
-    '# anna',
-    '**It could not be graded.** That is the fault of the submission, it seems.',
-    '```text\nexpected the images to build, got: no such file\n```',
-    'To repeat it, run this in the directory of the Compose file:',
-    `\`\`\`sh\n${command}\n\`\`\``,
-    '',
-  ];
-  expect(troublePage('anna', failedStart('build', 'expected the images to build, got: no such file'), 'anna')).toBe(
-    paragraphs.join('\n\n'),
-  );
-  expect(troublePage('anna', failedStart('program', 'expected leader to answer, but its container ended'), 'anna')).toContain(command);
-  const missing = new KvctlError('usage', 'expected a Compose file (docker-compose.yml), found none');
-  expect(troublePage('anna', missing, 'anna')).not.toContain(command);
+test('only the page of a submission that did not start has the command that starts it', () => {
+  const errors = [failedStart('build', 'no such file'), new KvctlError('usage', 'no Compose file')];
+  expect(errors.map((error) => troublePage('anna', error, 'anna').replace(/^# anna\n\n.*\n\n/, ''))).toEqual([
+    '```text\nno such file\n```\n\nTo repeat it, run this in the directory of the Compose file:\n\n```sh\ndocker compose up --build\n```\n\n',
+    '```text\nno Compose file\n```\n\n',
+  ]);
 });

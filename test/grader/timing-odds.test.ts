@@ -15,23 +15,16 @@ const READ_MS = 2;
 const OVERHEAD_MS = 12;
 const uniform = (max: number): Distribution => ({ kind: 'uniform', min: 0, max });
 
-/** Counts how many of the runs had each kind of verdict. */
-function verdicts(mistake: Mistake, machine: Machine, runs: number, { max = 100, stated = 100 } = {}) {
-  const counts = {
-    timing: new Map<string, number>(),
-    sending: new Map<string, number>(),
-    delays: new Map<string, number>(),
-    range: new Map<string, number>(),
+/** Returns a function for each judge, with the kind of its verdict in each run. */
+function verdicts(mistake: Mistake, machine: Machine, runs: number, max = 100) {
+  const server = { mistake, followers: 5, delay: uniform(max), machine };
+  const all = Array.from({ length: runs }, (_, seed) => measured(server, new Prng(seed).fork(mistake)));
+  return {
+    timing: () => all.map((writes) => diagnoseTiming(writes, READ_MS).kind),
+    sending: () => all.map((writes) => judgeSending(writes).kind),
+    delays: () => all.map((writes) => judgeDelays(writes).kind),
+    range: () => all.map((writes) => judgeRange(writes, uniform(max), OVERHEAD_MS).kind),
   };
-  const add = (map: Map<string, number>, kind: string) => map.set(kind, (map.get(kind) ?? 0) + 1);
-  for (let seed = 0; seed < runs; seed++) {
-    const writes = measured({ mistake, followers: 5, delay: uniform(max), machine }, new Prng(seed).fork(mistake));
-    add(counts.timing, diagnoseTiming(writes, READ_MS).kind);
-    add(counts.sending, judgeSending(writes).kind);
-    add(counts.delays, judgeDelays(writes).kind);
-    add(counts.range, judgeRange(writes, uniform(stated), OVERHEAD_MS).kind);
-  }
-  return counts;
 }
 
 describe('a right server', () => {
@@ -42,11 +35,9 @@ describe('a right server', () => {
     ['a server with slow reads', SLOW_READS, 60],
   ] as const)('on %s fails nothing', (_name, machine, runs) => {
     for (const max of [20, 100]) {
-      const { timing, sending, delays, range } = verdicts('none', machine, runs / 2, { max, stated: max });
-      expect([...timing.keys()].filter((kind) => kind !== 'at-quorum' && kind !== 'unclear')).toEqual([]);
-      expect([...sending.keys()].filter((kind) => kind !== 'together' && kind !== 'unclear')).toEqual([]);
-      expect([...delays.keys()].filter((kind) => kind !== 'own' && kind !== 'unclear')).toEqual([]);
-      expect([...range.keys()].filter((kind) => kind !== 'in-range' && kind !== 'unclear')).toEqual([]);
+      const { timing, sending, delays, range } = verdicts('none', machine, runs / 2, max);
+      const kinds = [...timing(), ...sending(), ...delays(), ...range()];
+      expect(kinds.filter((kind) => !['at-quorum', 'together', 'own', 'in-range', 'unclear'].includes(kind))).toEqual([]);
     }
   });
 });
@@ -80,13 +71,12 @@ describe('a mistake is caught by its judge', () => {
     ['shared delay', 'delays', 'shared'],
     ['fixed delays', 'delays', 'fixed'],
   ] as const)('%s: %s is %s', (mistake, judge, kind) => {
-    expect(verdicts(mistake, QUIET, 15)[judge].get(kind)).toBe(15);
+    expect(verdicts(mistake, QUIET, 15)[judge]()).toEqual(Array(15).fill(kind));
   });
 
   test('one delay for all, or for each, is not taken for delays drawn again, however busy or slow the servers are', () => {
     for (const machine of [BUSY, SLOW, SLOW_READS]) {
-      for (const mistake of ['shared delay', 'fixed delays'] as const)
-        expect(verdicts(mistake, machine, 30).delays.get('own') ?? 0).toBe(0);
+      for (const mistake of ['shared delay', 'fixed delays'] as const) expect(verdicts(mistake, machine, 30).delays()).not.toContain('own');
     }
   });
 });

@@ -29,48 +29,31 @@ import type { Timing } from '../../src/grader/timing.ts';
 import type { WatchedWrite } from '../../src/grader/watch.ts';
 import type { Reading, Reply } from '../../src/labs/api.ts';
 import type { LabExchange } from '../../src/labs/exchange.ts';
+import { mappingText } from '../../src/labs/mapping-file.ts';
 import type { NodeControl } from '../../src/labs/servers.ts';
 import type { Distribution } from '../../src/lib/distribution.ts';
 import { Prng } from '../../src/lib/prng.ts';
-import type { Mapping } from '../../src/store/api/labs/dialect.ts';
+import { USUAL } from '../labs/small-store.ts';
 import { expectGolden } from '../support/golden.ts';
+import { remarksOn } from './finding.ts';
 import { type Mistake, measured, QUIET, SLOW_READS, timedWrite } from './simulated-server.ts';
 
 const TIMED = [AT_QUORUM, CONCURRENT_REPLICATION, OWN_DELAY, DELAY_RANGE, AFTER_QUORUM];
 const OUTAGE = [QUORUM_ENFORCED, FAILED_WRITE, CATCH_UP, DELETES_AWAY];
 const uniform = (max: number): Distribution => ({ kind: 'uniform', min: 0, max });
-const peerOf = (name: string, index: number) => ({ name, url: `http://127.0.0.1:${8000 + index}` });
-const [leader, ...followers] = ['leader', 'f1', 'f2', 'f3', 'f4', 'f5'].map(peerOf) as [
-  ReturnType<typeof peerOf>,
-  ...ReturnType<typeof peerOf>[],
-];
-const MAPPING: Mapping = {
-  write: { method: 'POST', path: '/write', body: { key: '{key}', value: '{value}' }, ok: { status: 200, body: null } },
-  read: { method: 'GET', path: '/read', query: { key: '{key}' }, ok: { status: 200, body: { value: '{value}' } } },
-};
+const leader = { name: 'leader', url: 'http://127.0.0.1:8000' };
+const followers = [1, 2, 3, 4, 5].map((number) => ({ name: `f${number}`, url: `http://127.0.0.1:${8000 + number}` }));
 const PROBE: ProbeResult = { silent: [], unreadable: [], refused: null, lost: [], safeQuorum: 1, writes: [] };
 const VARIABLES = ['WRITE_QUORUM', 'MIN_DELAY', 'MAX_DELAY'];
 
 function exchange(node: string, method: string, key: string, sentMs = 0, tookMs = 2): LabExchange {
   const { url } = [leader, ...followers].find(({ name }) => name === node) ?? leader;
   const body = method === 'POST' ? `{"key":"${key}","value":"new"}` : null;
-  return {
-    node,
-    method,
-    url: `${url}/${key}`,
-    body,
-    contentType: 'application/json',
-    status: 200,
-    answer: 'ok',
-    sentMs,
-    endMs: sentMs + tookMs,
-  };
+  const request = { node, method, url: `${url}/${key}`, body, contentType: 'application/json' };
+  return { ...request, status: 200, answer: 'ok', sentMs, endMs: sentMs + tookMs };
 }
 const replyTo = (key: string, outcome: Reply['outcome'] = 'success'): Reply => {
-  const [status, answer] = { success: [200, 'stored'], refused: [503, 'no quorum'], unanswered: [null, 'time-out'] }[outcome] as [
-    number | null,
-    string,
-  ];
+  const [status, answer] = ({ success: [200, 'stored'], refused: [503, 'no quorum'], unanswered: [null, 'time-out'] } as const)[outcome];
   return { ...exchange('leader', 'POST', key), status, answer, outcome };
 };
 const reading = (node: string, key: string, value?: string): Reading => ({
@@ -94,11 +77,11 @@ interface Servers {
   readonly lost?: readonly Mismatch[];
 }
 
-function timingOf({ mistake = 'none', machine = QUIET, max = 100, fixedAt, watched = 5, target, lost = [] }: Servers): Timing {
+function writesOf({ mistake = 'none', machine = QUIET, max = 100, fixedAt, watched = 5, target }: Servers): WatchedWrite[] {
   const prng = new Prng(1);
   const server = { mistake, followers: 5, delay: uniform(max), machine };
   const timed = fixedAt === undefined ? measured(server, prng) : Array.from({ length: 60 }, () => timedWrite(server, fixedAt, prng));
-  const writes = timed.map((write, index): WatchedWrite => {
+  return timed.map((write, index): WatchedWrite => {
     const arrivals = write.arrivals.slice(0, watched);
     const [key, atMs] = [`k${index}`, 1_000 * index];
     const reads = arrivals.map(({ afterMs, byMs }, i) => ({
@@ -108,7 +91,17 @@ function timingOf({ mistake = 'none', machine = QUIET, max = 100, fixedAt, watch
     const reply = { ...replyTo(key), sentMs: atMs, endMs: atMs + (write.answerMs ?? 0) };
     return { ...write, quorum: target?.quorum === null ? null : write.quorum, arrivals, key, value: 'new', reply, reads };
   });
-  return { writes, diagnosis: diagnoseTiming(writes, 2), lost };
+}
+
+const timings = new Map<string, Omit<Timing, 'lost'>>();
+/** Many servers differ only in what they tell, so their writes are simulated once. */
+function timingOf(servers: Servers): Timing {
+  const { mistake, machine, max, fixedAt, watched, target, lost = [] } = servers;
+  const key = JSON.stringify([mistake, machine, max, fixedAt, watched, target?.quorum === null]);
+  const writes = timings.get(key)?.writes ?? writesOf(servers);
+  const timing = timings.get(key) ?? { writes, diagnosis: diagnoseTiming(writes, 2) };
+  timings.set(key, timing);
+  return { ...timing, lost };
 }
 
 /** Returns the measurements of these servers, as the checks ask for them. */
@@ -121,15 +114,11 @@ function contextOf(servers: Servers) {
   };
   const told = { quorum: fixedAt ?? null, delay: uniform(100), isDurable: false, timeoutMs: 1_000, variables: VARIABLES, unwatched: 0 };
   const subject = new Subject(
-    { mapping: MAPPING, leader, followers: followers.slice(0, watched), ...told, ...target },
+    { mapping: USUAL, leader, followers: followers.slice(0, watched), ...told, ...target },
     control,
     new AbortController().signal,
   );
-  let measuredOnce: Timing | null = null;
-  const timing = async (): Promise<Timing> => {
-    measuredOnce ??= timingOf(servers);
-    return measuredOnce;
-  };
+  const timing = async () => timingOf(servers);
   return { subject, probe: PROBE, isTimed: true, timing, outage: async () => ({ ...RIGHT, ...outage }) };
 }
 
@@ -232,24 +221,24 @@ const SERVERS: Readonly<Record<string, Servers>> = {
 };
 
 /** Returns a line for each check: its verdict and reason, the check that it follows from, and the requests that show it. */
-async function verdictsOf(servers: Servers, checks: readonly Check[]): Promise<string[]> {
+async function verdictsOf(servers: Servers, checks: readonly Check[], hasFigures: boolean): Promise<string[]> {
   const context = contextOf(servers);
   const lines: string[] = [];
   for (const { id, run } of checks) {
-    const { verdict, why, followsFrom = [], requests } = await run(context);
-    const evidence = requests.map(({ node, method, url }) => `${method} ${node} ${url.split('/').at(-1)}`).join(', ');
-    lines.push(
-      `  ${id}: ${verdict}. ${why}${followsFrom.length === 0 ? '' : ` [follows from ${followsFrom}]`}${evidence === '' ? '' : ` (${evidence})`}`,
-    );
+    const finding = await run(context);
+    const evidence = finding.requests.map(({ node, method, url }) => `${method} ${node} ${url.split('/').at(-1)}`).join(', ');
+    lines.push(`  ${id}: ${finding.verdict}. ${finding.why}${remarksOn(finding)}${evidence === '' ? '' : ` (${evidence})`}`);
+    if (hasFigures && finding.figures.length > 0)
+      lines.push(`    ${finding.figures.length} rows, the last: ${JSON.stringify(finding.figures.at(-1))}`);
   }
   return lines;
 }
 
 test('the verdicts on servers with a known mistake, and on right ones just beside them', { timeout: 120_000 }, async () => {
-  const right = await verdictsOf({}, [...TIMED, ...OUTAGE]);
+  const right = await verdictsOf({}, [...TIMED, ...OUTAGE], true);
   const texts = ['A right leader', ...right];
   for (const [what, servers] of Object.entries(SERVERS)) {
-    const lines = await verdictsOf(servers, servers.outage === undefined ? TIMED : OUTAGE);
+    const lines = await verdictsOf(servers, servers.outage === undefined ? TIMED : OUTAGE, what === 'stops sending at the quorum');
     const others = lines.filter((line) => !right.includes(line));
     texts.push(`A leader that ${what}`, ...(others.length === 0 ? ['  as the right one'] : others));
   }
@@ -258,14 +247,22 @@ test('the verdicts on servers with a known mistake, and on right ones just besid
 
 /** Returns which verdict there is from which number on, like `0 unclear, 21 late`. */
 function changesOf(numbers: readonly number[], verdictAt: (n: number) => { readonly kind: string }): string {
-  const kinds = numbers.map((n) => [n, verdictAt(n).kind] as const);
-  return kinds.flatMap(([n, kind], index) => (kind === kinds[index - 1]?.[1] ? [] : [`${n} ${kind}`])).join(', ');
+  const known: string[] = [];
+  const kindAt = (index: number) => (known[index] ??= verdictAt(numbers[index] as number).kind);
+  // A verdict that holds at both ends of a short range counts for all of it.
+  const between = (from: number, to: number): string[] => {
+    if (to - from <= numbers.length / 6 && kindAt(from) === kindAt(to)) return [];
+    if (to - from === 1) return [`${numbers[to]} ${kindAt(to)}`];
+    const middle = Math.floor((from + to) / 2);
+    return [...between(from, middle), ...between(middle, to)];
+  };
+  return [`0 ${kindAt(0)}`, ...between(0, numbers.length - 1)].join(', ');
 }
 
 test('how many writes a judge needs, and how much it forgives', { timeout: 120_000 }, () => {
   const upTo = (last: number, step = 1) => Array.from({ length: last / step + 1 }, (_, index) => index * step);
-  const writesOf = (mistake: Mistake) => timingOf({ mistake, fixedAt: 3 }).writes;
-  const [right, late, early, serial] = [writesOf('none'), writesOf('waits for all'), writesOf('counts itself'), writesOf('one by one')];
+  const mistakes = ['none', 'waits for all', 'counts itself', 'one by one', 'shared delay'] as const;
+  const [right = [], late = [], early = [], serial = [], shared = []] = mistakes.map((mistake) => writesOf({ mistake, fixedAt: 3 }));
   const slower = (ms: number) => right.map((write) => ({ ...write, answerMs: (write.answerMs ?? 0) + ms }));
   // Of two writes at the same moment a follower has the second one 20 ms before the first is answered, or 20 ms after it.
   const pairOf = (isTogether: boolean) => {
@@ -277,8 +274,8 @@ test('how many writes a judge needs, and how much it forgives', { timeout: 120_0
     ];
   };
   const curve = (...values: readonly number[]) => new Map(values.map((ms, index) => [index + 1, ms]));
-  const readEvery = (pollMs: number, mistake: Mistake = 'none') => timingOf({ mistake, fixedAt: 3, machine: { ...QUIET, pollMs } }).writes;
-  const slowAcks = (max: number, fixedAt?: number) => timingOf({ mistake: 'delays the ack', max, ...(fixedAt && { fixedAt }) }).writes;
+  const readEvery = (pollMs: number, mistake: Mistake = 'none') => writesOf({ mistake, fixedAt: 3, machine: { ...QUIET, pollMs } });
+  const slowAcks = (max: number, fixedAt?: number) => writesOf({ mistake: 'delays the ack', max, ...(fixedAt && { fixedAt }) });
   const pairsOf = (together: number) => upTo(15).map((index) => pairOf(index < together));
   const texts = {
     'writes of a right leader': changesOf(upTo(60), (n) => diagnoseTiming(right.slice(0, n), 2)),
@@ -292,7 +289,7 @@ test('how many writes a judge needs, and how much it forgives', { timeout: 120_0
     'writes sent to all at once': changesOf(upTo(60), (n) => judgeSending(right.slice(0, n))),
     'writes sent to one after the other': changesOf(upTo(60), (n) => judgeSending(serial.slice(0, n))),
     'writes with a delay for each follower': changesOf(upTo(60), (n) => judgeDelays(right.slice(0, n))),
-    'writes with one delay for all': changesOf(upTo(60), (n) => judgeDelays(writesOf('shared delay').slice(0, n))),
+    'writes with one delay for all': changesOf(upTo(60), (n) => judgeDelays(shared.slice(0, n))),
     'greatest delay stated, for delays to 100 ms': changesOf(upTo(300, 5), (ms) => judgeRange(right, uniform(ms), 12)),
     'pairs of 16 that were handled together': changesOf(upTo(16), (n) => ({ kind: judgeOverlap(pairsOf(n), 5) })),
     'ms that events may be apart, for pairs handled one after the other': changesOf(upTo(60), (ms) => ({
@@ -312,12 +309,8 @@ test('how many writes a judge needs, and how much it forgives', { timeout: 120_0
     ),
     'ms by which the delays of a wrong analysis differ': changesOf(upTo(60), (ms) => compareCurves(curve(9, 8, 5), curve(5, 8, 10), ms)),
   };
-  expectGolden(
-    'test/grader/testdata/limits.txt',
-    `${Object.entries(texts)
-      .map(([what, changes]) => `${what}: ${changes}`)
-      .join('\n')}\n`,
-  );
+  const lines = Object.entries(texts).map(([what, changes]) => `${what}: ${changes}\n`);
+  expectGolden('test/grader/testdata/limits.txt', lines.join(''));
 });
 
 test('the page of a student, and the terminal of the teacher', async () => {
@@ -357,7 +350,8 @@ test('the page of a student, and the terminal of the teacher', async () => {
   });
   expect(gradePage(right)).toContain('# boris\n\n**Required by the assignment: 1 of 1 passed.** Additional checks: none.\n\n## Required');
   expect(gradePage(right)).not.toMatch(/repeat|teacher/);
-  expectGolden('test/grader/testdata/page.md', gradePage({ ...report, started_at: '2026-01-02', seconds: 90 }));
+  const page = gradePage({ ...report, started_at: '2026-01-02', seconds: 90 });
+  expectGolden('test/grader/testdata/page.md', page.replace(mappingText(USUAL), 'MAPPING\n'));
   const out = new Output({ format: 'table', color: 'never', isQuiet: false }, process);
   expectGolden('test/grader/testdata/terminal.txt', `${showReport(out, { ...report, seconds: 90 }).table()}\n`);
 });

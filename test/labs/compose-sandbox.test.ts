@@ -1,11 +1,12 @@
 /** What an untrusted Compose file may not ask for, and that the file that runs instead has no access to this machine. */
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { type Members, refusedReads, sandboxedFile } from '../../src/labs/compose-sandbox.ts';
 import { readComposeFile } from '../../src/labs/compose-text.ts';
+import { expectPlay } from '../support/play.ts';
 
 let root = '';
 let outside = '';
@@ -27,57 +28,12 @@ beforeAll(() => {
 afterAll(() => rmSync(join(root, '..'), { recursive: true, force: true }));
 
 const contained = (text: string) => sandboxedFile(parse(text.replaceAll('ROOT', root)) as Members, root, 'kvctl-check-x');
-const ofService = (text: string) => contained(`services: { a: ${text} }`);
 
-test.each([
-  ['{ privileged: true }', 'a: privileged: true'],
-  ['{ cap_add: [SYS_ADMIN] }', 'a: cap_add: ["SYS_ADMIN"]'],
-  ['{ devices: ["/dev/sda:/dev/sda"] }', 'a: devices: '],
-  ['{ deploy: { resources: { reservations: { devices: [{ driver: nvidia, capabilities: [gpu] }] } } } }', 'a: deploy: '],
-  ['{ device_cgroup_rules: ["b *:* rwm"] }', 'a: device_cgroup_rules: '],
-  ['{ network_mode: host }', 'a: network_mode: host'],
-  ['{ network_mode: bridge }', 'a: network_mode: bridge'],
-  ['{ network_mode: "container:other" }', 'a: network_mode: container:other'],
-  ['{ pid: host }', 'a: pid: host'],
-  ['{ ipc: host }', 'a: ipc: host'],
-  ['{ userns_mode: host }', 'a: userns_mode: host'],
-  ['{ uts: host }', 'a: uts: host'],
-  ['{ cgroup: host }', 'a: cgroup: host'],
-  ['{ cgroup_parent: /x }', 'a: cgroup_parent: /x'],
-  ['{ security_opt: ["seccomp:unconfined"] }', 'a: security_opt: '],
-  ['{ volumes_from: ["container:db"] }', 'a: volumes_from: '],
-  ['{ external_links: [db] }', 'a: external_links: '],
-  ['{ use_api_socket: true }', 'a: use_api_socket: true'],
-  ['{ provider: { type: model } }', 'a: provider: '],
-  ['{ something_new: 1 }', 'a: something_new: 1'],
-  ['{ volumes: ["/var/run/docker.sock:/var/run/docker.sock"] }', 'a: the Docker socket'],
-  ['{ volumes: [{ type: bind, source: /etc, target: /x }] }', 'a: /etc, a mount outside of the submission'],
-  ['{ volumes: ["ROOT/../secrets:/x:ro"] }', 'a mount outside of the submission'],
-  ['{ volumes: ["ROOT/link:/x"] }', 'a mount outside of the submission'],
-  ['{ volumes: [{ type: image, source: db, target: /x }] }', 'a: a mount of type image'],
-  ['{ build: ROOT/.. }', 'outside of the submission'],
-  ['{ build: "https://example.org/x.git" }', 'outside of the submission'],
-  ['{ build: { context: ROOT, dockerfile: ../secrets/Dockerfile } }', 'a: build by ../secrets/Dockerfile'],
-  ['{ build: { context: ROOT, ssh: [default] } }', 'a: build: ssh: ["default"]'],
-  ['{ build: { context: ROOT, network: host } }', 'a: build: network: host'],
-  ['{ build: { context: ROOT, additional_contexts: { x: /etc } } }', 'a: build: additional_contexts: '],
-])('%s is refused by name', (service, line) => {
-  expect(ofService(service).refused).toEqual([expect.stringContaining(line)]);
-});
-
-test.each([
-  ['volumes: { v: { external: true } }', 'volume v: external: true'],
-  ['volumes: { v: { driver_opts: { type: none, o: bind, device: /etc } } }', 'volume v: driver_opts: '],
-  ['networks: { n: { external: true } }', 'network n: external: true'],
-  ['networks: { n: { driver: macvlan } }', 'network n: driver: macvlan'],
-  ['networks: { n: { ipam: { config: [{ subnet: 10.0.0.0/8 }] } } }', 'network n: ipam: '],
-  ['secrets: { key: { file: /etc/shadow } }', 'secret key: /etc/shadow, a mount outside of the submission'],
-  ['secrets: { key: { environment: HOME } }', 'secret key: environment: HOME'],
-  ['secrets: { key: { external: true } }', 'secret key: external: true'],
-  ['configs: { key: { file: ROOT/link/.env } }', 'a mount outside of the submission'],
-  ['models: { m: { model: x } }', 'models: '],
-])('%s is refused by name', (text, line) => {
-  expect(contained(`services: { a: { image: x } }\n${text}`).refused).toEqual([expect.stringContaining(line)]);
+test('refused.txt', async () => {
+  await expectPlay('test/labs/plays/refused.txt', async (input) => {
+    const { refused } = contained(input.startsWith('{') ? `services: { a: ${input} }` : `services: { a: { image: x } }\n${input}`);
+    return refused.join('\n').replaceAll(dirname(root), 'ROOT/..') || 'nothing';
+  });
 });
 
 test('an ordinary submission is refused nothing, and meets nothing of this machine by its names', () => {

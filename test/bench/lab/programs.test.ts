@@ -7,12 +7,12 @@ import type { QuorumResult } from '../../../src/bench/measure/result.ts';
 import { runHere } from '../../cli/here.ts';
 import { finished, Home } from '../../cli/kvctl.ts';
 import { until } from '../../cluster/sandbox.ts';
-import { read, startStore, write } from '../../labs/small-store.ts';
+import { startStore, usual } from '../../labs/small-store.ts';
 import { DockerStandIn } from '../../support/docker-stand-in.ts';
 
 /** The leader refuses a quorum below a majority, and one of the three followers keeps the first value of each key. */
 const service = (environment: string) =>
-  `{ image: node, volumes: ["./server.mts:/server.mts:ro"], expose: [8000], command: [node, /server.mts], environment: { ${environment} } }`;
+  `{ image: node, volumes: ["./server.mjs:/server.mjs:ro"], expose: [8000], command: [node, /server.mjs], environment: { ${environment} } }`;
 const FILE = `services:
   leader: ${service('ROLE: leader, ODD: majority, WRITE_QUORUM: 3, MIN_DELAY: 0, MAX_DELAY: 30, FOLLOWERS: "http://f1:8000,http://f2:8000,http://f3:8000"')}
   f1: ${service('ROLE: follower')}
@@ -23,7 +23,7 @@ const FILE = `services:
 function handIn(home: Home): string {
   const root = join(home.path, 'my lab');
   mkdirSync(root);
-  copyFileSync(join(packageRoot, 'test/labs/testdata/server.mts'), join(root, 'server.mts'));
+  copyFileSync(join(packageRoot, 'test/labs/testdata/server.mjs'), join(root, 'server.mjs'));
   writeFileSync(join(root, 'docker-compose.yml'), FILE);
   return root;
 }
@@ -67,12 +67,11 @@ test('Ctrl-C during the writes keeps what was measured until then', { timeout: 6
   using home = new Home();
   let writes = 0;
   const data = new Map<string, unknown>();
-  const answer: Parameters<typeof startStore>[0] = ({ call, name, body }) => {
-    if (!call.startsWith('PUT ')) return read(data, name, (value) => ({ value }));
-    writes += 1;
-    return write(data, name, (body as { value?: unknown }).value);
-  };
-  const [leader, follower] = [await startStore(answer), await startStore(answer)];
+  const leader = await startStore((request) => {
+    writes += Number(request.call.startsWith('POST'));
+    return usual(request, data);
+  });
+  const follower = await startStore(usual, { data });
   const words = ['--leader', leader.url, '--follower', `f=${follower.url}`, '--quorums', '1', '--writes', '100000', '--out', 'run'];
   const child = home.start(['bench', ...words]);
   const ending = finished(child);

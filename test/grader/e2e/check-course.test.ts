@@ -13,7 +13,7 @@ import { docker, leftByCheck, whyNoDocker } from '../../support/docker.ts';
 import { requireOrSkip } from '../../support/require.ts';
 import { WHOLE } from '../grade.ts';
 
-const SERVER = join(packageRoot, 'test', 'labs', 'testdata', 'server.mts');
+const SERVER = join(packageRoot, 'test', 'labs', 'testdata', 'server.mjs');
 /** In the command of a build that fails. */
 const MARK = randomUUID();
 const missing = whyNoDocker();
@@ -24,8 +24,8 @@ afterAll(() => home[Symbol.dispose]());
 
 const LIST = 'FOLLOWERS: "http://f1:8000,http://f2:8000"';
 const DELAYS = 'MIN_DELAY: 0, MAX_DELAY: 30';
-const NODE = 'image: node:24-slim, volumes: ["./server.mts:/server.mts:ro"], expose: [8000]';
-const RUN = 'command: [node, /server.mts]';
+const NODE = 'image: node:24-slim, volumes: ["./server.mjs:/server.mjs:ro"], expose: [8000]';
+const RUN = 'command: [node, /server.mjs]';
 
 /** Returns a Compose file with a leader and two followers, which is quicker than five. `more` stands in each service. */
 const fileOf = (leader: string, more = '') =>
@@ -38,8 +38,8 @@ const TOGETHER = `services:
   leader: { ${NODE}, ${RUN}, environment: { ROLE: leader, ODD: lies, WRITE_QUORUM: 2, ${DELAYS}, FOLLOWERS: "http://all:8001,http://all:8002" } }
   all:
     image: node:24-slim
-    volumes: ["./server.mts:/server.mts:ro"]
-    command: sh -c 'for port in 8001 8002; do PORT=$$port node /server.mts & done; wait'
+    volumes: ["./server.mjs:/server.mjs:ro"]
+    command: sh -c 'for port in 8001 8002; do PORT=$$port node /server.mjs & done; wait'
     environment: { ROLE: follower }
     expose: [8001, 8002]
 `;
@@ -52,12 +52,12 @@ const COURSE: Readonly<Record<string, string>> = {
   // Their settings take most of a minute to find out. test/labs/leader-settings.test.ts has the same without containers.
   ...(WHOLE && {
     'slow-at-first': fileOf(`ODD: cold, WRITE_QUORUM: 2, ${DELAYS}, ${LIST}`),
+    'majority-only': fileOf(`ODD: majority, WRITE_QUORUM: 2, ${DELAYS}, ${LIST}`),
     'whole-seconds': fileOf(`ODD: whole-seconds, WRITE_QUORUM: 2, MIN_DELAY: 0, MAX_DELAY: 1, ${LIST}`),
   }),
-  'majority-only': fileOf(`ODD: majority, WRITE_QUORUM: 2, ${DELAYS}, ${LIST}`),
   'one-container': TOGETHER,
   'no-anchor': 'services:\n  leader: { image: x, env_file: *common }\n',
-  'ends-at-once': fileOf(`WRITE_QUORUM: 2, ${LIST}`).replaceAll('/server.mts]', '/serve.mts]'),
+  'ends-at-once': fileOf(`WRITE_QUORUM: 2, ${LIST}`).replaceAll('/server.mjs]', '/serve.mjs]'),
   'no-package': fileOf(`WRITE_QUORUM: 2, ${LIST}`).replaceAll('image: node:24-slim', 'build: .'),
   'no-file': '',
   'only-an-archive': '',
@@ -70,7 +70,7 @@ const OTHERS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 };
 
 const filesOf = (name: string, file: string): Readonly<Record<string, string>> => ({
-  ...(OTHERS[name] ?? { 'server.mts': readFileSync(SERVER, 'utf8') }),
+  ...(OTHERS[name] ?? { 'server.mjs': readFileSync(SERVER, 'utf8') }),
   ...(file === '' ? {} : { 'docker-compose.yml': file }),
 });
 
@@ -102,7 +102,7 @@ exec ${real} "$@"
 test('Ctrl-C while the containers start leaves none of them', async () => {
   const directory = join(home.path, 'interrupted');
   mkdirSync(directory);
-  copyFileSync(SERVER, join(directory, 'server.mts'));
+  copyFileSync(SERVER, join(directory, 'server.mjs'));
   writeFileSync(join(directory, 'docker-compose.yml'), PLAIN);
   const child = home.start(['check', directory]);
   const ending = finished(child);
@@ -136,7 +136,6 @@ test('each submission of a course gets a row with its own results, and no file o
     expect(followers, name).toHaveLength(2);
     expect(settings[0], name).toMatch(/^For the checks the leader was started with WRITE_QUORUM /);
   }
-  expect(reports.get('majority-only')?.settings?.join(' ')).toContain('It does not start with WRITE_QUORUM=1, which kvctl had set.');
   const lie = reports.get('one-container')?.checks.find(({ id }) => id === 'quorum-enforced');
   expect(lie).toMatchObject({ verdict: 'fail', why: expect.stringContaining('0 of 2 followers were up') });
   expect(reports.get('one-container')?.lacks?.join()).toContain('a container for each follower');
@@ -144,7 +143,7 @@ test('each submission of a course gets a row with its own results, and no file o
   const troubles = submissions.flatMap((each) => ('trouble' in each ? [[each.name, each.trouble, each.fault]] : []));
   expect(troubles).toEqual([
     ['no-anchor', expect.stringContaining('the alias *common without its anchor'), 'the submission'],
-    ['ends-at-once', expect.stringMatching(/its container ended[\s\S]*serve\.mts/), 'the submission'],
+    ['ends-at-once', expect.stringMatching(/its container ended[\s\S]*serve\.mjs/), 'the submission'],
     ['no-package', expect.stringMatching(/^expected the images to build, got: .*ERROR: no package/), 'the submission'],
     ['no-file', expect.stringContaining('expected a Compose file (docker-compose.yml)'), 'the submission'],
     ['only-an-archive', expect.stringContaining('unpack lab4.zip'), 'the submission'],

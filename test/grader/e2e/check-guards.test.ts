@@ -13,7 +13,7 @@ import { docker, leftByCheck, whyNoDocker } from '../../support/docker.ts';
 import { onDisk, requireNamespaces } from '../../support/other-machine.ts';
 import { requireOrSkip } from '../../support/require.ts';
 
-const SERVER = join(packageRoot, 'test', 'labs', 'testdata', 'server.mts');
+const SERVER = join(packageRoot, 'test', 'labs', 'testdata', 'server.mjs');
 const SERVICES = ['leader', 'f1'];
 const missing = whyNoDocker();
 const home = new Home();
@@ -29,7 +29,7 @@ afterAll(async () => {
 function handIn(name: string, more: string, end = ''): string {
   const directory = join(home.path, name);
   mkdirSync(directory);
-  copyFileSync(SERVER, join(directory, 'server.mts'));
+  copyFileSync(SERVER, join(directory, 'server.mjs'));
   const leader = 'ROLE: leader, WRITE_QUORUM: 1, MIN_DELAY: 0, MAX_DELAY: 30, FOLLOWERS: "http://f1:8000"';
   const services = SERVICES.map(
     (service) => `  ${service}:
@@ -42,8 +42,8 @@ ${more.replace(/^/gm, '    ')}`,
   return directory;
 }
 
-const READ_ONLY = 'volumes: ["./server.mts:/server.mts:ro"]';
-const HONEST = `${READ_ONLY}\ncommand: [node, /server.mts]`;
+const READ_ONLY = 'volumes: ["./server.mjs:/server.mjs:ro"]';
+const HONEST = `${READ_ONLY}\ncommand: [node, /server.mjs]`;
 /** Forks after its first response, while all other requests wait, and ends. kvctl has found the server ready by then. */
 const FORKS = `
   const fork = () => {
@@ -52,13 +52,10 @@ const FORKS = `
   };
   require('http').createServer((_, answer) => answer.end('{}', fork)).listen(8000);`;
 
-test('submissions that fork, print or allocate without end are graded, told their limit, and do not affect the next one', async () => {
+test('submissions that fork or allocate without end, or print 50 MB, are graded, told their limit, and do not affect the next one', async () => {
   handIn('forks', `command: [node, -e, ${JSON.stringify(FORKS)}]`);
   handIn('allocates', 'command: [node, -e, "for (const all = []; ; ) all.push(Buffer.alloc(1e7, 1))"]');
-  handIn(
-    'prints',
-    `${READ_ONLY}\ncommand: ["sh", "-c", "node /server.mts & [ $$ROLE = leader ] && exec yes this is printed without end; wait"]`,
-  );
+  handIn('prints', `${READ_ONLY}\ncommand: [sh, -c, "node /server.mjs & yes $$(seq 300) | head -c 50000000; wait"]`);
   handIn('honest', HONEST);
   const names = ['forks', 'allocates', 'prints', 'honest'];
   const { stdout, stderr } = await home.kvctl(['check', ...names, '--only', 'leader-only', '-o', 'json']);
@@ -141,7 +138,7 @@ test('after kill -9 `doctor` reports the submission, and the next check removes 
 
 test('Docker needs to see no temporary file of kvctl, as it cannot from a snap or a virtual machine', async (ctx) => {
   requireNamespaces(ctx);
-  const directory = handIn('written', 'volumes: ["./server.mts:/server.mts"]\ncommand: [node, /server.mts]');
+  const directory = handIn('written', 'volumes: ["./server.mjs:/server.mjs"]\ncommand: [node, /server.mjs]');
   const own = join(home.path, 'temporary');
   mkdirSync(own);
   const options = { env: { TMPDIR: own }, prefix: onDisk(own, 2 ** 24) };

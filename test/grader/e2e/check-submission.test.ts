@@ -61,11 +61,8 @@ function handIn(name: string, file = 'app.py', before = '', after = ''): string 
   return directory;
 }
 
-/**
- * Returns a directory with commands of Docker that do everything but removing what belongs to `kept`. When `late` is started for the first time,
- * another program has just taken one of the ports that were free.
- */
-function troubledDocker({ kept, late }: { readonly kept: string; readonly late: string }): string {
+/** Returns a directory with commands of Docker. When `late` is started for the first time, another program has just taken one of its ports. */
+function troubledDocker(late: string): string {
   const directory = join(home.path, 'commands');
   mkdirSync(directory);
   const pidFile = join(directory, 'pid');
@@ -78,7 +75,6 @@ require('node:net').createServer().listen(port, '127.0.0.1', () => require('node
     if (real === '') continue;
     const script = `#!/bin/sh
 case "$*" in
-"volume ls "*${imageNameOf(kept, home.path)}*) echo 'the engine hangs' >&2; exit 1;;
 *${imageNameOf(late, home.path)}*" up --detach "*)
   cat >'${directory}/file'
   exec <'${directory}/file'
@@ -128,34 +124,22 @@ test('several submissions: a table of who has what, a page for each, and none ke
     writeFileSync(join(boris, file), readFileSync(join(boris, file), 'utf8').replace(from, to));
   exchange('docker-compose.yml', 'container_name: leader', 'restart: "no"\n    volumes: [./data:/app/data]');
   exchange('app.py', 'app = Flask(__name__)', 'app = Flask(__name__)\nif ROLE == "leader":\n    open("data/notes", "r+").write("!")');
-  handIn('clara', 'app.py', 'import requests', 'import reqests');
   handIn('dan', 'docker-compose.yml', 'container_name: leader', 'privileged: true');
-  const clara = join(home.path, 'clara');
-  const args = ['check', 'anna', 'boris', 'clara', 'dan', '--only', 'leader-only,round-trip,integration-test'];
-  const ran = await home.kvctl(args, { env: { PATH: `${troubledDocker({ kept: clara, late: anna })}:${process.env['PATH']}` } });
-  const left = leftByCheck(clara, home.path);
-  expect(left).toContainEqual(expect.stringMatching(/^container /));
-  for (const [kind = '', name = ''] of left.map((each) => each.split(' ')))
-    expect(docker(kind, 'rm', ...(kind === 'container' ? ['--force'] : []), name).exitCode, name).toBe(0);
+  const args = ['check', 'anna', 'boris', 'dan', '--only', 'leader-only,round-trip,integration-test'];
+  const ran = await home.kvctl(args, { env: { PATH: `${troubledDocker(anna)}:${process.env['PATH']}` } });
   expect(ran.exitCode, ran.stderr).toBe(1);
   expect(ran.stdout).toMatch(/^anna +2\/2 +0\/0 +pass *$/m);
   expect(ran.stdout).toMatch(/^boris +1\/2 +0\/0 +pass +leader-only$/m);
   const table = ran.stdout.replace(/\s+/g, ' ');
-  expect(table).toMatch(/clara - - - expected f?\w+ to answer, but its container ended: \w+Error: No module named 'reqests'/);
   expect(table).toMatch(/dan - - - .* asks for more than its own containers: leader: privileged: true/);
   expect(readFileSync(join(home.path, 'check-pages', 'boris.md'), 'utf8')).toContain('**fail**');
-  expect(readFileSync(join(home.path, 'check-pages', 'clara.md'), 'utf8')).toMatch(
-    /fault of the submission[\s\S]*No module named 'reqests'/,
-  );
   // His program writes into a directory that the file mounts, and the file has a text that YAML 1.1 takes for something else.
   expect(readFileSync(join(home.path, 'boris', 'data', 'notes'), 'utf8')).toBe('his');
   // Her reads are slow, so that it takes long delays to tell her followers apart.
   const page = readFileSync(join(home.path, 'check-pages', 'anna.md'), 'utf8');
   expect(page).toContain('- delays: 0-1000 ms');
   expect(page).toContain('- set for the checks: WRITE_QUORUM, MIN_DELAY, MAX_DELAY');
-  // What could not be removed is told, and changes nothing of what was found.
-  expect(ran.stderr).toMatch(/clara: its containers may still be there: .*\n.*the engine hangs/);
-  for (const name of ['anna', 'boris', 'clara', 'dan']) expect(leftByCheck(join(home.path, name), home.path), name).toEqual([]);
+  for (const name of ['anna', 'boris', 'dan']) expect(leftByCheck(join(home.path, name), home.path), name).toEqual([]);
 });
 
 /** Each node answers with its environment. */

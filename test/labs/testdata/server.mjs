@@ -1,12 +1,13 @@
 // The leader or a follower of a small store that does what the task asks. ODD names what is odd about it: `whole-seconds` and `majority` refuse other values, `cold` is
 // slow once after each start. `lies` and `keeps-first` (of a follower) are mistakes.
+// @ts-nocheck: it has no types and uses no `fetch`, because both slow its start down.
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
-import { createServer, type IncomingMessage } from 'node:http';
+import { createServer, request } from 'node:http';
 import { setTimeout as delay } from 'node:timers/promises';
 
 const { ROLE, ODD = '', FOLLOWERS = '', PORT = '8000', WRITE_QUORUM = '1', MIN_DELAY = '0', MAX_DELAY = '0' } = process.env;
 const named = Object.entries(process.env).flatMap(([name, value]) => (/^FOLLOWER_\d+_URL$/.test(name) ? [value] : []));
-const followers = [...FOLLOWERS.split(',').filter(Boolean), ...named] as string[];
+const followers = [...FOLLOWERS.split(',').filter(Boolean), ...named];
 const quorum = Number(WRITE_QUORUM);
 const unitMs = ODD === 'whole-seconds' ? 1_000 : 1;
 const [leastMs, mostMs] = [unitMs * Number(MIN_DELAY), unitMs * Number(MAX_DELAY)];
@@ -14,45 +15,37 @@ const [leastMs, mostMs] = [unitMs * Number(MIN_DELAY), unitMs * Number(MAX_DELAY
 if (ROLE === 'leader' && ODD === 'whole-seconds' && ![MIN_DELAY, MAX_DELAY].every((text) => /^\d+$/.test(text))) end('expected whole seconds');
 if (ROLE === 'leader' && ODD === 'majority' && 2 * quorum <= followers.length) end('WRITE_QUORUM must be a majority');
 
-function end(why: string): never {
+function end(why) {
   console.error(why);
   process.exit(1);
 }
 
-interface Row {
-  readonly key: string;
-  readonly value: unknown;
-  readonly version: number;
-}
-
-type Answer = readonly [status: number, body: object];
-
-const rows = new Map<string, Row>();
+const rows = new Map();
 /** What a follower has is still there when its container is started again, so that nobody has to wait for it. */
 const LOG = `/tmp/rows-${PORT}`;
-for (const line of existsSync(LOG) ? readFileSync(LOG, 'utf8').split('\n').filter(Boolean) : []) store(JSON.parse(line) as Row);
+for (const line of existsSync(LOG) ? readFileSync(LOG, 'utf8').split('\n').filter(Boolean) : []) store(JSON.parse(line));
 let version = 0;
 
-function store(row: Row): void {
+function store(row) {
   if (ODD === 'keeps-first' && rows.has(row.key)) return;
   if ((rows.get(row.key)?.version ?? 0) < row.version) rows.set(row.key, row);
 }
 
 /** Sends a copy until the follower has it. `onDone` is told of the first attempt, and of the success that may come later. */
-async function replicate(url: string, copy: string, onDone: (isTaken: boolean) => void): Promise<void> {
+async function replicate(url, copy, onDone) {
   await delay(leastMs + (mostMs - leastMs) * Math.random());
   for (let isFirst = true; ; isFirst = false) {
-    const isTaken = await fetch(`${url}/replicate`, { method: 'POST', body: copy }).then(
-      ({ ok }) => ok,
-      () => false,
-    );
+    const isTaken = await new Promise((resolve) => {
+      const sent = request(`${url}/replicate`, { method: 'POST' }, (answer) => resolve(answer.resume().statusCode === 200));
+      sent.on('error', () => resolve(false)).end(copy);
+    });
     if (isFirst || isTaken) onDone(isTaken);
     if (isTaken) return;
     await delay(200);
   }
 }
 
-async function write({ key, value }: Row): Promise<Answer> {
+async function write({ key, value }) {
   version += 1;
   const copy = { key, value, version };
   rows.set(key, copy);
@@ -69,12 +62,12 @@ async function write({ key, value }: Row): Promise<Answer> {
   });
 }
 
-async function answer({ method }: IncomingMessage, url: URL, body: string): Promise<Answer> {
+async function answer({ method }, url, body) {
   if (method === 'GET') {
     const row = rows.get(url.searchParams.get('key') ?? '');
     return url.pathname === '/read' && row !== undefined ? [200, { value: row.value }] : [404, {}];
   }
-  const message = JSON.parse(body) as Row;
+  const message = JSON.parse(body);
   if (url.pathname === '/replicate') {
     appendFileSync(LOG, `${body}\n`);
     store(message);
@@ -84,7 +77,7 @@ async function answer({ method }: IncomingMessage, url: URL, body: string): Prom
 }
 
 createServer(async (incoming, outgoing) => {
-  const body = Buffer.concat((await incoming.toArray()) as Buffer[]).toString();
-  const [status, words] = await answer(incoming, new URL(incoming.url ?? '', 'http://here'), body).catch((): Answer => [400, {}]);
+  const body = Buffer.concat(await incoming.toArray()).toString();
+  const [status, words] = await answer(incoming, new URL(incoming.url ?? '', 'http://here'), body).catch(() => [400, {}]);
   outgoing.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(words));
 }).listen(Number(PORT));

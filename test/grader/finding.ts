@@ -1,0 +1,16 @@
+import { CAUSES } from '../../src/grader/causes.ts';
+import type { CheckFinding } from '../../src/grader/check.ts';
+
+/** Returns what a finding has besides its verdict and its evidence, like ` [cause: no version; follows from late-writes]`. */
+export function remarksOn({ cause, followsFrom = [], race, output, outputOf, isUnclear, isBeside, isPrevented }: CheckFinding): string {
+  const remarks = [
+    cause && `cause: ${Object.entries(CAUSES).find(([, text]) => text === cause)?.[0]}`,
+    followsFrom.length > 0 && `follows from ${followsFrom}`,
+    race && `repeated by ${race.writes} writes ${race.gapMs} ms apart${race.isDeleted ? ', and a delete' : ''}`,
+    output && `${outputOf} printed ${JSON.stringify(output)}`,
+    isUnclear && 'unclear',
+    isBeside && 'does not apply',
+    isPrevented && 'prevented',
+  ].filter(Boolean);
+  return remarks.length === 0 ? '' : ` [${remarks.join('; ')}]`;
+}
