@@ -131,11 +131,12 @@ export class Network {
   /** Lets all nodes connect to the present source. */
   reconnect(): void {
     this.#begun.clear();
-    this.#setCuts();
     for (const link of this.#links) {
       link.delayMs = 0;
       link.reset();
     }
+    // After the reset, because a link that is no longer cut would deliver what it has held back of the old source.
+    this.#setCuts();
   }
 
   #others(node: number): number[] {
