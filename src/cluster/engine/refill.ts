@@ -134,7 +134,7 @@ function tooFew({ name, nodes }: ClusterState, ids: readonly string[], majority:
     others >= majority
       ? [`${away} does not answer`, `start it first, with \`kvctl restart${option} ${away}\``]
       : [
-          `there are only ${others} others`,
+          `this leaves only ${others}`,
           others === 1 && nodes.length === 2
             ? `recreate a cluster of two with \`kvctl down --purge${option}\` and \`kvctl up${option}\``
             : 'name fewer nodes at a time',

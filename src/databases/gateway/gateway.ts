@@ -7,6 +7,7 @@
 import type { Log } from '../../io/log.ts';
 import { pause } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { count } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { NodeStatus, ReplicaStatus } from '../../store/api/api.ts';
 import type { EngineName } from '../../store/api/store.ts';
@@ -345,7 +346,7 @@ export class Gateway {
     const isKept = seq !== null && epoch === this.epoch;
     const why = epoch === this.epoch ? written.unmet : 'another node became the primary meanwhile';
     const fate = isKept ? 'it is kept, and may still reach them' : 'it may still be committed';
-    const message = `expected ${required} followers to have the write, but ${why}; ${fate}`;
+    const message = `expected ${count(required, 'follower')} to have the write, but ${why}; ${fate}`;
     throw new KvctlError('quorum_not_met', message, {
       message,
       follower_acks: acks,
