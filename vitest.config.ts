@@ -17,6 +17,7 @@ const GRADING = ['test/grader/e2e/check-*.test.ts'];
 const LONGEST = [
   ...['grader/checks', 'cli/cluster', 'cluster/engine', 'experiment/run', 'cluster/cluster', 'witnesses', 'gateway', 'grader/submission'],
   ...['databases/own', 'lab/running', 'compose/containers', 'cli/scenario', 'node/reads', 'lab/programs', 'mutants'],
+  ...['databases/gateway-sql', 'postgres/own', 'node/life'],
   ...['check-course', 'check-guards', 'check-submission', 'check-continued', 'labs-compose', 'engine-containers', 'upgrade', 'chaos'],
   ...['release', 'scenarios', 'engines-alone', 'engines', 'products', 'failover-scenario', 'inherited', 'check-dialects'],
 ];

@@ -14,6 +14,12 @@ test.each([
   expect(withoutPassword(text)).toBe(shown);
 });
 
+test('the refusal of a text that is not a URL has an example of each database', () => {
+  expect(parseAddress('db1')).toMatchObject({
+    message: expect.stringMatching(/like postgres:.*, redis:.*, http:.* or mysql:.*, with \/ \? # %/),
+  });
+});
+
 test.each([
   'postgres://bench:12/scret@db1/test',
   'postgres://bench:12?scret@db1/test',

@@ -2,14 +2,14 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import type { NodePlan } from '../../src/cluster/plan/cluster-plan.ts';
 import { EtcdEngine } from '../../src/databases/etcd/engine.ts';
 import { etcdOptions } from '../../src/databases/etcd/server.ts';
-import { freePorts, until } from '../cluster/sandbox.ts';
+import { untilItWorks } from '../../src/io/wait.ts';
+import { freePorts } from '../cluster/sandbox.ts';
 import { requireEngine } from '../support/require.ts';
 
 const PATIENCE_MS = 25_000;
@@ -26,12 +26,7 @@ async function withMember(port: number, more: readonly string[], work: (engine: 
   const ended = once(member, 'exit');
   try {
     const engine = new EtcdEngine({ ports: [port], linkPorts: [port + 1], password: 'secret', primary: 0 });
-    const leads = () =>
-      engine.lead(0).then(
-        () => true,
-        () => false,
-      );
-    await until('etcd leads', leads, PATIENCE_MS);
+    await untilItWorks(() => engine.lead(0), { withinMs: PATIENCE_MS, everyMs: 20 });
     await work(engine);
   } finally {
     member.kill('SIGKILL');
@@ -53,22 +48,3 @@ test('a write that etcd has no room for is refused for certain, and written afte
     expect(await engine.write(write)).toMatchObject({ unmet: null });
   });
 }, 120_000);
-
-test('a member that closes the connection of who has an old token, as etcd 3.4.23 does, is asked again with a new one', async () => {
-  const port = await freePorts(1);
-  let token = 0;
-  const member = createServer((request, response) => {
-    if (request.url === '/v3/auth/authenticate') response.end(JSON.stringify({ token: `${++token}` }));
-    else if (request.headers.authorization !== `${token}` || token < 2) request.socket.destroy();
-    else response.end(JSON.stringify({ kvs: [] }));
-  });
-  await new Promise<void>((resolve) => member.listen(port, '127.0.0.1', resolve));
-  try {
-    const engine = new EtcdEngine({ ports: [port], linkPorts: [0], password: 'secret', primary: 0 });
-    await expect(engine.read(0, 'a')).rejects.toThrow();
-    expect(await engine.read(0, 'a')).toBeNull();
-  } finally {
-    member.closeAllConnections();
-    member.close();
-  }
-});

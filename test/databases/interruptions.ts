@@ -29,14 +29,8 @@ export interface Subject {
   readonly state: (port: number, isAfter: boolean) => Promise<unknown>;
 }
 
-export interface Round {
-  readonly text: string;
-  readonly before: unknown;
-  readonly after: unknown;
-  readonly output: string;
-}
-
-export async function interrupt({ server, startOther, urlOf, env, setWaiting, state }: Subject, home: Home, seed: number): Promise<Round> {
+/** Returns what happened, the state before and after, and the output of the run. */
+export async function interrupt({ server, startOther, urlOf, env, setWaiting, state }: Subject, home: Home, seed: number) {
   const random = new Prng(seed);
   const kind = KINDS[seed % KINDS.length] as (typeof KINDS)[number];
   const afterMs = random.fork('moment').int(LONGEST_MS);

@@ -53,18 +53,6 @@ test('what the replica answers is not delayed by the link', async () => {
   expect(`${(await answer)[0]}`).toBe('ack');
 });
 
-test('a replica that comes before its primary is sent away, so that it tries again', async () => {
-  const { port } = primary.address() as AddressInfo;
-  const early = new Link(await freePorts(1), () => port);
-  await early.open();
-  primary.close();
-  for (const socket of accepted) socket.destroy();
-  await until('the port is closed', () => !primary.listening);
-  const socket = connect(early.port, '127.0.0.1').on('error', () => undefined);
-  await once(socket, 'close');
-  early.close();
-});
-
 test('of what a frozen replica does not read the link takes a part only, and all of it arrives when the replica goes on (failure 90)', async () => {
   const part = Buffer.alloc(2 ** 22);
   const parts = 25;
@@ -93,14 +81,23 @@ test('of what a frozen replica does not read the link takes a part only, and all
   await until('all arrives', () => arrived === parts * part.length);
 });
 
+test('a replica that comes before its primary is sent away, so that it tries again', async () => {
+  const { port } = primary.address() as AddressInfo;
+  const early = new Link(await freePorts(1), () => port);
+  await early.open();
+  primary.close();
+  await new Promise((resolve) =>
+    connect(early.port, '127.0.0.1')
+      .on('error', () => undefined)
+      .on('close', resolve),
+  );
+  early.close();
+});
+
 test('a program that has the port of the primary gets nothing of what a replica sends', async () => {
   let isOwn = false;
-  const guarded = new Link(
-    await freePorts(1),
-    () => (primary.address() as AddressInfo).port,
-    null,
-    () => isOwn,
-  );
+  const isAsked = () => isOwn;
+  const guarded = new Link(await freePorts(1), () => (primary.address() as AddressInfo).port, null, isAsked);
   onTestFinished(() => guarded.close());
   await guarded.open();
   const send = async () => {

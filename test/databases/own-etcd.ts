@@ -7,17 +7,10 @@ import { join } from 'node:path';
 import { findProgram } from '../../src/databases/programs.ts';
 import { freePorts, until } from '../cluster/sandbox.ts';
 import { killAtExit } from '../support/kill-at-exit.ts';
+import { end } from './own-redis.ts';
 
-export interface OwnEtcd {
-  /** Where each member takes clients. */
-  readonly ports: readonly number[];
-  /** Asks the first member, unless another one is named. */
-  ask<T>(path: string, body: object, member?: number): Promise<T>;
-  kill(member: number): Promise<void>;
-  stop(): Promise<void>;
-}
-
-export async function startEtcd(settings: readonly string[] = []): Promise<OwnEtcd> {
+/** `ask` asks the first member, unless another one is named. */
+export async function startEtcd(settings: readonly string[] = []) {
   const port = await freePorts(6);
   const root = mkdtempSync(join(tmpdir(), 'own-etcd-'));
   const names = ['berlin', 'paris', 'rome'];
@@ -41,25 +34,13 @@ export async function startEtcd(settings: readonly string[] = []): Promise<OwnEt
     return (await answer.json()) as T;
   };
   const stop = async () => {
-    await Promise.all(members.map(end));
+    await Promise.all(members.map((child) => end(child)));
     rmSync(root, { recursive: true, force: true });
   };
   const isLed = async () => {
     const { leader = '0' } = await ask<{ leader?: string }>('maintenance/status', {}).catch(() => ({ leader: '0' }));
     return leader !== '0';
   };
-  try {
-    await until('the members have a leader', isLed);
-  } catch (error) {
-    await stop();
-    throw error;
-  }
-  return { ports: names.map((_, index) => port + index), ask, kill: (member) => end(members[member] as ChildProcess), stop };
-}
-
-async function end(child: ChildProcess): Promise<void> {
-  if (child.exitCode !== null || child.signalCode !== null) return;
-  const ended = new Promise((resolve) => child.once('exit', resolve));
-  child.kill('SIGKILL');
-  await ended;
+  await until('the members have a leader', isLed).catch((error) => stop().then(() => Promise.reject(error)));
+  return { ports: names.map((_, index) => port + index), ask, kill: (member: number) => end(members[member] as ChildProcess), stop };
 }

@@ -87,7 +87,7 @@ export async function startMariadb(kind: keyof typeof KINDS, delays: readonly nu
     },
     stop: async () => {
       for (const link of links) link.close();
-      await Promise.all([...children.values()].map(end));
+      await Promise.all([...children.values()].map((child) => end(child)));
       rmSync(root, { recursive: true, force: true });
     },
   };

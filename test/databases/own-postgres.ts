@@ -12,28 +12,11 @@ import { Link } from '../../src/databases/gateway/link.ts';
 import { findProgram } from '../../src/databases/programs.ts';
 import { freePorts, until } from '../cluster/sandbox.ts';
 import { killAtExit } from '../support/kill-at-exit.ts';
+import { end as endWith } from './own-redis.ts';
 
 export const PASSWORD = 'top:s3cret/word';
 
-export interface OwnPostgres {
-  readonly port: number;
-  /** The directory of the primary's Unix socket. */
-  readonly socket: string;
-  /** The file of the primary's certificate; null if it has none. */
-  readonly certificate: string | null;
-  readonly standbyPorts: readonly number[];
-  /** What goes from the primary to each standby. */
-  readonly links: readonly Link[];
-  /** Runs a statement as administrator, on the primary unless another port is given. */
-  query<T extends object>(text: string, on?: number): Promise<T[]>;
-  /** Ends the server of a standby at once. */
-  kill(standby: number): Promise<void>;
-  /** Ends the primary at once, and makes a standby the new one. */
-  failOver(standby: number): Promise<void>;
-  /** Starts it again, and returns when it follows the primary. */
-  revive(standby: number): Promise<void>;
-  stop(): Promise<void>;
-}
+export type OwnPostgres = Awaited<ReturnType<typeof startPostgres>>;
 
 interface Options {
   /** The delay of each standby by its name, in ms. */
@@ -42,11 +25,12 @@ interface Options {
   readonly settings?: readonly string[];
 }
 
-/** Makes a certificate of this machine for the primary, and returns its lines of the configuration; none without `openssl`. */
-function encrypted(directory: string): string[] {
+/** Makes `server.key` and `server.crt`, a certificate of this machine that is its own authority. Returns false without `openssl`. */
+export function makeCertificate(directory: string): boolean {
   const files = ['-keyout', join(directory, 'server.key'), '-out', join(directory, 'server.crt')];
-  const kind = ['-x509', '-newkey', 'rsa:2048', '-nodes', '-days', '2', '-subj', '/CN=own', '-addext', 'subjectAltName=IP:127.0.0.1'];
-  return spawnSync('openssl', ['req', ...kind, ...files], { stdio: 'ignore' }).status === 0 ? ['ssl = on'] : [];
+  const key = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-pkeyopt', 'ec_param_enc:named_curve', '-nodes'];
+  const names = ['-subj', '/CN=own', '-addext', 'subjectAltName=IP:127.0.0.1,DNS:own.invalid'];
+  return spawnSync('openssl', ['req', '-x509', '-days', '2', ...key, ...names, ...files], { stdio: 'ignore' }).status === 0;
 }
 
 const SETTINGS = [
@@ -59,7 +43,7 @@ const SETTINGS = [
   ...(process.platform === 'linux' ? ['recovery_init_sync_method = syncfs'] : []),
 ];
 
-export async function startPostgres({ standbys, settings = [] }: Options): Promise<OwnPostgres> {
+export async function startPostgres({ standbys, settings = [] }: Options) {
   const names = Object.keys(standbys);
   const user = postgresUser();
   const root = mkdtempSync(join(tmpdir(), 'own-postgres-'));
@@ -85,23 +69,16 @@ export async function startPostgres({ standbys, settings = [] }: Options): Promi
     if (user !== null) execFileSync('chown', ['-R', `${user.uid}:${user.gid}`, directory]);
     return directory;
   });
-  const encryption = encrypted(primary);
+  const encryption = makeCertificate(primary) ? ['ssl = on', `ssl_ca_file = 'server.crt'`] : [];
   appendFileSync(join(primary, 'postgresql.conf'), `${[...settings, ...encryption].join('\n')}\n`);
   if (user !== null && encryption.length > 0)
     for (const file of ['server.key', 'server.crt']) chownSync(join(primary, file), user.uid, user.gid);
-  const links = names.map((name, index) => {
-    const link = new Link(port + 1 + names.length + index, () => port);
-    link.delayMs = standbys[name] ?? 0;
-    return link;
-  });
+  const links = names.map((name, at) =>
+    Object.assign(new Link(port + 1 + names.length + at, () => port), { delayMs: standbys[name] ?? 0 }),
+  );
   for (const link of links) await link.open();
-  const start = (directory: string, at: number) => {
-    const child = spawn(join(programs, 'postgres'), ['-D', directory, '-p', `${at}`, '-k', root], {
-      ...as,
-      stdio: ['ignore', 'ignore', process.env['OWN_LOG'] ? 'inherit' : 'ignore'],
-    });
-    return killAtExit(child);
-  };
+  const start = (directory: string, at: number) =>
+    killAtExit(spawn(join(programs, 'postgres'), ['-D', directory, '-p', `${at}`, '-k', root], { ...as, stdio: 'ignore' }));
   const first = start(primary, port);
   const followers = directories.map((directory, index) => start(directory, port + 1 + index));
   const query = async <T extends object>(text: string, on = port): Promise<T[]> => {
@@ -125,12 +102,9 @@ export async function startPostgres({ standbys, settings = [] }: Options): Promi
     await Promise.all([first, ...followers].map(end));
     rmSync(root, { recursive: true, force: true });
   };
-  try {
-    await until('all standbys follow', async () => (await streaming()).length === names.length, 60_000);
-  } catch (error) {
-    await stop();
-    throw error;
-  }
+  await until('all standbys follow', async () => (await streaming()).length === names.length, 60_000).catch((error) =>
+    stop().then(() => Promise.reject(error)),
+  );
   return {
     port,
     socket: root,
@@ -138,12 +112,12 @@ export async function startPostgres({ standbys, settings = [] }: Options): Promi
     standbyPorts: names.map((_, index) => port + 1 + index),
     links,
     query,
-    kill: (standby) => end(followers[standby] as ChildProcess),
-    failOver: async (standby) => {
+    kill: (standby: number) => end(followers[standby] as ChildProcess),
+    failOver: async (standby: number) => {
       await end(first);
       await query('select pg_promote()', port + 1 + standby);
     },
-    revive: async (standby) => {
+    revive: async (standby: number) => {
       followers[standby] = start(directories[standby] as string, port + 1 + standby);
       await until('the standby follows', async () => (await streaming()).includes(names[standby] as string), 60_000);
     },
@@ -155,13 +129,8 @@ export function adminOf(port: number): ClientConfig {
   return { host: '127.0.0.1', port, user: 'postgres', password: PASSWORD, database: 'postgres' };
 }
 
-async function end(child: ChildProcess): Promise<void> {
-  if (child.exitCode !== null || child.signalCode !== null) return;
-  const ended = new Promise((resolve) => child.once('exit', resolve));
-  // Its own processes end with it, which they do not after SIGKILL.
-  child.kill('SIGQUIT');
-  await ended;
-}
+/** Its own processes end with it, which they do not after SIGKILL. */
+const end = (child: ChildProcess) => endWith(child, 'SIGQUIT');
 
 /** PostgreSQL refuses to run as root. */
 function postgresUser(): { readonly uid: number; readonly gid: number } | null {

@@ -4,27 +4,18 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createClient } from '@redis/client';
 import { Link } from '../../src/databases/gateway/link.ts';
 import { findProgram } from '../../src/databases/programs.ts';
+import { clientOf } from '../../src/databases/redis/client.ts';
 import { freePorts, until } from '../cluster/sandbox.ts';
 import { killAtExit } from '../support/kill-at-exit.ts';
 
 export const PASSWORD = 's3cret/word';
 
-export interface OwnRedis {
-  readonly port: number;
-  readonly replicaPorts: readonly number[];
-  /** What goes from the primary to each replica. */
-  readonly links: readonly Link[];
-  ask<T>(command: readonly string[], on?: number): Promise<T>;
-  kill(replica: number): Promise<void>;
-  killPrimary(): Promise<void>;
-  stop(): Promise<void>;
-}
+export type OwnRedis = Awaited<ReturnType<typeof startRedis>>;
 
 /** @param delays of the replicas, in ms */
-export async function startRedis(delays: readonly number[], settings: readonly string[] = []): Promise<OwnRedis> {
+export async function startRedis(delays: readonly number[], settings: readonly string[] = []) {
   const port = await freePorts(1 + 2 * delays.length);
   const root = mkdtempSync(join(tmpdir(), 'own-redis-'));
   const start = (at: number, ...more: string[]) => {
@@ -34,50 +25,31 @@ export async function startRedis(delays: readonly number[], settings: readonly s
     return killAtExit(child);
   };
   const portOf = (replica: number) => port + 1 + replica;
-  const links = delays.map((delayMs, index) => {
-    const link = new Link(port + 1 + delays.length + index, () => port);
-    link.delayMs = delayMs;
-    return link;
-  });
+  const links = delays.map((delayMs, index) => Object.assign(new Link(port + 1 + delays.length + index, () => port), { delayMs }));
   for (const link of links) await link.open();
   const primary = start(port, ...settings);
   const replicas = links.map((link, index) => start(portOf(index), '--replicaof', '127.0.0.1', `${link.port}`));
   const ask = async <T>(command: readonly string[], on = port): Promise<T> => {
-    const client = createClient({ socket: { host: '127.0.0.1', port: on, reconnectStrategy: false }, password: PASSWORD, RESP: 2 });
-    client.on('error', () => undefined);
+    const client = clientOf({ host: '127.0.0.1', port: on }, { password: PASSWORD, database: 0 });
     await client.connect();
-    try {
-      return (await client.sendCommand([...command])) as T;
-    } finally {
-      client.destroy();
-    }
+    return client.sendCommand<T>([...command]).finally(() => client.destroy());
   };
-  const online = async () => (await ask<string>(['INFO', 'replication']).catch(() => '')).match(/state=online/g)?.length ?? 0;
+  const online = async () => (await ask<string>(['INFO', 'replication']).catch(() => null))?.split('state=online').slice(1).length;
   const stop = async () => {
     for (const link of links) link.close();
-    await Promise.all([primary, ...replicas].map(end));
+    await Promise.all([primary, ...replicas].map((child) => end(child)));
     rmSync(root, { recursive: true, force: true });
   };
-  try {
-    await until('all replicas follow', async () => (await ask(['PING']).catch(() => null)) !== null && (await online()) === delays.length);
-  } catch (error) {
-    await stop();
-    throw error;
-  }
-  return {
-    port,
-    replicaPorts: delays.map((_, index) => portOf(index)),
-    links,
-    ask,
-    kill: (replica) => end(replicas[replica] as ChildProcess),
-    killPrimary: () => end(primary),
-    stop,
-  };
+  await until('all replicas follow', async () => (await online()) === delays.length).catch((error) =>
+    stop().then(() => Promise.reject(error)),
+  );
+  const kill = (replica: number) => end(replicas[replica] as ChildProcess);
+  return { port, replicaPorts: delays.map((_, index) => portOf(index)), links, ask, kill, killPrimary: () => end(primary), stop };
 }
 
-export async function end(child: ChildProcess): Promise<void> {
+export async function end(child: ChildProcess, signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null) return;
   const ended = new Promise((resolve) => child.once('exit', resolve));
-  child.kill('SIGKILL');
+  child.kill(signal);
   await ended;
 }

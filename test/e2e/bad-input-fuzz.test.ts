@@ -172,7 +172,7 @@ class Lane {
   #connection: RawConnection | null = null;
   #answered = 0;
 
-  async send(request: FuzzRequest): Promise<number> {
+  async send(request: FuzzRequest): Promise<void> {
     const { port } = cluster.leader;
     if (request.method === 'HEAD') {
       // If the parser gives up on a target, the answer has a body even for HEAD, because the method is not known.
@@ -183,7 +183,7 @@ class Lane {
       });
       expect(text).toBe('');
       expect(status).toBeLessThan(500);
-      return 1;
+      return;
     }
     const bytes = bytesOf(request, cluster.token);
     if (request.damage.length > 0) return this.#sendDamaged(bytes);
@@ -201,18 +201,16 @@ class Lane {
     expect(answers).toHaveLength(1);
     for (const answer of answers) check(answer);
     this.#answered += 1;
-    return 1;
   }
 
   /** The damaged bytes may contain any number of requests. But the connection must end, and every response must be valid. */
-  async #sendDamaged(bytes: Buffer): Promise<number> {
+  async #sendDamaged(bytes: Buffer): Promise<void> {
     const connection = new RawConnection(cluster.leader.port);
     connection.send(bytes).socket.end();
     const answers = await connection.toEnd(ANSWER_MS);
     connection.close();
     // The damage may have turned the method into HEAD.
     if (!bytes.includes('HEAD')) for (const answer of answers.filter(({ status }) => status >= 200)) check(answer);
-    return 1;
   }
 
   /** Checks that nothing came that was not asked for. */
@@ -232,18 +230,15 @@ test(`${REQUESTS} random requests are answered one by one, and leave nothing beh
   const lanes = Array.from({ length: SIDE_BY_SIDE }, () => new Lane());
   const filesBefore = openFiles(pid);
   const rss: number[] = [];
-  let sent = 0;
   for (let round = 0; round < ROUNDS; round += 1) {
     const property = fc.asyncProperty(fc.array(fuzzRequest, { minLength: SIDE_BY_SIDE, maxLength: SIDE_BY_SIDE }), async (requests) => {
-      const counts = await Promise.all(requests.map((request, index) => (lanes[index] as Lane).send(request)));
-      sent += counts.length;
+      await Promise.all(requests.map((request, index) => (lanes[index] as Lane).send(request)));
     });
     // Shrinking is off, because it would send thousands of requests more, and the first failure says enough.
     await fc.assert(property, { numRuns: REQUESTS / ROUNDS / SIDE_BY_SIDE, seed: seed + round, endOnFailure: true });
     rss.push((await leader.status())?.loop.rss_bytes ?? Number.NaN);
   }
   for (const lane of lanes) lane.close();
-  expect(sent).toBe(REQUESTS);
 
   const status = await leader.status();
   expect([status?.pid, status?.phase, status?.waiting_writes]).toEqual([pid, 'open', 0]);

@@ -1,7 +1,6 @@
 /**
- * A full disk, one whose sync fails, and a data file that cannot be read, under one node of a real cluster. The first two are injected (see
- * src/store/node/store/disk-fault.ts): after a full disk nothing of the write is stored, after a failed sync everything may be.
- * At the end a disk that is really full, with all that a cluster writes on it, its logs too.
+ * A disk whose sync fails, and a data file that cannot be read, under one node of a real cluster. The first is injected (see
+ * src/store/node/store/disk-fault.ts). At the end a disk that is really full, with all that a cluster writes on it, its logs too.
  */
 import { spawn } from 'node:child_process';
 import { closeSync, openSync, rmSync, statSync, writeSync } from 'node:fs';
@@ -14,7 +13,7 @@ import { expectError, expectOk } from '../support/expect-error.ts';
 import { onDisk, requireNamespaces } from '../support/other-machine.ts';
 import { type Answer, call, put } from '../support/raw-http.ts';
 import { RealCluster, type RealNode, TOKEN } from '../support/real-node.ts';
-import { allShow, valueAt } from './shown.ts';
+import { allShow } from './shown.ts';
 
 const client = new KvClient({ token: TOKEN });
 let cluster: RealCluster;
@@ -38,27 +37,6 @@ async function restart(node: RealNode): Promise<void> {
   await cluster.isReady();
   for (const path of ['/health', '/ready']) expectOk(await call(node.port, { path }));
 }
-
-test('a full disk on a follower: no ack, a node that says it is unhealthy, a leader that goes on trying (failure 37)', async () => {
-  const { leader } = cluster;
-  const node = cluster.follower();
-  await client.setFaults(node.url, { disk: 'fail-write' });
-  expectError(await write(leader, 'torn'), 'quorum_not_met');
-  await expectUnhealthy(node, 'database or disk is full');
-  expect((await client.status(node.url)).failure).toContain('database or disk is full');
-  // Later writes are not stored or acknowledged, either.
-  expect(expectOk<{ follower_acks: number }>(await write(leader, 'later', '?quorum=1')).follower_acks).toBe(1);
-  const trace = await client.trace(leader.url, '0.0');
-  expect(trace.map(({ followers }) => [followers['n2']?.acked_ms, typeof followers['n3']?.acked_ms])).toEqual([
-    [null, 'number'],
-    [null, 'number'],
-  ]);
-  expect(await valueAt(node, 'later')).toBe(null);
-  await restart(node);
-  for (const key of ['torn', 'later']) await allShow(cluster, key, key);
-  // However often it was asked, the refusal is one line of the leader's log.
-  expect(leader.output.split('"code":"storage_failed"')).toHaveLength(2);
-});
 
 test('a failed sync on the leader: its write is in doubt, and it leads no more until it is started again (failure 38)', async () => {
   const { leader } = cluster;

@@ -7,7 +7,6 @@ import { restart } from '../../src/cluster/cluster.ts';
 import { kill } from '../../src/cluster/faults.ts';
 import { heal, partition } from '../../src/cluster/links.ts';
 import { loadState } from '../../src/cluster/state.ts';
-import { Connection } from '../../src/databases/mariadb/connection.ts';
 import type { EngineName } from '../../src/store/api/store.ts';
 import { KvClient } from '../../src/store/client/kv-client.ts';
 import { succeed } from '../cli/here.ts';
@@ -92,10 +91,4 @@ export async function postgresOf(id: string): Promise<Client> {
 export async function redisOf(id: string) {
   const database = createClient({ socket: serverOf(id), password: loadState('default', home.path).token });
   return database.on('error', () => undefined).connect();
-}
-
-export async function askMariadb(id: string, statement: string): Promise<void> {
-  const password = loadState('default', home.path).token;
-  const database = await Connection.open({ place: serverOf(id), user: 'root', password, database: 'kvctl', timeoutMs: 20_000 });
-  await database.query(statement).finally(() => database.close());
 }

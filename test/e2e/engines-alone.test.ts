@@ -1,6 +1,5 @@
 /** Tests of real databases that each start a cluster of their own, or several; see engines.test.ts. */
 import { chmodSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -11,22 +10,9 @@ import { loadState } from '../../src/cluster/state.ts';
 import { findSegments } from '../../src/databases/postgres/shared-memory.ts';
 import { findProgram } from '../../src/databases/programs.ts';
 import { until } from '../cluster/sandbox.ts';
+import { RawConnection, requestText } from '../support/raw-http.ts';
 import { requireEngine } from '../support/require.ts';
-import {
-  client,
-  home,
-  killNode,
-  options,
-  portsOf,
-  processesOf,
-  put,
-  restartNodes,
-  run,
-  start,
-  urlOf,
-  useHome,
-  valueAt,
-} from './engine-cluster.ts';
+import { home, killNode, options, portsOf, processesOf, put, restartNodes, run, start, urlOf, useHome } from './engine-cluster.ts';
 import { homePerTest } from './home-per-test.ts';
 
 homePerTest(useHome);
@@ -129,40 +115,15 @@ test('chaos on PostgreSQL loses nothing if a replica first receives what the oth
   expect(ran.stdout).toMatch(/replicas: n1 match, n3 match/);
 });
 
-test('etcd waits for a majority of its members, whose number decides what a write costs, and each write has a version of its own (failure 94)', async (ctx) => {
+test('a member of etcd answers neither strangers nor web pages, and is taken in again after it lost its data (failure 98)', async (ctx) => {
   requireEngine(ctx, 'etcd');
-  const refused = await home.kvctl(['up', '--engine', 'etcd', '--followers', '4', '--quorum', '1']);
-  expect(refused).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('--followers 2,4,6') });
   await start('etcd');
   await put('a', '1');
-  const leader = urlOf('leader');
-  // No write has such a version, and etcd cannot hold its number.
-  await expect(client.put(leader, 'a', '1', { ifVersion: '9999999999.1' })).rejects.toMatchObject({ code: 'bad_request', definite: true });
-  const deletions = [await client.del(leader, 'a'), await client.del(leader, 'a')];
-  expect(new Set(deletions.map(({ version }) => version)).size).toBe(2);
-  await put('a', '1');
-  expect(await client.status(urlOf('n1'))).toMatchObject({ leader: 'n1', write_quorum: 1 });
-  const ask = { method: 'POST', body: JSON.stringify({ key: 'AA==', range_end: 'AA==' }) };
-  const stranger = await fetch(`http://127.0.0.1:${portsOf()[0]}/v3/kv/range`, ask);
+  const stranger = await fetch(`http://127.0.0.1:${portsOf()[0]}/v3/kv/range`, { method: 'POST', body: '{"key":"AA=="}' });
   expect(await stranger.text()).toContain('user name is empty');
-  await killNode('n3');
-  await put('a', '2');
-  await killNode('n2');
-  await expect(put('a', '3', 1_000)).rejects.toThrow();
-  await restartNodes('n2', 'n3');
-  await run('parity', '--wait', '30s');
-});
-
-test('a member of etcd that lost its data is taken in again by a majority, or keeps them (failure 98)', async (ctx) => {
-  requireEngine(ctx, 'etcd');
-  await start('etcd');
-  await put('a', '1');
-  const purge = () => restart('default', ['n3'], { ...options(), purge: true });
-  await killNode('n2');
-  await expect(purge()).rejects.toMatchObject({ code: 'node_failed', message: expect.stringContaining('kvctl restart n2`') });
-  expect(await valueAt('n3', 'a')).toBe(1);
-  await restartNodes('n2');
-  await purge();
+  const page = await fetch(`http://127.0.0.1:${portsOf()[0]}/version`, { headers: { origin: 'http://example.com' } });
+  expect([page.status, page.headers.get('access-control-allow-origin')]).toEqual([200, null]);
+  await restart('default', ['n3'], { ...options(), purge: true });
   await run('parity', '--wait', '30s');
   await down('default', options());
   rmSync(join(home.path, 'clusters', 'default', 'data', 'n1'), { recursive: true });
@@ -193,30 +154,31 @@ expect:
   expect(marks.filter(({ kind }) => kind === 'takeover')[0]?.nodes).toEqual([successor]);
 });
 
-test('the gateway of a database closes requests that do not arrive whole, and refuses those for a whole URL', async (ctx) => {
+test('the gateway of a database closes requests that do not arrive whole', async (ctx) => {
   requireEngine(ctx, 'redis');
   await start('redis');
   const { port, host } = new URL(urlOf('leader'));
-  const answerTo = (request: string) =>
-    new Promise<string>((resolve) => {
-      let answer = '';
-      const socket = connect(Number(port), '127.0.0.1', () => socket.write(request));
-      socket.setEncoding('utf8').on('data', (text) => {
-        answer += text;
-      });
-      // The connection may be reset.
-      socket.once('close', () => resolve(answer)).on('error', () => {});
-    });
-  const head = `host: ${host}\r\ncontent-type: application/json`;
-  expect(await answerTo(`PUT /kv/k HTTP/1.1\r\n${head}\r\ncontent-length: 100\r\n\r\n{"value":`)).toMatch(/^(HTTP\/1\.1 408 |$)/);
-  const absolute = await answerTo(`GET http://example.com/status HTTP/1.1\r\n${head}\r\nconnection: close\r\n\r\n`);
-  expect(absolute).toMatch(/^HTTP\/1\.1 400 [\s\S]*expected a request for a path/);
+  const connection = new RawConnection(Number(port)).send(requestText('PUT', '/kv/k', '{"value":1}', { Host: host }).slice(0, -2));
+  // The connection may be reset before its response is read.
+  for (const { status } of await connection.toEnd()) expect(status).toBe(408);
+  connection.close();
 });
 
-test('the members of etcd let no page of another web site read their answers', async (ctx) => {
-  requireEngine(ctx, 'etcd');
-  await start('etcd');
-  const origin = 'http://example.com';
-  const answer = await fetch(`http://127.0.0.1:${portsOf()[0]}/version`, { headers: { origin } });
-  expect([answer.status, answer.headers.get('access-control-allow-origin')]).toEqual([200, null]);
+test('a scenario finds that writes take as long, and reads at replicas are as stale, as the delays say', async (ctx) => {
+  requireEngine(ctx, 'postgres');
+  const file = join(home.path, 'mine.yaml');
+  const scenario = `name: mine
+why: a test
+accept_inconclusive: true
+cluster: { followers: 2, quorum: 2, store: postgres, network: { delay: "n2=0,n3=800" } }
+steps:
+  - load: { writes: 10, read_share: 0.5 }
+  - stale-reads: { writes: 8, quorum: 1, nodes: n3, after: [0ms] }
+expect:
+  load: [failed==0, min>=800]
+  # On a busy machine most reads come after the delay is over.
+  after=0ms: [share>=0.1, gap<=0.9]
+`;
+  writeFileSync(file, scenario);
+  expect(await run('run', file, '--no-report', '--wait-timeout', '100s')).toContain('All 4 expectations are met');
 });

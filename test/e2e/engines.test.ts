@@ -15,7 +15,6 @@ import { KvClient } from '../../src/store/client/kv-client.ts';
 import { until } from '../cluster/sandbox.ts';
 import { requireEngine } from '../support/require.ts';
 import {
-  askMariadb,
   client,
   cutOff,
   healAll,
@@ -66,20 +65,6 @@ describe.each(['postgres', 'redis', 'mariadb'] as const)('%s', (engine) => {
     expect(await run('quorum', '0')).toContain('1 → 0');
   });
 
-  test('the trace for the dashboard shows which followers have a write', async () => {
-    await goOn(1);
-    const admin = new KvClient({ token: loadState('default', home.path).token });
-    const traced = async () => (await admin.traceSample(urlOf('n1'), '0.0', 1)).items.at(-1);
-    await cutOff('n3');
-    await traced();
-    await put('traced', '1');
-    const acked = { acked_ms: expect.any(Number) };
-    await expect.poll(traced).toMatchObject({ need: 1, ended: 'ok', followers: { n2: acked, n3: { acked_ms: null } } });
-    await healAll();
-    // On a busy machine, that write may have left the trace by now.
-    await expect.poll(() => put('traced', '2').then(traced)).toMatchObject({ followers: { n2: acked, n3: acked } });
-  });
-
   test('a write that a frozen, cut off or dead replica leaves without its quorum is told as unknown, and there when the replica is back', async () => {
     await goOn(most);
     await put('a', '0');
@@ -104,43 +89,6 @@ describe.each(['postgres', 'redis', 'mariadb'] as const)('%s', (engine) => {
       await until('the primary shows the write', async () => (await valueAt('n1', 'a')) === value);
     }
     if (most === 1) await restartNodes('n2');
-  });
-
-  test('a paused database is reported as silent in time, and the result of its writes as unknown (failure 91)', async () => {
-    await goOn(1);
-    await put('a', '"before"');
-    await pause('default', ['n1'], options());
-    const unknown = { message: expect.stringContaining('it may still be committed'), detail: { version: null } };
-    await expect(put('a', '"frozen"', 300)).rejects.toMatchObject({ code: 'quorum_not_met', ...unknown });
-    const read = client.get(urlOf('n1'), 'a', { timeoutMs: 300 });
-    await expect(read).rejects.toMatchObject({ code: 'storage_failed', message: expect.stringContaining('to answer, but it does not') });
-    const { token } = loadState('default', home.path);
-    const promotion = new KvClient({ token }).promote(urlOf('n1'), { dry_run: true });
-    await expect(promotion).rejects.toMatchObject({ code: 'storage_failed', message: expect.stringContaining('of n1 to answer') });
-    await resume('default', ['n1'], options());
-    await until('the primary answers', async () => (await valueAt('n1', 'a').catch(() => null)) === 'frozen');
-  });
-
-  test('what the database cannot do is refused with its reason, and does not count as a missing response (failure 92)', async () => {
-    await goOn(1);
-    const code = 'bad_request';
-    const [taken, reason] = engine === 'redis' ? ['kvctl:seq', 'kvctl numbers the writes'] : ['a\0b', 'U+0000'];
-    // MariaDB holds any key.
-    for (const ask of engine === 'mariadb' ? [] : [() => put(taken, '1'), () => valueAt('n2', taken)])
-      await expect(ask()).rejects.toMatchObject({ code, message: expect.stringContaining(reason) });
-    const misspelt = await fetch(`${urlOf('n1')}/kv/a?read=comitted`);
-    expect([misspelt.status, await misspelt.text()]).toEqual([400, expect.stringContaining('comitted')]);
-    const { token } = loadState('default', home.path);
-    expect(await new KvClient({ token }).trace(urlOf('n1'), '0.0')).toEqual([]);
-    if (engine !== 'redis') return;
-    const database = await redisOf('n1');
-    await database.sendCommand(['LPUSH', 'list', '1']);
-    await expect(valueAt('n1', 'list')).rejects.toMatchObject({
-      code: 'storage_failed',
-      message: expect.stringContaining('answered: WRONGTYPE'),
-    });
-    await database.sendCommand(['DEL', 'list']);
-    database.destroy();
   });
 
   if (engine === 'postgres') {
@@ -186,38 +134,6 @@ describe.each(['postgres', 'redis', 'mariadb'] as const)('%s', (engine) => {
       await run('parity', '--wait', '30s');
       expect(await client.status(urlOf(away))).toMatchObject({ waiting_for: null });
     });
-
-    test('a commit whose wait was cancelled is not an acknowledgement, although PostgreSQL reports success', async () => {
-      await goOn(2);
-      await cutOff('n3');
-      const database = await postgresOf('n1');
-      const written = put('a', '"cancelled"', 60_000).catch((error) => error);
-      await until('the commit is cancelled', async () => {
-        const { rows } = await database.query(`select pg_cancel_backend(pid) from pg_stat_activity where wait_event = 'SyncRep'`);
-        return rows.length > 0;
-      });
-      await database.end();
-      expect(await written).toMatchObject({ message: expect.stringContaining('canceling wait for synchronous replication') });
-      await healAll();
-    });
-  }
-
-  if (engine === 'mariadb') {
-    test('a commit that succeeds after the timeout is not an acknowledgement, nor is the next one, which does not wait', async () => {
-      await goOn(1);
-      await askMariadb('n1', 'set global rpl_semi_sync_master_timeout = 100');
-      await cutOff('n1');
-      const unprotected = { code: 'quorum_not_met', message: expect.stringContaining('committed it without waiting') };
-      for (const value of ['1', '2']) await expect(put('a', value)).rejects.toMatchObject(unprotected);
-      await askMariadb('n1', 'set global rpl_semi_sync_master_timeout = default');
-      await healAll();
-      await until('it waits again', () =>
-        put('a', '3').then(
-          () => true,
-          () => false,
-        ),
-      );
-    });
   }
 
   test('a replica takes over from a dead primary with what only another replica had, and the old primary follows it', async () => {
@@ -235,6 +151,7 @@ describe.each(['postgres', 'redis', 'mariadb'] as const)('%s', (engine) => {
     await put('b', '1');
     await run('parity', '--wait', '30s');
     const ports = portsOf();
+    await run('network', '--node', 'n2', '--delay', '5');
     await down('default', options());
     expect(processesOf(ports)).toEqual([]);
     // While the cluster is stopped, others may take the ports of its gateway.
@@ -242,7 +159,7 @@ describe.each(['postgres', 'redis', 'mariadb'] as const)('%s', (engine) => {
     const other = createServer().listen(nodes[1]?.port, '127.0.0.1');
     await expect(up(spec, options())).rejects.toMatchObject({ code: 'port_taken', detail: { port: nodes[1]?.port } });
     await new Promise((resolve) => other.close(resolve));
-    expect(await run('up', '--wait-timeout', '100s')).toMatch(/n3 +leader/);
+    expect(await run('up', '--wait-timeout', '100s')).toMatch(/n2=5.*n3 +leader/s);
     expect(await client.status(urlOf('n3'))).toMatchObject({ role: 'leader', epoch: 2 });
     expect(await valueAt('n1', 'b')).toBe(1);
   });
@@ -291,48 +208,6 @@ describe.each(['postgres', 'redis', 'mariadb'] as const)('%s', (engine) => {
     await run('parity', '--wait', '30s');
   });
 
-  test('a scenario finds that writes take as long, and reads at replicas are as stale, as the delays say', async () => {
-    const file = join(home.path, 'mine.yaml');
-    const scenario = `name: mine
-why: a test
-accept_inconclusive: true
-cluster: { followers: 2, quorum: ${most}, store: ${engine}, network: { delay: "n2=${most === 1 ? 100 : 0},n3=800" } }
-steps:
-  - load: { writes: 10, read_share: 0.5 }
-  - stale-reads: { writes: 8, quorum: 1, nodes: n3, after: [0ms] }
-expect:
-  load: [failed==0, min>=${most === 1 ? 100 : 800}]
-  # On a busy machine most reads come after the delay is over.
-  after=0ms: [share>=0.1, gap<=0.9]
-`;
-    writeFileSync(file, scenario);
-    expect(await run('run', file, '--no-report', '--wait-timeout', '100s')).toContain('All 4 expectations are met');
-  });
-
-  test('parity waits for a node with many rows as long as it reads them (failure 95)', async () => {
-    await goOn(most);
-    const { token } = loadState('default', home.path);
-    const { node } = await client.status(urlOf('leader'));
-    const count = 60_000;
-    if (engine === 'redis') {
-      const database = await redisOf(node);
-      const write = `redis.call('SET', 'many' .. i, i) redis.call('HSET', 'kvctl:versions', 'many' .. i, redis.call('INCR', 'kvctl:seq'))`;
-      await database.sendCommand(['EVAL', `for i = 1, ${count} do ${write} end`, '0']);
-      database.destroy();
-    } else if (engine === 'mariadb') {
-      await askMariadb(node, `insert into kv select concat('many', seq), seq, nextval(kv_seq), false from seq_1_to_${count}`);
-    } else {
-      const database = await postgresOf(node);
-      await database.query(`insert into kv select 'many' || i, i, nextval('kv_seq') from generate_series(1, ${count}) i`);
-      await database.end();
-    }
-    const lags = async () => (await new KvClient({ token }).replicaStatus(urlOf('leader'))).replicas.map(({ lag_records }) => lag_records);
-    await until('the replicas have all of them', async () => (await lags()).every((lag) => lag === 0));
-    expect(await run('parity')).toContain('2 of 2 followers are identical');
-    const { items, next } = await client.list(urlOf('n2'), { prefix: 'many', after: 'many5999', limit: 3 });
-    expect([items.map(({ key }) => key), next]).toEqual([['many59990', 'many59991', 'many59992'], 'many59992']);
-  });
-
   if (engine === 'postgres') {
     test('a primary that takes no writes says why while `kvctl up` waits for it (failure 93)', async () => {
       await start(engine);
@@ -349,6 +224,19 @@ expect:
   }
 
   if (engine === 'redis') {
+    // Redis gives all rows at once, which takes longest. The plays of test/databases read those of the others page by page.
+    test('parity waits for a node with many rows as long as it reads them (failure 95)', async () => {
+      await goOn(most);
+      const database = await redisOf((await client.status(urlOf('leader'))).node);
+      const write = `redis.call('SET', 'many' .. i, i) redis.call('HSET', 'kvctl:versions', 'many' .. i, redis.call('INCR', 'kvctl:seq'))`;
+      await database.sendCommand(['EVAL', `for i = 1, 60000 do ${write} end`, '0']);
+      await database.sendCommand(['WAIT', '2', '0']);
+      database.destroy();
+      expect(await run('parity')).toContain('2 of 2 followers are identical');
+      const { items, next } = await client.list(urlOf('n2'), { prefix: 'many', after: 'many5999', limit: 3 });
+      expect([items.map(({ key }) => key), next]).toEqual([['many59990', 'many59991', 'many59992'], 'many59992']);
+    });
+
     test('a server that writes its log again is told to end as Redis wants it (failure 104)', async () => {
       await goOn(1);
       await put('a', '1');

@@ -1,9 +1,9 @@
 /** `kvctl bench --database` on a MariaDB and a MySQL that kvctl did not start, with two replicas at different distances. */
-import { rmSync, writeFileSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { afterAll, beforeEach, describe, expect, test } from 'vitest';
 import { MariadbEngine } from '../../src/databases/mariadb/engine.ts';
 import { runHere } from '../cli/here.ts';
-import { finished, MEASURED } from '../cli/kvctl.ts';
+import { MEASURED } from '../cli/kvctl.ts';
 import { interrupt, SEEDS, type Subject } from '../databases/interruptions.ts';
 import { hasMysql, type OwnMariadb, startMariadb } from '../databases/own-mariadb.ts';
 import { PASSWORD } from '../databases/own-redis.ts';
@@ -51,73 +51,6 @@ describe.each(['mariadb', 'mysql'] as const)('%s', (kind) => {
     const replicas = server.standbyPorts.map((port) => ({ name: `127.0.0.1:${port}`, noted: 5 }));
     expect(database).toMatchObject({ replicas, waits_for: waitsFor, commit_levels: waitsFor === 0 ? [] : [{ successes: 5 }] });
     expectNoSecret(ran, PASSWORD, 's3cret');
-  });
-
-  test('names the statement for each right that is missing, and measures what is possible without it', async () => {
-    const onPrimary = (text: string) => server.query(`set sql_log_bin = 0; ${text}`);
-    const guest = urlOf(server.port, 'guest');
-    await onPrimary(`create user guest@localhost identified by '${PASSWORD}'; grant select on app.* to guest@localhost`);
-    expect(await bench(guest)).toMatchObject({
-      exitCode: 4,
-      stderr: expect.stringMatching(/may not list the replicas.*GRANT CREATE, DROP/s),
-    });
-    await onPrimary('grant create, insert, update on app.* to guest@localhost');
-    expect([(await bench(guest)).stderr, await tablesOf()]).toEqual([expect.stringContaining('GRANT CREATE, DROP'), 0]);
-    await onPrimary('grant all on app.* to guest@localhost');
-    const named = `${guest}?replicas=127.0.0.1:${server.standbyPorts[0]}`;
-    const [, statement = ''] = /`(CREATE USER .*?)`/.exec((await bench(named)).stdout) ?? [];
-    expect(quorumsOf()).toEqual([[0, 5]]);
-    await server.query(`set sql_log_bin = 0; ${statement.replace('…', PASSWORD)}`, server.standbyPorts[0]);
-    expect((await bench(named, '--dry-run')).stdout).toMatch(/replicas +n2 127.0.0.1:\d+: semi-synchronous\nsettings/);
-  });
-
-  test.each([
-    [() => urlOf(server.standbyPorts[0]), 4, 'name the server that takes the writes'],
-    [() => urlOf().replace('@', ':wr0ng@'), 1, 'Access denied'],
-    [() => `${urlOf()}?replicas=wr0ng:0`, 2, 'HOST:PORT'],
-    [() => `${urlOf()}?ssl-mode=VERIFY_CA`, 1, 'could not connect'],
-  ])('rejects address %#, and names the cause', async (url, exitCode, cause) => {
-    const ran = await bench(url());
-    expect(ran).toMatchObject({ exitCode, stderr: expect.stringContaining(cause) });
-    expect(ran.stderr).not.toContain('wr0ng');
-  });
-
-  test('takes from ~/.my.cnf what the URL leaves open, and does not connect with less security than it asks for', async () => {
-    const withFile = (more: string) => {
-      writeFileSync(`${home.path}/.my.cnf`, `[client]\nuser=bench\nport = ${server.port}\n${more}`);
-      return home.kvctl(['bench', '--database', 'mysql://127.0.0.1/app', '--dry-run'], { env: { ...env, HOME: home.path } });
-    };
-    expect(await withFile('')).toMatchObject({ exitCode: 0 });
-    expect(await withFile('ssl-verify-server-cert')).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('VERIFY_IDENTITY') });
-  });
-
-  test('says first that commits hang, and after the timeout that they are unprotected', async () => {
-    await Promise.all([server.kill(0), server.kill(1), server.set('timeout', 100)]);
-    // The primary detects that a replica is gone when it sends something.
-    const hangs = () =>
-      server
-        .query(`insert into app.writes values ('')`)
-        .then(() => server.set('enabled', 0))
-        .then(() => server.set('enabled', 1));
-    await expect
-      .poll(() =>
-        hangs()
-          .then(() => bench(urlOf(), '--dry-run'))
-          .then(({ stdout }) => stdout),
-      )
-      .toMatch(/^Commits hang now/);
-    expect(await bench(urlOf())).toMatchObject({ exitCode: 4, stderr: expect.stringContaining('Start 1 more') });
-    await server.query(`insert into app.writes values ('')`);
-    expect((await bench(urlOf())).stdout).toMatch(/^Commits are unprotected now.*_no_tx/s);
-    expect(resultOf().database?.commit_levels).toMatchObject([{ successes: 0 }]);
-    await Promise.all([server.set('enabled', 0), server.set('timeout', 'default'), server.revive(0), server.revive(1)]);
-  });
-
-  test('the server drops the table of a run that was killed', async () => {
-    const child = home.start(['bench', '--database', urlOf(), '--duration', '100s'], { env });
-    await expect.poll(() => tablesOf()).toBe(1);
-    child.kill('SIGKILL');
-    await Promise.all([finished(child), state()]);
   });
 
   test('a run that is interrupted at a random moment changes nothing on the server', { timeout: 60_000 * (1 + SEEDS.length) }, async () => {

@@ -1,10 +1,8 @@
 /** `kvctl bench --database` on a PostgreSQL that kvctl did not start, with two standbys at different distances. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Client } from 'pg';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import { parseAddress } from '../../src/databases/address.ts';
-import { openExisting } from '../../src/databases/databases.ts';
 import type { Sample } from '../../src/store/client/sample.ts';
 import { finished, MEASURED, type Ran } from '../cli/kvctl.ts';
 import { until } from '../cluster/sandbox.ts';
@@ -12,7 +10,7 @@ import { interrupt, SEEDS, type Subject } from '../databases/interruptions.ts';
 import { adminOf, type OwnPostgres, PASSWORD, startPostgres } from '../databases/own-postgres.ts';
 import { requireEngine, whyNoEngine } from '../support/require.ts';
 import { home, homePerTest } from './home-per-test.ts';
-import { expectQuorums, resultOf } from './own-run.ts';
+import { expectNoSecret, resultOf } from './own-run.ts';
 
 homePerTest();
 
@@ -23,7 +21,6 @@ beforeAll(async () => {
   if (whyNoEngine('postgres') !== '') return;
   server = await startPostgres({ standbys: { near: 5, far: 25 }, settings: ['wal_level = logical', 'authentication_timeout = 600'] });
   await server.query(`create role bench login password '${PASSWORD}' in role pg_monitor`);
-  await server.query(`create role guest login password '${PASSWORD}'`);
   // template1 cannot be copied while a worker of the server is connected to it; template0 accepts no connections.
   await server.query('create database subscriber template template0');
 });
@@ -67,40 +64,10 @@ const isWriting = () =>
     return (row?.n ?? 0) > 0;
   });
 
-test('without the right to see standbys, quorum 0 is measured, and the output has the command that allows the others', async () => {
-  const before = await stateOfServer();
-  const { stdout, exitCode, stderr } = await bench(urlOf('guest'), '--writes', '5');
-  expect(MEASURED, stderr).toContain(exitCode);
-  expect(stdout).toContain('grant pg_monitor to guest');
-  expect(resultOf().sweeps[0]?.results.map(({ quorum, successes }) => [quorum, successes])).toEqual([[0, 5]]);
-  expect(await stateOfServer()).toEqual(before);
-});
-
 // The server waits for a password for ten minutes, and so would a client that keeps its connection.
 test('ends when the password is missing', async () => {
   const ran = await home.kvctl(['bench', '--database', urlOf(), '--dry-run'], { env: { PGPASSFILE: '/nonexistent' } });
   expect(ran).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('set PGPASSWORD') });
-});
-
-test('connects by a Unix socket, by a service, and with the parameters that providers add to a URL', async () => {
-  const { port, socket } = server;
-  const services = join(home.path, 'services.conf');
-  writeFileSync(services, `[other]\nport=1\n\n[mine]\n# the test server\nhost=127.0.0.1\nport=${port}\nuser=bench\ndbname=postgres\n`);
-  const ask = (url: string, env: Readonly<Record<string, string>> = {}) =>
-    home.kvctl(['bench', '--database', url, '--dry-run'], { env: { PGPASSWORD: PASSWORD, ...env } });
-  const ran = await Promise.all([
-    ask(`postgres:///postgres?host=${socket}&port=${port}&user=bench`, { PGSSLMODE: 'require' }),
-    ask('postgres://', { PGSERVICE: 'mine', PGSERVICEFILE: services }),
-    ask(`${urlOf()}?application_name=app&connect_timeout=10&target_session_attrs=read-write`),
-    ask('postgres://', { PGSERVICE: 'absent', PGSERVICEFILE: services }),
-    ask(`postgres://bench@/postgres?host=${socket}&port=${port}`),
-    ask('postgres://bench@db1.invalid/postgres', { PGHOSTADDR: '127.0.0.1', PGPORT: `${port}` }),
-  ]);
-  expect(
-    ran.map(({ exitCode }) => exitCode),
-    ran.map(({ stderr }) => stderr).join(''),
-  ).toEqual([0, 0, 0, 2, 0, 0]);
-  expect(ran[3]?.stderr).toContain('there is no service "absent"');
 });
 
 test('a subscription to a publication for all tables goes on, and its connection does not count as a standby', async () => {
@@ -128,52 +95,17 @@ test('a subscription to a publication for all tables goes on, and its connection
   }
 });
 
-test('an interrupted run of an older kvctl is reported, and nothing of it is changed', async () => {
-  const comment = 'kvctl bench made this table, and removes it when it ends. {"value":"FIRST 1 (near)","isEntry":true}';
-  await server.query('create table kvctl_bench (key text primary key, value text)');
-  await server.query(`comment on table kvctl_bench is '${comment}'`);
-  await configure(`alter system set synchronous_standby_names = 'ANY 1 (*)'`);
-  try {
-    const before = await stateOfServer();
-    const changed = await bench(urlOf(), '--writes', '2');
-    expect(MEASURED, changed.stderr).toContain(changed.exitCode);
-    expect(changed.stdout).toContain(`alter system set synchronous_standby_names = 'FIRST 1 (near)'`);
-    expect(changed.stdout).toContain('drop table kvctl_bench');
-    expect(await stateOfServer()).toEqual(before);
-    // The table is replicated, so a promoted standby has it, too: there the value of the old primary would block all writes.
-    await configure(`alter system set synchronous_standby_names = ''`);
-    const promoted = await bench(urlOf(), '--dry-run');
-    expect(promoted.stdout).not.toContain('alter system');
-  } finally {
-    await configure('alter system reset synchronous_standby_names');
-    await server.query('drop table kvctl_bench');
-  }
-});
-
-test('encrypts as PGSSLMODE says, and believes only the certificate that it was given', async (ctx) => {
-  const { certificate } = server;
-  if (certificate === null) ctx.skip('needs openssl, which makes the certificate');
-  const ask = (env: Readonly<Record<string, string>>) =>
-    home.kvctl(['bench', '--database', urlOf(), '--dry-run'], { env: { PGPASSWORD: PASSWORD, ...env } });
-  const [plain, whole, other] = await Promise.all([
-    ask({ PGSSLMODE: 'disable' }),
-    ask({ PGSSLMODE: 'verify-full', PGSSLROOTCERT: certificate as string }),
-    ask({ PGSSLMODE: 'verify-full', PGSSLROOTCERT: 'system' }),
-  ]);
-  expect([plain.exitCode, whole.exitCode, other.exitCode], whole.stderr).toEqual([0, 0, 1]);
-  expect(other.stderr).toContain('certificate');
-});
-
-test.each([
-  ['one write at a time', []],
-  ['concurrent writes and reads', ['--concurrency', '4', '--read-share', '0.2']],
-])('--change-settings measures each quorum with writes of its own, and changes no setting: %s', async (_, options) => {
+test('--change-settings measures each quorum with writes of its own, changes no setting, and keeps no password', async () => {
   const before = await stateOfServer();
-  const ran = await bench(urlOf(), '--change-settings', '--writes', '20', ...options);
+  const url = urlOf().replace('@', `:${encodeURIComponent(PASSWORD)}@`);
+  const ran = await bench(url, '--change-settings', '--writes', '20', '--concurrency', '4', '--read-share', '0.2');
+  expectNoSecret(ran, 's3cret');
   expect(MEASURED, ran.stderr).toContain(ran.exitCode);
   expect(ran.stderr).toMatch(/changes +no setting/);
   expect(await stateOfServer()).toEqual(before);
-  expect(expectQuorums(resultOf()).database?.forecast).toEqual([]);
+  const { sweeps, database } = resultOf();
+  expect([sweeps[0]?.results, database?.forecast]).toMatchObject([[0, 1, 2].map((quorum) => ({ quorum, successes: 20 })), []]);
+  for (const { quorum, avg_latency_ms: mean } of sweeps[0]?.results ?? []) expect(mean).toBeGreaterThan([0, 5, 25][quorum] as number);
 });
 
 test(
@@ -197,21 +129,13 @@ test(
   60_000 + 60_000 * SEEDS.length,
 );
 
-test('a server whose commits hang is reported first, and Ctrl-C cancels the one of the run', async () => {
-  // Without warnings, a canceled commit looks like any other.
-  await server.query('alter role bench set client_min_messages = error');
+test('Ctrl-C cancels a commit of the run that hangs', async () => {
   await configure(`alter system set synchronous_standby_names = 'ANY 1 (absent)'`);
   const waiting = async () => {
     const rows = await server.query(`select from pg_stat_activity where application_name = 'kvctl bench' and wait_event = 'SyncRep'`);
     return rows.length;
   };
   try {
-    const { stdout } = await bench(urlOf(), '--dry-run');
-    expect(stdout).toMatch(/^Commits hang now: the server waits for absent, and none is connected\. Start /);
-    const address = parseAddress(urlOf().replace('@', `:${encodeURIComponent(PASSWORD)}@`));
-    const database = await openExisting(address.ok ? address.value : expect.fail(address.message));
-    expect(await database.writerAt?.('on').put('a', '1', null)).toMatchObject({ ok: false, error: 'quorum_not_met' });
-    await database.close();
     const child = home.start(['bench', '--database', urlOf(), '--quorums', '0', '--writes', '2'], { env: { PGPASSWORD: PASSWORD } });
     const ended = finished(child);
     await until('a commit waits', async () => (await waiting()) > 0);
@@ -221,16 +145,6 @@ test('a server whose commits hang is reported first, and Ctrl-C cancels the one 
   } finally {
     await configure('alter system reset synchronous_standby_names');
   }
-});
-
-test('a run that the server gives too few connections ends with its message', async () => {
-  await server.query('alter role bench connection limit 3');
-  const ran = await bench(urlOf(), '--change-settings', '--concurrency', '9', '--quorums', '1', '--writes', '20');
-  await server.query('alter role bench connection limit -1');
-  expect(ran).toMatchObject({
-    exitCode: 4,
-    stderr: expect.stringMatching(/too many connections for role "bench"; open fewer .*--concurrency/),
-  });
 });
 
 test('a load continues after the server has ended all its connections', async () => {

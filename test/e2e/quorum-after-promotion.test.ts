@@ -3,11 +3,13 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { untilItWorks } from '../../src/io/wait.ts';
 import { KvClient } from '../../src/store/client/kv-client.ts';
-import { freePorts, until } from '../cluster/sandbox.ts';
+import { freePorts } from '../cluster/sandbox.ts';
 import { RealCluster, RealNode, TOKEN } from '../support/real-node.ts';
 
 const FAILOVER_MS = '1000';
+const PATIENCE = { withinMs: 30_000, everyMs: 20 };
 
 function clientOf(): KvClient {
   const client = new KvClient({ token: TOKEN });
@@ -17,27 +19,13 @@ function clientOf(): KvClient {
 
 /** Waits until one of the nodes leads, and returns it. */
 async function leaderOf(nodes: readonly RealNode[]): Promise<RealNode> {
-  let leader: RealNode | undefined;
-  await until('a node leads', async () => {
-    const open = await Promise.all(nodes.map(async (node) => (await node.status())?.phase === 'open'));
-    leader = nodes[open.indexOf(true)];
-    return leader !== undefined;
-  });
-  return leader as RealNode;
+  const find = async () => nodes[(await Promise.all(nodes.map((node) => node.status()))).findIndex((status) => status?.phase === 'open')];
+  return untilItWorks(async () => (await find()) ?? expect.fail('no node leads'), PATIENCE);
 }
 
 /** Asks the node that leads. On a busy machine that may be another one at any time, and then it is asked again. */
-async function atLeader<T>(nodes: readonly RealNode[], ask: (url: string) => Promise<T>): Promise<T> {
-  let answer: { readonly value: T } | null = null;
-  await until('the leader answers', async () => {
-    const { url } = await leaderOf(nodes);
-    answer = await ask(url).then(
-      (value) => ({ value }),
-      () => null,
-    );
-    return answer !== null;
-  });
-  return (answer as unknown as { readonly value: T }).value;
+function atLeader<T>(nodes: readonly RealNode[], ask: (url: string) => Promise<T>): Promise<T> {
+  return untilItWorks(async () => ask((await leaderOf(nodes)).url), PATIENCE);
 }
 
 test('the quorum that an operator set is that of the next leader, and a write that asks for less says what it risks (failure 156)', async () => {
@@ -100,19 +88,6 @@ test('nodes that moved send clients to the new address of the leader, also if on
   const client = clientOf();
   for (const { url } of followers)
     await expect(client.put(url, 'a', '1')).rejects.toMatchObject({ code: 'not_leader', detail: { leader: 'n1', leader_url: urls[0] } });
-});
-
-test('a node that was added after the first start gets no data, and both it and the leader report that (failure 182)', async () => {
-  await using cluster = await RealCluster.start({ followers: 1, quorum: 1, store: 'sqlite' });
-  const port = await freePorts(1);
-  const late = new RealNode({ ROLE: 'follower', PORT: `${port}`, STORE: 'memory', CLUSTER_TOKEN: TOKEN });
-  onTestFinished(async () => void (await late.kill()));
-  late.start();
-  await cluster.leader.kill();
-  cluster.leader.start({ NODES: `${cluster.leader.environment['NODES']},n3=${late.url}` });
-  await cluster.isReady();
-  expect((await cluster.leader.status())?.notices).toContainEqual(expect.stringContaining('n3'));
-  await late.reaches('reports why it waits', ({ waiting_for }) => waiting_for?.includes('no leader has called this node') === true);
 });
 
 test('when every node is restarted in turn by SIGTERM, each leader hands over, and nothing acknowledged is lost (failure 158)', async () => {

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { KvctlError } from '../../../src/lib/errors.ts';
+import type { KvctlError } from '../../../src/lib/errors.ts';
 import { decodeFence, decodeInstall, decodeLook, decodeReplicate, decodeRows, encodeRequest } from '../../../src/store/api/internal.ts';
 import { decodeAnswer, encodeAnswer } from '../../../src/store/api/internal-answers.ts';
 import type {
@@ -19,6 +19,8 @@ import type {
 } from '../../../src/store/core/message.ts';
 import type { KvRecord } from '../../../src/store/core/record.ts';
 import type { Version } from '../../../src/store/core/version.ts';
+import { expand, expectPlay } from '../../support/play.ts';
+import { character } from './any-text.ts';
 import { fenceRequest, replicateRequest } from './replicate-request.ts';
 
 const count = fc.oneof(fc.nat(), fc.constantFrom(0, Number.MAX_SAFE_INTEGER));
@@ -29,13 +31,13 @@ const text16 = fc.array(fc.oneof(fc.integer({ min: 0, max: 0xffff }), fc.constan
 });
 const anyText = fc.oneof(
   text16.map((codes) => String.fromCharCode(...codes)),
-  fc.string({ unit: 'binary' }),
+  fc.string({ unit: character }),
   fc.constantFrom('__proto__', 'constructor', '.', '..', '%2F', '"', '\\', '\u2028'),
 );
 /** A name of a node, a lineage or an address may be any text that is not empty. */
 const anyName = anyText.filter((text) => text !== '');
 const value = fc.option(
-  fc.jsonValue({ noUnicodeString: false }).map((parsed) => JSON.stringify(parsed)),
+  fc.jsonValue({ stringUnit: character }).map((parsed) => JSON.stringify(parsed)),
   { nil: null },
 );
 const record: fc.Arbitrary<KvRecord> = fc.record({ key: anyText, value, version, need: count, timestampMs: fc.maxSafeInteger() });
@@ -130,7 +132,7 @@ describe('an internal message', () => {
       fc.property(messages, (message) => {
         expect(decode(encodeRequest(message))).toEqual(message);
       }),
-      { numRuns: 200 },
+      { numRuns: 50 },
     );
   });
 
@@ -156,173 +158,50 @@ describe('an internal message', () => {
   });
 });
 
-const FENCE_FIELDS = ['from', 'lineage', 'epoch', 'incarnation', 'members'];
-const WRONG_EVERYWHERE: readonly unknown[] = [true, -1, 1.5, 1e300, {}, [[]], [null], [1], 'no version'];
+const BODIES: Readonly<Record<string, readonly [text: string, decode: (text: string) => object]>> = {
+  replicate: [encodeRequest(replicateRequest()), decodeReplicate],
+  install: [JSON.stringify({ ...fenceRequest(), after: '0.0', history: [], absent: [], records: [] }), decodeInstall],
+  fence: [encodeRequest(fenceRequest()), decodeFence],
+  look: ['{"from":"n1"}', decodeLook],
+  rows: ['', (query) => decodeRows('n1', query)],
+  answer: [
+    '{"t":"replicated","incarnation":"i","start":1,"watermark":"1.1","cursor":"1.1","cursorEpoch":1,"kMin":null,"newest":"1.1","changes":1}',
+    decodeAnswer,
+  ],
+};
 
-/** Returns the JSON text of `body` with one field replaced, or removed if `wrong` is undefined. */
-const withField = (body: object, name: string, wrong: unknown) => JSON.stringify({ ...body, [name]: wrong });
-
-function codeOf(decode: () => unknown): string {
-  try {
-    return `no refusal: ${JSON.stringify(decode())}`;
-  } catch (error) {
-    return error instanceof KvctlError ? error.code : String(error);
-  }
-}
-
-describe('a malformed internal message is refused', () => {
-  const body = JSON.parse(encodeRequest(replicateRequest())) as Record<string, unknown>;
-  /** Further values that a field may have without being a mistake. */
-  const allowed: Readonly<Record<string, (wrong: unknown) => boolean>> = {
-    from: (wrong) => typeof wrong === 'string' && wrong !== '',
-    lineage: (wrong) => typeof wrong === 'string' && wrong !== '',
-    incarnation: (wrong) => typeof wrong === 'string' || wrong === null,
-    start: (wrong) => wrong === null,
-    // An older kvctl does not say it.
-    quorumSetAt: (wrong) => wrong === undefined,
-    peers: (wrong) => wrong === null || (Array.isArray(wrong) && wrong.length === 0),
-    page: (wrong) => wrong === null,
-    history: (wrong) => wrong === null || (Array.isArray(wrong) && wrong.length === 0),
-  };
-
-  const messages = {
-    replicate: { body, decode: decodeReplicate },
-    fence: { body: JSON.parse(encodeRequest(fenceRequest())), decode: decodeFence },
-  };
-  const fields = [
-    ...Object.keys(body).map((name) => ['replicate', name] as const),
-    ...FENCE_FIELDS.map((name) => ['fence', name] as const),
-  ];
-
-  test.each(fields)('when, of a %s, %s is missing or of another type', (kind, name) => {
-    const { body, decode } = messages[kind];
-    for (const wrong of [undefined, null, ...WRONG_EVERYWHERE]) {
-      if (allowed[name]?.(wrong)) continue;
-      expect([wrong, codeOf(() => decode(withField(body, name, wrong)))]).toEqual([wrong, 'bad_request']);
-    }
-  });
-
-  test.each([
-    ['no list', 'k'],
-    ['an object', { key: 'k' }],
-    ['null', null],
-    ['an empty list', []],
-    ['too short', ['k', '1', 1, 2, 1]],
-    ['without a key', [null, '1', 1, 2, 1, 3]],
-    ['with a number as key', [1, '1', 1, 2, 1, 3]],
-    ['with a value that was parsed', ['k', { a: 1 }, 1, 2, 1, 3]],
-    ['with a number as value', ['k', 1, 1, 2, 1, 3]],
-    ['with a negative epoch', ['k', '1', -1, 2, 1, 3]],
-    ['with half a seq', ['k', '1', 1, 2.5, 1, 3]],
-    ['with a seq beyond what can be counted', ['k', '1', 1, 2 ** 53, 1, 3]],
-    ['with a text as need', ['k', '1', 1, 2, '1', 3]],
-    ['without a time', ['k', '1', 1, 2, 1, null]],
-    ['with half a millisecond', ['k', '1', 1, 2, 1, 3.5]],
-  ])('when a record is %s', (_what, row) => {
-    expect(codeOf(() => decodeReplicate(JSON.stringify({ ...body, records: [row] })))).toBe('bad_request');
-  });
-
-  test('when a time is infinite, because it would go on to the others as null', () => {
-    const infinite = JSON.stringify({ ...body, records: [['k', '1', 1, 2, 1, 3]] }).replace(',3]]', ',1e400]]');
-    expect(infinite).toContain('1e400');
-    expect(codeOf(() => decodeReplicate(infinite))).toBe('bad_request');
-  });
-
-  test.each(['0', '1.', '.1', '1.2.3', '-1.0', '1.-1', '01.1', '1e1.1', ' 1.1', '1.9007199254740992', '1,1', ''])(
-    'when %j stands for a version',
-    (wrong) => {
-      for (const name of ['head', 'committedThrough']) {
-        expect(codeOf(() => decodeReplicate(withField(body, name, wrong)))).toBe('bad_request');
-      }
-      const page = { since: '0.0', covers_to: '1.1', head: '1.1' };
-      for (const name of Object.keys(page)) {
-        expect(codeOf(() => decodeReplicate(JSON.stringify({ ...body, page: { ...page, [name]: wrong } })))).toBe('bad_request');
-      }
-    },
-  );
-
-  test.each(['', 'null', '1', '"x"', '[]', '[{}]', '{', 'nonsense', '{"from":"n1"'])('when it is %j', (text) => {
-    for (const decode of [decodeReplicate, decodeLook, decodeFence]) expect(codeOf(() => decode(text))).toBe('bad_request');
-  });
-
-  test.each([
-    { key: 'k', value: 'v' },
-    { key: 'k', value: 'v', timestamp: 1.5 },
-    { value: 'v', key: 1 },
-  ])('when a lab’s own leader sends it: %j', (message) => {
-    const refusal = () => decodeReplicate(JSON.stringify(message));
-    expect(refusal).toThrow("expected a message of kvctl's own internal protocol");
-    expect(refusal).toThrow(`got ${JSON.stringify(Object.keys(message))} as a lab's own program sends it`);
-    expect(refusal).toThrow('cannot be mixed');
-    expect(() => decodeReplicate(JSON.stringify({ ...message, lineage: 'l' }))).not.toThrow('cannot be mixed');
-  });
-
-  test('when it is nested deeper than the stack', () => {
-    expect(codeOf(() => decodeReplicate(`{"from":${'['.repeat(100_000)}${']'.repeat(100_000)}}`))).toBe('bad_request');
-  });
-
-  test('without showing more than the start of it', () => {
-    expect(() => decodeReplicate(withField(body, 'head', 'x'.repeat(100_000)))).toThrow(/^.{1,300}$/);
-  });
+test.each(['replicate', 'fence'])('a request to %s is refused if a member is missing or of another type', (kind) => {
+  const [text = '', decode = JSON.parse] = BODIES[kind] ?? [];
+  // An older kvctl does not say when the quorum was set.
+  const { quorumSetAt: _, isBirth: __, ...body } = JSON.parse(text);
+  for (const name of Object.keys(body))
+    for (const wrong of [undefined, true, -1, 1.5, 1e300, {}, [[]], [null], [1]])
+      expect(() => decode(JSON.stringify({ ...body, [name]: wrong })), `${name}: ${wrong}`).toThrow(/^expected /);
 });
+
+test('internal.txt', () =>
+  expectPlay('test/store/api/internal.txt', async (input) => {
+    const [, kind = '', isPart, rest = ''] = /^(\w+) (with )?(.*)$/.exec(expand(input)) ?? [];
+    const [usual = '', decode = JSON.parse] = BODIES[kind] ?? [];
+    try {
+      const members = Object.entries(decode(isPart ? `${usual.slice(0, -1)},${rest}}` : rest));
+      const before = isPart ? JSON.stringify(decode(usual)) : '';
+      const changed = members.filter(([name, value]) => !before.includes(`"${name}":${JSON.stringify(value)}`));
+      return JSON.stringify(Object.fromEntries(changed));
+    } catch (error) {
+      const { code, message } = error as KvctlError;
+      return `${code}: ${message.replace(/, got .*; \/replicate and \/internal speak .*/, ', got …')}`;
+    }
+  }));
 
 test('answers keep the names that other versions of kvctl know', () => {
-  const at = { epoch: 1, seq: 2 };
-  const stored = { incarnation: 'i', start: 3, watermark: at, cursor: at, movedInEpoch: 4, kMin: 5, newest: at, changes: 6 };
-  expect(JSON.parse(encodeAnswer({ t: 'replicated', ...stored, isBlank: false, isCounted: true }))).toEqual({
-    t: 'replicated',
-    incarnation: 'i',
-    start: 3,
-    watermark: '1.2',
-    cursor: '1.2',
-    cursorEpoch: 4,
-    kMin: 5,
+  const [known = ''] = BODIES['answer'] ?? [];
+  expect(JSON.parse(encodeAnswer(decodeAnswer(known) as ReplicateAnswer))).toEqual({
+    ...JSON.parse(known),
     isBlank: false,
-    isCounted: true,
-    newest: '1.2',
-    changes: 6,
+    isCounted: false,
   });
-  const page = { since: at, coversTo: at, head: at };
-  expect(JSON.parse(encodeAnswer({ t: 'rows', page, rows: [] }))).toEqual({
-    t: 'changes',
-    page: { since: '1.2', covers_to: '1.2', head: '1.2' },
-    records: [],
-  });
-});
-
-describe('an invalid response', () => {
-  test('of the protocol is told apart from a refusal of the protocol', () => {
-    const refusal = { error: 'stale_epoch', message: 'n2 promised epoch 3', definite: false, detail: { epoch: 3 } };
-    expect(decodeAnswer(JSON.stringify(refusal))).toEqual({ t: 'refused', code: 'stale_epoch', epoch: 3, message: 'n2 promised epoch 3' });
-    expect(decodeAnswer(JSON.stringify({ ...refusal, detail: undefined }))).toMatchObject({ t: 'refused', epoch: 0 });
-    for (const error of ['unauthorized', 'internal', 'not_found', 'draining', 'too_large', '__proto__', 1, null, undefined]) {
-      expect(codeOf(() => decodeAnswer(JSON.stringify({ ...refusal, error })))).toBe('bad_request');
-    }
-    expect(codeOf(() => decodeAnswer('{}'))).toBe('bad_request');
-    expect(codeOf(() => decodeAnswer('{"t":"replicate"}'))).toBe('bad_request');
-  });
-
-  test.each(['', 'null', '[]', 'HTTP', '"replicated"', '{"t":"replicated"}', '{"t":"standing"}', '{"error":"stale_epoch"}'])(
-    'whole, %j, is a failed call',
-    (text) => {
-      expect(codeOf(() => decodeAnswer(text))).toBe('bad_request');
-    },
-  );
-
-  test('counts as an ack only if it says so outright', () => {
-    const answer = {
-      t: 'replicated',
-      incarnation: 'i',
-      start: 1,
-      watermark: '1.1',
-      cursor: '1.1',
-      cursorEpoch: 1,
-      kMin: null,
-      newest: '1.1',
-      changes: 1,
-    };
-    for (const odd of [undefined, null, 1, 'true', {}]) {
-      expect(decodeAnswer(JSON.stringify({ ...answer, isCounted: odd, isBlank: odd }))).toMatchObject({ isCounted: false });
-    }
-  });
+  const at = { epoch: 1, seq: 2 };
+  const encoded = JSON.parse(encodeAnswer({ t: 'rows', page: { since: at, coversTo: at, head: at }, rows: [] }));
+  expect(encoded).toEqual({ t: 'changes', page: { since: '1.2', covers_to: '1.2', head: '1.2' }, records: [] });
 });

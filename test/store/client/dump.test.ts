@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parseDump } from '../../../src/store/client/dump.ts';
+import { character } from '../api/any-text.ts';
 
 const header = { node: 'n1', lineage: null, epoch: 1, head: '1.3', watermark: '1.3', digest: '0'.repeat(32) };
 
@@ -10,12 +11,8 @@ async function* cut(text: string, size: number): AsyncGenerator<Uint8Array> {
 }
 
 test('a dump means the same however the network cuts it', async () => {
-  const rows = fc.uniqueArray(
-    fc.record({ key: fc.string({ unit: 'grapheme', minLength: 1 }), value: fc.option(fc.jsonValue(), { nil: undefined }) }),
-    {
-      selector: (row) => row.key,
-    },
-  );
+  const row = fc.record({ key: fc.string({ unit: character, minLength: 1 }), value: fc.option(fc.jsonValue(), { nil: undefined }) });
+  const rows = fc.uniqueArray(row, { selector: ({ key }) => key });
   await fc.assert(
     fc.asyncProperty(rows, fc.integer({ min: 1, max: 7 }), async (items, size) => {
       const lines = items.map(({ key, value }, index) =>

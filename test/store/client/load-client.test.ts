@@ -1,16 +1,11 @@
-import { afterEach, expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { durationIn, LoadConnection } from '../../../src/store/client/load-client.ts';
 import { answerJson, type Script, scriptedPeer } from './scripted-peer.ts';
-
-const open: { close(): Promise<void> }[] = [];
-afterEach(async () => {
-  for (const thing of open.splice(0)) await thing.close();
-});
 
 async function connect(script: Script, timeoutMs = 2_000) {
   const peer = await scriptedPeer(script);
   const connection = new LoadConnection(peer.url, timeoutMs);
-  open.push(connection, peer);
+  onTestFinished(() => connection.close().then(peer.close));
   return { peer, connection };
 }
 

@@ -1,53 +1,30 @@
+/** What a node concludes from the headers and the socket of a request. plays/paths.txt has the messages. */
 import type { IncomingMessage } from 'node:http';
-import { describe, expect, test } from 'vitest';
-import { KvctlError } from '../../../src/lib/errors.ts';
+import { expect, test } from 'vitest';
+import { withAddress } from '../../../src/store/node/addressed.ts';
 import { authorizer } from '../../../src/store/node/auth.ts';
+import { fenceRequest } from '../api/replicate-request.ts';
 
-const TOKEN = 'correct-horse-battery';
-const request = (authorization?: string) => ({ headers: authorization === undefined ? {} : { authorization } }) as IncomingMessage;
+test('only the token itself opens, and none is asked for where there is none', () => {
+  const ask = (token: string | null, authorization?: string) => () => authorizer(token)({ headers: { authorization } } as IncomingMessage);
+  const others = ['', 'hors', 'horsex', 'xhorse', 'HORSE', ' horse', 'horse ', 'horse, Bearer horse', 'x'.repeat(100_000), 'ÿÿÿ'];
+  for (const wrong of [undefined, '', 'Bearer', 'horse', 'Basic horse', ...others.map((other) => `Bearer ${other}`)])
+    expect(ask('horse', wrong), wrong).toThrow(expect.objectContaining({ code: 'unauthorized' }));
+  expect(ask('horse', 'Bearer horse')).not.toThrow();
+  expect(ask(null)).not.toThrow();
+});
 
-function codeOf(authorization?: string): string {
-  try {
-    authorizer(TOKEN)(request(authorization));
-    return 'welcome';
-  } catch (error) {
-    return error instanceof KvctlError ? error.code : String(error);
-  }
-}
-
-describe('the cluster token', () => {
-  test('opens', () => {
-    expect(codeOf(`Bearer ${TOKEN}`)).toBe('welcome');
-  });
-
-  test.each([
-    undefined,
-    '',
-    'Bearer',
-    'Bearer ',
-    TOKEN,
-    `Basic ${TOKEN}`,
-    `Bearer ${TOKEN.slice(0, -1)}`,
-    `Bearer ${TOKEN}x`,
-    `Bearer x${TOKEN}`,
-    `Bearer ${TOKEN.toUpperCase()}`,
-    `Bearer  ${TOKEN}`,
-    `Bearer ${TOKEN} `,
-    `Bearer ${TOKEN}, Bearer ${TOKEN}`,
-    `Bearer ${'x'.repeat(100_000)}`,
-    'Bearer ÿÿÿ',
-  ])('is asked for: %j is refused', (authorization) => {
-    expect(codeOf(authorization)).toBe('unauthorized');
-  });
-
-  test('is not in the refusal', () => {
-    expect(() => authorizer(TOKEN)(request('Bearer other'))).toThrow(
-      /^expected the cluster token as "Authorization: Bearer …" .*got another token$/,
-    );
-    expect(() => authorizer(TOKEN)(request())).toThrow(/got no Authorization header$/);
-  });
-
-  test('is not asked for where there is none', () => {
-    expect(() => authorizer(null)(request())).not.toThrow();
-  });
+test.each([
+  ['http://0.0.0.0:5000', '172.18.0.2', 'http://172.18.0.2:5000'],
+  ['http://0.0.0.0:5000', '::ffff:172.18.0.2', 'http://172.18.0.2:5000'],
+  ['http://0.0.0.0', '172.18.0.2', 'http://172.18.0.2'],
+  ['http://[::]:5000', 'fd00::2', 'http://[fd00::2]:5000'],
+  ['http://0.0.0.0:5000', 'fe80::1%eth0', 'http://[fe80::1]:5000'],
+  ['http://leader:5000', '172.18.0.2', 'http://leader:5000'],
+  ['http://0.0.0.0.example:5000', '172.18.0.2', 'http://0.0.0.0.example:5000'],
+  ['http://0.0.0.0:5000', undefined, 'http://0.0.0.0:5000'],
+])('a leader that listens on every interface and says %s from %s is at %s', (url, address, found) => {
+  const other = { id: 'n2', url: 'http://0.0.0.0:5001' };
+  const request = { socket: { remoteAddress: address } } as IncomingMessage;
+  expect(withAddress(fenceRequest({ members: [other, { id: 'n1', url }] }), request).members).toEqual([other, { id: 'n1', url: found }]);
 });

@@ -1,4 +1,4 @@
-/** Reads with `?min_version=`, the version of a write, on any node, and with `?read=linearizable`. They run on real nodes over HTTP. */
+/** Reads that wait: for a version, for a majority, and for a client that leaves. plays/reads.txt has the usual ones. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { ReadAnswer, WriteAnswer } from '../../../src/store/api/api.ts';
 import { runHere } from '../../cli/here.ts';
@@ -29,21 +29,6 @@ const cut = async (is_partitioned: boolean, ...followers: readonly string[]) => 
   expectOk(await call(cluster.leader.port, { method: 'POST', path: '/admin/network', body, headers }));
 };
 
-test('a follower that does not have the write yet answers once it has', async () => {
-  let [key, token] = ['', ''];
-  // Without the version, the follower shows what it has, which is nothing. A busy test may come too late for that, and writes another key.
-  for (let i = 0, status = 200; status === 200; i += 1) {
-    key = `own${i}`;
-    token = await write(key, 'written');
-    ({ status } = await read(SLOW, `/kv/${key}`));
-  }
-  expect(expectOk<ReadAnswer>(await read(SLOW, `/kv/${key}?min_version=${token}`))).toMatchObject({
-    value: 'written',
-    version: token,
-    node: 'n3',
-  });
-});
-
 test('a write whose client is gone goes on: it is committed, and everywhere (failure 44)', async () => {
   const client = new RawConnection(cluster.leader.port);
   // The write needs the slow follower, so it is still unanswered when the client leaves.
@@ -72,30 +57,6 @@ test('reads wait no longer than their client, whatever time they asked for (fail
   expect(client.answers).toEqual([]);
 });
 
-test('a newer version of the key will do, and so will everything up to the token', async () => {
-  const first = await write('twice', 1);
-  const second = await write('twice', 2);
-  expect(expectOk<ReadAnswer>(await read(SLOW, `/kv/twice?min_version=${second}`))).toMatchObject({ value: 2 });
-  expect(expectOk<ReadAnswer>(await read(SLOW, `/kv/twice?min_version=${first}`))).toMatchObject({ version: second });
-  expect(expectOk<ReadAnswer>(await read(SLOW, `/kv/own0?min_version=${second}`))).toMatchObject({ value: 'written' });
-});
-
-test('the token of a delete waits for the key to be gone', async () => {
-  await write('gone', 1, '?quorum=2');
-  const removal = await call(cluster.leader.port, { method: 'DELETE', path: '/kv/gone' });
-  const { version } = expectOk<WriteAnswer>(removal);
-  expectOk(await read(SLOW, '/kv/gone'));
-  expectError(await read(SLOW, `/kv/gone?min_version=${version}`), 'key_not_found');
-});
-
-test('what does not come in time is not_caught_up, and says what is there', async () => {
-  const token = await write('late', 1);
-  const error = expectError(await read(SLOW, `/kv/late?min_version=${token}&timeout_ms=50`), 'not_caught_up');
-  expect(error.detail).toMatchObject({ min_version: token, holds: expect.stringMatching(/^1\.\d+$/) });
-  expect(error.definite).toBe(true);
-  expectError(await read(SLOW, '/kv/late?min_version=2.0&timeout_ms=1'), 'not_caught_up');
-});
-
 test('the command line waits, too', async () => {
   using home = new Home();
   const token = await write('cli', 'hello');
@@ -108,12 +69,8 @@ test('the command line waits, too', async () => {
   expect(wrong).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('expected a version like 1.42') });
 });
 
-test('a linearizable read is answered while a majority confirms, and refused when none does', async () => {
-  const version = await write('sure', 1);
-  expect(expectOk<ReadAnswer>(await read(LEADER, '/kv/sure?read=linearizable'))).toMatchObject({ value: 1, version, committed: true });
-  expectError(await read(LEADER, '/kv/nothing?read=linearizable'), 'key_not_found');
-  expectError(await read(SLOW, '/kv/sure?read=linearizable'), 'not_leader');
-
+test('a linearizable read is refused when no majority confirms the leader', async () => {
+  await write('sure', 1);
   await cut(true, 'n2', 'n3');
   const error = expectError(await read(LEADER, '/kv/sure?read=linearizable'), 'not_caught_up');
   expect(error.detail).toEqual({ missing: 1 });

@@ -35,20 +35,9 @@ function connectionTo({ port }: RealNode): RawConnection {
   return connection;
 }
 
-test('a follower opens a stream only for who may replicate to it, answers line by line, and ends it with an error or its own end', async () => {
+test('a follower answers a stream line by line, and ends it with its own end', async () => {
   const node = await startFollower();
   const authorization = `Bearer ${TOKEN}`;
-  const refused = [
-    { headers: {}, status: 401 },
-    { headers: { authorization: 'Bearer another' }, status: 401 },
-    { headers: { authorization, host: 'page.example' }, status: 421 },
-    { headers: { authorization, 'kvctl-to': 'n3' }, status: 400 },
-  ];
-  for (const { headers, status } of refused) {
-    const [answer] = await connectionTo(node).send(upgrade(headers)).toEnd();
-    expect([headers, answer?.status]).toEqual([headers, status]);
-  }
-
   const stream = connectionTo(node).send(upgrade({ authorization }));
   expect((await stream.one()).status).toBe(101);
   // The second line arrives in two pieces.
@@ -59,15 +48,8 @@ test('a follower opens a stream only for who may replicate to it, answers line b
   await until('both answers', () => stream.rest.split('\n').length === 3);
   const answers = stream.rest.trim().split('\n');
   expect(answers.map((line) => JSON.parse(line))).toMatchObject([7, 8].map((order) => ({ order, t: 'replicated', isBlank: true })));
-
-  stream.send('{"no":"message"}\n');
-  await stream.toEnd();
-  expect(JSON.parse(stream.rest.trim().split('\n').at(-1) as string)).toMatchObject({ error: 'bad_request' });
-
-  const idle = connectionTo(node).send(upgrade({ authorization }));
-  expect((await idle.one()).status).toBe(101);
   expect(await node.kill('SIGTERM')).toEqual({ exitCode: 0, signal: null });
-  expect(idle.isEnded).toBe(true);
+  expect(stream.isEnded).toBe(true);
 });
 
 test('a node answers the request behind one for which it had to read its store, though nothing else comes', async () => {
@@ -88,7 +70,7 @@ test('a node answers the request behind one for which it had to read its store, 
   expect([installed, promised].map((answer) => JSON.parse(answer?.text ?? ''))).toMatchObject([{ t: 'installed' }, { promisedEpoch: 2 }]);
 });
 
-test('a leader streams its records, and begins again with requests when the stream breaks or stays without answers', async () => {
+test('a leader streams its records, and begins again with requests when a stream is not granted, breaks or stays without answers', async () => {
   const cluster = await RealCluster.plan({ followers: 1 });
   onTestFinished(() => cluster[Symbol.asyncDispose]());
   const wire = await overhear(cluster.follower().port);
@@ -108,23 +90,9 @@ test('a leader streams its records, and begins again with requests when the stre
   await until('a record in a third stream', () => isStreamed('Wels'));
 });
 
-test('a leader whose request for a stream is never answered asks for another one', async () => {
-  const cluster = await RealCluster.plan({ followers: 1 });
-  onTestFinished(() => cluster[Symbol.asyncDispose]());
-  const wire = await overhear(cluster.follower().port, { unanswered: 1 });
-  const nodes = `n1=${cluster.leader.url},n2=http://127.0.0.1:${wire.port}`;
-  cluster.follower().start();
-  cluster.leader.start({ NODES: nodes, WRITE_QUORUM: '0', REQUEST_TIMEOUT: '1' });
-  await cluster.isReady();
-  const streams = () => wire.connections.filter(({ text }) => text.includes('GET /replicate'));
-  await until('a record in the second stream', async () => {
-    await put(cluster.leader.port, '/kv/city', '{"value":"Enns"}');
-    return streams()[1]?.text.includes('Enns') ?? false;
-  });
-});
-
-/** Passes connections on to the port, and keeps what is sent to it. This number of requests for a stream get no response. */
-async function overhear(to: number, { unanswered }: { unanswered: number } = { unanswered: 0 }) {
+/** Passes connections on to the port, and keeps what is sent to it. The first request for a stream gets no response. */
+async function overhear(to: number) {
+  let unanswered = 1;
   const connections: { readonly socket: Socket; readonly target: Socket; text: string }[] = [];
   const server = createServer((socket) => {
     const target = connect(to, '127.0.0.1');

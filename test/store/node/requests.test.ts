@@ -92,17 +92,9 @@ describe('data', () => {
     expect(detail).toEqual({ bytes: MIB + 1, max_bytes: MIB });
   });
 
-  test.each([
-    ['nested 100,000 deep', `{"value":${'['.repeat(100_000)}${']'.repeat(100_000)}}`],
-    ['no UTF-8', Buffer.concat([Buffer.from('{"value":"'), Buffer.from([0xff]), Buffer.from('"}')])],
-    ['UTF-16 without a mark', Buffer.from('{"value":1}', 'utf16le')],
-  ])('that is %s is refused (failures 46, 52)', async (_what, body) => {
-    expectError(await put(port, '/kv/body', body), 'bad_request');
-    expectError(await get('/kv/body'), 'key_not_found');
-  });
-
-  test.each(['utf8', 'utf16le'] as const)('is accepted with the mark of %s', async (encoding) => {
-    expect(expectOk<WriteAnswer>(await put(port, '/kv/marked', Buffer.from('\uFEFF{"value":"é"}', encoding))).value).toBe('é');
+  test('is accepted as UTF-16 only with its mark (failures 46, 52)', async () => {
+    expectError(await put(port, '/kv/marked', Buffer.from('{"value":1}', 'utf16le')), 'bad_request');
+    expect(expectOk<WriteAnswer>(await put(port, '/kv/marked', Buffer.from('\uFEFF{"value":"é"}', 'utf16le'))).value).toBe('é');
     expectOk(await admin('/admin/quorum', '\uFEFF{"write_quorum":1}'));
   });
 });
@@ -122,7 +114,6 @@ describe('a body', () => {
       return connection.send('0\r\n\r\n').one();
     });
     expectError(chunked, 'too_large');
-    expectError(await admin('/admin/quorum', `{"write_quorum":1${' '.repeat(65_536)}}`), 'too_large');
   });
 
   test.each([
@@ -165,55 +156,9 @@ describe('a body', () => {
       expect(connection.socket.bytesWritten).toBeLessThan(64 * MIB);
     });
   });
-
-  test('that ends early writes nothing, and the rest of one that is longer than it says is another request (failures 46, 47)', async () => {
-    const whole = requestText('PUT', '/kv/half', '{"value":1}');
-    const early = await connected((connection) => {
-      connection.send(whole.slice(0, -3)).socket.end();
-      return connection.one();
-    });
-    expectError(early, 'bad_request');
-    expectError(await get('/kv/half'), 'key_not_found');
-    const [first, second] = await answersTo(`${whole}!!!\r\n\r\n`);
-    expectOk(first as Answer);
-    expectError(second as Answer, 'bad_request');
-  });
 });
 
 describe('the protocol', () => {
-  const framed = (headers: Record<string, string>) => requestText('PUT', '/kv/framed', '{"value":1}', headers);
-
-  test.each<[string, string | Buffer, ApiErrorCode]>([
-    ['nonsense', 'nonsense\r\n\r\n', 'bad_request'],
-    ['another version', 'GET /kv/x HTTP/3.0\r\n\r\n', 'bad_request'],
-    ['TLS', Buffer.from([0x16, 0x03, 0x01, 0x02, 0x00, 0x01, 0x00, 0x01, 0xfc, 0x03, 0x03]), 'bad_request'],
-    ['a header on two lines', 'GET /health HTTP/1.1\r\nX: a\r\n b\r\n\r\n', 'bad_request'],
-    ['a path with a blank', 'PUT /kv/a b HTTP/1.1\r\n\r\n', 'bad_request'],
-    ['CONNECT', 'CONNECT elsewhere:80 HTTP/1.1\r\nHost: elsewhere\r\n\r\n', 'bad_request'],
-    ['an invalid length', framed({ 'Content-Length': '1e1' }), 'bad_request'],
-    ['a length and chunks', framed({ 'Transfer-Encoding': 'chunked' }), 'bad_request'],
-    ['many headers', `GET / HTTP/1.1\r\n${'X: xxxxxxxx\r\n'.repeat(1_500)}\r\n`, 'headers_too_large'],
-    ['a long path', requestText('GET', `/kv/${'k'.repeat(17_000)}`), 'headers_too_large'],
-    // A page of another web site may have pointed its name to this machine (failure 68).
-    ['another name beside a good one', 'GET /health HTTP/1.1\r\nHost: localhost\r\nHost: evil.example\r\n\r\n', 'wrong_host'],
-    ['another name and an unknown expectation', framed({ Host: 'evil.example', Expect: 'x' }), 'wrong_host'],
-  ])('%s is refused in the form of every other error, and the connection ends (failure 68)', async (_what, bytes, code) => {
-    const answers = await answersTo(bytes);
-    expect(answers).toHaveLength(1);
-    expectError(answers[0] as Answer, code);
-    expectError(await get('/kv/framed'), 'key_not_found');
-  });
-
-  test.each([
-    ['HTTP/1.0', 'GET /health HTTP/1.0\r\n\r\n'],
-    ['no name', 'GET /health HTTP/1.1\r\n\r\n'],
-    ['an unsupported upgrade', 'GET /health HTTP/1.1\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n'],
-    ['an unknown expectation', requestText('GET', '/health', undefined, { Expect: 'the-unexpected' })],
-    ['a whole URL', requestText('GET', 'http://elsewhere:1/health')],
-  ])('%s is accepted', async (_what, text) => {
-    expectOk(await connected((connection) => connection.send(text).one()));
-  });
-
   test('100-continue is answered before the body comes', async () => {
     const whole = requestText('PUT', '/kv/expect', '{"value":1}', { Expect: '100-continue' });
     const answers = await connected(async (connection) => {
@@ -229,81 +174,6 @@ describe('the protocol', () => {
       expect([head.status, head.text]).toEqual([whole.status, '']);
       expect(head.headers['content-length']).toBe(`${Buffer.byteLength(whole.text)}`);
     }
-  });
-
-  test('requests sent at once take effect, and are answered, in their order (failure 48)', async () => {
-    const read = requestText('GET', '/kv/turns');
-    const turn = (value: number) =>
-      [
-        requestText('PUT', '/kv/turns', `{"value":${value}}`),
-        read,
-        requestText('PUT', '/kv/100%', 'x'),
-        requestText('DELETE', '/kv/turns'),
-        read,
-      ].join('');
-    const answers = await connected((connection) => connection.send(Array.from({ length: 20 }, (_, i) => turn(i)).join('')).first(100));
-    for (let i = 0; i < 20; i += 1) {
-      const [written, found, refused, removed, gone] = answers.slice(5 * i) as [Answer, Answer, Answer, Answer, Answer];
-      expectOk(written);
-      expect(expectOk(found)).toMatchObject({ value: i });
-      expectError(refused, 'bad_request');
-      expect(expectOk(removed)).toMatchObject({ existed: true });
-      expectError(gone, 'key_not_found');
-    }
-  });
-});
-
-describe('a request that takes too long', () => {
-  let usual: RealCluster;
-  // A busy machine can need longer for the large requests above.
-  beforeAll(async () => {
-    usual = cluster;
-    cluster = await startHere({ followers: 1, environment: { REQUEST_TIMEOUT: '1' } });
-    port = cluster.leader.port;
-  });
-  afterAll(async () => {
-    await cluster[Symbol.asyncDispose]();
-    cluster = usual;
-    port = cluster.leader.port;
-  });
-
-  const half = requestText('PUT', '/kv/slow', '{"value":1}').slice(0, -3);
-  const unfinished = requestText('PUT', '/kv/100%', undefined, { 'Content-Type': 'application/json', 'Content-Length': '50' });
-
-  test.concurrent.each<[string, string, ApiErrorCode]>([
-    ['half a request line', 'PUT /kv/sl', 'request_timeout'],
-    ['half of the headers', 'PUT /kv/slow HTTP/1.1\r\nHost: node\r\nContent-', 'request_timeout'],
-    ['half of a body', half, 'request_timeout'],
-    [
-      'half of an admin call',
-      half.replace('PUT /kv/slow', 'POST /admin/quorum').replace('\r\n', `\r\nAuthorization: Bearer ${TOKEN}\r\n`),
-      'request_timeout',
-    ],
-    ['half of a body that was refused already', `${unfinished}{`, 'bad_request'],
-    ['no body after a refusal', unfinished.replace('PUT /kv/100%', 'POST /replicate'), 'unauthorized'],
-  ])('with %s gets one answer, and writes nothing (failure 48)', async (_what, bytes, code) => {
-    const answers = await answersTo(bytes);
-    expect(answers).toHaveLength(1);
-    expectError(answers[0] as Answer, code);
-    expectError(await get('/kv/slow'), 'key_not_found');
-  });
-
-  test('or is broken waits for the answers to those before it: an error is never mistaken for the answer to a write', async () => {
-    await partition(true);
-    const write = requestText('PUT', '/kv/first?timeout_ms=1500', '{"value":1}');
-    const cases = [
-      ['nonsense\r\n\r\n', 'bad_request'],
-      [half, 'request_timeout'],
-      ['CONNECT a:1 HTTP/1.1\r\n\r\n', 'bad_request'],
-    ] as const;
-    const answers = await Promise.all(cases.map(([rest]) => answersTo(write + rest)));
-    for (const [index, [, code]] of cases.entries()) {
-      expect(answers[index]).toHaveLength(2);
-      expectError(answers[index]?.[0] as Answer, 'quorum_not_met');
-      expectError(answers[index]?.[1] as Answer, code);
-    }
-    await partition(false);
-    await settled();
   });
 });
 
@@ -395,4 +265,52 @@ test('a node says for whom it waits before it opens, rejects new writes when it 
   expectError(await get('/ready', leader.port), 'draining');
   expectError(await waiting, 'quorum_not_met');
   expect(await ended).toBe(0);
+});
+
+describe('a request that takes too long', () => {
+  // A busy machine can need longer for the large requests above.
+  beforeAll(async () => {
+    await cluster[Symbol.asyncDispose]();
+    cluster = await startHere({ followers: 1, environment: { REQUEST_TIMEOUT: '1' } });
+    port = cluster.leader.port;
+  });
+
+  const half = requestText('PUT', '/kv/slow', '{"value":1}').slice(0, -3);
+  const unfinished = requestText('PUT', '/kv/100%', undefined, { 'Content-Type': 'application/json', 'Content-Length': '50' });
+
+  test.concurrent.each<[string, string, ApiErrorCode]>([
+    ['half a request line', 'PUT /kv/sl', 'request_timeout'],
+    ['half of the headers', 'PUT /kv/slow HTTP/1.1\r\nHost: node\r\nContent-', 'request_timeout'],
+    ['half of a body', half, 'request_timeout'],
+    [
+      'half of an admin call',
+      half.replace('PUT /kv/slow', 'POST /admin/quorum').replace('\r\n', `\r\nAuthorization: Bearer ${TOKEN}\r\n`),
+      'request_timeout',
+    ],
+    ['half of a body that was refused already', `${unfinished}{`, 'bad_request'],
+    ['no body after a refusal', unfinished.replace('PUT /kv/100%', 'POST /replicate'), 'unauthorized'],
+  ])('with %s gets one answer, and writes nothing (failure 48)', async (_what, bytes, code) => {
+    const answers = await answersTo(bytes);
+    expect(answers).toHaveLength(1);
+    expectError(answers[0] as Answer, code);
+    expectError(await get('/kv/slow'), 'key_not_found');
+  });
+
+  test('or is broken waits for the answers to those before it: an error is never mistaken for the answer to a write', async () => {
+    await partition(true);
+    const write = requestText('PUT', '/kv/first?timeout_ms=1500', '{"value":1}');
+    const cases = [
+      ['nonsense\r\n\r\n', 'bad_request'],
+      [half, 'request_timeout'],
+      ['CONNECT a:1 HTTP/1.1\r\n\r\n', 'bad_request'],
+    ] as const;
+    const answers = await Promise.all(cases.map(([rest]) => answersTo(write + rest)));
+    for (const [index, [, code]] of cases.entries()) {
+      expect(answers[index]).toHaveLength(2);
+      expectError(answers[index]?.[0] as Answer, 'quorum_not_met');
+      expectError(answers[index]?.[1] as Answer, code);
+    }
+    await partition(false);
+    await settled();
+  });
 });

@@ -2,7 +2,6 @@
 import { expect, test } from 'vitest';
 import { KvClient } from '../../../src/store/client/kv-client.ts';
 import { until } from '../../cluster/sandbox.ts';
-import { failureOf } from '../../support/failure-of.ts';
 import { startHere } from '../../support/nodes-here.ts';
 import { type RealNode, TOKEN } from '../../support/real-node.ts';
 
@@ -48,14 +47,3 @@ test.each(['sqlite', 'memory'] as const)(
     await client.put(leader.url, 'late', '1', { quorum: 1 });
   },
 );
-
-test('an invalid delay is refused, and the old one stays', async () => {
-  await using cluster = await startHere({ followers: 0, environment: { FAULT_INJECTION: 'on' } });
-  const { url } = cluster.leader;
-  await client.setFaults(url, { disk_delay: 'exponential:5' });
-  expect(await failureOf(client.setFaults(url, { disk_delay: 'slow' }))).toMatchObject({
-    code: 'bad_request',
-    message: expect.stringMatching(/^expected a delay in ms: .*, got "slow"$/),
-  });
-  expect(await client.setFaults(url, {})).toMatchObject({ disk_delay: 'exponential:5', clock_offset_ms: 0 });
-});

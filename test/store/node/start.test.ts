@@ -1,6 +1,5 @@
 /** How a node process starts and ends: its messages, its exit code, and that it opens no port if its settings are wrong. */
-import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { packageRoot } from '#entry';
@@ -9,6 +8,7 @@ import { freePorts, occupy } from '../../cluster/sandbox.ts';
 import { expectOk } from '../../support/expect-error.ts';
 import { put } from '../../support/raw-http.ts';
 import { RealCluster, RealNode } from '../../support/real-node.ts';
+import { makeTempDirectory } from './store/model.ts';
 
 /** Runs a node that ends by itself. */
 async function endOf(environment: Readonly<Record<string, string>>): Promise<RealNode> {
@@ -23,17 +23,9 @@ test('a node with mistakes in its environment ends with 2 and a line for each, b
   const port = await freePorts(1);
   // The port is in use, so the exit code would be another one if the node opened it first.
   await occupy(port);
-  const directory = mkdtempSync(join(tmpdir(), 'kvctl-start-'));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
-  const node = await endOf({
-    ROLE: 'boss',
-    PORT: `${port}`,
-    STORE: 'sqlite',
-    DATA_DIR: join(directory, 'data'),
-    WRITE_QUORUM: 'all',
-    DELAY: 'fast',
-    SEED: '-1',
-  });
+  const directory = await makeTempDirectory();
+  const wrong = { ROLE: 'boss', WRITE_QUORUM: 'all', DELAY: 'fast', SEED: '-1' };
+  const node = await endOf({ ...wrong, PORT: `${port}`, STORE: 'sqlite', DATA_DIR: join(directory, 'data') });
   expect(await node.ended).toEqual({ exitCode: 2, signal: null });
   expect(node.output.split('\n')).toEqual([
     'kvctl node: ROLE: expected one of leader, follower, got "boss"',
@@ -54,8 +46,7 @@ test('a node whose port is taken ends with a code of its own and says so', async
 });
 
 test('a node whose data directory cannot be one ends with 1 and says so', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'kvctl-start-'));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const directory = await makeTempDirectory();
   writeFileSync(join(directory, 'file'), '');
   const node = await endOf({ ROLE: 'leader', PORT: `${await freePorts(1)}`, STORE: 'sqlite', DATA_DIR: join(directory, 'file', 'data') });
   expect((await node.ended).exitCode).toBe(1);

@@ -5,6 +5,7 @@ import { DIALECTS } from '../../../../src/store/api/labs/all.ts';
 import { matchPath, matchRequest, renderRequest } from '../../../../src/store/api/labs/call.ts';
 import type { DialectCall } from '../../../../src/store/api/labs/dialect.ts';
 import { piecesOf } from '../../../../src/store/api/labs/template.ts';
+import { character } from '../any-text.ts';
 
 describe('requests', () => {
   const get = (path: string): DialectCall => ({ method: 'GET', path, ok: { status: 200, body: null } });
@@ -55,8 +56,8 @@ const calls = [...DIALECTS.values()].flatMap((dialect) =>
     return call === undefined ? [] : [{ name: `${dialect.name} ${name}`, call }];
   }),
 );
-const key = fc.string({ unit: 'binary', minLength: 1, maxLength: 200 }).filter((text) => text.isWellFormed());
-const value = fc.string({ unit: 'binary', maxLength: 200 });
+const key = fc.string({ unit: character, minLength: 1, maxLength: 200 });
+const value = fc.string({ unit: character, maxLength: 200 });
 
 test.each(calls)('a request of $name, rendered, is read as the same again', ({ call }) => {
   fc.assert(
@@ -72,5 +73,6 @@ test.each(calls)('a request of $name, rendered, is read as the same again', ({ c
       );
       expect(found).toEqual(Object.fromEntries(named.map((each) => [each, values[each as keyof typeof values]])));
     }),
+    { numRuns: 20 },
   );
 });

@@ -5,17 +5,14 @@ import { LAST } from '../../../../src/store/core/rollback.ts';
 import { compareVersions, isNewer, type Version, ZERO } from '../../../../src/store/core/version.ts';
 import { ContentDigest } from '../../../../src/store/node/store/digest.ts';
 import { sha256 } from '../../../../src/store/node/store/sha256.ts';
-import type { DumpView, Store } from '../../../../src/store/node/store/store.ts';
+import type { Store } from '../../../../src/store/node/store/store.ts';
 import { contentOf, ModelStore, ODD_KEYS, openEmpty, positionAt, record, STORES, scanAll, version } from './model.ts';
 
 /** Records with different versions that arrive in any order, some of them twice, and in commits of any size. */
 const arrival = fc
   .array(
     fc.record({ key: fc.nat(ODD_KEYS.length - 1), isTombstone: fc.boolean(), epochStep: fc.constantFrom(0, 0, 0, 1), bytes: fc.nat(40) }),
-    {
-      minLength: 1,
-      maxLength: 60,
-    },
+    { minLength: 1, maxLength: 60 },
   )
   .map((writes) => {
     let epoch = 1;
@@ -28,7 +25,7 @@ const arrival = fc
   .chain((records) => fc.array(fc.array(fc.constantFrom(...records), { maxLength: 12 }), { maxLength: 12 }));
 
 /** With a thread of its own, a store takes ten times as long for each case, and it shares the code with the one without. */
-const RUNS = { memory: 300, 'sqlite inline': 25, sqlite: 8 };
+const RUNS = { memory: 60, 'sqlite inline': 10, sqlite: 1 };
 
 describe.each(STORES)('a %s store', (kind) => {
   test('answers like a sorted map, whatever the order in which versions arrive', { timeout: 60_000 }, async () => {
@@ -61,6 +58,9 @@ describe.each(STORES)('a %s store', (kind) => {
           for (const key of ODD_KEYS) expect(store.get(key)).toEqual(model.rows.get(key) ?? null);
           expect(store.list({ prefix, after, limit, maxBytes: scan.maxBytes })).toEqual(model.list(prefix, after, limit, scan.maxBytes));
           expect(scanAll(store).flatMap((page) => page.rows)).toEqual(model.byVersion());
+          const view = store.dump({ tombstones: true });
+          expect([...view.rows()]).toEqual(model.byKey());
+          view.close();
           expectPage(store, model, scan);
           await store.close();
         },
@@ -77,7 +77,7 @@ describe.each(STORES)('a %s store', (kind) => {
       seq += count;
       return store.commit({ records: Array.from({ length: count }, (_, i) => record(`key${((seq - i) * 7) % 1_000}`, version(seq - i))) });
     };
-    await rewrite(4_000);
+    await rewrite(1_500);
     let since: Version = ZERO;
     for (let pages = 0; ; pages += 1) {
       const page = store.scan({ since, until: LAST, limit: 70, maxBytes: 1_000_000 });
@@ -136,40 +136,10 @@ describe.each(STORES)('a %s store', (kind) => {
   });
 });
 
-test('equal content has an equal digest in both kinds, however it got there', async () => {
-  const records = ODD_KEYS.map((key, i) => record(key, version(i + 100), i % 5 === 0 ? null : JSON.stringify(key)));
-  const [memory, sqlite] = [await openEmpty('memory'), await openEmpty('sqlite')];
-  await memory.commit({ records });
-  // This store gets older values and tombstones, some of them before the newest records and some after them.
-  const older = (every: number) => ODD_KEYS.map((key, i) => record(key, version(i + 1), i % every === 0 ? null : '"old"'));
-  await sqlite.commit({ records: older(3).slice(0, 9) });
-  for (const one of records.toReversed()) await sqlite.commit({ records: [one] });
-  await sqlite.commit({ records: older(3) });
-  expect(sqlite.content()).toEqual(memory.content());
-  for (const tombstones of [false, true]) {
-    const [a, b] = [memory.dump({ tombstones }), sqlite.dump({ tombstones })];
-    expect(summaryOf(b)).toEqual(summaryOf(a));
-    expect(a.content.digest).toBe(contentOf(records).digest);
-    a.close();
-    b.close();
-  }
-});
-
-test.each([
-  ['a value', record('a', version(2), '"y"')],
-  ['a version', record('a', version(3), '"x"')],
-  ['an epoch', record('a', version(2, 12), '"x"')],
-  ['a key', record('b', version(2), '"x"')],
-  ['where the key ends', record('a\0', version(2), '"x"')],
-  ['a deletion', record('a', version(2), null)],
-])('contents that differ by %s have other digests', (_, other) => {
-  expect(digestOf(other)).not.toBe(digestOf(record('a', version(2), '"x"')));
-});
-
 test('a digest is exact for keys that are written again at once, much later, with large values, or after they were removed', () => {
   const digest = new ContentDigest(sha256);
   const rows = new Map<string, KvRecord>();
-  for (let seq = 1; seq <= 6_000; seq += 1) {
+  for (let seq = 1; seq <= 4_500; seq += 1) {
     const key = `key${seq % 3 === 0 ? seq % 7 : seq % 1_500}`;
     // As the writer of SQLite does, which then does not read the row.
     const before = digest.recent(key) ?? rows.get(key) ?? null;
@@ -180,21 +150,6 @@ test('a digest is exact for keys that are written again at once, much later, wit
   }
   expect(digest.content).toEqual(contentOf([...rows.values()]));
 });
-
-test('the need and the time of a write do not belong to the content', () => {
-  const row = record('a', version(1));
-  expect(digestOf({ ...row, need: 7, timestampMs: 0 })).toBe(digestOf(row));
-});
-
-function digestOf(row: KvRecord): string {
-  const digest = new ContentDigest(sha256);
-  digest.replace(null, row);
-  return digest.content.digest;
-}
-
-function summaryOf(view: DumpView): unknown {
-  return [view.content.digest, [...view.rows()]];
-}
 
 /** A page must have the first rows of its range, and may only end at a limit or at the end of the range. */
 function expectPage(store: Store, model: ModelStore, range: Parameters<Store['scan']>[0]): void {

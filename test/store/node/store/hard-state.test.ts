@@ -19,56 +19,35 @@ const STATE: HardState = {
   blank: false,
 };
 
-test('a directory without hard state says so with null', async () => {
-  expect(await new HardStateFile(await makeTempDirectory()).load()).toBeNull();
-});
-
-test('what was saved last is loaded, by another opening too', async () => {
+/** Returns a directory in which the state is saved. */
+async function saved() {
   const directory = await makeTempDirectory();
   const file = new HardStateFile(directory);
-  await file.save({ ...STATE, blank: true });
+  expect(await file.load()).toBeNull();
   await file.save(STATE);
-  expect(await file.load()).toEqual(STATE);
-  expect(await new HardStateFile(directory).load()).toEqual(STATE);
+  const path = join(directory, 'hard-state.json');
+  return { directory, file, path, text: await readFile(path, 'utf8'), loadAgain: () => new HardStateFile(directory).load() };
+}
+
+test('what was saved last is loaded, also if saves are not waited for, or a crash left an unfinished one', async () => {
+  const { directory, file, path, loadAgain } = await saved();
+  await writeFile(`${path}.new`, '{"format":2,"line');
+  expect(await loadAgain()).toEqual(STATE);
+  await Promise.all(Array.from({ length: 20 }, (_, i) => file.save({ ...STATE, promisedEpoch: i, blank: true })));
+  expect(await loadAgain()).toEqual({ ...STATE, promisedEpoch: 19, blank: true });
   expect(await readdir(directory)).toEqual(['hard-state.json']);
 });
 
-test('a state that an older kvctl saved, with the last epoch that the node led, is loaded without it', async () => {
-  const directory = await makeTempDirectory();
-  const path = join(directory, 'hard-state.json');
-  await new HardStateFile(directory).save(STATE);
-  const text = await readFile(path, 'utf8');
+test('a state that an older kvctl saved is loaded: with the last epoch that the node led, or without a checksum', async () => {
+  const { path, text, loadAgain } = await saved();
   expect(text).toContain('"ledEpoch": 0');
   await writeFile(path, text.replace('"ledEpoch": 0', '"ledEpoch": 2'));
-  expect(await new HardStateFile(directory).load()).toEqual(STATE);
-});
-
-test('a state that an older kvctl saved after this one is loaded, because it has no checksum', async () => {
-  const directory = await makeTempDirectory();
-  const path = join(directory, 'hard-state.json');
-  await new HardStateFile(directory).save(STATE);
-  const { openings, ...others } = JSON.parse(await readFile(path, 'utf8'));
+  expect(await loadAgain()).toEqual(STATE);
+  const { openings, ...others } = JSON.parse(text);
   expect(openings).toEqual([expect.stringMatching(/^checksum:\d+$/)]);
   // It puts the name of its own opening first, and keeps only the one before.
   await writeFile(path, JSON.stringify({ ...others, openings: ['new', 'before'], promisedEpoch: 4 }));
-  expect(await new HardStateFile(directory).load()).toEqual({ ...STATE, promisedEpoch: 4 });
-});
-
-test('saves that are not waited for are done in call order', async () => {
-  const file = new HardStateFile(await makeTempDirectory());
-  await Promise.all(Array.from({ length: 20 }, (_, i) => file.save({ ...STATE, promisedEpoch: i })));
-  expect((await file.load())?.promisedEpoch).toBe(19);
-});
-
-test('what a crash left of an unfinished save is never read and does not hinder the next', async () => {
-  const directory = await makeTempDirectory();
-  const file = new HardStateFile(directory);
-  await file.save(STATE);
-  await writeFile(join(directory, 'hard-state.json.new'), '{"format":2,"line');
-  expect(await file.load()).toEqual(STATE);
-  await file.save({ ...STATE, promisedEpoch: 4 });
-  expect((await file.load())?.promisedEpoch).toBe(4);
-  expect(await readdir(directory)).toEqual(['hard-state.json']);
+  expect(await loadAgain()).toEqual({ ...STATE, promisedEpoch: 4 });
 });
 
 test.each([
@@ -82,11 +61,8 @@ test.each([
   ['another promise', (text: string) => text.replace('"promisedTo": "n2"', '"promisedTo": "n3"')],
   ['another epoch', (text: string) => text.replace('"promisedEpoch": 3', '"promisedEpoch": 7')],
 ])('a file with %s is refused, never taken for a blank node (failure 9)', async (_, damage) => {
-  const directory = await makeTempDirectory();
-  const path = join(directory, 'hard-state.json');
-  const file = new HardStateFile(directory);
-  await file.save(STATE);
-  const damaged = damage(await readFile(path, 'utf8'));
+  const { file, path, text } = await saved();
+  const damaged = damage(text);
   await writeFile(path, damaged);
   await expect(file.load()).rejects.toThrow(
     /^the data of this node are damaged: expected a hard state of format 2, got .+ \(.*hard-state\.json\)\. Stop the node, remove /,
@@ -95,10 +71,8 @@ test.each([
 });
 
 test('a save that the disk refuses is rejected in words and does not hinder the next', async () => {
-  const directory = await makeTempDirectory();
-  const file = new HardStateFile(directory);
-  await file.save(STATE);
-  await mkdir(join(directory, 'hard-state.json.new'));
+  const { file, path } = await saved();
+  await mkdir(`${path}.new`);
   await expect(file.save(STATE)).rejects.toThrow(/^expected to write .*hard-state\.json, got ".*EISDIR/);
   expect(await file.load()).toEqual(STATE);
 });

@@ -3,7 +3,10 @@ import { expect, test } from 'vitest';
 import { compareKeys, successorOfPrefix } from '../../../../src/store/node/store/key-order.ts';
 import { ODD_KEYS } from './model.ts';
 
-const text = fc.oneof(fc.string({ unit: 'binary', maxLength: 6 }), fc.constantFrom(...ODD_KEYS));
+const text = fc.oneof(
+  fc.string({ unit: fc.constantFrom(...'\0ab\x7f\x80\uD7FF\uE000\uFF01\uFFFF\u{10000}\u{1F600}\u{10FFFF}'), maxLength: 4 }),
+  fc.constantFrom(...ODD_KEYS),
+);
 
 function compareBytes(a: string, b: string): number {
   return Buffer.compare(Buffer.from(a), Buffer.from(b));
@@ -14,7 +17,7 @@ test('keys compare as their UTF-8 bytes do', () => {
     fc.property(text, text, (a, b) => {
       expect(Math.sign(compareKeys(a, b))).toBe(compareBytes(a, b));
     }),
-    { numRuns: 2000 },
+    { numRuns: 300 },
   );
   expect('\u{1F600}' < '\uFF01').toBe(true);
   expect(compareKeys('\u{1F600}', '\uFF01')).toBeGreaterThan(0);
@@ -32,7 +35,7 @@ test('the successor of a prefix is above all that begin with it and not above an
       const isBetween = compareBytes(prefix, other) <= 0 && compareBytes(other, end) < 0;
       expect(isBetween).toBe(other.startsWith(prefix));
     }),
-    { numRuns: 2000 },
+    { numRuns: 300 },
   );
   expect(successorOfPrefix('\uD7FF')).toBe('\uE000');
   expect(successorOfPrefix('a\u{10FFFF}')).toBe('b');

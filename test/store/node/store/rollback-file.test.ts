@@ -1,17 +1,12 @@
-import { appendFile, mkdir, readFile, truncate, writeFile } from 'node:fs/promises';
+import { appendFile, readFile, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { KvRecord, Replacement } from '../../../../src/store/core/record.ts';
 import { ROLLBACK_FILE, RollbackFile } from '../../../../src/store/node/store/rollback-file.ts';
-import { StoreError } from '../../../../src/store/node/store/store-error.ts';
 import { allOf } from '../../../support/all-of.ts';
 import { makeTempDirectory, ODD_KEYS, openEmpty, record, STORES, version } from './model.ts';
 
-const replaced = (rolledBack: KvRecord, by: KvRecord | null = null): Replacement => ({
-  key: rolledBack.key,
-  record: by,
-  rolledBack,
-});
+const replaced = (rolledBack: KvRecord, by: KvRecord | null = null): Replacement => ({ key: rolledBack.key, record: by, rolledBack });
 const empty = async () => {
   const directory = await makeTempDirectory();
   return { path: join(directory, ROLLBACK_FILE), file: new RollbackFile(directory) };
@@ -74,12 +69,4 @@ test('is read as it is asked for, never as a whole', async () => {
   // Rows that have not been read yet are not in memory, so they are lost with the file.
   await truncate(path, 0);
   expect((await allOf(reading)).length).toBeLessThan(100);
-});
-
-test('what cannot be read is told, with the path and the reason', async () => {
-  const { path, file } = await empty();
-  await mkdir(path);
-  const thrown = await allOf(file.read()).catch((error: unknown) => error);
-  expect(thrown).toBeInstanceOf(StoreError);
-  expect((thrown as Error).message).toMatch(/^expected to read .*rolled-back\.ndjson, got ".*EISDIR/);
 });

@@ -11,8 +11,8 @@ describe.each([
   { where: 'in a thread of its own', hasWriterThread: true },
   { where: 'in the thread of its user', hasWriterThread: false },
 ])('a durable store that writes $where', ({ hasWriterThread }) => {
-  async function open(dataDir: string): Promise<Store> {
-    const store = await openSqliteStore({ dataDir, hasWriterThread });
+  async function open(dataDir: string, hasThread = hasWriterThread): Promise<Store> {
+    const store = await openSqliteStore({ dataDir, hasWriterThread: hasThread });
     onTestFinished(() => store.close());
     return store;
   }
@@ -47,7 +47,7 @@ describe.each([
     const running = [1, 2, 3].map((seq) => first.commit({ records: [record('a', version(seq))] }));
     await first.close();
     await Promise.all(running);
-    expect((await open(dataDir)).get('a')).toEqual(record('a', version(3)));
+    expect((await open(dataDir, false)).get('a')).toEqual(record('a', version(3)));
   });
 
   test('commits wait until another program has unlocked the file, and are made in their order (failure 212)', async () => {
@@ -79,7 +79,7 @@ describe.each([
       /got "database is locked" because another program has this file open: close it there, then restart the node/,
     );
     other.close();
-    expect((await open(dataDir)).get('a')).toBeNull();
+    expect((await open(dataDir, false)).get('a')).toBeNull();
   });
 
   test('a broken file, a foreign one and one of another format are refused and left as they are', async () => {
@@ -90,17 +90,15 @@ describe.each([
     await writeFile(file, '');
     const foreign = new DatabaseSync(file);
     foreign.exec('CREATE TABLE recipes (name TEXT)');
-    await expect(openSqliteStore({ dataDir, hasWriterThread })).rejects.toThrow(/another program/);
+    await expect(open(dataDir, false)).rejects.toThrow(/another program/);
     expect(foreign.prepare('SELECT count(*) AS n FROM recipes').get()).toEqual({ n: 0 });
     foreign.exec('DROP TABLE recipes');
     foreign.close();
-    await (await openSqliteStore({ dataDir, hasWriterThread })).close();
+    await (await open(dataDir, false)).close();
     const newer = new DatabaseSync(file);
     newer.exec('PRAGMA user_version = 3');
     newer.close();
-    await expect(openSqliteStore({ dataDir, hasWriterThread })).rejects.toThrow(
-      /expected data of format 4, got format 3 .*run the kvctl that wrote it/,
-    );
+    await expect(open(dataDir, false)).rejects.toThrow(/expected data of format 4, got format 3 .*run the kvctl that wrote it/);
   });
 });
 

@@ -1,0 +1,155 @@
+/** Plays of kvctl's HTTP API in front of real databases (see api-play.ts). n1 leads at first, and n2 and n3 follow. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { closeSync, existsSync, mkdirSync, openSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { createClient } from '@redis/client';
+import { expect, onTestFinished, type TestContext } from 'vitest';
+import type { StartOptions } from '../../src/cluster/driver.ts';
+import { primaryOf, requireRefill, startRefilled, termFileOf } from '../../src/cluster/engine/refill.ts';
+import { clusterPaths } from '../../src/cluster/home.ts';
+import { type NodePlan, planCluster } from '../../src/cluster/plan/cluster-plan.ts';
+import { parseSpec } from '../../src/cluster/plan/spec.ts';
+import { DATABASES } from '../../src/databases/databases.ts';
+import { Gateway } from '../../src/databases/gateway/gateway.ts';
+import { Link } from '../../src/databases/gateway/link.ts';
+import { Network } from '../../src/databases/gateway/network.ts';
+import { createServers } from '../../src/databases/gateway/routes.ts';
+import { Connection } from '../../src/databases/mariadb/connection.ts';
+import { ownClient } from '../../src/databases/postgres/client.ts';
+import { findSegments } from '../../src/databases/postgres/shared-memory.ts';
+import { openLog } from '../../src/io/log.ts';
+import { findChildren, findProcess, readText, signalProcess } from '../../src/io/process.ts';
+import type { EngineName } from '../../src/store/api/store.ts';
+import { freePorts, makeHome, stateOf, until } from '../cluster/sandbox.ts';
+import { expectApiPlay } from '../support/api-play.ts';
+import { wordsOf } from '../support/play.ts';
+import { RawConnection, requestText } from '../support/raw-http.ts';
+import { requireEngine } from '../support/require.ts';
+
+const IDS = ['n1', 'n2', 'n3'];
+const TOKEN = 'secret';
+const ADMIN = { authorization: `Bearer ${TOKEN}` };
+
+/** Starts three servers as `kvctl up` configures them, and the gateway in front of them. Returns the nodes and the verbs of a play. */
+async function start(name: EngineName) {
+  const [home, spec, { server }] = [makeHome(), parseSpec({ name: 'lab', followers: 2, store: name }), DATABASES[name]];
+  const paths = clusterPaths('lab', home);
+  const { nodes } = planCluster(spec, await freePorts(4 * IDS.length), paths, TOKEN);
+  const state = { ...stateOf('lab', home), spec, nodes: nodes.map((node) => ({ ...node, pid: null, start_time: null })) };
+  const portsOf = (variable: string) => nodes.map(({ environment }) => Number(environment[variable]));
+  const [ports, linkPorts] = [portsOf('PORT'), portsOf('LINK_PORT')];
+  const dataOf = (id: string) => join(paths.dataRoot, id);
+  const processes = new Map<string, ChildProcess>();
+  const spawnAll = async ({ nodes: wanted, state: { born_at } }: StartOptions) => {
+    await server.prepare(wanted, primaryOf(state, paths), () => true);
+    for (const node of wanted) {
+      const { file, args, user, stdin } = server.commandOf(node, nodes, born_at === null);
+      const data = stdin === null ? null : openSync(stdin, 'r');
+      processes.set(node.id, spawn(file, args, { ...user, stdio: [data ?? 'ignore', 'ignore', 'ignore'] }));
+      if (data !== null) closeSync(data);
+    }
+    return [];
+  };
+  const run = async (ids: string) => {
+    const wanted = nodes.filter(({ id }) => ids.includes(id));
+    const filled = IDS.filter((id) => existsSync(join(dataOf(id), server.dataIn)));
+    await startRefilled({ state: { ...state, born_at: 'once' }, paths, nodes: wanted, onStarted: () => undefined }, filled, spawnAll);
+  };
+  const signal = async (id: string, sent: NodeJS.Signals) => {
+    const parent = processes.get(id);
+    if (!parent?.kill(sent === 'SIGCONT' ? sent : 'SIGSTOP')) return;
+    const children = findChildren(parent.pid as number);
+    for (const child of children) signalProcess(child, sent);
+    if (sent !== 'SIGKILL' || !parent.kill(sent)) return;
+    await Promise.all([once(parent, 'exit'), until('its children end', () => children.every(({ pid }) => findProcess(pid) === null))]);
+  };
+  const wipe = async (id: string) => {
+    await signal(id, 'SIGKILL');
+    // The seventh line of the lock file of PostgreSQL ends with the id of its shared memory.
+    const segment = Number(
+      readText(join(dataOf(id), 'postmaster.pid'))
+        .split('\n')[6]
+        ?.match(/\d+$/)?.[0],
+    );
+    const isKept = () => findSegments().some((each) => each.id === segment);
+    expect(isKept()).toBe(segment >= 0);
+    server.removeRemains?.(dataOf(id));
+    expect(isKept()).toBe(false);
+    rmSync(dataOf(id), { recursive: true, force: true });
+  };
+  const engine = new (await DATABASES[name].engine())({ ports, linkPorts, password: TOKEN, primary: 0 });
+  const links = linkPorts.map(
+    (port, node) => new Link(port, () => (name === 'etcd' ? portsOf('PEER_PORT')[node] : ports[engine.source]) ?? 0),
+  );
+  const files = { stateFile: paths.stateFile, termFile: termFileOf(paths) };
+  const members = nodes.map(({ id, url }) => ({ id, url }));
+  const config = { engine: name, members, quorum: 1, lineage: 'l', ...files, epoch: 1, quorumTimeoutMs: 20_000 };
+  const gateway = new Gateway(config, engine, new Network(engine, links, { ids: IDS, delay: '0', seed: 1 }));
+  const log = openLog(() => 'gateway', 'silent');
+  const servers = createServers(gateway, TOKEN, log);
+  onTestFinished(async () => {
+    for (const each of servers) each.close().closeAllConnections();
+    for (const each of [...links, engine]) each.close();
+    await Promise.all(IDS.map(wipe));
+  });
+  await Promise.all(links.map((link) => link.open()));
+  await Promise.all(servers.map((each, node) => once(each.listen(nodes[node]?.port, '127.0.0.1'), 'listening')));
+  mkdirSync(paths.dataRoot, { recursive: true, mode: 0o700 });
+  await run(`${IDS}`);
+  await gateway.open(log);
+  const areLevel = async () => (await gateway.replicas(await gateway.standing(0))).every(({ is_up, link }) => is_up && link === 'stream');
+  await expect.poll(areLevel).toBe(true);
+  const verbs: Record<string, (id: string, rest: string) => Promise<unknown>> = {
+    start: run,
+    kill: (id) => signal(id, 'SIGKILL'),
+    pause: (id) => signal(id, 'SIGSTOP'),
+    resume: (id) => signal(id, 'SIGCONT'),
+    wipe,
+    purge: (ids) => requireRefill(state, paths, ids.split(',')).then(() => wipe(ids).then(() => run(ids))),
+    on: (id, text) => sendPast(name, ports[IDS.indexOf(id)] as number, text),
+  };
+  return { nodes, verbs };
+}
+
+/** Sends a command to a database itself. Only PostgreSQL's first value is returned. */
+async function sendPast(name: EngineName, port: number, text: string): Promise<unknown> {
+  const place = { host: '127.0.0.1', port };
+  if (name === 'postgres') {
+    const client = ownClient(port, TOKEN, 20_000);
+    await client.connect();
+    return (await client.query({ text, rowMode: 'array' }).finally(() => client.end())).rows[0]?.[0];
+  }
+  if (name === 'redis') {
+    const client = await createClient({ socket: place, password: TOKEN }).connect();
+    return void (await client.sendCommand(wordsOf(text)).finally(() => client.destroy()));
+  }
+  const login = { user: 'root', password: TOKEN, database: 'kvctl' };
+  const client = await Connection.open({ place, ...login, multipleStatements: true, timeoutMs: 20_000 });
+  return void (await client.query(text).finally(() => client.close()));
+}
+
+/** After a promotion it depends on the time which numbers PostgreSQL skips. A connection to a killed server may break or be refused. */
+const UNSTEADY = [
+  /(?<="2\.)\d+/g,
+  /(?<="version":"(?:PostgreSQL|MariaDB|etcd) )[\d.]+|(?:Redis|Valkey) \d[\d.]+/g,
+  /(?<=it does not \(|apply the log \()(?!nothing came).*(?=\): )|(?<=WRONGTYPE).*(?= \{)/g,
+];
+
+export async function expectGatewayPlay(name: EngineName, ctx: TestContext): Promise<void> {
+  requireEngine(ctx, name);
+  const { nodes, verbs } = await start(name);
+  await expectApiPlay(`test/databases/plays/${name}.txt`, { nodes, token: TOKEN, verbs, unsteady: UNSTEADY });
+  const statuses = await Promise.all(nodes.map(async (node) => (await fetch(`${node.url}/admin/quorum`, { headers: ADMIN })).status));
+  const { port, url } = nodes[statuses.indexOf(200)] as NodePlan;
+  // Requests on one connection take effect in their order.
+  const request = (method: string, body?: string) => requestText(method, '/kv/order', body, { Host: '127.0.0.1' });
+  const puts = Array.from({ length: 12 }, (_, value) => request('PUT', JSON.stringify({ value })));
+  const refused = [request('GET').replace('/kv', `${url}/kv`), requestText('GET', '/', '', { Host: 'a.b' })];
+  const others = [request('GET'), request('DELETE'), request('GET'), ...refused];
+  const connection = new RawConnection(port).send([...puts, ...others].join(''));
+  const answers = (await connection.first(puts.length + others.length).finally(() => connection.close())).slice(puts.length);
+  expect(answers.map(({ status }) => status)).toEqual([200, 200, 404, 400, 421]);
+  expect(answers[0]?.text).toContain('"value":11,');
+  expect(await (await fetch(`${url}/metrics`)).text()).toMatch(/^kvctl_writes_total.* 1\d$.*^kvctl_write_quorum \d$.*^kvctl_link_state/ms);
+}
