@@ -27,7 +27,7 @@ export async function main(args: readonly string[], verbs: Verbs): Promise<numbe
     command = chosen;
     describe(chosen);
     chosen.action(async () => {
-      context = await createContext(program, chosen, verb, interrupts);
+      context = await createContext(program, verb, interrupts);
       interrupts.isGraceful = verb.cleansUp ?? false;
       if (verb.cleansUp) keepModules();
       const options = verbOptions(program, chosen) as never;
@@ -79,10 +79,10 @@ async function printCandidates(words: readonly string[], verbs: Verbs): Promise<
 }
 
 /** output.ts is imported here and not above, because help does not need it and should be fast. */
-async function createContext(program: Command, chosen: Command, verb: Verb, interrupts: Interrupts): Promise<Context> {
+async function createContext(program: Command, verb: Verb, interrupts: Interrupts): Promise<Context> {
   const { Output } = await import('./output.ts');
   const globals = program.opts<GlobalOptions>();
-  const remote = await selectRemote(program, chosen, verb);
+  const remote = await selectRemote(program, verb);
   const named = globals.name === 'default' ? '' : ` -n ${globals.name}`;
   const cluster = remote === null ? named : ` --leader ${remote.url}`;
   const options = { format: globals.output, color: globals.color, isQuiet: globals.quiet ?? false, isWide: globals.wide ?? false, cluster };

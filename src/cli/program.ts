@@ -52,18 +52,10 @@ export function createProgram(verbs: Verbs): Command {
   return program;
 }
 
-/**
- * Returns the values of the verb's own options. If the program has an option of the same name, commander gives it the text; then the verb's
- * parser is applied here.
- */
+/** Returns the values of the verb's own options. If the program has an option of the same name, commander gives the value to the program. */
 export function verbOptions(program: Command, verb: Command): object {
-  const shared = verb.options.flatMap((option) => {
-    const name = option.attributeName();
-    if (program.getOptionValueSource(name) !== 'cli') return [];
-    const typed = program.getOptionValue(name) as string;
-    return [[name, option.parseArg === undefined ? typed : option.parseArg(typed, undefined)]];
-  });
-  return { ...verb.opts(), ...Object.fromEntries(shared) };
+  const shared = verb.options.map((option) => option.attributeName()).filter((name) => program.getOptionValueSource(name) === 'cli');
+  return { ...verb.opts(), ...Object.fromEntries(shared.map((name) => [name, program.getOptionValue(name)])) };
 }
 
 /** An empty KVCTL_NAME counts as not set. */

@@ -36,10 +36,9 @@ export function addRemoteOptions(program: Command): Command {
 
 /**
  * Returns the cluster elsewhere that options or variables name. Options take precedence over variables. Returns null for a cluster of this
- * machine, and for a verb with its own --leader. Throws `usage`, also if the verb does not support clusters elsewhere.
+ * machine. Throws `usage`, also if the verb does not support clusters elsewhere.
  */
-export async function selectRemote(program: Command, command: Command, verb: Verb): Promise<RemoteAddress | null> {
-  if (command.options.some((option) => option.attributeName() === 'leader')) return null;
+export async function selectRemote(program: Command, verb: Verb): Promise<RemoteAddress | null> {
   const { leader, tokenFile, nodeUrl = new Map() } = program.opts<RemoteOptions>();
   const isTyped = (name: string) => program.getOptionValueSource(name) === 'cli';
   const isNamed = ['cli', 'env'].includes(`${program.getOptionValueSource('name')}`);

@@ -1,7 +1,5 @@
-import { InvalidArgumentError, Option } from 'commander';
 import { afterEach, expect, test, vi } from 'vitest';
-import { createProgram, verbOptions } from '../../src/cli/program.ts';
-import { selectRemote } from '../../src/cli/remote-options.ts';
+import { createProgram } from '../../src/cli/program.ts';
 import { VERBS } from '../../src/commands.ts';
 import { expectGolden } from '../support/golden.ts';
 
@@ -40,37 +38,4 @@ test('every help page says how to start kvctl, and fits a terminal of 80 columns
   write.mockRestore();
   for (const verb of ['COMMAND', ...Object.keys(VERBS)]) expect(pages.join('')).toContain(`Usage: npx kvctl ${verb} [options]`);
   expect(pages.flatMap((page) => page.split('\n')).filter((line) => line.length > 80)).toEqual([]);
-});
-
-/** Parses words for the verb `ls`, to which this test gives an option --leader that takes `name=URL`. */
-function parsed(...words: string[]) {
-  const program = createProgram(VERBS);
-  const verb = program.commands.find((command) => command.name() === 'ls')!;
-  const leader = new Option('--leader <peer>').argParser((text) => {
-    if (!text.includes('=')) throw new InvalidArgumentError('expected name=URL');
-    return text.split('=');
-  });
-  verb
-    .addOption(leader)
-    .option('--follower <url>')
-    .action(() => {});
-  program.parse(['ls', ...words], { from: 'user' });
-  return { program, verb };
-}
-
-test('a verb with a --leader of its own gets what was typed, by its own parser, and talks to no cluster elsewhere', async () => {
-  const { program, verb } = parsed('--leader', 'l=http://127.0.0.1:8000', '--follower', 'x');
-  expect(verbOptions(program, verb)).toEqual({ leader: ['l', 'http://127.0.0.1:8000'], follower: 'x' });
-  expect(await selectRemote(program, verb, VERBS['get']!)).toBeNull();
-});
-
-test("its parser's mistakes are mistakes of the command line", () => {
-  const { program, verb } = parsed('--leader', 'http://127.0.0.1:8000');
-  expect(() => verbOptions(program, verb)).toThrow('expected name=URL');
-});
-
-test('what only a variable says is for the clusters of kvctl', () => {
-  vi.stubEnv('KVCTL_LEADER', 'http://127.0.0.1:8000');
-  const { program, verb } = parsed();
-  expect(verbOptions(program, verb)).toEqual({});
 });

@@ -1,15 +1,12 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Command } from 'commander';
-import { afterAll, afterEach, expect, test, vi } from 'vitest';
+import { afterEach, expect, test, vi } from 'vitest';
 import { createProgram } from '../../src/cli/program.ts';
 import { selectRemote } from '../../src/cli/remote-options.ts';
 import { VERBS } from '../../src/commands.ts';
+import { makeHome } from '../cluster/sandbox.ts';
 
 const LEADER = 'http://127.0.0.1:8000';
-const directory = mkdtempSync(join(tmpdir(), 'kvctl-token-'));
-afterAll(() => rmSync(directory, { recursive: true }));
 afterEach(() => vi.unstubAllEnvs());
 
 /** Returns the cluster that options and variables select for the verb. */
@@ -19,13 +16,7 @@ async function selectedFor(words: readonly string[], variables: Readonly<Record<
   // `ls` is used because it takes no arguments.
   program.commands.find((command) => command.name() === 'ls')?.action(() => {});
   program.parse(['ls', ...words], { from: 'user' });
-  return selectRemote(program, new Command(verb), VERBS[verb]!);
-}
-
-function tokenFile(content: string): string {
-  const file = join(directory, 'token');
-  writeFileSync(file, content);
-  return file;
+  return selectRemote(program, VERBS[verb]!);
 }
 
 test('the cluster is what stands on the command line, if a variable says otherwise', async () => {
@@ -34,7 +25,8 @@ test('the cluster is what stands on the command line, if a variable says otherwi
 });
 
 test("the token is the file's, if there is a variable too", async () => {
-  const file = tokenFile('token-of-the-file');
+  const file = join(makeHome(), 'token');
+  writeFileSync(file, 'token-of-the-file');
   expect(await selectedFor(['--leader', LEADER, '--token-file', file], { KVCTL_TOKEN: 'token-of-the-variable' })).toMatchObject({
     token: 'token-of-the-file',
   });
