@@ -26,7 +26,6 @@ const FIRST_GROUP = availableParallelism() + 2;
 const SIDE_BY_SIDE = 4;
 export const THOROUGH = [
   'test/grader/*-odds.test.ts',
-  'test/cli/report.test.ts',
   'test/bench/lab/programs.test.ts',
   'test/history/linearizability.test.ts',
   'test/bench/measure/{equal-runs,interval}.test.ts',
@@ -34,7 +33,7 @@ export const THOROUGH = [
   'test/databases/etcd.test.ts',
   'test/docs/pasted.test.ts',
   'test/io/incoming.test.ts',
-  'test/cli/{interrupts,loaded-files,progress}.test.ts',
+  'test/cli/{loaded-files,progress}.test.ts',
   'test/docker/image-parts.test.ts',
   'test/store/node/{addressed,metrics,quorum,replication-stream,requests,rolled-back,start,unread-answers}.test.ts',
   'test/pages/browser/layout.test.ts',

@@ -6,6 +6,7 @@ import { traitsOf } from '../databases/traits.ts';
 import { askUntil } from '../io/wait.ts';
 import { KvctlError } from '../lib/errors.ts';
 import { promotionOf } from '../lib/majority.ts';
+import type { StoreName } from '../store/api/store.ts';
 import type { ExperimentCluster } from './experiment-cluster.ts';
 import type { Run } from './run.ts';
 
@@ -19,7 +20,7 @@ const PROMOTE_MS = 10_000;
 const POLL_MS = 100;
 
 /** Says which of the two conditions of a safe promotion is not met. */
-function whyRefused({ nodes: { length: nodes }, store }: ExperimentCluster, down: number, quorum: number): string {
+export function whyRefused(nodes: number, store: StoreName, down: number, quorum: number): string {
   const needsMajority = traitsOf(store).successor !== 'any';
   const { majority, lossless_promotion_needs: needed } = promotionOf(quorum, nodes - 1, needsMajority);
   if (needsMajority && nodes - down < majority) return `it needs a majority, ${majority} of ${nodes} nodes, and ${nodes - down} are up`;
@@ -33,7 +34,7 @@ export async function perform({ cluster, injector, recorder, signal, nowMs }: St
   const hasWorked = ({ nodes }: Performed) => action.kind !== 'promote' || nodes.includes(cluster.leader.id) || signal.aborted;
   const performed = await askUntil(() => injector.perform(action), hasWorked, { withinMs: PROMOTE_MS, everyMs: POLL_MS });
   if (!hasWorked(performed)) {
-    const why = whyRefused(cluster, injector.unavailable.size, injector.quorum);
+    const why = whyRefused(cluster.nodes.length, cluster.store, injector.unavailable.size, injector.quorum);
     throw new KvctlError('not_ready', `expected ${describeAction(action)} to work, but it was refused for ${PROMOTE_MS / 1000} s: ${why}`);
   }
   const { detail, nodes, pairs } = performed;

@@ -4,7 +4,7 @@
  */
 import { closeSync, fsyncSync, mkdirSync, mkdtempSync, openSync, rmSync, writeSync } from 'node:fs';
 import { availableParallelism, cpus } from 'node:os';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { versionOf } from '../databases/programs.ts';
 import { readCpuQuota } from '../io/cpu-quota.ts';
 import { adviceOn } from '../io/file-error.ts';
@@ -67,7 +67,7 @@ export async function examine(home = stateHome()): Promise<DoctorCheck[]> {
     directory,
     ...disk,
     timers,
-    await checkPorts(),
+    judgePorts(DEFAULT_BASE_PORT, await busyPorts(DEFAULT_BASE_PORT, NODES)),
     await checkDocker(),
     ...(await checkSubmissions(home)),
     checkEngines(),
@@ -75,20 +75,19 @@ export async function examine(home = stateHome()): Promise<DoctorCheck[]> {
   ];
 }
 
-function checkNode(): DoctorCheck {
-  const oldest = oldestNode();
-  const isNew = isAtLeast(process.versions.node, oldest);
+export function checkNode(version = process.versions.node, oldest = oldestNode()): DoctorCheck {
+  const isNew = isAtLeast(version, oldest);
   return check(
     'node',
     isNew ? 'ok' : 'fail',
-    `Node.js ${process.version}`,
+    `Node.js v${version}`,
     isNew ? null : `install Node.js ${oldest} or newer`,
-    Number.parseInt(process.versions.node, 10),
+    Number.parseInt(version, 10),
   );
 }
 
-export function checkCores(ofMachine = cpus().length, quota = readCpuQuota()): DoctorCheck {
-  const available = Math.min(ofMachine, availableParallelism());
+export function checkCores(ofMachine = cpus().length, quota = readCpuQuota(), usable = availableParallelism()): DoctorCheck {
+  const available = Math.min(ofMachine, usable);
   const isLimited = quota !== null && quota.processors < ofMachine;
   const cores = isLimited ? Number(quota.processors.toPrecision(2)) : available;
   const limit = `the CPU limit of this container is ${cores} of ${count(ofMachine, 'core')},`;
@@ -101,9 +100,12 @@ export function checkCores(ofMachine = cpus().length, quota = readCpuQuota()): D
 }
 
 /** A soft limit does not matter, because Node raises it as far as it may. */
-function checkOpenFiles(): DoctorCheck {
+function mostOpenFiles(): number {
   const report = process.report.getReport() as { readonly userLimits?: { readonly open_files?: { readonly hard: number | string } } };
-  const hard = Number(report.userLimits?.open_files?.hard ?? Number.NaN);
+  return Number(report.userLimits?.open_files?.hard ?? Number.NaN);
+}
+
+export function checkOpenFiles(hard = mostOpenFiles()): DoctorCheck {
   // Without a number there is no limit, or none that is known.
   if (Number.isNaN(hard) || hard >= MIN_OPEN_FILES)
     return check('open files', 'ok', `a process may open ${Number.isNaN(hard) ? 'any number of' : hard} files`, null);
@@ -126,16 +128,17 @@ function checkDirectory(home: string): DoctorCheck {
 }
 
 function checkDisk(home: string): DoctorCheck {
-  const path = join(home, `.doctor-${process.pid}`);
-  let p50: number;
   try {
-    p50 = fsyncMs(path);
+    return judgeDisk(home, fsyncMs(join(home, `.doctor-${process.pid}`)));
   } catch (error) {
     return unwritable('disk', home, error);
   }
+}
+
+export function judgeDisk(home: string, p50: number): DoctorCheck {
   const isSlow = p50 > SLOW_FSYNC_MS;
   const advice = isSlow
-    ? `durable writes cannot be quicker: set KVCTL_HOME to a faster disk than that of ${dirname(path)}, or use --store memory`
+    ? `durable writes cannot be quicker: set KVCTL_HOME to a faster disk than that of ${home}, or use --store memory`
     : null;
   return check('disk', isSlow ? 'warn' : 'ok', `write and fsync of ${FSYNC_BYTES} bytes take ${formatMs(p50)} (median)`, advice, p50);
 }
@@ -164,15 +167,17 @@ async function checkTimers(): Promise<DoctorCheck> {
     await pause(TIMER_MS);
     late.push(performance.now() - start - TIMER_MS);
   }
-  const p90 = percentile(Float64Array.from(late).sort(), 90);
+  return judgeTimers(percentile(Float64Array.from(late).sort(), 90));
+}
+
+export function judgeTimers(p90: number): DoctorCheck {
   const isLate = p90 > LATE_TIMER_MS;
   const advice = isLate ? 'the machine is busy: close other programs, or measure with longer delays' : null;
   return check('timers', isLate ? 'warn' : 'ok', `a timer is ${formatMs(Math.max(0, p90))} late (9 of 10)`, advice, p90);
 }
 
-async function checkPorts(): Promise<DoctorCheck> {
-  const range = `${DEFAULT_BASE_PORT} to ${DEFAULT_BASE_PORT + NODES - 1}`;
-  const busy = await busyPorts(DEFAULT_BASE_PORT, NODES);
+export function judgePorts(first: number, busy: readonly number[]): DoctorCheck {
+  const range = `${first} to ${first + NODES - 1}`;
   if (busy.length === 0) return check('ports', 'ok', `ports ${range} are free`, null, 0);
   const owners = busy.map((port) => {
     const owner = ownerOf(port);

@@ -16,6 +16,7 @@ import {
 } from '../../src/bench/plan/command-plans.ts';
 import { executorOf, LAB_LOAD, type LoadOptions } from '../../src/bench/plan/load.ts';
 import { type ClusterView, type DurabilityStep, rowsOf } from '../../src/bench/plan/plan.ts';
+import { orUsage } from '../../src/cli/options.ts';
 import { type ClusterSpecInput, parseSpec } from '../../src/cluster/plan/spec.ts';
 import type { FaultKind } from '../../src/cluster/watch/action.ts';
 import type { FoundDatabase } from '../../src/databases/existing.ts';
@@ -89,14 +90,10 @@ test('commands.txt', async () => {
   });
 });
 
-const plannedDurability = (options: ClusterSpecInput = {}, quorums: readonly number[] | null = null, trials = 20) =>
-  planDurability({ spec: parseSpec({ name: 'lab', followers: 5, delay: '0-500', seed: 7, ...options }), quorums, trials });
-const durability = (...args: Parameters<typeof plannedDurability>) => {
-  const made = plannedDurability(...args);
-  if (!made.ok) throw new Error(made.message);
-  return made.value;
-};
-const stepsOf = (...args: Parameters<typeof plannedDurability>) => durability(...args).steps as readonly DurabilityStep[];
+function durability(options: ClusterSpecInput, quorums: readonly number[], trials = 20) {
+  return orUsage(planDurability({ spec: parseSpec({ name: 'lab', delay: '0-500', seed: 7, ...options }), quorums, trials }));
+}
+const stepsOf = (...args: Parameters<typeof durability>) => durability(...args).steps as readonly DurabilityStep[];
 
 test('each trial alone has its twin, with the same delays and the same follower; other trials and other quorums have draws of their own', () => {
   const steps = stepsOf({}, [0, 1, 5]);

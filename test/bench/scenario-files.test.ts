@@ -26,16 +26,9 @@ test('the scenarios that come with kvctl are its YAML files, sorted, each under 
   for (const name of scenarioNames()) expect((await readScenario(name)).scenario.name).toBe(name);
 });
 
-describe('a scenario is found', () => {
-  test.each([
-    ['by the name of one that comes with kvctl', 'quick', 'quick'],
-    ['by the path of a file', MINE, 'mine'],
-    ['by a relative path', relative(process.cwd(), MINE), 'mine'],
-    ['by a path whose file has no ending', join(home.path, 'no-ending'), 'mine'],
-    ['in JSON', join(home.path, 'mine.json'), 'mine'],
-  ])('%s', async (_name, given, name) => {
-    expect((await readScenario(given)).scenario.name).toBe(name);
-  });
+test('a scenario is found by a path, also a relative one, without an ending, or of JSON', async () => {
+  for (const path of [MINE, relative(process.cwd(), MINE), join(home.path, 'no-ending'), join(home.path, 'mine.json')])
+    expect((await readScenario(path)).scenario.name).toBe('mine');
 });
 
 describe('an invalid scenario is refused', () => {

@@ -24,19 +24,10 @@ describe('check-history', () => {
     expect(readFileSync(page, 'utf8')).toBe(old);
   });
 
-  test('reads a JSON array as it reads a line for each event, and says what else begins with [', async () => {
-    const lines = readFileSync(testdata('late-write-bad'), 'utf8').trim().split('\n');
-    writeFileSync(there('list.json'), `\n [${lines.join(',\n')}]`);
-    const [asList, asLines] = [
-      await runHere(home, ['check-history', there('list.json')]),
-      await runHere(home, ['check-history', testdata('late-write-bad')]),
-    ];
-    expect(asList).toMatchObject({ exitCode: 3, stdout: asLines.stdout });
-    writeFileSync(there('cut.json'), `[${lines[0]}`);
-    expect(await runHere(home, ['check-history', there('cut.json')])).toMatchObject({
-      exitCode: 2,
-      stderr: expect.stringMatching(/expected a JSON array of events.*\[: \w/),
-    });
+  test('reads a JSON array as it reads a line for each event', async () => {
+    writeFileSync(there('list.json'), `\n [${readFileSync(testdata('late-write-bad'), 'utf8').trim().replaceAll('\n', ',\n')}]`);
+    const { stdout } = await runHere(home, ['check-history', testdata('late-write-bad')]);
+    expect(await runHere(home, ['check-history', there('list.json')])).toMatchObject({ exitCode: 3, stdout });
   });
 
   test('of the sample history finds what docs/histories.md shows of it', async () => {

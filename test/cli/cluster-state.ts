@@ -1,30 +1,44 @@
-/** Writes a state file like that of `up`, for tests that do not need running nodes. */
+/** Writes a state file like that of `up`, for clusters that do not run, and for nodes in this process. */
 import { clusterPaths } from '../../src/cluster/home.ts';
-import { type ClusterState, writeState } from '../../src/cluster/state.ts';
-import { thisMachine } from '../../src/io/process.ts';
+import { planCluster } from '../../src/cluster/plan/cluster-plan.ts';
+import { type ClusterSpecInput, parseSpec } from '../../src/cluster/plan/spec.ts';
+import { stoppedNodes } from '../../src/cluster/prepare.ts';
+import { type ClusterState, loadState, withProcess, writeState } from '../../src/cluster/state.ts';
+import { thisMachine, thisProcess } from '../../src/io/process.ts';
+import { TOKEN } from '../support/real-node.ts';
 
-export function writeClusterState(home: string, name: string, ids: readonly string[], url = 'http://127.0.0.1:1'): void {
+export function writeClusterState(home: string, name: string, ids: readonly string[], more: ClusterSpecInput = {}): void {
   const paths = clusterPaths(name, home);
-  const node = (id: string, index: number): ClusterState['nodes'][number] => ({
-    id,
-    role: index === 0 ? 'leader' : 'follower',
-    url,
-    port: Number(new URL(url).port),
-    pid: null,
-    start_time: null,
-    data_dir: null,
-    log: `${paths.logRoot}/${id}.log`,
-  });
+  const spec = parseSpec({ name, followers: ids.length - 1, quorum: 0, delay: '0', store: 'memory', ...more });
+  const plan = planCluster(spec, 1, paths, TOKEN);
+  const nodes = stoppedNodes(plan).map((node) => ({ ...node, port: 1, url: 'http://127.0.0.1:1' }));
+  const times = { created_at: '2026-01-01T00:00:00.000Z', born_at: '2026-01-01T00:00:01.000Z' };
+  const { target } = spec;
   writeState(paths, {
     schema_version: 1,
     name,
-    target: 'local',
-    token: 'secret',
+    target,
+    token: TOKEN,
     machine: thisMachine(),
-    spec: { name, followers: ids.length - 1, quorum: 0, delay: '0', store: 'memory', port: null, seed: 1, target: 'local', settings: {} },
-    data_root: paths.dataRoot,
-    nodes: ids.map(node),
-    created_at: '2026-01-01T00:00:00.000Z',
-    born_at: '2026-01-01T00:00:01.000Z',
+    spec,
+    data_root: plan.data_root,
+    nodes,
+    ...times,
   });
+}
+
+export function changeClusterState(home: string, change: (state: ClusterState) => Partial<ClusterState>, name = 'default'): void {
+  const state = loadState(name, home);
+  writeState(clusterPaths(name, home), { ...state, ...change(state) });
+}
+
+/** Writes the state of servers in this process. No command may kill, restart or stop them, because it would signal the test. */
+export function writeStateOfServers(home: string, urls: readonly string[], more: ClusterSpecInput): void {
+  writeClusterState(home, 'default', urls, more);
+  const placeOf = (url = '') => ({ url, port: Number(new URL(url).port), ...thisProcess() });
+  changeClusterState(home, ({ nodes }) => ({ nodes: nodes.map((node, index) => ({ ...node, ...placeOf(urls[index]) })) }));
+}
+
+export function noteRunning(home: string, id: string, isRunning: boolean): void {
+  changeClusterState(home, (state) => withProcess(state, id, isRunning ? thisProcess() : null));
 }

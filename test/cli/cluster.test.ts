@@ -4,21 +4,22 @@
  */
 import { writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import type { BenchResult } from '../../src/bench/measure/result.ts';
 import { clusterPaths } from '../../src/cluster/home.ts';
 import { loadState } from '../../src/cluster/state.ts';
 import { findProcess } from '../../src/io/process.ts';
 import { freePorts } from '../cluster/sandbox.ts';
 import { homeOfTest } from '../e2e/home-per-test.ts';
-import { expectCliPlay } from '../support/cli-play.ts';
-import { runHere } from './here.ts';
+import { benchWith, rowText, watch } from './experiment/watched.ts';
+import { expectStory, placesOf } from './story.ts';
 
-test('a cluster from `up` to `down`, also without its state file (failure 213)', { timeout: 120_000 }, async () => {
+/** Versions, and how a replica was compared, which depends on how far it was at that moment. */
+const varies = /(?<=version |is at |"version": ?"| {2})\d+\.\d+(?="|$|[,:; ])|(?<=^n\d +match +)(digest|rows {2})/gm;
+
+test('a cluster from `up` to `down`, without Docker, and also without its state file (failure 213)', { timeout: 120_000 }, async () => {
   const home = homeOfTest();
-  const port = await freePorts(3);
-  const urls = Array.from({ length: 3 }, (_, index) => [`http://n${index + 1}`, `http://127.0.0.1:${port + index}`]);
-  const places = { ...Object.fromEntries(urls), PORTS: `${port}-${port + 2}`, PORT: `${port}` };
-  const play = (name: string) => expectCliPlay(`test/cli/plays/${name}.txt`, home, places);
+  const places = placesOf(await freePorts(3));
+  const env = { PATH: process.platform === 'linux' ? home.path : `${process.env['PATH']}` };
+  const play = (name: string) => expectStory(`test/cli/plays/${name}.txt`, { home, places, varies, env });
 
   await play('up');
   const { stateFile } = clusterPaths('default', home.path);
@@ -27,13 +28,12 @@ test('a cluster from `up` to `down`, also without its state file (failure 213)',
   const pids = loadState('default', home.path).nodes.flatMap(({ pid }) => pid ?? []);
   expect(pids).toHaveLength(3);
   await play('data');
-  const bench = await runHere(home, ['bench', '--quorums', '1,2', '--delay', '5-10', '--writes', '20', '-o', 'json']);
-  // Exit code 5 means that the machine was too busy for reliable latencies. The writes and replicas must be right anyway.
-  expect([0, 5], bench.stderr).toContain(bench.exitCode);
-  const { results, parity } = JSON.parse(bench.stdout) as BenchResult;
-  expect(results).toMatchObject([1, 2].map((quorum) => ({ quorum, successes: 20, fails: 0 })));
-  for (const { median_latency_ms } of results) expect(median_latency_ms).toBeGreaterThanOrEqual(5);
-  expect(parity.map(({ status }) => status)).toEqual(['match', 'match']);
+  const { result } = await watch(home, benchWith('--quorums 1,2 --delay 5-10 --writes 20'.split(' ')));
+  const rows = result.sweeps.flatMap(({ results }) => results);
+  for (const row of rows)
+    expect(rowText(row)).toMatch(/20 of 20 writes, 0 dropped, no reads, 40 acks, 0 missing, 2 sound, 0 wrong, 0 away$/);
+  // No follower receives a write before its delay is over.
+  expect(rows.map(({ median_latency_ms: median }) => Number(median) >= 5)).toEqual([true, true]);
   await play('faults');
   await play('down');
   expect(pids.filter((pid) => findProcess(pid) !== null)).toEqual([]);

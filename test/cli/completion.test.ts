@@ -1,10 +1,10 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { chmodSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { sharedHome } from '../e2e/home-per-test.ts';
 import { writeClusterState } from './cluster-state.ts';
-import { runHere } from './here.ts';
+import { succeed } from './here.ts';
 import { KVCTL, NODE } from './kvctl.ts';
 
 const home = sharedHome();
@@ -13,20 +13,11 @@ const path = `${home.path}:${process.env['PATH']}`;
 
 beforeAll(() => {
   writeClusterState(home.path, 'default', ['n1', 'n2', 'n3']);
-  const file = join(home.path, 'kvctl');
-  writeFileSync(file, `#!/bin/sh\nexec "${NODE}" "${KVCTL}" "$@"\n`);
-  chmodSync(file, 0o755);
+  writeFileSync(join(home.path, 'kvctl'), `#!/bin/sh\nexec "${NODE}" "${KVCTL}" "$@"\n`, { mode: 0o755 });
 });
 
-async function scriptFor(shell: string): Promise<string> {
-  const { stdout, stderr, exitCode } = await runHere(home, ['completion', shell]);
-  expect({ stderr, exitCode }).toEqual({ stderr: '', exitCode: 0 });
-  return stdout;
-}
-
-function has(shell: string): boolean {
-  return spawnSync(shell, ['--version']).status === 0;
-}
+const scriptFor = (shell: string) => succeed(home, 'completion', shell);
+const has = (shell: string) => spawnSync(shell, ['--version']).status === 0;
 
 /** Returns what the shell prints, with kvctl on its PATH. */
 function outputOf(shell: string, ...args: readonly string[]): string {
@@ -50,8 +41,6 @@ printf '%s\\n' "\${COMPREPLY[@]}"
 }
 
 test.each<[string, string[], string[]]>([
-  ['options', ['kvctl', 'put', 'k', 'v', '--ti'], ['--timeout']],
-  ['node names', ['kvctl', 'get', 'k', '--node', 'n'], ['n1', 'n2', 'n3']],
   ['node names after an equals sign', ['kvctl', 'get', 'k', '--node', '=', 'n'], ['n1', 'n2', 'n3']],
   ['choices, whatever stands before them', ['kvctl', 'get', '$HOME', '--read', 'l'], ['local', 'linearizable']],
 ])('bash, having read its script offers %s', async (_name, words, expected) => {

@@ -1,6 +1,5 @@
 /** Commands and clients that read and write data, on nodes in this process. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { ParityRow } from '../../src/cluster/watch/parity-schema.ts';
 import type { KvctlError } from '../../src/lib/errors.ts';
 import { KvClient } from '../../src/store/client/kv-client.ts';
 import { sharedHome } from '../e2e/home-per-test.ts';
@@ -56,14 +55,8 @@ test('list gives all keys of a prefix, over as many pages as it takes, or some, 
   expect(some.stderr).toBe(`there are more keys: \`kvctl list --leader ${leader} page/ --limit 2 --after page/2\`\n`);
 });
 
-test('parity takes lag for no fault when it looks once, and for a violation when it waited in vain', async () => {
-  expect(await kvctl('parity', '--wait', '20s')).toMatchObject({ exitCode: 0 });
-  // n3 gets every write ten minutes late.
-  await client.setNetwork(leader, { nodes: { n3: { delay: '600000' } } });
-  const { version } = await client.put(leader, 'late', '1');
-  const once = await kvctl('parity', '-o', 'json');
-  const reasons = [{ key: 'late', reason: 'lag' as const, leader: version, replica: null }];
-  const rows: Partial<ParityRow>[] = [{ status: 'match' }, { status: 'lag', missing: 1, keys: ['late'], compared_by: 'rows', reasons }];
-  expect([once.exitCode, JSON.parse(once.stdout).parity]).toMatchObject([0, rows]);
-  expect(await kvctl('parity', '--wait', '300ms')).toMatchObject({ exitCode: 3 });
+test('put --from writes what list -o ndjson prints, and the last value of a key wins', async () => {
+  const stdin = Array.from({ length: 150 }, (_, i) => `{"key":"many/${i % 3}","value":${i},"version":"1.1"}\n`).join('');
+  expect((await runHere(home, ['put', '--from', '-', '--leader', leader], { stdin })).stdout).toMatch(/^150 keys written/);
+  expect((await client.list(leader, { prefix: 'many/' })).items.map(({ value }) => value)).toEqual([147, 148, 149]);
 });

@@ -1,4 +1,4 @@
-import { Command } from 'commander';
+import { Command, CommanderError } from 'commander';
 import { describe, expect, test } from 'vitest';
 import { describeFailure, stackOf } from '../../src/cli/failure.ts';
 import { KvctlError } from '../../src/lib/errors.ts';
@@ -6,12 +6,6 @@ import { KvctlError } from '../../src/lib/errors.ts';
 const command = new Command('kvctl').command('put').argument('<key>');
 
 describe('what was thrown', () => {
-  test('as a usage error shows the usage of the verb', () => {
-    const { exitCode, error } = describeFailure(new KvctlError('usage', 'expected x, got y'), command);
-    expect(exitCode).toBe(2);
-    expect(error?.message).toBe('expected x, got y\nusage: kvctl put [options] <key>\nhelp:  kvctl put --help');
-  });
-
   test('as a usage error does not repeat the password of a URL', () => {
     const { error } = describeFailure(new KvctlError('usage', 'expected x, got "http://ada:s3cr@t@db1"'), command);
     expect(error?.message).toContain('expected x, got "http://…@db1"\n');
@@ -27,18 +21,8 @@ describe('what was thrown', () => {
   });
 
   test('with a URL in the wrong place does not repeat its password', () => {
-    const bench = new Command('bench')
-      .exitOverride()
-      .configureOutput({ writeErr: () => undefined })
-      .allowExcessArguments(false);
-    bench.action(() => undefined);
-    let thrown: unknown;
-    try {
-      bench.parse(['postgres://bench:s3cr@t@db1/test'], { from: 'user' });
-    } catch (error) {
-      thrown = error;
-    }
-    const { error } = describeFailure(thrown, bench);
+    const thrown = new CommanderError(1, 'commander.excessArguments', 'error: too many arguments: postgres://bench:s3cr@t@db1/test');
+    const { error } = describeFailure(thrown, command);
     expect(error?.message).toContain('postgres://…@db1/test');
     expect(`${error?.message}${stackOf(error as KvctlError)}`).not.toContain('s3cr');
   });

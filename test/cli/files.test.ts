@@ -1,5 +1,5 @@
 /** Commands that work with files, as plays: saved runs, keys to write, and clusters that do not run. One cluster runs, in this process. */
-import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { packageRoot } from '#entry';
@@ -14,6 +14,7 @@ import { TOKEN } from '../support/real-node.ts';
 import { writeClusterState } from './cluster-state.ts';
 import { runHere } from './here.ts';
 import { Home } from './kvctl.ts';
+import { expectStory } from './story.ts';
 
 test('runs.txt', { timeout: 120_000 }, async () => {
   using home = new Home();
@@ -27,7 +28,8 @@ test('runs.txt', { timeout: 120_000 }, async () => {
   await writeRunFolder(join(home.path, 'busy'), makeBenchRun({ ...lab, busy: { generator: 0.95 } }));
   // A browser that opens pages. One that fails is noticed only if it does so soon.
   for (const opener of ['xdg-open', 'open']) writeFileSync(join(home.path, opener), '#!/bin/sh\nexit 0\n', { mode: 0o755 });
-  await expectCliPlay('test/cli/plays/runs.txt', home);
+  await expectStory('test/cli/plays/runs.txt', { home });
+  expect(readdirSync(join(home.path, 'drawn'))).toEqual(['charts', 'report.html', 'requests.csv', 'summary.csv', 'summary.md']);
 });
 
 const FILES = {

@@ -76,23 +76,13 @@ test('a document, and CSV in a file, hold what the server said', async () => {
 });
 
 /** Runs the command on a terminal, and returns what that would show. Skips the test where there is no such terminal. */
-async function onTerminal(context: TestContext, command: string, url: string, columns = 300): Promise<string> {
+async function onTerminal(context: TestContext, command: string, url: string): Promise<string> {
   const hasTerminal = spawnSync(TERMINAL, ['--version'], { encoding: 'utf8' }).stdout?.includes('util-linux') ?? false;
   if (!hasTerminal) context.skip('needs script of util-linux for a terminal');
   const { CI, ...env } = home.env({ KVCTL_LEADER: url, TERM: 'xterm' });
-  const shell = `stty cols ${columns} rows 24; "${NODE}" "${KVCTL}" ${command}`;
+  const shell = `stty cols 300 rows 24; "${NODE}" "${KVCTL}" ${command}`;
   return (await finished(spawn(TERMINAL, ['-qec', shell, '/dev/null'], { env }))).stdout;
 }
-
-test('a long key and a long value do not break the table of `list` on a terminal, and are whole in a pipe', async (context) => {
-  const item = { key: 'k'.repeat(300), value: 'v'.repeat(300), version: '1.12345' };
-  const { url } = await leader((_request, response) => answerJson(response, 200, { items: [item], next: null }));
-  const lines = (await onTerminal(context, 'list', url, 80)).trimEnd().split('\r\n');
-  expect(lines).toEqual([expect.stringContaining('key'), expect.stringMatching(/^k+… {2}"v+… {2}1\.12345$/)]);
-  expect(lines[1]?.length).toBeLessThanOrEqual(80);
-  const { stdout } = await runHere(home, ['list'], { env: { KVCTL_LEADER: url } });
-  expect(stdout).toContain(`${item.key}  "${item.value}"  ${item.version}`);
-});
 
 test('a value goes into a pipe as it is, and made visible to a terminal, as do the titles of its live steps', async (context) => {
   const { url } = await leader((request, response) =>
@@ -101,7 +91,8 @@ test('a value goes into a pipe as it is, and made visible to a terminal, as do t
       : refuses(request, response),
   );
   expect((await runHere(home, ['get', 'k'], { env: { KVCTL_LEADER: url } })).stdout).toBe(`a\r\n\t${HOSTILE}\n`);
-  expect(await onTerminal(context, 'get k', url)).toBe(`a\\r\r\n\t${SHOWN}\r\nversion 1.1\r\n`);
+  const terminal = { columns: 300, rows: 24 };
+  expect((await runHere(home, ['get', 'k'], { env: { KVCTL_LEADER: url }, terminal })).stdout).toBe(`a\\r\n\t${SHOWN}\n`);
   const steps = await onTerminal(context, 'promote leader', url);
   expect(steps).toContain(`promoting ${SHOWN}`);
   for (const code of ['\u001b]', '\u0007', '\u001b[2J']) expect(steps).not.toContain(code);

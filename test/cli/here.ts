@@ -3,6 +3,7 @@
  * nor a signal is tested, and nothing else runs in the test meanwhile: the environment and the output of this process are exchanged. Paths must be absolute.
  */
 import type { EventEmitter } from 'node:events';
+import { Readable } from 'node:stream';
 import { expect, vi } from 'vitest';
 import { main } from '../../src/commands.ts';
 import type { Home, Ran } from './kvctl.ts';
@@ -12,17 +13,24 @@ export interface RanHere extends Ran {
   readonly marked: string;
 }
 
-export async function runHere(
-  home: Home,
-  words: readonly string[],
-  { env = {} }: { readonly env?: Readonly<Record<string, string>> } = {},
-): Promise<RanHere> {
+interface HereOptions {
+  readonly env?: Readonly<Record<string, string>>;
+  readonly stdin?: string | undefined;
+  /** Makes stdout a terminal of this size. */
+  readonly terminal?: { readonly columns: number; readonly rows: number } | undefined;
+  /** The reader of stdout goes away after this many lines, as `head` does. */
+  readonly lines?: number | undefined;
+}
+
+export async function runHere(home: Home, words: readonly string[], options: HereOptions = {}): Promise<RanHere> {
+  const { env = {}, stdin, terminal, lines = Number.POSITIVE_INFINITY } = options;
   const said = { stdout: '', stderr: '', marked: '' };
   const streams = ['stdout', 'stderr'] as const;
   const spies: { mockRestore(): void }[] = streams.map((name) =>
     vi.spyOn(process[name], 'write').mockImplementation((chunk: string | Uint8Array, ...rest: unknown[]) => {
       said[name] += `${chunk}`;
       said.marked += name === 'stdout' ? `${chunk}` : `${chunk}`.replace(/^(?=.)/gm, '! ');
+      if (said.stdout.split('\n').length > lines) process.stdout.emit('error', { code: 'EPIPE' });
       const done = rest.at(-1);
       if (typeof done === 'function') done();
       return true;
@@ -37,6 +45,9 @@ export async function runHere(
   process.env = home.env(env);
   // The directory itself cannot be changed in the threads of `npm run test:mutants`.
   spies.push(vi.spyOn(process, 'cwd').mockReturnValue(home.path));
+  if (stdin !== undefined) spies.push(vi.spyOn(process, 'stdin', 'get').mockReturnValue(Readable.from([Buffer.from(stdin)]) as never));
+  const { isTTY, columns, rows } = process.stdout;
+  if (terminal !== undefined) Object.assign(process.stdout, { isTTY: true, ...terminal });
   try {
     return { exitCode: await main(words), signal: null, ...said };
   } finally {
@@ -44,6 +55,7 @@ export async function runHere(
     for (const [index, [emitter, name]] of listened.entries())
       for (const added of emitter.listeners(name)) if (!before[index]?.includes(added)) emitter.off(name, added as () => void);
     process.env = environment;
+    Object.assign(process.stdout, { isTTY, columns, rows });
   }
 }
 

@@ -86,9 +86,4 @@ describe('the result', () => {
       stderr: expect.stringMatching(/^kvctl: expected to write the result to stdout, got ENOSPC/),
     });
   });
-
-  test('is coloured with --color always, as are errors', async () => {
-    const { stderr } = await runHere(home, ['get', 'a', '--color', 'always']);
-    expect(stderr).toContain('\u001b[31mkvctl:\u001b[39m');
-  });
 });

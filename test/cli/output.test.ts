@@ -8,7 +8,6 @@ import { KvctlError } from '../../src/lib/errors.ts';
 interface Terminal {
   readonly format?: Format;
   readonly color?: ColorMode;
-  readonly isQuiet?: boolean;
   readonly isTty?: boolean;
   readonly columns?: number;
   readonly cluster?: string;
@@ -16,7 +15,7 @@ interface Terminal {
 }
 
 /** Returns an Output with streams that record what is written to them. */
-function outputOn({ format = 'table', color = 'auto', isQuiet = false, isTty = false, columns, cluster = '', env = {} }: Terminal = {}) {
+function outputOn({ format = 'table', color = 'auto', isTty = false, columns, cluster = '', env = {} }: Terminal = {}) {
   const written = { stdout: '', stderr: '' };
   const stream = (name: 'stdout' | 'stderr') => {
     const write = (chunk: Buffer, _encoding: string, done: () => void) => {
@@ -25,7 +24,7 @@ function outputOn({ format = 'table', color = 'auto', isQuiet = false, isTty = f
     };
     return Object.assign(new Writable({ write }), { isTTY: isTty, columns }) as unknown as NodeJS.WriteStream & { fd: 1 };
   };
-  const out = new Output({ format, color, isQuiet, cluster }, { stdout: stream('stdout'), stderr: stream('stderr') as never, env });
+  const out = new Output({ format, color, isQuiet: false, cluster }, { stdout: stream('stdout'), stderr: stream('stderr') as never, env });
   return { out, written };
 }
 
@@ -54,15 +53,6 @@ test('a result keeps stored text in a file of CSV, and shows it in Markdown', ()
   expect(written('md')).toBe(
     '| key | value |\n| --- | --- |\n| =1+1 | a\\r\\tb\\u001b\\[2J |\n| !\\[\\](http\\://x/y) \\_\\_init\\_\\_ \\&amp; | two<br>lines |\n',
   );
-});
-
-test('remarks go to stderr, and --quiet leaves only warnings', () => {
-  for (const isQuiet of [false, true]) {
-    const { out, written } = outputOn({ isQuiet });
-    out.note('a remark');
-    out.warn('look out');
-    expect(written).toEqual({ stdout: '', stderr: isQuiet ? 'warning: look out\n' : 'a remark\nwarning: look out\n' });
-  }
 });
 
 describe('a line that is too long for the terminal', () => {

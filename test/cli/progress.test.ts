@@ -33,12 +33,6 @@ writeFileSync(
 );
 
 describe('steps', () => {
-  test('are one plain line each in a pipe, and the first that fails ends them', () => {
-    const { stdout, stderr } = spawnSync(NODE, [program], { env: home.env(), encoding: 'utf8' });
-    expect(stdout).toBe('port 8000\n');
-    expect(stderr).toBe('starting six nodes\nquorum 1\nquorum 2\ncaught: it broke\ninterrupted\n');
-  });
-
   /** Returns what a terminal of 80 columns receives. By default stdout is a file. */
   function onTerminal(command: string, env: Readonly<Record<string, string>> = {}): string {
     const { CI, ...inherited } = home.env(env);

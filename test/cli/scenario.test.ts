@@ -1,10 +1,11 @@
 /** `kvctl run` within the test process, on nodes that are processes: each kind of step, what is found of it, and the same again from the run's files. */
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { RunResult } from '../../src/bench/measure/result.ts';
 import { listNames } from '../../src/cluster/state.ts';
 import { homeOfTest } from '../e2e/home-per-test.ts';
+import { rowText } from './experiment/watched.ts';
 import { runHere } from './here.ts';
 
 /** Each step with what it finds. */
@@ -41,9 +42,7 @@ const SCENARIO = `name: mine
 cluster: { followers: 2, quorum: 1, store: memory, network: { delay: 5-20 }, settings: { FAULT_INJECTION: "on" } }
 accept_inconclusive: true
 steps:
-${Object.keys(STEPS)
-  .map((step) => `  - ${step}\n`)
-  .join('')}
+  - ${Object.keys(STEPS).join('\n  - ')}
 expect:
   crash: [n==1, gap>0]
   late after=0ms: [gap<=1]
@@ -53,7 +52,7 @@ test('a run shows its marks, rows and unmet expectations, and its raw data give 
   const home = homeOfTest();
   const [file, folder] = [join(home.path, 'mine.yaml'), join(home.path, 'run')];
   writeFileSync(file, SCENARIO);
-  const ran = await runHere(home, ['run', file, '--out', folder, '-o', 'json'], { env: { KVCTL_WARM_UP_WRITES: '1' } });
+  const ran = await runHere(home, ['run', file, '--out', folder, '--no-report', '-o', 'json'], { env: { KVCTL_WARM_UP_WRITES: '1' } });
   expect(ran.exitCode, ran.stderr).toBe(99);
   expect(ran.stderr).toMatch(/get: expected value==2, got 1/);
   expect(ran.stderr).toMatch(/crash: expected n==1, got 30/);
@@ -70,10 +69,13 @@ test('a run shows its marks, rows and unmet expectations, and its raw data give 
   );
   expect(steps).toEqual(Object.values(STEPS).flat());
   expect(ran.stderr).toContain('starting 3 nodes\nput a=1 at leader\nget a at leader\n');
-  expect(result.sweeps.map(({ name, results }) => [name, results.length])).toEqual([
-    ['crash', 1],
-    ['sweep', 2],
-  ]);
+  expect(result.sweeps.flatMap(({ results }) => results.map((row) => rowText(row, row.row !== 'crash')))).toMatchInlineSnapshot(`
+    [
+      "crash: quorum 1, delay 1, model none, led by n1, lost 0",
+      "sweep delay=1: quorum 1, delay 1, model 1.0, floor 1.0, 5 of 5 writes, 0 dropped, no reads, 10 acks, 0 missing, 2 sound, 0 wrong, 0 away",
+      "sweep delay=2-8: quorum 1, delay 2-8, model 4.0, floor 3.0, 5 of 5 writes, 0 dropped, no reads, 10 acks, 0 missing, 2 sound, 0 wrong, 0 away",
+    ]
+  `);
   // Stale reads are measured at the followers that are up.
   expect(result.stale_reads.map(({ points }) => points.length)).toEqual([2]);
   expect(JSON.stringify(result.stale_reads)).not.toContain('n3');
@@ -81,12 +83,10 @@ test('a run shows its marks, rows and unmet expectations, and its raw data give 
   expect(JSON.parse(readFileSync(join(folder, 'outcome.json'), 'utf8'))).toMatchObject({ ending: 'complete', exit_code: 99 });
   expect(listNames(home.path)).toEqual([]);
 
-  rmSync(join(folder, 'report.html'));
-  rmSync(join(folder, 'charts'), { recursive: true });
   const again = await runHere(home, ['report', folder, '-o', 'json']);
   // There is not even a warning that figures differ: all of them are the same, also in the row with the crash.
   expect([again.exitCode, again.stderr]).toEqual([0, '']);
-  expect(JSON.parse(again.stdout)).toEqual(result);
+  expect(JSON.parse(again.stdout, (name, value) => (name === 'plot' ? null : value))).toEqual(result);
   const charts = ['time', 'overview', 'crash-latency-distribution', 'late-stale-reads'].map((name) => `${name}.png`);
   expect(readdirSync(join(folder, 'charts'))).toEqual(expect.arrayContaining(charts));
 });

@@ -3,45 +3,22 @@ import { Command } from 'commander';
 import { expect, test } from 'vitest';
 import * as bench from '../../src/cli/commands/bench.ts';
 import * as run from '../../src/cli/commands/run.ts';
-import type { Context } from '../../src/cli/context.ts';
 import { programOf } from '../../src/cli/experiment/lab.ts';
-import { Output } from '../../src/cli/output.ts';
-import { recorder } from '../support/recorder.ts';
+import { sharedHome } from '../e2e/home-per-test.ts';
+import { expectPlay } from '../support/play.ts';
+import { watchedContext } from './experiment/watched.ts';
+import { succeed } from './here.ts';
 
-type BenchOptions = Parameters<typeof bench.run>[1];
-
-/** Returns a context that keeps what is printed. */
-function contextOf(): { readonly context: Context; readonly printed: () => string } {
-  const { told, stream } = recorder();
-  const out = new Output({ format: 'table', color: 'never', isQuiet: true }, { stdout: stream, stderr: stream, env: {} } as never);
-  const context = {
-    clusterName: 'none',
-    remote: null,
-    out,
-    signal: new AbortController().signal,
-    setInterruptMessage() {},
-    stdin: process.stdin,
-  };
-  return { context, printed: () => told.text };
-}
-
-/** Parses the words as the command line does. */
-function parsed<T>({ describe }: { readonly describe: (command: Command) => void }, words: readonly string[]): T {
-  const command = new Command().exitOverride();
-  describe(command);
-  return command.parse(words, { from: 'user' }).opts() as T;
-}
+const home = sharedHome();
 
 /** Returns all that the words ask `bench` for, as text, or why they are refused. */
 async function askedOfBench(words: readonly string[]): Promise<string> {
-  const { context } = contextOf();
+  const context = { ...watchedContext().context, clusterName: 'none' };
+  const command = new Command().exitOverride();
+  bench.describe(command);
   try {
-    const options = parsed<BenchOptions>(bench, words);
-    const program = programOf(
-      context,
-      options,
-      words.find((word) => word === DIRECTORY),
-    );
+    const options = command.parse(words, { from: 'user' }).opts<Parameters<typeof bench.run>[1]>();
+    const program = programOf(context, options, command.args[0]);
     if (program !== null) return JSON.stringify(bench.labOptions(options));
     if (options.database !== undefined) return JSON.stringify(bench.databaseOptions(context, options, options.database));
     const { open: _, ...measurement } = await bench.measurementOf(context, options);
@@ -50,8 +27,6 @@ async function askedOfBench(words: readonly string[]): Promise<string> {
     return `refused: ${(error as Error).message}`;
   }
 }
-
-const DIRECTORY = 'my-lab';
 
 /** A value for each option, which is not its default. */
 const OF_BENCH: Readonly<Record<string, readonly string[]>> = {
@@ -99,39 +74,27 @@ test('the table has every option of bench', () => {
   expect(Object.keys(OF_BENCH).sort()).toEqual(command.options.map(({ long }) => long).sort());
 });
 
-test.each([
-  '',
-  DIRECTORY,
-  '--durability',
-  '--engine etcd',
-  '--engine kvctl,postgres',
-  '--rate 20 --duration 4s',
-  '--database postgres://h',
-])('each option changes what `bench %s` does, or is refused', async (words) => {
-  const base = words.split(' ').filter(Boolean);
-  const before = await askedOfBench(base);
-  expect(before).not.toMatch(/^refused/);
-  for (const [option, values] of Object.entries(OF_BENCH)) {
-    if (base.includes(option)) continue;
-    for (const value of values) expect(await askedOfBench([...base, ...wordsOf(option, value)]), `${option} ${value}`).not.toBe(before);
-  }
-});
-
-test.each([
-  [['--runs', '5'], /expected {2}about .* for 5 runs/],
-  [['--out', 'x', '--open', '--wait-timeout', '9s'], /ready within 9\.00 s\nkept .* in x\nthen .* opened/],
-] as const)('the plan of `bench` with %j says so', async (words, expected) => {
-  const { context, printed } = contextOf();
-  await bench.run(context, parsed(bench, [...words, '--dry-run']));
-  expect(printed()).toMatch(expected);
+test('each option changes what `bench` does, or is refused', async () => {
+  const seen = new Set<string>();
+  await expectPlay('test/cli/plays/options.txt', async (input) => {
+    const base = input.split(' ').slice(1);
+    const before = await askedOfBench(base);
+    expect(before).not.toMatch(/^refused/);
+    const refused = new Map<string, string[]>();
+    for (const [option, values] of Object.entries(OF_BENCH).filter(([name]) => !base.includes(name)))
+      for (const value of values) {
+        const asked = await askedOfBench([...base, ...wordsOf(option, value)]);
+        expect(asked, `${option} ${value}`).not.toBe(before);
+        const reason = /^refused: (.*)/.exec(asked)?.[1]?.replaceAll(option, '…');
+        if (reason !== undefined) refused.set(reason, [...(refused.get(reason) ?? []), option]);
+      }
+    const lines = [...refused].map(([reason, options]) => `${[...new Set(options)].join(' ')} ← ${reason}`);
+    return lines.filter((line) => !seen.has(line) && seen.add(line)).join('\n');
+  });
 });
 
 test('each option of `run` changes the plan that it prints', async () => {
-  const planned = async (...words: readonly string[]) => {
-    const { context, printed } = contextOf();
-    await run.run(context, parsed(run, ['lab-2', ...words, '--dry-run']), 'lab-2');
-    return printed();
-  };
+  const planned = (...words: readonly string[]) => succeed(home, 'run', 'lab-2', ...words, '--dry-run');
   const values: Readonly<Record<string, string>> = {
     '--set': 'cluster.network.delay=7',
     '--target': 'compose',

@@ -1,6 +1,6 @@
 /** Clusters of processes, and programs that do not start as a node does. test/cli/cluster.test.ts has the commands. */
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { compileCache, resolveEntry } from '#entry';
@@ -9,21 +9,14 @@ import { kill, pause } from '../../src/cluster/faults.ts';
 import { clusterPaths } from '../../src/cluster/home.ts';
 import { heal, partition } from '../../src/cluster/links.ts';
 import { withLock } from '../../src/cluster/lock.ts';
-import { type ClusterSpecInput, parseSpec } from '../../src/cluster/plan/spec.ts';
+import { parseSpec } from '../../src/cluster/plan/spec.ts';
 import { planUp } from '../../src/cluster/prepare.ts';
 import { type ClusterState, loadState, observe } from '../../src/cluster/state.ts';
 import { listClusters } from '../../src/cluster/status.ts';
 import { findProcess } from '../../src/io/process.ts';
 import type { NodeStatus } from '../../src/store/api/api.ts';
 import { sharedHome } from '../e2e/home-per-test.ts';
-import { freePorts, makeHome, occupy, until } from './sandbox.ts';
-
-async function start(overrides: ClusterSpecInput = {}) {
-  const home = makeHome();
-  const spec = parseSpec({ name: 'lab', followers: 2, port: await freePorts(3), ...overrides });
-  const outcome = await up(spec, { home });
-  return { home, spec, state: outcome.state };
-}
+import { freePorts, makeHome, until } from './sandbox.ts';
 
 /** Writes a program that runs instead of a node. */
 function program(home: string, source: string): string {
@@ -36,25 +29,6 @@ const livingPids = (state: ClusterState) => state.nodes.flatMap(({ pid }) => (pi
 const statesOf = (home: string) => observe(loadState('lab', home)).map(({ state }) => state);
 
 describe('up', () => {
-  test('starts every node with the plan as its environment, apart from this process', async () => {
-    const { home, state } = await start();
-    expect(livingPids(state)).toHaveLength(3);
-    expect(state.born_at).not.toBeNull();
-    expect(loadState('lab', home)).toEqual(state);
-    for (const { pid, log, data_dir } of state.nodes) {
-      expect(statSync(log).mode & 0o777).toBe(0o600);
-      expect(statSync(data_dir!).mode & 0o777).toBe(0o700);
-      if (process.platform !== 'linux') continue;
-      const environment = readFileSync(`/proc/${pid}/environ`, 'utf8').split('\0');
-      expect(environment).toContain(`CLUSTER_TOKEN=${state.token}`);
-      expect(environment).toContain(`NODE_COMPILE_CACHE=${compileCache(process.env)}`);
-      expect(environment.filter((line) => /^(VITEST|NODE_OPTIONS|KVCTL)/.test(line))).toEqual([]);
-      // The node leads its own session and process group (fields 5 and 6 of proc(5)).
-      const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ') ?? [];
-      expect(fields.slice(2, 4)).toEqual([`${pid}`, `${pid}`]);
-    }
-  });
-
   test('over data without a state file is refused', async () => {
     const home = makeHome();
     mkdirSync(join(clusterPaths('lab', home).dataRoot, 'n1'), { recursive: true });
@@ -104,27 +78,23 @@ describe('up', () => {
         interrupt.abort();
       });
     };
-    const attempt = up(parseSpec({ name: 'lab', port: await freePorts(6) }), { home, entry: silent, signal: interrupt.signal, onStep });
+    const attempt = up(parseSpec({ name: 'lab', followers: 1, port: await freePorts(2) }), {
+      home,
+      entry: silent,
+      signal: interrupt.signal,
+      onStep,
+    });
     await expect(attempt).rejects.toMatchObject({ code: 'interrupted', exitCode: 105 });
     await watching;
     expect(livingPids(started[0]!)).toEqual([]);
     expect(await listClusters(home)).toEqual([]);
   });
 
-  test('names the owner of a port that was asked for, and starts nothing', async () => {
-    const home = makeHome();
-    const port = await freePorts(3);
-    await occupy(port + 1);
-    const attempt = up(parseSpec({ name: 'lab', followers: 2, port }), { home });
-    await expect(attempt).rejects.toMatchObject({ code: 'port_taken', detail: { port: port + 1, pid: process.pid } });
-    expect(await listClusters(home)).toEqual([]);
-  });
-
   test('of several state directories at the same time ends with ports of their own, too', async () => {
-    const homes = Array.from({ length: 4 }, makeHome);
+    const homes = Array.from({ length: 3 }, makeHome);
     const outcomes = await Promise.all(homes.map((home) => up(parseSpec({ name: 'lab', followers: 0 }), { home })));
     const ports = outcomes.flatMap(({ state }) => state.nodes.map(({ port }) => port));
-    expect(new Set(ports).size).toBe(4);
+    expect(new Set(ports).size).toBe(3);
     // Each cluster runs its own nodes, and none uses those of another.
     for (const { state } of outcomes) expect(livingPids(state)).toHaveLength(1);
   });
@@ -150,39 +120,10 @@ test('a node whose kvctl was killed before it could write it down ends by itself
   expect(readFileSync(join(home, 'n1.log'), 'utf8')).toBe('');
 });
 
-describe('down', () => {
-  test('lets a node finish, also a paused one, and never signals a process that only has the pid of a node', async () => {
-    const { home, state } = await start({ store: 'memory' });
-    await pause('lab', ['n2'], { home });
-    const paths = clusterPaths('lab', home);
-    const forged = { ...state, nodes: state.nodes.map((node) => (node.id === 'n3' ? { ...node, start_time: 'before' } : node)) };
-    writeFileSync(paths.stateFile, JSON.stringify(forged));
-    onTestFinished(() => void process.kill(state.nodes[2]!.pid!, 'SIGKILL'));
-    expect((await down('lab', { home })).ended).toEqual(['n1', 'n2']);
-    // SIGTERM comes before SIGKILL.
-    expect(readFileSync(state.nodes[1]!.log, 'utf8')).toContain('draining');
-    expect(findProcess(state.nodes[2]!.pid!)).not.toBeNull();
-  });
-});
-
 /** A program that ends as n2, and starts any other node a second later, when `up` has long reported the end of n2. */
 const WITHOUT_N2 = `if (process.env.NODE_ID === 'n2') process.exit(2);
 await new Promise((done) => setTimeout(done, 1000));
 await import(${JSON.stringify(resolveEntry('node/main'))});`;
-
-describe('after the failure of one node, the leader accepts writes', () => {
-  const leaderOf = async ({ nodes }: ClusterState) => (await fetch(`${nodes[0]!.url}/status`)).json() as Promise<NodeStatus>;
-
-  test('when `restart` and `up` end', async () => {
-    const { home, spec, state } = await start();
-    const entry = program(home, WITHOUT_N2);
-    await expect(restart('lab', ['n1', 'n2'], { home, entry })).rejects.toThrow('node n2 ended with exit code 2');
-    expect(await leaderOf(state)).toMatchObject({ phase: 'open' });
-    await down('lab', { home });
-    await expect(up(spec, { home, entry })).rejects.toThrow('node n2 ended with exit code 2');
-    expect(await leaderOf(state)).toMatchObject({ phase: 'open' });
-  });
-});
 
 /** The tests share a cluster, and each breaks more of it. */
 describe('a cluster', () => {
@@ -192,15 +133,22 @@ describe('a cluster', () => {
     ({ state } = await up(parseSpec({ name: 'lab', followers: 2, port: await freePorts(3) }), { home }));
   });
 
-  test('is listed beside one whose state file is broken', async () => {
-    const broken = clusterPaths('broken', home);
-    mkdirSync(broken.directory);
-    writeFileSync(broken.stateFile, '{');
-    expect((await listClusters(home)).map(({ name, state }) => [name, state])).toEqual([
-      ['broken', 'unreadable'],
-      ['lab', 'running'],
-    ]);
-    rmSync(broken.directory, { recursive: true });
+  test('has nodes with the plan as their environment, apart from this process', () => {
+    expect(livingPids(state)).toHaveLength(3);
+    expect(state.born_at).not.toBeNull();
+    expect(loadState('lab', home)).toEqual(state);
+    for (const { pid, log, data_dir } of state.nodes) {
+      expect(statSync(log).mode & 0o777).toBe(0o600);
+      expect(statSync(data_dir!).mode & 0o777).toBe(0o700);
+      if (process.platform !== 'linux') continue;
+      const environment = readFileSync(`/proc/${pid}/environ`, 'utf8').split('\0');
+      expect(environment).toContain(`CLUSTER_TOKEN=${state.token}`);
+      expect(environment).toContain(`NODE_COMPILE_CACHE=${compileCache(process.env)}`);
+      expect(environment.filter((line) => /^(VITEST|NODE_OPTIONS|KVCTL)/.test(line))).toEqual([]);
+      // The node leads its own session and process group (fields 5 and 6 of proc(5)).
+      const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ') ?? [];
+      expect(fields.slice(2, 4)).toEqual([`${pid}`, `${pid}`]);
+    }
   });
 
   test('gets and loses connections only while no other command changes it', async () => {
@@ -218,8 +166,18 @@ describe('a cluster', () => {
     await heal(state, [], { home });
   });
 
+  test('accepts writes when `restart` and `up` end after the failure of one node', async () => {
+    const phase = async () => ((await (await fetch(`${state.nodes[0]!.url}/status`)).json()) as NodeStatus).phase;
+    const entry = program(home, WITHOUT_N2);
+    await expect(restart('lab', ['n1', 'n2'], { home, entry })).rejects.toThrow('node n2 ended with exit code 2');
+    expect(await phase()).toBe('open');
+    await down('lab', { home });
+    await expect(up(state.spec, { home, entry })).rejects.toThrow('node n2 ended with exit code 2');
+    expect(await phase()).toBe('open');
+  });
+
   test('without a leader restarts no follower: `restart` fails soon, naming who is missing', async () => {
-    await kill('lab', ['n1', 'n2'], 'SIGKILL', { home });
+    await kill('lab', ['n1'], 'SIGKILL', { home });
     const attempt = restart('lab', ['n2'], { home });
     await expect(attempt).rejects.toMatchObject({ code: 'not_ready', exitCode: 4 });
     await expect(attempt).rejects.toThrow('a leader, which must be among n1 (stopped)');
@@ -234,5 +192,18 @@ describe('a cluster', () => {
     await until('both are started', () => statesOf(home).join() === 'running,running,running');
     await kill('lab', ['n1'], 'SIGKILL', { home });
     await expect(waiting).rejects.toThrow('node n1 ended by SIGKILL before it was ready');
+  });
+
+  test('lets a paused node finish at `down`, which never signals a process that only has the pid of a node', async () => {
+    await pause('lab', ['n3'], { home });
+    const { nodes, ...others } = loadState('lab', home);
+    const forged = nodes.map((node) => (node.id === 'n2' ? { ...node, start_time: 'before' } : node));
+    writeFileSync(clusterPaths('lab', home).stateFile, JSON.stringify({ ...others, nodes: forged }));
+    onTestFinished(() => void process.kill(nodes[1]!.pid!, 'SIGKILL'));
+    truncateSync(nodes[2]!.log);
+    expect((await down('lab', { home })).ended).toEqual(['n3']);
+    // SIGTERM comes before SIGKILL.
+    expect(readFileSync(nodes[2]!.log, 'utf8')).toContain('draining');
+    expect(findProcess(nodes[1]!.pid!)).not.toBeNull();
   });
 });

@@ -1,50 +1,46 @@
-import { readdirSync, writeFileSync } from 'node:fs';
+/** What `kvctl doctor` says of measured figures, and of this machine with scripts as its programs. */
+import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { up } from '../../src/cluster/cluster.ts';
-import { checkCores, examine } from '../../src/cluster/doctor.ts';
-import { kill } from '../../src/cluster/faults.ts';
-import { parseSpec } from '../../src/cluster/plan/spec.ts';
-import { freePorts, makeHome } from './sandbox.ts';
+import { imageNameOf, projectNameOf } from '../../src/cluster/compose/gradings.ts';
+import * as doctor from '../../src/cluster/doctor.ts';
+import { changeClusterState, writeClusterState } from '../cli/cluster-state.ts';
+import { Home } from '../cli/kvctl.ts';
+import { expectStory } from '../cli/story.ts';
+import { freePorts, occupy } from './sandbox.ts';
 
-test('every check says what it found, and leaves nothing behind', async () => {
-  const home = makeHome();
-  const checks = await examine(home);
-  const ids = 'node, cores, open files, state directory, disk, timers, ports, docker, engines, leftovers';
-  expect(checks.map(({ id }) => id).join(', ')).toBe(ids);
-  expect(checks.find(({ id }) => id === 'node')).toMatchObject({ verdict: 'ok', found: `Node.js ${process.version}` });
-  expect(checks.find(({ id }) => id === 'disk')?.value).toBeGreaterThan(0);
-  for (const { verdict, advice } of checks) if (verdict !== 'ok') expect(advice).not.toBeNull();
-  expect(readdirSync(home)).toEqual([]);
-});
+const GONE = { pid: process.pid, start_time: 'before' };
 
-test('the number of cores is in the singular for one, and respects the CPU limit of a container', () => {
-  expect(checkCores(1, null).found).toBe('1 core for 6 nodes and a load generator');
-  expect(checkCores(8, { processors: 0.2, periods: 0, throttled: 0 })).toMatchObject({
-    verdict: 'warn',
-    found: 'the CPU limit of this container is 0.2 of 8 cores, for 6 nodes and a load generator',
-    value: 0.2,
-  });
-});
+const shown = ({ verdict, id, found, advice, value }: doctor.DoctorCheck) => `${verdict} ${id} (${value}): ${found}; ${advice}`;
 
-test('a state directory that cannot be written is a failure that says what to do', async () => {
-  const file = join(makeHome(), 'file');
-  writeFileSync(file, '');
-  const checks = await examine(join(file, 'kvctl'));
-  expect(checks.find(({ id }) => id === 'state directory')).toMatchObject({
-    verdict: 'fail',
-    advice: expect.stringContaining('KVCTL_HOME'),
-  });
-  expect(checks.map(({ id }) => id)).not.toContain('disk');
-});
-
-test('nodes that ended without `down` are named, with the two ways out', async () => {
-  const home = makeHome();
-  await up(parseSpec({ name: 'lab', followers: 1, store: 'memory', port: await freePorts(2) }), { home });
-  await kill('lab', ['n2'], 'SIGKILL', { home });
-  expect((await examine(home)).at(-1)).toMatchObject({
-    verdict: 'warn',
-    found: 'cluster "lab": n2 ended without `kvctl down`',
-    advice: expect.stringMatching(/`kvctl restart -n lab n2`.*`kvctl down -n lab`/),
-  });
+test('doctor.txt', { timeout: 120_000 }, async () => {
+  using home = new Home();
+  using original = new Home();
+  const port = await freePorts(2);
+  await occupy(port + 1);
+  const project = projectNameOf(imageNameOf('/course/anna', home.path), home.path);
+  const abandoned = project.replace(/.{8}$/, '00000000');
+  const program = (name: string, script: string) => writeFileSync(join(home.path, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  const events = {
+    node: (version: string) => shown(doctor.checkNode(version, '22.12')),
+    cores: (all: string, limit = '') =>
+      shown(doctor.checkCores(Number(all), limit === '' ? null : { processors: Number(limit), periods: 0, throttled: 0 }, 7)),
+    files: (most: string) => shown(doctor.checkOpenFiles(Number(most))),
+    disk: (ms: string) => shown(doctor.judgeDisk('/state', Number(ms))),
+    timers: (ms: string) => shown(doctor.judgeTimers(Number(ms))),
+    ports: (...busy: string[]) => shown(doctor.judgePorts(1, busy.map(Number))),
+    program,
+    clusters: () => {
+      for (const name of ['crashed', 'owned', 'stopped']) writeClusterState(home.path, name, ['n1', 'n2']);
+      changeClusterState(home.path, ({ nodes }) => ({ nodes: nodes.map((node) => ({ ...node, ...GONE })) }), 'crashed');
+      changeClusterState(home.path, () => ({ owner: GONE }), 'owned');
+      writeClusterState(original.path, 'copy', ['n1']);
+      cpSync(original.path, home.path, { recursive: true });
+      mkdirSync(join(home.path, 'clusters', 'damaged'));
+      writeFileSync(join(home.path, 'clusters', 'damaged', 'state.json'), '{');
+    },
+  };
+  const places = { ORIGINAL: original.path, ABANDONED: abandoned, RUNNING: project, PORT: `${port + 1}` };
+  await expectStory('test/cluster/plays/doctor.txt', { home, events, places, env: { PATH: home.path } });
+  expect(readdirSync(home.path).filter((name) => name.includes('doctor'))).toEqual([]);
 });

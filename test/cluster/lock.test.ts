@@ -47,7 +47,7 @@ test('work that fails lets go of the lock', async () => {
   expect(await withLock(path, { doing: 'test' }, async () => 'yes')).toBe('yes');
 });
 
-test('a lock that another process holds is waited for, and the error names the holder', async () => {
+test('a lock that another process holds is waited for until a timeout or an interrupt, and is free when the process is killed', async () => {
   const path = join(makeHome(), 'a.lock');
   const holder = await startHolder(path);
   const waits: string[] = [];
@@ -56,18 +56,9 @@ test('a lock that another process holds is waited for, and the error names the h
   const who = `\`kvctl up\` (pid ${holder.pid} on ${hostname()})`;
   await expect(attempt).rejects.toThrow(`${who} holds it`);
   expect(waits).toEqual([`waiting for ${who}`]);
-});
-
-test('waiting ends at an interrupt', async () => {
-  const path = join(makeHome(), 'a.lock');
-  await startHolder(path);
-  const attempt = withLock(path, { doing: 'kvctl down', signal: AbortSignal.timeout(50) }, async () => 'never');
-  await expect(attempt).rejects.toMatchObject({ code: 'interrupted', exitCode: 105 });
-});
-
-test('the lock of a process that was killed is free, and of many that waited for it only one at a time gets it', async () => {
-  const path = join(makeHome(), 'a.lock');
-  const holder = await startHolder(path);
+  const interrupted = withLock(path, { doing: 'kvctl down', signal: AbortSignal.timeout(50) }, async () => 'never');
+  await expect(interrupted).rejects.toMatchObject({ code: 'interrupted', exitCode: 105 });
+  // Of many that wait, only one at a time gets it.
   const waiting = crowd(path);
   holder.kill('SIGKILL');
   await waiting;

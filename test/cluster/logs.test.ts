@@ -8,23 +8,11 @@ import { makeHome, until } from './sandbox.ts';
 const at = (time: number, msg: string, more: object = {}) =>
   JSON.stringify({ level: 30, time, pid: 1, hostname: 'h', node: 'n1', ...more, msg });
 
-describe('a line of a log', () => {
-  test('is rendered as time, node, level, message and fields', () => {
-    const time = new Date(2025, 0, 1, 21, 4, 5, 67).getTime();
-    const line = parseLogLine('n1', at(time, 'link up', { peer: 'n2', after_ms: 12, why: 'two words', list: [1] }));
-    expect(renderLogLine(line)).toBe('21:04:05.067 n1 info  link up peer=n2 after_ms=12 why="two words" list=[1]');
-  });
-
-  test('with an error has its stack under it', () => {
-    const text = JSON.stringify({ level: 60, time: 0, err: { type: 'Error', message: 'no', stack: 'Error: no\n    at a' }, msg: 'dying' });
-    expect(renderLogLine(parseLogLine('n1', text))).toMatch(/fatal dying err=\nError: no\n {4}at a$/);
-  });
-
-  test('that is not JSON keeps its words, and becomes JSON where JSON is asked for', () => {
-    const line = parseLogLine('n1', '{ not json');
-    expect(renderLogLine(line)).toBe('             n1 { not json');
-    expect(JSON.parse(ndjsonLogLine(line))).toEqual({ node: 'n1', msg: '{ not json' });
-  });
+test('a line is rendered as time, node, level, message and fields, and one that is not JSON keeps its words', () => {
+  const time = new Date(2025, 0, 1, 21, 4, 5, 67).getTime();
+  const line = parseLogLine('n1', at(time, 'link up', { level: 60, peer: 'n2', after_ms: 12, why: 'two words', list: [1] }));
+  expect(renderLogLine(line)).toBe('21:04:05.067 n1 fatal link up peer=n2 after_ms=12 why="two words" list=[1]');
+  expect(JSON.parse(ndjsonLogLine(parseLogLine('n1', '{ not json')))).toEqual({ node: 'n1', msg: '{ not json' });
 });
 
 test('logs are merged by time, and a stack trace stays with its error', () => {

@@ -9,6 +9,7 @@ import { compareDigests, compareReplicas, tryCompareReplicas, waitForParity } fr
 import { KvctlError } from '../../src/lib/errors.ts';
 import { KvClient } from '../../src/store/client/kv-client.ts';
 import { answerJson, type ScriptedPeer, scriptedPeer } from '../store/client/scripted-peer.ts';
+import { STREAMS } from './answers.ts';
 
 interface Content {
   readonly id: string;
@@ -124,17 +125,7 @@ test('a node is waited for as long as its answer grows, however long that takes'
 
 /** Starts a leader that always reports the same state of its followers. */
 function leaderThatSays(replicas: Readonly<Record<string, { readonly lag: number; readonly isUp: boolean }>>): Promise<Node> {
-  const rest = {
-    url: 'http://127.0.0.1:1',
-    link: 'stream',
-    silent_ms: 0,
-    is_blank: false,
-    watermark: '1.1',
-    lag_ms: 0,
-    in_flight: 0,
-    queued: 0,
-  };
-  const rows = Object.entries(replicas).map(([id, { lag, isUp }]) => ({ ...rest, node: id, is_up: isUp, lag_records: lag }));
+  const rows = Object.entries(replicas).map(([id, { lag, isUp }]) => ({ ...STREAMS, node: id, is_up: isUp, lag_records: lag }));
   return node({ id: 'n1', replicas: rows });
 }
 
@@ -143,6 +134,7 @@ const PATIENCE_MS = 300;
 test.each([
   ['a node that is gone and behind', { n2: { lag: 0, isUp: true }, n3: { lag: 2, isUp: false } }, ['n3'], false],
   ['one that is gone, of which the leader has not heard yet', { n2: { lag: 0, isUp: true }, n3: { lag: 2, isUp: true } }, ['n3'], false],
+  ['one that is gone and missed nothing', { n2: { lag: 0, isUp: false } }, ['n2'], false],
   ['one that is behind a broken link', { n2: { lag: 0, isUp: true }, n3: { lag: 2, isUp: false } }, [], true],
   ['one that is behind beside one that is gone', { n2: { lag: 1, isUp: true }, n3: { lag: 2, isUp: false } }, ['n3'], true],
   ['one behind a broken link beside one that is gone', { n2: { lag: 1, isUp: false }, n3: { lag: 2, isUp: false } }, ['n3'], true],
@@ -154,14 +146,4 @@ test.each([
   expect(settling.settleMs).toBeNull();
   const looks = leader.seen.filter(({ target }) => target === '/admin/replica-status').length;
   expect(looks > 1).toBe(isWaitedFor);
-});
-
-test('who is gone but missed nothing is not waited for either', async () => {
-  const level = { isUp: false, lag: 0 };
-  const shown = await leaderThatSays({ n2: level });
-  const client = clientWithin(5_000);
-  const replicas = { leader: shown, followers: [{ id: 'n2', url: 'http://127.0.0.1:1' }] };
-  const { settleMs } = await waitForParity({ client, ...replicas }, 60_000, new AbortController().signal, new Set(['n2']));
-  expect(settleMs).toBeNull();
-  expect(shown.seen.filter(({ target }) => target === '/admin/replica-status')).toHaveLength(1);
 });

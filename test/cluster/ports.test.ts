@@ -29,13 +29,8 @@ test('a busy port in the block that was asked for is an error that names the own
   const attempt = choosePorts({ count: 3, port, reserved: none });
   await expect(attempt).rejects.toThrow(`expected port ${port + 2} to be free, but`);
   await expect(attempt).rejects.toMatchObject({ code: 'port_taken', exitCode: 1, detail: { port: port + 2, pid: process.pid } });
-});
-
-test('an owner that is a node of another cluster is named as such', async () => {
-  const port = await freePorts(1);
-  await occupy(port);
-  const reserved = new Map([[port, 'node n1 of cluster "two"']]);
-  await expect(choosePorts({ count: 1, port, reserved })).rejects.toThrow('node n1 of cluster "two"');
+  const reserved = new Map([[port + 2, 'node n1 of cluster "two"']]);
+  await expect(choosePorts({ count: 3, port, reserved })).rejects.toThrow('node n1 of cluster "two"');
 });
 
 test('without a requested port, a block with a busy or a reserved port is passed over as a whole', async () => {

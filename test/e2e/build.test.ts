@@ -1,24 +1,13 @@
 // A checkout runs its build only as long as no source has changed.
 import { spawnSync } from 'node:child_process';
-import {
-  cpSync,
-  existsSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  symlinkSync,
-  utimesSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, existsSync, readdirSync, readFileSync, statSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { beforeAll, expect, test } from 'vitest';
 import { packageRoot } from '#entry';
 import { NODE } from '../cli/kvctl.ts';
+import { sharedHome } from './home-per-test.ts';
 
-const checkout = mkdtempSync(join(tmpdir(), 'kvctl-checkout-'));
+const checkout = sharedHome().path;
 
 function node(...args: string[]): string {
   const { status, stdout, stderr } = spawnSync(NODE, args, { cwd: checkout, encoding: 'utf8' });
@@ -50,7 +39,6 @@ beforeAll(() => {
   }
   symlinkSync(join(packageRoot, 'node_modules'), join(checkout, 'node_modules'));
 });
-afterAll(() => rmSync(checkout, { recursive: true, force: true }));
 
 test('after a change of any source a checkout runs the sources, until the next build', () => {
   expect(place()).toBe('src');

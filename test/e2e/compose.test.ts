@@ -165,13 +165,8 @@ describe('a cluster of containers', () => {
   });
 
   test('is cut by taking containers off their network, which clients feel, too, until they are healed or restarted', async () => {
-    const after = 'disconnected';
-    expect(await json(['partition', 'n2,n3', '--disconnect'])).toMatchObject({
-      nodes: [
-        { node: 'n2', after },
-        { node: 'n3', after },
-      ],
-    });
+    const nodes = ['n2', 'n3'].map((node) => ({ node, after: 'disconnected' }));
+    expect(await json(['partition', 'n2,n3', '--disconnect'])).toMatchObject({ nodes });
     const waitingFor = expect.stringContaining('kvctl heal');
     expect((await nodesOf())[2]).toMatchObject({ state: 'unreachable', waiting_for: waitingFor });
     await restart('default', ['n2'], options);

@@ -3,21 +3,17 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { clusterPaths } from '../../src/cluster/home.ts';
-import type { Ran } from '../cli/kvctl.ts';
+import { runHere } from '../cli/here.ts';
 import { freePorts } from '../cluster/sandbox.ts';
 import { homeOfTest } from './home-per-test.ts';
 
+const TO_PURGE = { exitCode: 4, stderr: expect.stringContaining('`kvctl restart n2 --purge`') };
 const withAnotherValue = (text: string) => text.replaceAll('balance-1000', 'balance-9000');
 
 /** Starts a cluster with one key, stops it, and changes the data file of this node. */
-async function damaged(
-  followers: number,
-  node: string,
-  options = `--quorum ${followers}`,
-  change = withAnotherValue,
-): Promise<(words: string) => Promise<Ran>> {
+async function damaged(followers: number, node: string, options = `--quorum ${followers}`, change = withAnotherValue) {
   const home = homeOfTest();
-  const kvctl = (words: string) => home.kvctl(words.split(' '));
+  const kvctl = (words: string) => runHere(home, words.split(' '));
   const port = await freePorts(followers + 1);
   for (const words of [`up --followers ${followers} ${options} --delay 0 --port ${port}`, 'put money balance-1000', 'down'])
     expect(await kvctl(words)).toMatchObject({ exitCode: 0 });
@@ -34,6 +30,8 @@ test('the other nodes start without it, `status` shows the cause, and `restart -
   expect(await kvctl('up')).toMatchObject({ exitCode: 4, stderr: expect.stringContaining(cause) });
   expect((await kvctl('status')).stdout).toMatch(new RegExp(`n2 could not start: ${cause}.*\`kvctl restart n2 --purge\``));
   expect(await kvctl('get money --read linearizable')).toMatchObject({ stdout: 'balance-1000\n' });
+  // A changed value is not accepted while a leader has the right one.
+  expect(await kvctl('restart n2 --force')).toMatchObject(TO_PURGE);
   expect(await kvctl('restart n2 --purge')).toMatchObject({ exitCode: 0 });
   expect(await kvctl('promote n2')).toMatchObject({ exitCode: 0 });
   expect(await kvctl('get money --read linearizable')).toMatchObject({ stdout: 'balance-1000\n' });
@@ -41,28 +39,17 @@ test('the other nodes start without it, `status` shows the cause, and `restart -
   expect(await kvctl('parity --full --wait 20s')).toMatchObject({ exitCode: 0 });
 });
 
-test('`restart --force` does not accept a changed value while a leader has the right one', async () => {
-  const kvctl = await damaged(2, 'n2');
-  await kvctl('up');
-  expect(await kvctl('restart n2 --force')).toMatchObject({ exitCode: 4, stderr: expect.stringContaining('`kvctl restart n2 --purge`') });
-  expect(await kvctl('restart n2 --purge')).toMatchObject({ exitCode: 0 });
-  expect(await kvctl('get money --node n2')).toMatchObject({ stdout: 'balance-1000\n' });
-});
-
 test('`restart --force` waits for the next leader before it accepts a changed value', async () => {
   const kvctl = await damaged(4, 'n2', '--quorum 2 --failover 1s');
   await kvctl('up');
   expect(await kvctl('kill n1')).toMatchObject({ exitCode: 0 });
-  expect(await kvctl('restart n2 --force')).toMatchObject({ exitCode: 4, stderr: expect.stringContaining('`kvctl restart n2 --purge`') });
+  expect(await kvctl('restart n2 --force')).toMatchObject(TO_PURGE);
 });
 
 test('`restart --force` starts the other nodes although the data of one cannot be read', async () => {
   const kvctl = await damaged(2, 'n2', '--quorum 1', () => 'broken');
   await kvctl('up');
-  expect(await kvctl('restart n2,n3 --force')).toMatchObject({
-    exitCode: 4,
-    stderr: expect.stringContaining('`kvctl restart n2 --purge`'),
-  });
+  expect(await kvctl('restart n2,n3 --force')).toMatchObject(TO_PURGE);
   expect((await kvctl('status')).stdout).toMatch(/n3 +follower +running/);
 });
 

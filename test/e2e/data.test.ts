@@ -1,61 +1,25 @@
 /** Commands that read and write data, on real nodes. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { up } from '../../src/cluster/cluster.ts';
 import { kill, pause } from '../../src/cluster/faults.ts';
 import { parseSpec } from '../../src/cluster/plan/spec.ts';
-import type { ClusterState } from '../../src/cluster/state.ts';
 import { KvClient } from '../../src/store/client/kv-client.ts';
 import { runHere } from '../cli/here.ts';
-import { finished, KVCTL, NODE, type Ran } from '../cli/kvctl.ts';
+import { finished, KVCTL, NODE } from '../cli/kvctl.ts';
 import { freePorts } from '../cluster/sandbox.ts';
 import { sharedHome } from './home-per-test.ts';
 
 const home = sharedHome();
-/** Tests prepare their data with this state and this client, because each run of the executable takes half a second. */
-let state: ClusterState;
-let client: KvClient;
+const client = new KvClient();
 let leader: string;
 
 beforeAll(async () => {
-  const spec = parseSpec({ name: 'default', followers: 2, delay: '0', port: await freePorts(3) });
-  ({ state } = await up(spec, { home: home.path }));
-  client = new KvClient({ token: state.token });
+  const { state } = await up(parseSpec({ followers: 2, delay: '0', port: await freePorts(3) }), { home: home.path });
   leader = state.nodes[0]!.url;
 });
 afterAll(() => client.close());
-
-const document = (ran: Ran) => JSON.parse(ran.stdout);
-
-/** Runs a command that must succeed, and returns its output. */
-async function run(args: readonly string[]): Promise<string> {
-  const { stdout, stderr, exitCode } = await runHere(home, args);
-  expect({ stderr, exitCode }).toEqual({ stderr: '', exitCode: 0 });
-  return stdout;
-}
-
-test('put --from writes what list -o ndjson prints, the last value of a key wins, and a wrong entry is named', async () => {
-  const lines = Array.from({ length: 1_200 }, (_, i) => `{"key":"many/${i % 1_000}","value":{"i":${i}},"version":"1.1"}\n`).join('');
-  expect(document(await home.kvctl(['put', '--from', '-', '-o', 'json'], { stdin: lines }))).toMatchObject({ keys: 1_200 });
-  const listed = await run(['list', 'many/', '-o', 'ndjson']);
-  const items = listed
-    .trimEnd()
-    .split('\n')
-    .map((line) => JSON.parse(line));
-  expect(items).toHaveLength(1_000);
-  expect(items.find(({ key }) => key === 'many/7').value).toEqual({ i: 1_007 });
-  const file = join(home.path, 'keys.ndjson');
-  writeFileSync(file, `{"key":"many/7","value":"again"}\n{"key":"many/8"}\n`);
-  const refused = await runHere(home, ['put', '--from', file]);
-  expect(refused).toMatchObject({
-    exitCode: 2,
-    stderr: expect.stringMatching(/keys\.ndjson: entry 2: expected .*\n1 key of .* was written/),
-  });
-  expect(await run(['get', 'many/7'])).toBe('again\n');
-});
 
 test('Ctrl-C while put waits for stdin ends it with 105 and writes nothing', async () => {
   const child = home.start(['put', 'never', '-']);
@@ -93,6 +57,6 @@ test('parity ends with 1 when replicas are unreachable, and does not wait long f
   await pause('default', ['n2'], { home: home.path });
   const startMs = performance.now();
   const ran = await runHere(home, ['parity', '-o', 'json']);
-  expect([ran.exitCode, document(ran).parity]).toMatchObject([1, [{ status: 'unreachable' }, { status: 'unreachable' }]]);
+  expect([ran.exitCode, JSON.parse(ran.stdout).parity]).toMatchObject([1, [{ status: 'unreachable' }, { status: 'unreachable' }]]);
   expect(performance.now() - startMs).toBeLessThan(25_000);
 });

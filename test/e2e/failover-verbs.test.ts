@@ -3,17 +3,13 @@ import { expect, test } from 'vitest';
 import { up } from '../../src/cluster/cluster.ts';
 import { parseSpec } from '../../src/cluster/plan/spec.ts';
 import type { ClusterStatus } from '../../src/cluster/status.ts';
-import { runHere } from '../cli/here.ts';
+import { runHere, succeed } from '../cli/here.ts';
 import { freePorts } from '../cluster/sandbox.ts';
 import { home, homePerTest } from './home-per-test.ts';
 
 homePerTest();
 
-async function run(...words: string[]): Promise<string> {
-  const { exitCode, stdout, stderr } = await runHere(home, words);
-  expect({ words, exitCode, stderr }).toMatchObject({ exitCode: 0 });
-  return stdout;
-}
+const run = (...words: string[]) => succeed(home, ...words);
 
 test('a leader that is cut off or killed is replaced, and put finds its successor; without enough nodes, status says why there is no leader (failure 155)', async () => {
   const options = ['--followers', '3', '--quorum', '2', '--delay', '0', '--failover', '2s', '--port', `${await freePorts(4)}`];
@@ -34,7 +30,7 @@ test('a leader that is cut off or killed is replaced, and put finds its successo
   expect(led).toMatchObject({ last_leader: led.leader, failover: { timeout_ms: 2000, missing_ms: null, waiting_for: null } });
 
   expect(await run('kill', 'leader')).toContain('no other node takes over by itself: that needs 3 of 3 followers, and 2 are left\n');
-  const failed = await home.kvctl(['put', 'greeting', 'again', '--timeout', '20s']);
+  const failed = await runHere(home, ['put', 'greeting', 'again', '--timeout', '20s']);
   expect(failed).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(`start ${led.leader} again`) });
   // Two of four nodes cannot replace a leader, so there is nothing to wait for.
   expect(failed.stderr).not.toContain('waiting until');
@@ -49,7 +45,7 @@ test('put --if-version whose answer is lost with the leader is told as unknown, 
   const settings = { FAILOVER_MS: '1000' };
   const spec = parseSpec({ name: 'default', followers: 2, quorum: 1, delay: '0', settings, port: await freePorts(3) });
   await up(spec, { home: home.path, environment: { n1: { FAILPOINT: 'before-reply' } } });
-  const lost = await home.kvctl(['put', 'greeting', 'hello', '--if-version', 'none', '--timeout', '30s']);
+  const lost = await runHere(home, ['put', 'greeting', 'hello', '--if-version', 'none', '--timeout', '30s']);
   expect(lost).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('the write may or may not happen, so read the key') });
   expect(await run('get', 'greeting', '--timeout', '30s')).toBe('hello\n');
 });

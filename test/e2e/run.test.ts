@@ -71,7 +71,8 @@ test('an action that fails within a load ends the run with the words of the node
     during: [{ at: 300ms, kill: n3 }, { at: 500ms, restart: n3 }]
   - load: { writes: 5 }
 `);
-  const ran = await home.kvctl(['run', file, '-o', 'json'], { env: { KVCTL_NODE_ENTRY: pickyProgram('isSecondStart') } });
+  const env = { KVCTL_NODE_ENTRY: pickyProgram('isSecondStart') };
+  const ran = await home.kvctl(['run', file, '-o', 'json', '--no-report'], { env });
   expect(ran.exitCode, ran.stderr).toBe(4);
   expect(ran.stderr).toMatch(/n3 ended with exit code 1 before it was ready; [\s\S]*not today/);
   const result = JSON.parse(ran.stdout) as RunResult;
@@ -99,7 +100,7 @@ test('a second cluster that cannot start ends the sweep, and the rows of the fir
 
 test('Ctrl-C ends a run with 105 although a node is frozen, keeps what was measured, and leaves no process', async () => {
   const file = scenarioFile(`${SMALL}steps:\n  - load: { writes: 5 }\n  - pause: n3\n  - wait: 60s\n`);
-  const child = home.start(['run', file]);
+  const child = home.start(['run', file, '--no-report']);
   let said = '';
   child.stderr?.on('data', (text: string) => {
     said += text;

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { packageRoot } from '#entry';
 import type { RunResult } from '../../src/bench/measure/result.ts';
-import { down } from '../../src/cluster/cluster.ts';
 import { listNames } from '../../src/cluster/state.ts';
-import { Home, type Ran } from '../cli/kvctl.ts';
+import type { Home, Ran } from '../cli/kvctl.ts';
+import { homeOfTest } from './home-per-test.ts';
 
 interface Case {
   readonly scenario: string;
@@ -63,17 +63,6 @@ const CASES: readonly Case[] = [
   },
 ];
 
-/** Creates a state directory, whose clusters are stopped at the end of the test. */
-async function makeHome(): Promise<Home & AsyncDisposable> {
-  const home = new Home();
-  return Object.assign(home, {
-    [Symbol.asyncDispose]: async () => {
-      for (const name of listNames(home.path)) await down(name, { home: home.path });
-      home[Symbol.dispose]();
-    },
-  });
-}
-
 function runScenario(home: Home, { scenario, shorter }: Case, env: Readonly<Record<string, string>> = {}): Promise<Ran> {
   const settings = shorter.flatMap((setting) => ['--set', setting]);
   return home.kvctl(['run', scenario, ...settings, '--no-report', '-o', 'json'], { env });
@@ -97,7 +86,7 @@ const isDisturbed = ({ exitCode, stderr }: Ran) =>
 const ELSEWHERE = ['failover'];
 
 test.for(CASES)('$scenario shows what it promises', async (each, { expect }) => {
-  await using home = await makeHome();
+  const home = homeOfTest();
   let ran = await runScenario(home, each);
   for (let attempt = 1; isDisturbed(ran) && attempt < ATTEMPTS; attempt += 1) ran = await runScenario(home, each);
   // Exit code 5 means that a busy machine disturbed the latencies. The expectations were met anyway.
@@ -111,7 +100,7 @@ test.for(CASES)('$scenario shows what it promises', async (each, { expect }) => 
 const BROKEN = CASES.flatMap(({ broken, ...each }) => (broken === undefined ? [] : [{ ...each, ...broken }]));
 
 test.for(BROKEN)('$scenario notices nodes of the kind "$entry"', async ({ entry, exitCode, ...each }, { expect }) => {
-  await using home = await makeHome();
+  const home = homeOfTest();
   const broken = await runScenario(home, each, { KVCTL_NODE_ENTRY: join(packageRoot, 'test', 'support', 'broken', `${entry}.ts`) });
   expect(broken.exitCode, account(broken)).toBe(exitCode);
   if (exitCode === 99) expect(broken.stderr).toContain('threshold failed');

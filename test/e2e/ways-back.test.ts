@@ -6,6 +6,7 @@
  */
 import { expect, test } from 'vitest';
 import { Prng } from '../../src/lib/prng.ts';
+import { runHere } from '../cli/here.ts';
 import { freePorts } from '../cluster/sandbox.ts';
 import { home, homePerTest } from './home-per-test.ts';
 
@@ -48,13 +49,13 @@ interface Advice {
 
 /** Returns what `status` says of a cluster that takes no writes. */
 async function readAdvice(): Promise<Advice> {
-  const { exitCode, stdout, stderr } = await home.kvctl(['status', '-o', 'json']);
+  const { exitCode, stdout, stderr } = await runHere(home, ['status', '-o', 'json']);
   // A cluster in memory is gone if it was stopped and its next start failed.
   if (exitCode !== 0) return { finding: 'there is no cluster', advice: stderr };
   const { trouble, nodes } = JSON.parse(stdout) as { trouble: Advice | null; nodes: { state: string }[] };
   if (trouble !== null) return trouble;
   const areStopped = nodes.every(({ state }) => state === 'stopped');
-  const said = (await home.kvctl(['status'])).stdout;
+  const said = (await runHere(home, ['status'])).stdout;
   return areStopped ? { finding: 'the cluster is stopped', advice: said } : { finding: '', advice: said };
 }
 
@@ -64,14 +65,14 @@ function commandsIn(advice: string): string[][] {
   return [...way.matchAll(/`kvctl ([^`]+)`/g)].map(([, words = '']) => words.split(' '));
 }
 
-const write = () => home.kvctl(['put', 'key', 'value', '--timeout', '10s']);
+const write = () => runHere(home, ['put', 'key', 'value', '--timeout', '10s']);
 
 test.each(['sqlite', 'memory'])(
   '%s: after any commands from two terminals, a write succeeds or status says what helps (failures 188, 190)',
   async (store) => {
     const port = await freePorts(FOLLOWERS + 1);
     const up = ['up', '--followers', `${FOLLOWERS}`, '--quorum', '1', '--delay', '0', '--store', store, '--port', `${port}`];
-    expect(await home.kvctl(up)).toMatchObject({ exitCode: 0 });
+    expect(await runHere(home, up)).toMatchObject({ exitCode: 0 });
     for (let seed = SEED; seed < SEED + ROUNDS; seed += 1) {
       const prng = new Prng(seed).fork(store);
       const story: string[] = [`seed ${seed}`];

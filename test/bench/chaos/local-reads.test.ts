@@ -51,8 +51,5 @@ test('what failed for certain, what was never written, and what is yet to be wri
 
 test('a line that is not an event is refused with its number', () => {
   expect(judgeLocalReads(['{}'], [])).toMatchObject({ ok: false, message: expect.stringContaining('line 1: expected') });
-});
-
-test('reads that are not a history are refused with their line', () => {
   expect(judgeLocalReads(HISTORY, ['7'])).toMatchObject({ ok: false, message: expect.stringContaining('line 1') });
 });

@@ -1,21 +1,20 @@
 /** What is written over when an option names a place. */
 import { spawnSync } from 'node:child_process';
-import { lchownSync, linkSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { lchownSync, linkSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 import { page } from '../../../src/bench/report/page.ts';
 import { mustTakePage, mustTakeReport, writePage } from '../../../src/bench/runs/overwrite.ts';
 import { readFileWithin } from '../../../src/io/incoming.ts';
+import { makeHome } from '../../cluster/sandbox.ts';
 
 /** The user id of `nobody`, as an example of another user. */
 const NOBODY = 65_534;
 
 let root: string;
 beforeEach(() => {
-  root = mkdtempSync(join(tmpdir(), 'kvctl-overwrite-'));
+  root = makeHome();
 });
-afterEach(() => rmSync(root, { recursive: true, force: true }));
 
 const there = (name: string) => join(root, name);
 const put = (name: string, text: string) => writeFileSync(there(name), text);

@@ -1,19 +1,16 @@
-import { mkdir, mkdtemp, readdir, readFile, readlink, rm, symlink, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, readdir, readFile, readlink, symlink, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { openRun, type RunDirectory } from '../../../src/bench/runs/run-directory.ts';
 import { listRuns } from '../../../src/bench/runs/saved-run.ts';
+import { makeHome } from '../../cluster/sandbox.ts';
 import { failureOf } from '../../support/failure-of.ts';
 
 const NOW = new Date('2025-11-21T01:45:01.987Z');
 
 let root: string;
-beforeEach(async () => {
-  root = await mkdtemp(join(tmpdir(), 'kvctl-runs-'));
-});
-afterEach(async () => {
-  await rm(root, { recursive: true, force: true });
+beforeEach(() => {
+  root = makeHome();
 });
 
 const open = (options: Partial<Parameters<typeof openRun>[0]> = {}): Promise<RunDirectory> =>

@@ -3,8 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { withHeadline } from '../../../src/bench/report/headline.ts';
-import { findRun, readRun } from '../../../src/bench/runs/saved-run.ts';
+import { findRun, listRuns, readRun } from '../../../src/bench/runs/saved-run.ts';
 import { failureOf } from '../../support/failure-of.ts';
+import { expectPlay, wordsOf } from '../../support/play.ts';
 import { makeBenchRun, makeDurabilityDocument, makeRun, makeStale } from '../report/run-fixture.ts';
 import { writeRunFolder } from './run-folder.ts';
 
@@ -79,53 +80,22 @@ describe('a folder', () => {
     await writeFile(join(dir, 'environment.json'), Buffer.from('{"a":"Grüße"}', 'latin1'));
     expect((await failureOf(readRun(dir))).message).toMatch(/expected text in UTF-8 in .*environment\.json/);
   });
-
-  test('without its raw data says what is missing', async () => {
-    await writeRunFolder(dir, bench());
-    await rm(join(dir, 'samples.ndjson'));
-    expect((await readRun(dir)).remarks).toEqual(['samples.ndjson has no requests, so that nothing is known of single ones']);
-  });
 });
 
 describe('a directory without a run of kvctl', () => {
-  test.each<[string, string, string | RegExp, string, RegExp]>([
-    ['no JSON', 'summary.json', /.*/s, 'hello', /expected a JSON document in .*summary\.json, got other text/],
-    ['an empty file', 'summary.json', /.*/s, '', /got an empty file/],
-    [
-      'JSON of something else',
-      'summary.json',
-      /.*/s,
-      '[1]',
-      /expected .*summary\.json as this kvctl writes it, got something else \(the whole: /,
-    ],
-    ['no address of the leader', 'summary.json', '"leader_url"', '"leader"', /got something else \(sweeps\[0\]\.leader_url: /],
-    [
-      'a text for a figure',
-      'summary.json',
-      /"writes_per_s": [\d.]+/,
-      '"writes_per_s": "x"',
-      /results\[0\]\.writes_per_s: .*\): run it again, or open/,
-    ],
-    [
-      'a broken line',
-      'samples.ndjson',
-      '\n',
-      '\n{"row":\n',
-      /expected one JSON document per line in .*samples\.ndjson, got something else in line 2/,
-    ],
-    ['another operation', 'samples.ndjson', '"op":"put"', '"op":"push"', /samples\.ndjson, line 1, as this kvctl writes it.*\(op: /],
-    [
-      'another format',
-      'outcome.json',
-      /"format": \d/,
-      '"format": 1',
-      /\(format: expected 3, got 1\): run it again, or open its report\.html/,
-    ],
-    ['no format, as before there was one', 'outcome.json', /"format": \d,/, '', /\(format: expected 3, got none\): run it again/],
-  ])('with %s is refused, with what to do', async (_, file, good, bad, message) => {
-    await writeRunFolder(dir, bench());
-    await writeFile(join(dir, file), (await readFile(join(dir, file), 'utf8')).replace(good, bad));
-    expect(await failureOf(readRun(dir))).toMatchObject({ code: 'io', message: expect.stringMatching(message) });
+  test('is refused, with what to do', async () => {
+    await expectPlay('test/bench/plays/saved-runs.txt', async (input) => {
+      const [file = '', good = '', bad = ''] = wordsOf(input);
+      await rm(dir, { recursive: true, force: true });
+      await writeRunFolder(dir, bench());
+      if (good === '') await rm(join(dir, file));
+      else await writeFile(join(dir, file), (await readFile(join(dir, file), 'utf8')).replace(new RegExp(good, 's'), bad));
+      const found = await readRun(dir).then(
+        ({ remarks }) => remarks.join(),
+        ({ code, message }) => `${code}: ${message}`,
+      );
+      return found.replaceAll(dir, 'RUN');
+    });
   });
 
   test.each([
@@ -138,14 +108,18 @@ describe('a directory without a run of kvctl', () => {
     await truncate(join(dir, file), size);
     expect(await failureOf(readRun(dir))).toMatchObject({ code: 'io', message: `${join(dir, file)}: ${message}` });
   });
+});
 
-  test('a directory of something else, and a run that measured nothing', async () => {
-    await mkdir(dir, { recursive: true });
-    expect((await failureOf(readRun(dir))).message).toBe(`expected the directory of a run, got ${dir}, which has no outcome.json`);
-    await writeRunFolder(dir, bench());
-    await rm(join(dir, 'summary.json'));
-    expect((await failureOf(readRun(dir))).message).toMatch(/got one that ended before anything was measured$/);
-  });
+test('runs are listed with what they were, the newest first, and no other directory', async () => {
+  await writeRunFolder(join(root, 'a'), { ...bench(), outcome: { ending: 'running' } });
+  await writeRunFolder(join(root, 'b'), { ...bench(), outcome: { started_at: '2026-01-01T00:00:00Z' } });
+  await Promise.all([mkdir(join(root, 'notes')), symlink('a', join(root, 'latest'))]);
+  expect((await listRuns(root)).map((run) => Object.values(run).join())).toMatchInlineSnapshot(`
+    [
+      "b,2026-01-01T00:00:00Z,complete,0,kvctl bench --seed 1",
+      "a,2025-11-21T01:45:01Z,running,0,kvctl bench --seed 1",
+    ]
+  `);
 });
 
 describe('a run is found', () => {
@@ -160,9 +134,6 @@ describe('a run is found', () => {
   });
 
   test('or the message says what was looked for', async () => {
-    expect((await failureOf(findRun('nope'))).message).toBe(
-      'expected the directory of a run, or a name below runs/, got "nope": `kvctl report --list` lists them',
-    );
     expect((await failureOf(findRun(undefined))).message).toMatch(
       /^expected the last run at runs\/latest, got none: `kvctl bench` and `kvctl run` keep theirs there/,
     );

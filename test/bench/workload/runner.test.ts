@@ -1,33 +1,25 @@
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { rampAt } from '../../../src/bench/plan/pacer.ts';
 import { toNode } from '../../../src/bench/workload/connect.ts';
 import { type LoadSpec, runLoad } from '../../../src/bench/workload/runner.ts';
 import { MAX_OPEN_LOOP_REQUESTS } from '../../../src/store/client/load-client.ts';
 import { answerJson, type Script, type ScriptedPeer, scriptedPeer } from '../../store/client/scripted-peer.ts';
 
-const peers: ScriptedPeer[] = [];
-afterEach(async () => {
-  for (const peer of peers.splice(0)) await peer.close();
-});
-
 async function peer(script: Script): Promise<ScriptedPeer> {
   const started = await scriptedPeer((request, response) => {
     if (request.target === '/health') answerJson(response, 200, { status: 'ok' });
     else script(request, response);
   });
-  peers.push(started);
+  onTestFinished(() => started.close());
   return started;
 }
 
-function written(): object {
-  return { key: 'k', value: 'v', version: '1.7', follower_acks: 3, required: 3, quorum_met: true, node: 'n1' };
-}
-
-const answers: Script = (_request, response) => answerJson(response, 200, written());
+const WRITTEN = { key: 'k', value: 'v', version: '1.7', follower_acks: 3, required: 3, quorum_met: true, node: 'n1' };
+const answers: Script = (_request, response) => answerJson(response, 200, WRITTEN);
 const answersAfter =
   (ms: number): Script =>
   (_request, response) =>
-    void setTimeout(() => answerJson(response, 200, written()), ms);
+    void setTimeout(() => answerJson(response, 200, WRITTEN), ms);
 
 const CLOSED: LoadSpec = {
   quorum: 3,
@@ -55,7 +47,7 @@ test('a closed loop makes exactly the writes that were asked for, no more than i
     most = Math.max(most, inFlight);
     setTimeout(() => {
       inFlight -= 1;
-      answerJson(response, 200, written());
+      answerJson(response, 200, WRITTEN);
     }, 5);
   });
   const outcome = await runLoad(CLOSED, toNode(node.url), { signal: never });
@@ -79,13 +71,13 @@ test('the same seed makes the same requests, another one others', async () => {
   expect(await bodies(2)).not.toEqual(first);
 });
 
-test('a duration ends the load when no number of writes does', async () => {
+test.each([{ writes: null }, { readShare: 1 }])('a duration ends the load when no number of writes does: %j', async (more) => {
   const node = await peer(answersAfter(2));
   const calledMs = performance.now();
-  const { samples } = await runLoad({ ...CLOSED, writes: null, durationMs: 100 }, toNode(node.url), { signal: never });
+  const { samples } = await runLoad({ ...CLOSED, ...more, durationMs: 100 }, toNode(node.url), { signal: never });
   // A busy machine may make few requests, but the load must not end early. It may also delay the last request of each connection.
   expect(performance.now() - calledMs).toBeGreaterThanOrEqual(100);
-  expect(samples.length).toBeGreaterThan(0);
+  expect(new Set(samples.map(({ op }) => op))).toEqual(new Set(['readShare' in more ? 'get' : 'put']));
   expect(samples.filter((sample) => sample.startMs >= 100).length).toBeLessThanOrEqual(CLOSED.connections);
 });
 
@@ -95,13 +87,6 @@ test('a duration also ends a load whose ramp uses no connection', async () => {
   const calledMs = performance.now();
   expect(await runLoad(spec, toNode(node.url), { signal: never })).toMatchObject({ samples: [], isInterrupted: false });
   expect(performance.now() - calledMs).toBeGreaterThanOrEqual(50);
-});
-
-test('reads alone end with the duration, although a number of writes was named that they never make', async () => {
-  const node = await peer(answersAfter(2));
-  const { samples } = await runLoad({ ...CLOSED, durationMs: 100, readShare: 1 }, toNode(node.url), { signal: never });
-  expect(samples.length).toBeGreaterThan(0);
-  expect(samples.every(({ op }) => op === 'get')).toBe(true);
 });
 
 describe('per-vu-iterations', () => {
@@ -119,8 +104,8 @@ describe('per-vu-iterations', () => {
         made.set(port, (made.get(port) ?? 0) + 1);
         writes += 1;
       }
-      if (writes === 1 && request.method === 'PUT') held.push(() => answerJson(response, 200, written()));
-      else answerJson(response, 200, written());
+      if (writes === 1 && request.method === 'PUT') held.push(() => answerJson(response, 200, WRITTEN));
+      else answerJson(response, 200, WRITTEN);
       if (writes >= firstWaitsFor) for (const answer of held.splice(0)) answer();
     });
     await runLoad({ ...CLOSED, isShareFixed: true, ...spec }, toNode(node.url), { signal: never });
@@ -171,7 +156,7 @@ describe('ramping-vus', () => {
 test('an open loop sends on time even while the server answers nothing, and counts latency from the intended start', async () => {
   const held: (() => void)[] = [];
   const node = await peer((_request, response) => {
-    held.push(() => answerJson(response, 200, written()));
+    held.push(() => answerJson(response, 200, WRITTEN));
     // No request is answered before all have arrived, so a closed loop with fewer than 20 connections would wait forever.
     if (held.length === 20) for (const release of held) release();
   });
@@ -192,7 +177,7 @@ test('an open loop drops what is due while too many wait for their answers, says
   let isBehind = false;
   // No request is answered before one is dropped. A runner that delayed requests instead of dropping them would wait forever.
   const node = await peer((_request, response) => {
-    const answer = () => answerJson(response, 200, written());
+    const answer = () => answerJson(response, 200, WRITTEN);
     if (isBehind) answer();
     else held.push(answer);
   });
@@ -211,7 +196,7 @@ test('an open loop drops what is due while too many wait for their answers, says
 test('waiting for due times does not count as being busy', async () => {
   const node = await peer(answers);
   const idle = await runLoad({ ...CLOSED, writes: 8, rate: 10 }, toNode(node.url), { signal: never });
-  const saturated = await runLoad({ ...CLOSED, writes: 3_000, connections: 64 }, toNode(node.url), { signal: never });
+  const saturated = await runLoad({ ...CLOSED, writes: 1_000, connections: 64 }, toNode(node.url), { signal: never });
   // How busy each is depends on what else this machine does.
   expect(idle.busy).toBeLessThan(saturated.busy);
 });

@@ -1,36 +1,71 @@
+/**
+ * Which parts the result of a run has, as a play: the beginning of each paragraph, and the members of a document. An input has the name of a run, options, and
+ * changes of its result. test/bench/report has the tables and sentences themselves.
+ */
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { parse } from 'yaml';
+import { packageRoot } from '#entry';
 import type { RunResult } from '../../../src/bench/measure/result.ts';
+import { readRun } from '../../../src/bench/runs/saved-run.ts';
 import { showRun } from '../../../src/cli/experiment/view.ts';
 import type { Format } from '../../../src/cli/options.ts';
 import { Output } from '../../../src/cli/output.ts';
 import { lookOf, makeBenchRun, makeRun, makeStale, quorumSweep, RUNS, singleLoad, stepOf } from '../../bench/report/run-fixture.ts';
+import { expectPlay } from '../../support/play.ts';
 import { recorder } from '../../support/recorder.ts';
+import { withColours } from '../story.ts';
 
-/**
- * Returns what is printed on stdout.
- * @param columns width of the terminal; by default stdout is not a terminal
- */
-function printed(result: RunResult, format: Format, columns?: number): string {
+/** Returns what is printed on stdout. `columns` is the width of the terminal; by default stdout is not a terminal. */
+function printed(result: RunResult, format: Format, columns?: number, options = ''): string {
   const { told, stream: stdout } = recorder(columns);
-  const out = new Output({ format, color: 'never', isQuiet: false }, { stdout, stderr: process.stderr, env: {} });
-  out.result(showRun(out, { result, folder: '/runs/x', hasReport: true }));
-  return told.text;
+  const [color, isWide] = [options.includes('--color') ? 'always' : 'never', options.includes('--wide')] as const;
+  const out = new Output({ format, color, isQuiet: false, isWide }, { stdout, stderr: process.stderr, env: {} });
+  out.result(showRun(out, { result, folder: '/runs/x', hasReport: !options.includes('--no-report') }));
+  return told.text.replaceAll('npx kvctl', 'kvctl');
 }
 
-const sweeps = [quorumSweep({ name: 'sweep', values: ['1', '3'], delay: '0-200' }), singleLoad('crash', { delay: '0-200' })];
-const { result } = makeRun({ sweeps, staleReads: [makeStale({ name: 'one-ack' }).stale] });
+const SMALL = { writes: 20, delay: '0-200' };
+const sweeps = [quorumSweep({ name: 'sweep', values: ['1', '3'], ...SMALL }), singleLoad('crash', SMALL)];
+const released = async (name: string) => (await readRun(join(packageRoot, 'test/released/testdata/runs', name))).result;
+const RESULTS: Readonly<Record<string, () => RunResult | Promise<RunResult>>> = {
+  bench: () => makeBenchRun({ quorums: [1, 3], ...SMALL }).result,
+  reads: () => makeBenchRun({ quorums: [3], readShare: 0.5, ...SMALL }).result,
+  redis: () => makeBenchRun({ quorums: [1, 3], store: 'redis', ...SMALL }).result,
+  sweep: () => makeRun({ sweeps: sweeps.slice(0, 1) }).result,
+  load: () => makeRun({ sweeps: [singleLoad('load', { readShare: 0.5, ...SMALL })] }).result,
+  scenario: () => makeRun({ sweeps, staleReads: [makeStale({ name: 'one-ack' }).stale] }).result,
+  engines: () => makeRun({ ...RUNS['databases one after the other'], expectations: [] }).result,
+  steps: () => makeRun(RUNS['nothing but steps']).result,
+  stale: () => makeRun(RUNS['stale reads only']).result,
+  chaos: () => released('chaos'),
+  durability: () => released('durability'),
+};
 
-test.each<[Format, RegExp]>([
-  [
-    'table',
-    /^\d\d % of the reads .*\nThe expectation of this scenario is met\.\n\nrow .*\nsweep quorum=1 .*\ncrash quorum=3 .*\none-ack: .*\n\nReplicas in sync with the leader: 5 of 5 at the end\.\n\nreport {4}\/runs\/x\/report\.html\npictures {2}\/runs\/x\/charts\n$/s,
-  ],
-  ['json', /^\{\n {2}"schema_version": 1,\n {2}"kind": "run",\n {2}"scenario": "lab-2"/],
-  ['ndjson', /^\{"kind":"row","sweep":"sweep".*\{"kind":"stale_reads".*\{"kind":"expectation".*\{"kind":"parity".*\{"kind":"step"/s],
-  ['csv', /^sweep,row,parameter,value,quorum,requests.*\nsweep,sweep quorum=1,quorum,1,1,100/],
-  ['md', /^### sweep: by write quorum\n\n\| quorum \|.*### Replicas\n\n.*### Expectations\n\n.*### Steps\n\n/s],
-])('a run as %s', (format, expected) => {
-  expect(printed(result, format)).toMatch(expected);
+/** Returns the result with these members changed, at any depth. */
+function changed<T>(value: T, changes: unknown): T {
+  if (typeof changes !== 'object' || changes === null || Array.isArray(changes) || value == null) return changes as T;
+  const entries = Object.entries(changes).map(([name, change]) => [name, changed(value[name as keyof T], change)]);
+  return Object.assign(structuredClone(value), Object.fromEntries(entries));
+}
+
+const PARAGRAPH = /^(?:‹bold )?(?:\S+ +){0,3}\S+/;
+/** Short paragraphs that only the command line prints are shown whole. */
+const WHOLE = /^(Replicas in.*at the end|replicas: |took over|history|run |‹(red|green|yellow)|`|[\d.]+ m?s: )/;
+
+test('views.txt', async () => {
+  await expectPlay('test/cli/experiment/views.txt', async (input) => {
+    const [, name = '', options = '', changes = '{}'] = /^(\w+)([^{]*)(\{.*)?$/.exec(input) ?? [];
+    const format = (/-o (\w+)/.exec(options)?.[1] ?? 'table') as Format;
+    const text = withColours(printed(changed(await RESULTS[name]!(), parse(changes)), format, undefined, options).trimEnd());
+    if (format === 'json') return Object.keys(JSON.parse(text)).join(' ');
+    if (format === 'ndjson' || format === 'csv') return [...new Set(text.match(/^(\{"\w+":"?)?\w+/gm))].join(' ');
+    const beginnings = text
+      .split('\n\n')
+      .map((paragraph) => (WHOLE.test(paragraph) ? paragraph : (PARAGRAPH.exec(paragraph.trim())?.[0] ?? '')));
+    const outline = beginnings.join(' ¶ ').replace(/\s+/g, ' ');
+    return outline.replace(/(?=.{156})(.{90,150}) ¶ /g, '$1 ¶\n');
+  });
 });
 
 test('a name that would drive the terminal is shown instead of obeyed', () => {
@@ -50,13 +85,6 @@ test('a name that would drive the terminal is shown instead of obeyed', () => {
     ).toEqual([]);
 });
 
-test('steps are listed where one of them did not end well, or where there are no figures', () => {
-  expect(printed(result, 'table')).not.toContain('\nsteps\n');
-  const failed = printed(makeRun(RUNS['nothing but steps']!).result, 'table');
-  expect(failed).toMatch(/^A step failed: kill-2 .*\n\nsteps\n.*kill-2 .*failed +no such node/s);
-  expect(failed).toContain('The run ended early: 1 of 3 steps never began.');
-});
-
 test('what a person needs fits a screen, however many looks and expectations there were', () => {
   const looks = Array.from({ length: 9 }, (_, i) => lookOf(`quorum=${i}`, 'settled', i));
   const expectations = looks.map(({ step }) => ({ step, threshold: 'failed==0', got: 0, is_met: true }));
@@ -71,18 +99,4 @@ test('the last 24 lines of a benchmark hold its whole table, with the reason why
   expect(onScreen.slice(-23).join('\n')).toMatch(
     /^quorum +mean ms .*\n( +\d +\d+\.\d\? .*\n){5}(.*\n)*\? Quorums 1 to 5: waiting for followers takes/m,
   );
-});
-
-test('a comparison of databases is a row per quorum on the screen and in Markdown', () => {
-  const { result: run } = makeRun({ ...RUNS['databases one after the other'], expectations: [] });
-  const text = printed(run, 'table', 80);
-  expect(text).toMatch(/^A write with quorum 5 .*\n.*\n\nquorum +kvctl ms +PostgreSQL ms +Redis ms +delays alone ms\n +1 /);
-  expect(text.split('\n').length).toBeLessThan(24);
-  expect(printed(run, 'md')).toMatch(/^\| quorum \| kvctl ms \| PostgreSQL ms \| Redis ms \| delays alone ms \|/);
-});
-
-test('a run that found nothing names its folder, and offers no report of nothing', () => {
-  const empty = makeRun({ sweeps: [], steps: [], parity: [], expectations: [] }).result;
-  const out = new Output({ format: 'table', color: 'never', isQuiet: false }, process);
-  expect(showRun(out, { result: empty, folder: '/runs/x', hasReport: false }).table()).toMatch(/\nrun {7}\/runs\/x\n?$/);
 });

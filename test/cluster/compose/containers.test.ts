@@ -5,25 +5,15 @@ import { expect, test } from 'vitest';
 import { clusterPaths } from '../../../src/cluster/home.ts';
 import { runHere } from '../../cli/here.ts';
 import { Home } from '../../cli/kvctl.ts';
-import { expectCliPlay } from '../../support/cli-play.ts';
+import { expectStory, placesOf } from '../../cli/story.ts';
 import { DockerStandIn } from '../../support/docker-stand-in.ts';
 import { freePorts } from '../sandbox.ts';
 
 test('a cluster of containers from `up` to `down`', { timeout: 120_000 }, async () => {
   using home = new Home();
   await using docker = await DockerStandIn.start();
-  const port = await freePorts(3);
-  const urls = Array.from({ length: 3 }, (_, index) => [`http://n${index + 1}`, `http://127.0.0.1:${port + index}`]);
-  const { project } = clusterPaths('default', home.path);
-  const places = {
-    ...Object.fromEntries(urls),
-    PORTS: `${port}-${port + 2}`,
-    PORT: `${port}`,
-    DOCKER: docker.path,
-    PROJECT: project,
-    VOLUMES: docker.directory,
-  };
-  await expectCliPlay('test/cluster/compose/containers.txt', home, places);
+  const places = { ...placesOf(await freePorts(3)), PROJECT: clusterPaths('default', home.path).project, VOLUMES: docker.directory };
+  await expectStory('test/cluster/compose/containers.txt', { home, places, env: { PATH: docker.path } });
   expect(docker.left).toEqual([]);
 });
 

@@ -1,5 +1,5 @@
 /** The name of the image. test/e2e/compose.test.ts builds the image itself. */
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { appendFileSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -23,25 +23,23 @@ test('the name has the version and a hash, and is the same for the same contents
   expect(imageName(root)).toBe(imageName());
 });
 
-test.each([
-  'Dockerfile',
-  'docker/health',
-  'package-lock.json',
-  'src/store/node/main.ts',
-  'src/store/core/replica.ts',
-  'src/store/api/labs/dialect.ts',
-])('a change of %s gives another name', (path) => {
+test('a change of what is in the image gives another name, and a change of the command line the same one', () => {
   const root = copyOfPackage();
-  const before = imageName(root);
-  writeFileSync(join(root, path), `${readFileSync(join(root, path), 'utf8')}\n`);
-  expect(imageName(root)).not.toBe(before);
-});
-
-test('a change of the command line, which is in no image, gives the same name', () => {
-  const root = copyOfPackage();
-  const before = imageName(root);
-  writeFileSync(join(root, 'src', 'cli', 'main.ts'), '');
-  expect(imageName(root)).toBe(before);
+  const paths = [
+    'Dockerfile',
+    'docker/health',
+    'package-lock.json',
+    'src/store/node/main.ts',
+    'src/store/core/replica.ts',
+    'src/store/api/labs/dialect.ts',
+    'src/cli/main.ts',
+  ];
+  const isInImage = (path: string) => {
+    const before = imageName(root);
+    appendFileSync(join(root, path), '\n');
+    return imageName(root) !== before;
+  };
+  expect(paths.filter(isInImage)).toEqual(paths.slice(0, -1));
 });
 
 test('an installed package, which has a build and no sources, is named after its build', () => {

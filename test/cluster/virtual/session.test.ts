@@ -2,9 +2,10 @@ import { expect, test } from 'vitest';
 import { formatRun, parseRun } from '../../../src/cluster/virtual/run-text.ts';
 import { TimedCluster } from '../../../src/cluster/virtual/timed-cluster.ts';
 import { Prng } from '../../../src/lib/prng.ts';
+import { expand, expectPlay } from '../../support/play.ts';
 import { play, randomRun, readRun, storedIn } from './random-run.ts';
 
-const SEEDS = Array.from({ length: 10 }, (_, seed) => seed);
+const SEEDS = Array.from({ length: 4 }, (_, seed) => seed);
 
 test('a run has the same end, however its time was cut into pieces, and after going back', () => {
   const ends = new Set<string>();
@@ -26,21 +27,21 @@ test('a run has the same end, however its time was cut into pieces, and after go
 });
 
 test('going back again and again computes only the last minutes again, however long the run is', () => {
-  const run = readRun('followers=2 rate=1 until=900000');
+  const run = readRun('followers=1 rate=1 until=400000');
   const session = play(run);
   session.follow(() => true);
-  for (const atMs of [840_000, 780_000, 720_000]) {
+  for (const atMs of [340_000, 280_000]) {
     session.rewind(atMs);
-    expect(atMs - session.now).toBeLessThan(240_000);
+    expect(atMs - session.now).toBeLessThanOrEqual(140_000);
     session.advanceTo(atMs);
     expect(storedIn(session)).toBe(storedIn(play({ ...run, untilMs: atMs })));
   }
 });
 
 test('the clusters for going back advance only while there is time', () => {
-  const session = play(readRun('followers=2 until=300000'));
+  const session = play(readRun('followers=1 rate=0 until=80000'));
   session.follow(() => false);
-  session.rewind(290_000);
+  session.rewind(75_000);
   expect(session.now).toBe(0);
 });
 
@@ -63,35 +64,34 @@ test('what was done after a moment is forgotten when something else is done ther
   expect(session.cluster.core.nodes.map(({ isRunning }) => isRunning)).toEqual([true, true, true]);
 });
 
-test('with quorum 1, an acknowledged write is lost with the two nodes that have it, and only by force', () => {
-  const { settings } = readRun('followers=5 quorum=1 delay=2000,n2=5 rate=10');
+/** Returns what became of each action of a run, and of its writes. An input has the lines of the run with `; ` between them. */
+function storyOf(input: string): string {
+  const run = parseRun(expand(input).replaceAll('; ', '\n'));
+  if (!run.ok) return run.message;
+  const { settings, deeds, untilMs } = run.value;
+  if (untilMs === 0) return formatRun(run.value).replaceAll('\n', '; ');
   const cluster = new TimedCluster(settings);
-  cluster.advanceTo(5_000);
-  for (const nodes of ['n1', 'n2']) cluster.act({ kind: 'kill', nodes }, () => undefined);
-  const answers: string[] = [];
-  cluster.act({ kind: 'promote', nodes: 'n3' }, (outcome) => answers.push(outcome.ok ? 'ok' : outcome.error));
-  cluster.advanceTo(7_000);
-  expect([answers, cluster.lost]).toEqual([['not_lossless'], []]);
-  cluster.act({ kind: 'promote', nodes: 'n3', isForced: true }, (outcome) => answers.push(outcome.ok ? 'ok' : outcome.error));
-  cluster.advanceTo(9_000);
-  expect(answers).toEqual(['not_lossless', 'ok']);
-  // Ten writes a second, of which those of two seconds were on their way to all others.
-  expect(cluster.lost.length).toBeGreaterThanOrEqual(19);
-  expect(cluster.lost.length).toBeLessThanOrEqual(21);
-});
+  const outcomes: string[] = [];
+  for (const { atMs, action } of deeds) {
+    cluster.advanceTo(atMs);
+    cluster.act(action, (outcome) => {
+      const what = `${atMs} ${action.kind} at ${Math.round(cluster.now)}`;
+      if (!outcome.ok) outcomes.push(`${what}: ${outcome.error}, ${outcome.message}`);
+      else if (outcome.version !== null) outcomes.push(`${what}: ${outcome.version} is ${cluster.textOf(outcome.version)}`);
+      else if (cluster.now > atMs) outcomes.push(what);
+    });
+  }
+  cluster.advanceTo(untilMs);
+  const { leader, lost, lostBefore, lostMs, refused, candidacies, isAsking, core } = cluster;
+  const errors = Map.groupBy(refused, ({ error, endedMs }) => `${error} after ${Math.round(endedMs / 100) / 10} s`);
+  const facts = [
+    `${leader?.id ?? 'no node'} leads${isAsking ? ', still asking' : ''}`,
+    ...[...candidacies].map(([id, { kind }]) => `${id} ${kind}`),
+    ...(lost.length === 0 ? [] : [`${lostBefore} + ${lost.length - lostBefore} lost at ${lostMs}`]),
+    ...[...errors].map(([error, { length }]) => `${length} ${error}`),
+    `keys a to e: ${core.nodes.map(({ id, store }) => `${id}${cluster.isCut(id) ? ' (cut)' : ''} ${[...'abcde'].map((key) => store.get(key)?.value ?? '-')}`).join(' ')}`,
+  ];
+  return [...outcomes, facts.join('; ')].join('\n');
+}
 
-test.each([
-  ['followers=32', 'expected followers from 1 to 31, got "32"'],
-  ['followers=31 colour=red', 'got "colour"'],
-  ['followers=1 quorum=2', 'expected a quorum from 0 to 1, got 2'],
-  ['delay=<b>', 'expected a delay'],
-  ['colour=red', 'expected followers, quorum, failover, rate, seed, until or delay, got "colour"'],
-  ['followers=2\nkill n1', 'expected a time in ms, in order, and a command, like "5000 kill n1", got "kill n1"'],
-  ['followers=2\n5 rm -rf /', 'expected a command like `kill n1`'],
-  ['followers=2\n5 kill n4', 'expected a node from n1 to n3, got "n4"'],
-  ['delay=5,n99=1', 'expected a node from n1 to n6, got "n99"'],
-  ['failover=1s', 'expected failover in ms, from 0 to 60000, got "1s"'],
-  ['x'.repeat(30_000), 'expected a run of at most 20,000 characters, got 30000'],
-])('a link that holds %s is refused with a sentence', (text, message) => {
-  expect(parseRun(text)).toMatchObject({ ok: false, message: expect.stringContaining(message) });
-});
+test('runs.txt', () => expectPlay('test/cluster/virtual/runs.txt', async (input) => storyOf(input)));

@@ -8,18 +8,9 @@ type Rows = Record<string, readonly [version: string, value: string | null]>;
 
 type Row = Parameters<Comparison['leaderHas']>;
 
-interface Header {
-  readonly node?: string;
-  readonly epoch?: number;
-  readonly head?: string;
-  readonly watermark?: string;
-  readonly digest?: string;
-  readonly isIntact?: boolean;
-}
-
 const DIGEST = '0123456789abcdef0123456789abcdef';
 
-function dump(rows: Rows, header: Header = {}): Dump {
+function dump(rows: Rows, header: Partial<Dump> = {}): Dump {
   const entries = Object.entries(rows).map(([key, [version, value]]) => {
     const [epoch, seq] = version.split('.').map(Number) as [number, number];
     return [key, { value, version: { epoch, seq } }] as const;
@@ -57,22 +48,10 @@ const NOTHING = { missing: 0, stale: 0, extra: 0, corrupt: 0 };
 const leader = dump({ a: ['1.4', '"x"'], b: ['1.10', null] });
 
 test('each key that differs comes with why, and with the versions of both sides', () => {
-  const mine = dump({
-    gone: ['1.2', '1'],
-    old: ['1.9', '1'],
-    changed: ['1.3', '1'],
-    late: ['1.10', '1'],
-    deleted: ['1.5', null],
-    same: ['1.1', '1'],
-  });
-  const theirs: Rows = {
-    old: ['1.6', '1'],
-    changed: ['1.3', '2'],
-    late: ['1.4', '0'],
-    made: ['1.7', '1'],
-    deleted: ['1.8', '3'],
-    same: ['1.1', '1'],
-  };
+  const rowsOf = (text: string): Rows =>
+    Object.fromEntries([...text.matchAll(/(\w+) ([\d.]+) ?(\d)?/g)].map(([, key, version, value]) => [key, [version, value ?? null]]));
+  const mine = dump(rowsOf('gone 1.2 1, old 1.9 1, changed 1.3 1, late 1.10 1, deleted 1.5, same 1.1 1'));
+  const theirs = rowsOf('old 1.6 1, changed 1.3 2, late 1.4 0, made 1.7 1, deleted 1.8 3, same 1.1 1');
   const { reasons, keys, status } = compare(mine, dump(theirs, { node: 'n2', watermark: '1.9' }));
   expect(status).toBe('mismatch');
   expect(reasons).toEqual([
