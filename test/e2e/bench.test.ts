@@ -44,7 +44,7 @@ test('Ctrl-C in the middle ends with 105, keeps and prints what was measured, an
   expect([readdirSync(join(home.path, 'clusters')), await isAnswered(port), await isAnswered(port + 1)]).toEqual([[], false, false]);
   expect(readdirSync(fileOf('..')).sort()).toEqual([expect.stringMatching(/-bench$/), 'latest']);
   expect(jsonOf(fileOf('outcome.json'))).toMatchObject({ ending: 'interrupted', exit_code: 105 });
-  expect((await home.kvctl(['report', '--list'])).stdout).toMatch(/^run .*\n\w+-bench .*interrupted .*--seed 1\n$/);
+  expect((await home.kvctl(['report', '--list'])).stdout).toMatch(/^run .*\n\w+-bench +interrupted, 105 +kvctl bench .*\n$/);
   expect(new Set(readFileSync(fileOf('samples.ndjson'), 'utf8').match(/"ok":\w+/g))).toEqual(new Set(['"ok":true']));
 });
 
@@ -107,7 +107,8 @@ test('on a running cluster it is killed and its settings are restored (failure 2
   await succeed(home, 'restart');
   const ended = finished(start('bench --quorums 2,1 --rate 50 --duration 4s -o json'));
   await untilUnderWay();
-  await succeed(home, 'kill', 'n1');
+  // A signal is faster than a command, which a busy machine might finish only when the load is over.
+  process.kill(loadState('default', home.path).nodes[0]!.pid!, 'SIGKILL');
   const { exitCode, stdout, stderr } = await ended;
   const result: BenchResult = JSON.parse(stdout);
   expect(result.results.map(({ quorum, successes, fails }) => [quorum, successes > 0, fails > 0])).toEqual([[2, true, true]]);
