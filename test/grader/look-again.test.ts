@@ -24,25 +24,11 @@ test('checks that were unclear are made again with longer delays, and no others'
     return { id, part: 'task', title: id, about: '', needs: [], run, tookMs: 1, ...unknown('first'), isUnclear };
   };
   const first = [resultOf('a', true, 'pass'), resultOf('b', true, 'unknown'), resultOf('c', false, 'pass')];
-  const longer: SubmittedSettings = {
-    control: { stop: async () => {}, start: async () => {} },
-    delay: { kind: 'uniform', min: 0, max: 500 },
-    ownDelay: null,
-    delayInOtherUnit: null,
-    variables: [],
-    refusals: [],
-    withLongerDelays: null,
-  };
-  const servers = ({ control, delay }: SubmittedSettings) => ({
-    mapping: LAB_1,
-    leader,
-    followers: [],
-    quorum: 1,
-    isDurable: false,
-    timeoutMs: 1_000,
-    control,
-    delay,
-  });
+  const control = { stop: async () => {}, start: async () => {} };
+  const unset = { ownDelay: null, delayInOtherUnit: null, variables: [], refusals: [], withLongerDelays: null };
+  const longer: SubmittedSettings = { ...unset, control, delay: { kind: 'uniform', min: 0, max: 500 } };
+  const known = { mapping: LAB_1, leader, followers: [], quorum: 1, isDurable: false, timeoutMs: 20_000, control };
+  const servers = ({ delay }: SubmittedSettings) => ({ ...known, delay });
   const run = { out: out as never, signal: new AbortController().signal };
   const { results, remarks } = await lookAgain(first, { ...longer, withLongerDelays: async () => longer }, servers, run);
   expect(made).toEqual(['a', 'b']);

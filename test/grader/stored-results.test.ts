@@ -1,8 +1,9 @@
 /** Which results are used again, and what is said of the one before. */
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { GradeOptions } from '../../src/grader/examine.ts';
+import { filesDigest } from '../../src/grader/files-digest.ts';
 import { chosenChecks } from '../../src/grader/grade.ts';
 import type { GradeReport } from '../../src/grader/report.ts';
 import { StoredResults } from '../../src/grader/stored-results.ts';
@@ -79,4 +80,16 @@ test('after some checks of a new version (`--only`), a full run reports what els
   expect(add({ a: 'pass' })).toEqual({ since, fixed: ['a'], broken: [] });
   expect(add({ a: 'pass', b: 'pass', c: 'fail' })).toEqual({ since, fixed: ['b'], broken: ['c'] });
   expect(add({ a: 'pass', b: 'pass', c: 'fail' })).toBeUndefined();
+});
+
+test('a submission changes with the names, links and modes of its files, and not with what its programs leave', () => {
+  const digestOf = (files: Readonly<Record<string, string>>, change = (_file: string) => {}) => {
+    const root = directoryWith(files);
+    change(join(root, 'a'));
+    return filesDigest(root);
+  };
+  const links = ['b', 'c'].map((target) => digestOf({}, (file) => symlinkSync(target, file)));
+  const others = [digestOf({ a: '1' }), digestOf({ b: '1' }), digestOf({ a: '1' }, (file) => chmodSync(file, 0o755))];
+  expect(new Set([...links, ...others]).size).toBe(5);
+  expect(digestOf({ a: '1', '.DS_Store': '', '__pycache__/a': '', '.pytest_cache/a': '' })).toBe(others[0]);
 });

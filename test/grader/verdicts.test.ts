@@ -350,8 +350,15 @@ test('the page of a student, and the terminal of the teacher', async () => {
   });
   expect(gradePage(right)).toContain('# boris\n\n**Required by the assignment: 1 of 1 passed.** Additional checks: none.\n\n## Required');
   expect(gradePage(right)).not.toMatch(/repeat|teacher/);
-  const page = gradePage({ ...report, started_at: '2026-01-02', seconds: 90 });
+  const changes = { since: '2026-01-01T10:00', fixed: ['own-delay', 'catch-up'], broken: ['late-writes'] };
+  const later = { ...report, changes, started_at: '2026-01-02', seconds: 90 };
+  const page = gradePage(later);
   expectGolden('test/grader/testdata/page.md', page.replace(mappingText(USUAL), 'MAPPING\n'));
-  const out = new Output({ format: 'table', color: 'never', isQuiet: false }, process);
-  expectGolden('test/grader/testdata/terminal.txt', `${showReport(out, { ...report, seconds: 90 }).table()}\n`);
+  const out = new Output({ format: 'table', color: 'always', isQuiet: false }, process);
+  const { table, rows } = showReport(out, later);
+  // Colours are shown by their numbers: 1 is bold, 2 dim, and 31 to 33 are red, green and yellow.
+  const shown = table().replace(/\p{Cc}\[(\d+)[\d;]*m/gu, (_, code) => (['22', '39'].includes(code) ? '›' : `‹${code} `));
+  const { checks, mapping: _, ...facts } = later;
+  const data = [rows?.at(-1), checks.at(-1), facts].map((each) => JSON.stringify(each));
+  expectGolden('test/grader/testdata/terminal.txt', `${[shown, ...data].join('\n')}\n`);
 });

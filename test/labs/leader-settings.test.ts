@@ -2,10 +2,11 @@
  * Quorums and delays of kvctl's own choice, at right leaders that refuse some of them or are slow at first. testdata/leaders.txt has the
  * starts of each leader, as quorum and delays, and what kvctl knows then.
  */
-import { test } from 'vitest';
+import { expect, test } from 'vitest';
 import { settingsOf } from '../../src/labs/compose-settings.ts';
 import { leaderSettings, type SubmittedSettings } from '../../src/labs/leader-settings.ts';
 import type { Restartable } from '../../src/labs/leader-starter.ts';
+import { choosePace } from '../../src/labs/pace.ts';
 import { formatDistribution } from '../../src/lib/distribution.ts';
 import { fail, ok } from '../../src/lib/result.ts';
 import { expectGolden } from '../support/golden.ts';
@@ -88,4 +89,14 @@ test('a leader gets the nearest quorum and delays that it takes', { timeout: 60_
   let text = '';
   for (const [what, leader] of Object.entries(LEADERS)) text += `A leader that ${what}: ${await settingsFor(leader)}\n`;
   expectGolden('test/labs/testdata/leaders.txt', text);
+});
+
+test.each([
+  [1, 40, false, { pollMs: 5, watchMs: 160, concurrency: 1, marginMs: 8, overheadMs: 16, settleMs: 5_200, visibleMs: 50 }],
+  [0.1, 400, false, { pollMs: 10, concurrency: 5, marginMs: 5, overheadMs: 40 }],
+  [4, 1_000, false, { pollMs: 80, concurrency: 4, visibleMs: 200 }],
+  [1, 1_000, true, { pollMs: 5, concurrency: 1 }],
+  [200, 1_000, false, { overheadMs: 3_200, visibleMs: 8_000 }],
+])('the pace for reads of %s ms and delays to %s ms (one write at a time: %s)', (ms, longestMs, isSerial, pace) => {
+  expect(choosePace({ followers: 5, quickReadMs: ms, readMs: 2 * ms, slowReadMs: 3 * ms, longestMs, isSerial })).toMatchObject(pace);
 });

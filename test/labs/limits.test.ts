@@ -12,15 +12,8 @@ test('all containers together leave a quarter of the memory to the machine, and 
 });
 
 test('the limits replace those of the file, also where it has them for a swarm', () => {
-  const own = {
-    mem_limit: '64g',
-    memswap_limit: -1,
-    mem_reservation: '8g',
-    pids_limit: -1,
-    cpu_shares: 9999,
-    cpu_quota: -1,
-    cpuset: '0-63',
-  };
+  const memory = { mem_limit: '64g', memswap_limit: -1, mem_reservation: '8g' };
+  const own = { ...memory, pids_limit: -1, cpu_shares: 9999, cpu_quota: -1, cpu_rt_period: 1, cpuset: '0-63' };
   const deploy = { replicas: 1, resources: { limits: { memory: '64G', pids: 9999 }, reservations: { memory: '8G' } } };
   expect(limited({ image: 'x', ...own, deploy }, { memory: GB, processes: 1000, processors: 1.5 })).toEqual({
     image: 'x',

@@ -10,11 +10,7 @@ test('a write that comes again replaces itself and keeps its place', () => {
     writesLine(1_000, [makeWrite(1, 900, [null, null, null, null, null]), makeWrite(2, 950, DELAYS)]),
     writesLine(1_400, [makeWrite(1, 900, DELAYS), makeWrite(3, 1_300, DELAYS)]),
   );
-  expect(state.feed.writes.map(({ version, ended }) => [version, ended])).toEqual([
-    ['1.1', 'ok'],
-    ['1.2', 'ok'],
-    ['1.3', 'ok'],
-  ]);
+  expect(state.feed.writes.map(({ version, ended }) => `${version} ${ended}`)).toEqual(['1.1 ok', '1.2 ok', '1.3 ok']);
 });
 
 test('the writes of a cluster that was made again are the newest, though their versions begin again', () => {
@@ -22,10 +18,7 @@ test('the writes of a cluster that was made again are the newest, though their v
     writesLine(1_000, [makeWrite(1, 900, DELAYS), makeWrite(2, 950, DELAYS)]),
     writesLine(5_000, [makeWrite(1, 4_900, DELAYS)]),
   );
-  expect(state.feed.writes.map(({ version, atMs }) => [version, atMs])).toEqual([
-    ['1.2', 950],
-    ['1.1', 4_900],
-  ]);
+  expect(state.feed.writes.map(({ version, atMs }) => `${version} at ${atMs}`)).toEqual(['1.2 at 950', '1.1 at 4900']);
 });
 
 test('what is older than a minute is forgotten, but not the state in which the minute began', () => {
