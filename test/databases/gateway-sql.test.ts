@@ -1,4 +1,4 @@
 import { test } from 'vitest';
 import { expectGatewayPlay } from './gateway-play.ts';
 
-test.for(['postgres', 'mariadb'] as const)('%s.txt (failure 92)', { timeout: 240_000 }, expectGatewayPlay);
+test.for(['postgres', 'mariadb'] as const)('%s.txt (failures 92, 100)', { timeout: 240_000 }, expectGatewayPlay);

@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { EtcdEngine } from '../../src/databases/etcd/engine.ts';
 import { Link } from '../../src/databases/gateway/link.ts';
 import { freePorts, until } from '../cluster/sandbox.ts';
 
@@ -92,6 +93,23 @@ test('a replica that comes before its primary is sent away, so that it tries aga
       .on('close', resolve),
   );
   early.close();
+});
+
+test('a connection between members of etcd has the cuts of the member that made it, as its first bytes tell', async () => {
+  const engine = new EtcdEngine({ ports: [], linkPorts: [7001, 7002], password: '', primary: 0 });
+  const { port } = primary.address() as AddressInfo;
+  const ownerOf = (greeting: string) => (engine.peerOf(greeting) === 1 ? link : null);
+  const other = new Link(await freePorts(1), () => port, ownerOf);
+  onTestFinished(() => other.close());
+  await other.open();
+  link.isCut = true;
+  const member = connect(other.port, '127.0.0.1').on('error', () => undefined);
+  member.write('GET /raft HTTP/1.1\r\nX-PeerURLs: http://127.0.0.1:7002\r\n');
+  await until('the greeting has arrived', () => accepted[1]?.read() != null);
+  accepted[1]?.write('entry');
+  await until('the cut holds it back', () => link.blocked === 1);
+  link.isCut = false;
+  expect([`${await once(member, 'data')}`, engine.peerOf('X-PeerURLs: http://127.0.0.1:7003')]).toEqual(['entry', null]);
 });
 
 test('a program that has the port of the primary gets nothing of what a replica sends', async () => {

@@ -29,10 +29,17 @@ test('a database that is too old is named with the version that is needed, also 
   const redis = install('redis-server', 'Redis server v=6.0.16 sha=00000000:0 malloc=jemalloc-5.2.1 bits=64 build=a3fdef44459b3ad6');
   const etcd = install('etcd', 'etcd Version: 3.3.25');
   setPath(redis.directory, etcd.directory);
-  const message = `expected Redis 7.0 or newer on this machine, found 6.0.16 (${redis.file}): install a newer one`;
+  const message = `expected Redis 7.0 or newer on this machine, found 6.0.16 (${redis.file}): install a newer one (\`conda install`;
   expect(() => findProgram('redis')).toThrow(message);
   expect(() => findProgram('etcd')).toThrow(`expected etcd 3.4 or newer on this machine, found 3.3.25 (${etcd.file})`);
   expect((await examine(makeHome())).find(({ id }) => id === 'engines')?.advice).toContain(message);
+});
+
+test('a database that is missing is named with the commands that install it, and one that tells no version is taken', () => {
+  setPath(install('etcd', '').directory);
+  const commands = '`apt-get install redis-server`, `brew install redis`, `conda install -c conda-forge redis-server`';
+  expect(() => findProgram('redis')).toThrow(`found no redis-server or valkey-server; install it with one of ${commands}`);
+  expect(versionOf('etcd')).toMatch(/^etcd of an unknown version \(.*etcd\)$/);
 });
 
 test('a new enough database is taken, although an old one is found first', () => {

@@ -1,7 +1,6 @@
 /** What the tests of real databases have in common: commands and faults on the cluster of a test. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { createClient } from '@redis/client';
-import { Client } from 'pg';
 import { expect } from 'vitest';
 import { restart } from '../../src/cluster/cluster.ts';
 import { kill } from '../../src/cluster/faults.ts';
@@ -80,13 +79,6 @@ export const portsOf = () => loadState('default', home.path).nodes.map(({ port }
 
 /** Where the database of a node listens itself, past the gateway. */
 const serverOf = (id: string) => ({ host: '127.0.0.1', port: portsOf()[Number(id.slice(1)) - 1] as number });
-
-export async function postgresOf(id: string): Promise<Client> {
-  const { token } = loadState('default', home.path);
-  const database = new Client({ ...serverOf(id), user: 'postgres', password: token, database: 'postgres' });
-  await database.connect();
-  return database;
-}
 
 export async function redisOf(id: string) {
   const database = createClient({ socket: serverOf(id), password: loadState('default', home.path).token });

@@ -23,7 +23,6 @@ import {
   options,
   pidOf,
   portsOf,
-  postgresOf,
   processesOf,
   put,
   redisOf,
@@ -107,32 +106,6 @@ describe.each(['postgres', 'redis', 'mariadb'] as const)('%s', (engine) => {
       expect(ran.exitCode, ran.stderr).toBe(0);
       expect(existsSync(tried)).toBe(true);
       await run('parity', '--wait', '30s');
-    });
-
-    test('a replica that lacks log which the primary has removed says so, and a restart gives it a copy (failure 100)', async () => {
-      await goOn(1);
-      const { node } = await client.status(urlOf('leader'));
-      const database = await postgresOf(node);
-      const away = node === 'n3' ? 'n2' : 'n3';
-      await pause('default', [away], options());
-      await database.query('alter system set wal_keep_size = 0');
-      await database.query('select pg_reload_conf()');
-      await database.query(`select pg_terminate_backend(pid) from pg_stat_replication where application_name = '${away}'`);
-      for (let file = 0; file < 4; file += 1) {
-        await put('a', `${file}`);
-        await database.query('select pg_switch_wal()');
-        await database.query('checkpoint');
-      }
-      await database.query('alter system reset wal_keep_size');
-      await database.query('select pg_reload_conf()');
-      await database.end();
-      await resume('default', [away], options());
-      const advice = `kvctl restart ${away} --purge`;
-      await until('it says so', async () => (await client.status(urlOf(away)).catch(() => null))?.waiting_for?.includes(advice) === true);
-      expect(await run('status')).toContain(advice);
-      await restartNodes(away);
-      await run('parity', '--wait', '30s');
-      expect(await client.status(urlOf(away))).toMatchObject({ waiting_for: null });
     });
   }
 
