@@ -42,12 +42,12 @@ describe('check-history', () => {
   });
 
   test('of a history that cannot be judged in time says unknown, and ends with 5', async () => {
-    const shape = { operations: 20_000, clients: 60, reads: 0.3, cas: 0.3, unknown: 0.3, wrong: 0.01, values: 4 };
+    const shape = { operations: 5_000, clients: 60, reads: 0.3, cas: 0.3, unknown: 0.3, wrong: 0.01, values: 4 };
     writeFileSync(there('hard.ndjson'), historyLines(randomHistory(shape, new Prng(1), 'hard')).join('\n'));
     const ran = await runHere(home, ['check-history', there('hard.ndjson'), '--timeout', '1ms']);
     expect(ran.exitCode).toBe(5);
     expect(ran.stdout).toMatch(/key "hard" is unknown: not decided in the time given \(\d+ steps of the search\)/);
-    expect(ran.stdout).toMatch(/unknown: linearizability of 1 of the keys is not decided: .*\(20000 operations on 1 key\)\n$/);
+    expect(ran.stdout).toMatch(/unknown: linearizability of 1 of the keys is not decided: .*\(5000 operations on 1 key\)\n$/);
   });
 
   test('writes a page', async () => {

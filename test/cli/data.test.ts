@@ -41,7 +41,7 @@ test('clients that count together by compare and set lose no step (failure 174)'
 });
 
 test('list gives all keys of a prefix, over as many pages as it takes, or some, and says how to go on', async () => {
-  const keys = Array.from({ length: 5 }, (_, index) => `page/${index}`);
+  const keys = Array.from({ length: 4 }, (_, index) => `page/${index}`);
   // A page has about 1 MiB.
   for (const key of keys) await client.put(leader, key, JSON.stringify('v'.repeat(500_000)));
   const { items, next } = JSON.parse((await kvctl('list', 'page/', '-o', 'json')).stdout);

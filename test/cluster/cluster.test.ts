@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { compileCache, resolveEntry } from '#entry';
+import { compileCache } from '#entry';
 import { down, restart, up } from '../../src/cluster/cluster.ts';
 import { kill, pause } from '../../src/cluster/faults.ts';
 import { clusterPaths } from '../../src/cluster/home.ts';
@@ -14,7 +14,6 @@ import { planUp } from '../../src/cluster/prepare.ts';
 import { type ClusterState, loadState, observe } from '../../src/cluster/state.ts';
 import { listClusters } from '../../src/cluster/status.ts';
 import { findProcess } from '../../src/io/process.ts';
-import type { NodeStatus } from '../../src/store/api/api.ts';
 import { sharedHome } from '../e2e/home-per-test.ts';
 import { freePorts, makeHome, until } from './sandbox.ts';
 
@@ -89,15 +88,6 @@ describe('up', () => {
     expect(livingPids(started[0]!)).toEqual([]);
     expect(await listClusters(home)).toEqual([]);
   });
-
-  test('of several state directories at the same time ends with ports of their own, too', async () => {
-    const homes = Array.from({ length: 3 }, makeHome);
-    const outcomes = await Promise.all(homes.map((home) => up(parseSpec({ name: 'lab', followers: 0 }), { home })));
-    const ports = outcomes.flatMap(({ state }) => state.nodes.map(({ port }) => port));
-    expect(new Set(ports).size).toBe(3);
-    // Each cluster runs its own nodes, and none uses those of another.
-    for (const { state } of outcomes) expect(livingPids(state)).toHaveLength(1);
-  });
 });
 
 test('a node whose kvctl was killed before it could write it down ends by itself (failure 59)', async () => {
@@ -119,11 +109,6 @@ test('a node whose kvctl was killed before it could write it down ends by itself
   await until('the node is gone', () => findProcess(Number(stdout)) === null);
   expect(readFileSync(join(home, 'n1.log'), 'utf8')).toBe('');
 });
-
-/** A program that ends as n2, and starts any other node a second later, when `up` has long reported the end of n2. */
-const WITHOUT_N2 = `if (process.env.NODE_ID === 'n2') process.exit(2);
-await new Promise((done) => setTimeout(done, 1000));
-await import(${JSON.stringify(resolveEntry('node/main'))});`;
 
 /** The tests share a cluster, and each breaks more of it. */
 describe('a cluster', () => {
@@ -166,18 +151,8 @@ describe('a cluster', () => {
     await heal(state, [], { home });
   });
 
-  test('accepts writes when `restart` and `up` end after the failure of one node', async () => {
-    const phase = async () => ((await (await fetch(`${state.nodes[0]!.url}/status`)).json()) as NodeStatus).phase;
-    const entry = program(home, WITHOUT_N2);
-    await expect(restart('lab', ['n1', 'n2'], { home, entry })).rejects.toThrow('node n2 ended with exit code 2');
-    expect(await phase()).toBe('open');
-    await down('lab', { home });
-    await expect(up(state.spec, { home, entry })).rejects.toThrow('node n2 ended with exit code 2');
-    expect(await phase()).toBe('open');
-  });
-
   test('without a leader restarts no follower: `restart` fails soon, naming who is missing', async () => {
-    await kill('lab', ['n1'], 'SIGKILL', { home });
+    await kill('lab', ['n1', 'n2'], 'SIGKILL', { home });
     const attempt = restart('lab', ['n2'], { home });
     await expect(attempt).rejects.toMatchObject({ code: 'not_ready', exitCode: 4 });
     await expect(attempt).rejects.toThrow('a leader, which must be among n1 (stopped)');

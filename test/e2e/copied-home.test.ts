@@ -2,7 +2,7 @@
  * State directories that are copied, moved or reached by a link. A copy has the processes and ports of the original in its state file, and no command may
  * use them.
  */
-import { cpSync, existsSync, readFileSync, renameSync, symlinkSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { restart, up } from '../../src/cluster/cluster.ts';
@@ -12,6 +12,7 @@ import type { EngineName } from '../../src/store/api/store.ts';
 import { runHere, succeed } from '../cli/here.ts';
 import type { Home } from '../cli/kvctl.ts';
 import { freePorts } from '../cluster/sandbox.ts';
+import { DockerStandIn } from '../support/docker-stand-in.ts';
 import { requireDocker, requireEngine } from '../support/require.ts';
 import { homePerTest } from './home-per-test.ts';
 
@@ -140,3 +141,27 @@ test('a copy of a cluster of containers gets its own volumes, and `down --purge`
     for (const home of [copy, original]) await runHere(home, ['down', '--purge']);
   }
 }, 600_000);
+
+test('neither a copy of a cluster of containers nor a new cluster at the old place gets the volumes of one that was moved', async () => {
+  await using docker = await DockerStandIn.start();
+  const run = async (home: Home, line: string, env: Readonly<Record<string, string>> = {}) => {
+    const { exitCode, stdout, stderr } = await runHere(home, line.split(' '), { env: { PATH: docker.path, ...env } });
+    return `${exitCode} ${stdout}${exitCode === 0 ? '' : stderr}`;
+  };
+  const up = async () => `up --target compose --followers 0 --port ${await freePorts(1)}`;
+  expect(await run(original, await up())).toContain('is ready');
+  expect(await run(original, 'put k 1')).toMatch(/^0 k: written/);
+  expect(await run(original, 'down')).toContain('is stopped (n1)');
+  const moved = { KVCTL_HOME: join(original.path, 'moved') };
+  copyHome();
+  mkdirSync(moved.KVCTL_HOME);
+  renameSync(join(original.path, 'clusters'), join(moved.KVCTL_HOME, 'clusters'));
+  expect(await run(copy, 'down --purge')).toContain('its data is deleted');
+  expect(await run(original, await up())).toContain('is ready');
+  expect(await run(original, 'get k')).toMatch(/^1 /);
+  expect(await run(original, 'down --purge')).toContain('its data is deleted');
+  expect(await run(original, 'up', moved)).toContain('is ready');
+  expect(await run(original, 'get k', moved)).toBe('0 1\n');
+  expect(await run(original, 'down --purge', moved)).toContain('its data is deleted');
+  expect(docker.left).toEqual([]);
+});

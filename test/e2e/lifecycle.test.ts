@@ -1,8 +1,11 @@
 /** Starting, stopping and restarting clusters through the real executable, with real nodes. */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { join } from 'node:path';
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { restart, up } from '../../src/cluster/cluster.ts';
+import { resolveEntry } from '#entry';
+import { down, restart, up } from '../../src/cluster/cluster.ts';
 import { kill } from '../../src/cluster/faults.ts';
 import { clusterPaths } from '../../src/cluster/home.ts';
 import { parseSpec } from '../../src/cluster/plan/spec.ts';
@@ -12,7 +15,7 @@ import { isAnswered } from '../../src/io/listening.ts';
 import { findProcess } from '../../src/io/process.ts';
 import { KvClient } from '../../src/store/client/kv-client.ts';
 import { finished, type Home, KVCTL, NODE } from '../cli/kvctl.ts';
-import { freePorts, until } from '../cluster/sandbox.ts';
+import { freePorts, makeHome, until } from '../cluster/sandbox.ts';
 import { ELSEWHERE, onDisk, requireNamespaces } from '../support/other-machine.ts';
 import { homeOfTest, sharedHome } from './home-per-test.ts';
 
@@ -29,6 +32,11 @@ const living = (pids: readonly number[]) => pids.filter((pid) => findProcess(pid
 async function rowOf(home: Home, id: string): Promise<NodeRow | undefined> {
   return (await clusterStatus(loadState('default', home.path))).nodes.find(({ node }) => node === id);
 }
+
+/** A program that ends as n2, and starts any other node a second later, when `up` has long reported the end of n2. */
+const WITHOUT_N2 = `if (process.env.NODE_ID === 'n2') process.exit(2);
+await new Promise((done) => setTimeout(done, 1000));
+await import(${JSON.stringify(resolveEntry('node/main'))});`;
 
 describe('a running cluster', () => {
   const home = sharedHome();
@@ -49,9 +57,28 @@ describe('a running cluster', () => {
     expect(loadState('default', home.path)).toEqual(before);
     expect(living(pidsOf(before))).toHaveLength(3);
   });
+
+  test('accepts writes when `restart` and `up` end after the failure of one node', async () => {
+    const options = { home: home.path, entry: join(home.path, 'program.mjs') };
+    writeFileSync(options.entry, WITHOUT_N2);
+    await expect(restart('default', ['n1', 'n2'], options)).rejects.toThrow('node n2 ended with exit code 2');
+    expect(await rowOf(home, 'n1')).toMatchObject({ phase: 'open' });
+    await down('default', options);
+    await expect(up(loadState('default', home.path).spec, options)).rejects.toThrow('node n2 ended with exit code 2');
+    expect(await rowOf(home, 'n1')).toMatchObject({ phase: 'open' });
+  });
 });
 
 describe('up', () => {
+  test('of several state directories at the same time ends with ports of their own, too', async () => {
+    const homes = Array.from({ length: 4 }, makeHome);
+    const outcomes = await Promise.all(homes.map((home) => up(parseSpec({ name: 'lab', followers: 0 }), { home })));
+    const ports = outcomes.flatMap(({ state }) => state.nodes.map(({ port }) => port));
+    expect(new Set(ports).size).toBe(4);
+    // Each cluster runs its own nodes, and none uses those of another.
+    for (const { state } of outcomes) expect(living(pidsOf(state))).toHaveLength(1);
+  });
+
   test('on a terminal ends, and the nodes outlive the terminal', async (context) => {
     if (process.platform !== 'linux' || spawnSync(PSEUDO_TERMINAL, ['--version']).status !== 0) context.skip(`no ${PSEUDO_TERMINAL} here`);
     const home = homeOfTest();

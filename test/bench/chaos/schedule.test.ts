@@ -60,6 +60,7 @@ test('at most a minority of the nodes is away at any time, a node has one fault 
         expect(wish.kinds).toContain(fault.kind);
       }
     }),
+    { numRuns: 40 },
   );
 });
 

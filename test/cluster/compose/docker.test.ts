@@ -2,7 +2,7 @@
  * What kvctl asks Docker, and what it makes of the answers, with a script on the PATH. In the play, `says` and `fails` set its answer to the commands that
  * begin with a word or two, and `calls` lists the calls that are new. test/e2e/compose.test.ts uses the real Docker.
  */
-import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { dockerError } from '../../../src/cluster/compose/docker.ts';
@@ -60,9 +60,11 @@ test('docker.txt', { timeout: 120_000 }, async () => {
         nodes: nodes.map((node, index) => ({ ...node, port: port + index, url: `http://127.0.0.1:${port + index}` })),
       }));
     },
+    copy: () => cpSync(clusterPaths('default', home.path).directory, clusterPaths('two', home.path).directory, { recursive: true }),
     remove: async (project: string) => `${(await removeProject(project)) ? 'nothing' : 'something'} is left`,
   };
-  await expectStory('test/cluster/compose/docker.txt', { home, events, places: { IMAGE: imageName() } });
+  const places = { IMAGE: imageName(), PORT: `${port}`, TWO: clusterPaths('two', home.path).project };
+  await expectStory('test/cluster/compose/docker.txt', { home, events, places });
 });
 
 test('Docker and Compose are told no path, because they may see other files than kvctl, as in a snap', async () => {
