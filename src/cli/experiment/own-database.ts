@@ -80,7 +80,7 @@ function rowsOf(found: FoundDatabase, { quorums: wanted, hasSeparateLoads, load 
   const traits = traitsOf(engine);
   const { title, onlyQuorum, hasQuorumPerWrite } = traits;
   if (hasSeparateLoads && !hasOneSetting(traits))
-    throw usage(`--separate-loads: expected only for ${list(SETTABLE)}, because each write to ${engine} waits for its quorum anyway`);
+    throw usage(`--separate-loads: expected only for ${list(SETTABLE)}, because each write to ${title} waits for its quorum anyway`);
   if (hasSeparateLoads && alwaysWaits)
     throw usage(`--separate-loads: every commit of this ${title} waits for replicas, so no load can have quorum 0: leave the option away`);
   if (onlyQuorum !== null) {
