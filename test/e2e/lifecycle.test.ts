@@ -14,6 +14,7 @@ import { clusterStatus, type NodeRow } from '../../src/cluster/status.ts';
 import { isAnswered } from '../../src/io/listening.ts';
 import { findProcess } from '../../src/io/process.ts';
 import { KvClient } from '../../src/store/client/kv-client.ts';
+import { runHere } from '../cli/here.ts';
 import { finished, type Home, KVCTL, NODE } from '../cli/kvctl.ts';
 import { freePorts, makeHome, until } from '../cluster/sandbox.ts';
 import { ELSEWHERE, onDisk, requireNamespaces } from '../support/other-machine.ts';
@@ -101,14 +102,14 @@ describe('up', () => {
     await expect(restart('default', ['n1'], options)).rejects.toThrow(/the data is in memory: .*--force/);
     await kill('default', ['n1'], 'SIGKILL', options);
     const advice = { stderr: expect.stringContaining('make another node lead with `kvctl promote n2`') };
-    expect(await home.kvctl(['get', 'kept'])).toMatchObject(advice);
+    expect(await runHere(home, ['get', 'kept'])).toMatchObject(advice);
     // An empty leader must not lead nodes that have data.
-    const back = await home.kvctl(['restart', '--wait-timeout', '1s']);
+    const back = await runHere(home, ['restart', '--wait-timeout', '1s']);
     expect(back).toMatchObject({ exitCode: 4, stderr: expect.stringContaining('n1') });
     expect(pidsOf(loadState('default', home.path)).slice(1)).toEqual(pidsOf(state).slice(1));
     const says = async () => (await rowOf(home, 'n1'))?.waiting_for?.includes('`kvctl promote n2`') === true;
     await until('it says what to type', says);
-    expect(await home.kvctl(['promote', 'n2'])).toMatchObject({ exitCode: 0 });
+    expect(await runHere(home, ['promote', 'n2'])).toMatchObject({ exitCode: 0 });
     expect(await client.get(state.nodes[1]!.url, 'kept', { read: 'committed' })).toMatchObject({ value: 1 });
   });
 });

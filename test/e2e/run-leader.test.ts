@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { packageRoot } from '#entry';
 import type { RunResult } from '../../src/bench/measure/result.ts';
+import { runHere } from '../cli/here.ts';
 import { home, homePerTest } from './home-per-test.ts';
 
 homePerTest();
@@ -13,7 +14,9 @@ async function run(steps: string, entry?: string, failover = '') {
   const cluster = `cluster: { followers: 3, quorum: 1, store: memory, network: { delay: "5,n3=400" }${failover} }`;
   writeFileSync(file, `name: mine\nwhy: a test\n${cluster}\naccept_inconclusive: true\n${steps}`);
   const env = entry === undefined ? {} : { KVCTL_NODE_ENTRY: join(packageRoot, 'test', 'support', 'broken', `${entry}.ts`) };
-  const { exitCode, stdout, stderr } = await home.kvctl(['run', file, '-o', 'json', '--no-report'], { env });
+  const { exitCode, stdout, stderr } = await runHere(home, ['run', file, '-o', 'json', '--no-report', '--out', join(home.path, 'run')], {
+    env,
+  });
   return { exitCode, stderr, result: JSON.parse(stdout) as RunResult };
 }
 

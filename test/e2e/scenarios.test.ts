@@ -1,11 +1,12 @@
 // Runs every scenario of the package with fewer writes and shorter delays, but with all steps and expectations. On correct nodes it must
 // pass, and on nodes that are broken in what it is about it must not.
-import { readdirSync } from 'node:fs';
+import { mkdtempSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { packageRoot } from '#entry';
 import type { RunResult } from '../../src/bench/measure/result.ts';
 import { listNames } from '../../src/cluster/state.ts';
+import { runHere } from '../cli/here.ts';
 import type { Home, Ran } from '../cli/kvctl.ts';
 import { homeOfTest } from './home-per-test.ts';
 
@@ -65,7 +66,7 @@ const CASES: readonly Case[] = [
 
 function runScenario(home: Home, { scenario, shorter }: Case, env: Readonly<Record<string, string>> = {}): Promise<Ran> {
   const settings = shorter.flatMap((setting) => ['--set', setting]);
-  return home.kvctl(['run', scenario, ...settings, '--no-report', '-o', 'json'], { env });
+  return runHere(home, ['run', scenario, ...settings, '--no-report', '--out', mkdtempSync(join(home.path, 'run-')), '-o', 'json'], { env });
 }
 
 /** Returns the output to show for a failed test. */

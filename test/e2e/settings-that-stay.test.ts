@@ -3,7 +3,7 @@ import { beforeAll, expect, test } from 'vitest';
 import { clusterPaths } from '../../src/cluster/home.ts';
 import { withLock } from '../../src/cluster/lock.ts';
 import type { ClusterStatus } from '../../src/cluster/status.ts';
-import { succeed } from '../cli/here.ts';
+import { runHere, succeed } from '../cli/here.ts';
 import { freePorts } from '../cluster/sandbox.ts';
 import { sharedHome } from './home-per-test.ts';
 
@@ -47,7 +47,7 @@ test('a node that was frozen while the network changed has it when it leads, and
   const cuts = async () => (JSON.parse(await run('status', '-o', 'json')) as ClusterStatus).nodes.map(({ cut_from }) => cut_from);
   expect(await cuts()).toEqual([['n3'], [], ['n1']]);
   await run('partition', 'n3');
-  const { stderr: late } = await home.kvctl(['restart', 'n3', '--wait-timeout', '2s']);
+  const { stderr: late } = await runHere(home, ['restart', 'n3', '--wait-timeout', '2s']);
   expect(late).toContain('n3 is not: it runs, but is cut off from the leader; `kvctl heal` connects them');
   await run('heal');
   await run('restart', 'n1', 'n3');
