@@ -4,6 +4,9 @@ import { inject } from 'vitest';
 import { packageRoot } from '#entry';
 import { PROGRAMS } from '../../bin/programs.mjs';
 
-const programs = [...Object.values(PROGRAMS), 'pages/browser/main'].map((program) => `src/${program}.ts`);
-const modules = `${process.env['KVCTL_DRAWN_FILES']}`.split(',').filter((file) => !programs.includes(file));
+/** Programs would start, and the modules of the page need a document. */
+const NOT_LOADED = [...Object.values(PROGRAMS), 'pages/browser/'];
+const modules = `${process.env['KVCTL_DRAWN_FILES']}`
+  .split(',')
+  .filter((file) => !NOT_LOADED.some((path) => file.startsWith(`src/${path}`)));
 if (inject('mode' as never) === 'dry-run') for (const file of modules) await import(join(packageRoot, file));
