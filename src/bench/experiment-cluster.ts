@@ -162,7 +162,7 @@ async function requireMajority(cluster: Cluster, client: KvClient, leader: NodeA
   const back = cluster.target === 'remote' ? [] : waysBack(cluster.name, await observeNodes(cluster));
   // Where too few followers are left for that quorum, its writes would fail.
   const ways = [...back, ...(quorum < there ? [`measure only the quorum that it has, with \`--quorums ${quorum}\``] : [])];
-  const found = `expected ${majority} of ${cluster.nodes.length} nodes to answer, but only ${there} do`;
+  const found = `expected ${majority} of ${cluster.nodes.length} nodes to answer, but only ${there} answered`;
   const reason = 'with fewer than that a quorum that was raised cannot be lowered again';
   throw new KvctlError('node_failed', `${found}, and ${reason}: ${ways.join(', or ')}`);
 }

@@ -13,7 +13,7 @@ import { orUsage, parsedBy, path, usage } from './options.ts';
 import type { Verb } from './verb.ts';
 
 export interface RemoteOptions {
-  /** The text as it was typed. A verb with its own --leader parses it by its own rules. */
+  /** The text as it was typed. */
   readonly leader?: string;
   readonly tokenFile?: string;
   readonly nodeUrl?: NodeUrls;

@@ -22,7 +22,7 @@
  * process.stdout or stderr, and never exits by itself: the result goes to `out.result`, once, remarks to `out.note`, and slow
  * work into an `out.step`. A verb that changes something prints the old and the new value.
  *
- * The names of the global options (program.ts) are reserved. A verb that declares one anyway, as `check` does with --leader,
+ * The names of the global options (program.ts) are reserved. A verb that declares one anyway, as `status` does with --wide,
  * gets its value. The shell completes values of the placeholders `<node>`, `<nodes>`, `<cluster>` and `<scenario>`.
  *
  * Ctrl-C ends a verb at once with exit code 105. If the row of the verb says `cleansUp`, the first Ctrl-C only aborts

@@ -404,7 +404,7 @@ async function requireFreePorts(ports: readonly number[], patienceMs = 0): Promi
   if (taken !== undefined) throw portTaken(taken, 'stop that first');
 }
 
-/** Removes the cluster's directory, even if the state file is missing or broken. Throws `node_failed` if a process still uses the data. */
+/** Removes the cluster's directory, even if the state file is missing. Throws `node_failed` if a process still uses the data. */
 function remove({ directory, dataRoot }: ClusterPaths): void {
   for (const id of existsSync(dataRoot) ? readdirSync(dataRoot) : []) {
     const holder = holderOf(join(dataRoot, id));

@@ -10,7 +10,7 @@ import { KvctlError, NODE_EXIT_PORT_TAKEN } from '../lib/errors.ts';
 import type { NodeStatus } from '../store/api/api.ts';
 import { KvClient } from '../store/client/kv-client.ts';
 import { adviceOnLeader } from './advice.ts';
-import type { DriverOptions, StartedNode } from './driver.ts';
+import type { DriverOptions, NodeExit, StartedNode } from './driver.ts';
 import { driverOf, observeNodes } from './drivers.ts';
 import { leaderOf } from './leadership.ts';
 import { renderLogLine } from './log-lines.ts';
@@ -171,9 +171,14 @@ async function throwIfEnded(options: ReadinessOptions, startedPids: ReadonlyMap<
     await options.shared?.afterOthers();
     const pid = refreshed(options).state.nodes.find((node) => node.id === id)?.pid ?? null;
     if (pid !== null && pid !== startedPids.get(id)) continue;
-    const how = end.signal === null ? `with exit code ${end.exitCode}` : `by ${end.signal}`;
-    throw await notReady(options, id, `node ${id} ended ${how} before it was ready`, end.exitCode);
+    throw await notReady(options, id, `node ${id} ${endText(end)} before it was ready`, end.exitCode);
   }
+}
+
+/** A container that was removed has neither a signal nor an exit code. */
+function endText({ signal, exitCode }: NodeExit): string {
+  if (signal !== null) return `ended by ${signal}`;
+  return exitCode === null ? 'ended' : `ended with exit code ${exitCode}`;
 }
 
 /** Another command may have stopped the leader and be about to start it again, so this waits for other commands first. */

@@ -28,12 +28,13 @@ test('a cluster from `up` to `down`, without Docker, and also without its state 
   const pids = loadState('default', home.path).nodes.flatMap(({ pid }) => pid ?? []);
   expect(pids).toHaveLength(3);
   await play('data');
-  const { result } = await watch(home, benchWith('--quorums 1,2 --delay 5-10 --writes 20'.split(' ')));
+  const { result, linesOf } = await watch(home, benchWith('--quorums 1,2 --delay 5-10 --writes 20'.split(' ')));
   const rows = result.sweeps.flatMap(({ results }) => results);
   for (const row of rows)
     expect(rowText(row)).toMatch(/20 of 20 writes, 0 dropped, no reads, 40 acks, 0 missing, 2 sound, 0 wrong, 0 away$/);
   // No follower receives a write before its delay is over.
-  expect(rows.map(({ median_latency_ms: median }) => Number(median) >= 5)).toEqual([true, true]);
+  const samples = linesOf<{ startMs: number; endMs: number }>('samples.ndjson');
+  expect(samples.map(({ startMs, endMs }) => endMs - startMs >= 5)).toEqual(Array(40).fill(true));
   await play('faults');
   await play('down');
   expect(pids.filter((pid) => findProcess(pid) !== null)).toEqual([]);

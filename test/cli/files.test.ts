@@ -16,9 +16,11 @@ import { runHere } from './here.ts';
 import { Home } from './kvctl.ts';
 import { expectStory } from './story.ts';
 
+const RELEASED = join(packageRoot, 'test/released/testdata/runs');
+
 test('runs.txt', { timeout: 120_000 }, async () => {
   using home = new Home();
-  cpSync(join(packageRoot, 'test/released/testdata/runs'), home.path, { recursive: true });
+  cpSync(RELEASED, home.path, { recursive: true });
   await writeRunFolder(join(home.path, 'before'), makeBenchRun({ quorums: [1, 3], delay: '0-400' }));
   const environment = { kvctl: '0.1.0', node: 'v24.0.0', processors: '64 x another' };
   await writeRunFolder(join(home.path, 'after'), { ...makeBenchRun({ quorums: [1], delay: '0-500', overheadMs: 12 }), environment });
@@ -29,6 +31,9 @@ test('runs.txt', { timeout: 120_000 }, async () => {
   // A browser that opens pages. One that fails is noticed only if it does so soon.
   for (const opener of ['xdg-open', 'open']) writeFileSync(join(home.path, opener), '#!/bin/sh\nexit 0\n', { mode: 0o755 });
   await expectStory('test/cli/plays/runs.txt', { home });
+  // `report` leaves the raw data unchanged.
+  for (const file of ['spec.json', 'outcome.json', 'summary.json', 'trials.ndjson'])
+    expect(readFileSync(join(home.path, 'durability', file))).toEqual(readFileSync(join(RELEASED, 'durability', file)));
   expect(readdirSync(join(home.path, 'drawn'))).toEqual(['charts', 'report.html', 'requests.csv', 'summary.csv', 'summary.md']);
 });
 

@@ -24,7 +24,9 @@ export async function run(context: Context, _options: object, selectors: readonl
     const ids = outcome.unreached.join(',');
     const why =
       cluster.target === 'remote' ? `out of reach: ${adviceFor(outcome.unreached)}` : `paused: \`kvctl resume${optionOf(cluster)} ${ids}\``;
-    context.out.warn(`${ids} keeps its own side, because it is ${why}; then heal again`);
+    const who =
+      outcome.unreached.length === 1 ? `${ids} keeps its own side, because it is` : `${ids} keep their own side, because they are`;
+    context.out.warn(`${who} ${why}; then heal again`);
   }
   context.out.result(healResult(cluster.name, outcome, selectors.length === 0));
 }

@@ -120,7 +120,8 @@ async function kill(living: readonly ObservedNode[], signal: NodeJS.Signals): Pr
     const ends = await Promise.all(ids.map(exitOf));
     const left = living.filter((_, index) => ends[index] === null).map(({ node }) => node.id);
     if (left.length === 0) return;
-    const message = `expected ${left.join(', ')} to end on ${signal}, but it is still there: leave -s away to kill it for certain`;
+    const [are, them] = left.length === 1 ? ['it is', 'it'] : ['they are', 'them'];
+    const message = `expected ${left.join(', ')} to end on ${signal}, but ${are} still there: leave -s away to kill ${them} for certain`;
     throw new KvctlError('node_failed', message, { nodes: left }, error);
   }
 }

@@ -97,8 +97,9 @@ function judgeEnforced({ trouble, met, unmet }: Outage, subject: Subject): Check
       ? ''
       : `, and all ${met.replies.length} writes succeeded while ` +
         (met.alive === met.quorum ? 'exactly as many followers were up as the quorum asks for' : `${met.alive} followers were up`);
+  const atQuorum = unmet.quorum === null ? '' : ` at quorum ${unmet.quorum}`;
   return pass(
-    `${unmet.replies.length} writes at quorum ${unmet.quorum ?? '(not told)'} with ` +
+    `${unmet.replies.length} writes${atQuorum} with ` +
       `${unmet.alive} ${unmet.alive === 1 ? 'follower' : 'followers'} up were all refused${whileMet}.`,
   );
 }

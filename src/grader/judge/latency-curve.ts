@@ -24,7 +24,8 @@ const LEAST_SPREAD_MS = 20;
 /** `spreadMs` is the range of the delays in the experiment; null if it is not known. */
 export function compareCurves(theirs: Curve, measured: Curve, spreadMs: Ms | null): CurveVerdict {
   const quorums = [...measured.keys()].filter((quorum) => theirs.has(quorum)).toSorted((a, b) => a - b);
-  if (quorums.length < LEAST_QUORUMS) return { kind: 'unclear', why: `kvctl measured only ${quorums.length} of its quorums.` };
+  if (quorums.length < LEAST_QUORUMS)
+    return { kind: 'unclear', why: `kvctl measured ${quorums.length} of its quorums, and needs ${LEAST_QUORUMS}.` };
   const [own, ours] = [theirs, measured].map((curve) => quorums.map((quorum) => curve.get(quorum) as number)) as [number[], number[]];
   const [growth, measuredGrowth] = [growthOf(own), growthOf(ours)];
   const isLevelHere = Math.abs(measuredGrowth) < LEVEL;

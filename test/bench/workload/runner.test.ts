@@ -196,7 +196,7 @@ test('an open loop drops what is due while too many wait for their answers, says
 test('waiting for due times does not count as being busy', async () => {
   const node = await peer(answers);
   const idle = await runLoad({ ...CLOSED, writes: 8, rate: 10 }, toNode(node.url), { signal: never });
-  const saturated = await runLoad({ ...CLOSED, writes: 1_000, connections: 64 }, toNode(node.url), { signal: never });
+  const saturated = await runLoad({ ...CLOSED, writes: 3_000, connections: 64 }, toNode(node.url), { signal: never });
   // How busy each is depends on what else this machine does.
   expect(idle.busy).toBeLessThan(saturated.busy);
 });
