@@ -5,7 +5,7 @@ import type { PeerRequest } from '../../../src/store/core/message.ts';
 import { Opening } from '../../../src/store/core/opening.ts';
 import { EMPTY_POSITION, type HardState, type OpenedEpoch, type OpenedEpochs } from '../../../src/store/core/record.ts';
 import { purposeOf } from '../../../src/store/core/responders.ts';
-import { extendHistory } from '../../../src/store/core/rollback.ts';
+import { extendHistory, fateOf } from '../../../src/store/core/rollback.ts';
 import { ZERO } from '../../../src/store/core/version.ts';
 import { idleHost, MEMBERS, PROMISE, standingOf } from './replicas.ts';
 
@@ -125,4 +125,11 @@ test('a node remembers the newest 64 openings, and whether one that it forgot wa
   const history = openings.reduce(extendHistory, [] as OpenedEpochs);
   expect(history.map(({ epoch }) => epoch)).toEqual(Array.from({ length: 64 }, (_, i) => i + 7));
   expect(history.flatMap(({ epoch, isForced }) => (isForced ? [epoch] : []))).toEqual([7]);
+});
+
+test('a write of an earlier epoch is kept up to what its next leader had completely, and void above what that had gathered', () => {
+  const history = [{ epoch: 4, leader: 'n2', seq: 7, completeTo: { epoch: 2, seq: 5 }, isForced: false }];
+  expect([5, 6, 7, 8].map((seq) => fateOf({ epoch: 2, seq }, 4, history))).toEqual(['kept', 'doubtful', 'doubtful', 'void']);
+  // Epoch 1 is older than the history, and epoch 3 is not part of it.
+  expect([1, 3, 4].map((epoch) => fateOf({ epoch, seq: 9 }, 4, history))).toEqual(['kept', 'void', 'kept']);
 });
