@@ -7,7 +7,7 @@ import { declareValuePlugin, PluginKind } from '@stryker-mutator/api/plugin';
 
 export const isSurvivor = ({ status }: MutantResult): boolean => status === 'Survived' || status === 'NoCoverage';
 
-const sourceOf = (fileName: string): string => /src\/.*/.exec(fileName)?.[0] ?? fileName;
+const sourceOf = (fileName: string): string => fileName.slice(fileName.lastIndexOf('src/'));
 
 export const nameOf = ({ fileName, location: { start, end }, replacement }: Mutant): string =>
   hash('sha1', JSON.stringify([sourceOf(fileName), start.line, start.column, end.line, end.column, replacement])).slice(0, 12);

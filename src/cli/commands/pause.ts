@@ -24,5 +24,7 @@ export async function run(context: Context, _options: object, selectors: readonl
   const outcomes = await context.out.step(`pausing ${ids.join(', ')}`, () =>
     pause(name, ids, { leavesStopped: namesGroup(selectors.join(',')) }),
   );
-  context.out.result(faultResult(name, outcomes, next, `resume: \`kvctl resume${nameOption(name)} ${ids.join(',')}\``));
+  const paused = outcomes.filter(({ after }) => after === 'paused').map(({ node }) => node);
+  const undo = paused.length === 0 ? null : `resume: \`kvctl resume${nameOption(name)} ${paused.join(',')}\``;
+  context.out.result(faultResult(name, outcomes, next, undo));
 }

@@ -135,7 +135,7 @@ export class Network {
       link.delayMs = 0;
       link.reset();
     }
-    // After the reset, because a link that is no longer cut would deliver what it has held back of the old source.
+    // This must follow the reset. Otherwise a healed link would deliver its buffered data from the old primary.
     this.#setCuts();
   }
 
