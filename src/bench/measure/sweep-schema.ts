@@ -60,6 +60,17 @@ const row = reads.extend({
   /** From the admission of a write to a follower's acknowledgement, of all followers, late ones too. */
   replication_ms: z.object({ mean: number, median: number, p95: number, p99: number }).nullable(),
   parity_at_last_ack: parityTotalsSchema,
+  /** How `parity_at_last_ack`, `settle_ms` and the comparisons of this row were obtained; absent in runs of older versions. */
+  parity_method: z
+    .object({
+      /** `trace`: computed from the acknowledgements in the leader's trace; `read`: the replicas were read after the load. */
+      source: z.enum(['trace', 'read']),
+      /** Time from the last acknowledgement to the end of the first reading of the replicas; null for `trace`. */
+      read_after_ms: maybe,
+      /** Time from the last acknowledgement to the end of the final comparison, which always reads the replicas. */
+      waited_ms: number,
+    })
+    .optional(),
   /** Why the program of a lab could not be started with this quorum, so that nothing was measured; absent if it was. */
   not_set: z.string().optional(),
   /** How many followers may fail before writes with this quorum stop; absent in runs of older versions. */

@@ -41,6 +41,8 @@ export const parityRowSchema = z.object({
   reasons: z.array(reasonSchema),
   /** `digest`: both sides hold as many rows with the same digest; `rows`: every row was read; null: the node could not be asked. */
   compared_by: z.enum(['digest', 'rows']).nullable(),
+  /** Number of keys at the leader that were compared; absent if it is unknown, and in runs of older versions. */
+  compared_keys: count.optional(),
   /** Nodes whose rows do not fit the digest that they keep of them: the rows were changed on disk. Only known from `rows`. */
   altered: z.array(z.string()),
 });
