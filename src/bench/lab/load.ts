@@ -5,6 +5,7 @@ import { askUntil } from '../../io/wait.ts';
 import type { Lab } from '../../labs/lab.ts';
 import { type Distribution, quantileOf } from '../../lib/distribution.ts';
 import type { Ms } from '../../lib/units.ts';
+import type { QuorumResult } from '../measure/result.ts';
 import { connectionsOf, durationOf, isOpenLoop, type LoadOptions, totalWrites } from '../plan/load.ts';
 import type { StepProgress } from '../run.ts';
 import { type LoadOutcome, runLoad } from '../workload/runner.ts';
@@ -31,7 +32,7 @@ export interface LabLoadOptions {
 }
 
 export interface SentLoad extends LoadOutcome {
-  /** All writes, those of the warm-up too. */
+  /** All writes, including those of the warm-up, in the order of their responses. */
   readonly writes: readonly LabWrite[];
 }
 
@@ -78,13 +79,15 @@ export function delaysOf({ delay, servers }: Pick<Lab, 'delay' | 'servers'>): re
 export interface SettledReplicas {
   readonly atLastAck: readonly ParityRow[];
   readonly settled: readonly ParityRow[];
-  /** How long the followers took to become equal; null if they did not. */
+  /** Time from the last acknowledgement to the end of the first reading that found all followers in sync; null if none did. */
   readonly settleMs: Ms | null;
+  /** When the replicas were read; null if they were not. */
+  readonly method: NonNullable<QuorumResult['parity_method']> | null;
   /** A key that still differs in the end; null if there is none. */
   readonly difference: ComparedReplicas['difference'];
 }
 
-const NOT_COMPARED: SettledReplicas = { atLastAck: [], settled: [], settleMs: null, difference: null };
+const NOT_COMPARED: SettledReplicas = { atLastAck: [], settled: [], settleMs: null, method: null, difference: null };
 
 /** Compares the followers at once, and again until they are equal or nothing more can arrive. After an interrupt it compares nothing. */
 export async function settle(
@@ -92,13 +95,14 @@ export async function settle(
   writes: readonly LabWrite[],
   { signal, progress }: Pick<LabLoadOptions, 'signal' | 'progress'>,
 ): Promise<SettledReplicas> {
-  const beganMs = performance.now();
+  const lastAckMs = lastAckOf(writes);
   const look = (isSettled: boolean) => compareFollowers(lab, writes, isSettled, signal);
   const first = await look(false).catch((error: unknown) => {
     if (!signal.aborted) throw error;
     return null;
   });
   if (first === null) return NOT_COMPARED;
+  const readAfterMs = performance.now() - lastAckMs;
   progress({ phase: 'settling', text: 'waiting until the replicas are in sync' });
   const delays = delaysOf(lab);
   const longestMs = Math.max(0, ...delays.map((delay) => quantileOf(delay, 1)));
@@ -110,21 +114,27 @@ export async function settle(
     if (now !== state) [state, changedMs] = [now, performance.now()];
     return performance.now() - changedMs > quietMs;
   };
-  const last = await askUntil(
-    () => look(false),
-    (replicas) => areEqual(replicas) || isStill(replicas),
-    patience,
-  ).catch(() => first);
+  const isDone = (replicas: ComparedReplicas): boolean => areEqual(replicas) || isStill(replicas);
+  const last = areEqual(first) ? first : await askUntil(() => look(false), isDone, patience).catch(() => first);
   const isEqual = areEqual(last);
   // What still changes is late, and not wrong.
   const isOver = isEqual || signal.aborted || !isStill(last);
   const { rows, difference } = isOver ? last : await look(true);
+  const waitedMs = last === first && isOver ? readAfterMs : performance.now() - lastAckMs;
   return {
     atLastAck: first.rows,
     settled: rows,
-    settleMs: isEqual ? performance.now() - beganMs : null,
+    settleMs: isEqual ? waitedMs : null,
+    method: { source: 'read', read_after_ms: readAfterMs, waited_ms: waitedMs },
     difference: isOver ? null : difference,
   };
+}
+
+/** Returns the time of the last acknowledgement, or of the last response if no write was acknowledged. */
+function lastAckOf(writes: readonly LabWrite[]): Ms {
+  const acknowledged = writes.filter(({ ok }) => ok);
+  const last = (acknowledged.length > 0 ? acknowledged : writes).at(-1);
+  return last?.answeredMs ?? performance.now();
 }
 
 function areEqual({ rows }: ComparedReplicas): boolean {

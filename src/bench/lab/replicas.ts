@@ -116,8 +116,9 @@ function rowOf(node: LabNode, readings: readonly Reading[], differences: readonl
   if (silent.length > 0) return { ...common, status: 'unreachable', compared_by: null };
   const refused = readings.find(({ outcome }) => outcome === 'failed');
   if (refused !== undefined) return { ...common, status: 'unknown', why: `it answers reads with ${refused.status}`, compared_by: null };
-  if (differences.length === 0) return { ...common, status: 'match' };
-  return { ...common, status: isSettled ? 'mismatch' : 'lag' };
+  const compared = { ...common, compared_keys: readings.length };
+  if (differences.length === 0) return { ...compared, status: 'match' };
+  return { ...compared, status: isSettled ? 'mismatch' : 'lag' };
 }
 
 function historyOf({ name: node }: LabNode, { key, values: [leader, follower] }: Difference, writes: readonly LabWrite[]) {

@@ -115,9 +115,10 @@ export class LabTestbed implements Testbed {
       othersBusy: others,
     });
     const latencies = acknowledged.map(latencyOf);
-    run.recorder.row(step, { row: summary, cluster: facts, trace: [], latencies, ...replicas, lookedMs });
+    const row: QuorumResult = { ...summary, ...(replicas.method === null ? {} : { parity_method: replicas.method }) };
+    run.recorder.row(step, { row, cluster: facts, trace: [], latencies, ...replicas, lookedMs });
     await run.keep({ row: step.step, samples: outcome.samples });
-    return summary;
+    return row;
   }
 
   /** Records that the program does not take this quorum. */

@@ -32,7 +32,7 @@ test.each([
     const servers = { mapping: LAB_1, leader, followers, timeoutMs: 20_000 } as unknown as LabServers;
     const { rows, difference } = await compareFollowers({ servers }, WRITES, isSettled, new AbortController().signal);
     expect(rows).toMatchObject([
-      { node: 'n1', status: 'match', keys: [] },
+      { node: 'n1', status: 'match', keys: [], compared_keys: 4 },
       { node: 'n2', status, missing: 1, stale: 1, extra: 1, corrupt: 1, keys: [...'abcd'], reasons: reasons.map((reason) => ({ reason })) },
       { node: 'n3', status: 'unknown', why: 'it answers reads with 500', compared_by: null },
       { node: 'n4', status: 'unreachable', compared_by: null },
@@ -70,8 +70,10 @@ test('a load has keys of its own, and a follower that keeps the first value of a
     'load 500 http_500 null',
     'load 0 unreachable null',
   ]);
-  const { atLastAck, settled, settleMs, difference } = await settle(lab, writes, { signal, progress });
+  const { atLastAck, settled, settleMs, method, difference } = await settle(lab, writes, { signal, progress });
   expect([atLastAck[0]?.status, settled[0]?.status, settleMs]).toEqual(['lag', 'mismatch', null]);
+  expect(method?.source).toBe('read');
+  expect(method?.waited_ms).toBeGreaterThan(5_000 + (method?.read_after_ms as number));
   expect(difference?.key).toMatch(/^bench[\da-f]{6}\w+$/);
   // The value of the follower, and the last eight.
   expect(difference?.writes.map(({ value }) => value)).toEqual([writes[0], ...writes.slice(-8)].map((write) => write?.value));
