@@ -216,12 +216,16 @@ export class Output {
     return runSteps(steps, this.#progress);
   }
 
-  async step<T>(title: string, work: (progress: ProgressText) => Promise<T>): Promise<T> {
+  /** Runs one step and returns its result. The step is marked as failed if it throws, or if `isSuccess` rejects the result. */
+  async step<T>(title: string, work: (progress: ProgressText) => Promise<T>, isSuccess: (value: T) => boolean = () => true): Promise<T> {
     let outcome: { value: T } | undefined;
     const run = async (progress: ProgressText) => {
       outcome = { value: await work(progress) };
+      if (!isSuccess(outcome.value)) throw new Error(title);
     };
-    await this.steps([{ title, run }]);
+    await this.steps([{ title, run }]).catch((error: unknown) => {
+      if (outcome === undefined) throw error;
+    });
     return (outcome as unknown as { value: T }).value;
   }
 

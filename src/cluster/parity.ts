@@ -115,7 +115,8 @@ export async function compareDigests(client: KvClient, { leader, followers }: Re
     ...followers.map(async (follower): Promise<ParityRow | null> => {
       const read = await readFollower(follower, reading, () => client.dumpHeader(follower.url));
       if ('status' in read) return read;
-      return haveSameContent(await reading, read) ? sameRow(follower.id, follower.url) : null;
+      const header = await reading;
+      return haveSameContent(header, read) ? sameRow(follower.id, follower.url, header) : null;
     }),
   ]);
   const rest = followers.filter((_, i) => found[i] === null);

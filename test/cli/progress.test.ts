@@ -23,6 +23,7 @@ writeFileSync(
   });
   const failing = [{ title: 'quorum 1', async run() {} }, { title: 'quorum 2', async run() { throw new Error('it broke'); } }];
   await out.steps([...failing, { title: 'quorum 3', async run() {} }]).catch((error) => out.note('caught: ' + error.message));
+  out.note('gave up after ' + (await out.step('waiting in vain', async () => 2, () => false)));
   await out.step('interrupted', async () => {
     const awake = setInterval(() => {}, 1000);
     const heard = new Promise((resolve) => process.once('SIGINT', resolve));
@@ -46,6 +47,9 @@ describe('steps', () => {
     const text = onTerminal(`"${NODE}" "${program}" >/dev/null`);
     expect(text).toContain('\u001b[32m✔\u001b[39m six nodes listen');
     expect(text).toContain('\u001b[31m✖\u001b[39m quorum 2');
+    // A step whose result is not a success has failed, and the command still gets the result.
+    expect(text).toContain('\u001b[31m✖\u001b[39m waiting in vain');
+    expect(text).toContain('gave up after 2');
     // The list must not print the error, because the caller does.
     expect(text.match(/it broke/g)).toHaveLength(1);
     // The cursor must be visible again at the end.
@@ -66,6 +70,8 @@ describe('steps', () => {
   test.each(['TERM=dumb', 'ACCESSIBLE=1'])('are plain lines on a terminal with %s', (variable) => {
     if (!hasTerminal) return;
     const text = onTerminal(`${variable} "${NODE}" "${program}"`);
-    expect(text.replaceAll('\r', '')).toBe('starting six nodes\nquorum 1\nquorum 2\ncaught: it broke\ninterrupted\nport 8000\n');
+    expect(text.replaceAll('\r', '')).toBe(
+      'starting six nodes\nquorum 1\nquorum 2\ncaught: it broke\nwaiting in vain\ngave up after 2\ninterrupted\nport 8000\n',
+    );
   });
 });

@@ -114,5 +114,6 @@ async function play(name: string, settings: Readonly<Record<string, string>> = {
 }
 
 test('keys are written and listed, and settings are changed', () => play('running', { MAX_VALUE_BYTES: '1024' }), 120_000);
+test('parity says how many keys it compared, and which followers are cut off', () => play('parity'), 120_000);
 test('a benchmark restores what it has changed (failures 108, 161, 220)', () => play('benchmarks'), 120_000);
 test('with failover, commands say whether another node can take over', () => play('failover', { FAILOVER_MS: '60000' }), 120_000);

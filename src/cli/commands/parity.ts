@@ -6,9 +6,11 @@ import type { Command } from 'commander';
 import { compareDigests, compareReplicas } from '../../cluster/parity.ts';
 import { DEFAULT_SEED } from '../../cluster/plan/spec.ts';
 import { adviceFor, optionOf } from '../../cluster/remote.ts';
+import { clusterStatus, conditionOfRow } from '../../cluster/status.ts';
 import type { ParityReason, ParityRow } from '../../cluster/watch/parity-schema.ts';
 import { askUntil } from '../../io/wait.ts';
 import { EXIT } from '../../lib/errors.ts';
+import { count } from '../../lib/text.ts';
 import { type ChosenNode, chosenNodeOf } from '../chosen-node.ts';
 import type { Context } from '../context.ts';
 import { type Program, type ProgramOptions, programOf } from '../experiment/lab.ts';
@@ -43,6 +45,7 @@ Exit codes: 0 no fault found (with --wait: all in sync), 3 a replica is wrong (w
 missing, stale, extra, corrupt: keys that a replica does not have, has in an old version, has in addition, or has with another value.
 Reasons for a difference: lag, which is normal; lost-update (the replica claims to have it), corruption (another value of the same version), \
 phantom (a version that the leader never wrote).
+cut off: the replica lags, and cannot catch up while the leader does not reach it. In JSON and CSV its status is lag.
 Each node keeps a digest of its data. If it shows that a replica is in sync, kvctl reads no rows of it, unless --full is given.
 Your own program gets 200 writes of 10 keys first, because only keys that kvctl knows can be compared.
 ${examples('kvctl parity', 'kvctl parity --wait 20s', 'kvctl parity my-lab')}`,
@@ -57,9 +60,12 @@ export async function run(context: Context, options: ParityOptions, directory?: 
   const rows =
     options.wait === undefined
       ? await compareOnce(target, isFull)
-      : await context.out.step('waiting until all replicas are in sync', () =>
-          compareUntilEqual(target, isFull, options.wait ?? 0, context.signal),
+      : await context.out.step(
+          'waiting until all replicas are in sync',
+          () => compareUntilInSync(target, isFull, options.wait ?? 0, context.signal),
+          areInSync,
         );
+  const cutOff = await cutOffAmong(target, rows);
   const away = rows.filter(({ status }) => status === 'unreachable').map(({ node }) => node);
   if (target.cluster.target === 'remote' && away.length > 0)
     context.out.note(`${away.join(', ')} cannot be reached from here: ${adviceFor(away)}`);
@@ -74,8 +80,8 @@ export async function run(context: Context, options: ParityOptions, directory?: 
     );
   }
   context.out.result({
-    table: () => renderParity(context, rows),
-    json: { parity: rows },
+    table: () => renderParity(context, rows, cutOff),
+    json: { parity: rows, cut_off: cutOff },
     rows: context.out.format === 'ndjson' ? rows : rows.map(({ reasons, ...row }) => row),
   });
   return exitCodeOf(rows, options.wait !== undefined);
@@ -92,15 +98,26 @@ async function parityOfProgram(context: Context, { wait, full, ...options }: Par
   return exitCodeOf(rows, true);
 }
 
-function compareUntilEqual(target: ChosenNode, isFull: boolean, withinMs: number, signal: AbortSignal): Promise<ParityRow[]> {
-  const areEqual = (rows: readonly ParityRow[]) => rows.every(({ status }) => status === 'match');
+function areInSync(rows: readonly ParityRow[]): boolean {
+  return rows.every(({ status }) => status === 'match');
+}
+
+function compareUntilInSync(target: ChosenNode, isFull: boolean, withinMs: number, signal: AbortSignal): Promise<ParityRow[]> {
   const patience = { withinMs, everyMs: FIRST_PAUSE_MS, slowingToMs: LAST_PAUSE_MS, signal };
-  return askUntil(() => compareOnce(target, isFull), areEqual, patience);
+  return askUntil(() => compareOnce(target, isFull), areInSync, patience);
 }
 
 function compareOnce({ cluster, client, node: leader }: ChosenNode, isFull: boolean): Promise<ParityRow[]> {
   const compare = isFull ? compareReplicas : compareDigests;
   return compare(client, { leader, followers: cluster.nodes.filter(({ id }) => id !== leader.id) });
+}
+
+/** Returns the followers that lag and that the leader does not reach. Unlike other lag, theirs does not end by itself. */
+async function cutOffAmong({ cluster }: ChosenNode, rows: readonly ParityRow[]): Promise<string[]> {
+  const lagging = rows.filter(({ status }) => status === 'lag').map(({ node }) => node);
+  if (lagging.length === 0) return [];
+  const { nodes } = await clusterStatus(cluster);
+  return nodes.filter((row) => lagging.includes(row.node) && conditionOfRow(row) === 'cut off').map(({ node }) => node);
 }
 
 function exitCodeOf(rows: readonly ParityRow[], mustBeEqual: boolean): number {
@@ -110,19 +127,32 @@ function exitCodeOf(rows: readonly ParityRow[], mustBeEqual: boolean): number {
   return mustBeEqual && has('lag') ? EXIT.violation : EXIT.ok;
 }
 
-function renderParity(context: Context, rows: readonly ParityRow[]): string {
+function renderParity(context: Context, rows: readonly ParityRow[], cutOff: readonly string[] = []): string {
   const style = { match: 'green', lag: 'yellow', mismatch: 'red', unreachable: 'red', unknown: 'red' } as const;
+  const hasDifferences = rows.some(({ keys }) => keys.length > 0);
   const replicas = context.out.table(
-    ['node', 'status', 'by', '>missing', '>stale', '>extra', '>corrupt', 'keys'],
+    ['node', 'status', 'by', '>missing', '>stale', '>extra', '>corrupt', ...(hasDifferences ? ['differing keys'] : [])],
     rows.map((row) => {
       const counts = row.compared_by === null ? [null, null, null, null] : [row.missing, row.stale, row.extra, row.corrupt];
-      const keys = row.keys.join(' ');
-      return [row.node, context.out.paint(style[row.status], row.status), row.compared_by, ...counts, keys];
+      const status = context.out.paint(style[row.status], cutOff.includes(row.node) ? 'cut off' : row.status);
+      return [row.node, status, row.compared_by, ...counts, ...(hasDifferences ? [row.keys.join(' ')] : [])];
     }),
   );
   const reasons = rows.flatMap(({ node, reasons }) => reasons.slice(0, SHOWN_REASONS).map((reason) => ({ node, ...reason })));
-  const conclusion = `${rows.filter(({ status }) => status === 'match').length} of ${rows.length} followers are identical to the leader`;
-  return [replicas, ...(reasons.length === 0 ? [] : ['', renderReasons(context, reasons), '']), conclusion].join('\n');
+  return [replicas, ...(reasons.length === 0 ? [] : ['', renderReasons(context, reasons), '']), conclusionOf(rows)].join('\n');
+}
+
+function conclusionOf(rows: readonly ParityRow[]): string {
+  if (rows.length === 0) return 'nothing was compared: the cluster has no followers';
+  if (rows.every(({ compared_by }) => compared_by === null)) return 'nothing was compared: no follower could be read';
+  const inSync = rows.filter(({ status }) => status === 'match').length;
+  const finding = `${inSync} of ${count(rows.length, 'follower')} ${inSync === 1 ? 'is' : 'are'} in sync with the leader`;
+  // The leader may be read twice, so during writes the rows can have different numbers.
+  const counts = rows.flatMap(({ compared_keys: keys }) => keys ?? []);
+  if (counts.length === 0) return finding;
+  const [fewest, most] = [Math.min(...counts), Math.max(...counts)];
+  if (most > 0) return `${finding} (${fewest === most ? '' : `${fewest} to `}${count(most, 'key')} compared)`;
+  return rows.some(({ keys }) => keys.length > 0) ? `${finding}, which has no keys` : 'nothing was compared: the leader has no keys';
 }
 
 function renderReasons(context: Context, reasons: readonly (ParityReason & { readonly node: string })[]): string {

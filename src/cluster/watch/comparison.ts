@@ -48,8 +48,8 @@ export function haveSameContent(leader: DumpHeader, follower: DumpHeader): boole
 }
 
 /** Returns the row of a follower that has the same data as the leader by its digest. */
-export function sameRow(node: string, url: string): ParityRow {
-  return { url, node, status: 'match', ...NOTHING, compared_by: 'digest' };
+export function sameRow(node: string, url: string, leader: DumpHeader): ParityRow {
+  return { url, node, status: 'match', ...NOTHING, compared_by: 'digest', compared_keys: leader.count };
 }
 
 /** A row as it is compared. `content` is the value, or a digest of it; null for a tombstone. */
@@ -65,6 +65,7 @@ export interface ComparedRow {
 export class Comparison {
   readonly #at: Positions;
   readonly #follower: DumpHeader;
+  readonly #leaderKeys: number;
   readonly #ofLeader = new Map<string, ComparedRow>();
   readonly #ofFollower = new Map<string, ComparedRow>();
   readonly #counts: Record<KeyDifferenceKind, number> = { missing: 0, stale: 0, extra: 0, corrupt: 0 };
@@ -74,6 +75,7 @@ export class Comparison {
 
   constructor(leader: DumpHeader, follower: DumpHeader) {
     this.#follower = follower;
+    this.#leaderKeys = leader.count;
     this.#at = { leaderEpoch: leader.epoch, leaderHead: versionOf(leader.head), watermark: versionOf(follower.watermark) };
   }
 
@@ -104,7 +106,9 @@ export class Comparison {
     const status = isWrong ? 'mismatch' : lag;
     const reasons = [...this.#wrong.reasons, ...this.#late.reasons].slice(0, MAX_REASONS);
     const keys = reasons.slice(0, MAX_KEYS).map(({ key }) => key);
-    return { url, node: this.#follower.node, status, ...this.#counts, keys, reasons, compared_by: 'rows', altered: [...altered] };
+    const differences = { ...this.#counts, keys, reasons };
+    const { node } = this.#follower;
+    return { url, node, status, ...differences, compared_by: 'rows', altered: [...altered], compared_keys: this.#leaderKeys };
   }
 
   #compare(key: string, mine: ComparedRow | undefined, theirs: ComparedRow | undefined): void {

@@ -58,7 +58,7 @@ test('a directory is measured at each quorum that it takes, its replicas are com
   const compared = await runHere(home, ['parity', join(home.path, 'my lab')], { env: { PATH: docker.path } });
   expect(compared).toMatchObject({
     exitCode: 3,
-    stdout: expect.stringMatching(/f2 +mismatch .*2 of 3 followers are identical.*ended as "/s),
+    stdout: expect.stringMatching(/f2 +mismatch .*2 of 3 followers are in sync.*ended as "/s),
   });
   expect(docker.left).toEqual([]);
 });

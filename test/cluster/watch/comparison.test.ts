@@ -94,7 +94,7 @@ test('equal digests are equal content, where both sides hold everything up to on
     expect(haveSameContent(leader, { ...leader, ...header }), JSON.stringify(header)).toBe(false);
     expect(haveSameContent({ ...leader, ...header }, leader), JSON.stringify(header)).toBe(false);
   }
-  expect(sameRow('n2', 'http://f')).toEqual({ ...compare(leader, { ...leader, node: 'n2' }), compared_by: 'digest' });
+  expect(sameRow('n2', 'http://f', leader)).toEqual({ ...compare(leader, { ...leader, node: 'n2' }), compared_by: 'digest' });
 });
 
 test('keys that look like parts of objects are keys', () => {
