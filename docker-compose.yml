@@ -2,6 +2,7 @@
 # `kvctl up --target compose` starts the same, for any number of followers, and looks after it: it writes a file like this one.
 #
 # Every ${…} below can be set by the environment, or in a file .env beside this one: WRITE_QUORUM=1 DELAY=0-200 docker compose up --build
+# A changed WRITE_QUORUM takes effect at the next `up`. An unchanged one does not undo `kvctl quorum`.
 # The ports are 8000 to 8005; PORT_PREFIX=900 makes them 9000 to 9005. An empty value means the default.
 # Without CLUSTER_TOKEN, every program that can reach 127.0.0.1 can administer the nodes.
 # Data stays in the volumes until `docker compose down --volumes`.

@@ -104,7 +104,7 @@ spec:
                 n4=http://kvctl-4.kvctl:8000,
                 n5=http://kvctl-5.kvctl:8000,
                 n6=http://kvctl-6.kvctl:8000
-            # Change: how many followers must have a write before it is acknowledged. `kvctl quorum` changes it later.
+            # Change: how many followers must have a write before it is acknowledged. A changed value takes effect at the next start.
             - { name: WRITE_QUORUM, value: "3" }
             # Change: the simulated delay of replication in ms, which comes on top of the network's own; "0" for none.
             - { name: DELAY, value: "0-1000" }

@@ -49,7 +49,7 @@ x-tmp: &tmp { type: tmpfs, target: /tmp }
 x-environment: &environment
   # Change: the nodes. Each needs a service and a volume below.
   NODES: n1=http://n1:8000,n2=http://n2:8000,n3=http://n3:8000,n4=http://n4:8000,n5=http://n5:8000,n6=http://n6:8000
-  # Change: how many followers must have a write before it is acknowledged. `kvctl quorum` changes it later.
+  # Change: how many followers must have a write before it is acknowledged. A changed value takes effect at the next start.
   WRITE_QUORUM: "3"
   # Change: the simulated delay of replication in ms, which comes on top of the network's own; "0" for none.
   DELAY: "0-1000"

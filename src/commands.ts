@@ -10,6 +10,7 @@ const MODULES: Readonly<Partial<Record<VerbName, Verb['load']>>> = {
   ls: () => import('./cli/commands/ls.ts'),
   status: () => import('./cli/commands/status.ts'),
   logs: () => import('./cli/commands/logs.ts'),
+  token: () => import('./cli/commands/token.ts'),
   promote: () => import('./cli/commands/promote.ts'),
   put: () => import('./cli/commands/put.ts'),
   get: () => import('./cli/commands/get.ts'),

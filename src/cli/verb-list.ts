@@ -33,6 +33,7 @@ export const VERB_LIST = {
   ls: { group: LIFE, summary: 'list the clusters on this machine', ...LOCAL, ...NO_CLUSTER },
   status: { group: LIFE, summary: 'show roles, versions and lag of every node' },
   logs: { group: LIFE, summary: 'show the logs of the nodes', ...LOCAL },
+  token: { group: LIFE, summary: 'print the token for requests to /admin', ...LOCAL },
   promote: { group: LIFE, summary: 'make another node the leader', ...DESTRUCTIVE },
 
   put: { group: DATA, summary: 'write a key, or many from a file' },

@@ -182,5 +182,9 @@ describe('the published package', SLOW, () => {
     expect((await fetch(`${leader}/admin/quorum`)).status).toBe(401);
     // The addresses inside of the network mean nothing here; the nodes know those that do.
     expect((await answerOf('status')).nodes).toMatchObject(Array(6).fill({ state: 'running' }));
+    await run(`${compose} up --detach`, cwd, { ...user, WRITE_QUORUM: '1' });
+    const isReady = async () => (await fetch(`${leader}/ready`).catch(() => null))?.ok === true;
+    await until('the leader is ready again', isReady, 200_000, 100);
+    expect(await answerOf('put a 2')).toMatchObject({ required: 1 });
   });
 });

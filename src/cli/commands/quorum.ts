@@ -1,11 +1,14 @@
 /** `kvctl quorum [K]`: sets the write quorum, or shows it with the number of followers that a promotion without losses needs. */
 
 import type { Command } from 'commander';
+import { DEFAULT_NAME } from '../../cluster/plan/names.ts';
+import { DEFAULT_BASE_PORT } from '../../cluster/plan/spec.ts';
 import { failoverMsOf, storeOf } from '../../cluster/remote.ts';
 import { changeQuorum } from '../../cluster/settings.ts';
 import { whyUseless } from '../../cluster/succession.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import { promotionOf } from '../../lib/majority.ts';
+import { quorumCurl } from '../../store/api/curl.ts';
 import { chosenNodeOf } from '../chosen-node.ts';
 import type { Context } from '../context.ts';
 import { warnOfKilledRun } from '../killed-run.ts';
@@ -15,13 +18,23 @@ interface QuorumOptions {
   readonly force?: boolean;
 }
 
+const FIRST_NODE = `http://127.0.0.1:${DEFAULT_BASE_PORT}`;
+
 export function describe(command: Command): void {
   command
     .argument('[k]', 'number of followers, not counting the leader, that must store a write', integer(0))
     .option('--force', 'change it even if a majority of nodes is unreachable')
     .addHelpText(
       'after',
-      `${examples('kvctl quorum', 'kvctl quorum 5', 'kvctl quorum 0')}\n\nAfter --force with a lower quorum, a promotion may lose writes.`,
+      `${examples('kvctl quorum', 'kvctl quorum 5', 'kvctl quorum 0')}
+
+After --force with a lower quorum, a promotion may lose writes.
+
+The same as \`kvctl quorum 2\` with curl, in a cluster of \`kvctl up\`:
+  ${quorumCurl(FIRST_NODE, DEFAULT_NAME, 'POST')}
+In a cluster of \`docker compose up\`:
+  ${quorumCurl(FIRST_NODE, null, 'POST')}
+After \`kvctl up --set DIALECT=lab-2\`, this request needs no token, as in that lab assignment.`,
     );
 }
 

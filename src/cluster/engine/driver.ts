@@ -124,6 +124,7 @@ export async function startGateway(
     SEED: `${spec.seed}`,
     LINEAGE: `${spec.store} ${created_at}`,
     CLUSTER_TOKEN: token,
+    MANAGED_CLUSTER: spec.name,
     STATE_FILE: stateFile,
     TERM_FILE: termFileOf(paths),
   };

@@ -68,6 +68,8 @@ export function planCluster(
       ...(isLocal
         ? { HOST, PORT: `${port}`, PUBLIC_URL: url, NODES: published }
         : { PORT: `${CONTAINER_PORT}`, NODES: named, PUBLIC_URLS: published }),
+      // WRITE_QUORUM follows the state file, which may be out of date. With this variable, nodes use it at their first start only.
+      MANAGED_CLUSTER: name,
       WRITE_QUORUM: `${spec.quorum}`,
       DELAY: spec.delay,
       SEED: `${spec.seed}`,

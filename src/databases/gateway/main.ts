@@ -81,7 +81,7 @@ async function main(): Promise<void> {
   const ids = members.map(({ id }) => id);
   const network = new Network(engine, links, { ids, delay: setting('DELAY'), seed: Number(setting('SEED')) });
   const gateway = new Gateway(config, engine, network);
-  const servers = createServers(gateway, token, log);
+  const servers = createServers(gateway, token, log, process.env['MANAGED_CLUSTER'] ?? null);
   await Promise.all(
     servers.map(
       (server, index) =>

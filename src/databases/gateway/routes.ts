@@ -58,9 +58,9 @@ const CHECK_MS = 500;
 const HOST = '127.0.0.1';
 
 /** Returns a server for each node, in their order; none of them listens yet. */
-export function createServers(gateway: Gateway, token: string, log: Log): Server[] {
+export function createServers(gateway: Gateway, token: string, log: Log, cluster: string | null = null): Server[] {
   const prover = new Prover(token);
-  const authorize = authorizer(token, prover);
+  const authorize = authorizer(token, prover, cluster);
   const checkHost = hostChecker({ publicUrl: `http://${HOST}`, publicUrls: new Map(), members: [], allowedHosts: [] });
   return gateway.config.members.map((_, node) => {
     const app = new Koa();

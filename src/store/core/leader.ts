@@ -141,6 +141,10 @@ export class Leader implements LinkOwner {
     return this.#quorum.inForce;
   }
 
+  get settledQuorum(): QuorumSetting | null {
+    return this.#quorum.settled;
+  }
+
   /** See `Position.kMin`. */
   get kMin(): number {
     return this.#quorum.kMin;

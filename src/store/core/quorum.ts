@@ -118,6 +118,11 @@ export class ClusterQuorum {
     return this.#inForce;
   }
 
+  /** Returns the setting, or null while a change is under way. */
+  get settled(): QuorumSetting | null {
+    return this.#change === null ? this.setting : null;
+  }
+
   /** Returns the quorum that protects a write. The next leader may not know of a lower one that was forced. */
   get promised(): number {
     return Math.max(this.#inForce, this.#confirmed);

@@ -8,6 +8,7 @@ import type { Duplex } from 'node:stream';
 import Router from '@koa/router';
 import Koa from 'koa';
 import { KvctlError } from '../../lib/errors.ts';
+import { DIALECTS } from '../api/labs/all.ts';
 import { PROOF_PATH, Prover } from '../introduction/proof.ts';
 import { receiverCheck } from './addressed.ts';
 import { asKvctlError, nativeErrorFormat, sendError } from './answer.ts';
@@ -44,7 +45,7 @@ export function createApp(parts: NodeParts): Server {
   const prover = config.token === null ? null : new Prover(config.token);
   const node: NodeContext = {
     ...parts,
-    authorize: authorizer(config.token, prover),
+    authorize: authorizer(config.token, prover, config.managedCluster),
     checkReceiver: receiverCheck(runtime, log),
     bodies: new Bodies(bodiesBytes),
     peerBodies: new Bodies(bodiesBytes),
@@ -202,10 +203,20 @@ function noRoute(router: Router, { method, path }: Koa.Context, others: readonly
   if (path === '/replicate') allowed.push('POST');
   allowed.push(...others, ...(others.includes('GET') ? ['HEAD'] : []));
   const hint = title === undefined ? "kvctl's docs/http.md lists the calls" : `this node answers ${title}`;
-  if (allowed.length === 0) return new KvctlError('not_found', `no such path: ${path}; ${hint}`, { path });
+  if (allowed.length === 0) return new KvctlError('not_found', `no such path: ${path}; ${hint}${dialectHint(path, title)}`, { path });
   if (allowed.includes(method)) return null;
   const allow = [...new Set(allowed)].join(', ');
   return new KvctlError('method_not_allowed', `expected ${allow} for ${path}, got ${method}`, { allow });
+}
+
+/** Names the lab assignments whose API has a path that this node lacks. */
+function dialectHint(path: string, ownTitle?: string): string {
+  const matches = (pattern: string) => (pattern.includes('{') ? path.startsWith(pattern.slice(0, pattern.indexOf('{'))) : path === pattern);
+  const names = [...DIALECTS.values()]
+    .filter(({ title, write, read, dump }) => title !== ownTitle && [write, read, dump].some((call) => call && matches(call.path)))
+    .map(({ name }) => name);
+  if (names.length === 0) return '';
+  return `. This path exists with DIALECT=${names.join(' or ')}: \`kvctl up --set DIALECT=${names[0]}\``;
 }
 
 /**

@@ -6,6 +6,7 @@
  */
 import type { IncomingMessage } from 'node:http';
 import { KvctlError } from '../../lib/errors.ts';
+import { quorumCurl, tokenExpression } from '../api/curl.ts';
 import { parseQuery } from '../api/query.ts';
 import type { Member } from '../core/record.ts';
 import { NO_TOKEN, type Prover } from '../introduction/proof.ts';
@@ -26,8 +27,9 @@ export function needsToken(path: string): boolean {
 /**
  * Returns a function that throws `unauthorized` if a request has neither the token nor what callers derive from it
  * (store/introduction/proof.ts). Without a token, every request is allowed.
+ * @param cluster the name of the cluster if `kvctl up` started it, for the advice in the error
  */
-export function authorizer(token: string | null, prover: Prover | null = null): Authorize {
+export function authorizer(token: string | null, prover: Prover | null = null, cluster: string | null = null): Authorize {
   if (token === null) return () => {};
   const accepted = [`Bearer ${token}`, ...(prover === null ? [] : [prover.authorization])].map(digest);
   return (request) => {
@@ -35,11 +37,17 @@ export function authorizer(token: string | null, prover: Prover | null = null): 
     const hash = digest(given ?? '');
     if (given !== undefined && accepted.some((expected) => timingSafeEqual(hash, expected))) return;
     const got = given === undefined ? 'no Authorization header' : 'another token';
-    throw new KvctlError(
-      'unauthorized',
-      `expected the cluster token as "Authorization: Bearer …" (kvctl keeps it in its state file), got ${got}`,
-    );
+    throw new KvctlError('unauthorized', `expected the cluster token as a bearer token, got ${got}. ${adviceFor(request, cluster)}`);
   };
+}
+
+/** Says how the owner of the cluster gets the token. The caller may be anybody, so the text contains no secret. */
+function adviceFor({ url = '', method, headers, socket }: IncomingMessage, cluster: string | null): string {
+  if (!/^\/admin\/quorum(\?|$)/.test(url)) return `In a shell, the token is ${tokenExpression(cluster)}`;
+  // Only characters without a meaning to a shell are repeated.
+  const host = /^[\w.-]+(:\d+)?$/.test(headers.host ?? '') ? headers.host : `127.0.0.1:${socket.localPort}`;
+  if (method !== 'POST') return `To read the quorum, run: ${quorumCurl(`http://${host}`, cluster, 'GET')}`;
+  return `To set quorum 2, run: ${quorumCurl(`http://${host}`, cluster, 'POST')}`;
 }
 
 /**

@@ -57,6 +57,10 @@ export interface NodeConfig {
   readonly allowedHosts: readonly string[];
   /** Null if WRITE_QUORUM is not set, and this node does not know how many others there are. */
   readonly quorum: number | null;
+  /** False if `quorum` is only the default. */
+  readonly isQuorumGiven: boolean;
+  /** The name of the cluster if `kvctl up` started this node, otherwise null. */
+  readonly managedCluster: string | null;
   readonly seed: number;
   readonly network: ReadonlyMap<string, LinkSetting>;
   /** The setting for nodes that this one learns from its leader. */
@@ -124,6 +128,8 @@ export function parseEnvironment(given: Environment): { readonly config: NodeCon
     publicUrls,
     allowedHosts: reader.hosts(),
     quorum,
+    isQuorumGiven: Boolean(translated.environment['WRITE_QUORUM']),
+    managedCluster: reader.managedCluster(),
     seed: reader.integer('SEED', Math.floor(Math.random() * 2 ** 32), 0, Number.MAX_SAFE_INTEGER),
     ...reader.network(members, nodeId),
     store: store === 'memory' ? 'memory' : 'sqlite',
@@ -211,6 +217,13 @@ class Reader {
     const value = this.#env[name] || fallback;
     if (value === null || !allowed.includes(value)) this.mistake(name, `one of ${allowed.join(', ')}`, this.#env[name]);
     return value;
+  }
+
+  /** The name becomes part of commands that users paste into a shell. */
+  managedCluster(): string | null {
+    const name = this.#env['MANAGED_CLUSTER'] || null;
+    if (name !== null && !/^[\w-]+$/.test(name)) this.mistake('MANAGED_CLUSTER', 'the name of a cluster of `kvctl up`', name);
+    return name;
   }
 
   /** A follower that does not know the other nodes cannot hold the quorum against their number: then null unless the variable is set. */

@@ -19,6 +19,8 @@ export interface NodeParts {
   readonly nodeName: () => string;
   readonly incarnation: string;
   readonly notices: readonly string[];
+  /** Returns true while a changed WRITE_QUORUM is not in force yet. */
+  readonly isQuorumPending: () => boolean;
   readonly runtime: Runtime;
   readonly metrics: Metrics;
   readonly log: Log;

@@ -6,7 +6,7 @@ import { statSync } from 'node:fs';
 import type { Server } from 'node:http';
 import { join } from 'node:path';
 import { Clock } from '../../io/clock.ts';
-import { type Log, openLog } from '../../io/log.ts';
+import { openLog } from '../../io/log.ts';
 import { NODE_EXIT_PORT_TAKEN } from '../../lib/errors.ts';
 import { Prng } from '../../lib/prng.ts';
 import { describeDialect } from '../api/labs/all.ts';
@@ -16,11 +16,13 @@ import { Replica } from '../core/replica.ts';
 import { createApp } from './app.ts';
 import { randomBytes, randomInt, randomUUID } from './builtin.ts';
 import type { NodeConfig } from './config.ts';
+import { ConfiguredQuorum } from './configured-quorum.ts';
 import { Failpoints } from './failpoints.ts';
 import { Metrics } from './metrics.ts';
 import { Peers } from './peers.ts';
 import { Runtime } from './runtime.ts';
 import { SlowDisk } from './slow-disk.ts';
+import { stateLogger } from './state-log.ts';
 import { HardStateFile } from './store/hard-state.ts';
 import { MemoryStore } from './store/memory.ts';
 import { sha256 } from './store/sha256.ts';
@@ -45,8 +47,7 @@ export interface RunningNode {
 
 /** @param end is called with the exit code when the node must end */
 export async function startNode(config: NodeConfig, end: (exitCode: number) => void): Promise<RunningNode> {
-  const kept = config.dataDir === null ? inMemory() : await onDisk(config, config.dataDir);
-  const { store, hard } = kept;
+  const { store, hard, hardStates } = config.dataDir === null ? inMemory() : await onDisk(config, config.dataDir);
   const incarnation = hard?.incarnation ?? randomUUID();
   const replica = new Replica(
     { ...config, ...identityOf(config, hard), incarnation, newLineage: randomBytes(8).toString('hex'), start: randomInt(2 ** 32) },
@@ -69,11 +70,18 @@ export async function startNode(config: NodeConfig, end: (exitCode: number) => v
   const peers = new Peers({ ...config, members, nodeId: () => replica.nodeId, connections: config.limits.window + 1, warn });
   const failpoints = new Failpoints(config.failpoint);
   const disk = new SlowDisk(new Prng(config.seed).fork(`disk of ${config.nodeId}`));
-  const runtime = new Runtime({ replica, store, hardStates: kept.hardStates, peers, clock, metrics, log, failpoints, disk, fatal });
+  const afterTurn = (): void => {
+    logState();
+    configured?.turn();
+  };
+  const runtime = new Runtime({ replica, store, hardStates, peers, clock, metrics, log, failpoints, disk, fatal, afterTurn });
+  const logState = stateLogger(runtime, log);
   const notices = [...noticesOf(config), ...strangersIn(config, members)];
   for (const notice of notices) log.warn(notice);
-  sayIgnoredQuorum(config, kept, log);
-  const server = createApp({ config, nodeName, incarnation, notices, runtime, metrics, log });
+  const storedQuorum = hard === null ? null : store.position().quorum;
+  const configured = isQuorumSetAtEachStart(config) ? null : await ConfiguredQuorum.open(config, storedQuorum, runtime, log);
+  const isQuorumPending = () => configured?.isPending ?? false;
+  const server = createApp({ config, nodeName, incarnation, notices, isQuorumPending, runtime, metrics, log });
 
   const shutDown = async (signal: string): Promise<void> => {
     if (replica.isDraining) return;
@@ -84,6 +92,7 @@ export async function startNode(config: NodeConfig, end: (exitCode: number) => v
     runtime.stop(`${nodeName()} shut down while the request waited`);
     await close(server);
     await peers.close();
+    await configured?.close();
     await store.close();
     log.info('stopped');
     end(0);
@@ -96,8 +105,10 @@ export async function startNode(config: NodeConfig, end: (exitCode: number) => v
     end(NODE_EXIT_PORT_TAKEN);
   });
   server.listen({ port: config.port, host: config.host }, () => {
-    log.info({ ...factsOf(config, replica.role), incarnation }, 'listening');
-    runtime.start();
+    // A node that led before its restart finds out only now whether it still does.
+    const role = replica.role === 'leader' ? 'candidate' : 'follower';
+    log.info({ ...factsOf(config), role, write_quorum: storedQuorum?.quorum ?? null, incarnation }, 'listening');
+    runtime.wake();
     void takeLabQuorum(config, runtime);
   });
   return { fatal, shutDown };
@@ -117,15 +128,6 @@ function identityOf(config: NodeConfig, hard: HardState | null): { readonly node
   return stored === undefined ? {} : { nodeId: stored, isUnnamed: false };
 }
 
-function sayIgnoredQuorum(config: NodeConfig, { store, hard }: Kept, log: Log): void {
-  const quorum = hard === null ? null : store.position().quorum;
-  if (config.dialect !== null || quorum === null || config.quorum === null || config.quorum === quorum.quorum) return;
-  log.info(
-    { write_quorum: quorum.quorum, configured: config.quorum },
-    'WRITE_QUORUM is used at the first start only: change the quorum with `kvctl quorum` or POST /admin/quorum',
-  );
-}
-
 /** Ends a server that has answered all requests. Clients may keep their connections open. */
 function close(server: Server): Promise<void> {
   return new Promise<void>((resolve) => {
@@ -136,18 +138,22 @@ function close(server: Server): Promise<void> {
 }
 
 /** Returns what the log says of the configuration. */
-function factsOf({ dialect, recognisedBy, publicUrl, store, dataDir, quorum, seed }: NodeConfig, role: string) {
+function factsOf({ dialect, recognisedBy, publicUrl, store, dataDir, seed }: NodeConfig) {
   const name = dialect?.name ?? 'native';
-  return { dialect: name, recognised_by: recognisedBy, url: publicUrl, role, store, data_dir: dataDir, write_quorum: quorum, seed };
+  return { dialect: name, recognised_by: recognisedBy, url: publicUrl, store, data_dir: dataDir, seed };
 }
 
 /**
  * Some labs have no call for the quorum, and restart the leader with another `WRITE_QUORUM`. So a leader that is started with
- * such a lab's variables changes the quorum of the cluster to that value. Every other node uses the variable at its first start
- * only.
+ * such a lab's variables changes the quorum of the cluster to that value, even if it is the same as at the last start.
  */
-async function takeLabQuorum({ dialect, recognisedBy, quorum }: NodeConfig, runtime: Runtime): Promise<void> {
-  if (dialect === null || dialect.setQuorum !== undefined || recognisedBy === 'DIALECT' || quorum === null) return;
+function isQuorumSetAtEachStart({ dialect, recognisedBy }: NodeConfig): boolean {
+  return dialect !== null && dialect.setQuorum === undefined && recognisedBy !== 'DIALECT';
+}
+
+async function takeLabQuorum(config: NodeConfig, runtime: Runtime): Promise<void> {
+  const { quorum } = config;
+  if (!isQuorumSetAtEachStart(config) || quorum === null) return;
   const { replica, stopped } = runtime;
   while (replica.role === 'leader' && replica.phase !== 'open') {
     if (stopped.aborted) return;

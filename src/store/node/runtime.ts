@@ -50,6 +50,8 @@ export interface RuntimeParts {
   readonly disk: SlowDisk;
   /** Called if the hard state cannot be saved or the core throws. It must end the process. */
   readonly fatal: (error: unknown) => void;
+  /** Called after each turn of the core, when its state may have changed. */
+  readonly afterTurn: () => void;
 }
 
 export interface PutRequest {
@@ -108,7 +110,8 @@ export class Runtime {
     return this.#stop.signal;
   }
 
-  start(): void {
+  /** Gives the core a turn soon, even without an input. */
+  wake(): void {
     this.#scheduleTurn();
   }
 
@@ -206,6 +209,7 @@ export class Runtime {
     this.#parts.clock.arm(this.replica.dueAt(), this.replica.wakeAt());
     if (this.replica.storageFailure === null) this.waitingReads.check();
     else this.waitingReads.stop(new KvctlError('storage_failed', `${this.replica.waitingFor}`));
+    this.#parts.afterTurn();
   }
 
   #apply(effect: Effect): Input | null {

@@ -37,9 +37,12 @@ function clusterFile(input: ClusterSpecInput = {}): string {
   return renderClusterFile(planCluster(parseSpec({ ...input, target: 'compose' }), input.port ?? 8000, paths, TOKEN), 'kvctl-node:test');
 }
 
-/** Returns a service without the parts in which the two files may differ: the image and how it is built, and empty variables. */
+/** Returns a service without the parts in which the two files may differ: the image and how it is built, empty variables, and who manages it. */
 function comparable({ image: _image, build: _build, environment, ...rest }: Service): object {
-  return { ...rest, environment: Object.fromEntries(Object.entries(environment).filter(([, value]) => value)) };
+  return {
+    ...rest,
+    environment: Object.fromEntries(Object.entries(environment).filter(([name, value]) => value && name !== 'MANAGED_CLUSTER')),
+  };
 }
 
 test('docker-compose.yml with nothing set is the cluster that kvctl starts with nothing given', () => {

@@ -14,6 +14,11 @@ test('only the token itself opens, and none is asked for where there is none', (
   expect(ask(null)).not.toThrow();
 });
 
+test('the command in the error does not repeat a host name that a shell would interpret', () => {
+  const request = { url: '/admin/quorum', method: 'GET', headers: { host: 'a;b' }, socket: { localPort: 9000 } } as IncomingMessage;
+  expect(() => authorizer('horse')(request)).toThrow(/curl -H @- http:\/\/127.0.0.1:9000\/admin\/quorum$/);
+});
+
 test.each([
   ['http://0.0.0.0:5000', '172.18.0.2', 'http://172.18.0.2:5000'],
   ['http://0.0.0.0:5000', '::ffff:172.18.0.2', 'http://172.18.0.2:5000'],

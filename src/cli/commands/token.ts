@@ -1,0 +1,19 @@
+/** `kvctl token`: prints the token of a cluster of this machine, for requests to /admin that other programs send. */
+import type { Command } from 'commander';
+import { loadState } from '../../cluster/state.ts';
+import type { Context } from '../context.ts';
+import { examples } from '../options.ts';
+
+export function describe(command: Command): void {
+  command.addHelpText(
+    'after',
+    `${examples('kvctl token', 'kvctl token -n two')}
+
+Keep it secret: it allows changes of the leader, the quorum and the network. \`kvctl quorum --help\` shows a request with curl.`,
+  );
+}
+
+export async function run({ clusterName, out }: Context): Promise<void> {
+  const { name, token } = loadState(clusterName);
+  out.result({ table: () => token, json: { name, token }, content: 'data' });
+}
