@@ -53,7 +53,16 @@ export async function openLeader(state: ClusterState): Promise<NodeStatus | null
   return leader?.phase === 'open' ? leader : null;
 }
 
-/** The same, but waits for a node that is about to lead. Returns null as soon as there is none, or when the time is over. */
+/** Returns why a node that tries to lead will not without an operator; null if it may, or if other nodes may take over. */
+export function whyStuck(candidate: NodeStatus, answers: readonly NodeStatus[]): string | null {
+  const { node, phase, members, failover } = candidate;
+  if (phase !== 'looking' || candidate.is_blank) return null;
+  const lost = answers.filter((answer) => answer.is_blank || answer.is_outdated).map((answer) => answer.node);
+  if (members.length - lost.length < majorityOf(members.length)) return `${lost.sort().join(', ')} lost stored writes`;
+  return candidate.is_outdated && !failover ? `${node} lost stored writes` : null;
+}
+
+/** The same as `openLeader`, but waits for a node that is about to lead. Returns null as soon as there is none, or when the time is over. */
 export async function nextOpenLeader(state: ClusterState, patience: Patience): Promise<NodeStatus | null> {
   const look = async () => {
     const running = (await observeForChange(state)).flatMap(({ node, state: condition }) => (condition === 'running' ? [node.id] : []));
@@ -61,8 +70,9 @@ export async function nextOpenLeader(state: ClusterState, patience: Patience): P
     // Without a majority, a node that is about to lead waits for the others.
     const areEnough = running.length >= majorityOf(state.nodes.length);
     const isStarting = answers.length < running.length;
+    const isOpening = leader !== null && whyStuck(leader, answers) === null;
     const canTakeOver = failoverMsOf(state) > 0 && whyNobodyTakesOver(answers, running) === null;
-    return { open: leader?.phase === 'open' ? leader : null, isExpected: areEnough && (leader !== null || isStarting || canTakeOver) };
+    return { open: leader?.phase === 'open' ? leader : null, isExpected: areEnough && (isOpening || isStarting || canTakeOver) };
   };
   const last = await askUntil(look, ({ open, isExpected }) => open !== null || !isExpected, patience);
   return last.open;

@@ -10,6 +10,7 @@ import { KvctlError, NODE_EXIT_PORT_TAKEN } from '../lib/errors.ts';
 import type { NodeStatus } from '../store/api/api.ts';
 import { KvClient } from '../store/client/kv-client.ts';
 import { adviceOnLeader } from './advice.ts';
+import { whyStuck } from './before-change.ts';
 import type { DriverOptions, NodeExit, StartedNode } from './driver.ts';
 import { driverOf, observeNodes } from './drivers.ts';
 import { leaderOf } from './leadership.ts';
@@ -69,6 +70,7 @@ export async function waitUntilReady(initial: ReadinessOptions): Promise<string>
       // Other commands may have worked until after the deadline, so look once more in any case.
       continue;
     }
+    await throwIfStuck(options, look);
     const leftMs = deadlineMs - performance.now();
     if (leftMs <= 0) throw await tooLate(options, look);
     await pause(Math.min(POLL_MS, leftMs));
@@ -88,10 +90,10 @@ interface Missing {
   readonly why: string;
 }
 
-/** Asks only the leader if it is known, else all nodes. */
+/** Asks only the leader once it has enough nodes, else all nodes. */
 async function lookAgain(client: KvClient, options: ReadinessOptions, known: NodeStatus | null): Promise<Look> {
   const { nodes } = options.state;
-  const asked = known === null ? nodes : nodes.filter(({ id }) => id === known.node);
+  const asked = known === null || known.phase === 'looking' ? nodes : nodes.filter(({ id }) => id === known.node);
   const askedAt = performance.now();
   const answers = await askAll(client, asked);
   const leader = leaderOf(answers);
@@ -155,7 +157,19 @@ async function isLeaderless(options: ReadinessOptions, answers: readonly NodeSta
   if (answers.length === 0 || traitsOf(options.state.spec.store).successor === 'elected') return false;
   // With failover another node takes over, unless they say why they cannot.
   if (answers.some(({ failover }) => failover && failover.waiting_for === null)) return false;
-  const running = (await observeNodes(options.state)).filter(({ state }) => state === 'running');
+  return haveAllAnswered(options.state, answers);
+}
+
+/** Throws `not_ready` if the node that tries to lead needs an operator. The advice depends on all running nodes, so it waits for them. */
+async function throwIfStuck({ state, wanted }: ReadinessOptions, { leader, answers }: Look): Promise<void> {
+  const why = leader === null || state.born_at === null ? null : whyStuck(leader, answers);
+  if (why === null || !(await haveAllAnswered(state, answers))) return;
+  const message = `${wanted.join(', ')} started, but there is no leader, because ${why}: ${await adviceOnLeader(state)}`;
+  throw new KvctlError('not_ready', message, { missing: wanted });
+}
+
+async function haveAllAnswered(cluster: ClusterState, answers: readonly NodeStatus[]): Promise<boolean> {
+  const running = (await observeNodes(cluster)).filter(({ state }) => state === 'running');
   return running.length > 0 && running.every(({ node }) => answers.some((answer) => answer.node === node.id));
 }
 

@@ -67,7 +67,7 @@ test('a follower over an older copy of its data counts for nothing until it is f
   await second.reaches('runs', () => true);
   for (const node of [third, second]) {
     const refusal = await failureOf(client.promote(node.url, { timeout_ms: 3_000 }));
-    expect(refusal).toMatchObject({ definite: true, message: expect.stringContaining('the data of n2 were replaced by an older copy') });
+    expect(refusal).toMatchObject({ definite: true, message: expect.stringContaining('n2 lost stored writes') });
   }
   leader.start();
   await cluster.isReady();
@@ -85,15 +85,15 @@ test('a leader with an older copy of its data does not lead, and gets the missin
 
   const twin = startTwin(leader, await freePorts(1), 'twin');
   await twin.reaches('does not lead', ({ role, phase }) => role === 'follower' && phase === 'deposed');
-  expect((await twin.status())?.waiting_for).toContain('the data of n1 were replaced by an older copy');
-  expect(twin.complaints.join()).toMatch(/the data of n1 were replaced by an older copy.*overtaken/);
+  expect((await twin.status())?.waiting_for).toContain('n1 lost stored writes');
+  expect(twin.complaints.join()).toMatch(/n1 lost stored writes.*overtaken/);
   expect(await failureOf(client.put(twin.url, 'key', '1', { quorum: 0 }))).toMatchObject({ code: 'not_leader' });
   await write('still');
 
   await leader.kill();
   replace('n1', 'older');
   leader.start();
-  const why = /the data of n1 were replaced by an older copy/;
+  const why = /n1 lost stored writes/;
   await leader.reaches('says why it does not lead', ({ waiting_for }) => why.test(waiting_for ?? ''));
   expect(await client.promote(cluster.follower().url, {})).toMatchObject({ responders: ['n2', 'n3'] });
   await allShow(cluster, 'key', 'still');

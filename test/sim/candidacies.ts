@@ -3,6 +3,7 @@
  * opening rests. Counted from the answers that arrived, not from what the candidate makes of them.
  */
 import type { FenceRequest, NodeId, NodePosition, PeerAnswer, PeerRequest, RowsRequest } from '../../src/store/core/message.ts';
+import { isOlderCopy } from '../../src/store/core/promise.ts';
 import { isNewer } from '../../src/store/core/version.ts';
 import type { EpochHistory } from './epoch-history.ts';
 import type { SimNode } from './sim-node.ts';
@@ -16,6 +17,8 @@ interface Candidate {
   epoch: number;
   readonly promised: Map<NodeId, NodePosition>;
   readonly complete: Set<NodeId>;
+  /** The nodes to which a request of this epoch has failed. */
+  readonly failed: Set<NodeId>;
   hasHeardBlank: boolean;
   readonly asked: Map<number, Asked>;
 }
@@ -24,8 +27,12 @@ interface Candidate {
 export interface Support {
   /** Nodes that count, the candidate aside, by id. */
   readonly responders: ReadonlyMap<NodeId, NodePosition>;
+  /** The nodes that promised the epoch and have answered every request, whether their rows are gathered or not. */
+  readonly answering: readonly NodeId[];
   /** Where the candidate stood itself. */
   readonly own: NodePosition;
+  /** The candidate is known to hold less than it had stored, so it does not count. */
+  readonly isOutdated: boolean;
   readonly hasHeardBlank: boolean;
   /** Number of nodes that promised the epoch and have data, the candidate included. */
   readonly holders: number;
@@ -39,6 +46,7 @@ export class Candidacies {
       epoch: 0,
       promised: new Map(),
       complete: new Set(),
+      failed: new Set(),
       hasHeardBlank: false,
       asked: new Map(),
     }));
@@ -57,12 +65,20 @@ export class Candidacies {
       candidate.epoch = message.epoch;
       candidate.promised.clear();
       candidate.complete.clear();
+      candidate.failed.clear();
       candidate.hasHeardBlank = false;
     } else if (message.epoch < candidate.epoch) return;
+    if (answer.t === 'refused') candidate.failed.add(to);
     if (answer.t === 'rows' && !isNewer(answer.page.head, answer.page.coversTo)) candidate.complete.add(to);
     if (answer.t !== 'standing') return;
     candidate.hasHeardBlank ||= answer.isBlank;
     if (!answer.isBlank && answer.promisedEpoch === message.epoch && answer.promisedTo === node.id) candidate.promised.set(to, answer);
+  }
+
+  failed(node: SimNode, request: number): void {
+    const { asked, failed } = this.#of(node);
+    const to = asked.get(request)?.to;
+    if (asked.delete(request) && to !== undefined) failed.add(to);
   }
 
   crashed(node: SimNode): void {
@@ -76,11 +92,19 @@ export class Candidacies {
 
   /** When the candidate begins the epoch. Who reached the same epoch as it counts only with all that it holds. */
   supportOf(node: SimNode, epoch: number): Support {
-    const { epoch: asked, promised, complete, hasHeardBlank } = this.#of(node);
+    const { epoch: asked, promised, complete, failed, hasHeardBlank } = this.#of(node);
     const own = node.replica.nodePosition();
     const counted = [...promised].filter(([id, { watermark }]) => complete.has(id) || watermark.epoch !== own.watermark.epoch);
     const isAsked = asked === epoch;
-    return { responders: new Map(isAsked ? counted : []), own, hasHeardBlank, holders: 1 + (isAsked ? promised.size : 0) };
+    const isOutdated = node.disk.isBehindMark || isOlderCopy(own, [own, ...(isAsked ? counted : []).map(([, position]) => position)]);
+    return {
+      responders: new Map(isAsked ? counted : []),
+      answering: isAsked ? [...promised.keys()].filter((id) => !failed.has(id)) : [],
+      own,
+      isOutdated,
+      hasHeardBlank,
+      holders: (isOutdated ? 0 : 1) + (isAsked ? promised.size : 0),
+    };
   }
 
   #of(node: SimNode): Candidate {
@@ -92,8 +116,9 @@ export class Candidacies {
  * Returns the smallest quorum for which the new leader certainly knows every acknowledged write: N - R + 1 for R nodes that answered, or 0
  * if the leader of the previous epoch is among them. See docs/protocol.md, "Opening an epoch".
  */
-export function needKeptBy({ base }: EpochHistory, { responders, own }: Support, nodes: number): number {
+export function needKeptBy({ base }: EpochHistory, { responders, own, isOutdated }: Support, nodes: number): number {
   if (base === null) return 0;
-  const led = base.leader.id === own.node ? own : responders.get(base.leader.id);
-  return led?.ledEpoch === base.epoch ? 0 : nodes - (responders.size + 1);
+  const positions = [own, ...responders.values()];
+  const counted = positions.filter((each) => (each === own ? !isOutdated : !isOlderCopy(each, positions)));
+  return counted.some(({ node, ledEpoch }) => node === base.leader.id && ledEpoch === base.epoch) ? 0 : nodes - counted.length;
 }

@@ -129,7 +129,7 @@ export class ClientWrites {
 
   /**
    * It was committed, and a newer epoch opened without it. Legal only for a write that needed so few acks that those who were asked could miss all of them,
-   * by its own client's wish or by force.
+   * by its own client's wish or by force, or if those who were asked had lost it undetected.
    */
   loses(accepted: Accepted, circumstances: string): void {
     const { record, voidedBy } = accepted;
@@ -141,8 +141,20 @@ export class ClientWrites {
     // A success reports the risk by a higher quorum of the cluster.
     const isOwnChoice = result?.ok ? result.quorum < result.clusterQuorum : this.isForced || put?.isLessThanQuorum === true;
     const isForced = voidedBy?.isForced === true || voidedBy?.isAlone === true;
+    const isAllowed = record.need < keptNeed && (isOwnChoice || isForced);
+    const { logEnds } = this.#ledger;
+    if (!isAllowed && voidedBy !== null && logEnds.wasLostFor(voidedBy.epoch, record)) {
+      const holder = logEnds.holderFor(voidedBy.epoch, record.key, accepted.ordinal);
+      must(
+        holder === undefined,
+        'I24',
+        () =>
+          `epoch ${voidedBy.epoch} opened without ${sayVersion(record)}, which had its quorum, although ${holder?.id} answered and had it`,
+      );
+      return this.#goals.reach('a write was lost because all responders that had stored it had lost it');
+    }
     must(
-      record.need < keptNeed && (isOwnChoice || isForced),
+      isAllowed,
       'I1',
       () =>
         `${sayVersion(record)} needed ${record.need} acks and had them (${circumstances}), and epoch ${voidedBy?.epoch}, which keeps what needed ${keptNeed}, opened without it`,

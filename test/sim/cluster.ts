@@ -131,6 +131,7 @@ export class SimCluster implements ClusterView {
       this.wipe(node);
       this.goals.reach('a node found a damaged row and was filled again');
     }
+    node.disk.syncMark();
     node.isRunning = true;
     node.startedAt = onGrid(this.now);
     node.frozenUntil = 0;
@@ -172,6 +173,12 @@ export class SimCluster implements ClusterView {
   restore(node: SimNode, copy: Copy): void {
     node.disk.restore(copy);
     for (const observer of this.#observers) observer.lived?.(node, 'restored');
+  }
+
+  /** Its newest commits are gone; see `Disk.loseLogEnd`. */
+  loseLogEnd(node: SimNode, commits: number, isPowerLost: boolean): void {
+    node.disk.loseLogEnd(commits, isPowerLost);
+    for (const observer of this.#observers) observer.lived?.(node, 'truncated');
   }
 
   /** SIGSTOP until then. */

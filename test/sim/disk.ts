@@ -3,9 +3,10 @@
  *
  * The durable part is a store and the hard state, as in a data directory; the volatile part is a list of commits, each whole or nothing, because SQLite finds
  * a torn one by its checksum. A crash keeps a prefix of them. With `store: memory` a commit is there at once, and a crash takes everything.
+ * The commit mark is as in src/store/node/store/commit-mark.ts.
  */
-import type { Effect } from '../../src/store/core/message.ts';
-import type { HardState, KvRecord, Position } from '../../src/store/core/record.ts';
+import type { Commit as Batch, Effect } from '../../src/store/core/message.ts';
+import { EMPTY_POSITION, type HardState, hasSameTerms, type KvRecord, type Position } from '../../src/store/core/record.ts';
 import { MemoryStore } from '../../src/store/node/store/memory.ts';
 import { sha256 } from '../../src/store/node/store/sha256.ts';
 import type { Persisted } from '../../src/store/node/store/store.ts';
@@ -46,7 +47,12 @@ export class Disk {
   slow = 0;
   /** Commits end in the order in which they were asked for. */
   busyUntil = 0;
+  /** The commit mark, and what a power failure leaves of it. */
+  markedChanges = 0;
+  #syncedChanges = 0;
   readonly #frames: Frame[] = [];
+  /** The durable commits since the disk was empty, the oldest first. */
+  #log: Batch[] = [];
   /** What the disk noted of its rows before one was damaged; null if none was. */
   #noted: string | null = null;
 
@@ -72,10 +78,44 @@ export class Disk {
     const { commit } = this.#frames.shift() as Frame;
     if (commit.t === 'persist') {
       const { t, token, ...batch } = commit;
+      this.#log.push(batch);
+      this.#mark(batch.position ?? this.store.position());
       return this.store.apply(batch);
     }
     this.hard = commit.state;
     return { previous: new Map() };
+  }
+
+  #mark(position: Position): void {
+    const before = this.store.position();
+    if (position.changes !== before.changes) this.markedChanges = position.changes;
+    if (!hasSameTerms(position, before)) this.#syncedChanges = this.markedChanges;
+  }
+
+  /**
+   * The newest commits are gone, as after damage to SQLite's log. The hard state stays.
+   * @param isPowerLost true if the commit mark also loses what was not synced
+   */
+  loseLogEnd(commits: number, isPowerLost: boolean): void {
+    this.#log = this.#log.slice(0, -commits);
+    this.store = new MemoryStore(sha256);
+    for (const batch of this.#log) this.store.apply(batch);
+    if (isPowerLost) this.markedChanges = this.#syncedChanges;
+  }
+
+  /** A node opens its data. */
+  syncMark(): void {
+    this.#syncedChanges = this.markedChanges;
+  }
+
+  /** Returns the epoch that the disk had reached before its newest commits. */
+  epochBefore(commits: number): number {
+    return this.#log.slice(0, -commits).findLast(({ position }) => position !== undefined)?.position?.watermark.epoch ?? 0;
+  }
+
+  /** The commit mark shows that commits were lost. */
+  get isBehindMark(): boolean {
+    return this.markedChanges > this.store.position().changes;
   }
 
   /** The oldest frame never happened. */
@@ -91,7 +131,9 @@ export class Disk {
   /** The copy takes the place of everything. */
   restore({ rows, position, hard, incarnation }: Copy): void {
     this.wipe(incarnation);
+    this.#log = [{ records: rows, position }];
     this.store.apply({ records: rows, position });
+    this.markedChanges = this.#syncedChanges = position.changes;
     this.hard = hard;
   }
 
@@ -115,6 +157,8 @@ export class Disk {
   wipe(incarnation: string): void {
     this.#noted = null;
     this.#frames.length = 0;
+    this.#log = [];
+    this.markedChanges = this.#syncedChanges = EMPTY_POSITION.changes;
     this.store = new MemoryStore(sha256);
     this.hard = null;
     this.incarnation = incarnation;

@@ -94,6 +94,7 @@ export class Epochs {
         `${leader.id} begins epoch ${epoch} with ${support.holders} of the ${this.#majority} nodes with data that a majority has, and not by force`,
     );
     if (history.isRefill) this.#goals.reach('an operator forced a leader when too few nodes had data');
+    if (support.isOutdated) this.#goals.reach('an outdated node was forced to lead');
     if (support.hasHeardBlank) this.#goals.reach('a blank node did not count for a promotion');
     if (isForced || base === null) return;
     for (const [index, kMin] of basis.kMins) {
@@ -141,6 +142,11 @@ export class Epochs {
     promises.hard = null;
   }
 
+  /** The node lost the end of its log, and kept its hard state. */
+  truncated(node: SimNode): void {
+    this.#of(node).isCopy = true;
+  }
+
   /** The node says that its epoch is open. */
   open(node: SimNode): void {
     const { epoch } = node.replica;
@@ -179,7 +185,8 @@ export class Epochs {
       if (this.opened > 0) {
         // A late request for an epoch that is open elects no other leader. The next message of that leader shows that the data are a copy.
         const isLate = promises.isCopy && promisedEpoch <= this.opened;
-        must(blank || isLate, 'I6', () => `${node.id} lost its memory, and is not blank`);
+        const isForced = promises.isCopy && state.promisedTo === node.id;
+        must(blank || isLate || isForced, 'I6', () => `${node.id} lost its memory, and is not blank`);
         const { lost } = promises;
         must(
           promisedEpoch >= lost,

@@ -20,6 +20,7 @@ const LOSS_PERCENT = 40;
 const COPY_PERCENT = 60;
 const REPLAYS = 8;
 const BURST = 12;
+const MOST_LOST_COMMITS = 6;
 
 type Undo = () => void;
 
@@ -91,6 +92,8 @@ export class Faults {
       'wipe-most': () => (x < 0.25 ? this.#wipeMostBut(first, x) : null),
       damage: () => this.#damage(first, x),
       'older-copy': () => this.#replaceByCopy(first),
+      'log-end': () => this.#loseLogEnds([x < 0.5 ? first : (cluster.leader ?? first)], x, false),
+      'power-failure': () => this.#loseLogEnds([cluster.leader ?? first, first, ...(x < 0.5 ? [second] : [])], x, true),
       freeze: () => {
         cluster.freeze(first, cluster.now + forMs);
         return () => {};
@@ -242,6 +245,28 @@ export class Faults {
     this.#cluster.crash(node);
     node.disk.damage(x);
     return () => this.#cluster.start(node);
+  }
+
+  /** The nodes crash together. In a power failure, some of them keep their log. */
+  #loseLogEnds(chosen: readonly SimNode[], x: number, isPowerLost: boolean): Undo | null {
+    const cluster = this.#cluster;
+    const nodes = [...new Set(chosen)].filter(({ isRunning }) => isRunning);
+    if (cluster.world.store === 'memory' || nodes.length === 0 || this.#oracle.epochs.opened === 0) return null;
+    for (const node of nodes) {
+      cluster.crash(node);
+      const chance = (x * 1009 * (node.index + 1)) % 1;
+      const commits = isPowerLost ? Math.floor(chance ** 2 * MOST_LOST_COMMITS) : 1 + Math.floor(chance * MOST_LOST_COMMITS);
+      if (commits > 0 && this.#keepsAnEpoch(node, commits)) cluster.loseLogEnd(node, commits, isPowerLost);
+    }
+    return () => {
+      for (const node of nodes) cluster.start(node);
+    };
+  }
+
+  /** A cluster in which no node has data of any epoch cannot continue. */
+  #keepsAnEpoch(node: SimNode, commits: number): boolean {
+    const isOtherIntact = this.#cluster.nodes.some((each) => each !== node && this.#holds(each) && !this.#oracle.ledger.isOlderCopy(each));
+    return isOtherIntact || node.disk.epochBefore(commits) > 0;
   }
 
   /** Only if all the others remember that it had stored more: otherwise the loss cannot be detected. */

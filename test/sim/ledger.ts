@@ -12,6 +12,7 @@ import { type Frame, isOpening } from './disk.ts';
 import { type Accepted, type EpochHistory, type Holding, isSame } from './epoch-history.ts';
 import type { Goals } from './goals.ts';
 import { Lineage, sayVersion } from './lineage.ts';
+import { LogEnds } from './log-ends.ts';
 import { type Ordinal, ordinalOf } from './ordinal.ts';
 import type { SimNode } from './sim-node.ts';
 import { must } from './violation.ts';
@@ -30,7 +31,7 @@ interface Holder {
   /** What it holds in that epoch while its acks count; null while they do not. */
   counted: Holding | null;
   wasWiped: boolean;
-  /** The disk was replaced by an older copy, and the node did not find that out yet. */
+  /** The disk was replaced by an older copy or lost the end of its log, and the node may still find that out. */
   isOlderCopy: boolean;
   /** It left an epoch that never opened. */
   leftDeadBranch: boolean;
@@ -41,6 +42,7 @@ export const ROUNDING_MS = 1e-6;
 
 export class Ledger {
   readonly lineage: Lineage;
+  readonly logEnds = new LogEnds((node) => this.#of(node).held);
   /** When each node may hear of a write in its own epoch, by the write and the node's index. */
   readonly dueAt = new Map<Ordinal, readonly Ms[]>();
   readonly #holders: readonly Holder[];
@@ -101,6 +103,8 @@ export class Ledger {
       for (const replacement of replacements) this.#replaced(node, holder, replacement);
       for (const record of commit.records) this.#stored(node, holder, record, isLeaders, now);
       for (const { key } of [...replacements, ...commit.records]) this.#checkRow(node, key, holder.held.get(key));
+      if (position === undefined && commit.records.some((row) => this.#isRegained(node, row)))
+        this.#goals.reach('a restarted leader gathered an acknowledged write that it had lost');
       if (position !== undefined) begun = this.#moved(node, holder, position);
       const newest = commit.records.reduce((top, { version }) => Math.max(top, ordinalOf(version)), 0);
       if (!isLeaders && newest > ordinalOf(holder.honestTo)) holder.holeBelow = Math.max(newest, holder.holeBelow);
@@ -128,8 +132,33 @@ export class Ledger {
   /** Its disk holds what it held at some time before; it counts for nothing until it is filled again. */
   restored(node: SimNode): void {
     this.wiped(node);
-    this.#of(node).isOlderCopy = true;
-    for (const row of node.disk.store.dump({ tombstones: true }).rows()) this.#of(node).held.set(row.key, row);
+    this.#wentBack(node);
+  }
+
+  /** Its disk has lost its newest commits. */
+  truncated(node: SimNode): void {
+    const before = [...this.#of(node).held.values()];
+    this.#wentBack(node);
+    const lost = before.filter((row) => !this.holds(node, row));
+    if (node.disk.isBehindMark) return this.#goals.reach('a node detected that it had lost the end of its log');
+    this.logEnds.loses(node, lost);
+    if (lost.length > 0) this.#goals.reach('a node lost the end of its log undetected');
+  }
+
+  #wentBack(node: SimNode): void {
+    const holder = this.#of(node);
+    const { store } = node.disk;
+    holder.held = new Map([...store.dump({ tombstones: true }).rows()].map((row) => [row.key, row]));
+    holder.honestTo = store.position().watermark;
+    holder.holeBelow = 0;
+    holder.isOlderCopy = true;
+  }
+
+  /** Returns true if the node accepted the write as a leader, had its quorum for it, and lost it. */
+  #isRegained(node: SimNode, row: KvRecord): boolean {
+    const [history, accepted] = [this.lineage.epochs.get(row.version.epoch), this.lineage.find(row.version)];
+    const isLost = this.logEnds.lostBy(node).some((lost) => isSame(lost, row));
+    return isLost && history?.leader === node && accepted !== undefined && history.hasQuorum(accepted);
   }
 
   #of(node: SimNode): Holder {
@@ -137,7 +166,7 @@ export class Ledger {
   }
 
   /** Only what is kept in a file, and not what was committed, may be taken away. */
-  #replaced(node: SimNode, holder: Holder, { key, record, rolledBack }: Replacement): void {
+  #replaced(node: SimNode, holder: Holder, { key, record, rolledBack, mayLoseAcknowledged }: Replacement): void {
     const there = holder.held.get(key);
     must(
       there !== undefined && isSame(there, rolledBack),
@@ -152,9 +181,20 @@ export class Ledger {
     const from = this.lineage.epochs.get(rolledBack.version.epoch);
     const to = this.lineage.epochs.get(node.disk.hard?.promisedEpoch ?? 0);
     const isLess = ordinalOf(record?.version ?? ZERO) < ordinalOf(rolledBack.version);
-    const keptNeed = from === undefined ? 0 : (to?.stepFrom(from).keptNeed ?? 0);
+    const step = from === undefined ? undefined : to?.stepFrom(from);
+    const keptNeed = step?.keptNeed ?? 0;
     const isLost = isLess && accepted?.voidedBy === null && rolledBack.need >= keptNeed && from?.hasQuorum(accepted) === true;
-    must(!isLost, 'I8', () => `${node.id} rolls back ${sayVersion(rolledBack)}, which is committed`);
+    const isExcused = step !== undefined && this.logEnds.wasLostFor(step.epoch, rolledBack);
+    must(!isLost || isExcused, 'I8', () => `${node.id} rolls back ${sayVersion(rolledBack)}, which is committed`);
+    const isMissing = isLess || (step !== undefined && step.startOf(key) < ordinalOf(rolledBack.version));
+    const isAcknowledged = isMissing && accepted !== undefined && from?.hasQuorum(accepted) === true;
+    must(
+      mayLoseAcknowledged || !isAcknowledged,
+      'I25',
+      () => `${node.id} rolls back ${sayVersion(rolledBack)} silently, which had its quorum`,
+    );
+    if (isAcknowledged) this.#goals.reach('the rollback of an acknowledged write was reported');
+    if (isLess && !mayLoseAcknowledged) this.#goals.reach('a rollback was known to lose no acknowledged write');
     if (record === null) {
       holder.held.delete(key);
       return;
@@ -208,13 +248,12 @@ export class Ledger {
       // Not within its epoch: then it only rolls back what a newer one does not have.
       const isRollback = (hard?.promisedEpoch ?? 0) > before.epoch;
       // A disk that is an older copy of itself is filled from the beginning.
-      const isFilledAgain = holder.isOlderCopy && watermark.epoch === 0;
+      const isFilledAgain = holder.isOlderCopy && hard?.blank === true;
       must(
         isRollback || isFilledAgain,
         'I4',
         () => `the watermark of ${node.id} went back from ${formatVersion(before)} to ${formatVersion(watermark)}`,
       );
-      holder.isOlderCopy = false;
       holder.holeBelow = 0;
       holder.leftDeadBranch ||= lineage.epochs.get(before.epoch)?.isOpen === false;
     }

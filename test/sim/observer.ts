@@ -4,6 +4,9 @@ import type { Version } from '../../src/store/core/version.ts';
 import type { Frame } from './disk.ts';
 import type { ClusterView, SimNode } from './sim-node.ts';
 
+/** `wiped`: it lost everything on its disk. `restored`: it got an older copy. `truncated`: it lost the end of its log. */
+export type LifeEvent = 'started' | 'crashed' | 'wiped' | 'restored' | 'truncated';
+
 export interface Observer {
   /** Before everything else. */
   watches?(cluster: ClusterView): void;
@@ -20,8 +23,7 @@ export interface Observer {
   kept?(node: SimNode, frame: Frame, isLate: boolean): void;
   /** A crash took it. */
   lost?(node: SimNode, frame: Frame, isTorn: boolean): void;
-  /** `wiped`: with everything on its disk. */
-  lived?(node: SimNode, what: 'started' | 'crashed' | 'wiped' | 'restored'): void;
+  lived?(node: SimNode, what: LifeEvent): void;
   /** For people: a fault, a phase. */
   said?(text: string): void;
 }

@@ -6,7 +6,7 @@
  */
 
 import { assert } from '../../src/lib/assert.ts';
-import type { Effect, Input, PeerAnswer, PeerRequest, PutInput, ScanRange } from '../../src/store/core/message.ts';
+import type { Effect, Input, NodeId, PeerAnswer, PeerRequest, PutInput, ScanRange } from '../../src/store/core/message.ts';
 import type { KvRecord } from '../../src/store/core/record.ts';
 import { compareVersions, formatVersion, isNewer, type Version } from '../../src/store/core/version.ts';
 import { Answers } from './answers.ts';
@@ -16,7 +16,7 @@ import { Failovers } from './failovers.ts';
 import type { Goals } from './goals.ts';
 import { Leadership } from './leadership.ts';
 import { Ledger } from './ledger.ts';
-import type { Observer } from './observer.ts';
+import type { LifeEvent, Observer } from './observer.ts';
 import { Promotions } from './promotions.ts';
 import { Requests } from './requests.ts';
 import type { ClusterView, SimNode } from './sim-node.ts';
@@ -70,7 +70,8 @@ export class Oracle implements Observer {
   }
 
   input(node: SimNode, input: Input): void {
-    if (input.t === 'answer') {
+    if (input.t === 'failed') this.epochs.candidacies.failed(node, input.request);
+    else if (input.t === 'answer') {
       this.epochs.candidacies.answered(node, input.request, input.message);
       this.#all.failovers.answered(node, input.request, input.message);
     } else if (input.t === 'request') this.#all.failovers.takes(node, input.message);
@@ -92,8 +93,13 @@ export class Oracle implements Observer {
         this.#all.failovers.sends(node, effect.to, effect.request, effect.message);
         return this.requests.effect(node, effect);
       case 'persist':
-        if (effect.position !== undefined && isOpening(node, effect.position, node.disk.store.position().watermark.epoch))
-          this.epochs.wants(node, effect.position.watermark.epoch);
+        if (effect.position !== undefined && isOpening(node, effect.position, node.disk.store.position().watermark.epoch)) {
+          const { epoch } = effect.position.watermark;
+          this.epochs.wants(node, epoch);
+          const { answering, responders } = this.epochs.candidacies.supportOf(node, epoch);
+          const nodesOf = (ids: Iterable<NodeId>) => [node, ...[...ids].map((id) => this.#it.node(id))];
+          this.ledger.logEnds.wants(epoch, nodesOf(responders.keys()), nodesOf(answering));
+        }
         return this.requests.effect(node, effect);
       case 'promoteReply':
         return this.promotions.replied(node, effect.id, effect.result);
@@ -142,7 +148,7 @@ export class Oracle implements Observer {
     this.#goals.reach(isTorn ? 'a crash tore a commit' : 'a crash lost a commit that was under way');
   }
 
-  lived(node: SimNode, what: 'started' | 'crashed' | 'wiped' | 'restored'): void {
+  lived(node: SimNode, what: LifeEvent): void {
     const isForgotten = what === 'wiped' || (what === 'crashed' && this.#world.store === 'memory');
     if (isForgotten) {
       this.ledger.wiped(node);
@@ -151,6 +157,10 @@ export class Oracle implements Observer {
     if (what === 'restored') {
       this.ledger.restored(node);
       this.epochs.wiped(node, true);
+    }
+    if (what === 'truncated') {
+      this.ledger.truncated(node);
+      this.epochs.truncated(node);
     }
     if (what === 'crashed') {
       const isOpening = node.replica.role === 'leader' && node.replica.phase !== 'open';

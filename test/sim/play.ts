@@ -7,7 +7,7 @@ import type { Effect, Input } from '../../src/store/core/message.ts';
 import { formatVersion } from '../../src/store/core/version.ts';
 import { formatAnswer, formatEffect, formatRecords, formatRequest } from '../support/core-text.ts';
 import type { Frame } from './disk.ts';
-import type { Observer } from './observer.ts';
+import type { LifeEvent, Observer } from './observer.ts';
 import type { ClusterView, SimNode } from './sim-node.ts';
 
 interface Line {
@@ -58,7 +58,7 @@ export class Play implements Observer {
     this.#tell(node, `disk lost ${commit.t === 'saveHard' ? 'a promise' : formatRecords(commit.records)}`);
   }
 
-  lived(node: SimNode, what: 'started' | 'crashed' | 'wiped' | 'restored'): void {
+  lived(node: SimNode, what: LifeEvent): void {
     this.#tell(node, `*** ${what}`);
   }
 

@@ -162,7 +162,7 @@ class Simulation {
     const patience = cluster.now + OPERATOR_WAITS_MS;
     while (!this.#isLed && cluster.now < patience && cluster.next());
     for (let i = 0; i < ROUNDS * nodes.length && !this.#isLed; i++) {
-      const isForced = i >= nodes.length && nodes.some((node) => node.disk.hard?.blank !== false);
+      const isForced = i >= nodes.length && isForgetful;
       const node = nodes[(cluster.world.seed + i) % nodes.length] as SimNode;
       cluster.say(`an operator promotes ${node.id}${isForced ? ' by force' : ''}`);
       const wish = { isDryRun: false, isForced, gathers: true, quorum: null, timeoutMs: OPERATOR_WAITS_MS };

@@ -151,6 +151,8 @@ class Player {
         return;
       case 'copy':
         return this.#copy(this.#node(first));
+      case 'truncate':
+        return this.#truncate(this.#node(first), words.includes('unmarked'));
       case 'restore':
         return this.#restore(this.#node(first));
       case 'partition':
@@ -238,6 +240,14 @@ class Player {
     const { hard, ...data } = copy;
     node.store.apply(data);
     node.hard = hard;
+  }
+
+  /** The node loses the commits since its copy, and keeps its hard state. */
+  #truncate(node: CoreNode, isMarkLost: boolean): void {
+    const { hard, store } = node;
+    this.#restore(node);
+    node.hard = hard;
+    node.markedChanges = isMarkLost ? 0 : store.position().changes;
   }
 
   #partition(here: string, there: string, isPartitioned: boolean): void {

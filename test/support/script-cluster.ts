@@ -50,6 +50,7 @@ export class ScriptCluster extends CoreCluster {
     assert(!node.isRunning, `${node.id} is down`);
     node.store = new MemoryStore(digestOf);
     node.hard = null;
+    node.markedChanges = 0;
   }
 
   /** Breaks the connection: the message is lost, and the caller notices. */

@@ -5,6 +5,7 @@
 import type { Command } from 'commander';
 import { heal } from '../../cluster/links.ts';
 import { adviceFor, optionOf } from '../../cluster/remote.ts';
+import { rollbackWarnings } from '../../cluster/rollbacks.ts';
 import { clusterOf, resolveGroups } from '../chosen-node.ts';
 import type { Context } from '../context.ts';
 import { healResult } from '../fault-result.ts';
@@ -29,4 +30,5 @@ export async function run(context: Context, _options: object, selectors: readonl
     context.out.warn(`${who} ${why}; then heal again`);
   }
   context.out.result(healResult(cluster.name, outcome, selectors.length === 0));
+  for (const warning of await rollbackWarnings(cluster, context.signal)) context.out.warn(warning);
 }

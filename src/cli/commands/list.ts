@@ -73,29 +73,35 @@ function nextPage({ node, limit }: ListFlags, prefix: string | undefined, after:
 
 async function listRolledBack(context: Context, { client, node }: ChosenNode, options: ListFlags, prefix = ''): Promise<void> {
   if (options.after !== undefined) throw usage('--after: expected no such option with --rolled-back, which lists the oldest first');
+  const { unseen_rollbacks: unseen = 0 } = await client.status(node.url);
   const items: RolledBackItem[] = [];
+  let isAll = true;
   for await (const item of client.rolledBack(node.url)) {
     context.signal.throwIfAborted();
-    if (item.key.startsWith(prefix)) items.push(item);
-    if (items.length === options.limit) break;
+    const isFull = items.length === options.limit;
+    if (!isFull && item.key.startsWith(prefix)) items.push(item);
+    else isAll = false;
+    if (isFull) break;
   }
   context.out.result({
     table: () =>
       items.length === 0
         ? `${node.id} rolled nothing back`
         : context.out.table(
-            ['key', 'value', 'version', 'instead'],
+            ['key', 'value', 'version', 'instead', 'acknowledged and lost'],
             items.map((item) => [
               shorten(item.key, KEY_SHARE, context),
               'value' in item ? shorten(JSON.stringify(item.value), VALUE_SHARE, context) : '(deleted)',
               item.version,
               item.instead ?? '-',
+              item.may_lose_acknowledged === false ? 'no' : 'perhaps',
             ]),
           ),
     json: { node: node.id, items },
     rows: items,
     content: 'data',
   });
+  if (isAll && unseen > 0) await client.markRollbacksSeen(node.url, unseen);
 }
 
 /** Cuts a long key or value to its share of the terminal's width, so that the table is not broken. A file gets all of it. */

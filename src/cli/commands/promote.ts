@@ -6,6 +6,7 @@
 import { type Command, Option } from 'commander';
 import { troubleIn } from '../../cluster/advice.ts';
 import { optionOf, storeOf } from '../../cluster/remote.ts';
+import { rollbackWarnings } from '../../cluster/rollbacks.ts';
 import { promote } from '../../cluster/settings.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import { count } from '../../lib/text.ts';
@@ -66,6 +67,8 @@ export async function run(context: Context, options: PromoteOptions, selector: s
     json: answer,
     rows: [{ ...answer, responders: answer.responders.join(' '), missing: answer.missing.join(' ') }],
   });
+  if (dryRun) return;
+  for (const warning of await rollbackWarnings(cluster, context.signal)) context.out.warn(warning);
 }
 
 function adviceOnCopies({ dry_run: isDryRun, missing }: PromoteAnswer, store: StoreName): string[] {

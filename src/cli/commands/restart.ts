@@ -6,6 +6,7 @@ import type { Command } from 'commander';
 import { DEFAULT_WAIT_MS, restart } from '../../cluster/cluster.ts';
 import { nameOption } from '../../cluster/plan/names.ts';
 import { resolveNodes } from '../../cluster/resolve.ts';
+import { rollbackWarnings } from '../../cluster/rollbacks.ts';
 import { loadState } from '../../cluster/state.ts';
 import type { Context } from '../context.ts';
 import { duration, examples } from '../options.ts';
@@ -39,4 +40,5 @@ export async function run(context: Context, options: RestartFlags, selectors: re
   });
   const nothing = `no node is stopped or has failed; to restart one that runs, name it: \`kvctl restart${nameOption(name)} n2\``;
   context.out.result({ table: () => lines.join('\n') || nothing, json: { name, nodes: rows }, rows });
+  for (const warning of await rollbackWarnings(loadState(name), context.signal)) context.out.warn(warning);
 }

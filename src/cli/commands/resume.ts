@@ -4,6 +4,7 @@ import { resume } from '../../cluster/faults.ts';
 import { nameOption } from '../../cluster/plan/names.ts';
 import { namesGroup } from '../../cluster/plan/selector.ts';
 import { resolveNodes } from '../../cluster/resolve.ts';
+import { rollbackWarnings } from '../../cluster/rollbacks.ts';
 import { loadState } from '../../cluster/state.ts';
 import type { Context } from '../context.ts';
 import { faultResult } from '../fault-result.ts';
@@ -24,4 +25,5 @@ export async function run(context: Context, _options: object, selectors: readonl
   const stopped = outcomes.flatMap(({ node, after }) => (after === 'stopped' ? [node] : []));
   const advice = stopped.length === 0 ? null : `start again: \`kvctl restart${nameOption(name)} ${stopped.join(',')}\``;
   context.out.result(faultResult(name, outcomes, advice));
+  for (const warning of await rollbackWarnings(loadState(name), context.signal)) context.out.warn(warning);
 }

@@ -10,6 +10,7 @@ import { maskToken, renderPlan } from '../../cluster/plan/cluster-plan.ts';
 import { nameOption, TARGETS } from '../../cluster/plan/names.ts';
 import { type ClusterSpec, DEFAULT_BASE_PORT, DEFAULT_DELAY, DEFAULT_FOLLOWERS, DEFAULT_SEED } from '../../cluster/plan/spec.ts';
 import { planUp, specOf } from '../../cluster/prepare.ts';
+import { rollbackWarnings } from '../../cluster/rollbacks.ts';
 import { isStateLost, readState } from '../../cluster/state.ts';
 import { whyUseless } from '../../cluster/succession.ts';
 import { quorumLimit } from '../../databases/traits.ts';
@@ -114,6 +115,7 @@ export async function run(context: Context, options: UpOptions): Promise<void> {
   };
   const tookMs = performance.now() - startMs;
   context.out.result({ table: () => describeOutcome(context, spec, outcome, tookMs), json, rows: nodes });
+  for (const warning of await rollbackWarnings(state, context.signal)) context.out.warn(warning);
 }
 
 /** Writes a damaged state file again. */

@@ -59,6 +59,8 @@ export interface CoreNode {
   drive: Drive;
   store: MemoryStore;
   hard: HardState | null;
+  /** See `StoredState`. */
+  markedChanges?: number;
   /** How often the node was started. */
   life: number;
   isRunning: boolean;
@@ -300,10 +302,11 @@ export class CoreCluster {
     return { t: 'persisted', token, ...node.store.apply(batch) };
   }
 
-  #newReplica({ id, life, store, hard }: Pick<CoreNode, 'id' | 'life' | 'store' | 'hard'>, environment?: ReplicaEnvironment): Replica {
+  #newReplica(node: Pick<CoreNode, 'id' | 'life' | 'store' | 'hard' | 'markedChanges'>, environment?: ReplicaEnvironment): Replica {
+    const { id, life, store, hard, markedChanges = 0 } = node;
     const { delays, quorum, seed, failoverMs = 0 } = this.options;
     const each = this.members.map(({ id }) => delays.perNode.get(id) ?? delays.all ?? PROMPT.delay);
-    const disk = { incarnation: hard?.incarnation ?? `${id}-life${life}`, hard, store };
+    const disk = { incarnation: hard?.incarnation ?? `${id}-life${life}`, hard, store, markedChanges };
     const settings = { quorum, seed, delays: each, limits: this.limits, failoverMs };
     return newReplica(settings, this.members, disk, { id, life, rows: store, environment });
   }

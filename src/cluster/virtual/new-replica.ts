@@ -23,6 +23,8 @@ export interface OnDisk {
   readonly incarnation: string;
   readonly hard: HardState | null;
   readonly store: { position(): Position; head(): Version };
+  /** See `StoredState`. */
+  readonly markedChanges?: number;
 }
 
 /** What the environment of one start says, as far as the core reads it. */
@@ -51,7 +53,7 @@ interface NodeStart {
 export function newReplica(
   { quorum, seed, delays, limits, failoverMs }: ReplicaSettings,
   nodes: readonly Member[],
-  { incarnation, hard, store }: OnDisk,
+  { incarnation, hard, store, markedChanges = 0 }: OnDisk,
   { id: nodeId, life, rows, environment = { quorum, members: nodes } }: NodeStart,
 ): Replica {
   const network = new Map(nodes.map(({ id }, index) => [id, { ...PROMPT, delay: delays[index] as Distribution }] as const));
@@ -68,5 +70,5 @@ export function newReplica(
     limits,
     failoverMs,
   };
-  return new Replica(config, { hard, position: store.position(), head: store.head() }, rows);
+  return new Replica(config, { hard, position: store.position(), head: store.head(), markedChanges }, rows);
 }

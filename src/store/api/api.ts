@@ -102,6 +102,10 @@ export const nodeStatus = z.object({
   lineage: z.nullable(z.string()),
   incarnation: z.string(),
   is_blank: z.boolean(),
+  /** True if the node lost the end of its log or has an older copy of its data, until it is filled again. Absent where `failure` is. */
+  is_outdated: z.optional(z.boolean()),
+  /** Number of rolled-back writes that may have been acknowledged, and were not marked as seen. Absent where `failure` is. */
+  unseen_rollbacks: z.optional(z.int()),
   is_draining: z.boolean(),
   /** `url` is where the nodes reach each other; `public_url` where clients do, if the node was told another address for them. */
   members: z.array(z.object({ id: z.string(), url: z.string(), public_url: z.optional(z.string()) })),
@@ -192,6 +196,8 @@ export const rolledBackItem = z.object({
    * If it is newer than `version`, it may have been written after it.
    */
   instead: z.nullable(versionText),
+  /** False if no acknowledged write was lost with this row. Null or absent if an older kvctl rolled it back. */
+  may_lose_acknowledged: z.optional(z.nullable(z.boolean())),
 });
 export type RolledBackItem = z.infer<typeof rolledBackItem>;
 /**
@@ -199,6 +205,9 @@ export type RolledBackItem = z.infer<typeof rolledBackItem>;
  * that this node gave up when it joined a newer leader, the oldest first.
  */
 export const rolledBackHeader = z.object({ node: z.string() });
+/** The body of `POST /admin/rolled-back`: how many of the node's `unseen_rollbacks` an operator has seen, the oldest first. */
+export const seenRequest = z.strictObject({ seen: z.int().check(z.gte(0)) });
+export const seenAnswer = z.object({ node: z.string(), unseen_rollbacks: z.int() });
 
 /** `in` if no message from the other node arrives; `out` if no message to it leaves. */
 const oneWay = z.nullable(z.enum(['in', 'out']));

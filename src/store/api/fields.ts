@@ -3,7 +3,8 @@
  * function checks its input and throws `bad_request` if it is invalid.
  *
  * A record is sent as the row `[key, value text, epoch, seq, quorum, timestamp]`. The value is JSON text that is inserted as it is, so that
- * it is not serialised again for each follower. The opening of an epoch is sent as `[epoch, leader, seq, complete up to, is forced]`.
+ * it is not serialised again for each follower. The opening of an epoch is sent as `[epoch, leader, seq, complete up to, is forced,
+ * certain for quorum]`. An older kvctl ignores the last element.
  */
 
 import { KvctlError } from '../../lib/errors.ts';
@@ -50,7 +51,9 @@ export function encodePage({ since, coversTo, head }: PageHeader): object {
 }
 
 export function encodeHistory(history: OpenedEpochs): readonly unknown[] {
-  return history.map(({ epoch, leader, seq, completeTo, isForced }) => [epoch, leader, seq, formatVersion(completeTo), isForced]);
+  return history.map(({ epoch, leader, seq, completeTo, isForced, certainForQuorum }) => {
+    return [epoch, leader, seq, formatVersion(completeTo), isForced, ...(certainForQuorum === undefined ? [] : [certainForQuorum])];
+  });
 }
 
 /** Returns a row `[node, incarnation, start, changes]` for each node. */
@@ -149,11 +152,11 @@ export function readPage(value: unknown): PageHeader {
 export function readHistory(value: unknown): OpenedEpochs {
   if (!Array.isArray(value)) throw wrong('a history of epochs', value);
   return value.map((each): OpenedEpoch => {
-    const [epoch, leader, seq, through, isForced] = Array.isArray(each) ? (each as unknown[]) : [];
+    const [epoch, leader, seq, through, isForced, certainForQuorum] = Array.isArray(each) ? (each as unknown[]) : [];
     const completeTo = typeof through === 'string' ? parseVersion(through) : null;
     if (!isCount(epoch) || typeof leader !== 'string' || !isCount(seq) || completeTo === null)
       throw wrong('an opening as [epoch, leader, seq, complete to, is forced]', each);
-    return { epoch, leader, seq, completeTo, isForced: isForced === true };
+    return { epoch, leader, seq, completeTo, isForced: isForced === true, ...(isCount(certainForQuorum) && { certainForQuorum }) };
   });
 }
 

@@ -45,7 +45,7 @@ export function encodeAnswer(answer: Exclude<PeerAnswer, Refusal>): string {
       return JSON.stringify({ t, answer: replicatedFields(answer.answer), ...body });
     }
     case 'rows':
-      return withRecords(JSON.stringify({ t: 'changes', page: encodePage(answer.page) }), answer.rows);
+      return withRecords(JSON.stringify({ t: 'changes', page: encodePage(answer.page), start: answer.start }), answer.rows);
     default:
       return unreachable(answer);
   }
@@ -95,7 +95,10 @@ function answerIn(body: Fields): PeerAnswer {
     const answer = replicated(readFields(body.answer));
     return { t: 'installed', answer, suspects: readSuspects(body.suspects), checkedTo: readVersion(body, 'checkedTo') };
   }
-  if (body.t === 'changes') return { t: 'rows', page: readPage(body.page), rows: readRows(body.records) };
+  if (body.t === 'changes') {
+    const start = body.start === undefined ? {} : { start: readInteger(body, 'start') };
+    return { t: 'rows', page: readPage(body.page), rows: readRows(body.records), ...start };
+  }
   if (body.t === 'standing') {
     return {
       t: 'standing',
@@ -111,6 +114,7 @@ function answerIn(body: Fields): PeerAnswer {
       quorum: body.quorumSetAt === undefined ? null : readQuorum(body, ZERO),
       kMin: body.kMin === null ? null : readInteger(body, 'kMin'),
       ledEpoch: readInteger(body, 'ledEpoch'),
+      hasCaughtUp: body.hasCaughtUp === true,
       changes: readInteger(body, 'changes'),
       peers: readPeers(body.peers),
       ...contactIn(body),

@@ -37,6 +37,7 @@ import {
   replicaStatusAnswer,
   rolledBackHeader,
   rolledBackItem,
+  seenAnswer,
   type TraceItem,
   traceAnswer,
   type WriteAnswer,
@@ -211,6 +212,11 @@ export class KvClient {
     } catch (error) {
       throw failureOf(call, error);
     }
+  }
+
+  /** Ends the node's warning about its oldest `unseen_rollbacks`. */
+  markRollbacksSeen(url: string, seen: number): Promise<z.infer<typeof seenAnswer>> {
+    return this.#call({ method: 'POST', url, path: '/admin/rolled-back' }, seenAnswer, JSON.stringify({ seen }));
   }
 
   network(url: string): Promise<NetworkAnswer> {

@@ -18,22 +18,25 @@ import type {
   Rows,
   RowsRequest,
 } from './message.ts';
-import { decisionOn, hasForgotten, isUnderPromise, Recovery, refuse, type SerialRequest, type StoredState } from './promise.ts';
+import { decisionOn, hasForgotten, isCurrent, isUnderPromise, Recovery, refuse, type SerialRequest, type StoredState } from './promise.ts';
 import {
   EMPTY_POSITION,
   type HardState,
+  hasSameTerms,
   type KvRecord,
   learnProgress,
   type Member,
   type Position,
   type Progress,
   type ProgressTable,
-  type QuorumSetting,
   type RunningIdentity,
 } from './record.ts';
 import { fateOf, LAST, Rollback, type SuspectPage } from './rollback.ts';
-import { compareVersions, formatVersion, isNewer, maxVersion, type Version } from './version.ts';
+import { formatVersion, isNewer, maxVersion, type Version } from './version.ts';
 import { Watermark } from './watermark.ts';
+
+/** Stands for an earlier start of this node. No process has this number. */
+const EARLIER_START = Number.MAX_SAFE_INTEGER;
 
 export class Follower {
   /** The durable hard state; null if the node never had one, or lost it. */
@@ -60,20 +63,24 @@ export class Follower {
   /** The requests whose records are being stored. They are answered when everything that the answer reports is durable. */
   #storing: readonly number[] = [];
   #hasStoreFailed = false;
+  /** The head of the first leader since this start; null before. This node cannot have acked a newer write before the start. */
+  #firstHead: Version | null = null;
   #recovery: Recovery | null = null;
 
   /** @param configured the nodes that this start's environment names */
-  constructor(self: RunningIdentity, configured: readonly Member[], { hard, position, head }: StoredState, host: Host) {
+  constructor(self: RunningIdentity, configured: readonly Member[], stored: StoredState, host: Host) {
+    const { hard, position, head, markedChanges = 0 } = stored;
     this.#self = self;
     this.#configured = configured;
     this.#members = { of: null, list: configured };
     this.#host = host;
     this.hard = hard;
     this.position = position;
-    // Older versions of kvctl stored each write of a leader with the watermark from before it.
-    if (this.#hasLed && isNewer(head, position.watermark)) this.position = { ...position, watermark: head, cursor: head };
     this.newest = head;
     this.#peers = new Map(position.peers);
+    // The node reports its own loss as another node would, so that candidates of an older kvctl detect it, too.
+    if (hard !== null && markedChanges > position.changes)
+      this.learn(self.nodeId, { incarnation: self.incarnation, start: EARLIER_START, changes: markedChanges });
     this.#requests = new RequestQueue(host);
     this.#rollback = new Rollback(host);
     this.#watermark = new Watermark(this.position, hard?.promisedEpoch ?? 0);
@@ -87,6 +94,15 @@ export class Follower {
   /** Returns true for a node that lost its hard state and has not recovered. It counts for nothing. */
   get isBlank(): boolean {
     return this.hard === null || this.hard.blank;
+  }
+
+  /** Returns true if this node knows by itself that it holds less than it had stored. */
+  get isOutdated(): boolean {
+    return hasForgotten(this.#progress, this.#peers.get(this.nodeId));
+  }
+
+  get #progress(): Progress {
+    return { incarnation: this.#self.incarnation, start: this.#self.start, changes: this.position.changes };
   }
 
   /**
@@ -132,6 +148,7 @@ export class Follower {
       quorum,
       kMin,
       ledEpoch: this.#hasLed ? watermark.epoch : 0,
+      hasCaughtUp: this.#firstHead !== null && !isNewer(this.#firstHead, watermark),
       changes,
       peers,
     };
@@ -173,6 +190,7 @@ export class Follower {
     this.newest = maxVersion(this.newest, position.watermark);
     this.#host.persist(commit, (previous) => {
       this.#moveTo(position);
+      this.#firstHead ??= position.watermark;
       this.learn(this.#self.nodeId, { ...this.#self, changes: position.changes });
       then(previous);
     });
@@ -215,25 +233,25 @@ export class Follower {
     else this.#store(this.hard);
   }
 
-  /**
-   * If another node remembers more changes than this node holds, its data were replaced by an older copy. It then goes on as a blank node.
-   */
+  /** If this node or the sender remembers more changes than this node holds, it is outdated. It then goes on as a blank node. */
   #checkForOlderCopy(message: SerialRequest): void {
-    if (message.t !== 'replicate' && message.t !== 'fence') return;
-    const known = message.peers?.get(this.#self.nodeId);
-    const { changes } = this.position;
-    if (this.hard?.lineage !== message.lineage || !hasForgotten({ ...this.#self, changes }, known)) return;
-    const data = { changes, expected: known.changes, told_by: message.from };
-    this.#host.emit({ t: 'note', level: 'warn', event: 'data are an older copy', data });
+    const { hard, nodeId } = this;
+    if (hard?.lineage !== message.lineage || !isCurrent(message, this.#self, hard)) return;
+    const held = this.#progress;
+    const [own, told] = [this.#peers.get(nodeId), 'peers' in message ? message.peers?.get(nodeId) : undefined];
+    const expected = Math.max(hasForgotten(held, own) ? own.changes : 0, hasForgotten(held, told) ? told.changes : 0);
+    if (expected === 0) return;
+    const data = { changes: held.changes, expected, told_by: hasForgotten(held, told) ? message.from : nodeId };
+    this.#host.emit({ t: 'note', level: 'warn', event: 'stored writes were lost', data });
     this.hard = null;
     // The number must be higher than the remembered one, or the same difference would be found again.
-    this.#moveTo({ ...EMPTY_POSITION, changes: known.changes + 1 });
+    this.#moveTo({ ...EMPTY_POSITION, changes: expected + 1 });
   }
 
   /** Reads a page of this node's rows for a candidate. */
   #read(id: number, { since, limit, maxBytes }: RowsRequest): void {
     const { rows, ...page } = this.#host.scan({ since, until: LAST, limit, maxBytes });
-    this.#requests.respond(id, { t: 'rows', page, rows });
+    this.#requests.respond(id, { t: 'rows', page, rows, start: this.#self.start });
   }
 
   /** A blank node stores nothing until it has recovered its promise. It answers probes and heartbeats. */
@@ -261,6 +279,7 @@ export class Follower {
       if (!isUnderPromise(message, this.#self, hard)) break;
       this.#requests.shift();
       requests.push(id);
+      this.#firstHead ??= message.head;
       promised = this.leaderInfo.update(message, promised, before.watermark);
       for (const [node, progress] of message.peers ?? []) this.learn(node, progress);
       if (message.history !== null) this.#watermark.hears(message.history);
@@ -277,7 +296,7 @@ export class Follower {
     // A blank node that has reached the epoch needs a commit even if nothing else has changed.
     if (records.length === 0 && isSame(position, before) && !(hard.blank && hasReachedEpoch)) return this.#answerStored();
     if (records.length > 0) this.#rollback.forget();
-    const isChange = records.length > 0 || (hasReachedEpoch && before.watermark.epoch !== hard.promisedEpoch);
+    const isChange = records.length > 0 || !hasSameTerms(position, before);
     this.#commit({ records }, position, isChange, (durable) => {
       this.position = durable;
       // That the node is not blank any more must be durable before it says so.
@@ -295,8 +314,9 @@ export class Follower {
       this.#moveTo(durable);
       this.#installed(id, this.#rollback.nextSuspects(message));
     });
-    for (const { key, rolledBack, record } of replacements) {
-      const data = { key, rolled_back: formatVersion(rolledBack.version), instead: record && formatVersion(record.version) };
+    for (const { key, rolledBack, record, mayLoseAcknowledged } of replacements) {
+      const versions = { rolled_back: formatVersion(rolledBack.version), instead: record && formatVersion(record.version) };
+      const data = { key, ...versions, ...(mayLoseAcknowledged && { may_lose_acknowledged: true }) };
       this.#host.emit({ t: 'note', level: 'warn', event: 'rolled back', data });
     }
   }
@@ -305,7 +325,7 @@ export class Follower {
     this.#requests.respond(id, { t: 'installed', answer: this.#replicateAnswer(), ...suspects });
   }
 
-  /** @param isChange true if rows change, or if an epoch is reached */
+  /** @param isChange true if rows or the terms change */
   #commit(rows: Pick<Commit, 'records' | 'replacements'>, moved: Position, isChange: boolean, then: (durable: Position) => void): void {
     const position = { ...moved, changes: moved.changes + (isChange ? 1 : 0), peers: this.peers };
     this.#host.persist({ position, ...rows }, () => {
@@ -365,16 +385,11 @@ export class Follower {
 /** Returns true if both positions say the same of the data. */
 function isSame(a: Position, b: Position): boolean {
   return (
-    a.kMin === b.kMin &&
-    isSameSetting(a.quorum, b.quorum) &&
+    hasSameTerms(a, b) &&
     a.movedInEpoch === b.movedInEpoch &&
     !isNewer(a.watermark, b.watermark) &&
     formatVersion(a.cursor) === formatVersion(b.cursor)
   );
-}
-
-function isSameSetting(a: QuorumSetting | null, b: QuorumSetting | null): boolean {
-  return a === b || (a !== null && b !== null && a.quorum === b.quorum && compareVersions(a.setAt, b.setAt) === 0);
 }
 
 interface QueuedRequest {

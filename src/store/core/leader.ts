@@ -298,6 +298,7 @@ export class Leader implements LinkOwner {
     const wasUp = link.isUp;
     // If it reports fewer changes than before, it learns from the next message that its data are an older copy.
     this.#node.learn(link.node, answer);
+    if (link.start !== answer.start) this.#peersSentAt[link.index] = Number.NEGATIVE_INFINITY;
     const sent = link.answered(request, answer, now);
     if (!wasUp) this.#acks.countLinks(now);
     if (link.state === 'stream' && this.#troubles.delete(link.node)) this.#note('info', 'link up', { follower: link.node });
@@ -455,7 +456,7 @@ export class Leader implements LinkOwner {
     if (this.#batch.length === 0 && position.kMin === kMin && position.quorum === quorum) return;
     const writes = this.#batch;
     const records = writes.map((write) => write.record);
-    const changes = position.changes + (records.length > 0 ? 1 : 0);
+    const changes = position.changes + 1;
     // The batch has every write up to the head that the store lacks.
     const moved = { ...position, watermark: this.#head, cursor: this.#head, quorum, kMin, changes, peers };
     this.#host.persist({ records, position: moved, previousOf: this.#askPrevious }, (previous) => this.#persisted(writes, previous));

@@ -32,8 +32,8 @@ export interface PutInput {
 /** Why a node wants to lead, and how. */
 export interface Purpose {
   /**
-   * - `start`: it founds the cluster, for which every node must be there and blank; or it led when it stopped, and has every
-   *   write.
+   * - `start`: it founds the cluster, for which every node must be there and blank; or it led when it stopped. It waits for no
+   *   node beyond a majority, but gathers from all that answer, because it may have lost the end of its log.
    * - `operator`: it waits until each node has answered or failed once, because every answer makes the change safer.
    * - `handover`: its leader shuts down and named it, or a candidate that cannot lead asked it. It continues as soon as nothing
    *   can be lost.
@@ -333,6 +333,8 @@ export interface RowsAnswer {
   readonly t: 'rows';
   readonly page: PageHeader;
   readonly rows: readonly KvRecord[];
+  /** After a restart, the node may hold less than it reported with its promise. Absent from nodes of an older kvctl. */
+  readonly start?: number;
 }
 
 /** Asks a node for its position. With `isHandover` or `isSuccessor` it also affects when the receiver looks for a leader itself. */
@@ -391,6 +393,10 @@ export interface NodePosition {
   readonly kMin: number | null;
   /** The epoch that the node has reached, if it was its leader and still holds everything that it wrote; otherwise 0. */
   readonly ledEpoch: number;
+  /**
+   * True if the node has led or caught up with a leader since its start. Until then, it may lack writes that it acked before the start.
+   */
+  readonly hasCaughtUp: boolean;
   /** See `Position.changes`. */
   readonly changes: number;
   /** How much data the other nodes had when this node last heard of them. */

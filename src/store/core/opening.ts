@@ -11,7 +11,7 @@ import { Inquiry } from './inquiry.ts';
 import type { LeaderLimits, LeaderSettings } from './leader.ts';
 import type { FenceRequest, Host, LookRequest, NodeId, NodePosition, PeerAnswer, Purpose, Refusal, RowsRequest } from './message.ts';
 import { USUAL_QUORUM } from './quorum.ts';
-import type { Position, QuorumSetting, RunningIdentity } from './record.ts';
+import type { OpenedEpoch, Position, QuorumSetting, RunningIdentity } from './record.ts';
 import {
   type Assessment,
   assess,
@@ -172,14 +172,12 @@ export class Opening {
       }
       // The node promised an epoch that was given up since, or it is blank and promised nothing.
       else if (answer.promisedEpoch !== this.promisedEpoch || answer.promisedTo !== this.#self.nodeId) this.#inquiry.failed(node, now);
-      else {
-        const { watermark } = this.#own;
-        const isSource = this.#gathers && !answer.isBlank && answer.watermark.epoch === watermark.epoch;
-        this.#gathering.addPromise(node, answer, isSource ? watermark : null);
-      }
+      else this.#gathering.addPromise(node, answer, this.#isSource(answer) ? this.#own.watermark : null);
     } else if (answer.t === 'rows') {
       this.#inquiry.answered(node);
-      this.#gathering.addPage(node, answer);
+      const promisedIn = this.#gathering.promisedBy(node)?.position.start;
+      if (promisedIn !== undefined && (answer.start ?? promisedIn) !== promisedIn) this.#lookAgain();
+      else this.#gathering.addPage(node, answer);
     } else {
       this.#inquiry.failed(node, now);
       if (answer.t !== 'refused') return;
@@ -258,9 +256,7 @@ export class Opening {
     const obstacle = this.#obstacle(positions);
     const hasLooked = isLate || this.#hasTried(this.#others, this.#positions);
     if (obstacle === null)
-      return hasLooked || this.#isComplete || !this.#isPatient
-        ? { t: 'go' }
-        : { t: 'wait', obstacle: notOpen(this.waitingFor), askAgain: [] };
+      return hasLooked || this.#resumes || !this.#isPatient ? { t: 'go' } : { t: 'wait', obstacle: notOpen(this.waitingFor), askAgain: [] };
     if (!hasLooked && !this.#isOver) return { t: 'wait', obstacle, askAgain: [] };
     if (this.#isContested && this.#self.purpose.reason !== 'start') return { t: 'wait', obstacle, askAgain: positions };
     // A blank node may still be filled by its last leader, and a node of another cluster be replaced.
@@ -278,7 +274,8 @@ export class Opening {
       : obstacleTo(this.#self, this.#own, assessment, `promised epoch ${this.promisedEpoch} and handed over what they hold`);
     if (obstacle !== null) return obstacle.message;
     // A node that did not say where it stands is not waited for again, because the old leader takes no writes any more.
-    const isEnough = this.#isComplete || !this.#isPatient || this.#hasTried([...this.#positions.keys()], complete);
+    const answering = [...this.#positions.keys(), ...this.#gathering.positions().map(({ node }) => node)];
+    const isEnough = !this.#isPatient || this.#hasTried(answering, complete);
     if (!isEnough) return `missing: ${assessment.missing.join(', ')}`;
     const givers = this.#gathers ? assessment.sources.flatMap((node) => complete.get(node) ?? []) : [];
     const completeTo = givers.reduce((newest, { watermark }) => maxVersion(newest, watermark), this.#own.watermark);
@@ -315,7 +312,9 @@ export class Opening {
     const { quorum } = this;
     const kMin = won.kMin ?? quorum.quorum;
     const head: Version = { epoch: this.promisedEpoch, seq: maxVersion(newest, position.watermark).seq };
-    const opening = { epoch: head.epoch, leader: nodeId, seq: head.seq, completeTo: won.completeTo, isForced: won.isForced };
+    const { completeTo, isForced, assessment } = won;
+    const certainForQuorum = this.#self.purpose.gathers ? assessment.certainForQuorum : this.#self.members.length;
+    const opening: OpenedEpoch = { epoch: head.epoch, leader: nodeId, seq: head.seq, completeTo, isForced, certainForQuorum };
     const opened: Position = {
       watermark: head,
       cursor: head,
@@ -323,7 +322,7 @@ export class Opening {
       quorum,
       kMin: Math.min(quorum.quorum, kMin),
       history: extendHistory(position.history, opening),
-      changes: position.changes + 1,
+      changes: this.#mostChanges + 1,
       peers,
     };
     follower.persist({ records: [], position: opened }, () => {
@@ -406,11 +405,24 @@ export class Opening {
   }
 
   #assess(positions: ReadonlyMap<NodeId, NodePosition>): Assessment {
-    return assess([this.#own, ...positions.values()], this.#self.members);
+    return assess(this.#own, [...positions.values()], this.#self.members);
   }
 
-  /** Returns true if this node has every write, so that it gathers nothing. */
-  get #isComplete(): boolean {
+  /** Returns the most changes that this node is known to have stored. If it was outdated, it is not after a higher number. */
+  get #mostChanges(): number {
+    const own = this.#own;
+    const known = [own, ...this.#positions.values(), ...this.#gathering.positions()].flatMap(({ peers }) => peers.get(own.node) ?? []);
+    return Math.max(own.changes, ...known.map(({ incarnation, changes }) => (incarnation === own.incarnation ? changes : 0)));
+  }
+
+  /** Returns true if the node's rows are gathered. An outdated node is blank once it promises, but still has the rows of its epoch. */
+  #isSource(promised: NodePosition): boolean {
+    const held = promised.isBlank ? this.#positions.get(promised.node) : promised;
+    return this.#gathers && held?.isBlank === false && held.watermark.epoch === this.#own.watermark.epoch;
+  }
+
+  /** Returns true if this node founds the cluster, or led when it stopped. Any majority is enough for it. */
+  get #resumes(): boolean {
     const { ledEpoch, watermark } = this.#own;
     return this.#isBirth || (this.#self.purpose.reason === 'start' && ledEpoch === watermark.epoch);
   }
@@ -422,7 +434,7 @@ export class Opening {
 
   /** Returns true if other nodes may have rows that this one lacks. */
   get #gathers(): boolean {
-    return !this.#isComplete && this.#self.purpose.gathers;
+    return !this.#isBirth && this.#self.purpose.gathers;
   }
 
   /** Returns why the epoch cannot be opened, as far as the answers to `look` tell. */

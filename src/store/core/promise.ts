@@ -48,6 +48,8 @@ export interface DurableState {
 export interface StoredState extends DurableState {
   /** The newest version of all rows. */
   readonly head: Version;
+  /** The `changes` of the last commit, as noted outside of the data. If the position has fewer, commits were lost. Absent if unknown. */
+  readonly markedChanges?: number;
 }
 
 export function decisionOn(message: SerialRequest, self: RunningIdentity, promised: DurableState): Decision {
@@ -72,6 +74,16 @@ export function isUnderPromise(message: SerialRequest, self: RunningIdentity, ha
     message.start === self.start &&
     !isForOther(message, self)
   );
+}
+
+/**
+ * Returns true unless the request may be a late one, or is refused as stale. An outdated node gives up its data only for a current
+ * request, because they may be the last ones of the cluster.
+ */
+export function isCurrent(message: SerialRequest, self: RunningIdentity, { promisedEpoch, promisedTo }: HardState): boolean {
+  if (message.t === 'rows') return false;
+  if (message.t === 'fence') return message.epoch > promisedEpoch;
+  return message.start === self.start && (message.epoch > promisedEpoch || (message.epoch === promisedEpoch && promisedTo !== self.nodeId));
 }
 
 export function refuse({ hard }: DurableState, code: Refusal['code'], message: string): Refusal {
@@ -275,7 +287,7 @@ export class Recovery {
 }
 
 /**
- * Returns true if the node is known to have stored more than it holds, so that its data directory was replaced by an older copy.
+ * Returns true if the node is known to have stored more than it holds, so that it is outdated; see `Position.changes`.
  * What is known of the running process is ignored, because that number is only late.
  */
 export function hasForgotten(held: Progress, known: Progress | undefined): known is Progress {

@@ -9,7 +9,7 @@
  * - A node is *blank* if it has lost its data, and with them its promises. It does not count for any majority or quorum.
  * - The *birth* of a cluster is its first start, when all nodes are blank.
  */
-import type { Version } from './version.ts';
+import { compareVersions, type Version } from './version.ts';
 
 export interface KvRecord {
   /** From 1 to 1,024 bytes of UTF-8. */
@@ -75,9 +75,9 @@ export interface Position {
   /** The openings that led to the epoch which this node has reached; see rollback.ts. */
   readonly history: OpenedEpochs;
   /**
-   * Number of commits that changed rows or reached an epoch. The other nodes remember it. If a node
-   * holds a smaller number than they remember, its data directory was replaced by an older copy:
-   * writes that it acked are missing, and it counts for nothing until it has been filled again.
+   * Number of commits that changed rows or the terms (`hasSameTerms`). The other nodes remember it, and so does the node's own commit
+   * mark. A node that holds a smaller number is *outdated*: it lost the end of its log, or its data were replaced by an older copy.
+   * Writes that it acked are missing, so it does not count until it has been filled again.
    */
   readonly changes: number;
   readonly peers: ProgressTable;
@@ -93,6 +93,11 @@ export interface OpenedEpoch {
   readonly completeTo: Version;
   /** True if the epoch was opened although acknowledged writes may have been lost. */
   readonly isForced: boolean;
+  /**
+   * The lineage has every write of the previous epoch that was acknowledged with at least this quorum, even if a responder had lost
+   * the end of its log undetected. Absent if an older kvctl opened the epoch or passed the opening on.
+   */
+  readonly certainForQuorum?: number;
 }
 
 /** The newest openings on the way to an epoch, the oldest one first. */
@@ -105,6 +110,8 @@ export interface Replacement {
   readonly record: KvRecord | null;
   /** The row that is rolled back. It is kept in the rollback file before it is replaced. */
   readonly rolledBack: KvRecord;
+  /** False if the write was certainly not acknowledged, or if a newer write of the lineage had replaced it. */
+  readonly mayLoseAcknowledged: boolean;
 }
 
 /** A summary of everything in a store, kept up to date with each change; see node/store/digest.ts. */
@@ -161,6 +168,15 @@ export const EMPTY_POSITION: Position = {
   changes: 0,
   peers: new Map(),
 };
+
+/** Returns true if both positions have the same epoch and the same quorums, by which a candidate decides how many nodes it needs. */
+export function hasSameTerms(a: Position, b: Position): boolean {
+  return a.watermark.epoch === b.watermark.epoch && a.kMin === b.kMin && isSameSetting(a.quorum, b.quorum);
+}
+
+function isSameSetting(a: QuorumSetting | null, b: QuorumSetting | null): boolean {
+  return a === b || (a !== null && b !== null && a.quorum === b.quorum && compareVersions(a.setAt, b.setAt) === 0);
+}
 
 /** Returns the approximate size of a record in bytes: its key, its value, and 64 for the rest. */
 export function sizeOf({ key, value }: KvRecord): number {

@@ -225,6 +225,7 @@ export class Replica {
       storageFailure: this.storageFailure,
       isDraining: this.isDraining,
       isBlank: follower.isBlank,
+      isOutdated: !follower.isBlank && (this.#candidate.current?.assessment.outdated.includes(this.nodeId) || follower.isOutdated),
       hasReached: !follower.isBlank && position.watermark.epoch === hard?.promisedEpoch,
       epoch: this.epoch,
       lineage: hard?.lineage ?? null,

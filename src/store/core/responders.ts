@@ -16,7 +16,7 @@ export interface Assessment {
   readonly responders: readonly NodeId[];
   /** All nodes that do not count. */
   readonly missing: readonly NodeId[];
-  /** The missing nodes that answered, but whose data were replaced by an older copy. */
+  /** The missing nodes that answered, but hold less than they had stored; see `Position.changes`. */
   readonly outdated: readonly NodeId[];
   /** The missing nodes that answered, but lost their data. */
   readonly blank: readonly NodeId[];
@@ -28,7 +28,7 @@ export interface Assessment {
   readonly needsRefill: boolean;
   /** The newest epoch that a responder has reached. */
   readonly reached: number;
-  /** The responders that have reached the epoch `reached`. */
+  /** The responders that have reached the epoch `reached`, and an outdated candidate that has. */
   readonly sources: readonly NodeId[];
   /** The leader of the epoch `reached`, if it is a responder and was not deposed; otherwise null. */
   readonly leader: NodeId | null;
@@ -41,37 +41,46 @@ export interface Assessment {
    * + 1, or 0 if the leader of the newest epoch is among the responders.
    */
   readonly losslessForQuorum: number;
+  /** The same, counting only responders that cannot have lost the end of their log undetected; see `OpenedEpoch`. */
+  readonly certainForQuorum: number;
   /** True if no acknowledged write can be missing. */
   readonly isLossless: boolean;
 }
 
-/** @param positions of each node that answered, and of the candidate */
-export function assess(positions: readonly NodePosition[], members: readonly Member[]): Assessment {
+/**
+ * An outdated candidate does not count, but the new epoch would continue its data, so it is a source.
+ * @param others the positions of the other nodes that answered
+ */
+export function assess(own: NodePosition, others: readonly NodePosition[], members: readonly Member[]): Assessment {
+  const positions = [own, ...others];
   const outdated = positions.filter((each) => !each.isBlank && isOlderCopy(each, positions));
   const counted = positions.filter((each) => !each.isBlank && !outdated.includes(each));
   const responders = members.map(({ id }) => id).filter((id) => counted.some(({ node }) => node === id));
-  const reached = Math.max(0, ...counted.map(({ watermark }) => watermark.epoch));
-  const sources = counted.filter(({ watermark }) => watermark.epoch === reached);
+  const holders = outdated.includes(own) ? [own, ...counted] : counted;
+  const reached = Math.max(0, ...holders.map(({ watermark }) => watermark.epoch));
+  const sources = holders.filter(({ watermark }) => watermark.epoch === reached);
   const kMins = sources.flatMap(({ kMin }) => (kMin === null ? [] : [kMin]));
   const kMin = kMins.length === 0 ? null : Math.min(...kMins);
   const leader = sources.find(({ promisedEpoch }) => promisedEpoch === reached)?.promisedTo ?? null;
-  const followers = members.length - 1;
   const blank = positions.filter(({ isBlank }) => isBlank).map(({ node }) => node);
   const isMajority = responders.length >= majorityOf(members.length);
-  const losslessForQuorum = sources.some(({ ledEpoch }) => ledEpoch === reached) ? 0 : followers - responders.length + 1;
+  const quorumKeptBy = (nodes: readonly NodePosition[]): number =>
+    nodes.some(({ watermark, ledEpoch }) => watermark.epoch === reached && ledEpoch === reached) ? 0 : members.length - nodes.length;
+  const losslessForQuorum = quorumKeptBy(counted);
   return {
     responders,
     missing: members.map(({ id }) => id).filter((id) => !responders.includes(id)),
     outdated: outdated.map(({ node }) => node),
     blank,
     isMajority,
-    needsRefill: !isMajority && responders.length > 0 && responders.length + outdated.length + blank.length >= majorityOf(members.length),
+    needsRefill: !isMajority && holders.length > 0 && responders.length + outdated.length + blank.length >= majorityOf(members.length),
     reached,
-    sources: responders.filter((id) => sources.some(({ node }) => node === id)),
+    sources: members.map(({ id }) => id).filter((id) => sources.some(({ node }) => node === id)),
     leader: leader !== null && responders.includes(leader) ? leader : null,
     quorum: sources.reduce((newest: QuorumSetting | null, { quorum }) => newerOf(newest, quorum), null),
     kMin,
     losslessForQuorum,
+    certainForQuorum: quorumKeptBy(counted.filter(({ hasCaughtUp }) => hasCaughtUp)),
     isLossless: kMin === null || losslessForQuorum <= kMin,
   };
 }
@@ -112,14 +121,32 @@ export function obstacleTo(candidate: CandidateInfo, own: NodePosition, assessme
   const { nodeId, purpose } = candidate;
   const { isForced, gathers } = purpose;
   const { outdated, isMajority, needsRefill, reached, isLossless } = assessment;
-  if (outdated.includes(nodeId)) return notOpen(`${sayCopies([nodeId])}: promote another node, which fills ${nodeId} again`);
+  if (outdated.includes(nodeId) && !isForced) return obstacleOfOutdated(candidate, assessment);
   if (needsRefill && !isForced) return notLossless(sayRefill(assessment));
   if (!isMajority && !needsRefill) return notOpen(sayMinority(candidate, assessment, what));
   if (gathers && reached > own.watermark.epoch) return notLossless(sayBehind(candidate, own, assessment));
   if (isForced || (gathers && isLossless)) return null;
   const why = gathers ? sayLoss(candidate, assessment, what) : 'the data of one node alone may lack acknowledged writes';
-  const remedy = `start ${assessment.missing.join(', ') || 'no node'}${noteCopies(assessment)}, or use --force and lose the missing writes`;
-  return notLossless(`${why}; ${remedy}`);
+  const away = awayOf(assessment).join(', ');
+  return notLossless(`${why}${noteCopies(assessment)}; ${away === '' ? '' : `start ${away}, or `}use --force and lose the missing writes`);
+}
+
+/** An outdated node leads only by force, which is needed only if the others cannot elect a leader without a loss. */
+function obstacleOfOutdated({ nodeId }: CandidateInfo, assessment: Assessment): Obstacle {
+  const { isMajority, isLossless, needsRefill, sources, responders } = assessment;
+  const why = sayCopies([nodeId]);
+  const other = sources.find((node) => node !== nodeId) ?? responders[0];
+  if (isMajority && isLossless) return notOpen(`${why}: promote ${other}, which fills ${nodeId} again`);
+  const away = awayOf(assessment).join(', ');
+  if (!isMajority && !needsRefill) return notOpen(`${why}: start ${away}`);
+  return notLossless(
+    `${why}: ${away === '' ? '' : `start ${away}, or `}promote ${nodeId} with --force, which may lose acknowledged writes`,
+  );
+}
+
+/** Returns the nodes that did not answer. */
+function awayOf({ missing, blank, outdated }: Assessment): NodeId[] {
+  return missing.filter((node) => !blank.includes(node) && !outdated.includes(node));
 }
 
 /** Says that too few nodes responded. */
@@ -149,8 +176,9 @@ function noteCopies({ outdated }: Assessment): string {
 }
 
 /** Says why only force helps, and what it may lose. */
-function sayRefill({ responders, blank, outdated, missing }: Assessment): string {
-  const away = missing.filter((node) => !blank.includes(node) && !outdated.includes(node));
+function sayRefill(assessment: Assessment): string {
+  const { responders, blank, outdated, missing } = assessment;
+  const away = awayOf(assessment);
   const others = away.length === 0 ? '' : `start ${away.join(', ')}, or `;
   const [holders, lost] = [responders.join(', '), missing.join(', ')];
   const have = responders.length === 1 ? 'has' : 'have';
@@ -163,7 +191,7 @@ function sayRefill({ responders, blank, outdated, missing }: Assessment): string
 }
 
 function sayCopies(nodes: readonly NodeId[]): string {
-  return `the data of ${nodes.join(', ')} were replaced by an older copy, which lacks what was acked since, and count for nothing`;
+  return `${nodes.join(', ')} lost stored writes (a damaged log, or an older copy of the data)`;
 }
 
 /**

@@ -74,15 +74,28 @@ export class Rollback {
     this.#suspects.clear();
   }
 
-  #replacements({ rows, after }: InstallRequest): Replacement[] {
+  #replacements({ rows, after, history }: InstallRequest): Replacement[] {
     const replacements: Replacement[] = [];
     for (const [key, rolledBack] of this.#suspects) {
       const record = rows.get(key);
       // The leader has not looked up the rows above `after`. They are named again.
-      if (record !== undefined && !isNewer(rolledBack.version, after)) replacements.push({ key, record, rolledBack });
+      if (record === undefined || isNewer(rolledBack.version, after)) continue;
+      replacements.push({ key, record, rolledBack, mayLoseAcknowledged: mayLoseAcknowledged(rolledBack, record, history) });
     }
     return replacements;
   }
+}
+
+/**
+ * Returns true if the lineage may have lost an acknowledged write with this row.
+ * @param instead the row that the lineage has for the key
+ */
+function mayLoseAcknowledged({ version, need }: KvRecord, instead: KvRecord | null, history: OpenedEpochs): boolean {
+  const isOverwritten = instead !== null && isNewer(instead.version, version);
+  if (isOverwritten && instead.version.epoch === version.epoch) return false;
+  if (fateOf(version, history.at(-1)?.epoch ?? 0, history) === 'kept') return !isOverwritten;
+  const leaving = history.find(({ completeTo }) => completeTo.epoch === version.epoch);
+  return need < (leaving?.certainForQuorum ?? Number.POSITIVE_INFINITY);
 }
 
 const NO_ROWS: Rows = new Map();

@@ -18,6 +18,8 @@ export interface Status {
   /** True once the node takes no new writes, because it is shutting down. */
   readonly isDraining: boolean;
   readonly isBlank: boolean;
+  /** True if the node is known to hold less than it had stored, and no leader has called it since; see `Position.changes`. */
+  readonly isOutdated: boolean;
   /** True if the node has reached the epoch that it promised, and counts. */
   readonly hasReached: boolean;
   readonly epoch: number;

@@ -51,7 +51,7 @@ export async function startNode(config: NodeConfig, end: (exitCode: number) => v
   const incarnation = hard?.incarnation ?? randomUUID();
   const replica = new Replica(
     { ...config, ...identityOf(config, hard), incarnation, newLineage: randomBytes(8).toString('hex'), start: randomInt(2 ** 32) },
-    { hard, position: hard === null ? EMPTY_POSITION : store.position(), head: store.head() },
+    { hard, position: hard === null ? EMPTY_POSITION : store.position(), head: store.head(), markedChanges: store.markedChanges?.() ?? 0 },
     store,
   );
   const nodeName = () => config.label ?? replica.nodeId;

@@ -10,6 +10,7 @@ const SEEDS = 200;
 const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'what comes while the candidate stores what it has is taken for stored': 436,
   'all nodes that miss their leader look around at the same moment': 180,
+  'a node that has restarted is taken for complete': 1258,
   'a lost record is not sent again': 50,
   "a birth's fence counts all nodes that respond": 97,
   'candidates are compared by seq alone, whatever epoch they reached': 48,

@@ -88,6 +88,22 @@ export const PROMOTION_MUTANTS: readonly Mutant[] = [
     (right, request, answer: NodePosition) => right(request, { ...answer, promisedEpoch: Math.min(answer.promisedEpoch, 1) }),
   ),
   mutant('a node does not notice that a row was damaged', Disk.prototype, 'isDamaged', () => false),
+  mutant('a node has no commit mark', Disk.prototype, 'syncMark', function () {
+    this.markedChanges = 0;
+  }),
+  mutant('a restarted leader gathers nothing', Opening.prototype, 'answered', function (right, request, answer: PeerAnswer, now) {
+    if (answer.t !== 'rows' || this.assessment.losslessForQuorum > 0) return right(request, answer, now);
+    right(request, { ...answer, rows: [] }, now);
+  }),
+  mutant('a node that has restarted is taken for complete', Follower.prototype, 'nodePosition', (right) => ({
+    ...right(),
+    hasCaughtUp: true,
+  })),
+  effects('a rollback is silent', (effect) =>
+    effect.t === 'persist' && effect.replacements !== undefined
+      ? { ...effect, replacements: effect.replacements.map((each) => ({ ...each, mayLoseAcknowledged: false })) }
+      : effect,
+  ),
   opened('what was gathered is not remembered: the floor is the head', (won) => ({
     ...won,
     completeTo: { epoch: won.completeTo.epoch, seq: 2 ** 31 },

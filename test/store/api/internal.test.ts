@@ -46,9 +46,8 @@ const peers = fc
   .map((pairs) => new Map(pairs));
 const members = fc.array(fc.record({ id: anyName, url: anyName }), { maxLength: 6 });
 const page = fc.record({ since: version, coversTo: version, head: version });
-const history = fc.array(fc.record({ epoch: count, leader: anyText, seq: count, completeTo: version, isForced: fc.boolean() }), {
-  maxLength: 4,
-});
+const opening = { epoch: count, leader: anyText, seq: count, completeTo: version, isForced: fc.boolean() };
+const history = fc.array(fc.oneof(fc.record(opening), fc.record({ ...opening, certainForQuorum: count })), { maxLength: 4 });
 const quorumSetting = fc.record({ quorum: count, setAt: version });
 const nullableCount = fc.option(count, { nil: null });
 const nullableText = fc.option(anyText, { nil: null });
@@ -102,7 +101,10 @@ const installed: fc.Arbitrary<InstallAnswer> = fc.record({
   suspects: fc.array(fc.record({ key: anyText, version }), { maxLength: 5 }),
   checkedTo: version,
 });
-const rows: fc.Arbitrary<RowsAnswer> = fc.record({ t: fc.constant('rows'), page, rows: fc.array(record, { maxLength: 5 }) });
+const rows: fc.Arbitrary<RowsAnswer> = fc.record(
+  { t: fc.constant('rows'), page, rows: fc.array(record, { maxLength: 5 }), start: count },
+  { requiredKeys: ['t', 'page', 'rows'] },
+);
 const standing: fc.Arbitrary<NodePosition> = fc.record({
   t: fc.constant('standing'),
   quorum: fc.option(quorumSetting, { nil: null }),
@@ -116,6 +118,7 @@ const standing: fc.Arbitrary<NodePosition> = fc.record({
   watermark: version,
   kMin: nullableCount,
   ledEpoch: count,
+  hasCaughtUp: fc.boolean(),
   changes: count,
   peers,
 });

@@ -40,6 +40,14 @@ class Restart {
     this.opening.answered(request, standingOf(node, { promisedEpoch, promisedTo, watermark, kMin: 3 }), this.now);
   }
 
+  /** The node has promised the epoch, and answers that it has no newer rows. */
+  handsOver(node: string): void {
+    const head = { epoch: 1, seq: 5 };
+    this.opening.turn(this.now);
+    this.opening.answered(this.newest(node), { t: 'rows', page: { since: head, coversTo: head, head }, rows: [] }, this.now);
+    this.opening.turn(this.now);
+  }
+
   newest(node: string): number {
     return this.sent.findLastIndex((each) => each.to === node);
   }
@@ -59,6 +67,7 @@ test('a restarted leader needs the promise of a majority, and takes over the sma
   expect(restart.promise()).toBe(2);
   expect(restart.opening.result()).toMatch(/^1 of the 2 nodes of a majority promised/);
   restart.answers('n2', 2, 'n1');
+  restart.handsOver('n2');
   expect(restart.opening.result()).toMatchObject({ kMin: 2, completeTo: { epoch: 1, seq: 5 }, isForced: false });
 });
 
@@ -67,19 +76,18 @@ test('a refusal that comes after the epoch was won changes nothing', () => {
   restart.answers('n2', 1, 'n1');
   expect(restart.promise()).toBe(2);
   restart.answers('n2', 2, 'n1');
-  restart.opening.turn(restart.now);
+  restart.handsOver('n2');
   expect(restart.opening.phase).toBe('storing');
   restart.opening.answered(restart.newest('n3'), { t: 'refused', code: 'stale_epoch', epoch: 5, message: '' }, restart.now);
   expect([restart.opening.phase, restart.opening.epoch]).toEqual(['storing', 2]);
 });
 
-test('a leader whose data an older kvctl stored, with the watermark from before the last commit, lacks nothing up to its newest row', () => {
+test('rows above the watermark of a former leader do not raise it, because gathered rows have gaps', () => {
   const { position } = new Restart().follower;
   const host = idleHost();
   const self = { nodeId: 'n1', incarnation: 'n1-now', start: 2 };
   const stored = { hard: HARD, position, head: { epoch: 1, seq: 9 } };
-  expect(new Follower(self, MEMBERS, stored, host).nodePosition()).toMatchObject({ watermark: stored.head, ledEpoch: 1 });
-  expect(new Follower({ ...self, nodeId: 'n2' }, MEMBERS, stored, host).nodePosition().watermark).toEqual(position.watermark);
+  expect(new Follower(self, MEMBERS, stored, host).nodePosition()).toMatchObject({ watermark: position.watermark, ledEpoch: 1 });
 });
 
 test('a promise for an epoch that was given up does not count for the next one', () => {
@@ -104,6 +112,8 @@ test('a promise for an epoch that was given up does not count for the next one',
   restart.opening.turn(restart.now);
   expect(restart.sent.findLast(({ to }) => to === 'n2')).toMatchObject({ to: 'n2', message: { t: 'fence', epoch: 6 } });
   restart.answers('n2', 6, 'n1');
+  restart.handsOver('n2');
+  restart.opening.failed(restart.newest('n3'), restart.now);
   expect(restart.opening.result()).toMatchObject({ kMin: 2 });
 });
 

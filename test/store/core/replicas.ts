@@ -76,6 +76,7 @@ export function standingOf(node: string, changes: Partial<NodePosition> = {}): N
     quorum: null,
     kMin: 1,
     ledEpoch: 0,
+    hasCaughtUp: false,
     changes: 0,
     peers: new Map(),
     ...changes,

@@ -48,6 +48,15 @@ export function promoteRoutes(router: Router, { runtime, nodeName, streams }: No
     context.type = 'application/x-ndjson';
     context.body = streams.body(context.res, linesOf(nodeName(), first, rows), () => void rows.return?.().catch(() => undefined));
   });
+
+  router.post('/admin/rolled-back', async (context) => {
+    const { seenRequest } = await schemas();
+    const { seen } = parseBody(seenRequest, context.request.body, '{"seen": 3}');
+    await runtime.store.markRollbacksSeen(seen).catch((error: Error) => {
+      throw new KvctlError('storage_failed', error.message, {}, error);
+    });
+    context.body = { node: nodeName(), unseen_rollbacks: runtime.store.unseenRollbacks() };
+  });
 }
 
 /** Yields a line with the node's name, then one line for each row. */
@@ -56,8 +65,13 @@ async function* linesOf(node: string, first: IteratorResult<RolledBack>, rows: A
   for (let row = first; !row.done; row = await rows.next()) yield lineOf(row.value);
 }
 
-function lineOf({ record: { key, value, version, timestampMs }, instead }: RolledBack): string {
-  const rest = { version: formatVersion(version), timestamp_ms: timestampMs, instead: instead === null ? null : formatVersion(instead) };
+function lineOf({ record: { key, value, version, timestampMs }, instead, mayLoseAcknowledged }: RolledBack): string {
+  const rest = {
+    version: formatVersion(version),
+    timestamp_ms: timestampMs,
+    instead: instead === null ? null : formatVersion(instead),
+    may_lose_acknowledged: mayLoseAcknowledged,
+  };
   // The value is JSON text already.
   return `{"key":${JSON.stringify(key)}${value === null ? '' : `,"value":${value}`},${JSON.stringify(rest).slice(1)}\n`;
 }

@@ -118,6 +118,8 @@ function statusOf({ runtime, config, nodeName, incarnation, notices }: NodeConte
     lineage: status.lineage,
     incarnation,
     is_blank: status.isBlank,
+    is_outdated: status.isOutdated,
+    unseen_rollbacks: store.unseenRollbacks(),
     is_draining: status.isDraining,
     members: status.members.map(({ id, url }) => {
       const publicUrl = config.publicUrls.get(id);

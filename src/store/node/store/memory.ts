@@ -32,6 +32,7 @@ export class MemoryStore implements Store {
   readonly #digest: ContentDigest;
   #position: Position = EMPTY_POSITION;
   #rolledBack: RolledBack[] = [];
+  #unseenRollbacks = new Set<string>();
   #failure: StoreError | null = null;
 
   constructor(hash: Hash) {
@@ -90,6 +91,14 @@ export class MemoryStore implements Store {
     return withoutRepeats(this.#rolledBack);
   }
 
+  unseenRollbacks(): number {
+    return this.#unseenRollbacks.size;
+  }
+
+  async markRollbacksSeen(count: number): Promise<void> {
+    this.#unseenRollbacks = new Set([...this.#unseenRollbacks].slice(count));
+  }
+
   content(): Content {
     return this.#digest.content;
   }
@@ -106,8 +115,9 @@ export class MemoryStore implements Store {
   #apply(batch: Commit): Persisted {
     const previous = new Map<string, KvRecord | null>();
     for (const key of batch.previousOf ?? []) previous.set(key, this.get(key));
-    for (const { key, record, rolledBack } of batch.replacements ?? []) {
-      this.#rolledBack.push({ record: rolledBack, instead: record?.version ?? null });
+    for (const { key, record, rolledBack, mayLoseAcknowledged } of batch.replacements ?? []) {
+      this.#rolledBack.push({ record: rolledBack, instead: record?.version ?? null, mayLoseAcknowledged });
+      if (mayLoseAcknowledged) this.#unseenRollbacks.add(formatVersion(rolledBack.version));
       this.#remove(key);
       if (record !== null) this.#put(record);
     }

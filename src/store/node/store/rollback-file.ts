@@ -94,10 +94,11 @@ async function endsWithinLine(handle: FileHandle): Promise<boolean> {
   return buffer.toString() !== '\n';
 }
 
-function lineOf({ rolledBack, record }: Replacement): string {
+function lineOf({ rolledBack, record, mayLoseAcknowledged }: Replacement): string {
   const { key, value, version, need, timestampMs } = rolledBack;
   const instead = record && formatVersion(record.version);
-  const text = JSON.stringify({ version: formatVersion(version), key, value, need, timestamp_ms: timestampMs, instead });
+  const row = { version: formatVersion(version), key, value, need, timestamp_ms: timestampMs };
+  const text = JSON.stringify({ ...row, instead, may_lose_acknowledged: mayLoseAcknowledged });
   return `${text.slice(0, -1)},"checksum":${withText(0, text)}}\n`;
 }
 
@@ -119,5 +120,6 @@ function parseLine(line: string): RolledBack[] {
   if (row === null || version === null || typeof row.key !== 'string') return [];
   const value = typeof row.value === 'string' ? row.value : null;
   const record: KvRecord = { key: row.key, value, version, need: Number(row.need), timestampMs: Number(row.timestamp_ms) };
-  return [{ record, instead: typeof row.instead === 'string' ? parseVersion(row.instead) : null }];
+  const instead = typeof row.instead === 'string' ? parseVersion(row.instead) : null;
+  return [{ record, instead, mayLoseAcknowledged: typeof row.may_lose_acknowledged === 'boolean' ? row.may_lose_acknowledged : null }];
 }

@@ -86,6 +86,9 @@ const ADD_CHECKSUMS = `
   ALTER TABLE node ADD COLUMN checked_by TEXT;
 `;
 
+/** The column of `OpenedEpoch.certainForQuorum`. No checksum covers it, because an older kvctl computes that without it. */
+const ADD_CERTAIN = 'ALTER TABLE history ADD COLUMN certain_for_quorum INTEGER;';
+
 /** The columns of a row, in the order that `recordOf` and the writer's statements expect. */
 export const ROW = 'key, value, epoch, seq, need, timestamp_ms, checksum';
 
@@ -93,7 +96,7 @@ export const SELECT_ROW = `SELECT ${ROW} FROM kv WHERE key = ?`;
 
 const POSITION = 'watermark_epoch, watermark_seq, cursor_epoch, cursor_seq, scan_epoch, quorum, k_min, changes, peers';
 
-export const HISTORY = 'epoch, leader, seq, floor_epoch, floor_seq, is_forced';
+export const HISTORY = 'epoch, leader, seq, floor_epoch, floor_seq, is_forced, certain_for_quorum';
 
 /** Expects the values of `nodeColumns`. */
 export const WRITE_NODE = `UPDATE node SET (${POSITION}, digest, live, row_sum, checksum) = (${Array(13).fill('?').join(', ')}) WHERE id = 1`;
@@ -151,22 +154,32 @@ export function positionIn({ position, history }: StoredNode): Position {
 }
 
 /** The opening of an epoch, in the order of the table's columns. */
-export type HistoryRow = readonly [epoch: number, leader: string, seq: number, floorEpoch: number, floorSeq: number, isForced: number];
+export type HistoryRow = readonly [
+  epoch: number,
+  leader: string,
+  seq: number,
+  floorEpoch: number,
+  floorSeq: number,
+  isForced: number,
+  certainForQuorum: number | null,
+];
 
 function historyOf(rows: readonly HistoryRow[]): OpenedEpochs {
-  return rows.map(([epoch, leader, seq, floorEpoch, floorSeq, isForced]) => {
-    return { epoch, leader, seq, completeTo: { epoch: floorEpoch, seq: floorSeq }, isForced: isForced === 1 };
+  return rows.map(([epoch, leader, seq, floorEpoch, floorSeq, isForced, certainForQuorum]) => {
+    const opening = { epoch, leader, seq, completeTo: { epoch: floorEpoch, seq: floorSeq }, isForced: isForced === 1 };
+    return certainForQuorum === null ? opening : { ...opening, certainForQuorum };
   });
 }
 
 export function historyRows(history: OpenedEpochs): readonly HistoryRow[] {
-  return history.map(({ epoch, leader, seq, completeTo, isForced }) => [
+  return history.map(({ epoch, leader, seq, completeTo, isForced, certainForQuorum = null }) => [
     epoch,
     leader,
     seq,
     completeTo.epoch,
     completeTo.seq,
     isForced ? 1 : 0,
+    certainForQuorum,
   ]);
 }
 
@@ -200,7 +213,7 @@ export function nodeColumns(node: StoredNode): readonly (string | number | null)
 
 /** Only the numbers, the digest and sometimes the table of peers differ from commit to commit. */
 const checksumOfPeers = withMemory((peers: string) => withText(0, peers));
-const checksumOfHistory = withMemory((history: readonly HistoryRow[]) => withText(0, history.join()));
+const checksumOfHistory = withMemory((history: readonly HistoryRow[]) => withText(0, history.map((row) => row.slice(0, -1)).join()));
 
 function checksumOfNode({ position, content, rowSum, history }: StoredNode): number {
   const texts = plus(checksumOfPeers(position[PEERS]), checksumOfHistory(history));
@@ -233,13 +246,14 @@ export function openWriter(file: string): DatabaseSync {
   try {
     if (isNew(database)) {
       database.exec('PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA fullfsync = ON');
-      database.exec(`BEGIN IMMEDIATE; ${SCHEMA} ${ADD_QUORUM} ${ADD_CHECKSUMS} COMMIT`);
+      database.exec(`BEGIN IMMEDIATE; ${SCHEMA} ${ADD_QUORUM} ${ADD_CHECKSUMS} ${ADD_CERTAIN} COMMIT`);
     } else {
       refuseOtherFormats(database, file);
-      const lacks = (column: string) =>
-        numberFrom(database, `SELECT count(*) FROM pragma_table_info('node') WHERE name = '${column}'`) === 0;
+      const lacks = (column: string, table = 'node') =>
+        numberFrom(database, `SELECT count(*) FROM pragma_table_info('${table}') WHERE name = '${column}'`) === 0;
       if (lacks('quorum')) database.exec(ADD_QUORUM);
       if (lacks('checked_by')) database.exec(`BEGIN IMMEDIATE; ${ADD_CHECKSUMS} COMMIT`);
+      if (lacks('certain_for_quorum', 'history')) database.exec(ADD_CERTAIN);
     }
     // Every 1,000 pages, the log is copied back into the file, which delays one
     // commit by about 10 ms. Neither 4,000 pages nor a larger cache was faster.

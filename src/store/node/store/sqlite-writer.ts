@@ -33,7 +33,7 @@ const UPDATE = 'UPDATE kv SET value = ?, epoch = ?, seq = ?, need = ?, timestamp
 const INSERT = 'INSERT INTO kv (value, epoch, seq, need, timestamp_ms, checksum, key) VALUES (?, ?, ?, ?, ?, ?, ?)';
 const REMOVE = 'DELETE FROM kv WHERE key = ?';
 const FORGET = 'DELETE FROM history';
-const REMEMBER = `INSERT INTO history (${HISTORY}) VALUES (?, ?, ?, ?, ?, ?)`;
+const REMEMBER = `INSERT INTO history (${HISTORY}) VALUES (?, ?, ?, ?, ?, ?, ?)`;
 
 /** A row that this file has or had, with its checksum. */
 interface CheckedRecord extends KvRecord {

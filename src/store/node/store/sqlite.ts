@@ -10,6 +10,7 @@ import type { FileLock } from '../../../io/file-lock.ts';
 import type { Commit, RecordPage, ScanRange } from '../../core/message.ts';
 import type { Content, KvRecord, OpenedEpochs, Position, ProgressTable } from '../../core/record.ts';
 import { maxVersion, type Version } from '../../core/version.ts';
+import { CommitMark } from './commit-mark.ts';
 import { lockDirectory, syncDirectory } from './directory.ts';
 import type { DiskFault } from './disk-fault.ts';
 import { storageError } from './file-errors.ts';
@@ -19,6 +20,7 @@ import { columnsOf, DATA_FILE, historyRows, nameOpening, peersText, positionIn }
 import { packRows, unpackRows } from './sqlite-messages.ts';
 import { type DumpView, type Listing, type ListRange, newestPerKey, type Persisted, type RolledBack, type Store } from './store.ts';
 import type { StoreError } from './store-error.ts';
+import { UnseenRollbacks } from './unseen-rollbacks.ts';
 
 export interface SqliteOptions {
   readonly dataDir: string;
@@ -39,22 +41,37 @@ export async function openSqliteStore(options: SqliteOptions): Promise<SqliteSto
   const lock = await lockDirectory(options.dataDir);
   const file = join(options.dataDir, DATA_FILE);
   let commits: SqliteCommits | undefined;
+  let mark: CommitMark | undefined;
   try {
     commits = await SqliteCommits.open(file, options.hasWriterThread, options.fault ?? null);
+    mark = new CommitMark(options.dataDir, positionIn(commits.reader.node()));
+    const unseen = await UnseenRollbacks.load(options.dataDir);
     await syncDirectory(options.dataDir);
-    return new SqliteStore(file, lock, commits, new RollbackFile(options.dataDir));
+    return new SqliteStore(file, { lock, commits, mark, rollbacks: new RollbackFile(options.dataDir), unseen });
   } catch (error) {
     await commits?.close();
+    await mark?.close();
     lock.close();
     throw error;
   }
+}
+
+/** The files of a data directory, but for the hard state. */
+interface StoreFiles {
+  readonly lock: FileLock;
+  readonly commits: SqliteCommits;
+  readonly mark: CommitMark;
+  readonly rollbacks: RollbackFile;
+  readonly unseen: UnseenRollbacks;
 }
 
 export class SqliteStore implements Store {
   readonly #file: string;
   readonly #lock: FileLock;
   readonly #commits: SqliteCommits;
+  readonly #mark: CommitMark;
   readonly #rollbacks: RollbackFile;
+  readonly #unseen: UnseenRollbacks;
   #position: Position;
   /** The history that was last sent to the writer. It is sent again only if it has changed. */
   #history: OpenedEpochs;
@@ -66,11 +83,13 @@ export class SqliteStore implements Store {
   #content: Content;
   #closing: Promise<void> | null = null;
 
-  constructor(file: string, lock: FileLock, commits: SqliteCommits, rollbacks: RollbackFile) {
+  constructor(file: string, { lock, commits, mark, rollbacks, unseen }: StoreFiles) {
     this.#file = file;
     this.#lock = lock;
     this.#commits = commits;
+    this.#mark = mark;
     this.#rollbacks = rollbacks;
+    this.#unseen = unseen;
     const { reader } = commits;
     const node = reader.node();
     this.#position = positionIn(node);
@@ -85,7 +104,10 @@ export class SqliteStore implements Store {
   async commit(batch: Commit): Promise<Persisted> {
     const { position, previousOf = [], replacements = [] } = batch;
     const removed = replacements.map(({ key }) => key);
-    if (removed.length > 0) await this.#rollbacks.append(replacements);
+    if (removed.length > 0) {
+      await this.#rollbacks.append(replacements);
+      await this.#unseen.add(replacements);
+    }
     const records = newestPerKey(withReplacements(batch));
     const history = position === undefined || position.history === this.#history ? null : historyRows(position.history);
     this.#history = position?.history ?? this.#history;
@@ -103,12 +125,14 @@ export class SqliteStore implements Store {
     });
     for (const { version } of records) this.#newest = maxVersion(this.#newest, version);
     if (removed.length > 0) this.#newest = this.#commits.reader.newest();
+    const synced = position === undefined ? null : this.#mark.note(this.#position, position);
     this.#position = position ?? this.#position;
     this.#count += answer.grown;
     this.#content = answer.content;
     const previous = new Map<string, KvRecord | null>();
     for (const key of previousOf) previous.set(key, null);
     if (answer.previous !== null) for (const record of unpackRows(answer.previous)) previous.set(record.key, record);
+    if (synced !== null) await synced;
     return { previous };
   }
 
@@ -176,6 +200,18 @@ export class SqliteStore implements Store {
     return this.#rollbacks.read();
   }
 
+  unseenRollbacks(): number {
+    return this.#unseen.count;
+  }
+
+  markRollbacksSeen(count: number): Promise<void> {
+    return this.#unseen.markSeen(count);
+  }
+
+  markedChanges(): number {
+    return this.#mark.found;
+  }
+
   content(): Content {
     return this.#content;
   }
@@ -187,6 +223,7 @@ export class SqliteStore implements Store {
 
   async #close(): Promise<void> {
     await this.#commits.close();
+    await this.#mark.close();
     this.#lock.close();
   }
 }

@@ -18,6 +18,8 @@ export interface RolledBack {
    * it is newer than the record's version, it may have been written after it.
    */
   readonly instead: Version | null;
+  /** See `Replacement`; null if an older kvctl rolled the row back. */
+  readonly mayLoseAcknowledged: boolean | null;
 }
 
 export interface Persisted {
@@ -70,6 +72,12 @@ export interface Store extends StoredRows {
   count(): number;
   /** Yields the rows that were rolled back, the oldest first and each version once. */
   rolledBack(): AsyncIterable<RolledBack>;
+  /** Returns how many rolled-back writes may have been acknowledged, and were not marked as seen. */
+  unseenRollbacks(): number;
+  /** Marks the oldest of these as seen. */
+  markRollbacksSeen(count: number): Promise<void>;
+  /** Returns `StoredState.markedChanges`. A store in memory does not have this method. */
+  markedChanges?(): number;
   /** Returns the digest and the number of keys of the committed data, in constant time. */
   content(): Content;
   /**

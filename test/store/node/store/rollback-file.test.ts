@@ -6,7 +6,12 @@ import { ROLLBACK_FILE, RollbackFile } from '../../../../src/store/node/store/ro
 import { allOf } from '../../../support/all-of.ts';
 import { makeTempDirectory, ODD_KEYS, openEmpty, record, STORES, version } from './model.ts';
 
-const replaced = (rolledBack: KvRecord, by: KvRecord | null = null): Replacement => ({ key: rolledBack.key, record: by, rolledBack });
+const replaced = (rolledBack: KvRecord, by: KvRecord | null = null): Replacement => ({
+  key: rolledBack.key,
+  record: by,
+  rolledBack,
+  mayLoseAcknowledged: by === null,
+});
 const empty = async () => {
   const directory = await makeTempDirectory();
   return { path: join(directory, ROLLBACK_FILE), file: new RollbackFile(directory) };
@@ -22,7 +27,9 @@ test.each(STORES)('of a %s store comes back as it was appended, oldest first, ea
   // Some rows are rolled back again, as after a crash.
   await store.commit({ records: [], replacements: replacements.slice(5, 9) });
   await store.commit({ records: [], replacements: replacements.slice(9) });
-  expect(await allOf(store.rolledBack())).toEqual(rows.map((row) => ({ record: row, instead: row.key === 'a' ? newer.version : null })));
+  expect(await allOf(store.rolledBack())).toEqual(
+    rows.map((row) => ({ record: row, instead: row.key === 'a' ? newer.version : null, mayLoseAcknowledged: row.key !== 'a' })),
+  );
 });
 
 test('without a file is empty', async () => {
@@ -69,4 +76,15 @@ test('is read as it is asked for, never as a whole', async () => {
   // Rows that have not been read yet are not in memory, so they are lost with the file.
   await truncate(path, 0);
   expect((await allOf(reading)).length).toBeLessThan(100);
+});
+
+test.each(STORES)('a %s store counts each unseen rollback once, and forgets the oldest first', async (kind) => {
+  const store = await openEmpty(kind);
+  const [a, b, c] = ['a', 'b', 'c'].map((key, i) => record(key, version(i + 1))) as [KvRecord, KvRecord, KvRecord];
+  await store.commit({ records: [], replacements: [replaced(a), replaced(b), replaced(c, record('c', version(9)))] });
+  await store.commit({ records: [], replacements: [replaced(b)] });
+  expect(store.unseenRollbacks()).toBe(2);
+  await store.markRollbacksSeen(1);
+  await store.commit({ records: [], replacements: [replaced(b)] });
+  expect(store.unseenRollbacks()).toBe(1);
 });
