@@ -30,5 +30,5 @@ steps:
     right: 2
     do: [kill n6]
     look: >-
-      Five followers must store a write, but only four are running. So every write fails. The highest quorum has the lowest availability: one failed node stops all
-      writes. Click on quorum 4, and writes succeed again.
+      Five followers must store a write, but only four are running. So every write fails. The highest quorum has the lowest availability: it keeps six copies of a write, but no follower
+      may be down. Click on quorum 4, and writes succeed again.

@@ -44,4 +44,4 @@ steps:
     right: 2
     do: [kill leader, kill n2]
     look: >-
-      Each acknowledged write is on one more follower, which is still running. Promote any node: it first collects the missing writes from the others, so force is not needed.
+      Each acknowledged write has three copies, so one is on a node that is still running. Promote any node: it first collects the missing writes from the others, so force is not needed.

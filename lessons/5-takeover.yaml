@@ -37,4 +37,5 @@ steps:
     do: [kill leader, kill n6]
     look: >-
       With N followers and quorum k, a safe promotion needs N − k + 1 followers: here 5 − 2 + 1 = 4. Then each acknowledged write is on at least one of them. It also needs a
-      majority of all nodes, here 4 of 6, so that two nodes cannot become leader at the same time.
+      majority of all nodes, here 4 of 6, so that two nodes cannot become leader at the same time. So a higher quorum keeps more copies of a write, but does not allow a
+      failover after three failures.

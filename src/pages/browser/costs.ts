@@ -9,7 +9,7 @@ import { answerTime } from '../../cluster/watch/trace.ts';
 import { reachedFrom } from '../../cluster/watch/trouble.ts';
 import { quorumLimit, traitsOf } from '../../databases/traits.ts';
 import { type Distribution, quantileOf } from '../../lib/distribution.ts';
-import { survivedFailures } from '../../lib/majority.ts';
+import { mayBeAway, survivedFailures } from '../../lib/majority.ts';
 import type { Ms } from '../../lib/units.ts';
 import { type Feed, followersOf } from './state.ts';
 
@@ -23,8 +23,12 @@ export interface Cost {
   readonly drawnMs: Ms | null;
   /** Mean time that the delays alone would take; null if it is not possible. */
   readonly predictedMs: Ms | null;
+  /** Number of nodes, with the leader, that have a write when it is acknowledged. */
+  readonly copies: number;
+  /** Number of followers that may be down while writes go on. */
+  readonly mayBeDown: number;
   /** How many nodes may fail at once, the leader among them, so that another one can be promoted without losing an acknowledged write. */
-  readonly survives: number;
+  readonly safeFailoverAfter: number;
 }
 
 /** Older writes do not count, so that the numbers follow what changes. */
@@ -54,7 +58,9 @@ export function costsOf(feed: Feed, cluster: ShownCluster): readonly Cost[] {
       measuredMs: isMeasured ? mean(taken) : null,
       drawnMs: isMeasured ? mean(writes.map((write) => drawnDelay(write, ids, quorum))) : null,
       predictedMs: predictedMs(cluster, quorum),
-      survives: survivedFailures(quorum, followers.length, needsMajority),
+      copies: quorum + 1,
+      mayBeDown: mayBeAway(quorum, followers.length),
+      safeFailoverAfter: survivedFailures(quorum, followers.length, needsMajority),
     };
   });
 }

@@ -97,7 +97,8 @@ function noLeader({ cluster, feed, nowMs, source }: FactsOfCluster): PageHeadlin
     ({ fate, has }) => fate === 'acknowledged' && !nodes.some((node, index) => has[index] && isThere(node)),
   );
   if (endangered.length > 0 && steps.some((step) => step.kind === 'promote' || step.kind === 'ask')) {
-    const writes = `${source === 'simulated' ? '' : 'about '}${count(endangered.length, 'acknowledged write')}`;
+    const writes =
+      source === 'simulated' ? count(endangered.length, 'acknowledged write') : `acknowledged writes (about ${endangered.length})`;
     return alarm(
       finding,
       `Only ${holdersOf(endangered, cluster)} ${have(endangered, cluster)} the last ${writes}. ` +
@@ -217,7 +218,7 @@ function newLeader({ feed, cluster, source }: FactsOfCluster): PageHeadline | nu
   if (lost > 0) return newsOfLoss(feed, { ...began, cluster: began.cluster }, lost, source);
   if (troubleOf(cluster) !== null || isLeaderCut(cluster)) return null;
   const isAgain = before.lastLeader === cluster.leader;
-  const loss = lossOf(cluster);
+  const loss = lossOf(cluster, source);
   const old = cluster.nodes.find(({ id }) => id === before.lastLeader);
   const what = old === undefined || isThere(old) ? 'follows it now' : `is ${old.condition}. When it is available again, it follows`;
   return calm(
@@ -228,8 +229,10 @@ function newLeader({ feed, cluster, source }: FactsOfCluster): PageHeadline | nu
   );
 }
 
-function lossOf({ isForced, lost }: ShownCluster): string {
-  return isForced && lost === null ? 'acknowledged writes may have been lost' : 'no acknowledged write was lost';
+/** The dashboard can look only for the writes that it has sent itself. */
+function lossOf({ isForced, lost }: ShownCluster, source: Source): string {
+  if (isForced && lost === null) return 'acknowledged writes may have been lost';
+  return isForced && source !== 'simulated' ? 'has the dashboard’s acknowledged writes' : 'no acknowledged write was lost';
 }
 
 function someAway(cluster: ShownCluster): PageHeadline | null {

@@ -23,8 +23,12 @@ const ANSWERS: Readonly<Record<string, string>> = {
     'If all nodes that have it fail, and another node is promoted. Look for a ✓ with few filled squares below it.',
   'Why can a newer write be complete before an older one?':
     'Each message has its own delay, so some overtake others. The lesson “Why followers have gaps” shows it.',
-  'What does “survives 2 failures” mean?':
-    'Any two nodes may fail at the same time, also the leader. One of the others can then be promoted, and has every acknowledged write.',
+  'What does “copies of a write” mean?':
+    'The number of nodes that have a write when it is acknowledged: the leader and the quorum. The write exists as long as one of them keeps its data.',
+  'What does “followers that may be down” mean?': 'Writes go on while this number of followers is down. With one more, every write fails.',
+  'What does “safe failover after 2 failures” mean?':
+    'Any two nodes may fail at the same time, also the leader. One of the others can then be promoted, and has every acknowledged write. ' +
+    'New writes succeed only if enough followers are left for the quorum.',
 };
 
 export function help(state: State, { tell }: Controls): VNode | null {

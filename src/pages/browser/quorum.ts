@@ -1,4 +1,4 @@
-/** The write quorums below each other: what each one costs, and how many failures it survives. A click sets it. */
+/** The write quorums below each other: what each one costs, and what it means when nodes fail. A click sets it. */
 import type { VNode } from 'preact';
 import { majorityOf } from '../../lib/majority.ts';
 import { count } from '../../lib/text.ts';
@@ -7,17 +7,31 @@ import { button, el, ms } from './element.ts';
 import type { Controls, ShownWithCluster } from './shown.ts';
 import { isAsked } from './state.ts';
 
-/** More quorums stand side by side, without their failures. */
+/** More quorums stand side by side, and only the chosen one has its facts. */
 const MOST_ROWS = 8;
+
+/** The columns beside the latency. */
+const FACTS = [
+  ['copies', 'copies of a write'],
+  ['mayBeDown', 'followers that may be down'],
+  ['safeFailoverAfter', 'safe failover after … failures'],
+] as const satisfies readonly (readonly [keyof Cost, string])[];
 
 export function quorums(shown: ShownWithCluster, controls: Controls): VNode {
   const { costs } = shown;
+  const chosen = costs[shown.cluster.quorum];
   return el(
     'section',
     { class: `quorums${costs.length > MOST_ROWS ? ' many' : ''}`, 'aria-label': 'Write quorum' },
     el('h2', { title: 'This number is the write quorum. The leader does not count.' }, 'wait for how many followers?'),
-    el('p', { class: 'heads', 'aria-hidden': 'true' }, el('span', {}, 'costs'), el('span', {}, 'survives')),
+    el(
+      'p',
+      { class: 'heads', 'aria-hidden': 'true' },
+      el('span', {}, 'latency'),
+      ...FACTS.map(([, heading]) => el('span', { class: 'fact' }, heading)),
+    ),
     el('div', { class: 'list' }, ...costs.map((cost) => quorum(shown, cost, controls))),
+    chosen === undefined || isAsked(shown.state) ? null : el('p', { class: 'chosen' }, `Quorum ${chosen.quorum}: ${factsOf(chosen)}.`),
     isAsked(shown.state) ? null : el('p', { class: 'key' }, el('i', { class: 'expected' }), 'expected from the delays'),
     el('p', { class: 'risk' }, riskOf(shown)),
     el('p', { class: 'why' }, whyNoMore(shown)),
@@ -26,10 +40,9 @@ export function quorums(shown: ShownWithCluster, controls: Controls): VNode {
 
 function quorum({ cluster, costs, state, source }: ShownWithCluster, cost: Cost, { act }: Controls): VNode {
   if (isAsked(state)) return hidden(cost, cluster.quorum, { act });
-  const { isPossible, measuredMs, predictedMs, survives } = cost;
+  const { isPossible, measuredMs, predictedMs } = cost;
   const most = Math.max(1, ...costs.flatMap((each) => [each.measuredMs ?? 0, each.predictedMs ?? 0]));
   const shownMs = measuredMs ?? predictedMs;
-  const failures = count(survives, 'failure');
   // Without what is measured: a screen reader says the name of the button in focus again whenever it changes.
   const price = !isPossible || predictedMs === null ? 'every write fails' : `about ${ms(predictedMs)} ms`;
   const expected = predictedMs === null ? 'too few followers' : `${ms(predictedMs)} ms expected from the delays`;
@@ -40,7 +53,7 @@ function quorum({ cluster, costs, state, source }: ShownWithCluster, cost: Cost,
       style: { '--part': isPossible ? ((shownMs ?? 0) / most).toFixed(3) : 0 },
       title: `${measuredMs === null ? '' : 'measured; '}${expected}`,
       'aria-pressed': cost.quorum === cluster.quorum,
-      'aria-label': `Quorum ${cost.quorum}: ${price}, survives ${failures}`,
+      'aria-label': `Quorum ${cost.quorum}: ${price}, ${factsOf(cost)}`,
       'data-quorum': `${cost.quorum}`,
       onClick: () => act({ kind: 'quorum', quorum: cost.quorum }),
     },
@@ -48,8 +61,14 @@ function quorum({ cluster, costs, state, source }: ShownWithCluster, cost: Cost,
     el('i', { class: 'cost' }),
     isPossible ? el('i', { class: 'expected', style: { '--part': ((predictedMs ?? 0) / most).toFixed(3) } }) : null,
     el('span', { class: 'price' }, ...(!isPossible || shownMs === null ? ['fails'] : [ms(shownMs), el('span', { class: 'unit' }, ' ms')])),
-    el('span', { class: 'failures' }, failures),
+    ...FACTS.map(([fact]) => el('span', { class: 'fact' }, cost[fact])),
   );
+}
+
+function factsOf({ copies, mayBeDown, safeFailoverAfter }: Cost): string {
+  const down = mayBeDown === 0 ? 'no follower' : count(mayBeDown, 'follower');
+  const failover = safeFailoverAfter === 0 ? 'no safe failover' : `safe failover after ${count(safeFailoverAfter, 'failure')}`;
+  return `${count(copies, 'copy', 'copies')} of a write, ${down} may be down, ${failover}`;
 }
 
 /** The costs and benefits may be what a lesson asks for. */
@@ -61,17 +80,17 @@ function hidden({ quorum: each, measuredMs }: Cost, present: number, { act }: Pi
     el('b', {}, each),
     el('i', { class: 'cost' }),
     el('span', { class: 'price' }, price),
-    el('span', { class: 'failures' }, '?'),
+    ...FACTS.map(() => el('span', { class: 'fact' }, '?')),
   );
 }
 
-/** Returns why a higher quorum survives no more failures than a lower one; nothing if each does. */
+/** Returns why the last column stops growing; nothing if it does not. */
 function whyNoMore({ cluster, costs, state }: ShownWithCluster): string {
-  const most = Math.max(...costs.map(({ survives }) => survives));
+  const most = Math.max(...costs.map(({ safeFailoverAfter }) => safeFailoverAfter));
   const { length } = cluster.nodes;
   // A lesson needs the room.
-  if (state.progress !== null || costs.filter(({ survives }) => survives === most).length < 2) return '';
-  return `More than ${count(most, 'failure')} cannot be survived: a new leader needs ${majorityOf(length)} of the ${length} nodes.`;
+  if (state.progress !== null || costs.filter(({ safeFailoverAfter }) => safeFailoverAfter === most).length < 2) return '';
+  return `No failover after ${count(most + 1, 'failure')}: a new leader needs ${majorityOf(length)} of the ${length} nodes.`;
 }
 
 /** Counts what can be seen in the matrix: empty squares below a ✓. */

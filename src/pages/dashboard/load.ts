@@ -23,7 +23,7 @@ const REMEMBERED = 2_000;
 export class Load {
   /** Writes per second; 0 for none. */
   rate: number;
-  /** Number of acknowledged writes that were lost with the last leader; null if none is known to be. */
+  /** Number of acknowledged writes that were lost with the last leader; null if that is unknown. */
   lost: number | null = null;
   readonly #leaderUrl: () => string | null;
   readonly #onRefused: (write: RefusedWrite) => void;
@@ -57,6 +57,8 @@ export class Load {
     let dueMs = performance.now();
     while (!signal.aborted) {
       const now = performance.now();
+      // That nothing was lost is known only of the leader that was asked.
+      if (this.lost === 0 && this.#leaderUrl() !== this.#url) this.lost = null;
       dueMs = Math.max(dueMs, this.rate === 0 ? now : now - LATE_MS);
       for (; this.rate > 0 && dueMs <= now; dueMs += 1_000 / this.rate) void this.write();
       await pause(this.rate === 0 ? STEP_MS : Math.min(STEP_MS, dueMs - now), signal);
@@ -102,13 +104,17 @@ export class Load {
     if (acknowledged.length === 0) return;
     const connection = new LoadConnection(url, GIVE_UP_MS);
     const newest = new Map<string, string | null>();
-    for (const key of new Set(acknowledged.map((write) => write.key))) {
+    const keys = new Set(acknowledged.map((write) => write.key));
+    for (const key of keys) {
       const { error, version } = await connection.get(key);
       if (error === null) newest.set(key, version);
     }
     const lost = lostAmong(acknowledged, newest);
     await connection.close();
-    if (lost.length === 0) return;
+    if (lost.length === 0) {
+      if (newest.size === keys.size) this.lost = 0;
+      return;
+    }
     this.lost = lost.length;
     this.#onLost(lost);
   }

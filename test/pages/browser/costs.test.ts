@@ -19,7 +19,9 @@ test('the same writes tell what each quorum costs, beside what the model predict
   expect(costs.map(({ predictedMs }) => predictedMs)).toEqual(
     costs.map(({ quorum }) => expectedKth([delay, delay, delay, delay, delay], quorum)),
   );
-  expect(costs.map(({ survives }) => survives)).toEqual([0, 1, 2, 2, 2, 2]);
+  expect(costs.map(({ copies }) => copies)).toEqual([1, 2, 3, 4, 5, 6]);
+  expect(costs.map(({ mayBeDown }) => mayBeDown)).toEqual([5, 4, 3, 2, 1, 0]);
+  expect(costs.map(({ safeFailoverAfter }) => safeFailoverAfter)).toEqual([0, 1, 2, 2, 2, 2]);
 });
 
 test('a quorum that cannot be met has no cost, though a late ack may seem to tell one', () => {

@@ -162,8 +162,10 @@ describe('the page', () => {
   test('reads from top to bottom on a phone, has room for a finger on each control, and shows where the focus is', async () => {
     const page = await openOnPhone();
     expect(await page.evaluate('[innerWidth, visualViewport.scale]')).toEqual([390, 1]);
-    // The benefit of a quorum stands beside its cost.
-    expect(await page.locator('[data-quorum="3"]').innerText()).toMatch(/\d+ ms\s+2 failures$/);
+    // The three columns have no room, so a sentence has the facts of the chosen quorum.
+    expect(await page.locator('.quorums').innerText()).toContain(
+      'Quorum 3: 4 copies of a write, 2 followers may be down, safe failover after 2 failures.',
+    );
     const parts = await boxesOf(page, 'header, .nodes, .legend, .clients, .quorums, .minute, footer');
     expect(parts).toHaveLength(7);
     for (const [index, { y }] of parts.slice(1).entries())

@@ -35,7 +35,7 @@ test('with a quorum of 1, writes that two nodes have acknowledged are lost', asy
   await guess('only n1 and n2');
   await next();
   await guess('only the two failed nodes');
-  await page.getByText(/^Only n1 and n2 have the last about \d+ acknowledged writes/).waitFor();
+  await page.getByText(/^Only n1 and n2 have the last acknowledged writes \(about \d+\)/).waitFor();
   await next();
   await guess('an older value');
   await findNews(page, /^At least \d+ writes are lost, though the client was told “stored”.*Same failures/s);

@@ -137,6 +137,9 @@ test('docs/index.html shows three runs, and leads to the playground if something
     await page.locator('iframe').nth(index).scrollIntoViewIfNeeded();
     await page.frameLocator('iframe').nth(index).getByRole('heading', { name: heading }).waitFor();
   }
+  const links = await page.locator('a[href*=".md"]').evaluateAll((found) => found.map((link) => link.getAttribute('href')?.split('#')[0]));
+  expect(links).toEqual(['command-line.md', 'first-cluster.md']);
+  for (const link of links) expect(existsSync(join(packageRoot, 'docs', `${link}`))).toBe(true);
   const picture = await page.locator('meta[property="og:image"]').getAttribute('content');
   expect(existsSync(join(packageRoot, 'docs', `${picture}`))).toBe(true);
   await page.goto('about:blank');
@@ -182,7 +185,11 @@ test('a lesson works with the keyboard alone: predict, watch acknowledged writes
   const expectQuestion = async () => {
     await status.getByText('Time is paused until you answer.').waitFor();
     await button(page, 'Continue').waitFor();
-    expect(await page.locator('header p, .quorums .failures, [data-quorum="2"] .price').allInnerTexts()).toEqual(['', '?', ...'??????']);
+    expect(await page.locator('header p, .quorum .fact, [data-quorum="2"] .price').allInnerTexts()).toEqual([
+      '',
+      '?',
+      ...'?'.repeat(6 * 3),
+    ]);
   };
   await expectQuestion();
   await panel.getByRole('button', { name: 'all six' }).press('Enter');
