@@ -172,7 +172,9 @@ async function build() {
   // An installed package has a build, and no sources.
   if (!existsSync(join(root, 'src', 'cli'))) return;
   if (!existsSync(join(root, 'node_modules', 'rolldown'))) {
-    throw new Error('expected the packages for development, which the build needs: run `npm ci --include=dev`');
+    process.stderr.write('kvctl cannot be built, because the packages for development are missing: run `npm ci --include=dev`\n');
+    process.exitCode = 1;
+    return;
   }
   const directory = join(dist, `build-${randomUUID().slice(0, 8)}`);
   mkdirSync(directory, { recursive: true });

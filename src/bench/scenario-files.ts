@@ -4,6 +4,7 @@ import { join, sep } from 'node:path';
 import { packageRoot } from '#entry';
 import { readFileWithin, textOf } from '../io/incoming.ts';
 import { KvctlError } from '../lib/errors.ts';
+import { list } from '../lib/text.ts';
 import { type LoadedScenario, loadScenario } from './plan/scenario/loader.ts';
 
 const DIRECTORY = 'scenarios';
@@ -37,16 +38,28 @@ export async function readScenario(nameOrPath: string, overrides: readonly strin
   const isFile = !names.includes(nameOrPath) && statSync(nameOrPath, { throwIfNoEntry: false })?.isFile() === true;
   const isPath = nameOrPath.includes(sep) || nameOrPath.includes('/') || ENDING_OF_A_PATH.test(nameOrPath) || isFile;
   if (!isPath && !names.includes(nameOrPath)) {
+    const meant = similarNames(nameOrPath, names);
+    const guess = meant.length === 0 ? '' : `. Did you mean ${list(meant, 'or')}?`;
     throw new KvctlError(
       'usage',
       `expected a scenario among ${names.join(', ')}, ` +
-        `or the path of a file, got ${JSON.stringify(nameOrPath)}; \`kvctl scenarios\` says what they show`,
+        `or the path of a file, got ${JSON.stringify(nameOrPath)}; \`kvctl scenarios\` says what they show${guess}`,
     );
   }
   const file = isPath ? nameOrPath : join(packageRoot, DIRECTORY, `${nameOrPath}.yaml`);
   const loaded = loadScenario(await readText(file, signal), overrides);
   if (!loaded.ok) throw new KvctlError('invalid_scenario', inFile(file, loaded.message), { file });
   return { file, ...loaded.value };
+}
+
+/** Returns the names that are the same except for case and punctuation, or else those that begin in this way or differ in one letter. */
+function similarNames(typed: string, names: readonly string[]): string[] {
+  const lettersOf = (text: string) => text.toLowerCase().replace(/[^a-z0-9]/g, '');
+  const word = lettersOf(typed);
+  const same = names.filter((name) => lettersOf(name) === word);
+  if (same.length > 0 || word.length < 3) return same;
+  const lacksOne = (short: string, long: string) => [...long].some((_, at) => long.slice(0, at) + long.slice(at + 1) === short);
+  return names.filter((name) => lettersOf(name).startsWith(word) || lacksOne(word, lettersOf(name)) || lacksOne(lettersOf(name), word));
 }
 
 /** Puts the name of the file before each line, as compilers do, except before mistakes of `--set`. */

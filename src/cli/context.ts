@@ -12,5 +12,7 @@ export interface Context {
   readonly signal: AbortSignal;
   /** Sets the message that is printed if Ctrl-C ends the verb at once. It says what may be left undone, and how to find out. */
   readonly setInterruptMessage: (text: string) => void;
+  /** Says what a verb with `cleansUp` does after Ctrl-C, if that is not to restore the previous state. */
+  readonly setCleanUpMessage: (text: string) => void;
   readonly stdin: NodeJS.ReadStream;
 }

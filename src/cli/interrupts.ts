@@ -21,6 +21,8 @@ export class Interrupts {
   #isGraceful = false;
   /** Printed before an interrupt ends a verb at once; null for no message. */
   interruptMessage: string | null = null;
+  /** Printed at the first interrupt of a verb that ends by itself. */
+  cleanUpMessage = 'restoring the previous state (press Ctrl-C again to skip this)';
   readonly #controller = new AbortController();
   readonly #announce: (text: string) => void;
   #firstAtMs: number | null = null;
@@ -81,7 +83,7 @@ export class Interrupts {
     }
     if (this.#firstAtMs !== null) return;
     this.#firstAtMs = nowMs;
-    this.#announce('interrupted: restoring the previous state (press Ctrl-C again to skip this)');
+    this.#announce(`interrupted: ${this.cleanUpMessage}`);
     this.#controller.abort();
   }
 }

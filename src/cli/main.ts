@@ -97,6 +97,9 @@ async function createContext(program: Command, verb: Verb, interrupts: Interrupt
     setInterruptMessage: (text) => {
       interrupts.interruptMessage = text;
     },
+    setCleanUpMessage: (text) => {
+      interrupts.cleanUpMessage = text;
+    },
     // Few verbs read it, and Node makes it when it is first asked for.
     get stdin() {
       return process.stdin;

@@ -35,6 +35,7 @@ export function describe(command: Command): void {
 
 export async function run(context: Context, { out: file, port = 0, open = true, lesson }: PlaygroundOptions): Promise<void> {
   const { out, signal } = context;
+  context.setCleanUpMessage('ending the playground');
   if (file !== undefined) mustTakePage('--out', file, PLAYGROUND_FILE);
   const page = readFileSync(PLAYGROUND_FILE, 'utf8');
   const html = lesson === undefined ? page : withLesson(page, await readLesson(lesson, signal));

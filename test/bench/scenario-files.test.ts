@@ -45,6 +45,15 @@ describe('an invalid scenario is refused', () => {
   });
 
   test.each([
+    ['lab2', 'lab-2'],
+    ['Split_Brain', 'split-brain'],
+    ['quik', 'quick'],
+    ['slow', 'slow-disk or slow-follower'],
+  ])('the name %s, with the suggestion %s', async (typed, meant) => {
+    expect((await refusal(typed)).message.split('. ').at(-1)).toBe(`Did you mean ${meant}?`);
+  });
+
+  test.each([
     ['that is not there', 'absent.yaml', 'no such file or directory'],
     ['that is a directory', 'directory.yaml', 'illegal operation on a directory'],
     ['below a file', 'mine.yaml/x.yaml', 'not a directory'],

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { packageRoot } from '#entry';
 import type { Spread } from '../../src/bench/measure/spread.ts';
+import { scenarioNames } from '../../src/bench/scenario-files.ts';
 import { clusterPaths } from '../../src/cluster/home.ts';
 import { thisProcess } from '../../src/io/process.ts';
 import { makeBenchRun } from '../bench/report/run-fixture.ts';
@@ -71,10 +72,13 @@ test('files.txt', { timeout: 120_000 }, async () => {
   ]);
 });
 
-test('scenarios lists those that come with kvctl, each with the first sentence of its description', async () => {
+test('scenarios lists those that come with kvctl, each in one line, with the one for beginners first', async () => {
   using home = new Home();
   const { stdout, stderr } = await runHere(home, ['scenarios']);
-  expect(stdout).toMatch(/^quick, about \d+ s\n {2}A short demonstration: three quorums, .* at the end\.$/m);
+  expect(stdout).toMatch(/^Begin with:\n {2}quick +\d+ s +A short demonstration: three quorums, .* …\n/);
+  const lines = stdout.split('\n').filter((line) => line.startsWith(' '));
+  expect(lines.map((line) => line.trim().split(' ')[0]).sort()).toEqual(scenarioNames());
+  expect((await runHere(home, ['scenarios', '--wide'])).stdout).toMatch(/^ {2}quick .* at the end\.$/m);
   expect(stderr).toMatch(
     /^\n`kvctl run NAME` runs one, and with --dry-run only shows its plan; for one of your own copy a file of \/.*scenarios\n$/,
   );

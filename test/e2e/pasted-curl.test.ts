@@ -41,7 +41,9 @@ async function linesOfRefusal({ url, token }: Target, method: 'GET' | 'POST'): P
 /** Returns the lines of the help and the manual with this source of the token. Tests cannot use the default port. */
 async function documentedLines({ home, url }: Target, source: string): Promise<string[]> {
   const { stdout: help } = await runHere(home, ['quorum', '--help']);
-  const lines = `${help}\n${MANUAL}`.split('\n').filter((line) => line.includes('| curl') && line.includes(source));
+  const lines = [...`${help}\n${MANUAL}`.matchAll(/^ *echo .*(?:\n {4}.*)*/gm)]
+    .map(([line]) => line)
+    .filter((line) => line.includes(source));
   expect(lines).toHaveLength(2);
   return lines.map((line) => line.replace('http://127.0.0.1:8000', url));
 }

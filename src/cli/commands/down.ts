@@ -1,4 +1,5 @@
 /** `kvctl down`: stops a cluster, or all of this machine. It is not an error if nothing runs. */
+import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import { type DownOutcome, down } from '../../cluster/cluster.ts';
 import { clusterPaths } from '../../cluster/home.ts';
@@ -23,6 +24,7 @@ export function describe(command: Command): void {
 
 /** Ctrl-C only ends the waiting for another command on the same cluster. Stopping itself is finished, which takes at most 15 s. */
 export async function run(context: Context, options: DownOptions): Promise<void> {
+  context.setCleanUpMessage('a stop that has begun is finished first (press Ctrl-C again to skip this)');
   if (options.all) return stopAll(context, options);
   const name = context.clusterName;
   const outcome = await stop(context, name, options);
@@ -62,6 +64,8 @@ function isInUse(name: string): boolean {
 async function stop({ out, signal }: Context, name: string, { purge = false }: DownOptions): Promise<DownOutcome> {
   // Refuses a copy of another cluster before anything is said to be stopped. Deleting a copy is possible.
   if (!purge) readState(clusterPaths(name));
+  // Without a state file there are no nodes to stop, but perhaps files to remove.
+  if (!existsSync(clusterPaths(name).stateFile)) return down(name, { purge, signal });
   return out.step(`stopping cluster "${name}"`, (progress) => down(name, { purge, signal, onStep: progress.detail }));
 }
 

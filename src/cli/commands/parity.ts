@@ -55,6 +55,7 @@ ${examples('kvctl parity', 'kvctl parity --wait 20s', 'kvctl parity my-lab')}`,
 export async function run(context: Context, options: ParityOptions, directory?: string): Promise<number> {
   const program = programOf(context, options, directory);
   if (program !== null) return parityOfProgram(context, options, program);
+  context.setCleanUpMessage('ending the comparison');
   const target = await chosenNodeOf(context);
   const isFull = options.full ?? false;
   const rows =

@@ -20,6 +20,11 @@ interface QuorumOptions {
 
 const FIRST_NODE = `http://127.0.0.1:${DEFAULT_BASE_PORT}`;
 
+/** Returns the command in three lines, which fit 80 columns. */
+function curlIn(cluster: string | null): string {
+  return quorumCurl(FIRST_NODE, cluster, 'POST').replace(' | ', ' |\n    ').replace(" -H '", " \\\n    -H '");
+}
+
 export function describe(command: Command): void {
   command
     .argument('[k]', 'number of followers, not counting the leader, that must store a write', integer(0))
@@ -31,9 +36,9 @@ export function describe(command: Command): void {
 After --force with a lower quorum, a promotion may lose writes.
 
 The same as \`kvctl quorum 2\` with curl, in a cluster of \`kvctl up\`:
-  ${quorumCurl(FIRST_NODE, DEFAULT_NAME, 'POST')}
+  ${curlIn(DEFAULT_NAME)}
 In a cluster of \`docker compose up\`:
-  ${quorumCurl(FIRST_NODE, null, 'POST')}
+  ${curlIn(null)}
 After \`kvctl up --set DIALECT=lab-2\`, this request needs no token, as in that lab assignment.`,
     );
 }

@@ -8,8 +8,13 @@ import { oneLine } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { examples } from '../options.ts';
 
+const GROUPS = ['Begin with', 'Quorum sweeps of five lab assignments', 'Faults and anomalies'] as const;
+const ESTIMATE_WIDTH = '1 min 15 s'.length;
+/** Number of characters of a summary that even a narrow terminal shows. */
+const LEAST_WIDTH = 20;
+
 export function describe(command: Command): void {
-  command.addHelpText('after', examples('kvctl scenarios', 'kvctl run lab-2', 'kvctl run lab-2 --dry-run'));
+  command.addHelpText('after', examples('kvctl scenarios', 'kvctl scenarios --wide', 'kvctl run lab-2', 'kvctl run lab-2 --dry-run'));
 }
 
 export async function run({ out }: Context): Promise<void> {
@@ -27,15 +32,26 @@ export async function run({ out }: Context): Promise<void> {
     };
   });
   // The first sentence says what the scenario is, and `run --dry-run` shows the others.
-  const table = () =>
-    rows
-      .map(
-        ({ name, why, expected_ms: ms }) =>
-          `${out.paint('bold', name)}${ms === null ? '' : `, about ${formatEstimate(ms)}`}\n  ${why.replace(/(?<=[.?]) .*/, '')}`,
-      )
-      .join('\n');
+  const lineOf = ({ name, why, expected_ms: ms }: (typeof rows)[number]) => {
+    const start = `${name.padEnd(nameWidth)}  ${(ms === null ? '' : formatEstimate(ms)).padEnd(ESTIMATE_WIDTH)}  `;
+    const summary = shortened(why.replace(/(?<=[.?]) .*/, ''), out.isWide ? Number.POSITIVE_INFINITY : out.width - start.length - 2);
+    return `  ${start}${summary}`;
+  };
+  const nameWidth = Math.max(...rows.map(({ name }) => name.length));
+  const groups = Map.groupBy(rows, ({ name }) => groupOf(name));
+  const table = () => GROUPS.flatMap((group) => [out.paint('bold', `${group}:`), ...(groups.get(group) ?? []).map(lineOf)]).join('\n');
   out.result({ table, json: { schema: SCENARIO_SCHEMA, scenarios: rows }, rows });
   out.note(
     `\n\`kvctl run NAME\` runs one, and with --dry-run only shows its plan; for one of your own copy a file of ${dirname(SCENARIO_SCHEMA)}`,
   );
+}
+
+function groupOf(name: string): (typeof GROUPS)[number] {
+  if (name === 'quick') return 'Begin with';
+  return name.startsWith('lab-') ? 'Quorum sweeps of five lab assignments' : 'Faults and anomalies';
+}
+
+/** Cuts the text at the end of a word. */
+function shortened(text: string, width: number): string {
+  return text.length <= width ? text : `${text.slice(0, Math.max(width, LEAST_WIDTH) - 1).replace(/[\s,:]+\S*$/, '')} …`;
 }

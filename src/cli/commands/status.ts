@@ -49,7 +49,8 @@ export function describe(command: Command): void {
       `
 state    running; catching up: it receives missed writes; cut off: from the leader; paused; stopped; \
 unreachable: it runs but does not respond; \
-failed: it runs but accepts nothing until it is restarted; taking over: a new leader that takes no writes yet; \
+failed: it runs but accepts nothing until it is restarted; taking over: a candidate that takes no writes yet; \
+no data: it is new or was purged, and no leader fills it yet; \
 replaced: an old leader that was cut off and does not know the new one
 version  of the newest write that the node knows of. 2.17 is write 17 of epoch 2; \
 each new leader, and each restart of a leader, starts an epoch
@@ -89,13 +90,14 @@ async function look(context: Context, isWide: boolean): Promise<CommandResult> {
 
 function renderStatus({ out }: Context, status: ClusterStatus, trouble: SaidTrouble | null, isWide: boolean): string {
   const { name, leader, epoch, write_quorum: quorum, nodes } = status;
-  const led = leader === null ? 'no leader' : `leader ${leader}, write quorum ${quorum}${isWide ? `, epoch ${epoch}` : ''}`;
+  const isLed = nodes.some(({ node, state, phase }) => node === leader && state !== 'failed' && phase === 'open');
+  const led = !isLed ? 'no leader' : `leader ${leader}, write quorum ${quorum}${isWide ? `, epoch ${epoch}` : ''}`;
   const table = isWide
     ? out.table(
         ['node', 'role', 'state', 'phase/link', '>epoch', '>head', '>watermark', '>lag', '>age', '>pid', 'url'],
         nodes.map((row) => [
           row.node,
-          row.role,
+          roleText(row),
           row.is_replaced ? out.paint('yellow', stateText(row)) : out.paint(STYLES[row.state], row.state),
           row.role === 'leader' ? row.phase : row.link,
           row.epoch,
@@ -112,7 +114,7 @@ function renderStatus({ out }: Context, status: ClusterStatus, trouble: SaidTrou
         nodes.map((row) => {
           const condition = stateText(row);
           const style = condition === row.state ? STYLES[row.state] : 'yellow';
-          return [row.node, row.role, out.paint(style, condition), row.head, row.lag_records, row.url];
+          return [row.node, roleText(row), out.paint(style, condition), row.head, row.lag_records, row.url];
         }),
       );
   return [
@@ -120,7 +122,7 @@ function renderStatus({ out }: Context, status: ClusterStatus, trouble: SaidTrou
     table,
     ...(trouble === null ? [] : [out.paint('red', trouble.finding), trouble.advice]),
     ...missedLeader(status),
-    ...remarks(status).filter((remark) => !isSaid(remark, trouble)),
+    ...remarks(status, trouble !== null).filter((remark) => !isSaid(remark, trouble)),
   ].join('\n');
 }
 
@@ -137,21 +139,38 @@ function isSaid(remark: string, trouble: SaidTrouble | null): boolean {
   return command !== undefined && trouble?.advice.replaceAll(/ -n \S+/g, '').includes(command) === true;
 }
 
+/** A node that tries to lead reports the role of a leader, although it takes no writes yet. */
+function roleText({ role, phase }: NodeRow): string | null {
+  return role === 'leader' && phase !== 'open' ? 'candidate' : role;
+}
+
 /** Returns the state of the process, or for a running node what keeps it from working normally. */
 function stateText(row: NodeRow): string {
   const { state, role, phase, is_replaced: isReplaced } = row;
   if (state !== 'running') return state;
   if (isReplaced || phase === 'deposed') return 'replaced';
+  if (row.is_blank && row.link === null) return 'no data';
   if (role === 'leader') return phase === 'open' ? state : 'taking over';
   return conditionOfRow(row);
 }
 
-function remarks({ target, host, nodes }: ClusterStatus): string[] {
+/** Returns one line for each reason why nodes wait. `hasAdvice` is true if the way out is printed already. */
+function reasons({ target, nodes }: ClusterStatus, hasAdvice: boolean): string[] {
+  const reasonOf = ({ waiting_for: reason }: NodeRow): string => {
+    // A node cannot tell whether another one needs --force, and the advice for the whole cluster can.
+    const finding = hasAdvice ? `${reason}`.replace(/; [^;]*`kvctl promote [^;]*$/, '') : `${reason}`;
+    // No node can be added to a cluster of this machine.
+    return target === 'remote' ? finding : finding.replace(/\. A node that was added .*/, '');
+  };
+  const waiting = nodes.filter(({ waiting_for }) => waiting_for !== null);
+  return waiting.map((row) => `${row.node} ${WAITING[row.state] ?? 'waits'}: ${reasonOf(row)}`);
+}
+
+function remarks(status: ClusterStatus, hasAdvice: boolean): string[] {
+  const { target, host, nodes } = status;
   const those = (condition: string) =>
     nodes.filter((row) => stateText(row) === condition && (row.waiting_for === null || condition === 'failed')).map(({ node }) => node);
-  const waiting = nodes.flatMap(({ node, state, waiting_for }) =>
-    waiting_for === null ? [] : [`${node} ${WAITING[state] ?? 'waits'}: ${waiting_for}`],
-  );
+  const waiting = reasons(status, hasAdvice);
   const cuts = new Set(nodes.flatMap(({ node, cut_from }) => cut_from?.map((other) => [node, other].sort().join('-')) ?? []));
   if (cuts.size > 0) waiting.push(`cut: ${[...cuts].join(', ')}; \`kvctl heal\` mends them`);
   if (target === 'remote') {

@@ -63,7 +63,7 @@ export function describe(command: Command): void {
     .addHelpText(
       'after',
       examples('kvctl dashboard --open', 'kvctl dashboard --open --lesson quorum-1', 'kvctl dashboard -n lab --rate 50') +
-        '\n\nWithout a running cluster, it starts a temporary one. Ctrl-C ends it.',
+        '\n\nWithout a running cluster, it starts a temporary one, which Ctrl-C removes. A cluster that was running stays as you left it.',
     );
 }
 
@@ -72,6 +72,11 @@ export async function run(context: Context, options: DashboardOptions): Promise<
   const { out, signal } = context;
   const lesson = options.lesson === undefined ? null : await prepare(options.lesson, signal);
   const { name, isOwn, find } = await chooseCluster(context, options, lesson);
+  context.setCleanUpMessage(
+    isOwn
+      ? `removing the temporary cluster "${name}" (press Ctrl-C again to skip this)`
+      : 'ending the dashboard; the cluster stays as it is now',
+  );
   // Also tells a tab that had a lesson before that it is over.
   const begun: Line = { kind: 'lesson', atMs: nowMs(), lesson: lesson?.lesson ?? null };
   // Also ends what runs here if a part of it fails.

@@ -28,7 +28,15 @@ export function watchedContext(signal = new AbortController().signal) {
   const [stdout, stderr] = [recorder(), recorder()];
   const streams = { stdout: stdout.stream, stderr: stderr.stream as never, env: {} };
   const out = new Watched({ format: 'json', color: 'never', isQuiet: false }, streams);
-  const context: Context = { clusterName: 'default', remote: null, out, signal, setInterruptMessage() {}, stdin: process.stdin };
+  const context: Context = {
+    clusterName: 'default',
+    remote: null,
+    out,
+    signal,
+    setCleanUpMessage() {},
+    setInterruptMessage() {},
+    stdin: process.stdin,
+  };
   return { context, said: () => stderr.told.text.replaceAll('npx kvctl', 'kvctl').trimEnd() };
 }
 

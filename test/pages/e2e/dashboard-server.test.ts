@@ -7,13 +7,14 @@ import { up } from '../../../src/cluster/cluster.ts';
 import { clusterPaths } from '../../../src/cluster/home.ts';
 import { parseSpec } from '../../../src/cluster/plan/spec.ts';
 import { listNames, loadState, writeState } from '../../../src/cluster/state.ts';
+import { clusterStatus } from '../../../src/cluster/status.ts';
 import type { ActionAnswer, Line, ShownCluster, ShownWrite } from '../../../src/cluster/watch/line.ts';
 import { findProcess } from '../../../src/io/process.ts';
 import { LineSplitter } from '../../../src/lib/line-splitter.ts';
 import { KvClient } from '../../../src/store/client/kv-client.ts';
 import { finished, Home } from '../../cli/kvctl.ts';
 import { freePorts, stateOf, until } from '../../cluster/sandbox.ts';
-import { sharedHome } from '../../e2e/home-per-test.ts';
+import { homeOfTest, sharedHome } from '../../e2e/home-per-test.ts';
 import { urlOf } from './url-of.ts';
 
 /** Longer than a busy machine needs to start a node and to tell of it. */
@@ -22,6 +23,8 @@ const PATIENCE_MS = 40_000;
 /** A process of `kvctl dashboard` whose stream is read. */
 class Dashboard {
   readonly lines: Line[] = [];
+  /** Is filled by `interrupt`. */
+  stderr = '';
   readonly #child: ChildProcess;
   readonly #origin: string;
   readonly #headers: Readonly<Record<string, string>>;
@@ -76,6 +79,9 @@ class Dashboard {
   /** Returns the exit code. */
   async interrupt(): Promise<number | null> {
     const ended = new Promise<number | null>((resolve) => this.#child.once('close', resolve));
+    this.#child.stderr?.on('data', (text: Buffer) => {
+      this.stderr += text;
+    });
     this.#child.kill('SIGINT');
     return ended;
   }
@@ -98,8 +104,28 @@ test('beside a cluster that is stopped it makes one, which others can use, write
   await until('another node leads', () => !['n1', null, undefined].includes(dashboard.cluster?.leader), PATIENCE_MS);
   expect(dashboard.cluster).toMatchObject({ failoverMs: 2000, hasSuccessor: false, isForced: false });
   expect(await dashboard.interrupt()).toBe(105);
+  expect(dashboard.stderr).toContain(`interrupted: removing the temporary cluster "${own}"`);
   expect([pids.map(findProcess), listNames(home.path)]).toEqual([Array(6).fill(null), ['default']]);
   expect(loadState('default', home.path)).toEqual(stopped);
+});
+
+test('after a forced promotion it reports that none of its writes is lost, and Ctrl-C leaves the cluster as it is and says so', async () => {
+  const home = homeOfTest();
+  await up(parseSpec({ followers: 4, quorum: 1, delay: '0', port: await freePorts(5) }), { home: home.path });
+  const dashboard = await Dashboard.start(home);
+  await dashboard.act({ do: 'write' });
+  await until('the write has reached everybody', () => isWhole(dashboard.write('1.1')), PATIENCE_MS);
+  expect(await home.kvctl(['kill', 'n1,n2'])).toMatchObject({ exitCode: 0 });
+  expect(await home.kvctl(['promote', 'n3', '--force'])).toMatchObject({ exitCode: 0 });
+  await until('n3 leads', () => dashboard.cluster?.leader === 'n3', PATIENCE_MS);
+  expect(dashboard.cluster).toMatchObject({ isForced: true, lost: null });
+  await dashboard.act({ do: 'write' });
+  await until('n3 was asked for the write', () => dashboard.cluster?.lost === 0, PATIENCE_MS);
+
+  expect(await dashboard.interrupt()).toBe(105);
+  expect(dashboard.stderr).toContain('interrupted: ending the dashboard; the cluster stays as it is now\n');
+  const { leader, nodes } = await clusterStatus(loadState('default', home.path));
+  expect([leader, nodes.filter(({ state }) => state === 'stopped').map(({ node }) => node)]).toEqual(['n3', ['n1', 'n2']]);
 });
 
 describe('on a cluster that runs', () => {
