@@ -1,18 +1,15 @@
 /**
  * Measures one row of a table: applies its settings, warms up, sends the load while the planned actions happen, and compares the replicas
- * twice: right after the last response, and again when the followers have caught up.
+ * (row-parity.ts).
  *
  * The leader is asked for its delays right before the load, because the row's model must be computed from the delays that were really in
  * force.
  */
 
-import { tryCompareReplicas, waitForParity } from '../cluster/parity.ts';
 import type { NodeAddress } from '../cluster/state.ts';
 import { describeAction, TRAITS } from '../cluster/watch/action.ts';
-import { parityTotals } from '../cluster/watch/comparison.ts';
 import { toWriteTrace, type WriteTrace } from '../cluster/watch/trace.ts';
 import { traitsOf } from '../databases/traits.ts';
-import { type Distribution, quantileOf } from '../lib/distribution.ts';
 import { formatMs, type Ms } from '../lib/units.ts';
 import type { NetworkAnswer, NodeStatus } from '../store/api/api.ts';
 import { latencyOf, measured, type Sample } from '../store/client/sample.ts';
@@ -23,15 +20,15 @@ import type { RowEvidence } from './measure/figures.ts';
 import { LostWrites } from './measure/lost.ts';
 import type { QuorumResult } from './measure/result.ts';
 import { summariseQuorum, withFloors } from './measure/summary.ts';
+import { parityFromTrace } from './measure/trace-parity.ts';
 import { type Part, partsOf } from './parts.ts';
 import { isOpenLoop } from './plan/load.ts';
 import { changesSettings, type MeasureStep, partName, type TimedAction } from './plan/plan.ts';
+import { type RowParity, readReplicas, readWhenInSync, rowParity } from './row-parity.ts';
 import type { StepContext } from './step-context.ts';
 import { loadWith, type TimedLoad, warmUp } from './timed-load.ts';
 import { type Connect, connectorOf, MovingTarget } from './workload/connect.ts';
 
-/** How long a follower may take to catch up in addition to its simulated delay. */
-const SETTLE_MS = 10_000;
 /** How often every node is asked whether it leads now where no change is planned, because that must not cost what is measured. */
 const WATCH_SELDOM_MS = 500;
 /** How long a node may take to lead when the one before is gone. */
@@ -75,9 +72,15 @@ async function measure(context: StepContext, step: MeasureStep, raw: RowData, wa
   const after = await lookAfter(context, step, measured);
   const heard = await readTrace(context, step, { ...measured, after }, raw);
   const lost = await lostIn(context, step, measured, raw.samples);
-  const { row, parts } = resultsOf(context, step, { ...measured, after, heard, lost }, raw);
+  // A node that was restarted may have lost writes that it had acknowledged.
+  const hasRestart = step.during.some(({ action }) => action.kind === 'restart');
+  const traced = hasRestart ? null : parityFromTrace(raw.samples, raw.trace);
+  const parity = rowParity(context, { load: measured.load, ...after.readings, traced });
+  context.noteWrites(measured.load.samples);
+  const { row, parts } = resultsOf(context, step, { ...measured, after, heard, lost, parity }, raw);
   raw.parts = parts.map((part) => ({ row: part.row.row, samples: part.samples, trace: part.trace }));
-  const shared = { cluster: target.found.facts, ...after.parity };
+  const { atLastAck, settled, lookedMs } = parity;
+  const shared = { cluster: target.found.facts, atLastAck, settled, lookedMs };
   context.recorder.row(
     step,
     { ...shared, ...timesOf(raw.samples), row, trace: raw.trace },
@@ -112,6 +115,7 @@ async function sendLoad(context: StepContext, step: MeasureStep, target: Target,
   const { cluster, injector } = context;
   const { found, connect, leaders } = target;
   raw.samples = await warmUp(context, step, found.quorum, connect);
+  context.noteWrites(raw.samples);
   if (cluster.mayChangeLeader) await injector.noticeLeader(TAKEOVER_MS);
   const before = await lookBefore(context);
   const load = await loadWith(context, step, found, connect);
@@ -146,15 +150,19 @@ interface Findings extends Measured {
   readonly after: After;
   readonly heard: Awaited<ReturnType<typeof readTrace>>;
   readonly lost: number | undefined;
+  readonly parity: RowParity;
 }
 
 /** Returns the result of the whole load and, if its settings changed meanwhile, of each part. */
 function resultsOf(context: StepContext, step: MeasureStep, findings: Findings, raw: RowData) {
-  const { found, leaders, isReplaced, load, after, heard, lost } = findings;
+  const { found, leaders, isReplaced, load, after, heard, lost, parity } = findings;
   const reasons = [...after.throttling, ...lateFaults(step.during, load.elapsedMs)];
   const common = {
     ...load,
     ...after.measured,
+    parityAtLastAck: parity.totals,
+    parityMethod: parity.method,
+    settleMs: parity.settleMs,
     isBeyondModel: raw.isBeyondModel,
     generatorBusy: load.busy,
     ...lockedBy(context, step),
@@ -223,38 +231,27 @@ type After = Awaited<ReturnType<typeof lookAfter>>;
 
 /** Compares the replicas at once, and again when they have settled. */
 async function lookAfter(context: StepContext, step: MeasureStep, { found, leaders, before, load }: Measured) {
-  const { cluster, injector, signal } = context;
-  const { client } = cluster;
+  const { cluster } = context;
   const takeover = `another node took over meanwhile: ${leaders.slice(1).join(', ')}`;
   const changesMeanwhile = async (): Promise<readonly string[]> => {
     if (step.during.length > 0) return [];
     return leaders.length > 1 ? [takeover] : changesSince(cluster, found, before.network).catch(() => []);
   };
   // All requests are sent at the same time, because the replicas must be compared without any wait.
-  const lookedMs = context.nowMs();
-  const [status, atLastAck, changes] = await Promise.all([
-    client.status(before.leader.url).catch(() => null),
-    tryCompareReplicas(client, cluster),
+  const [status, first, changes] = await Promise.all([
+    cluster.client.status(before.leader.url).catch(() => null),
+    readReplicas(context),
     changesMeanwhile(),
   ]);
   context.progress({ phase: 'settling', text: 'waiting until the replicas are in sync' });
-  const endedMs = context.nowMs();
   await load.actions;
-  const actedMs = context.nowMs() - endedMs;
-  const settling = await waitForParity(cluster, settleTimeoutMs(found.delays), signal, injector.unavailable);
+  const final = await readWhenInSync(context, found.delays);
   const machine = await lookAtMachine(cluster);
-  const totals = parityTotals(atLastAck);
   return {
     changes,
     throttling: throttlingBetween(before.machine, machine),
-    parity: { atLastAck, settled: settling.rows, lookedMs: { atLastAck: lookedMs, settled: context.nowMs() } },
+    readings: { first, final },
     measured: {
-      // Without an answer of the leader nothing is known of any follower.
-      parityAtLastAck: {
-        ...totals,
-        unreachable: cluster.followers.length - totals.match - totals.lag - totals.mismatch - (totals.unknown ?? 0),
-      },
-      settleMs: settling.settleMs === null ? null : settling.settleMs + actedMs,
       leaderBusy: status === null ? null : busyBetween(before.status.loop, status.loop),
       othersBusy: othersBetween(before.machine, machine),
     },
@@ -300,11 +297,6 @@ export function lateFaults(during: readonly TimedAction[], elapsedMs: Ms): strin
  */
 export async function traceSince({ client, leader }: ExperimentCluster, since: string): Promise<WriteTrace[]> {
   return (await client.trace(leader.url, since).catch(() => [])).map(toWriteTrace);
-}
-
-/** Returns how long to wait at most for the replicas to become equal. */
-export function settleTimeoutMs(delays: ReadonlyMap<string, Distribution>): Ms {
-  return SETTLE_MS + Math.max(0, ...[...delays.values()].map((distribution) => quantileOf(distribution, 0.9999)));
 }
 
 /** Returns how many acknowledged writes the cluster lacks; undefined if its leader could not be read. */

@@ -8,7 +8,7 @@ import { type MarkKind, TRAITS } from '../cluster/watch/action.ts';
 import type { ParityRow } from '../cluster/watch/parity-schema.ts';
 import type { WriteTrace } from '../cluster/watch/trace.ts';
 import type { Ms } from '../lib/units.ts';
-import { conclude, type Ending, isAboutLatency } from './measure/conclusion.ts';
+import { conclude, type Ending, INTERRUPTED, isAboutLatency } from './measure/conclusion.ts';
 import { counterfactual } from './measure/counterfactual.ts';
 import { type DurabilityTrial, durabilityOf } from './measure/durability.ts';
 import { parityFigures, type RowEvidence, rowFigures, staleFigures } from './measure/figures.ts';
@@ -28,9 +28,9 @@ import type {
   Workload,
 } from './measure/result.ts';
 import { judge, type Lookup, type Threshold } from './measure/threshold.ts';
-import { overlappingQuorums } from './measure/verdict.ts';
-import { isOpenLoop, type LoadOptions } from './plan/load.ts';
-import type { DurabilityStep, ExperimentPlan, MeasureStep, Step } from './plan/plan.ts';
+import { LOAD_WAS_INTERRUPTED, overlappingQuorums } from './measure/verdict.ts';
+import { durationOf, isOpenLoop, type LoadOptions, totalWrites } from './plan/load.ts';
+import { type DurabilityStep, type ExperimentPlan, type MeasureStep, rowsOf, type Step } from './plan/plan.ts';
 
 /** The cluster as it was when a row was measured. */
 export interface ClusterFacts extends BenchCluster {
@@ -83,6 +83,8 @@ export class Recorder {
   readonly #judged = new Set<string>();
   readonly #trials: DurabilityTrial[] = [];
   #chaos: ChaosResult | null = null;
+  /** Null if the testbed has no warm-up. */
+  #warmUpWrites: number | null = null;
   /** The cluster before the first step. */
   cluster: ClusterFacts;
 
@@ -113,6 +115,10 @@ export class Recorder {
       this.#judge(step.step, rowFigures(part), ({ text }) => isAboutLatency(text), part.row.row);
       this.#judge(part.row.row, rowFigures(part));
     }
+  }
+
+  warmedUp(writes: number): void {
+    this.#warmUpWrites = (this.#warmUpWrites ?? 0) + writes;
   }
 
   parity(step: string, atMs: Ms, rows: readonly ParityRow[]): void {
@@ -156,6 +162,7 @@ export class Recorder {
       ...(shows === undefined ? {} : { shows }),
       target: cluster.kind === 'own' ? cluster.spec.target : 'running',
       seed,
+      ...(this.#warmUpWrites === null ? {} : { initial_warmup_writes: this.#warmUpWrites }),
       sweeps: this.#sweeps.map((_, index) => this.#sweepResult(index)),
       stale_reads: [...this.#stale],
       durability: this.#durability(),
@@ -197,12 +204,23 @@ export class Recorder {
       seed: this.#plan.seed,
       workload: workloadOf(load),
       cluster: { ...facts, nodes: facts.nodes.map((node) => ({ ...node, ...placed(node.id) })) },
-      results: [...rows],
+      results: rows.map((row) => this.#withInterruption(row)),
       parity,
       overlaps: parameter === 'quorum' ? overlappingQuorums(rows) : [],
       counterfactual: [...counterfactuals],
       plot: null,
     };
+  }
+
+  /** The first writes to end are the fast ones, so the mean of a load that was cut short is too low. */
+  #withInterruption(row: QuorumResult): QuorumResult {
+    const step = rowsOf(this.#plan).find((each) => each.step === row.row);
+    const isInterrupted = this.#steps.some((each) => each.step === row.row && each.detail === INTERRUPTED);
+    if (step === undefined || !isInterrupted) return row;
+    const isComplete =
+      row.requests >= (totalWrites(step.load) ?? Number.POSITIVE_INFINITY) ||
+      row.ended_ms - row.began_ms >= (durationOf(step.load) ?? Number.POSITIVE_INFINITY);
+    return isComplete ? row : { ...row, verdict: 'inconclusive', reasons: [LOAD_WAS_INTERRUPTED, ...row.reasons] };
   }
 
   /** Judges the expectations of a subject. `name` is what the results call it. */

@@ -9,6 +9,7 @@ import type { WriteTrace } from '../cluster/watch/trace.ts';
 import { KvctlError } from '../lib/errors.ts';
 import type { Ms } from '../lib/units.ts';
 import type { Sample } from '../store/client/sample.ts';
+import { INTERRUPTED } from './measure/conclusion.ts';
 import type { DurabilityTrial } from './measure/durability.ts';
 import type { RunResult } from './measure/result.ts';
 import type { StaleRead } from './measure/stale.ts';
@@ -77,7 +78,8 @@ export type StepProgress =
 export type ExperimentEvent =
   /** The testbed is ready, and the first step begins. */
   | { readonly kind: 'ready' }
-  | { readonly kind: 'progress'; readonly step: string; readonly doing: StepProgress }
+  /** `step` is null before the first step. */
+  | { readonly kind: 'progress'; readonly step: string | null; readonly doing: StepProgress }
   | { readonly kind: 'warning'; readonly text: string }
   /** `text` says what the step found. */
   | { readonly kind: 'finished'; readonly step: Step; readonly text: string; readonly result: RunResult };
@@ -104,7 +106,7 @@ export async function execute(plan: ExperimentPlan, testbed: Testbed, options: E
   const { signal, folder, onEvent, keep, keepLogs } = options;
   const recorder = new Recorder(plan);
   let originMs = performance.now();
-  let present = '';
+  let present: string | null = null;
   /** The time at which the last step ended; null before. */
   let endedMs: Ms | null = null;
   const nowMs = () => performance.now() - originMs;
@@ -130,7 +132,7 @@ export async function execute(plan: ExperimentPlan, testbed: Testbed, options: E
     try {
       const outcome = await testbed.carryOut(step, run);
       const isCut = outcome === null || signal.aborted;
-      end(outcome?.isMet && !isCut ? 'done' : 'failed', isCut ? 'interrupted' : outcome.detail);
+      end(outcome?.isMet && !isCut ? 'done' : 'failed', isCut ? INTERRUPTED : outcome.detail);
       if (!isCut) onEvent?.({ kind: 'finished', step, text: outcome.detail, result: result() });
     } catch (error) {
       end('failed', error instanceof Error ? error.message : String(error));

@@ -14,8 +14,9 @@ import { LoadConnection } from '../store/client/load-client.ts';
 import { isNewer, parseVersion, ZERO } from '../store/core/version.ts';
 import { readConditions } from './conditions.ts';
 import { type StaleRead, stalePoints } from './measure/stale.ts';
-import { settleTimeoutMs, traceSince } from './measure-step.ts';
+import { traceSince } from './measure-step.ts';
 import type { StaleStep } from './plan/plan.ts';
+import { settleTimeoutMs } from './row-parity.ts';
 import type { StepContext } from './step-context.ts';
 
 /** Number of writers. More of them would put so much load on the cluster that it changes the results. */

@@ -7,12 +7,17 @@ import { askUntil } from '../io/wait.ts';
 import { KvctlError } from '../lib/errors.ts';
 import { promotionOf } from '../lib/majority.ts';
 import type { StoreName } from '../store/api/store.ts';
+import type { Sample } from '../store/client/sample.ts';
 import type { ExperimentCluster } from './experiment-cluster.ts';
 import type { Run } from './run.ts';
 
 export interface StepContext extends Run {
   readonly cluster: ExperimentCluster;
   readonly injector: FaultInjector;
+  /** The keys that earlier loads of this run have written to this cluster. */
+  readonly writtenKeys: ReadonlySet<string>;
+  /** Adds the keys of the acknowledged writes to `writtenKeys`. */
+  noteWrites(samples: readonly Sample[]): void;
 }
 
 /** How long a promotion is tried again that is refused. */

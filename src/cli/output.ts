@@ -3,7 +3,7 @@
  * directly, so that scripts can rely on both.
  */
 import CliTable from 'cli-table3';
-import { fitTable, headingOf, type Table as ReportTable, splitTable } from '../bench/report/table.ts';
+import { fitTable, headingLines, type Table as ReportTable, splitTable } from '../bench/report/table.ts';
 import type { ProgressText } from '../io/progress.ts';
 import { type CsvRow, cellText, columnsOf, toCsv } from '../lib/csv.ts';
 import type { KvctlError } from '../lib/errors.ts';
@@ -229,9 +229,14 @@ export class Output {
     return (outcome as unknown as { value: T }).value;
   }
 
+  /** The lines of a heading end in the same row, directly above the values. */
   #layOut({ columns, rows, notes }: ReportTable): string {
-    const headings = columns.map((column) => `${column.isNumber ? '>' : ''}${headingOf(column)}`);
-    return [this.table(headings, rows), ...notes].join('\n');
+    const lines = columns.map(headingLines);
+    const height = Math.max(1, ...lines.map(({ length }) => length));
+    const [top = [], ...others] = Array.from({ length: height }, (_, line) => lines.map((own) => own[line - height + own.length] ?? ''));
+    const headings = top.map((text, index) => `${columns[index]?.isNumber ? '>' : ''}${text}`);
+    const lower = others.map((row) => row.map((text) => this.paint('bold', text)));
+    return [this.table(headings, [...lower, ...rows]), ...notes].join('\n');
   }
 
   #say(text: string): void {

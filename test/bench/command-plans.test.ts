@@ -31,7 +31,7 @@ interface Wish extends ClusterSpecInput {
   readonly found?: Partial<FoundDatabase>;
 }
 
-const USUAL_LOAD = 'load      per quorum 100 writes, 10 keys, values of 16 bytes, closed loop, 10 in flight';
+const USUAL_LOAD = 'load      per quorum 100 writes, 10 keys, values of 16 bytes, 10 at a time';
 const DATABASE: FoundDatabase = {
   engine: 'postgres',
   version: 'PostgreSQL 17.2',

@@ -63,7 +63,7 @@ test('files.txt', { timeout: 120_000 }, async () => {
 
   const words = ['bench', ...leader, '--writes', '5', '--runs', '2', '--out', join(home.path, 'runs'), '-o', 'json'];
   const bench = await runHere(home, words, { env: { KVCTL_WARM_UP_WRITES: '1', KVCTL_TOKEN: TOKEN } });
-  expect(bench.stderr).toMatch(/^run 2 of 2\n.*\n.*\nexpected {2}about 1 s$/m);
+  expect(bench.stderr).toMatch(/^run 2 of 2\ncluster .*\nwarm-up .*\nload .*\nexpected {2}about 1 s$/m);
   const { spread, runs } = JSON.parse(bench.stdout) as { spread: readonly Spread[]; runs: readonly { run: string }[] };
   expect(runs.map(({ run }) => run)).toEqual(['1', '2'].map((run) => join(home.path, 'runs', run)));
   const [one = 0, two = 0] = spread[0]?.means_ms ?? [];

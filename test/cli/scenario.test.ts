@@ -68,7 +68,7 @@ test('a run shows its marks, rows and unmet expectations, and its raw data give 
     ({ step, status, detail }) => `${step} ${status}: ${detail.replace(/\d+(?= ms| %)/, '…').replace(/(?<=^heal all).*/, '')}`,
   );
   expect(steps).toEqual(Object.values(STEPS).flat());
-  expect(ran.stderr).toContain('starting 3 nodes\nput a=1 at leader\nget a at leader\n');
+  expect(ran.stderr).toContain('starting 3 nodes\nwarm-up: 1 write\nput a=1 at leader\nget a at leader\n');
   expect(result.sweeps.flatMap(({ results }) => results.map((row) => rowText(row, row.row !== 'crash')))).toMatchInlineSnapshot(`
     [
       "crash: quorum 1, delay 1, model none, led by n1, lost 0",

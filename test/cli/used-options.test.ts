@@ -17,7 +17,7 @@ async function askedOfBench(words: readonly string[]): Promise<string> {
   const command = new Command().exitOverride();
   bench.describe(command);
   try {
-    const options = command.parse(words, { from: 'user' }).opts<Parameters<typeof bench.run>[1]>();
+    const options = bench.benchOptions(command.parse(words, { from: 'user' }).opts<Parameters<typeof bench.run>[1]>());
     const program = programOf(context, options, command.args[0]);
     if (program !== null) return JSON.stringify(bench.labOptions(options));
     if (options.database !== undefined) return JSON.stringify(bench.databaseOptions(context, options, options.database));
@@ -38,6 +38,7 @@ const OF_BENCH: Readonly<Record<string, readonly string[]>> = {
   '--keys': ['7'],
   '--value-bytes': ['99'],
   '--read-share': ['0.5'],
+  '--initial-warmup': ['0'],
   '--warmup': ['3'],
   '--followers': ['2', '2,4'],
   '--delay': ['0-7'],
@@ -100,6 +101,7 @@ test('each option of `run` changes the plan that it prints', async () => {
     '--target': 'compose',
     '--port': '23000',
     '--seed': '99',
+    '--initial-warmup': '0',
     '--wait-timeout': '9s',
     '--out': 'x',
     '--no-report': '',

@@ -1,5 +1,5 @@
 /**
- * Checks the advice for databases on real servers: every `may be down` and `failures survived`, and the first sentence of `kvctl bench --database`. A replica counts
+ * Checks the advice for databases on real servers: every number of followers that may be down and of failures before a safe failover, and the first sentence of `kvctl bench --database`. A replica counts
  * as down while its link is cut, so it certainly lacks what is written then.
  */
 import { setTimeout as pause } from 'node:timers/promises';

@@ -180,5 +180,5 @@ expect:
   after=0ms: [share>=0.1, gap<=0.9]
 `;
   writeFileSync(file, scenario);
-  expect(await run('run', file, '--no-report', '--wait-timeout', '100s')).toContain('All 4 expectations are met');
+  expect(await run('run', file, '--no-report', '--wait-timeout', '100s')).toMatch(/^Expectations\n(✓ .*\n)+\n/m);
 });

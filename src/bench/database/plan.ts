@@ -5,6 +5,7 @@ import { count, visible } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import { describeLoad, expectedLoadMs, type LoadOptions } from '../plan/load.ts';
 import { describeThresholds, type ExperimentPlan, formatEstimate, type MeasureStep } from '../plan/plan.ts';
+import { DEFAULT_WARM_UP_WRITES } from '../plan/warm-up.ts';
 
 /**
  * How a row is measured.
@@ -22,6 +23,8 @@ export interface DatabaseStep extends MeasureStep {
 
 export interface DatabasePlan extends ExperimentPlan {
   readonly steps: readonly DatabaseStep[];
+  /** Each load has new connections, so these writes come before each one. */
+  readonly initialWarmUp: number;
 }
 
 interface DatabasePlanOptions {
@@ -31,6 +34,7 @@ interface DatabasePlanOptions {
   readonly levels: readonly string[];
   readonly load: LoadOptions;
   readonly seed: number;
+  readonly initialWarmUp?: number | undefined;
 }
 
 /** The duration of a write that estimates assume. */
@@ -39,7 +43,7 @@ const EDGES = ['preparing the database', 'leaving the database as it was'] as co
 /** The sweep of the steps that are not rows of the table of quorums. */
 const NO_SWEEP = -1;
 
-export function planDatabase({ found, rows, levels, load, seed }: DatabasePlanOptions): DatabasePlan {
+export function planDatabase({ found, rows, levels, load, seed, initialWarmUp }: DatabasePlanOptions): DatabasePlan {
   const expectedMs = expectedLoadMs(load, WRITE_MS);
   const common = { kind: 'measure', load, set: { quorum: null, network: null }, during: [], modelMs: 0 } as const;
   const ofRows = rows.map(({ quorum, way }): DatabaseStep => {
@@ -61,6 +65,7 @@ export function planDatabase({ found, rows, levels, load, seed }: DatabasePlanOp
     cluster: { kind: 'running', view: { name, store, seed, nodes, leader: 'n1', delays: new Map(), loss: 0, edges: EDGES } },
     seed,
     delay: null,
+    initialWarmUp: initialWarmUp ?? DEFAULT_WARM_UP_WRITES.existingDatabase,
     sweeps: [{ name: 'bench', parameter: 'quorum', store, values: rows.map(({ quorum }) => `${quorum}`), load }],
     steps,
     expectations: [],
@@ -76,10 +81,11 @@ const KEY_BYTES = 200;
 const VALUE_FACTOR = 2;
 
 /** Returns why the writes of the plan would take too much of the server's free space; null if they would not. */
-export function spaceProblem({ space }: Pick<FoundDatabase, 'space'>, { steps }: DatabasePlan): string | null {
+export function spaceProblem({ space }: Pick<FoundDatabase, 'space'>, { steps, initialWarmUp }: DatabasePlan): string | null {
   if (space === null) return null;
   const bytes = steps.reduce((sum, { load }) => {
-    const written = load.writes ?? ((load.rate ?? 0) * (load.durationMs ?? 0)) / 1_000;
+    const measured = load.writes ?? ((load.rate ?? 0) * (load.durationMs ?? 0)) / 1_000;
+    const written = measured === 0 ? 0 : measured + initialWarmUp + load.warmup;
     return sum + (space.keepsHistory ? written : Math.min(load.keys, written || load.keys)) * (VALUE_FACTOR * load.valueBytes + KEY_BYTES);
   }, 0);
   if (bytes <= MAX_SPACE * space.freeBytes) return null;
@@ -88,6 +94,21 @@ export function spaceProblem({ space }: Pick<FoundDatabase, 'space'>, { steps }:
     `the writes of this run take up to ${needed}, which is more than a tenth of the free space of the server (${free}): ` +
     'write less with --writes or --value-bytes'
   );
+}
+
+/** The number of single writes that are followed to each replica before a load of several at a time. */
+export const NOTED_WRITES = 50;
+
+/** Returns true if the step begins with `NOTED_WRITES` single writes, provided that the server reports when replicas have them. */
+export function hasNotedWrites({ way, quorum }: DatabaseStep): boolean {
+  return quorum === 0 && (way === 'observed' || way === 'waited');
+}
+
+function describeUnmeasured({ initialWarmUp: writes, steps }: DatabasePlan): string[] {
+  return [
+    writes === 0 ? 'none' : `${count(writes, 'unmeasured write')} before each load (--initial-warmup 0 turns it off)`,
+    ...(steps.some(hasNotedWrites) ? [`up to ${NOTED_WRITES} single writes before quorum 0, to measure the lag of each replica`] : []),
+  ];
 }
 
 /** Returns what was found and what the run would do, one line each. */
@@ -111,6 +132,7 @@ export function describeDatabase(
       'settings',
       Object.entries(settings).map(([name, value]) => `${name} = ${value}`),
     ),
+    ...labelled('warm-up', describeUnmeasured(plan)),
     ...(first === undefined ? [] : [`load      per row ${describeLoad(first.load)}`]),
     `makes     ${makes}`,
     'changes   no setting',

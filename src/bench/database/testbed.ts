@@ -1,6 +1,5 @@
 /** Carries out the steps of a plan on an existing database. Closing the database removes what the run wrote. */
 
-import type { ParityTotals } from '../../cluster/watch/parity-schema.ts';
 import type { WriteTrace } from '../../cluster/watch/trace.ts';
 import type { Lags, OwnDatabase } from '../../databases/existing.ts';
 import { formatDelays } from '../../lib/delay-plan.ts';
@@ -22,12 +21,9 @@ import type { ClusterFacts } from '../recorder.ts';
 import type { Run, StepOutcome, Testbed } from '../run.ts';
 import { type LoadOutcome, runLoad } from '../workload/runner.ts';
 import { databaseResult, type Level, levelOf } from './findings.ts';
-import { type DatabasePlan, type DatabaseStep, MAX_SPACE } from './plan.ts';
+import { type DatabaseParity, parityAfterLoad, parityOfLastWrite } from './parity.ts';
+import { type DatabasePlan, type DatabaseStep, hasNotedWrites, MAX_SPACE, NOTED_WRITES } from './plan.ts';
 
-/** Writes before the first row that are not measured: connections and code are new to both sides. */
-const WARM_UP_WRITES = 5;
-/** Writes whose way to each replica is followed before a load of many at a time. */
-const NOTED_WRITES = 50;
 /** How much further a replica may fall behind during a load, because other clients need it, too. */
 const MAX_BEHIND_BYTES = 16 * 1024 * 1024;
 const LOOK_MS = 500;
@@ -101,7 +97,7 @@ export class DatabaseTestbed implements Testbed {
       case 'observed':
       case 'waited':
         // The times of single writes are known only without others beside them.
-        if (step.quorum === 0 && this.#database.lags !== undefined)
+        if (hasNotedWrites(step) && this.#database.lags !== undefined)
           await this.#note({ ...step, load: { ...step.load, writes: NOTED_WRITES, durationMs: null } }, run);
         return this.#load(step, run);
       case 'level':
@@ -127,7 +123,7 @@ export class DatabaseTestbed implements Testbed {
   /** Sends the writes on one connection, those of the warm-up first. Each is passed to `take` before the next, until it returns false. */
   async #oneByOne(
     { load }: DatabaseStep,
-    { progress }: Run,
+    { progress, recorder }: Run,
     writer: LoadClient,
     take: (sample: Sample) => Promise<boolean>,
   ): Promise<void> {
@@ -141,7 +137,7 @@ export class DatabaseTestbed implements Testbed {
       await writer.open();
       const originMs = performance.now();
       const endMs = load.durationMs ?? Number.POSITIVE_INFINITY;
-      const warmUp = WARM_UP_WRITES + load.warmup;
+      const warmUp = this.#plan.initialWarmUp + load.warmup;
       let unanswered = 0;
       for (let i = -warmUp; i < (load.writes ?? Number.POSITIVE_INFINITY) && performance.now() - originMs < endMs; i++) {
         const request = mix.at(Math.max(0, i));
@@ -152,6 +148,7 @@ export class DatabaseTestbed implements Testbed {
         if (unanswered === MAX_FAILED) throw new Error(`no response to ${MAX_FAILED} writes in a row`);
         const [startMs, answeredMs] = [answer.startMs - originMs, answer.endMs - originMs];
         const phase = i < 0 ? 'warmup' : 'load';
+        if (i < -load.warmup) recorder.warmedUp(1);
         const about = { quorum: 0, index: Math.max(0, i), phase, op: 'put', key: request.key, intendedMs: startMs } as const;
         if (!(await take({ ...about, ...answer, startMs, endMs: answeredMs }))) return;
         progress({ phase, done: i < 0 ? i + warmUp + 1 : i + 1 });
@@ -164,16 +161,11 @@ export class DatabaseTestbed implements Testbed {
 
   async #forecast(step: DatabaseStep, run: Run, beganMs: Ms): Promise<void> {
     const samples = forecast(this.#noted, step.quorum);
-    const last = this.#noted.findLast(({ sample }) => sample.ok);
-    const waitMs = last === undefined ? null : waitFor(last, step.quorum);
-    const lags = [...(last?.lags.values() ?? [])];
-    const known = lags.filter((ms) => ms !== null);
     await this.#keep(step, run, {
       samples,
       trace: traceOf(this.#noted),
       beganMs,
-      match: lags.filter((ms) => ms !== null && waitMs !== null && ms <= waitMs).length,
-      settleMs: waitMs === null || known.length < lags.length ? null : Math.max(0, ...known) - waitMs,
+      parity: parityOfLastWrite(this.#database.found.replicas, this.#noted, step.quorum),
       load: { busy: 0, stillMs: 0, elapsedMs: samples.at(-1)?.endMs ?? 0, offeredMs: null, dropped: 0 },
     });
   }
@@ -183,7 +175,7 @@ export class DatabaseTestbed implements Testbed {
     const { load, quorum } = step;
     const connect = () => this.#connect(step);
     const spec = { quorum, requestQuorum: quorum, keys: load.keys, valueBytes: load.valueBytes, seed: this.#plan.seed };
-    const warmUp = { ...spec, phase: 'warmup', writes: WARM_UP_WRITES + load.warmup, connections: load.concurrency } as const;
+    const warmUp = { ...spec, phase: 'warmup', writes: this.#plan.initialWarmUp + load.warmup, connections: load.concurrency } as const;
     const measured = {
       ...spec,
       phase: 'load',
@@ -195,11 +187,27 @@ export class DatabaseTestbed implements Testbed {
     } as const;
     const onSample = (done: number, dropped: number) => run.progress({ phase: 'load', done, dropped });
     const outcome = await this.#guarded(quorum, async (signal) => {
-      await runLoad(warmUp, connect, { signal });
+      const { samples } = await runLoad(warmUp, connect, { signal });
+      run.recorder.warmedUp(Math.min(samples.length, this.#plan.initialWarmUp));
       return runLoad(measured, connect, { signal, onSample });
     });
-    const match = outcome.samples.findLast(({ ok }) => ok)?.acks ?? quorum;
-    await this.#keep(step, run, { samples: outcome.samples, trace: [], beganMs, match, settleMs: null, load: outcome });
+    const parity = await this.#parityAfter(step, outcome);
+    await this.#keep(step, run, { samples: outcome.samples, trace: [], beganMs, parity, load: outcome });
+  }
+
+  /** Waits until the replicas have the writes of the load, if the server reports that. */
+  async #parityAfter({ quorum, load }: DatabaseStep, { samples, elapsedMs }: LoadOutcome): Promise<DatabaseParity> {
+    const lastAck = samples.findLast(({ op, ok }) => op === 'put' && ok);
+    const beganMs = performance.now();
+    const canAsk = lastAck !== undefined && !this.#signal.aborted;
+    const lags = canAsk ? await this.#database.lags?.(this.#signal).catch(() => undefined) : undefined;
+    const isSequential = load.concurrency === 1 && !isOpenLoop(load);
+    return parityAfterLoad(this.#database.found.replicas, {
+      quorum: lastAck === undefined ? 0 : quorum,
+      acks: isSequential ? (lastAck?.acks ?? null) : null,
+      lags: this.#signal.aborted ? undefined : lags,
+      waitedMs: performance.now() - beganMs + elapsedMs - (lastAck?.endMs ?? elapsedMs),
+    });
   }
 
   /** If the server cannot wait, a write is acknowledged when the server reports that enough replicas have stored it. */
@@ -271,7 +279,7 @@ export class DatabaseTestbed implements Testbed {
     this.#levels.push(levelOf(step.value, samples));
   }
 
-  async #keep(step: DatabaseStep, run: Run, { match, load, ...found }: DatabaseFinding): Promise<void> {
+  async #keep(step: DatabaseStep, run: Run, { parity, load, ...found }: DatabaseFinding): Promise<void> {
     const { samples, trace } = found;
     if (this.#signal.aborted && !measured(samples, 'put').some(({ ok }) => ok)) {
       await run.keep({ row: step.step, samples, trace });
@@ -289,7 +297,9 @@ export class DatabaseTestbed implements Testbed {
       followersUp: this.#database.found.replicas.map(({ id }) => id),
       isSteady: true,
       isBeyondModel: false,
-      parityAtLastAck: { ...NO_PARITY, match, lag: facts.followers - match },
+      parityAtLastAck: parity.totals,
+      parityMethod: parity.method,
+      settleMs: parity.settleMs,
       generatorBusy: load.busy,
       leaderBusy: null,
       othersBusy: null,
@@ -299,7 +309,7 @@ export class DatabaseTestbed implements Testbed {
       .filter(({ ok }) => ok)
       .map(latencyOf);
     const lookedMs = { atLastAck: run.nowMs(), settled: run.nowMs() };
-    run.recorder.row(step, { row, cluster: facts, trace, latencies, atLastAck: [], settled: [], lookedMs });
+    run.recorder.row(step, { row, cluster: facts, trace, latencies, atLastAck: parity.atLastAck, settled: parity.settled, lookedMs });
     await run.keep({ row: step.step, samples, trace });
   }
 
@@ -334,14 +344,10 @@ export class DatabaseTestbed implements Testbed {
   }
 }
 
-const NO_PARITY: ParityTotals = { match: 0, lag: 0, mismatch: 0, unreachable: 0, missing: 0, stale: 0 };
-
 interface DatabaseFinding {
   readonly samples: readonly Sample[];
   readonly trace: readonly WriteTrace[];
   readonly beganMs: Ms;
-  /** How many replicas had stored everything when the last write was acknowledged. */
-  readonly match: number;
-  readonly settleMs: Ms | null;
+  readonly parity: DatabaseParity;
   readonly load: Pick<LoadOutcome, 'busy' | 'stillMs' | 'elapsedMs' | 'offeredMs' | 'dropped'>;
 }

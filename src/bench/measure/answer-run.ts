@@ -7,7 +7,7 @@ import type { MeasuredStore } from '../../store/api/store.ts';
 import { latencyOf, measured, type Sample, sequenceOf } from '../../store/client/sample.ts';
 import { type AnswerInput, answerOf, type MeasuredCost, withRecommendation } from './answer.ts';
 import type { Answer, BenchResult, DatabaseResult, QuorumResult, RunResult } from './result.ts';
-import { followerIds, slowFollower } from './slow-follower.ts';
+import { followerIds, observedSlowFollower } from './slow-follower.ts';
 
 type Samples = ReadonlyMap<string, readonly Sample[]>;
 
@@ -41,7 +41,7 @@ export function withAnswer(sweep: BenchResult, samples: Samples, about: About = 
   const ids = followerIds(sweep.cluster);
   const costs = sweep.results.map((row) => ({
     ...costOf(row, samples.get(row.row) ?? []),
-    waitsFor: slowFollower(row.quorum, row.delay, ids),
+    waitsFor: observedSlowFollower(row, ids),
   }));
   const { store, followers, nodes, leader } = sweep.cluster;
   const answer = answerOf({ ...about, store, followers, leaderZone: leaderZoneOf(nodes, leader), costs });

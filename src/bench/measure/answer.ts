@@ -72,6 +72,7 @@ export function answerOf({ source, followers, costs, standbys, leaderZone = null
       quorum: cost.quorum,
       ms: latencyOf(cost),
       is_doubted: 'isDoubted' in cost && cost.isDoubted === true,
+      copies: cost.quorum + 1,
       survives: survivedFailures(cost.quorum, followers, isElected),
       waits_for: cost.waitsFor ?? null,
       more: moreThan(sorted[i - 1], cost),

@@ -9,6 +9,9 @@ import { METRICS } from './metrics.ts';
 import type { ExpectationResult, QuorumResult, RunResult } from './result.ts';
 import { MEAN_LACKS_FAILED } from './verdict.ts';
 
+/** The `detail` of a step that Ctrl-C ended. */
+export const INTERRUPTED = 'interrupted';
+
 export interface Ending {
   readonly isInterrupted: boolean;
   /** What ended it early; null: nothing, or the user. */
@@ -28,7 +31,7 @@ type Findings = Omit<RunResult, keyof Conclusion>;
 export function conclude(found: Findings, { isInterrupted, error }: Ending, accepted: Accepted): Conclusion {
   const violations = violationsOf(found);
   if (violations.length > 0) return { verdict: 'violation', reason: firstOf(violations) };
-  if (isInterrupted) return { verdict: 'interrupted', reason: 'this is what was found until then' };
+  if (isInterrupted) return { verdict: 'interrupted', reason: 'the results are incomplete' };
   if (error !== null) return { verdict: 'failed', reason: error.message };
   const unmet = unmetOf(found);
   // Chaos always requires that the replicas become equal. That is not a threshold of the user.
@@ -127,7 +130,7 @@ function doubtsAboutHistory({ judgement, faults }: NonNullable<RunResult['chaos'
   ];
 }
 
-function praise({ durability, chaos, expectations }: Findings): string {
+function praise({ durability, chaos, expectations, sweeps }: Findings): string {
   if (chaos !== null) {
     const done = chaos.faults.filter((fault) => fault.took_effect).length;
     return `${count(done, 'fault')} took effect, ${NOTHING_WRONG}, and the replicas are equal`;
@@ -142,7 +145,9 @@ function praise({ durability, chaos, expectations }: Findings): string {
           'as it does in one row of twenty by chance';
     return `none of ${safe} safe promotions lost an acknowledged write; alone, ${within}`;
   }
-  if (expectations.length === 0) return 'all writes were acknowledged';
+  const rows = sweeps.flatMap(({ results }) => results);
+  const areAcknowledged = rows.some(({ requests }) => requests > 0) && rows.every(({ fails }) => fails === 0);
+  if (expectations.length === 0) return areAcknowledged ? 'all writes were acknowledged' : 'the run has no expectations';
   return expectations.length === 1 ? 'the expectation is met' : `all ${expectations.length} expectations are met`;
 }
 

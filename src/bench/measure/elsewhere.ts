@@ -13,7 +13,9 @@ export interface Elsewhere {
   readonly setting: string;
   /** Mean latency of a write; null if this quorum was not measured. */
   readonly ms: number | null;
-  /** How many nodes can fail, including the leader, without losing an acknowledged write. */
+  /** How many nodes have a write when it is acknowledged, at least. */
+  readonly copies: number;
+  /** How many nodes can fail, including the leader, so that a failover is possible and loses no acknowledged write. */
   readonly survives: number;
   /** How many followers can be down before a write has too few. */
   readonly mayBeAway: number;
@@ -34,6 +36,7 @@ export function elsewhere(answer: Answer): readonly Elsewhere[] {
       quorum,
       setting: system.settingOf(quorum, followers, []),
       ms: quorums.find((each) => each.quorum === (system.waitsForAll ? followers : quorum))?.ms ?? null,
+      copies: quorum + 1,
       survives: survivedFailures(quorum, followers, elects),
       mayBeAway: followers - quorum,
     };

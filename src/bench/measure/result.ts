@@ -35,6 +35,8 @@ export const runSchema = z.object({
   reason: z.string(),
   target: z.string(),
   seed: number,
+  /** Unmeasured writes of the initial warm-up, of all clusters or loads together. Absent in runs of older versions, and for users' programs. */
+  initial_warmup_writes: number.optional(),
   /** What every report of the run begins with. Absent in runs of older versions, and while the run lasts. */
   answer: z.object({ sentence: z.string(), reason: z.string() }).optional(),
   /** In the order in which they ran. */

@@ -1,7 +1,8 @@
 /** Names the follower that makes a write quorum expensive. */
+import type { WriteTrace } from '../../cluster/watch/trace.ts';
 import { delaysOf } from '../../lib/delay-plan.ts';
 import { meanOf } from '../../lib/distribution.ts';
-import type { BenchCluster } from './result.ts';
+import type { BenchCluster, QuorumResult } from './result.ts';
 
 /** A follower is named as the slow one if its mean delay is at least this many times that of the next faster one. */
 const FAR_BEHIND = 1.5;
@@ -20,6 +21,26 @@ export function slowFollower(quorum: number, delay: string, ids: readonly string
   const isFar = (near: { ms: number } | undefined, far: { ms: number } | undefined) =>
     near === undefined || far === undefined || far.ms > FAR_BEHIND * near.ms;
   return own !== undefined && isFar(before, own) && isFar(own, after) ? own.id : null;
+}
+
+/** A quorum counts as waiting for one follower if that follower completed it for at least this share of the writes. */
+const USUALLY = 0.9;
+
+/** Returns the follower whose acknowledgement usually completed the quorum; null if it was not usually the same one. */
+export function awaitedFollower(trace: readonly WriteTrace[], quorum: number): string | null {
+  const times = new Map<string, number>();
+  for (const { followers } of trace) {
+    const acks = Object.entries(followers).flatMap(([id, { ackedMs }]) => (ackedMs === null ? [] : [{ id, ackedMs }]));
+    const last = acks.sort((a, b) => a.ackedMs - b.ackedMs)[quorum - 1];
+    if (last !== undefined) times.set(last.id, (times.get(last.id) ?? 0) + 1);
+  }
+  return [...times].find(([, completed]) => completed >= USUALLY * trace.length)?.[0] ?? null;
+}
+
+/** Returns the slow follower by the delays, unless the trace of the row shows that its writes did not wait for that one. */
+export function observedSlowFollower({ quorum, delay, waited_for: observed }: QuorumResult, ids: readonly string[]): string | null {
+  const expected = slowFollower(quorum, delay, ids);
+  return observed === undefined || observed === expected ? expected : null;
 }
 
 export function followerIds({ nodes, leader }: Pick<BenchCluster, 'nodes' | 'leader'>): readonly string[] {

@@ -16,6 +16,7 @@ import { mayBeAwayIn } from './metrics.ts';
 import { expectedKth } from './order-statistic.ts';
 import type { QuorumResult, ReadResult } from './result.ts';
 import { lockWait } from './row-locks.ts';
+import { awaitedFollower } from './slow-follower.ts';
 import { type LatencySummary, mean, summarise } from './statistics.ts';
 import { judgeRow, LATENCY_PERCENTILES, thinFields } from './verdict.ts';
 
@@ -40,6 +41,7 @@ interface QuorumRun {
   /** True if messages were lost or a disk was slowed: the model has one network delay per follower, and neither of these. */
   readonly isBeyondModel: boolean;
   readonly parityAtLastAck: ParityTotals;
+  readonly parityMethod?: QuorumResult['parity_method'];
   /** Time from the last answer until all replicas were equal; null if that took too long. */
   readonly settleMs: Ms | null;
   /** Share of the time in which the event loop of the load generator was busy, 0 to 1. */
@@ -105,7 +107,9 @@ export function summariseQuorum(run: QuorumRun): QuorumResult {
     floor_ms: floors.length === 0 ? null : mean(floors.map(({ floorMs }) => floorMs)),
     replication_ms:
       replicated === null ? null : { mean: replicated.mean, median: replicated.median, p95: replicated.p95, p99: replicated.p99 },
+    ...(run.trace.length === 0 ? {} : { waited_for: awaitedFollower(withoutWarmUp(run.trace, run.samples), run.quorum) }),
     parity_at_last_ack: run.parityAtLastAck,
+    ...(run.parityMethod === undefined ? {} : { parity_method: run.parityMethod }),
     may_be_away: mayBeAwayIn({ quorum: run.quorum, parity_at_last_ack: run.parityAtLastAck }),
     settle_ms: run.settleMs,
     thin: [

@@ -59,6 +59,8 @@ const row = reads.extend({
   row_locks_ms: number.optional(),
   /** From the admission of a write to a follower's acknowledgement, of all followers, late ones too. */
   replication_ms: z.object({ mean: number, median: number, p95: number, p99: number }).nullable(),
+  /** The follower whose acknowledgement completed the quorum of at least 90 % of the writes; null: none did; absent without a trace. */
+  waited_for: z.string().nullable().optional(),
   parity_at_last_ack: parityTotalsSchema,
   /** How `parity_at_last_ack`, `settle_ms` and the comparisons of this row were obtained; absent in runs of older versions. */
   parity_method: z
@@ -75,7 +77,7 @@ const row = reads.extend({
   not_set: z.string().optional(),
   /** How many followers may fail before writes with this quorum stop; absent in runs of older versions. */
   may_be_away: count.optional(),
-  /** From the last answer until all replicas were equal; null if they were not in time. */
+  /** From the last response until all replicas were in sync; null if they were not in time. Without a trace it is an upper bound. */
   settle_ms: maybe,
   /** `inconclusive`: the mean cannot be trusted, and `reasons` say why. */
   verdict: z.enum(['ok', 'inconclusive']),
@@ -129,6 +131,8 @@ export const answerSchema = z.object({
       ms: maybe.optional(),
       /** True if this mean is not reliable. */
       is_doubted: z.boolean().optional(),
+      /** How many nodes have a write when it is acknowledged, at least: the leader and the quorum. Absent in runs of older versions. */
+      copies: count.optional(),
       /** How many nodes can fail, including the leader, so that a failover is still possible and loses no acknowledged write. */
       survives: count.optional(),
       /** The one slow follower that this quorum waits for, and the next lower one does not; null if it is another one for each write. */

@@ -19,7 +19,10 @@ const STANDSTILL_MS = 1_000;
 /** Largest share of failed writes. The writes that wait longest fail first, so with more the mean of the others is too low. */
 const MAX_FAILED = 0.01;
 
-export const OTHERS_ARE_BUSY = 'other programs kept this machine busy, and much of the latency is their doing: close them and run again';
+export const OTHERS_ARE_BUSY =
+  'other programs used more than 20 % of the processors, which may have slowed the writes: run it again on an idle machine';
+
+export const LOAD_WAS_INTERRUPTED = 'the load was interrupted, so its slowest writes may be missing';
 
 /** Also found where writes fail as planned, which says nothing about results other than latencies. */
 export const MEAN_LACKS_FAILED = 'more than one write in a hundred failed, and the time that they waited is not in the mean';
@@ -60,15 +63,11 @@ export function judgeRow(row: JudgedRow, changes: readonly string[] = []): Pick<
     [requests === 0, 'no write was made, so write latency was not measured'],
     [successes > 0 && fails > MAX_FAILED * requests, MEAN_LACKS_FAILED],
     [dropped > 0, 'the cluster does not keep up with the rate: requests were never sent, because too many waited for their answers'],
-    [isStill, 'everything stood still for more than a second: was this machine asleep, or were its processes stopped? Run it again'],
+    [isStill, 'the load generator did not run for more than a second, as when the machine sleeps: run it again'],
     [!isStill && isDisturbed && (isSlow || isGeneratorBusy || isLeaderBusy), OTHERS_ARE_BUSY],
-    [
-      isOwn && isSlow,
-      `waiting for followers takes, by the model, less than ${MIN_WAIT_PER_COST} times what a request itself costs here, so much of the ` +
-        'latency is this machine’s: longer delays would tell more',
-    ],
-    [isOwn && isGeneratorBusy, 'the load generator was busy more than 80 % of the time and measured itself: send less at a time'],
-    [isOwn && isLeaderBusy, 'the leader was busy more than 80 % of the time, so writes queued for it: send less at a time'],
+    [isOwn && isSlow, 'the overhead of a write is more than a fifth of the simulated wait for followers: use longer delays'],
+    [isOwn && isGeneratorBusy, 'the load generator was busy more than 80 % of the time, so it may have measured itself: reduce the load'],
+    [isOwn && isLeaderBusy, 'the leader was busy more than 80 % of the time, so writes may have queued: reduce the load'],
   ];
   const reasons = [...changes, ...doubts.flatMap(([isFound, reason]) => (isFound ? [reason] : []))];
   return { verdict: reasons.length === 0 ? 'ok' : 'inconclusive', reasons };

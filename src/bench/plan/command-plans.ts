@@ -29,6 +29,7 @@ import {
   rowsOf,
 } from './plan.ts';
 import { Planner } from './planner.ts';
+import { describeWarmUp } from './warm-up.ts';
 
 export interface PlanOptions {
   readonly cluster: ClusterChoice;
@@ -141,6 +142,7 @@ export function describePlan(plan: ExperimentPlan, runs = 1): string[] {
   const [first] = rowsOf(plan);
   return [
     `cluster   ${describeCluster(plan)}`,
+    describeWarmUp(plan),
     ...(first === undefined ? [] : [`load      per quorum ${describeLoad(first.load)}`]),
     ...(plan.expectations.length === 0 ? [] : [`expects   ${describeThresholds(plan)}`]),
     `expected  about ${formatEstimate(runs * plan.expectedMs)}${runs === 1 ? '' : ` for ${runs} runs, each with other delays`}`,

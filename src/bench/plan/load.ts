@@ -5,6 +5,7 @@
  * here (`concurrency`), and what it calls iterations are writes. Source: https://grafana.com/docs/k6/latest/using-k6/scenarios/executors/
  */
 import { fail, ok, type Result } from '../../lib/result.ts';
+import { count } from '../../lib/text.ts';
 import { formatMs, type Ms } from '../../lib/units.ts';
 import { type Ramp, rampDuration, rampPeak } from './pacer.ts';
 
@@ -158,16 +159,16 @@ export function describeLoad(load: LoadOptions): string {
   ];
   const stages = load.stages.map(({ durationMs: ms, target }) => `${target} within ${formatMs(ms)}`).join(', ');
   const loop = {
-    'shared-iterations': `closed loop, ${concurrency} in flight`,
-    'per-vu-iterations': `closed loop, ${concurrency} in flight`,
-    'constant-vus': `closed loop, ${concurrency} in flight`,
-    'ramping-vus': `closed loop, in flight from ${load.start} to ${stages}`,
+    'shared-iterations': `${concurrency} at a time`,
+    'per-vu-iterations': `${concurrency} at a time`,
+    'constant-vus': `${concurrency} at a time`,
+    'ramping-vus': `concurrency from ${load.start} to ${stages}`,
     'constant-arrival-rate': `open loop, ${rate} requests/s, timed from the intended start`,
     'ramping-arrival-rate': `open loop, requests/s from ${load.start} to ${stages}, timed from the intended start`,
   }[executor];
   const extras = [
     ...(load.readShare === 0 ? [] : [`reads ${(load.readShare * 100).toFixed(0)} %`]),
-    ...(load.warmup === 0 ? [] : [`${load.warmup} writes of warm-up`]),
+    ...(load.warmup === 0 ? [] : [`after ${count(load.warmup, 'unmeasured write')}`]),
   ];
   return [...amount, `${load.keys} keys`, `values of ${load.valueBytes} bytes`, loop, ...extras].join(', ');
 }

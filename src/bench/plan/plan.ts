@@ -66,6 +66,8 @@ export interface ExperimentPlan {
   readonly delay: DelayPlan | null;
   /** The zone of each node by its id, if the user gave them. */
   readonly zones?: Zones;
+  /** The number of unmeasured writes before the first step, if the user gave it. warm-up.ts has the defaults. */
+  readonly initialWarmUp?: number;
   readonly sweeps: readonly SweepPlan[];
   readonly steps: readonly Step[];
   readonly expectations: readonly Expectation[];
@@ -90,7 +92,7 @@ export function describeCluster({ cluster, seed, delay: changed }: ExperimentPla
   const what = changed === null ? 'quorum and seed' : 'quorum, delays and seed';
   const delay = changed === null ? formatDelayMap(view.delays) : formatDelays(changed);
   const facts = `1 leader, ${count(view.nodes.length - 1, 'follower')}, ${view.store}, delay ${delay} ms, seed ${seed}`;
-  return `"${view.name}", which runs: ${facts}; its ${what} are put back after`;
+  return `"${view.name}", running: ${facts}. Afterwards its ${what} are restored, and the keys of the run are deleted`;
 }
 
 /** Returns the thresholds, each once, though it may apply to several rows. */

@@ -13,11 +13,12 @@ import { quorumLimit, traitsOf } from '../../databases/traits.ts';
 import { checkDelays, type DelayPlan, delaysByNode, formatDelays, parseDelays } from '../../lib/delay-plan.ts';
 import { type Distribution, meanOf, parseDistribution } from '../../lib/distribution.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
+import { count } from '../../lib/text.ts';
 import { formatMs, type Ms } from '../../lib/units.ts';
 import { type MeasuredStore, OWN_STORES } from '../../store/api/store.ts';
 import { expectedKth, quantileKth } from '../measure/order-statistic.ts';
 import type { Parameter } from '../measure/result.ts';
-import { expectedLoadMs, type LoadOptions, totalWrites } from './load.ts';
+import { durationOf, expectedLoadMs, type LoadOptions, totalWrites } from './load.ts';
 import type { ClusterChoice, ExperimentPlan, MeasureStep, RebuildStep, Step, SweepPlan, TimedAction } from './plan.ts';
 
 /** Time that a request takes in addition to the simulated delays. */
@@ -121,7 +122,7 @@ export class Planner {
       ROW_MS + (load.warmup / load.concurrency) * latencyMs + Math.max(loadMs, ...during.map(({ atMs }) => atMs)) + settlingMs;
     for (const { action } of during) this.#note(action);
     const amount = totalWrites(load);
-    const title = `${label}: ${amount === null ? formatMs(loadMs) : `${amount} writes`}`;
+    const title = `${label}: ${amount === null ? formatMs(durationOf(load) ?? loadMs) : count(amount, 'write')}`;
     return this.add({ kind: 'measure', ...place, label, set, load, during, ...found, title, expectedMs });
   }
 

@@ -3,90 +3,139 @@ import { majorityOf } from '../../lib/majority.ts';
 import type { Answer, BenchResult, QuorumResult } from '../measure/result.ts';
 import { isThinPercentile } from '../measure/verdict.ts';
 import { THIN_LEGEND } from './bench-tables.ts';
+import { explainRowLocks } from './explain/engine.ts';
 import { explainDoubts, explainFailures } from './explain/load.ts';
-import { explainSettled } from './explain/replicas.ts';
 import { factsOf } from './facts.ts';
-import { type ColumnDefinition, DOUBT_MARK, type Table, tableOf } from './table.ts';
+import { type ColumnDefinition, DETAIL_RANK, DOUBT_MARK, type Table, tableOf } from './table.ts';
+import { type Tolerance, toleranceColumns } from './tolerance-columns.ts';
 import { percent, signed } from './wording.ts';
 
 type AnsweredQuorum = Answer['quorums'][number];
-/** A quorum with its measured row; an estimate has none. */
-type AnsweredRow = AnsweredQuorum & { readonly row: QuorumResult | undefined };
 
-const COLUMNS: readonly ColumnDefinition<AnsweredRow>[] = [
-  { heading: 'quorum', isNumber: true, value: ({ quorum }) => `${quorum}` },
-  { heading: 'failed', isNumber: true, isBrief: true, value: ({ row }) => (row === undefined ? null : `${row.fails}`) },
+interface AnsweredRow extends AnsweredQuorum {
+  /** The measured row; an estimate has none. */
+  readonly row: QuorumResult | undefined;
+  /** True if the mean of this quorum or of the one before is not reliable. */
+  readonly isStepDoubted: boolean;
+}
+
+/** Latencies have their unit in a second line, so that the table fits 80 columns. */
+const IN_MS = { unit: 'ms', wrapAt: 4, isNumber: true } as const;
+
+const QUORUM: ColumnDefinition<AnsweredRow> = { heading: 'quorum', isNumber: true, value: ({ quorum }) => `${quorum}` };
+const FAILED: ColumnDefinition<AnsweredRow> = {
+  heading: 'failed',
+  isNumber: true,
+  isBrief: true,
+  value: ({ row }) => `${row?.fails ?? 0}`,
+};
+const MEAN: ColumnDefinition<AnsweredRow> = {
+  heading: 'mean',
+  ...IN_MS,
+  isBrief: true,
+  value: ({ ms = null }) => ms,
+  isDoubtful: ({ is_doubted: isDoubted }) => isDoubted === true,
+};
+const PERCENTILES = [percentileColumn(95, 1, ({ p95_latency_ms: ms }) => ms), percentileColumn(99, 4, ({ p99_latency_ms: ms }) => ms)];
+const STEP: ColumnDefinition<AnsweredRow> = {
+  heading: 'step',
+  ...IN_MS,
+  value: ({ more }) => (more === null ? null : signed(more.ms)),
+  isDoubtful: ({ isStepDoubted }) => isStepDoubted,
+};
+const STEP_INTERVAL: ColumnDefinition<AnsweredRow> = { heading: '95 % interval', unit: 'ms', isNumber: true, rank: 4, value: intervalText };
+const DETAILS: readonly ColumnDefinition<AnsweredRow>[] = [
+  { heading: 'lost unsafely', wrapAt: 8, isNumber: true, rank: DETAIL_RANK, value: ({ lost_alone: lost }) => percent(lost) },
   {
-    heading: 'mean',
-    unit: 'ms',
+    heading: 'failover needs',
+    wrapAt: 8,
     isNumber: true,
-    isBrief: true,
-    value: ({ ms = null }) => ms,
-    isDoubtful: ({ is_doubted }) => is_doubted === true,
+    rank: DETAIL_RANK,
+    value: ({ takeover_needs: needs }) => `${needs ?? 'not safe'}`,
   },
-  percentileColumn('p95', 95, 1, ({ p95_latency_ms: ms }) => ms),
-  percentileColumn('p99', 99, 4, ({ p99_latency_ms: ms }) => ms),
-  { heading: 'costs more', unit: 'ms', isNumber: true, isBrief: true, value: costText },
-  { heading: 'may be down', isNumber: true, isBrief: true, value: ({ may_be_away: away }) => `${away}` },
-  { heading: 'failures survived', isNumber: true, isBrief: true, value: ({ survives }) => (survives === undefined ? null : `${survives}`) },
-  { heading: 'lost unsafely', isNumber: true, rank: 5, value: ({ lost_alone: lost }) => percent(lost) },
-  { heading: 'failover needs', isNumber: true, rank: 5, value: ({ takeover_needs: needs }) => (needs === null ? 'not safe' : `${needs}`) },
 ];
 
-function percentileColumn(
-  heading: string,
-  percentile: number,
-  rank: number,
-  of: (row: QuorumResult) => number | null,
-): ColumnDefinition<AnsweredRow> {
+function percentileColumn(percentile: number, rank: number, of: (row: QuorumResult) => number | null): ColumnDefinition<AnsweredRow> {
   return {
-    heading,
-    unit: 'ms',
-    isNumber: true,
+    heading: `p${percentile}`,
+    ...IN_MS,
     rank,
     value: ({ row }) => (row === undefined ? null : of(row)),
     isThin: ({ row }) => row !== undefined && isThinPercentile(percentile, row.successes),
   };
 }
 
-/** Returns the difference to the quorum in the row above, with its 95 % interval: `+55 (39 to 72)`. */
-function costText({ more }: AnsweredQuorum): string | null {
-  if (more === null) return null;
-  if (more.ci95_ms === null) return signed(more.ms);
+/** Returns the 95 % interval of the step: `39 to 72`. */
+function intervalText({ more }: AnsweredQuorum): string | null {
+  if (more?.ci95_ms == null) return null;
   const [low, high] = more.ci95_ms;
-  const end = (value: number) => (low < 0 ? signed(value) : signed(value).slice(signed(value) === '0' ? 0 : 1));
-  return `${signed(more.ms)} (${end(low)} to ${end(high)})`;
+  const end = (value: number) => (low < 0 ? signed(value) : signed(value).replace('+', ''));
+  return `${end(low)} to ${end(high)}`;
 }
 
-/** Describes the followers that can be down, where a write does not fail without its quorum. */
+function toleranceOf({ quorum, ms, may_be_away: mayBeDown, survives }: AnsweredRow): Tolerance {
+  const isAcknowledged = ms != null;
+  return { copies: isAcknowledged ? quorum + 1 : null, mayBeDown, safeFailoverAfter: isAcknowledged ? (survives ?? null) : null };
+}
+
+/** What happens to a write without its quorum, where it does not fail. */
 const WITHOUT = {
-  waits: 'before commits hang',
-  'waits for a time': 'before commits hang, until a timeout lets them succeed unprotected',
-  'is kept': 'before `WAIT` returns less than the quorum; the write is kept on fewer nodes',
+  waits: 'With more followers down, commits hang.',
+  'waits for a time': 'With more followers down, commits hang until a timeout lets them succeed unprotected.',
+  'is kept': 'With more followers down, WAIT returns less than the quorum, and the write is kept on fewer nodes.',
 } as const;
 
-/** Returns one row per quorum. `sweep` has the measured rows; it is null for an estimate. */
-export function answerTable(answer: Answer, sweep: BenchResult | null): Table {
-  const { followers, quorums, elects_by_majority: isElected = true, without_quorum: without } = answer;
-  const rows = quorums.map((each) => ({ ...each, row: sweep?.results.find(({ quorum }) => quorum === each.quorum) }));
-  const hasFailures = rows.some(({ row }) => (row?.fails ?? 0) > 0);
-  const isMeasured = rows.some(({ row }) => row !== undefined);
-  const columns = COLUMNS.filter(({ heading }) => (heading === 'failed' ? hasFailures : !heading.startsWith('p9') || isMeasured));
-  const facts = sweep === null ? null : factsOf(sweep);
-  const majority = majorityOf(followers + 1);
-  const isByLoads = quorums.some(({ more }) => more?.basis === 'loads');
-  const interval = quorums.some(({ more }) => more?.ci95_ms != null) ? ', with the 95 % interval' : '';
-  const limit = isByLoads ? ' It does not cover what changed between two loads.' : '';
-  const failover = isElected ? `; a failover needs ${majority} of ${followers + 1} nodes` : '';
+/**
+ * Returns one row per quorum.
+ * @param sweep the measured rows; null for an estimate
+ * @param hasDetails true for the intervals, and for the columns about promotions
+ */
+export function answerTable(answer: Answer, sweep: BenchResult | null, hasDetails: boolean): Table {
+  const { quorums } = answer;
+  const rows = quorums.map(
+    (each, index): AnsweredRow => ({
+      ...each,
+      row: sweep?.results.find(({ quorum }) => quorum === each.quorum),
+      isStepDoubted: each.is_doubted === true || quorums[index - 1]?.is_doubted === true,
+    }),
+  );
+  const hasIntervals = hasDetails && quorums.some(({ more }) => more?.ci95_ms != null);
+  const columns = [
+    QUORUM,
+    ...(rows.some(({ row }) => (row?.fails ?? 0) > 0) ? [FAILED] : []),
+    MEAN,
+    ...(sweep === null ? [] : PERCENTILES),
+    STEP,
+    ...(hasIntervals ? [STEP_INTERVAL] : []),
+    ...toleranceColumns(toleranceOf),
+    ...(hasDetails ? DETAILS : []),
+  ];
+  const isByLoads = hasIntervals && quorums.some(({ more }) => more?.basis === 'loads');
   const table = tableOf(columns, rows, [
-    `costs more: than the quorum above${interval}.${limit}`,
-    `may be down: followers that can be down ${without === undefined ? 'while writes still succeed' : WITHOUT[without]}.`,
-    `failures survived: nodes, including the leader, that can fail without losing a write${failover}.`,
-    ...(facts === null ? [] : [explainSettled(facts), explainFailures(facts)].filter((text) => text !== null)),
-    ...(facts === null ? [] : explainDoubts(facts).map((text) => `${DOUBT_MARK} ${text}`)),
-    ...(rows.some(({ row }) => row !== undefined && isThinPercentile(99, row.successes)) ? [THIN_LEGEND] : []),
+    ...legend(answer, sweep),
+    ...(isByLoads ? ['The interval of a step does not cover what changed between two loads.'] : []),
+    ...(sweep === null ? [] : remarks(sweep)),
   ]);
   return { ...table, chosenRow: quorums.findIndex(({ quorum }) => quorum === answer.recommended) };
+}
+
+function legend({ followers, elects_by_majority: isElected = true, without_quorum: without }: Answer, sweep: BenchResult | null): string[] {
+  const failover = isElected ? ` A failover needs ${majorityOf(followers + 1)} of ${followers + 1} nodes.` : '';
+  const hasUnreachable = sweep?.results.some(({ parity_at_last_ack: { unreachable } }) => unreachable > 0) ?? false;
+  return [
+    `The quorum counts followers, not the leader.${failover}`,
+    ...(without === undefined ? [] : [WITHOUT[without]]),
+    ...(hasUnreachable ? ['Followers that are unreachable already count as down, and as failures.'] : []),
+  ];
+}
+
+function remarks(sweep: BenchResult): string[] {
+  const facts = factsOf(sweep);
+  return [
+    ...[explainRowLocks(facts), explainFailures(facts)].filter((text) => text !== null),
+    ...explainDoubts(facts).map((text) => `${DOUBT_MARK} ${text}`),
+    ...(sweep.results.some(({ successes }) => isThinPercentile(99, successes)) ? [THIN_LEGEND] : []),
+  ];
 }
 
 export function settingsTable({ quorums }: Answer): Table {

@@ -1,16 +1,16 @@
 /** The tables of a benchmark, and of a comparison of two runs. table.ts says what a table is. */
 
-import type { ParityRow } from '../../cluster/watch/parity-schema.ts';
 import { traitsOf } from '../../databases/traits.ts';
+import { mayBeAway, survivedFailures } from '../../lib/majority.ts';
 import { list } from '../../lib/text.ts';
-import { METRICS, type Metric, mayBeAwayIn, rowOfReads } from '../measure/metrics.ts';
+import { followersOf, METRICS, type Metric, rowOfReads } from '../measure/metrics.ts';
 import type { BenchResult, Mark, QuorumResult, RunResult } from '../measure/result.ts';
 import { comparedEngines, explainRowLocks } from './explain/engine.ts';
 import { explainDoubts, explainFailures } from './explain/load.ts';
-import { explainReplicas } from './explain/replicas.ts';
 import { type Facts, factsOf } from './facts.ts';
 import { PARAMETERS, rowsInRunOrder, type SweptRow } from './sweep.ts';
 import { type ColumnDefinition, DETAIL_RANK, DOUBT_MARK, type Table, THIN_MARK, tableOf } from './table.ts';
+import { toleranceColumns } from './tolerance-columns.ts';
 
 /** Returns the first column of all tables of rows: the value that the sweep gave to each row. */
 function sweptColumn(result: BenchResult): ColumnDefinition<Pick<SweptRow, 'value'>> {
@@ -58,13 +58,18 @@ const QUORUM_COLUMN: ColumnDefinition<QuorumResult> = { heading: 'quorum', isNum
 /** What distinguishes the parts of one load. */
 const DELAY_COLUMN: ColumnDefinition<QuorumResult> = { heading: 'delay', unit: 'ms', rank: 2, value: ({ delay }) => delay };
 
-/** The other half of what a quorum costs. */
-const AWAY_COLUMN: ColumnDefinition<QuorumResult> = {
-  heading: 'may be down',
-  isNumber: true,
-  rank: 4,
-  value: (row) => `${mayBeAwayIn(row)}`,
-};
+/** Returns what the quorum of each row protects against. */
+function protectionColumns({ cluster: { store } }: BenchResult): ColumnDefinition<QuorumResult>[] {
+  const needsMajority = traitsOf(store).successor !== 'any';
+  return toleranceColumns((row: QuorumResult) => {
+    const [followers, isAcknowledged] = [followersOf(row), row.successes > 0];
+    return {
+      copies: isAcknowledged ? row.quorum + 1 : null,
+      mayBeDown: mayBeAway(row.quorum, followers),
+      safeFailoverAfter: isAcknowledged ? survivedFailures(row.quorum, followers, needsMajority) : null,
+    };
+  }, DETAIL_RANK - 1);
+}
 
 /** What became of a cluster whose leader changed during the load. */
 const TAKEOVER_COLUMNS: readonly ColumnDefinition<QuorumResult>[] = [
@@ -89,8 +94,9 @@ function columnsFor(rows: readonly QuorumResult[], marks: readonly Mark[]): read
 }
 
 function gapLegend(rows: readonly QuorumResult[], columns: readonly ColumnDefinition<QuorumResult>[]): string[] {
-  const isOpen = columns.includes(GAP_COLUMN) && rows.some(({ gap }) => gap?.is_over === false);
-  return isOpen ? [`${OPEN_MARK} until the load ended: no write succeeded any more`] : [];
+  if (!columns.includes(GAP_COLUMN)) return [];
+  const open = rows.some(({ gap }) => gap?.is_over === false) ? `; with ${OPEN_MARK}, it lasted until the load ended` : '';
+  return [`gap: longest time without a successful write${open}`];
 }
 
 /** Returns the main table of a sweep, with one row per value of the sweep, in the order in which they ran. */
@@ -106,9 +112,11 @@ export function benchTable(result: BenchResult, marks: readonly Mark[] = []): Ta
     ...(isSameQuorum || result.sweep.parameter === 'quorum' ? [] : [QUORUM_COLUMN]),
     ...(result.sweep.parameter === 'from' ? [DELAY_COLUMN] : []),
   ];
-  const columns = [sweptColumn(result), ...settings, ...(isAboutQuorums && hasKnownRules ? shown.toSpliced(-3, 0, AWAY_COLUMN) : shown)];
+  // A sweep with an answer has these in its table of quorums.
+  const protection = isAboutQuorums && hasKnownRules && result.answer === undefined ? protectionColumns(result) : [];
+  const columns = [sweptColumn(result), ...settings, ...shown.toSpliced(-1, 0, ...protection)];
   const facts = factsOf(result);
-  const notes = [explainReplicas(facts), explainRowLocks(facts), explainFailures(facts)].filter((sentence) => sentence !== null);
+  const notes = [explainRowLocks(facts), explainFailures(facts)].filter((sentence) => sentence !== null);
   return tableOf(columns, results, [...notes, ...explainDoubts(facts), ...gapLegend(results, measured), ...thinLegend(results)]);
 }
 
@@ -142,21 +150,21 @@ export function enginesTable(result: RunResult): Table | null {
     const [locks, failures] = [explainRowLocks(facts), explainFailures(facts)];
     return [...(locks === null ? [] : [locks]), ...(failures === null ? [] : [`${facts.result.name}: ${failures}`])];
   });
-  return tableOf(columns, quorums, [...doubtLegend(all), ...notes]);
+  return tableOf(columns, quorums, [...doubtLegend(all, `${DOUBT_MARK} `), ...notes]);
 }
 
-/** Explains the mark of means that cannot be trusted, with each reason once and the rows that it concerns. */
-function doubtLegend(all: readonly Facts[]): string[] {
+/** Explains the unreliable means of several sweeps, with each reason once and the rows that it concerns. */
+export function doubtLegend(all: readonly Facts[], mark: string): string[] {
   const reasons = new Set(all.flatMap(({ rows }) => rows.flatMap((row) => row.reasons)));
   return [...reasons].map((reason) => {
     const concerned = all.flatMap(({ rows, name, result }) => {
       const own = rows.filter((row) => row.reasons.includes(reason));
-      return own.length === 0 ? [] : [{ database: result.name, where: name(own) }];
+      return own.length === 0 ? [] : [{ sweep: result.name, where: name(own) }];
     });
     const places = [...Map.groupBy(concerned, ({ where }) => where)].map(
-      ([where, own]) => `${where} on ${list(own.map(({ database }) => database))}`,
+      ([where, own]) => `${list(own.map(({ sweep }) => sweep))} at ${where}`,
     );
-    return `${DOUBT_MARK} inconclusive at ${places.join('; ')}: ${reason}.`;
+    return `${mark}${places.join('; ')}: ${reason}.`;
   });
 }
 
@@ -165,17 +173,12 @@ export function rowsTable(sweeps: readonly BenchResult[], marks: readonly Mark[]
   const rows = sweeps.flatMap(({ results }) => results);
   const columns = columnsFor(rows, marks);
   const name: ColumnDefinition<QuorumResult> = { heading: 'row', value: ({ row }) => row };
-  const isDoubtful = rows.some(({ verdict }) => verdict !== 'ok');
-  const notes = [
-    ...(isDoubtful ? ['Some of the means cannot be trusted; the report says which and why.'] : []),
-    ...gapLegend(rows, columns),
-    ...thinLegend(rows),
-  ];
+  const notes = [...doubtLegend(sweeps.map(factsOf), ''), ...gapLegend(rows, columns), ...thinLegend(rows)];
   return tableOf([name, ...columns], rows, notes);
 }
 
 /** A table keeps it as long as one of its cells is marked. */
-export const THIN_LEGEND = `${THIN_MARK} equals the maximum, because there are too few values: p95 needs at least 20, p99 100, p99.9 1,000`;
+export const THIN_LEGEND = `${THIN_MARK} the maximum: p95 needs at least 20 values, p99 100, and p99.9 1,000`;
 
 function thinLegend(rows: readonly QuorumResult[]): string[] {
   return rows.some((row) => row.thin.length > 0 && row.successes > 0) ? [THIN_LEGEND] : [];
@@ -193,23 +196,4 @@ export function readTable(result: BenchResult): Table | null {
   }));
   const notes = rows.some(({ thin }) => thin.length > 0) ? [THIN_LEGEND] : [];
   return tableOf<SweptRow>([sweptColumn(result), ...columns], rows, notes);
-}
-
-/** Returns the comparison of the replicas with the leader, one row per node that does not lead. */
-export function parityTable(parity: readonly ParityRow[]): Table {
-  const columns: readonly ColumnDefinition<ParityRow>[] = [
-    { heading: 'node', value: (row) => row.node },
-    { heading: 'status', value: (row) => row.status },
-    { heading: 'missing', isNumber: true, value: (row) => `${row.missing}` },
-    { heading: 'stale', isNumber: true, value: (row) => `${row.stale}` },
-    { heading: 'extra', isNumber: true, value: (row) => `${row.extra}` },
-    { heading: 'corrupt', isNumber: true, value: (row) => `${row.corrupt}` },
-    {
-      heading: 'for example',
-      rank: 2,
-      value: (row) => row.keys.map((key) => JSON.stringify(key)).join(' ') || null,
-    },
-    { heading: 'url', rank: 1, value: (row) => row.url },
-  ];
-  return tableOf(columns, parity);
 }

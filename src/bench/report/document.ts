@@ -4,8 +4,8 @@
  */
 import { count, list } from '../../lib/text.ts';
 import type { BenchResult, ChaosResult, RunResult, StaleReads } from '../measure/result.ts';
-import { answerTable, settingsTable } from './answer-tables.ts';
-import { benchTable, enginesTable, parityTable, readTable, rowsTable } from './bench-tables.ts';
+import { settingsTable } from './answer-tables.ts';
+import { benchTable, enginesTable, readTable } from './bench-tables.ts';
 import type { Chart } from './charts/chart.ts';
 import { enginesChart } from './charts/engines.ts';
 import { situationsChart } from './charts/situations.ts';
@@ -16,31 +16,29 @@ import { durabilityChart, durabilityTable } from './durability.ts';
 import { equivalentsTable, equivalentsTerms, ownSetting } from './equivalents.ts';
 import type { Headline } from './explain/answer.ts';
 import { databasesOf } from './explain/engine.ts';
-import { explainRise } from './explain/latency.ts';
-import { explainOverhead } from './explain/model.ts';
-import { explainStale, explainSweep, mainSweep } from './explain/run.ts';
-import { factsOf } from './facts.ts';
+import { explainDetails, explainLatency, explainStale, mainSweep } from './explain/run.ts';
 import { headlineOf } from './headline.ts';
 import { judgementDetails } from './history/html.ts';
 import { judgesTable } from './history/text.ts';
 import type { RawRequest, ReportInput } from './input.ts';
 import { checkCommand, exampleOfDifference, explainLab, labTitle } from './lab.ts';
+import { latencyTables } from './latency-tables.ts';
 import { methodOf, type Terms } from './method.ts';
 import { databaseTables, databaseTitle, explainDatabase } from './own-database.ts';
+import { mismatchTable, parityStepsTable, parityTable, wasLagTemporary } from './parity-table.ts';
 import {
   everyFaultTable,
   expectationsTable,
   localReadsText,
   marksTable,
   operationsTable,
-  parityMatrix,
   staleMatrix,
   staleTable,
   stepsTable,
 } from './run-tables.ts';
-import { comparedSweeps, findingOf, situationsTable } from './situations.ts';
+import { comparedSweeps } from './situations.ts';
 import { PARAMETERS, workloadText } from './sweep.ts';
-import type { Table } from './table.ts';
+import { DOUBT_MARK, type Table, THIN_MARK, type TitledTable } from './table.ts';
 import { slug } from './wording.ts';
 
 export interface ReportDocument {
@@ -49,10 +47,10 @@ export interface ReportDocument {
   /** What a scenario asks; empty for other runs. */
   readonly why: string;
   readonly headline: Headline;
-  /** The main chart and table, and a short explanation. */
+  /** The main chart, the tables of latency and parity, and a short explanation. */
   readonly first: readonly Block[];
   /** Workload, seed, cluster and time of the run, for small print. */
-  readonly circumstances: string;
+  readonly circumstances: readonly string[];
   /** Everything else, which a page shows on demand. */
   readonly sections: readonly Section[];
 }
@@ -67,7 +65,7 @@ export interface Section {
 export type Block =
   | { readonly kind: 'text'; readonly text: string }
   | { readonly kind: 'heading'; readonly text: string }
-  | { readonly kind: 'table'; readonly table: Table; readonly caption: string }
+  | { readonly kind: 'table'; readonly table: Table; readonly caption: string; readonly isCaptionShown?: boolean }
   /** The first chart is shown. The others are files only, because the first one has them as its panels. */
   | { readonly kind: 'charts'; readonly charts: readonly [Chart, ...Chart[]]; readonly isMain?: boolean }
   | { readonly kind: 'terms'; readonly terms: Terms }
@@ -86,8 +84,6 @@ export function chartsOf({ first, sections }: ReportDocument): readonly Chart[] 
 export function documentOf(input: ReportInput): ReportDocument {
   const { result, environment, startedAt, command } = input;
   const main = mainSweep(result);
-  const [only] = result.sweeps;
-  const workload = result.kind === 'bench' && only !== undefined ? `${workloadText(only)} · ` : '';
   const first = firstBlocks(input);
   const shown = new Set(first.flatMap((block) => (block.kind === 'charts' ? block.charts.map(({ name }) => name) : [])));
   const unmet = result.expectations.some(({ is_met: isMet }) => !isMet);
@@ -105,7 +101,6 @@ export function documentOf(input: ReportInput): ReportDocument {
     ...databaseSections(result),
     ...labSections(result),
     ...result.stale_reads.map(staleSection),
-    ...replicaSections(result),
     ...(result.kind === 'bench' || result.steps.length === 0
       ? []
       : [{ ...section('Steps', table(stepsTable(result), 'Every step, in order')), isOpen: !isDone }]),
@@ -117,14 +112,40 @@ export function documentOf(input: ReportInput): ReportDocument {
       { kind: 'command', label: 'Repeat this run with the same delays', command },
     ),
   ];
+  const notes = new Set(first.flatMap((block) => (block.kind === 'table' ? block.table.notes.map(withoutMark) : [])));
+  const tables = new Set(first.flatMap((block) => (block.kind === 'table' ? [`${block.table.rows}`] : [])));
+  const withoutRepeats = (block: Block): Block[] => {
+    if (block.kind !== 'table') return withoutCharts(block, shown);
+    const own = block.table.notes.filter((note) => note.startsWith(THIN_MARK) || !notes.has(withoutMark(note)));
+    return tables.has(`${block.table.rows}`) ? [] : [{ ...block, table: { ...block.table, notes: own } }];
+  };
   return {
     title: titleOf(result),
     why: result.why,
     headline: headlineOf(result),
     first,
-    circumstances: `${workload}seed ${result.seed} · ${result.target} · ${startedAt}`,
-    sections: sections.map((each) => ({ ...each, blocks: each.blocks.flatMap((block) => withoutCharts(block, shown)) })),
+    circumstances: circumstancesOf(result, startedAt),
+    sections: sections.map((each) => ({ ...each, blocks: each.blocks.flatMap(withoutRepeats) })),
   };
+}
+
+function withoutMark(note: string): string {
+  return note.startsWith(`${DOUBT_MARK} `) ? note.slice(DOUBT_MARK.length + 1) : note;
+}
+
+const TARGETS: Readonly<Record<string, string>> = {
+  local: 'temporary cluster',
+  compose: 'temporary cluster in Compose',
+  running: 'running cluster',
+};
+
+function circumstancesOf({ kind, sweeps: [sweep], seed, target, lab, database }: RunResult, startedAt: string): string[] {
+  return [
+    ...(kind === 'bench' && sweep !== undefined ? workloadText(sweep).split(' · ') : []),
+    `seed ${seed}`,
+    ...(lab === undefined && database === undefined ? [TARGETS[target] ?? target] : []),
+    startedAt.replace(/T(\d\d:\d\d):[\d.]+Z$/, ' $1 UTC'),
+  ];
 }
 
 /** Leaves out the charts that the report begins with. An overview shows its other panels. */
@@ -137,55 +158,62 @@ function withoutCharts(block: Block, shown: ReadonlySet<string>): Block[] {
   return first === undefined ? [] : [{ ...block, charts: [first, ...others] }];
 }
 
-/** Returns the one chart and the one table that belong to the first sentence, and up to five sentences that explain them. */
+/** Returns the chart and the tables that belong to the first sentence, and a few sentences that explain them. */
 function firstBlocks(input: ReportInput): readonly Block[] {
   const { result } = input;
-  const { durability, chaos, sweeps, stale_reads: stale } = result;
-  if (chaos !== null)
-    return [...mainChart(timeChart(result, input.requests)), table(operationsTable(chaos), 'One row per kind of request')];
+  const { durability, chaos, stale_reads: stale } = result;
+  if (chaos !== null) {
+    const operations = table(operationsTable(chaos), 'One row per kind of request');
+    return [...mainChart(timeChart(result, input.requests)), operations, ...titled(parityStepsTable(result), mismatchTable(result))];
+  }
   if (durability !== null) {
     return [...mainChart(durabilityChart(durability)), table(durabilityTable(durability), 'One row per write quorum')];
   }
-  const engines = enginesTable(result);
-  if (engines !== null) return [...mainChart(enginesChart(result)), table(engines, 'Mean latency, one row per write quorum')];
-  const compared = comparedSweeps(result);
-  if (compared.length > 0) {
-    return [
-      ...mainChart(situationsChart(result)),
-      table(situationsTable(result, compared), 'One row per load, one column per write quorum'),
-    ];
-  }
-  const measured = sweeps.filter(({ results }) => results.length > 0);
-  const main = mainSweep(result) ?? measured.find(({ results }) => results.length > 1) ?? (measured.length === 1 ? measured[0] : undefined);
-  const [reads] = stale;
-  if (reads !== undefined && main === undefined) {
-    return [
-      ...mainChart(staleReadsChart(`${slug(reads.name)}-stale-reads`, reads)),
-      table(staleMatrix(stale), 'Stale reads by the time after the acknowledgement'),
-    ];
-  }
-  if (main === undefined) {
-    if (measured.length === 0) return result.steps.length === 0 ? [] : [table(stepsTable(result), 'Every step, in order')];
-    return [...mainChart(timeChart(result, input.requests)), table(rowsTable(measured, result.marks), 'One row per load')];
-  }
-  const prefix = chartPrefix(result, main);
-  const all = sweepCharts(main, input.distributions.get(main.name) ?? [], prefix);
-  const chart = all.find(({ name }) => name === prefix + mainChartName(main)) ?? all[0] ?? null;
-  const isAnswered = main.answer !== undefined && findingOf(result, main) === null;
+  const latencies = titled(...latencyTables(result, true));
+  const main = chartedSweep(result);
+  const hasStaleChart = stale.length > 0 && main === undefined && comparedSweeps(result).length === 0;
+  const isOnlySteps = latencies.length === 0 && stale.length === 0 && result.steps.length > 0;
+  const explanation = [
+    ...(main === undefined ? [] : explainLatency(result, main)),
+    ...(wasLagTemporary(result) && result.lab === undefined ? [TEMPORARY_LAG] : []),
+  ];
   return [
-    ...mainChart(chart),
-    isAnswered && main.answer !== undefined
-      ? table(answerTable(main.answer, main), `What each write quorum of ${main.name} costs and protects`)
-      : table(benchTable(main, result.marks), `Results of ${main.name}, one row each`),
-    ...(result.lab === undefined ? explanationOf(main) : []),
+    ...mainChart(firstChart(input)),
+    ...(hasStaleChart ? [table(staleMatrix(stale), 'Stale reads by the time after the acknowledgement')] : []),
+    ...(isOnlySteps ? [table(stepsTable(result), 'Every step, in order')] : []),
+    ...latencies,
+    ...titled(parityTable(result), parityStepsTable(result), result.lab === undefined ? mismatchTable(result) : null),
+    ...(explanation.length === 0 ? [] : [text(explanation.join(' '))]),
   ];
 }
 
-/** Explains the chart in at most four sentences. */
-function explanationOf(sweep: BenchResult): Block[] {
-  const facts = factsOf(sweep);
-  const sentences = [explainRise(facts), explainOverhead(facts)].filter((sentence) => sentence !== null);
-  return sentences.length === 0 ? [] : [text(sentences.join(' '))];
+const TEMPORARY_LAG = 'The client waits only for the quorum, so other followers can lack a write for a moment.';
+
+/** Returns the sweep whose chart the report begins with; undefined if the run compares several, or has only single loads. */
+function chartedSweep(result: RunResult): BenchResult | undefined {
+  if (enginesTable(result) !== null || comparedSweeps(result).length > 0) return undefined;
+  const measured = result.sweeps.filter(({ results }) => results.length > 0);
+  return mainSweep(result) ?? measured.find(({ results }) => results.length > 1) ?? (measured.length === 1 ? measured[0] : undefined);
+}
+
+function firstChart({ result, distributions, requests }: ReportInput): Chart | null {
+  const main = chartedSweep(result);
+  if (main !== undefined) {
+    const prefix = chartPrefix(result, main);
+    const all = sweepCharts(main, distributions.get(main.name) ?? [], prefix);
+    return all.find(({ name }) => name === prefix + mainChartName(main)) ?? all[0] ?? null;
+  }
+  const compared = enginesChart(result) ?? situationsChart(result);
+  if (compared !== null) return compared;
+  const [reads] = result.stale_reads;
+  if (reads !== undefined) return staleReadsChart(`${slug(reads.name)}-stale-reads`, reads);
+  return result.sweeps.some(({ results }) => results.length > 0) ? timeChart(result, requests) : null;
+}
+
+function titled(...tables: readonly (TitledTable | null)[]): Block[] {
+  return tables.flatMap((each): Block[] =>
+    each === null ? [] : [{ kind: 'table', table: each.table, caption: each.title, isCaptionShown: true }],
+  );
 }
 
 function mainChart(chart: Chart | null): Block[] {
@@ -197,7 +225,7 @@ export function titleOf(result: RunResult): string {
   if (database !== undefined) return databaseTitle(database);
   const about = ({ followers, delay }: { readonly followers: number; readonly delay: string }) =>
     `${count(followers, 'follower')}, delay ${delay} ms`;
-  if (durability !== null) return `What a write quorum buys: ${about(durability.cluster)}`;
+  if (durability !== null) return `Lost writes by quorum: ${about(durability.cluster)}`;
   if (chaos !== null) return `Chaos: ${count(chaos.faults.length, 'fault')} in ${chaos.for_ms / 1000} s, ${about(chaos)}`;
   const [only] = sweeps;
   if (lab !== undefined && only !== undefined) return labTitle(lab, only);
@@ -222,11 +250,11 @@ function sweepSection({ result, distributions }: ReportInput, sweep: BenchResult
   const isBench = result.kind === 'bench';
   const reads = readTable(sweep);
   return section(
-    isBench ? 'Distribution, throughput, replicas' : sweepTitle(sweep),
+    isBench ? 'Distribution and throughput' : sweepTitle(sweep),
     ...(isBench ? [] : [text(workloadText(sweep))]),
     table(benchTable(sweep, result.marks), `Results of ${sweep.name}, one row each`),
     ...charts(...sweepCharts(sweep, distributions.get(sweep.name) ?? [], chartPrefix(result, sweep))),
-    ...explainSweep(result, sweep).map(text),
+    ...explainDetails(result, sweep).map(text),
     ...(reads === null ? [] : [heading('Reads'), table(reads, `Reads of ${sweep.name}, one row each`)]),
   );
 }
@@ -260,17 +288,6 @@ function staleSection(reads: StaleReads): Section {
     ...explainStale(reads).map(text),
     table(staleTable(reads), `Stale reads of ${reads.name}, one row per time after the acknowledgement`),
   );
-}
-
-function replicaSections(result: RunResult): Section[] {
-  const [only] = result.sweeps;
-  // That all of them match stands below the results.
-  if (result.kind === 'bench' && only?.parity.some(({ status }) => status !== 'match')) {
-    return [section('Replicas', table(parityTable(only.parity), 'Comparison with the leader after settling, one row per node'))];
-  }
-  return result.kind === 'bench' || result.parity.length === 0
-    ? []
-    : [section('Replicas', table(parityMatrix(result), 'State of every replica at every comparison: one row per replica'))];
 }
 
 /** Returns what the result means for real databases. A run on one of them has only its own setting. */

@@ -114,7 +114,7 @@ export function durabilitySentence(result: DurabilityResult): string {
 /** Few writes at a time when others need the machine may show the higher quorum as the quicker one. */
 function priceOf(first: AcknowledgedRow, last: AcknowledgedRow): string {
   const moreMs = last.avg_latency_ms - first.avg_latency_ms;
-  if (moreMs > 0) return `That cost ${ms(moreMs)} more per write.`;
+  if (moreMs > 0) return `A write took ${ms(moreMs)} more at quorum ${last.quorum} than at quorum ${first.quorum}.`;
   return `The higher quorum was not slower in this run: a write took ${ms(first.avg_latency_ms)} and ${ms(last.avg_latency_ms)} on average.`;
 }
 

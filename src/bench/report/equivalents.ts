@@ -6,13 +6,13 @@ import type { Answer } from '../measure/result.ts';
 import { exampleQuorum } from './explain/answer.ts';
 import type { Terms } from './method.ts';
 import { type ColumnDefinition, type Table, tableOf } from './table.ts';
+import { toleranceColumns } from './tolerance-columns.ts';
 
 const COLUMNS: readonly ColumnDefinition<Elsewhere>[] = [
   { heading: 'database', value: ({ system }) => system.title },
   { heading: 'setting', isBrief: true, value: ({ setting }) => setting },
   { heading: 'mean', unit: 'ms', isNumber: true, rank: 1, value: ({ ms }) => ms },
-  { heading: 'may be down', isNumber: true, rank: 3, value: ({ mayBeAway }) => `${mayBeAway}` },
-  { heading: 'failures survived', isNumber: true, rank: 2, value: ({ survives }) => `${survives}` },
+  ...toleranceColumns(({ copies, mayBeAway, survives }: Elsewhere) => ({ copies, mayBeDown: mayBeAway, safeFailoverAfter: survives }), 2),
 ];
 
 /** Returns one row per database; null for a run on a database, which has settings of its own, and if no write succeeded. */

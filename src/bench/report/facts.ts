@@ -6,7 +6,7 @@
  */
 import { followersOf, halfInterval } from '../measure/metrics.ts';
 import type { BenchResult, QuorumResult } from '../measure/result.ts';
-import { followerIds, slowFollower } from '../measure/slow-follower.ts';
+import { followerIds, observedSlowFollower } from '../measure/slow-follower.ts';
 import { nameRows, rowsInAxisOrder, type SweptRow } from './sweep.ts';
 import { ms } from './wording.ts';
 
@@ -61,8 +61,6 @@ export interface Facts {
   readonly expectsRise: boolean;
   /** The quorum that costs most compared to the one before it; null if all steps cost about the same, and where there are none. */
   readonly largestStep: SweepStep | null;
-  /** The quorum in the middle of those that ran, used in examples; 0 without rows. */
-  readonly exampleQuorum: number;
 }
 
 export interface SweepStep {
@@ -76,7 +74,7 @@ export interface SweepStep {
 /** A smaller share of the predicted change counts as flat, even if it is significant, as 2 ms are with 10,000 writes. */
 const MIN_SHARE_OF_EXPECTED = 0.1;
 /** Predicted means that differ by less than this share count as equal, as with constant delays. */
-export const SAME_MODEL = 0.01;
+const SAME_MODEL = 0.01;
 /** Steps are alike if the ratio of their expected costs is at most this. */
 const ALIKE_STEPS = 1.5;
 /** Measured figures that differ by at most this share count as equal. */
@@ -113,7 +111,6 @@ export function factsOf(result: BenchResult): Facts {
     expectedChangeMs,
     expectsRise,
     largestStep: isQuorumSweep && trend === 'rising' ? largestStepOf(compared, result.cluster) : null,
-    exampleQuorum: rows[Math.floor((rows.length - 1) / 2)]?.quorum ?? 0,
   };
 }
 
@@ -161,7 +158,7 @@ function largestStepOf(rows: readonly MeasuredRow[], cluster: BenchResult['clust
   const changeMs = to.avg_latency_ms - from.avg_latency_ms;
   return changeMs <= noiseOf(from, to)
     ? null
-    : { from: from.quorum, to: to.quorum, changeMs, waitsFor: slowFollower(to.quorum, to.delay, followerIds(cluster)) };
+    : { from: from.quorum, to: to.quorum, changeMs, waitsFor: observedSlowFollower(to, followerIds(cluster)) };
 }
 
 /** Treats the two means as independent. This overestimates the noise, because both rows drew the same delays. */

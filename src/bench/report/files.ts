@@ -54,8 +54,8 @@ export function reportHtml(document: ReportDocument, input: ReportInput, picture
     `<h1>${escapeHtml(headline.text)}</h1>`,
     headline.reason === '' ? '' : paragraph(headline.reason, 'finding'),
     '</header>',
-    `<main class="first">${first.map((block) => blockHtml(block, pictures)).join('\n')}`,
-    `${paragraph(circumstances, 'small')}</main>`,
+    firstHtml(first, pictures),
+    `<p class="small circumstances">${circumstances.map((part) => `<span>${escapeHtml(part)}</span>`).join(' · ')}</p>`,
     ...sections.map(({ title: name, blocks, isOpen = false }) =>
       foldedSection(name, isOpen, ...blocks.map((block) => blockHtml(block, pictures))),
     ),
@@ -71,6 +71,17 @@ export function reportHtml(document: ReportDocument, input: ReportInput, picture
   ]);
 }
 
+/** On a wide screen, the chart and the text are beside the titled tables, so that all are visible without scrolling. */
+function firstHtml(blocks: readonly Block[], pictures: Pictures): string {
+  const part = (kind: Block['kind']): string => {
+    const html = blocks.filter((block) => block.kind === kind).map((block) => blockHtml(block, pictures));
+    return html.length === 0 ? '' : `<div class="${kind}">${html.join('\n')}</div>\n`;
+  };
+  const hasChart = blocks.some(({ kind }) => kind === 'charts');
+  const isSplit = hasChart && blocks.every((block) => block.kind !== 'table' || block.isCaptionShown === true);
+  return `<main class="first${isSplit ? ' split' : ''}">${part('charts')}${part('table')}${part('text')}</main>`;
+}
+
 function blockHtml(block: Block, pictures: Pictures): string {
   switch (block.kind) {
     case 'text':
@@ -78,7 +89,7 @@ function blockHtml(block: Block, pictures: Pictures): string {
     case 'heading':
       return `<h3>${escapeHtml(block.text)}</h3>`;
     case 'table':
-      return table(mainColumns(block.table), block.caption);
+      return (block.isCaptionShown ? `<h2>${escapeHtml(block.caption)}</h2>` : '') + table(mainColumns(block.table), block.caption);
     case 'charts': {
       const [{ name, alt, onPage, large }] = block.charts;
       const svgOf = (picture: string) => pictures.get(picture) ?? null;
@@ -114,9 +125,9 @@ export function reportMarkdown(document: ReportDocument, isWide: boolean): strin
   return `${[
     `# ${markdownText(headline.text)}`,
     ...(headline.reason === '' ? [] : [markdownText(headline.reason)]),
-    ...partsOf(first),
     markdownText(`${title}${why === '' ? '' : `. ${why}`}`),
-    markdownText(circumstances),
+    markdownText(circumstances.join(' · ')),
+    ...partsOf(first),
     ...sections.flatMap(({ title: name, blocks }) => {
       const parts = partsOf(blocks);
       return parts.length === 0 ? [] : [`## ${markdownText(name)}`, ...parts];
@@ -131,7 +142,7 @@ function blockParts(block: Block, isWide: boolean): string[] {
     case 'heading':
       return [`### ${markdownText(block.text)}`];
     case 'table':
-      return [markdownTable(block.table, isWide)];
+      return [...(block.isCaptionShown ? [`## ${markdownText(block.caption)}`] : []), markdownTable(block.table, isWide)];
     case 'charts':
       return [`![${markdownText(block.charts[0].alt)}](charts/${block.charts[0].name}.svg)`];
     case 'terms':

@@ -6,8 +6,8 @@ import { capitalised } from '../../lib/text.ts';
 import type { RunResult } from '../measure/result.ts';
 import { durabilitySentence } from './durability.ts';
 import { explainAnswer, type Headline } from './explain/answer.ts';
-import { databasesOf } from './explain/engine.ts';
-import { explainRun, explainStale, explainSweep, mainSweep } from './explain/run.ts';
+import { databasesOf, engineFinding } from './explain/engine.ts';
+import { concludeSweep, explainExpectations, explainStale, explainSteps, mainSweep } from './explain/run.ts';
 import { labHeadline } from './lab.ts';
 import { databaseHeadline } from './own-database.ts';
 import { findingOf } from './situations.ts';
@@ -21,24 +21,39 @@ export function headlineOf(result: RunResult): Headline {
   return kind === 'bench' ? benchHeadline(result) : scenarioHeadline(result);
 }
 
+/** Returns the headline without what the terminal prints beside it: the verdict, the expectations and the steps. Null if nothing is left. */
+export function findingsOf(result: RunResult): Headline | null {
+  if (result.chaos !== null || (result.verdict === 'violation' && result.lab === undefined)) return null;
+  if (result.durability !== null) return { text: durabilitySentence(result.durability), reason: '' };
+  if (result.kind === 'bench') return benchHeadline(result);
+  const found = scenarioSentences(result);
+  return found.length === 0 ? null : headlineFrom(found);
+}
+
 function benchHeadline(result: RunResult): Headline {
   const [only] = result.sweeps;
   const { database, lab } = result;
   if (only === undefined || only.results.length === 0) return { text: database?.outage ?? 'Nothing was measured.', reason: '' };
-  if (lab !== undefined) return labHeadline(lab, only, explainSweep(result, only)[0]);
-  const found = only.answer === undefined ? headlineFrom([explainSweep(result, only)[0]]) : explainAnswer(only.answer);
+  if (lab !== undefined) return labHeadline(lab, only, concludeSweep(result, only)[0]);
+  const found = only.answer === undefined ? headlineFrom(concludeSweep(result, only)) : explainAnswer(only.answer);
   return database === undefined ? found : databaseHeadline(database, only, found);
 }
 
 /** Begins with what the scenario found out. If it did not find what it expected, that comes first. */
 function scenarioHeadline(result: RunResult): Headline {
-  const [expectations, ...remarks] = explainRun(result);
-  const found = scenarioFindings(result);
-  const isAsExpected = result.steps.every(({ status }) => status === 'done') && result.expectations.every(({ is_met: isMet }) => isMet);
-  if (databasesOf(result).length > 0) return headlineFrom([expectations as string, ...remarks]);
-  const met = result.expectations.length === 0 && found.length > 0 ? [] : [expectations as string];
-  const shown = result.shows === undefined ? found : [result.shows];
-  return headlineFrom(isAsExpected ? [...shown, ...met] : [...remarks, expectations as string, ...found]);
+  const judged = [...explainSteps(result), explainExpectations(result) ?? []].flat();
+  const found = scenarioSentences(result);
+  const sentences = isAsExpected(result) || databasesOf(result).length > 0 ? [...found, ...judged] : [...judged, ...found];
+  return headlineFrom(sentences.length === 0 && result.steps.length > 0 ? ['The scenario ran to its end.'] : sentences);
+}
+
+function isAsExpected({ steps, expectations }: RunResult): boolean {
+  return steps.every(({ status }) => status === 'done') && expectations.every(({ is_met: isMet }) => isMet);
+}
+
+function scenarioSentences(result: RunResult): readonly string[] {
+  if (databasesOf(result).length > 0) return [`${engineFinding(result)}.`];
+  return result.shows !== undefined && isAsExpected(result) ? [result.shows] : scenarioFindings(result);
 }
 
 const BY_IMPORTANCE = ['late', 'failover', 'limits', 'situation', 'changes'] as const;
@@ -61,7 +76,7 @@ function scenarioFindings(result: RunResult): readonly string[] {
   const wide = result.sweeps.filter(({ results }) => results.length > 1);
   const single = disturbed.length > 0 ? [] : result.sweeps.filter(({ results }) => results.length > 0);
   const others = wide.length > 0 ? wide : single;
-  return [...others.map((sweep) => explainSweep(result, sweep)[0]), ...disturbed];
+  return [...others.flatMap((sweep) => concludeSweep(result, sweep)), ...disturbed];
 }
 
 function staleName({ stale_reads: all }: RunResult, quorum: number): string {

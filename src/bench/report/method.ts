@@ -1,5 +1,6 @@
 /** Explains how the figures of a report were measured and computed. Every report has this list below its results. */
 import { traitsOf } from '../../databases/traits.ts';
+import { count } from '../../lib/text.ts';
 import type { BenchResult, RunResult } from '../measure/result.ts';
 import { labMethod } from './lab.ts';
 import { databaseMethod } from './own-database.ts';
@@ -8,10 +9,11 @@ import { databaseMethod } from './own-database.ts';
 export type Terms = Readonly<Record<string, string>>;
 
 export function methodOf(result: RunResult): Terms {
-  if (result.database !== undefined) return databaseMethod(result.database, result.sweeps[0]?.cluster);
+  if (result.database !== undefined) return { ...databaseMethod(result.database, result.sweeps[0]?.cluster), ...warmUpTerms(result) };
   if (result.lab !== undefined) return labMethod(result.lab);
   return {
     ...(result.sweeps.length === 0 ? {} : MEASURED),
+    ...warmUpTerms(result),
     ...engineTerms(result.sweeps),
     ...(result.stale_reads.length === 0 ? {} : STALE),
     ...(result.durability === null ? {} : DURABILITY),
@@ -21,9 +23,17 @@ export function methodOf(result: RunResult): Terms {
   };
 }
 
+/** Runs of older versions did not record their warm-up. */
+function warmUpTerms({ kind, initial_warmup_writes: writes, sweeps }: RunResult): Terms {
+  if (writes === undefined || kind === 'durability' || kind === 'chaos') return {};
+  const further = Math.max(0, ...sweeps.map(({ workload }) => workload.warmup));
+  const perLoad = further === 0 ? '' : `, and up to ${further} more before each load`;
+  return { 'Warm-up': writes + further === 0 ? 'none.' : `${count(writes, 'unmeasured write')} before the measurement${perLoad}.` };
+}
+
 const MEASURED: Terms = {
   Latency:
-    'time from the client’s request to its response, for successful writes only. In an open loop, ' +
+    'time from the client’s request to its response, for successful writes only. With a fixed rate, ' +
     'it counts from the scheduled start of the request. Percentile p of n values is the ⌈p·n/100⌉-th smallest value.',
   '95 % interval':
     '95 % confidence interval of the mean: in about 95 of 100 repetitions of this run, it would contain the true mean. ' +
@@ -38,9 +48,15 @@ const MEASURED: Terms = {
   'Replication latency':
     'time from the leader’s receipt of a write to the ack of a follower, including the delay. The values of all followers are included.',
   'Same delays': 'the seed of the simulated network is reset before each quorum, so write i has the same delays at every quorum.',
+  Step: 'additional mean latency over the quorum in the row above. Its interval compares write i of both quorums.',
+  'Copies of a write': 'the leader and the followers of the quorum. A write exists as long as one of its copies does.',
+  'Safe failover':
+    'number of nodes, including the leader, that can fail so that another node can become the leader with every acknowledged write. ' +
+    'Writes then go on only if enough followers are left for the quorum.',
   Parity:
-    'a follower is in sync if it has the same keys, values and versions as the leader. ' +
-    'This is checked when the last write of each quorum is acknowledged, and again after the followers had time to catch up.',
+    'the state at the last acknowledgement is computed from the leader’s trace: a follower lacks a key until it has acknowledged the ' +
+    'newest acknowledged write of that key. Without a trace, the replicas are read after the load, and the table says how late. ' +
+    'The final comparison always reads the keys, values and versions of the replicas, or their digests above 10,000 keys.',
   Verdict:
     '"inconclusive" marks a mean that is not reliable. The reason is printed below the table. ' +
     'For example, writes failed, this machine was busy or suspended, another user changed the cluster, ' +

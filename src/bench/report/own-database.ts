@@ -125,10 +125,7 @@ export function explainDatabase({ database, sweeps }: Pick<RunResult, 'database'
         ]),
     ...(far.length === 0
       ? []
-      : [
-          `At ${quorums(far.map(({ quorum }) => quorum))} the forecast differs from the measurement by more than 10 %. The server, its disks or the ` +
-            'network were busier during some writes. Increase --writes to even that out.',
-        ]),
+      : [`At ${quorums(far.map(({ quorum }) => quorum))} the forecast differs from the measurement by more than 10 %.`]),
     ...explainLocks(locks, record?.traits.title ?? 'The server'),
     ...limits.map((text) => `${capitalised(text)}.`),
   ];
@@ -170,7 +167,7 @@ export function databaseHeadline(database: DatabaseResult, sweep: BenchResult, f
   // Without the missing replicas, there is nothing to recommend.
   if (outage !== undefined)
     return sentences(outage, risk, 'The values below are of the connected replicas, and of writes that do not wait for the others.');
-  const more = [explainPresent(database, sweep), explainNearest(database, sweep), explainRemote(database, sweep), found.reason];
+  const more = [found.reason, explainPresent(database, sweep), explainNearest(database, sweep), explainRemote(database, sweep)];
   return risk === undefined ? sentences(found.text, ...more) : sentences(risk, found.text, ...more);
 }
 
@@ -204,7 +201,7 @@ function explainPresent(database: DatabaseResult, sweep: BenchResult): string {
     if (names === '' || ANY_STANDBY.test(names)) return '';
     return `The server waits for certain standbys now (${names}): compare what these protect before you change that.`;
   }
-  if (present === chosen.quorum) return 'The server is configured that way.';
+  if (present === chosen.quorum) return `The server is configured for quorum ${present}.`;
   const setting = settingOf(database, sweep, chosen.quorum);
   const needed = present === 0 ? recordOf(cluster.store)?.advice.needs : undefined;
   const settings = needed === undefined ? setting : `${needed} and ${setting}`;
@@ -212,7 +209,7 @@ function explainPresent(database: DatabaseResult, sweep: BenchResult): string {
   if (present === 0) return `The server waits for none now, so the failure of the primary loses acknowledged writes.${change}`;
   if (present < chosen.quorum) return `The server waits for ${present} now.${change}`;
   const survived = survivedFailures(present, answer.followers, answer.elects_by_majority);
-  return `The server waits for ${present} now, so acknowledged writes survive ${count(survived, 'failure')}; with ${chosen.quorum}, they would survive only ${chosen.survives}.`;
+  return `The server waits for ${present} now, so a failover is safe after ${count(survived, 'failure')}; with ${chosen.quorum}, after ${chosen.survives}.`;
 }
 
 /** Replicas count as near if they store a write in less than this fraction of the time that the slowest one takes. */
@@ -252,6 +249,8 @@ export function databaseMethod({ address, version }: DatabaseResult, cluster: Be
     Model:
       'mean time that the k-th fastest replica took to store a write after the primary had it. There is none if the server does not report it.',
     Overhead: 'latency minus that time, for each write: the network to the server and the disk of the server.',
+    Parity:
+      'from the replication positions that the server reports, or else from the quorum. kvctl does not read the data of the replicas.',
     ...(writes === null ? {} : { Writes: writes }),
     ...(delay === '0' || followers === 0 || traitsOf(store).engine === null ? {} : { Reproduce: simulation }),
   };

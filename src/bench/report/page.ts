@@ -103,8 +103,9 @@ export function table({ columns, rows, notes, chosenRow }: Table, caption: strin
   );
 }
 
-/** Cells that are highlighted, with or without a number behind the word. */
-const ALARMING = /^(?:inconclusive|mismatch|unreachable|failed|not met|worse|violation|unknown)(?: \(\d+\))?$/;
+/** Cells that are highlighted: a word, with or without details in brackets, and the state of a follower that did not catch up. */
+const ALARMING =
+  /^(?:inconclusive|mismatch|unreachable|failed|not met|worse|violation|unknown|never)(?: \(.+\))?$|→(?:\d+|unreachable|mismatch)$/;
 
 /** A longer text gets several lines. */
 const LONGEST_LINE = 45;
@@ -152,6 +153,9 @@ details[open] { padding-bottom: 1.2rem; }
 table { border-collapse: collapse; font-size: .88rem; font-variant-numeric: tabular-nums; }
 .first table { width: 100%; font-size: .95rem; }
 .first th { white-space: normal; }
+.first h2 { margin: 1.4rem 0 .2rem; font-size: 1rem; }
+.circumstances { margin-bottom: 1rem; }
+.circumstances span { display: inline-block; }
 th, td { padding: .32rem .65rem; text-align: left; border-bottom: 1px solid var(--rule); white-space: nowrap; vertical-align: bottom; }
 th { font-weight: 600; color: var(--quiet); font-size: .84rem; }
 th .unit { display: block; font-weight: 400; }
@@ -176,6 +180,17 @@ figcaption span { display: block; font-size: .78rem; font-weight: 400; color: #5
 dt { font-weight: 600; margin-top: .7rem; }
 dd { margin: 0; }
 code { font-size: .9em; overflow-wrap: anywhere; }
+@media screen and (min-width: 75rem) {
+  body:has(.split) { max-width: 84rem; padding-top: 1.2rem; }
+  body:has(.split) .finding { max-width: none; margin-bottom: .2rem; }
+  .split { display: grid; grid-template: 'charts table' auto 'text table' 1fr / minmax(0, 1fr) minmax(0, 1fr); column-gap: 2rem; }
+  .split .charts { grid-area: charts; }
+  .split .table { grid-area: table; }
+  .split .text { grid-area: text; }
+  .split figure { margin: .8rem 0 0; }
+  .split h2 { margin-top: .8rem; }
+  .split th, .split td { padding: .15rem .45rem; }
+}
 @media screen and (max-width: 40rem) {
   body { padding: 1rem .9rem 3rem; }
   h1 { font-size: 1.5rem; }

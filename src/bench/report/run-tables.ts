@@ -1,6 +1,5 @@
-/** The tables of scenarios and of chaos: expectations, replicas, steps, what was done to the cluster, stale reads, requests and faults. */
+/** The tables of scenarios and of chaos: expectations, steps, what was done to the cluster, stale reads, requests and faults. */
 
-import type { ParityRow } from '../../cluster/watch/parity-schema.ts';
 import { formatMs } from '../../lib/units.ts';
 import type { ChaosFault, ChaosResult, ExpectationResult, Mark, RunResult, StalePoint, StaleReads, StepResult } from '../measure/result.ts';
 import { marksInOrder } from './charts/time-marks.ts';
@@ -15,32 +14,6 @@ export function expectationsTable({ expectations }: RunResult): Table {
     { heading: 'verdict', value: (row) => (row.is_met ? 'met' : 'not met') },
   ];
   return tableOf(columns, expectations);
-}
-
-/**
- * Returns the state of each replica at each comparison: one row per replica, one column per comparison. A cell is `-` if the comparison did
- * not include that node.
- */
-export function parityMatrix({ parity }: RunResult): Table {
-  const nodes = [...new Set(parity.flatMap((look) => look.rows.map((row) => row.node)))];
-  const byNumber = new Intl.Collator('en', { numeric: true });
-  nodes.sort(byNumber.compare);
-  const columns: ColumnDefinition<string>[] = [
-    { heading: 'replica', value: (node) => node },
-    ...parity.map(({ step, moment, rows }): ColumnDefinition<string> => {
-      const found = new Map(rows.map((row) => [row.node, row]));
-      const value = (node: string) => stateText(found.get(node));
-      return { heading: step, unit: moment === 'looked' ? '' : moment, value };
-    }),
-  ];
-  return tableOf(columns, nodes);
-}
-
-/** Returns `match` or `unreachable`, or `lag (3)` and `mismatch (1)` with the number of keys that differ. */
-function stateText(row: ParityRow | undefined): string | null {
-  if (row === undefined) return null;
-  const keys = row.missing + row.stale + row.extra + row.corrupt;
-  return row.status === 'match' || keys === 0 ? row.status : `${row.status} (${keys})`;
 }
 
 export function stepsTable({ steps }: RunResult): Table {

@@ -6,9 +6,10 @@
 import { TRAITS } from '../../cluster/watch/action.ts';
 import { capitalised, count, list } from '../../lib/text.ts';
 import type { BenchResult, Mark, QuorumResult, RunResult } from '../measure/result.ts';
+import { doubtLegend } from './bench-tables.ts';
 import { explainFailover, failedNodes } from './explain/failover.ts';
 import { type Facts, factsOf, NEARLY_EQUAL } from './facts.ts';
-import { type ColumnDefinition, type Table, tableOf } from './table.ts';
+import { type ColumnDefinition, DOUBT_MARK, type Table, tableOf } from './table.ts';
 import { ms, msRange } from './wording.ts';
 
 export interface Situation {
@@ -67,9 +68,9 @@ function outcomeText({ successes, requests, fails, avg_latency_ms: mean, quorum 
 function changesText(rows: readonly QuorumResult[], marks: readonly Mark[]): string {
   const parts = rows.map(({ began_ms: began, avg_latency_ms: mean }, i) => {
     const change = marks.findLast(({ kind, at_ms: at }) => (kind === 'quorum' || kind === 'network') && at <= began);
-    return `${mean === null ? 'no time' : ms(mean)} ${i === 0 ? 'at first' : `after "${change?.text ?? 'a change'}"`}`;
+    return `${mean === null ? 'failed' : `took ${ms(mean)}`} ${i === 0 ? 'at first' : `after "${change?.text ?? 'a change'}"`}`;
   });
-  return `a write took ${list(parts)}`;
+  return `writes ${list(parts)}`;
 }
 
 function latenciesText({ measured, name }: Facts): string {
@@ -124,7 +125,7 @@ export function situationsTable(result: RunResult, sweeps: readonly BenchResult[
   const cellOf = (row: QuorumResult | undefined): string | null => {
     if (row === undefined) return null;
     if (hasFailed(row)) return 'all fail';
-    if (!isGap) return row.avg_latency_ms === null ? null : ms(row.avg_latency_ms);
+    if (!isGap) return row.avg_latency_ms === null ? null : `${ms(row.avg_latency_ms)}${row.verdict === 'ok' ? '' : DOUBT_MARK}`;
     return row.gap == null ? null : `${row.gap.is_over ? '' : '>'}${ms(row.gap.ms)}`;
   };
   const columns: readonly ColumnDefinition<BenchResult>[] = [
@@ -143,9 +144,12 @@ export function situationsTable(result: RunResult, sweeps: readonly BenchResult[
     return text === '' ? [] : [`${nameOf(sweep)}: with ${text}.`];
   });
   const reasons = sweeps.flatMap((sweep) => findingOf(result, sweep)?.reasons.map((text) => `${nameOf(sweep)}: ${text}`) ?? []);
+  const hasOpenGap = sweeps.some(({ results }) => results.some(({ gap }) => gap?.is_over === false));
   return tableOf(columns, sweeps, [
-    isGap ? 'Longest time without a successful write. With >, the load ended before one succeeded.' : 'Mean latency of a write.',
+    ...(isGap && hasOpenGap ? ['> the load ended before a write succeeded'] : []),
     ...situations,
     ...reasons,
+    // Failed writes make a mean unreliable, but this table has no means if it is about gaps.
+    ...(isGap ? [] : doubtLegend(sweeps.map(factsOf), `${DOUBT_MARK} `)),
   ]);
 }

@@ -32,7 +32,7 @@ export const PARAMETERS: Readonly<Record<Parameter, ParameterWords>> = {
   followers: { noun: 'followers', unit: '', axis: 'followers', isCount: true },
   store: { noun: 'store', unit: '', axis: 'store of the nodes' },
   concurrency: { noun: 'concurrency', unit: '', axis: 'concurrency: requests in flight' },
-  rate: { noun: 'rate', unit: '/s', axis: 'requests per second, open loop' },
+  rate: { noun: 'rate', unit: '/s', axis: 'requests per second' },
   keys: { noun: 'keys', unit: '', axis: 'keys that are written', isCount: true },
   writes: { noun: 'writes', unit: '', axis: 'writes of the load', isCount: true },
   value_bytes: { noun: 'value size', unit: 'bytes', axis: 'bytes of each value' },
@@ -97,28 +97,36 @@ function unique(values: readonly string[]): string[] {
 }
 
 /** Returns workload and cluster in one line, for the small print of charts. What was swept is left out, because the axis shows it. */
-export function workloadText({ workload, cluster, sweep: { parameter, values }, results }: BenchResult): string {
+export function workloadText(sweep: BenchResult): string {
+  const { workload, cluster, results } = sweep;
+  const { parameter } = sweep.sweep;
   const quorums = [...new Set(results.map((row) => row.quorum))];
-  const whose = workload.executor === 'per-vu-iterations' ? ' of each client' : '';
-  const amount = workload.writes === null ? `${(workload.duration_ms ?? 0) / 1000} s` : `${count(workload.writes, 'write')}${whose}`;
-  const share = parameter === 'quorum' ? ' per quorum' : ' per row';
-  const each = values.length === 1 ? '' : share;
   const parts = [
-    parameter !== 'writes' && `${amount}${each}`,
+    parameter !== 'writes' && amountText(sweep),
     parameter !== 'read_share' && workload.read_share > 0 && `${Math.round(workload.read_share * 100)} % of the requests read`,
-    parameter !== 'rate' && parameter !== 'concurrency' && paceOf(workload),
+    parameter !== 'rate' && parameter !== 'concurrency' && paceText(workload),
     quorums.length === 1 && `quorum ${quorums[0]}`,
     parameter !== 'followers' && count(cluster.followers, 'follower'),
     parameter !== 'delay' && `delay ${cluster.delay} ms`,
     parameter !== 'loss' && cluster.loss > 0 && `${cluster.loss * 100} % lost`,
     // A real database is named with its version.
-    parameter !== 'store' && (cluster.engine?.version ?? cluster.store),
+    parameter !== 'store' && cluster.store !== 'lab' && (cluster.engine?.version ?? cluster.store),
   ];
   return parts.filter((part) => part !== false).join(' · ');
 }
 
-function paceOf({ loop, rate, concurrency, executor }: BenchResult['workload']): string {
+/** Returns the size of each load, like `100 writes per quorum` or `30 s`. */
+export function amountText({ workload, sweep: { parameter, values } }: BenchResult): string {
+  const whose = workload.executor === 'per-vu-iterations' ? ' per client' : '';
+  const duration = workload.duration_ms === null ? 'stages' : `${workload.duration_ms / 1000} s`;
+  const limit = workload.writes !== null && workload.duration_ms !== null ? ` or ${duration}` : '';
+  const amount = workload.writes === null ? duration : `${count(workload.writes, 'write')}${whose}${limit}`;
+  return values.length === 1 || parameter === 'from' ? amount : `${amount} per ${parameter === 'quorum' ? 'quorum' : 'row'}`;
+}
+
+/** Returns how requests are sent, like `10 at a time` or `50 requests per second`. */
+export function paceText({ loop, rate, concurrency, executor }: BenchResult['workload']): string {
   const isRamping = executor.startsWith('ramping');
-  if (loop === 'open') return isRamping ? 'open loop at a changing rate' : `open loop, ${rate ?? 0} per second`;
-  return isRamping ? 'closed loop, in flight a changing number' : `closed loop, ${concurrency} in flight`;
+  if (loop === 'open') return isRamping ? 'at a changing rate' : `${rate ?? 0} requests per second`;
+  return isRamping ? 'at a changing concurrency' : `${concurrency} at a time`;
 }

@@ -15,6 +15,12 @@ export interface Table {
   readonly chosenRow?: number;
 }
 
+export interface TitledTable {
+  /** Says what the values are, like `Latency: 100 writes per quorum`. */
+  readonly title: string;
+  readonly table: Table;
+}
+
 export interface TableColumn {
   readonly heading: string;
   /** The unit, like `ms` or `/s`; may be empty. */
@@ -28,6 +34,8 @@ export interface TableColumn {
   readonly rank: number;
   /** True if a phone shows the column beside the first one, where there is no room for all. */
   readonly isBrief: boolean;
+  /** A terminal breaks the heading and its unit into lines of at most this many characters; by default it has one line. */
+  readonly wrapAt?: number;
 }
 
 export const THIN_MARK = '*';
@@ -55,6 +63,18 @@ export function tableOf<Row>(columns: readonly ColumnDefinition<Row>[], rows: re
 /** Returns the heading with its unit, like `mean ms` or `writes/s`. */
 export function headingOf({ heading, unit }: TableColumn): string {
   return `${heading}${unit === '' || unit.startsWith('/') ? '' : ' '}${unit}`;
+}
+
+/** Returns the heading with its unit as a terminal shows it. A word is never broken. */
+export function headingLines(column: TableColumn): readonly string[] {
+  const { wrapAt = Number.POSITIVE_INFINITY } = column;
+  const lines: string[] = [];
+  for (const word of headingOf(column).split(' ')) {
+    const last = lines.at(-1);
+    if (last !== undefined && last.length + 1 + word.length <= wrapAt) lines[lines.length - 1] = `${last} ${word}`;
+    else lines.push(word);
+  }
+  return lines;
 }
 
 /**
@@ -107,7 +127,9 @@ export function splitTable(table: Table, width: number, gap: number): readonly T
 }
 
 function widthsOf({ columns, rows }: Table, gap: number): number[] {
-  return columns.map((column, i) => Math.max(headingOf(column).length, ...rows.map((row) => (row[i] as string).length)) + gap);
+  return columns.map(
+    (column, i) => Math.max(...[...headingLines(column), ...rows.map((row) => row[i] as string)].map(({ length }) => length)) + gap,
+  );
 }
 
 /** The note that explains the mark is kept only if a marked cell is left. */
@@ -122,8 +144,8 @@ function selectColumns(table: Table, kept: readonly number[]): Table {
   };
 }
 
-function columnOf<Row>({ heading, unit = '', isNumber = false, rank = 0, isBrief = false }: ColumnDefinition<Row>): TableColumn {
-  return { heading, unit, isNumber, rank, isBrief };
+function columnOf<Row>({ heading, unit = '', isNumber = false, rank = 0, isBrief = false, wrapAt }: ColumnDefinition<Row>): TableColumn {
+  return { heading, unit, isNumber, rank, isBrief, ...(wrapAt === undefined ? {} : { wrapAt }) };
 }
 
 function cellsOf<Row>(columns: readonly ColumnDefinition<Row>[], rows: readonly Row[]): string[][] {

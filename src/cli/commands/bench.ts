@@ -39,6 +39,7 @@ import { afterwards } from '../experiment/plan-view.ts';
 import { runRepeatedly } from '../experiment/repeats.ts';
 import { delaysFromPing } from '../experiment/round-trips.ts';
 import { type ExperimentOptions, runExperiment } from '../experiment/run.ts';
+import { initialWarmUpOption, withInitialWarmUp } from '../experiment/warm-up-option.ts';
 import { withZones } from '../experiment/zones-option.ts';
 import { duration, examples, flagOf, formerName, integer, orUsage, parsedBy, path, repeatable, share, usage } from '../options.ts';
 import { collectPeers } from '../running-servers.ts';
@@ -55,6 +56,7 @@ interface BenchOptions extends Omit<ClusterChoiceOptions, 'followers'> {
   readonly readShare: number;
   readonly rate?: number;
   readonly warmup: number;
+  readonly initialWarmup?: number;
   readonly out?: string;
   readonly open?: boolean;
   readonly waitTimeout?: number;
@@ -70,7 +72,6 @@ interface BenchOptions extends Omit<ClusterChoiceOptions, 'followers'> {
   readonly separateLoads?: boolean;
   readonly restore?: boolean;
   readonly follower?: readonly LabNode[];
-  readonly quorum?: number;
   readonly quorumCmd?: string;
   readonly mapping?: string;
   readonly trust?: boolean;
@@ -97,6 +98,7 @@ export function describe(command: Command): void {
       'quorums to measure, in this order: 1-5 or 1,3,5 (default: 1 to the number of followers)',
       parsedBy(parseQuorums),
     )
+    .addOption(new Option('--quorum <list>', 'the same as --quorums').argParser(parsedBy(parseQuorums)).conflicts('quorums'))
     .option('--writes <n>', `writes per quorum (default: ${LAB_LOAD.writes}, or no limit with --duration)`, integer(1))
     .option('--duration <duration>', 'duration per quorum, for example 30s', duration)
     .option(
@@ -108,7 +110,8 @@ export function describe(command: Command): void {
     .option('--keys <n>', 'number of keys', integer(1), LAB_LOAD.keys)
     .option('--value-bytes <n>', 'size of each value in bytes', integer(0, MAX_VALUE_BYTES), LAB_LOAD.valueBytes)
     .option('--read-share <share>', 'additional reads, as a fraction of all requests, for example 0.5', share, LAB_LOAD.readShare)
-    .option('--warmup <n>', 'number of unmeasured writes before each quorum', integer(0), LAB_LOAD.warmup)
+    .addOption(initialWarmUpOption())
+    .option('--warmup <n>', 'further unmeasured writes before each quorum', integer(0), LAB_LOAD.warmup)
     .option(
       '--followers <n>',
       `followers of the temporary cluster (default: ${DEFAULT_FOLLOWERS}); with --engine etcd also a list, 2,4,6`,
@@ -128,7 +131,6 @@ export function describe(command: Command): void {
     .addOption(formerName('--change-settings', SEPARATE_LOADS))
     .option('--follower <url>', 'with --leader URL: followers of your own program, for example URL,name=URL', collectPeers)
     .option('--quorum-cmd <command>', 'with --follower: a shell command that sets the quorum {quorum}, for example by a restart')
-    .addOption(new Option('--quorum <k>', 'the same as --quorums with one quorum, as in `kvctl check`').argParser(integer(0)).hideHelp())
     .option('--mapping <file>', 'description of an HTTP API that is not detected (docs/check.md)', path)
     .option('--trust', 'run a Compose file without restrictions')
     .option('--port <port>', 'port of n1 of the temporary cluster', integer(0))
@@ -178,7 +180,16 @@ export function describe(command: Command): void {
     );
 }
 
-export async function run(context: Context, options: BenchOptions, directory?: string): Promise<number> {
+/** The options as commander has parsed them. */
+type TypedOptions = BenchOptions & { readonly quorum?: readonly number[] };
+
+/** Returns the options with `--quorum` as `--quorums`. */
+export function benchOptions({ quorum, ...options }: TypedOptions): BenchOptions {
+  return quorum === undefined ? options : { ...options, quorums: quorum };
+}
+
+export async function run(context: Context, typed: TypedOptions, directory?: string): Promise<number> {
+  const options = benchOptions(typed);
   const program = programOf(context, options, directory);
   if (program !== null) return benchLab(context, program, labOptions(options));
   if (options.restore && isAlone(options)) return restoreSettings(context);
@@ -197,8 +208,7 @@ export async function run(context: Context, options: BenchOptions, directory?: s
 /** Throws `usage` for options that describe a cluster of kvctl. */
 export function labOptions(options: BenchOptions): LabBenchOptions {
   const {
-    quorum,
-    quorums,
+    quorums = null,
     seed = DEFAULT_SEED,
     runs = 1,
     dryRun: isForecast = false,
@@ -216,7 +226,7 @@ export function labOptions(options: BenchOptions): LabBenchOptions {
     ...(trust === undefined ? {} : { trust }),
     ...(follower === undefined ? {} : { follower }),
     ...(quorumCmd === undefined ? {} : { quorumCmd }),
-    quorums: quorums ?? (quorum === undefined ? null : [quorum]),
+    quorums,
     delay: delay ?? null,
     load: loadOf(others),
     seed,
@@ -229,6 +239,7 @@ export function labOptions(options: BenchOptions): LabBenchOptions {
 }
 
 const NOT_OF_PROGRAMS = [
+  'initialWarmup',
   'followers',
   'ping',
   'zones',
@@ -293,7 +304,7 @@ export async function measurementOf(context: Context, { ping, ...given }: BenchO
   if (!options.durability) {
     if (options.trials !== undefined) throw usage('--trials: expected only with --durability');
     const planned = await planOf(context, options);
-    const plan = withZones(withLimits(planned.plan, options.failOn), options.zones);
+    const plan = withZones(withLimits(withInitialWarmUp(planned.plan, options.initialWarmup), options.failOn), options.zones);
     return { ...planned, plan, description: describePlan(plan), ...how };
   }
   refuseLoad(options);
@@ -319,6 +330,7 @@ export function databaseOptions({ remote }: Context, options: BenchOptions, data
     open: openReport,
     failOn,
     zones,
+    initialWarmup: initialWarmUp,
     ...others
   } = options;
   const strange = OF_CLUSTERS.find((name) => others[name] !== undefined);
@@ -327,7 +339,7 @@ export function databaseOptions({ remote }: Context, options: BenchOptions, data
     throw usage(`${name}: expected none with --database, because an existing database has its own replicas and network`);
   }
   const load = loadOf({ ...others, concurrency: others.concurrency ?? 1 });
-  return { database, quorums, seed, runs, isForecast, hasSeparateLoads, out, openReport, load, failOn, zones };
+  return { database, quorums, seed, runs, isForecast, hasSeparateLoads, out, openReport, load, failOn, zones, initialWarmUp };
 }
 
 const OF_CLUSTERS = [
@@ -431,9 +443,11 @@ function durabilityPlan({ remote }: Context, { quorums, trials = DEFAULT_TRIALS,
 }
 
 /** Throws `usage` for options that describe a load, because each trial is a single write. */
-function refuseLoad({ writes, duration, rate, concurrency, ...options }: BenchOptions): void {
+function refuseLoad({ writes, duration, rate, concurrency, initialWarmup, ...options }: BenchOptions): void {
   const defaults = (['keys', 'valueBytes', 'readShare', 'warmup'] as const).filter((name) => options[name] !== LAB_LOAD[name]);
-  const given = Object.entries({ writes, duration, rate, concurrency }).flatMap(([name, value]) => (value === undefined ? [] : [name]));
+  const given = Object.entries({ writes, duration, rate, concurrency, initialWarmup }).flatMap(([name, value]) =>
+    value === undefined ? [] : [name],
+  );
   const [first] = [...given, ...defaults];
   if (first !== undefined)
     throw usage(`${flagOf(first)}: expected none with --durability, where a trial is one write; --trials says how many`);

@@ -9,6 +9,7 @@ import type { Context } from '../context.ts';
 import { temporaryName } from '../experiment/choose-cluster.ts';
 import { afterwards, announceScenario, describeScenario, planDocument } from '../experiment/plan-view.ts';
 import { runExperiment } from '../experiment/run.ts';
+import { initialWarmUpOption, withInitialWarmUp } from '../experiment/warm-up-option.ts';
 import { duration, examples, integer, path, repeatable, usage } from '../options.ts';
 
 interface RunOptions {
@@ -16,6 +17,7 @@ interface RunOptions {
   readonly target?: 'local' | 'compose';
   readonly port?: number;
   readonly seed?: number;
+  readonly initialWarmup?: number;
   readonly dryRun?: boolean;
   readonly out?: string;
   readonly open?: boolean;
@@ -37,6 +39,7 @@ export function describe(command: Command): void {
     .addOption(new Option('--target <target>', 'where the cluster runs, instead of the file’s').choices(['local', 'compose']))
     .option('--port <port>', 'port of n1; the others follow (default: the next free ones)', integer(0))
     .option('--seed <n>', 'seed of keys and delays, instead of the file’s', integer(0))
+    .addOption(initialWarmUpOption())
     .option('--dry-run', 'print the plan and do nothing')
     .option('--wait-timeout <duration>', 'timeout for the nodes to become ready (default: 30s)', duration)
     .option('--out <dir>', 'directory of the run (default: runs/<time>-<scenario>)', path)
@@ -61,7 +64,7 @@ Exit codes: 0 ok, 99 a threshold failed, 104 invalid scenario, 3 a replica is wr
 export async function run(context: Context, options: RunOptions, nameOrPath: string): Promise<number> {
   const { out } = context;
   const file = await readScenario(nameOrPath, options.set, context.signal);
-  const plan = planOf(file, options);
+  const plan = withInitialWarmUp(planOf(file, options), options.initialWarmup);
   const { waitTimeout, out: folder, report, open: openReport } = options;
   if (openReport && report === false) throw usage('expected --open or --no-report, got both');
   const how = { waitTimeout, out: folder, report, openReport };

@@ -5,13 +5,14 @@ import type { Answer } from '../../bench/measure/result.ts';
 import { slowFollower } from '../../bench/measure/slow-follower.ts';
 import { isOpenLoop } from '../../bench/plan/load.ts';
 import { type ExperimentPlan, rowsOf } from '../../bench/plan/plan.ts';
+import { answerTable } from '../../bench/report/answer-tables.ts';
 import { explainAnswer } from '../../bench/report/explain/answer.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import { formatDelayMap, formatDelays } from '../../lib/delay-plan.ts';
 import { formatMs } from '../../lib/units.ts';
 import { type LeaderZone, leaderZoneOf } from '../../lib/zones.ts';
 import type { CommandResult, Output } from '../output.ts';
-import { answerText } from './view.ts';
+import { settingsText } from './view.ts';
 
 export function showForecast(out: Output, plan: ExperimentPlan, description: readonly string[], runs = 1): CommandResult {
   const rows = rowsOf(plan).map(({ label, quorum, modelMs, load }) => ({
@@ -59,7 +60,8 @@ function leaderZoneIn({ zones, cluster }: ExperimentPlan): LeaderZone | null {
 function answerLines(out: Output, answer: Answer, isNamed: boolean): readonly string[] {
   const { text, reason } = explainAnswer(answer);
   const name = isNamed ? `${traitsOf(answer.store ?? 'sqlite').title}: ` : '';
-  return [out.paint('bold', `${name}${text}`), reason, '', answerText(out, answer, null)];
+  const tables = [out.reportTable(answerTable(answer, null, out.isWide)), ...settingsText(out, answer, true)];
+  return [out.paint('bold', `${name}${text}`), reason, '', tables.join('\n\n')];
 }
 
 /** Returns the delays as in `--delay`, and the followers. */

@@ -30,6 +30,7 @@ export interface DatabaseOptions extends Pick<ExperimentOptions, 'out' | 'openRe
   readonly runs: number;
   readonly failOn: readonly RowLimit[];
   readonly zones: Zones | undefined;
+  readonly initialWarmUp: number | undefined;
   /** True for `--dry-run`: only reads. */
   readonly isForecast: boolean;
 }
@@ -40,7 +41,8 @@ export async function benchDatabase(context: Context, options: DatabaseOptions):
   const address = orUsage(parseAddress(options.database), '--database: ');
   orUsage(checkLoad(load, (field) => `--${field.replace('_', '-')}`));
   const { found, levels } = await look(address);
-  const limited = withLimits(planDatabase({ found, load, seed, rows: rowsOf(found, options), levels }), options.failOn);
+  const planned = planDatabase({ found, load, seed, rows: rowsOf(found, options), levels, initialWarmUp: options.initialWarmUp });
+  const limited = withLimits(planned, options.failOn);
   const plan = withZones(limited, options.zones, [{ id: 'n1' }, ...found.replicas]);
   const description = [...describeDatabase(found, plan), ...afterwards({ out, openReport })];
   const problem = spaceProblem(found, plan);

@@ -2,6 +2,7 @@
 import { describeLoad } from '../../bench/plan/load.ts';
 import { describeCluster, type ExperimentPlan, formatEstimate, type Step } from '../../bench/plan/plan.ts';
 import type { LoadedScenario } from '../../bench/plan/scenario/loader.ts';
+import { describeWarmUp, warmUpOf } from '../../bench/plan/warm-up.ts';
 import { describeAction } from '../../cluster/watch/action.ts';
 import { oneLine } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
@@ -13,6 +14,7 @@ export function describeScenario(plan: ExperimentPlan, { expect = {} }: LoadedSc
   return [
     ...labelled('scenario', plan.why === '' ? [plan.name] : [plan.name, oneLine(plan.why)]),
     `cluster   ${describeCluster(plan)}`,
+    describeWarmUp(plan),
     ...labelled('steps', plan.steps.flatMap(describeStep)),
     ...labelled('expects', rules),
     `expected  about ${formatEstimate(plan.expectedMs)}`,
@@ -38,6 +40,7 @@ export function afterwards({
 export function announceScenario(plan: ExperimentPlan): string[] {
   return [
     `cluster   ${describeCluster(plan)}`,
+    describeWarmUp(plan),
     `expected  about ${formatEstimate(plan.expectedMs)}, ` +
       `${plan.steps.length === 1 ? 'one step' : `${plan.steps.length} steps`} (--dry-run prints the whole plan)`,
   ];
@@ -49,6 +52,7 @@ export function planDocument(plan: ExperimentPlan) {
     why: plan.why,
     cluster: plan.cluster.kind === 'own' ? plan.cluster.spec : plan.cluster.view.name,
     seed: plan.seed,
+    initial_warmup_writes: warmUpOf(plan).writes,
     steps: plan.steps.map((step) => ({
       step: step.step,
       kind: step.kind,

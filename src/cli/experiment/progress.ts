@@ -7,9 +7,11 @@
 
 import type { QuorumResult, RunResult } from '../../bench/measure/result.ts';
 import type { ExperimentPlan, Step as PlannedStep } from '../../bench/plan/plan.ts';
+import { warmUpOf } from '../../bench/plan/warm-up.ts';
 import type { ExperimentEvent, Outcome, StepProgress } from '../../bench/run.ts';
 import type { ExperimentHooks } from '../../bench/runs/measure-run.ts';
 import type { ProgressText } from '../../io/progress.ts';
+import { count } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import type { Output } from '../output.ts';
 import type { ShownStep } from '../progress.ts';
@@ -37,6 +39,7 @@ function stepsOf(plan: ExperimentPlan, board: ProgressBoard, outcome: Promise<Ou
   const [opening, closing] = edgesOf(plan);
   return [
     { title: opening, run: (progress) => board.follow(OPENING, progress, outcome) },
+    ...warmUpTitles(plan).map((title) => ({ title, run: (progress: ProgressText) => board.follow(WARM_UP, progress, outcome) })),
     ...plan.steps.map((step) => ({
       title: titleOf(step),
       run: (progress: ProgressText) => board.follow(step.step, progress, outcome),
@@ -45,10 +48,17 @@ function stepsOf(plan: ExperimentPlan, board: ProgressBoard, outcome: Promise<Ou
   ];
 }
 
+/** Existing databases and users' programs, which name their own `edges`, have no warm-up before the first step. */
+function warmUpTitles(plan: ExperimentPlan): string[] {
+  const { writes } = warmUpOf(plan);
+  const isExternal = plan.cluster.kind === 'running' && plan.cluster.view.edges !== undefined;
+  return writes === 0 || isExternal ? [] : [`warm-up: ${count(writes, 'write')}`];
+}
+
 /** Returns what happens before the first step, and after the last one. */
 function edgesOf({ cluster }: ExperimentPlan): readonly [opening: string, closing: string] {
   if (cluster.kind === 'own') return [`starting ${cluster.spec.followers + 1} nodes`, 'removing the temporary cluster'];
-  return cluster.view.edges ?? ['reading quorum and network of the cluster', 'putting quorum, network and seed back'];
+  return cluster.view.edges ?? ['reading quorum and network of the cluster', 'restoring its settings, and deleting the keys of the run'];
 }
 
 function titleOf(step: PlannedStep): string {
@@ -57,12 +67,14 @@ function titleOf(step: PlannedStep): string {
   return `${step.title}${about}`;
 }
 
-/** Name of the phase in which the cluster starts. No step has an empty name. */
-const OPENING = '';
+/** The phases before the first step. Steps are identified by their names. */
+const OPENING = Symbol('opening');
+const WARM_UP = Symbol('warm-up');
+type Phase = string | typeof OPENING | typeof WARM_UP;
 
 class ProgressBoard {
-  readonly #finished = new Map<string, PromiseWithResolvers<string | null>>();
-  #current: { name: string; progress: ProgressText } | null = null;
+  readonly #finished = new Map<Phase, PromiseWithResolvers<string | null>>();
+  #current: { name: Phase; progress: ProgressText } | null = null;
   #drawnMs = 0;
   readonly #out: Output;
 
@@ -78,7 +90,7 @@ class ProgressBoard {
   }
 
   /** Waits until the step has finished. Throws if the run ends before that. */
-  async follow(name: string, progress: ProgressText, outcome: Promise<Outcome>): Promise<void> {
+  async follow(name: Phase, progress: ProgressText, outcome: Promise<Outcome>): Promise<void> {
     this.#current = { name, progress };
     const cut = outcome.then(() => {
       throw new Error('the experiment ended early');
@@ -89,21 +101,26 @@ class ProgressBoard {
   }
 
   #onEvent(event: ExperimentEvent): void {
-    if (event.kind === 'ready') return this.#ended(OPENING).resolve(null);
+    if (event.kind === 'ready') {
+      this.#ended(OPENING).resolve(null);
+      return this.#ended(WARM_UP).resolve(null);
+    }
     if (event.kind === 'finished') return this.#ended(event.step.step).resolve(endingOf(event.step, event.text, event.result));
     if (event.kind === 'warning') return this.#out.warn(event.text);
+    const isWarmUp = event.step === null && event.doing.phase === 'warmup';
+    if (isWarmUp) this.#ended(OPENING).resolve(null);
     const nowMs = performance.now();
     const isCount = 'done' in event.doing;
     if (isCount && nowMs - this.#drawnMs < REDRAW_MS) return;
     this.#drawnMs = nowMs;
-    this.#detail(event.step, describeDoing(event.doing));
+    this.#detail(event.step ?? (isWarmUp ? WARM_UP : OPENING), describeDoing(event.doing));
   }
 
-  #detail(name: string, text: string): void {
+  #detail(name: Phase, text: string): void {
     if (this.#current?.name === name) this.#current.progress.detail(text);
   }
 
-  #ended(name: string): PromiseWithResolvers<string | null> {
+  #ended(name: Phase): PromiseWithResolvers<string | null> {
     const known = this.#finished.get(name) ?? Promise.withResolvers<string | null>();
     this.#finished.set(name, known);
     return known;

@@ -9,6 +9,7 @@ import { describeUnmet, unmetOf } from '../../bench/measure/conclusion.ts';
 import { type Spread, spreadOf } from '../../bench/measure/spread.ts';
 import type { ExperimentPlan } from '../../bench/plan/plan.ts';
 import { markdownTable } from '../../bench/report/files.ts';
+import { repeatedParityTable } from '../../bench/report/parity-table.ts';
 import { type ColumnDefinition, type Table, tableOf } from '../../bench/report/table.ts';
 import type { MeasuredRun } from '../../bench/runs/measure-run.ts';
 import { reportPath } from '../../bench/runs/report.ts';
@@ -59,11 +60,14 @@ export async function runRepeatedly(
   }
   const spread = spreadOf(runs.map(({ result }) => result));
   const table = spreadTable(spread);
+  const parity = repeatedParityTable(runs.map(({ result }) => result));
+  const tables = [{ title: 'Latency: spread between the runs', table }, ...(parity === null ? [] : [parity])];
+  const text = (): string[] => tables.map((each) => `${out.paint('bold', each.title)}\n${out.reportTable(each.table)}`);
   out.result({
-    table: () => [out.reportTable(table), runs.map(({ folder }, index) => `run ${index + 1}     ${folder}`).join('\n')].join('\n\n'),
+    table: () => [...text(), runs.map(({ folder }, index) => `run ${index + 1}     ${folder}`).join('\n')].join('\n\n'),
     json: { spread, runs: runs.map(({ folder, result: { verdict, reason } }) => ({ run: folder, verdict, why: reason })) },
     rows: spread.map(({ means_ms: _, ...row }) => row),
-    md: () => markdownTable(table, out.isWide),
+    md: () => tables.map((each) => markdownTable(each.table, out.isWide)).join('\n\n'),
   });
   const last = runs.at(-1);
   if (options.openReport && last?.hasReport) await openPage(context, reportPath(last.folder));

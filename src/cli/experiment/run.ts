@@ -22,8 +22,12 @@ export interface ExperimentOptions extends MeasureOptions {
 export async function runExperiment(context: Context, options: ExperimentOptions): Promise<number> {
   const { out } = context;
   const { error, exitCode, ...view } = await measureVisibly(context, options);
+  // An empty line separates the result from the list of steps.
+  if (out.format === 'table') out.note('');
   out.result(showRun(out, view));
-  if (exitCode !== EXIT.interrupted)
+  // The result lists the expectations, so the warning is only for a result that is redirected or in another format.
+  const isListed = out.format === 'table' && out.isTty;
+  if (exitCode !== EXIT.interrupted && !isListed)
     for (const expectation of unmetOf(view.result)) out.warn(`threshold failed: ${describeUnmet(expectation)}`);
   if (error !== null) out.failure(error);
   if (options.openReport && view.hasReport) await openPage(context, reportPath(view.folder));

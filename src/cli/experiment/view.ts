@@ -2,38 +2,41 @@
 
 import { join } from 'node:path';
 import { hasFindings } from '../../bench/measure/conclusion.ts';
-import type { Answer, BenchResult, ChaosResult, DurabilityResult, RunResult, StaleReads } from '../../bench/measure/result.ts';
-import { answerTable, settingsTable } from '../../bench/report/answer-tables.ts';
-import { benchTable, enginesTable, parityTable, readTable, rowsTable } from '../../bench/report/bench-tables.ts';
+import type { Answer, ChaosResult, DurabilityResult, RunResult, StaleReads } from '../../bench/measure/result.ts';
+import { settingsTable } from '../../bench/report/answer-tables.ts';
+import { benchTable, enginesTable, readTable, rowsTable } from '../../bench/report/bench-tables.ts';
 import { runRecords, runRows } from '../../bench/report/csv.ts';
 import { sweepTitle } from '../../bench/report/document.ts';
 import { durabilityTable, durabilityTerminalChart } from '../../bench/report/durability.ts';
 import { equivalentsTable, ownSetting } from '../../bench/report/equivalents.ts';
-import { explainStale } from '../../bench/report/explain/run.ts';
+import { explainSteps } from '../../bench/report/explain/run.ts';
 import { factsOf } from '../../bench/report/facts.ts';
 import { markdownTable } from '../../bench/report/files.ts';
-import { headlineOf } from '../../bench/report/headline.ts';
+import { findingsOf } from '../../bench/report/headline.ts';
 import { checkCommand, exampleOfDifference, explainLab } from '../../bench/report/lab.ts';
+import { hasQuorumTable, latencyTables } from '../../bench/report/latency-tables.ts';
 import { databaseTables, explainDatabase } from '../../bench/report/own-database.ts';
+import { mismatchTable, parityStepsTable, parityTable } from '../../bench/report/parity-table.ts';
 import {
   expectationsTable,
   faultsTable,
   localReadsText,
   operationsTable,
-  parityMatrix,
   staleMatrix,
   staleTable,
   stepsTable,
 } from '../../bench/report/run-tables.ts';
-import { comparedSweeps, findingOf, situationsTable } from '../../bench/report/situations.ts';
+import { comparedSweeps } from '../../bench/report/situations.ts';
+import type { TitledTable } from '../../bench/report/table.ts';
 import { terminalChart } from '../../bench/report/terminal-chart.ts';
 import { reportPath } from '../../bench/runs/report.ts';
 import { RUN_FILES } from '../../bench/runs/run-directory.ts';
-import { SYSTEMS } from '../../databases/systems.ts';
-import { list, markdownText } from '../../lib/text.ts';
+import { markdownText } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import { showJudgement } from '../judgement-view.ts';
 import type { CommandResult, Output } from '../output.ts';
+import { parityText } from './parity-view.ts';
+import { expectationsText, verdictText } from './verdict-view.ts';
 
 export interface RunView {
   readonly result: RunResult;
@@ -42,8 +45,6 @@ export interface RunView {
   /** False if there was nothing to draw, or if --no-report was given. */
   readonly hasReport: boolean;
 }
-
-const STYLE = { ok: 'green', violation: 'red', failed: 'red', threshold: 'red', inconclusive: 'yellow', interrupted: 'yellow' } as const;
 
 export function showRun(out: Output, view: RunView): CommandResult {
   const { result } = view;
@@ -67,6 +68,8 @@ function partOf(result: RunResult): object {
         answer: { ...result.answer, ...sweeps[0]?.answer },
         verdict,
         why,
+        comparisons: parity,
+        ...(result.initial_warmup_writes === undefined ? {} : { initial_warmup_writes: result.initial_warmup_writes }),
         ...(database === undefined ? {} : { database }),
         ...(lab === undefined ? {} : { lab }),
       };
@@ -77,26 +80,35 @@ function partOf(result: RunResult): object {
   }
 }
 
+/** The tables come first and the conclusion last, where it stays visible. */
 function forPeople(out: Output, view: RunView): string {
   const { result } = view;
-  const { text, reason } = headlineOf(result);
-  const headline = [out.paint('bold', text), ...(reason === '' ? [] : [reason])].join('\n');
-  return [headline, ...bodyText(out, result), ...verdictText(out, result), filesText(view)].join('\n\n');
+  const { durability, chaos, database } = result;
+  const conclusion = conclusionText(out, result);
+  // An outage of an existing database matters more than any table, and its settings refer to the recommendation.
+  const isConclusionFirst = database !== undefined || durability !== null;
+  const parts = [
+    ...(isConclusionFirst ? conclusion : []),
+    ...(chaos === null ? [] : chaosText(out, result, chaos)),
+    ...(durability === null ? [] : durabilityText(out, durability)),
+    ...(chaos === null && durability === null ? measurementText(out, result) : []),
+    ...databaseText(out, result),
+    ...(isConclusionFirst ? [] : conclusion),
+    ...labText(out, result),
+    ...settingsOfRun(out, result),
+    ...verdictText(out, result),
+    filesText(view),
+  ];
+  return parts.join('\n\n');
 }
 
-function bodyText(out: Output, result: RunResult): readonly string[] {
-  const { durability, chaos, kind } = result;
-  const [only] = result.sweeps;
-  if (chaos !== null) return chaosText(out, result, chaos);
-  if (durability !== null) return durabilityText(out, durability);
-  if (kind !== 'bench' || only === undefined) return scenarioText(out, result);
-  return [...benchText(out, only, result.database !== undefined), ...databaseText(out, result), ...labText(out, result)];
-}
-
-/** The last words fit the exit code. */
-function verdictText(out: Output, { durability, chaos, verdict, reason }: RunResult): readonly string[] {
-  const isJudged = durability !== null || chaos !== null || verdict !== 'ok';
-  return isJudged ? [out.paint(STYLE[verdict], `${verdict}: ${reason}`)] : [];
+function conclusionText(out: Output, result: RunResult): string[] {
+  const found = findingsOf(result);
+  const lines = [
+    ...(found === null ? [] : [out.paint('bold', found.text), found.reason]),
+    ...(result.kind === 'run' ? explainSteps(result) : []),
+  ].filter((line) => line !== '');
+  return lines.length === 0 ? [] : [lines.join('\n')];
 }
 
 function filesText({ result, folder, hasReport }: RunView): string {
@@ -106,17 +118,45 @@ function filesText({ result, folder, hasReport }: RunView): string {
   return [...history, `run       ${folder}${advice}`].join('\n');
 }
 
-function benchText(out: Output, sweep: BenchResult, isOwnDatabase: boolean): string[] {
-  if (sweep.results.length === 0) return [];
-  const reads = readTable(sweep);
-  const isEqual = sweep.parity.every((row) => row.status === 'match');
-  const isDetailed = out.isWide || sweep.answer === undefined;
+function measurementText(out: Output, result: RunResult): string[] {
+  const titled = ({ title, table }: TitledTable): string => `${out.paint('bold', title)}\n${out.reportTable(table)}`;
+  const latencies = latencyTables(result, out.isWide);
+  const hasValues = latencies.length > 0 || result.stale_reads.length > 0;
+  const isDone = result.steps.every((step) => step.status === 'done');
+  const hasSteps = result.kind === 'run' && !(isDone && hasValues);
+  const mismatch = result.lab === undefined ? mismatchTable(result) : null;
   return [
-    ...(sweep.answer === undefined ? [] : [answerText(out, sweep.answer, sweep, !isOwnDatabase)]),
-    ...(isDetailed ? [terminalChart(factsOf(sweep), out.width), out.reportTable(benchTable(sweep))] : []),
-    ...(isEqual ? [] : [`replicas after settling\n${out.reportTable(parityTable(sweep.parity))}`]),
-    ...(reads === null ? [] : [out.reportTable(reads)]),
+    ...(hasSteps ? [titled({ title: 'Steps', table: stepsTable(result) })] : []),
+    ...latencies.map(titled),
+    ...(out.isWide ? detailText(out, result) : []),
+    ...readTables(result).map(titled),
+    ...staleTables(result.stale_reads).map(titled),
+    ...[parityTable(result), parityStepsTable(result)].flatMap((each) => (each === null ? [] : [parityText(out, each)])),
+    ...(mismatch === null ? [] : [titled(mismatch)]),
+    ...expectationsText(out, result),
   ];
+}
+
+/** Returns the chart, and all values of the sweeps that the latency tables only summarise. */
+function detailText(out: Output, result: RunResult): string[] {
+  const measured = result.sweeps.filter(({ results }) => results.length > 0);
+  const isCompared = enginesTable(result) !== null || comparedSweeps(result).length > 0;
+  if (isCompared) return [out.reportTable(rowsTable(measured, result.marks))];
+  return measured.flatMap((sweep) => [
+    ...(result.kind === 'bench' ? [terminalChart(factsOf(sweep), out.width)] : []),
+    ...(hasQuorumTable(result, sweep) ? [out.reportTable(benchTable(sweep, result.marks))] : []),
+  ]);
+}
+
+function readTables({ sweeps }: RunResult): TitledTable[] {
+  return sweeps.flatMap((sweep) => {
+    const table = readTable(sweep);
+    return table === null ? [] : [{ title: sweeps.length === 1 ? 'Reads' : `Reads of ${sweep.name}`, table }];
+  });
+}
+
+function staleTables(all: readonly StaleReads[]): TitledTable[] {
+  return all.length === 0 ? [] : [{ title: 'Stale reads: reads at followers that missed an acknowledged write', table: staleMatrix(all) }];
 }
 
 function databaseText(out: Output, result: RunResult): string[] {
@@ -136,21 +176,17 @@ function labText(out: Output, result: RunResult): string[] {
   ];
 }
 
-/**
- * Returns the table beside a recommended quorum, and the equivalent settings of databases unless the report has those of its own.
- * @param sweep the measured rows; null for an estimate
- */
-export function answerText(out: Output, answer: Answer, sweep: BenchResult | null, hasSettings = true): string {
-  return [out.reportTable(answerTable(answer, sweep)), ...(hasSettings ? settingsText(out, answer, sweep === null) : [])].join('\n\n');
+/** A database that kvctl has started gets its setting. The settings of other databases are in the report, and shown with `--wide`. */
+function settingsOfRun(out: Output, { kind, database, sweeps: [sweep] }: RunResult): string[] {
+  return kind === 'bench' && database === undefined && sweep?.answer !== undefined ? settingsText(out, sweep.answer, out.isWide) : [];
 }
 
-/** The end of a benchmark has to fit on a screen together with its table, so the settings are only mentioned there. */
-function settingsText(out: Output, answer: Answer, isEstimate: boolean): string[] {
+/** Returns how to configure the recommended quorum. `hasEquivalents` adds other databases to a result of kvctl's own store. */
+export function settingsText(out: Output, answer: Answer, hasEquivalents: boolean): string[] {
   const equivalents = equivalentsTable(answer);
   const own = ownSetting(answer);
   if (equivalents === null) return own === null ? [] : [own];
-  if (!isEstimate && !out.isWide) return [`Settings for ${list(SYSTEMS.map(({ title }) => title))}: in the report, and with --wide.`];
-  return [out.reportTable(equivalents), ...(out.isWide ? [out.reportTable(settingsTable(answer))] : [])];
+  return [...(hasEquivalents ? [out.wholeReportTable(equivalents)] : []), ...(out.isWide ? [out.reportTable(settingsTable(answer))] : [])];
 }
 
 function durabilityText(out: Output, durability: DurabilityResult): string[] {
@@ -176,67 +212,13 @@ function chaosText(out: Output, { parity, marks }: RunResult, chaos: ChaosResult
   ];
 }
 
-function scenarioText(out: Output, result: RunResult): string[] {
-  const isDone = result.steps.every((step) => step.status === 'done');
-  const sweeps = result.sweeps.filter((sweep) => sweep.results.length > 0);
-  const hasFigures = sweeps.length > 0 || result.stale_reads.length > 0;
-  const atEnd = replicasAtEnd(result);
-  return [
-    ...loadTables(out, result, sweeps),
-    ...(result.stale_reads.length === 0 ? [] : [staleText(out, result.stale_reads)]),
-    ...(isDone && hasFigures ? [] : [`steps\n${out.reportTable(stepsTable(result))}`]),
-    ...(isParityInDoubt(result) ? [`replicas\n${out.wholeReportTable(parityMatrix(result))}`] : []),
-    ...(atEnd === null ? [] : [atEnd]),
-  ];
-}
-
-/** Returns the table that belongs to the first sentence, and with `--wide` one with all figures of all loads. */
-function loadTables(out: Output, result: RunResult, sweeps: readonly BenchResult[]): string[] {
-  const [only] = sweeps;
-  if (only === undefined) return [];
-  const means = enginesTable(result);
-  const compared = comparedSweeps(result);
-  const all = () => out.reportTable(rowsTable(sweeps, result.marks));
-  if (means !== null || compared.length > 0) {
-    return [out.reportTable(means ?? situationsTable(result, compared)), ...(out.isWide ? [all()] : [])];
-  }
-  if (sweeps.length > 1) return [all()];
-  const reads = readTable(only);
-  const isAnswered = only.answer !== undefined && findingOf(result, only) === null;
-  return [
-    ...(reads === null ? [] : [out.reportTable(reads)]),
-    ...(isAnswered && only.answer !== undefined ? [out.reportTable(answerTable(only.answer, only))] : []),
-    ...(isAnswered && !out.isWide ? [] : [`${out.paint('bold', sweepTitle(only))}\n${out.reportTable(benchTable(only, result.marks))}`]),
-  ];
-}
-
-function staleText(out: Output, all: readonly StaleReads[]): string {
-  const found = all.map((reads) => `${reads.name}: ${explainStale(reads)[0]}`);
-  return [`reads at followers that missed an acknowledged write`, out.reportTable(staleMatrix(all)), ...found].join('\n');
-}
-
-/** Returns true if a replica contradicts what it claims to hold, or still lags at the end. */
-function isParityInDoubt({ parity }: RunResult): boolean {
-  const isLagging = parity.at(-1)?.rows.some((row) => row.status === 'lag') ?? false;
-  return isLagging || parity.some(({ rows }) => rows.some((row) => row.status === 'mismatch'));
-}
-
-/** Returns one line about the last comparison; null without one. */
-function replicasAtEnd({ parity }: RunResult): string | null {
-  const last = parity.at(-1)?.rows ?? [];
-  if (last.length === 0) return null;
-  const others = last.filter((row) => row.status !== 'match').map(({ node, status }) => `${node} ${status}`);
-  const matching = last.length - others.length;
-  return (
-    'Replicas in sync with the leader: ' +
-    `${matching} of ${last.length} at the end${others.length === 0 ? '' : ` (${others.join(', ')})`}.`
-  );
-}
-
 function forMarkdown({ isWide }: Output, result: RunResult): string {
   const { kind, sweeps, durability, chaos, marks } = result;
   const [only] = sweeps;
-  if (kind === 'bench' && only !== undefined) return markdownTable(benchTable(only), isWide);
+  const parity = [parityTable(result), parityStepsTable(result)].flatMap((each) =>
+    each === null ? [] : [`### ${markdownText(each.title)}`, markdownTable(each.table, isWide)],
+  );
+  if (kind === 'bench' && only !== undefined) return [markdownTable(benchTable(only), isWide), ...parity].join('\n\n');
   if (durability !== null) return markdownTable(durabilityTable(durability), isWide);
   if (chaos !== null) return [operationsTable(chaos), faultsTable(chaos)].map((table) => markdownTable(table, isWide)).join('\n\n');
   const means = enginesTable(result);
@@ -246,7 +228,7 @@ function forMarkdown({ isWide }: Output, result: RunResult): string {
       .filter((sweep) => sweep.results.length > 0)
       .flatMap((sweep) => [`### ${markdownText(sweepTitle(sweep))}`, markdownTable(benchTable(sweep, marks), isWide)]),
     ...result.stale_reads.flatMap((reads) => [`### ${markdownText(reads.name)}`, markdownTable(staleTable(reads), isWide)]),
-    ...(result.parity.length === 0 ? [] : ['### Replicas', markdownTable(parityMatrix(result), isWide)]),
+    ...parity,
     ...(result.expectations.length === 0 ? [] : ['### Expectations', markdownTable(expectationsTable(result), isWide)]),
     ...(result.steps.length === 0 ? [] : ['### Steps', markdownTable(stepsTable(result), isWide)]),
   ].join('\n\n');

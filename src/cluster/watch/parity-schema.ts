@@ -39,8 +39,15 @@ export const parityRowSchema = z.object({
   keys: z.array(z.string()),
   /** Up to twenty of them in the same order, each with the reason. */
   reasons: z.array(reasonSchema),
-  /** `digest`: both sides hold as many rows with the same digest; `rows`: every row was read; null: the node could not be asked. */
-  compared_by: z.enum(['digest', 'rows']).nullable(),
+  /**
+   * - `digest`: both sides hold as many rows with the same digest
+   * - `rows`: every row was read
+   * - `trace`: computed from the follower's acknowledgements, for the keys of one load. A key is `missing` if the run had not written
+   *   it before, and the `replica` version of a reason is null if it is from before the load
+   * - `position`: from the replication position that an existing database reports
+   * - null: the node could not be asked
+   */
+  compared_by: z.enum(['digest', 'rows', 'trace', 'position']).nullable(),
   /** Number of keys at the leader that were compared; absent if it is unknown, and in runs of older versions. */
   compared_keys: count.optional(),
   /** Nodes whose rows do not fit the digest that they keep of them: the rows were changed on disk. Only known from `rows`. */

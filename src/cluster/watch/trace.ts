@@ -7,6 +7,10 @@ import type { TraceItem } from '../../store/api/api.ts';
 export interface WriteTrace {
   /** Version of the write, `epoch.seq`. */
   readonly version: string;
+  /** When the leader admitted the write, on its clock. This and the next one are absent for databases and in runs of older versions. */
+  readonly admittedAtMs?: number;
+  /** When the leader acknowledged the write to the client; null if it did not. */
+  readonly acknowledgedMs?: number | null;
   /** Number of followers that had to acknowledge the write: its write quorum. */
   readonly need: number;
   /** When the leader's own copy was durable; null if it was not yet. */
@@ -24,7 +28,14 @@ export function toWriteTrace(item: TraceItem): WriteTrace {
   const followers = Object.entries(item.followers).map(
     ([id, { delay_ms, sent_ms, acked_ms }]) => [id, { delayMs: delay_ms, sentMs: sent_ms, ackedMs: acked_ms }] as const,
   );
-  return { version: item.version, need: item.need, storedMs: item.stored_ms, followers: Object.fromEntries(followers) };
+  return {
+    version: item.version,
+    admittedAtMs: item.at_ms,
+    acknowledgedMs: item.ended === 'ok' ? item.ended_ms : null,
+    need: item.need,
+    storedMs: item.stored_ms,
+    followers: Object.fromEntries(followers),
+  };
 }
 
 export interface ReplicationTimes {

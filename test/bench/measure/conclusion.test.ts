@@ -20,7 +20,7 @@ const wrong = lookOf('parity', 'looked', 1, ['match', 'mismatch', 'mismatch']);
 const right = makeBenchRun({ quorums: [3] }).result;
 const doubtful = makeBenchRun({ quorums: [3], busy: { generator: 0.9 } }).result;
 const failing = makeBenchRun({ quorums: [3], failShare: () => 1 }).result;
-const DOUBT = 'quorum=3: the load generator was busy more than 80 % of the time and measured itself: send less at a time';
+const DOUBT = 'quorum=3: the load generator was busy more than 80 % of the time, so it may have measured itself: reduce the load';
 const UNMET = 'lab quorum=3: expected p(95)<900, got 1010.23';
 
 /** Returns the benchmark with other members of its only row. */
@@ -36,7 +36,7 @@ test.each<[string, RunResult, Ending, string]>([
     'a replica lags or is down',
     { ...NOTHING, parity: [lookOf('p', 'looked', 1, ['lag', 'unreachable'])] },
     DONE,
-    'ok: all writes were acknowledged',
+    'ok: the run has no expectations',
   ],
   ['one row cannot be trusted', doubtful, DONE, `inconclusive: ${DOUBT}`],
   ['writes failed, which comes before a doubtful mean', failing, DONE, 'failed: 100 requests failed'],
@@ -53,7 +53,7 @@ test.each<[string, RunResult, Ending, string]>([
     DEAD,
     'failed: n3 did not come back',
   ],
-  ['the user ended it', { ...failing, expectations: [unmet] }, CUT, 'interrupted: this is what was found until then'],
+  ['the user ended it', { ...failing, expectations: [unmet] }, CUT, 'interrupted: the results are incomplete'],
   [
     'a replica is wrong, which comes before everything',
     { ...failing, parity: [wrong] },
@@ -67,7 +67,10 @@ test.each<[string, RunResult, Ending, string]>([
 });
 
 test('what the plan accepts is not a fault of the run, but saves no expectation', () => {
-  expect([failing, doubtful].map((found) => textOf(found, DONE, ALL))).toEqual(Array(2).fill('ok: all writes were acknowledged'));
+  expect([failing, doubtful].map((found) => textOf(found, DONE, ALL))).toEqual([
+    'ok: the run has no expectations',
+    'ok: all writes were acknowledged',
+  ]);
   expect(textOf({ ...failing, expectations: [unmet] }, DONE, ALL)).toBe(`threshold: ${UNMET}`);
 });
 

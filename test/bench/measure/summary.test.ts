@@ -62,6 +62,7 @@ test('a row of four writes, two of them failed, worked out by hand', () => {
     row: 'quorum=1',
     leaders: ['n1', 'n3'],
     lost: 1,
+    waited_for: 'n2',
     may_be_away: 2,
     errors: { quorum_not_met: 1, unreachable: 1 },
     others_busy: null,

@@ -17,22 +17,22 @@ const SLOW = { model_ms: 0.55, generator_busy: 0.91, leader_busy: 0.97 };
 
 test.each<[string, Partial<typeof HEALTHY>, readonly RegExp[]]>([
   ['a wait of five times the cost of a request', { model_ms: 5 }, []],
-  ['a shorter wait', { model_ms: 4.9 }, [/less than 5 times.*longer delays would tell more$/]],
+  ['a shorter wait', { model_ms: 4.9 }, [/^the overhead of a write is more than a fifth/]],
   ['quorum 0, which waits for no follower', { quorum: 0, model_ms: 0 }, []],
   ['a generator and a leader that are busy at most 80 % of the time', { generator_busy: 0.8, leader_busy: 0.8 }, []],
   ['more than that', { generator_busy: 0.81, leader_busy: 0.81 }, [/^the load generator was busy/, /^the leader was busy/]],
   ['other programs that disturb nothing', { others_busy: 0.4 }, []],
-  ['other programs, which are the only reason', { ...SLOW, others_busy: 0.4 }, [/^other programs kept this machine busy.*and run again$/]],
+  ['other programs, which are the only reason', { ...SLOW, others_busy: 0.4 }, [/^other programs used .* may have slowed the writes/]],
   [
     'programs on a fifth of the machine',
     { ...SLOW, others_busy: 0.2 },
-    [/^waiting for followers/, /^the load gen/, /^the leader was busy/],
+    [/^the overhead of a write/, /^the load gen/, /^the leader was busy/],
   ],
-  ['other programs, and a busy leader', { leader_busy: 0.9, others_busy: 0.4 }, [/^other programs kept this machine busy/]],
+  ['other programs, and a busy leader', { leader_busy: 0.9, others_busy: 0.4 }, [/^other programs used/]],
   ['a second without a sign of life', { still_ms: 1_000 }, []],
   ['a request that was not sent', { dropped: 1 }, [/^the cluster does not keep up with the rate/]],
   ['no write', { requests: 0, successes: 0 }, [/^no write was made, so write latency was not measured$/]],
-  ['a machine that slept', { ...SLOW, others_busy: 0.4, still_ms: 15_000 }, [/^everything stood still .*asleep/]],
+  ['a machine that slept', { ...SLOW, others_busy: 0.4, still_ms: 15_000 }, [/^the load generator did not run for more than a second/]],
   ['one failed write in a hundred', { successes: 99, fails: 1 }, []],
   [
     'two of them',

@@ -1,72 +1,164 @@
+/** Generates random runs, and holds every general sentence of their reports against their raw data. audit.ts has the checks. */
 import { expect, test } from 'vitest';
-import type { Mark } from '../../../src/bench/measure/result.ts';
-import { headlineOf } from '../../../src/bench/report/headline.ts';
+import type { Mark, QuorumResult } from '../../../src/bench/measure/result.ts';
+import { chartsOf, documentOf } from '../../../src/bench/report/document.ts';
 import { Prng } from '../../../src/lib/prng.ts';
-import { contradictions, type Experiment } from './audit.ts';
+import { audit, CLAIM_NAMES, type Experiment, type SeenLoad } from './audit.ts';
 import type { Lab } from './bench-fixture.ts';
-import { makeBenchRun, makeRun, quorumSweep } from './run-fixture.ts';
+import { titleText } from './chart-checks.ts';
+import { type MadeRun, makeBenchRun, makeRun, quorumSweep } from './run-fixture.ts';
 
-const EXPERIMENTS = 200;
+const RUNS = 200;
+/** These sections define terms and quote the manuals of other databases. They say nothing about a run. */
+const DEFINITIONS = ['How it was measured', 'The same replicas in other databases'];
 
-/** Returns a random small experiment: its delays, slow disks, faults and quorums. */
-function drawn(prng: Prng): Lab & { readonly followers: number } {
-  const upTo = (n: number) => Math.floor(prng.next() * n);
-  const followers = 1 + upTo(6);
-  const node = () => `n${2 + upTo(followers)}`;
-  const low = upTo(100);
-  const base = [`${low}`, `${low}-${low + 1 + upTo(400)}`, `lognormal:${1 + low},0.5`, `exponential:${1 + low}`][upTo(4)];
+type DrawnLab = Lab & { readonly followers: number; readonly quorums: readonly number[] };
+
+/** Returns a random small experiment: its store, delays, faults and quorums. */
+function drawLab(prng: Prng): DrawnLab {
+  const sometimes = (chance: number, options: Lab): Lab => (prng.next() < chance ? options : {});
+  const followers = 1 + prng.int(6);
+  const node = (): string => `n${2 + prng.int(followers)}`;
+  const low = prng.int(100);
+  const base = [`${low}`, `${low}-${low + 1 + prng.int(400)}`, `lognormal:${1 + low},0.5`, `exponential:${1 + low}`][prng.int(4)];
+  const slow = [...new Set(Array.from({ length: prng.int(2) * prng.int(4) }, node))].map((id) => `,${id}=${100 + prng.int(900)}`);
   const all = Array.from({ length: followers + 1 }, (_, quorum) => quorum);
   const some = all.filter(() => prng.next() < 0.8);
+  const failing = prng.int(followers + 1);
   return {
-    followers,
-    quorums: some.length > 1 ? some : all,
-    delay: prng.next() < 0.3 ? `${base},${node()}=${100 + upTo(900)}` : `${base}`,
-    writes: 20 + upTo(80),
-    seed: upTo(1e6),
+    writes: 20 + prng.int(80),
+    seed: prng.int(1e6),
     overheadMs: 0.5 + 3 * prng.next(),
-    ...(prng.next() < 0.25 ? { down: [node()] } : {}),
-    ...(prng.next() < 0.25 ? { slowDisks: { [node()]: 50 + upTo(300) } } : {}),
+    delay: `${base}${slow.join('')}`,
+    ...sometimes(0.25, { store: prng.next() < 0.5 ? 'postgres' : 'redis' }),
+    ...sometimes(0.2, { down: [node()] }),
+    ...sometimes(0.2, { slowDisks: { [node()]: 50 + prng.int(300) } }),
+    ...sometimes(0.1, { waitsFor: (quorum) => Math.max(0, quorum - 1) }),
+    ...sometimes(0.15, { failShare: (quorum) => Number(quorum >= failing) }),
+    followers,
+    quorums: some.length > 0 ? some : all,
   };
 }
 
-test(`no headline of ${EXPERIMENTS} random experiments contradicts the requests`, () => {
+interface Drawn {
+  readonly run: MadeRun;
+  readonly failover?: Experiment['failover'];
+}
+
+function drawBenchmark(lab: DrawnLab): Drawn {
+  return { run: makeBenchRun(lab) };
+}
+
+/** A benchmark has no record of the faults of its cluster. A scenario caused them. */
+function drawScenario(lab: DrawnLab, prng: Prng): Drawn {
+  const faults = [
+    ...(lab.down ?? []).map((id) => ({ kind: 'kill', text: `kill ${id}`, nodes: [id] })),
+    ...Object.entries(lab.slowDisks ?? {}).map(([id, ms]) => ({ kind: 'slow-disk', text: `slow-disk ${id} by ${ms} ms`, nodes: [id] })),
+  ];
+  const marks = faults.map((fault): Mark => ({ ...fault, at_ms: 0, until_ms: 1e9 }));
+  const expectations = Array.from({ length: prng.int(4) }, (_, i) => ({
+    step: `s${i}`,
+    threshold: 'ok>0',
+    got: 1,
+    is_met: prng.next() < 0.8,
+  }));
+  const quorums = prng.next() < 0.2 ? lab.quorums.slice(-1) : lab.quorums;
+  return { run: makeRun({ sweeps: [quorumSweep({ ...lab, values: quorums.map(String) })], marks, expectations }) };
+}
+
+/** The leader and some followers are killed during each load. Writes continue at once if enough nodes are left, unless no node takes over. */
+function drawFailover({ followers, quorums, store }: DrawnLab, prng: Prng): Drawn {
+  const killed = Array.from({ length: 1 + prng.int(followers) }, (_, i) => `n${i + 1}`);
+  const left = followers + 1 - killed.length;
+  const isAutomatic = prng.next() < 0.8;
+  const hasSuccessor = (quorum: number): boolean =>
+    isAutomatic && left + quorum > followers && (store !== undefined || 2 * left > followers + 1);
+  const override = ({ quorum, began_ms: beganMs }: QuorumResult): Partial<QuorumResult> => ({
+    gap: { ms: 1000, at_ms: beganMs + 10, is_over: true },
+    leaders: hasSuccessor(quorum) ? ['n1', `n${followers + 1}`] : ['n1'],
+  });
+  const sweep = quorumSweep({ followers, writes: 20, values: quorums.map(String), override, ...(store === undefined ? {} : { store }) });
+  const { results } = makeRun({ sweeps: [sweep] }).result.sweeps[0]!;
+  const marks = results.map(
+    ({ began_ms: at }): Mark => ({ kind: 'kill', text: 'kill', nodes: killed, at_ms: at + 11, until_ms: at + 1000 }),
+  );
+  return { run: makeRun({ sweeps: [sweep], marks, expectations: [] }), failover: { killed, hasSuccessor } };
+}
+
+function experimentOf(lab: DrawnLab, { run: { samples, trace, result }, failover }: Drawn): Experiment {
+  const loads = [...Map.groupBy(samples, ({ row }) => row)].map(([row, own]): SeenLoad => {
+    const traced = trace.filter((write) => write.row === row);
+    const writes = own.map(({ key, ok, intendedMs, endMs }, index) => {
+      const acks = Object.entries(traced[index]!.followers).map(([id, { ackedMs }]) => [id, ackedMs] as const);
+      return { key, isOk: ok, tookMs: endMs - intendedMs, acks: Object.fromEntries(acks) };
+    });
+    const inSync = Object.keys(writes[0]!.acks).filter((id) => writes.every(({ acks }) => acks[id] !== null)).length;
+    return { quorum: own[0]!.quorum, writes, inSync };
+  });
+  const hasFault = lab.down !== undefined || lab.slowDisks !== undefined;
+  const expectations = result.expectations.map(({ is_met: isMet }) => isMet);
+  return { followers: lab.followers, needsMajority: lab.store === undefined, loads, hasFault, expectations, ...(failover && { failover }) };
+}
+
+/** Returns the headline, the texts, the notes of the tables and the titles of the charts. */
+function paragraphsOf({ input }: MadeRun): string[] {
+  const document = documentOf(input);
+  const blocks = [...document.first, ...document.sections.flatMap(({ title, blocks: own }) => (DEFINITIONS.includes(title) ? [] : own))];
+  return [
+    `${document.headline.text} ${document.headline.reason}`.trim(),
+    ...blocks.flatMap((block) => (block.kind === 'text' ? [block.text] : [])),
+    ...blocks.flatMap((block) => (block.kind === 'table' ? block.table.notes : [])),
+    ...chartsOf(document).map(titleText),
+  ];
+}
+
+/** Runs whose sentences chance seldom produces: equal latencies under a fault, and a latency that falls at one step. */
+const RARE: readonly (readonly [DrawnLab, typeof drawScenario])[] = [
+  ...Array(3).fill([{ followers: 3, quorums: [1, 2], delay: '50', down: ['n4'] }, drawScenario]),
+  [{ followers: 4, quorums: [1, 2, 3, 4], delay: '500-900', waitsFor: (quorum) => (quorum === 3 ? 1 : quorum) }, drawBenchmark],
+];
+
+test(`no sentence about ${RUNS} random runs contradicts their data, and every kind of claim occurs`, () => {
   const prng = new Prng(48);
-  const kinds = new Map<string, number>();
-  const wrong: object[] = [];
-  for (let i = 0; i < EXPERIMENTS; i++) {
-    const lab = drawn(prng);
-    const faults = [
-      ...(lab.down ?? []).map((id) => ({ kind: 'kill', text: `kill ${id}`, nodes: [id] })),
-      ...Object.entries(lab.slowDisks ?? {}).map(([id, ms]) => ({ kind: 'slow-disk', text: `slow-disk ${id} by ${ms} ms`, nodes: [id] })),
-    ];
-    const marks = faults.map((fault): Mark => ({ ...fault, at_ms: 0, until_ms: 1e9 }));
-    // A benchmark knows nothing of the faults of a cluster that it finds. A scenario caused them.
-    const isScenario = i % 2 === 0;
-    const { result, samples } = isScenario
-      ? makeRun({ sweeps: [quorumSweep({ ...lab, values: (lab.quorums ?? []).map(String) })], marks, expectations: [] })
-      : makeBenchRun(lab);
-    const writes = samples.map(({ quorum, intendedMs, endMs, ok }) => ({ quorum, tookMs: endMs - intendedMs, isOk: ok }));
-    const experiment: Experiment = { followers: lab.followers, writes };
-    const { text, reason } = headlineOf(result);
-    const found = contradictions(`${text} ${reason}`, experiment);
-    if (found.length > 0) wrong.push({ lab, said: `${text} ${reason}`, found });
-    const kind = text.replace(/ .*/, '');
-    kinds.set(kind, (kinds.get(kind) ?? 0) + 1);
+  const confirmed = new Set<string>();
+  const failures: string[] = [];
+  const kinds = [drawBenchmark, drawScenario, drawBenchmark, drawScenario, drawFailover];
+  const random = Array.from({ length: RUNS }, (_, index) => [drawLab(prng), kinds[index % kinds.length]!] as const);
+  for (const [lab, draw] of [...random, ...RARE]) {
+    const drawn = draw(lab, prng);
+    const found = audit(paragraphsOf(drawn.run), experimentOf(lab, drawn));
+    for (const name of found.confirmed) confirmed.add(name);
+    if (found.wrong.length > 0) failures.push(`${JSON.stringify(lab)}: ${found.wrong.join(' ')}`);
   }
-  expect(wrong).toEqual([]);
-  expect(kinds.size).toBeGreaterThan(2);
+  expect(failures.slice(0, 5)).toEqual([]);
+  expect(CLAIM_NAMES.filter((name) => !confirmed.has(name))).toEqual([]);
+}, 120_000);
+
+const TWO_FAST_FOLLOWERS: DrawnLab = { followers: 5, quorums: [1, 2, 3, 4, 5], delay: '50,n4=900,n5=900,n6=900' };
+
+test('no sentence generalises the one expensive step of the delays 50, 50, 900, 900 and 900 ms', () => {
+  const drawn = drawBenchmark(TWO_FAST_FOLLOWERS);
+  expect(audit(paragraphsOf(drawn.run), experimentOf(TWO_FAST_FOLLOWERS, drawn)).wrong).toEqual([]);
 });
 
-test('the audit finds sentences that contradict the requests', () => {
-  const writesOf = (quorum: number, tookMs: number) => Array.from({ length: 50 }, () => ({ quorum, tookMs, isOk: true }));
-  const experiment = { followers: 3, writes: [...writesOf(1, 20), ...writesOf(2, 25), ...writesOf(3, 647)] };
-  const found = (text: string) => contradictions(text, experiment).length;
-  expect(found('Wait for 1 of 3 followers: 20.0 ms per write.')).toBe(0);
-  expect(found('Wait for 1 of 3 followers: 3.46 ms per write.')).toBe(1);
-  expect(found('Wait for 2 of 3 followers: 25.0 ms per write.')).toBe(1);
-  expect(found('Wait for 3 of 3 followers: 647 ms per write.')).toBe(2);
-  expect(found('With n4 down, writes succeed at quorums 1 and 2 and fail at quorum 3.')).toBe(1);
-  expect(
-    found('With the disk of n4 slower by 300 ms, a write takes 20.0 ms at quorum 1, 25.0 ms at quorum 2 and 25.0 ms at quorum 3.'),
-  ).toBe(1);
+test.each([
+  'Each higher quorum adds 850 ms.',
+  'Recommended: quorum 2, at 3.46 ms per write.',
+  'Recommended: quorum 3, at 902 ms per write.',
+  'Recommended: quorum 2, at 51.7 ms per write. It tolerates the failure of any 3 nodes: writes can go on, and a failover loses no acknowledged write.',
+  'Higher quorums keep more copies, but after 2 failures no majority is left to choose a leader.',
+  'At quorum 2, a write usually waits for n6.',
+  'With n4 down, writes succeed at quorums 1 and 2 and fail at quorum 3.',
+  'With n4 down, a write takes 51.7 ms at every quorum.',
+  'After each quorum, all 5 followers matched the leader (11 keys compared).',
+  'No write succeeded at any quorum.',
+])('the audit rejects "%s" for these delays', (sentence) => {
+  expect(audit([sentence], experimentOf(TWO_FAST_FOLLOWERS, drawBenchmark(TWO_FAST_FOLLOWERS))).wrong).toHaveLength(1);
+});
+
+test('no paragraph of a report occurs twice', () => {
+  for (const lab of [{}, { store: 'postgres', keys: 5, failShare: () => 0.1 }] satisfies Lab[]) {
+    const sentences = paragraphsOf(makeBenchRun(lab)).flatMap((paragraph) => paragraph.replace(/^\? /, '').split(/(?<=\.) (?=[A-Z])/));
+    expect(sentences.filter((sentence, index) => !sentence.startsWith('*') && sentences.indexOf(sentence) < index)).toEqual([]);
+  }
 });

@@ -1,114 +1,310 @@
 /**
- * Holds the first sentences of a report against the requests behind them. It computes everything itself and imports nothing of kvctl, so that a mistake there cannot
- * hide here.
+ * Holds the sentences of a report against the raw data of its run. It computes everything itself and imports nothing of kvctl, so that a
+ * mistake there cannot hide here.
+ *
+ * A sentence with "each", "every", "all", "any", "none" or "because" must match one of the claims below. So a new sentence of that kind
+ * fails the audit until it has a check.
  */
 
-/** What a client saw of one write. */
+/** What happened to one write. */
 export interface SeenWrite {
-  readonly quorum: number;
+  readonly key: string;
   readonly tookMs: number;
   readonly isOk: boolean;
+  /** The time until each follower acknowledged it, by the follower's id; null if it did not. */
+  readonly acks: Readonly<Record<string, number | null>>;
+}
+
+export interface SeenLoad {
+  readonly quorum: number;
+  readonly writes: readonly SeenWrite[];
+  /** The number of followers that were in sync in the end. */
+  readonly inSync: number;
 }
 
 export interface Experiment {
   readonly followers: number;
-  /** In the order of their numbers: write i of one quorum met the same delays as write i of another. */
-  readonly writes: readonly SeenWrite[];
+  /** True if a new leader needs a majority of the nodes. */
+  readonly needsMajority: boolean;
+  readonly loads: readonly SeenLoad[];
+  /** The nodes that were killed during each load, the leader first, and whether another node then became the leader. */
+  readonly failover?: { readonly killed: readonly string[]; readonly hasSuccessor: (quorum: number) => boolean };
+  /** True if a node was down, or its disk slow, during all loads. */
+  readonly hasFault: boolean;
+  readonly expectations: readonly boolean[];
 }
 
-const average = (values: readonly number[]) => values.reduce((sum, value) => sum + value, 0) / values.length;
-/** Text has three significant digits. */
-const isText = (text: string | undefined, value: number) => Math.abs(Number(text) - value) <= 0.006 * Math.abs(value) + 0.006;
+type Check = (words: readonly string[], experiment: Experiment) => boolean;
 
-/** Returns each contradiction between the text and the writes. */
-export function contradictions(text: string, { followers, writes }: Experiment): string[] {
-  const took = new Map<number, number[]>();
-  const failed = new Set<number>();
-  for (const { quorum, tookMs, isOk } of writes) {
-    if (isOk) took.set(quorum, [...(took.get(quorum) ?? []), tookMs]);
-    else failed.add(quorum);
-  }
-  const means = new Map([...took].map(([quorum, all]) => [quorum, average(all)]));
-  const found: string[] = [];
-  const claim = (isTrue: boolean, what: string) => {
-    if (!isTrue) found.push(what);
-  };
-  const inMs = (value: string | undefined, unit: string | undefined) => `${Number(value) * (unit === 's' ? 1000 : 1)}`;
+/** `ANY` in capitals is a keyword of PostgreSQL. */
+const GENERAL = /\b(?:[Ee]ach|[Ee]very|[Aa]ll|[Aa]ny|[Nn]one|[Bb]ecause)\b/;
+const TIME = String.raw`[\d.]+ m?s`;
+const RANGE = String.raw`(?:[\d.]+(?: m?s)? to )?${TIME}`;
+const QUORUMS = String.raw`quorums? \d+(?:(?:, | to | and )\d+)*`;
 
-  const chosen =
-    /^Wait for (?:(\d+) of (\d+) followers|the follower): (?:about )?([\d.]+) (ms|s) per write(?:, or for (\d+): ([\d.]+) (ms|s))?\./.exec(
-      text,
-    );
-  if (chosen !== null) {
-    const [, k = '1', of = '1', mean, unit, other, otherMean, otherUnit] = chosen;
-    const quorum = Number(k);
-    const own = means.get(quorum);
-    claim(Number(of) === followers, `${of} followers`);
-    claim(own !== undefined && isText(inMs(mean, unit), own), `mean at ${quorum}: ${own}`);
-    if (other !== undefined) claim(isText(inMs(otherMean, otherUnit), means.get(Number(other)) ?? 0), `mean at ${other}`);
-    const tolerated = (j: number) => Math.min(j, followers - j);
-    for (const [j, theirs] of means) {
-      if (j === 0 || own === undefined) continue;
-      claim(tolerated(j) <= tolerated(quorum), `quorum ${j} tolerates more`);
-      if (tolerated(j) === tolerated(quorum) && j < quorum)
-        claim(!isClearlyFaster(took.get(j) ?? [], took.get(quorum) ?? []), `${j} is faster: ${theirs}`);
-    }
-    const lower = /Waiting for \d+ takes ([\d.]+) (ms|s) more than waiting for (\d+)/.exec(text);
-    if (lower !== null && own !== undefined && failed.size === 0) {
-      claim(isNear(Number(inMs(lower[1], lower[2])), own - (means.get(Number(lower[3])) ?? 0)), lower[0]);
-    }
-    const slow = /Quorum (\d+) waits for n\d+, which adds ([\d.]+) (ms|s)/.exec(text);
-    if (slow !== null && failed.size === 0) {
-      const before = Math.max(...[...means.keys()].filter((j) => j < Number(slow[1])));
-      claim(isNear(Number(inMs(slow[2], slow[3])), (means.get(Number(slow[1])) ?? 0) - (means.get(before) ?? 0)), slow[0]);
-    }
-  }
-  if (text.startsWith('No write succeeded at any quorum')) claim(means.size === 0, 'some writes succeeded');
-  const isAsynchronous = text.startsWith('Writes succeeded only at quorum 0');
-  if (isAsynchronous) claim(`${[...means.keys()]}` === '0', 'another quorum succeeded as well, or 0 did not');
-
-  const limits = /^With .*, writes succeed at (quorums? [\d, toand]+) and fail at (quorums? [\d, toand]+)\./.exec(text);
-  if (limits !== null) {
-    for (const quorum of numbersIn(limits[1] ?? '')) claim(means.has(quorum), `no write succeeded at ${quorum}`);
-    for (const quorum of numbersIn(limits[2] ?? '')) claim(!means.has(quorum), `writes succeeded at ${quorum}`);
-  }
-  const latencies = /^With .*, a write takes ([^.]*(?:\.\d[^.]*)*)\./.exec(text)?.[1];
-  if (latencies !== undefined) {
-    const all = latencies.endsWith('at every quorum');
-    const values = [...latencies.matchAll(/([\d.]+)(?: (ms|s))?(?: at quorum (\d+))?/g)].filter(
-      ([, , , quorum]) => all || quorum !== undefined,
-    );
-    for (const [what, value, unit, quorum] of values) {
-      const wanted = all ? [...means.values()] : [means.get(Number(quorum)) ?? -1];
-      claim(
-        wanted.some((mean) => isText(inMs(value, unit ?? 'ms'), mean)),
-        what,
+const CLAIMS: Readonly<Record<string, readonly [pattern: string, check: Check]>> = {
+  recommendation: [
+    String.raw`Recommended: quorum (\d+), at (?:about )?(${TIME}) per write\.`,
+    ([k, time], experiment) => {
+      const own = loadAt(experiment, Number(k));
+      const best = Math.max(...measured(experiment).map(({ quorum }) => (quorum === 0 ? 0 : tolerated(experiment, quorum))));
+      const fasterAlike = measured(experiment).filter(
+        (load) => load.quorum > 0 && load.quorum < Number(k) && tolerated(experiment, load.quorum) === best && isClearlyFaster(load, own),
       );
+      return isTime(time, meanOf(own)) && tolerated(experiment, Number(k)) === best && fasterAlike.length === 0;
+    },
+  ],
+  tolerance: [
+    String.raw`Recommended: quorum (\d+),.*\nIt (is the lowest quorum that |is the lowest of these quorums that |)tolerates the failure of any (one|\d+) nodes?: writes can go on, and a failover loses no acknowledged write\.`,
+    ([k, lowest = '', failures], experiment) => {
+      const claimed = failures === 'one' ? 1 : Number(failures);
+      const rivals = lowest.includes('these') ? experiment.loads.map(({ quorum }) => quorum) : range(0, experiment.followers);
+      const isBeaten = rivals.some((quorum) => quorum < Number(k) && tolerated(experiment, quorum) >= claimed);
+      return tolerated(experiment, Number(k)) === claimed && (lowest === '' || !isBeaten);
+    },
+  ],
+  majority: [
+    String.raw`Higher quorums keep more copies, but after (\d+) failures? no majority is left to choose a leader\.`,
+    ([failures], { followers, needsMajority }) =>
+      needsMajority && !isMajority(followers + 1 - Number(failures), followers) && isMajority(followers + 2 - Number(failures), followers),
+  ],
+  slowFollower: [
+    String.raw`(?:At quorum (\d+), a write usually waits for (n\d+)\.|Quorum (\d+) usually waits for (n\d+), .*)`,
+    (words, experiment) => {
+      const [k, id] = words.filter((word) => word !== undefined);
+      const { writes } = loadAt(experiment, Number(k));
+      return writes.filter((write) => kthFollower(write, Number(k)) === id).length > 0.8 * writes.length;
+    },
+  ],
+  noSuccess: [String.raw`No write succeeded at any quorum\.`, (_, experiment) => measured(experiment).length === 0],
+  onlyAsynchronous: [
+    String.raw`Writes succeeded only at quorum 0, which waits for no follower\.`,
+    (_, experiment) => `${measured(experiment).map(({ quorum }) => quorum)}` === '0',
+  ],
+  limits: [
+    String.raw`With .*, writes succeed at (${QUORUMS}) and fail at (${QUORUMS})\.`,
+    ([passed, failed], experiment) =>
+      numbersIn(passed).every((k) => successes(loadAt(experiment, k)).length > 0) &&
+      numbersIn(failed).every((k) => successes(loadAt(experiment, k)).length === 0),
+  ],
+  sameLatency: [String.raw`With .*, a write takes (${RANGE}) at every quorum\.`, ([times], { loads }) => isRange(times, loads.map(meanOf))],
+  latencies: [
+    String.raw`With .*, a write takes (${TIME} at quorum \d+.*)\.`,
+    ([list = ''], experiment) =>
+      [...list.matchAll(new RegExp(`(${TIME}) at quorum (\\d+)`, 'g'))].every(([, time, k]) =>
+        isTime(time, meanOf(loadAt(experiment, Number(k)))),
+      ),
+  ],
+  allSucceeded: [
+    String.raw`(?:With|During) .*, all (\d+) writes succeeded at quorum (\d+), in (${TIME}) on average\.`,
+    ([writes, k, time], experiment) => {
+      const load = loadAt(experiment, Number(k));
+      return load.writes.length === Number(writes) && load.writes.every(({ isOk }) => isOk) && isTime(time, meanOf(load));
+    },
+  ],
+  replication: [
+    String.raw`Replication to a follower took (${RANGE}) on average at every quorum\.`,
+    ([times], { loads }) =>
+      isRange(
+        times,
+        loads.map(({ writes }) => average(writes.flatMap(({ acks }) => Object.values(acks).map((ms) => ms ?? Number.NaN)))),
+      ),
+  ],
+  caughtUp: [
+    String.raw`(?:After each (?:quorum|load)|Afterwards), (the follower|both followers|all \d+ followers) matched the leader \((\d+) keys? compared\)\.`,
+    ([who = '', keys], { followers, loads }) =>
+      (({ 'the follower': 1, 'both followers': 2 })[who] ?? Number(/\d+/.exec(who))) === followers &&
+      loads.every(({ inSync, writes }) => inSync === followers && new Set(writes.map(({ key }) => key)).size === Number(keys)),
+  ],
+  sentAtOnce: [
+    String.raw`The leader sends a write to all followers at once, and acknowledges it when k of them have stored it\.`,
+    (_, experiment) =>
+      measured(experiment).every((load) =>
+        successes(load).every(({ tookMs, acks }) => Object.values(acks).filter((ms) => ms !== null && ms <= tookMs).length >= load.quorum),
+      ),
+  ],
+  counterfactual: [
+    String.raw`According to the trace of quorum (\d+), its writes would have taken (.*) ms at (${QUORUMS})\.`,
+    ([k, times = '', others], experiment) => {
+      const told = times.split(/, | and /);
+      return numbersIn(others).every((other, index) => {
+        const waits = loadAt(experiment, Number(k)).writes.flatMap(({ acks }) => sortedAcks(acks)[other - 1]?.[1] ?? []);
+        return isTime(`${told[index]} ms`, average(waits));
+      });
+    },
+  ],
+  // The times of a closed loop depend on the responses by definition. The fixture has no other loop in this audit.
+  approximate: [String.raw`This is approximate, because clients would have sent their next writes at other times\.`, () => true],
+  littlesLaw: [
+    String.raw`Clients wait for each response, so latency limits the throughput: (\d+) at a time and (${TIME}) per write allow ([\d.]+) writes/s at quorum (\d+) \(Little’s law\)\.`,
+    ([clients, time, rate, k], experiment) => {
+      const meanMs = meanOf(loadAt(experiment, Number(k)));
+      return isTime(time, meanMs) && isClose(Number(rate), (1000 * Number(clients)) / meanMs);
+    },
+  ],
+  allWrites: [
+    String.raw`All (\d+) writes (succeeded|failed)`,
+    ([all, outcome], { loads }) => {
+      const writes = loads.flatMap((load) => load.writes);
+      return writes.length === Number(all) && writes.every(({ isOk }) => isOk === (outcome === 'succeeded'));
+    },
+  ],
+  failedDuringFault: [
+    String.raw`(\d+) of (\d+) writes failed, all of them during a fault`,
+    ([failed, all], { loads, hasFault }) => {
+      const writes = loads.flatMap((load) => load.writes);
+      return hasFault && writes.length === Number(all) && writes.filter(({ isOk }) => !isOk).length === Number(failed);
+    },
+  ],
+  notAtEveryStep: [
+    String.raw`(?:Inconclusive: f|F)rom quorum (\d+) to quorum (\d+) latency (rises|falls) by ${TIME}, but not at every step`,
+    ([from, to, direction], experiment) => {
+      const means = measured(experiment)
+        .filter(({ quorum }) => quorum >= Number(from) && quorum <= Number(to))
+        .map(meanOf);
+      return means.slice(1).some((mean, index) => mean < (means[index] as number) === (direction === 'rises'));
+    },
+  ],
+  expectations: [
+    String.raw`All (\d+) expectations are met\.`,
+    ([all], { expectations }) => expectations.length === Number(all) && expectations.every((isMet) => isMet),
+  ],
+  tooFewResponses: [
+    String.raw`Quorum (\d+): no write succeeded until .*, because an acknowledged write may be on .*, so a new leader must hear from (\d+) of (\d+), and (\d+) were left\.`,
+    ([k, needed, of, left], experiment) =>
+      Number(of) === experiment.followers &&
+      Number(left) === leftAfterFailover(experiment) &&
+      // The followers that respond and those that have the write must overlap.
+      Number(needed) + Number(k) === experiment.followers + 1 &&
+      Number(left) < Number(needed),
+  ],
+  noMajority: [
+    String.raw`Quorum \d+: no write succeeded until .*, because a failover needs a majority, (\d+) of (\d+) nodes, and (\d+) were left\.`,
+    ([majority, nodes, left], experiment) =>
+      experiment.needsMajority &&
+      Number(nodes) === experiment.followers + 1 &&
+      isMajority(Number(majority), experiment.followers) &&
+      Number(left) === leftAfterFailover(experiment) &&
+      !isMajority(Number(left), experiment.followers),
+  ],
+  tooFewFollowers: [
+    String.raw`Quorum (\d+): no write succeeded until .*, because .* needed (\d+) followers? for a write and had (\d+)\.`,
+    ([k, needed, had], experiment) => k === needed && Number(had) === leftAfterFailover(experiment) - 1 && Number(had) < Number(k),
+  ],
+  noSuccessor: [
+    String.raw`When the leader.* failed, writes continued .*at (${QUORUMS}) only when it was back after ${RANGE}, because no other node took over.*\.`,
+    ([quorums], { failover }) => failover !== undefined && numbersIn(quorums).every((k) => !failover.hasSuccessor(k)),
+  ],
+};
+
+export const CLAIM_NAMES = Object.keys(CLAIMS);
+
+export interface Audit {
+  /** The sentences that contradict the data, or that have no check although they claim something general. */
+  readonly wrong: readonly string[];
+  /** The names of the claims that were found true. */
+  readonly confirmed: readonly string[];
+}
+
+export function audit(paragraphs: readonly string[], experiment: Experiment): Audit {
+  const sentences = paragraphs.flatMap((paragraph) => paragraph.split(/(?<=\.) (?=[A-Z])/));
+  const wrong: string[] = [];
+  const confirmed: string[] = [];
+  for (const [index, sentence] of sentences.entries()) {
+    const checks = Object.entries(CLAIMS).flatMap(([name, [pattern, check]]) => {
+      // A pattern of two lines also needs the sentence before.
+      const text = pattern.includes(String.raw`\n`) ? `${sentences[index - 1]}\n${sentence}` : sentence;
+      const found = new RegExp(`^(?:${pattern})$`).exec(text);
+      return found === null ? [] : [{ name, isTrue: check(found.slice(1), experiment) }];
+    });
+    if (checks.length === 0 && GENERAL.test(sentence)) wrong.push(`no check: ${sentence}`);
+    for (const { name, isTrue } of checks) {
+      if (isTrue) confirmed.push(name);
+      else wrong.push(`false: ${sentence}`);
     }
-    claim(values.length > 0, `no latency in "${latencies}"`);
   }
-  claim(
-    isAsynchronous || chosen !== null || limits !== null || latencies !== undefined || text.startsWith('No write succeeded'),
-    `unknown sentence: ${text}`,
-  );
-  return found;
+  return { wrong, confirmed };
 }
 
-function isNear(told: number, measured: number): boolean {
-  return Math.abs(told - measured) <= 0.02 * Math.abs(measured) + 0.1;
+/** Returns the largest number of nodes that can fail, whichever they are, by trying both cases: with the leader, and without it. */
+function tolerated({ followers, needsMajority }: Experiment, quorum: number): number {
+  const isHarmless = (failures: number): boolean => {
+    const canWrite = followers - failures >= quorum;
+    const hasCopy = quorum + 1 > failures;
+    const canElect = !needsMajority || isMajority(followers + 1 - failures, followers);
+    return canWrite && hasCopy && canElect;
+  };
+  return range(0, followers).findLast(isHarmless) ?? 0;
 }
 
-/** True if writes took longer with the second quorum beyond doubt, and by more than a twentieth: by the pairs of writes with the same number. */
-function isClearlyFaster(a: readonly number[], b: readonly number[]): boolean {
-  const differences = b.slice(0, a.length).map((value, i) => value - (a[i] as number));
+function isMajority(nodes: number, followers: number): boolean {
+  return 2 * nodes > followers + 1;
+}
+
+function leftAfterFailover({ followers, failover }: Experiment): number {
+  return followers + 1 - (failover?.killed.length ?? 0);
+}
+
+function loadAt({ loads }: Experiment, quorum: number): SeenLoad {
+  return loads.find((load) => load.quorum === quorum) ?? { quorum, writes: [], inSync: 0 };
+}
+
+function measured({ loads }: Experiment): SeenLoad[] {
+  return loads.filter((load) => successes(load).length > 0);
+}
+
+function successes({ writes }: SeenLoad): SeenWrite[] {
+  return writes.filter(({ isOk }) => isOk);
+}
+
+function meanOf(load: SeenLoad): number {
+  return average(successes(load).map(({ tookMs }) => tookMs));
+}
+
+function sortedAcks(acks: SeenWrite['acks']): (readonly [id: string, ms: number])[] {
+  return Object.entries(acks)
+    .flatMap(([id, ms]) => (ms === null ? [] : [[id, ms] as const]))
+    .sort(([, a], [, b]) => a - b);
+}
+
+function kthFollower({ acks }: SeenWrite, k: number): string | undefined {
+  return sortedAcks(acks)[k - 1]?.[0];
+}
+
+/** True if the writes of `b` took longer beyond doubt, and by more than a twentieth. Write i of both had the same delays. */
+function isClearlyFaster(a: SeenLoad, b: SeenLoad): boolean {
+  const differences = a.writes.flatMap((write, i) => (write.isOk && b.writes[i]?.isOk ? [(b.writes[i]?.tookMs ?? 0) - write.tookMs] : []));
   const mean = average(differences);
   const error = Math.sqrt(average(differences.map((each) => (each - mean) ** 2)) / differences.length);
-  return mean > 5 * error && mean > 0.06 * average(a);
+  return mean > 5 * error && mean > 0.06 * meanOf(a);
+}
+
+function average(values: readonly number[]): number {
+  return values.reduce((sum, value) => sum + value, 0) / values.length;
+}
+
+function range(from: number, to: number): number[] {
+  return Array.from({ length: to - from + 1 }, (_, i) => from + i);
+}
+
+/** Text has three significant digits. */
+function isClose(told: number, value: number): boolean {
+  return Math.abs(told - value) <= 0.006 * Math.abs(value) + 0.006;
+}
+
+function isTime(text: string | undefined, ms: number): boolean {
+  const [value, unit] = (text ?? '').split(' ');
+  return isClose(Number(value) * (unit === 's' ? 1000 : 1), ms);
+}
+
+/** Checks `1.70 to 1.94 ms`, or a single time, against the smallest and the largest value. */
+function isRange(text: string | undefined, values: readonly number[]): boolean {
+  const [low = '', high = low] = (text ?? '').split(' to ');
+  const lowest = low.includes(' ') ? low : `${low} ${high.split(' ')[1]}`;
+  return isTime(lowest, Math.min(...values)) && isTime(high, Math.max(...values));
 }
 
 /** Returns 1, 2, 3 and 5 for `quorums 1 to 3 and 5`. */
-function numbersIn(text: string): number[] {
-  return [...text.matchAll(/(\d+)(?: to (\d+))?/g)].flatMap(([, from = '', to = from]) =>
-    Array.from({ length: Number(to) - Number(from) + 1 }, (_, i) => Number(from) + i),
-  );
+function numbersIn(text = ''): number[] {
+  return [...text.matchAll(/(\d+)(?: to (\d+))?/g)].flatMap(([, from = '', to = from]) => range(Number(from), Number(to)));
 }

@@ -4,12 +4,13 @@
 import { withAnswer } from '../../../src/bench/measure/answer-run.ts';
 import { counterfactual } from '../../../src/bench/measure/counterfactual.ts';
 import { cdfKth } from '../../../src/bench/measure/order-statistic.ts';
-import type { BenchResult, Parameter, QuorumResult } from '../../../src/bench/measure/result.ts';
+import type { BenchResult, Parameter, ParityColumn, QuorumResult } from '../../../src/bench/measure/result.ts';
 import { summariseQuorum } from '../../../src/bench/measure/summary.ts';
 import { overlappingQuorums } from '../../../src/bench/measure/verdict.ts';
 import type { LatencyDistribution } from '../../../src/bench/report/input.ts';
 import type { RowSample } from '../../../src/bench/runs/saved-run.ts';
-import type { ParityTotals } from '../../../src/cluster/watch/parity-schema.ts';
+import { parityTotals } from '../../../src/cluster/watch/comparison.ts';
+import type { ParityRow } from '../../../src/cluster/watch/parity-schema.ts';
 import type { WriteTrace } from '../../../src/cluster/watch/trace.ts';
 import { formatDelayMap, parseDelays } from '../../../src/lib/delay-plan.ts';
 import { type Distribution, quantileOf } from '../../../src/lib/distribution.ts';
@@ -70,6 +71,8 @@ export interface SweptLab extends Lab {
 
 export interface MadeBench {
   readonly result: BenchResult;
+  /** The comparisons of the replicas after each row. */
+  readonly parity: readonly ParityColumn[];
   readonly distributions: LatencyDistribution[];
   /** The samples as a run folder stores them. */
   readonly samples: readonly RowSample[];
@@ -121,6 +124,7 @@ export function makeSweep(lab: SweptLab): MadeBench {
       result,
       Map.groupBy(samples, ({ row }) => row),
     ),
+    parity: runs.flatMap(({ parity }) => parity),
     distributions: runs.map(({ distribution }) => distribution),
     samples,
     trace: runs.flatMap(({ row, trace }) => trace.map((write) => ({ ...write, row: row.row }))),
@@ -147,6 +151,7 @@ interface Simulated {
   readonly row: QuorumResult;
   readonly samples: Sample[];
   readonly trace: WriteTrace[];
+  readonly parity: readonly ParityColumn[];
   readonly distribution: LatencyDistribution;
 }
 
@@ -191,10 +196,21 @@ function simulate(lab: Lab, name: string, beganMs: number): Simulated {
       version: isFailed ? null : version,
       floorMs: isFailed || isBeyondModel ? null : kth(quorum),
     });
-    const acks = delays.map((delayMs, f) => [`n${f + 2}`, { delayMs, sentMs: delayMs, ackedMs: delayMs + 0.7 * overhead }] as const);
+    const acks = delays.map((delayMs, f) => {
+      const ackedMs = ackAt(delayMs, f) + 0.7 * overhead;
+      return [`n${f + 2}`, { delayMs, sentMs: delayMs, ackedMs: Number.isFinite(ackedMs) ? ackedMs : null }] as const;
+    });
     trace.push({ version, need: quorum, storedMs: 0.3 * overhead, followers: Object.fromEntries(acks) });
   }
   const elapsedMs = Math.max(...samples.map((sample) => sample.endMs));
+  const stateAt = (ms: number): ParityRow[] =>
+    parityAt(ms, samples, trace, followers).map((each) =>
+      lab.down?.includes(each.node) ? parityRow({ node: each.node, status: 'unreachable' }) : each,
+    );
+  const parity: ParityColumn[] = [
+    { step: name, moment: 'last ack', at_ms: beganMs + elapsedMs, rows: stateAt(elapsedMs) },
+    { step: name, moment: 'settled', at_ms: beganMs + elapsedMs + 1200, rows: stateAt(Number.MAX_VALUE) },
+  ];
   const row = summariseQuorum({
     row: name,
     quorum,
@@ -206,7 +222,8 @@ function simulate(lab: Lab, name: string, beganMs: number): Simulated {
     followersUp: distributions.map((_, f) => `n${f + 2}`),
     isSteady: true,
     isBeyondModel,
-    parityAtLastAck: parityAt(elapsedMs, samples, trace, followers),
+    parityAtLastAck: parityTotals(stateAt(elapsedMs)),
+    parityMethod: { source: 'trace', read_after_ms: null, waited_ms: 1200 },
     settleMs: 1200 - 180 * quorum,
     generatorBusy: lab.busy?.generator ?? 0.06,
     leaderBusy: lab.busy?.leader ?? 0.04,
@@ -221,26 +238,23 @@ function simulate(lab: Lab, name: string, beganMs: number): Simulated {
     .filter((sample) => sample.ok)
     .map(latencyOf);
   const modelCdf = (lab.loss ?? 0) > 0 ? null : (ms: number) => cdfKth(distributions, quorum, ms);
-  return { row, samples, trace, distribution: { row: name, latencies, modelCdf } };
+  return { row, samples, trace, parity, distribution: { row: name, latencies, modelCdf } };
 }
 
 /** Returns how all followers compare with the leader at a moment, from the newest write of each key and the newest one that arrived. */
-function parityAt(now: number, samples: readonly Sample[], trace: readonly WriteTrace[], followers: number): ParityTotals {
+function parityAt(now: number, samples: readonly Sample[], trace: readonly WriteTrace[], followers: number): ParityRow[] {
   const puts = samples.filter((sample) => sample.op === 'put');
-  const totals = { match: 0, lag: 0, mismatch: 0, unreachable: 0, missing: 0, stale: 0 };
-  for (let f = 0; f < followers; f++) {
-    const newest = new Map<string, number>();
-    const held = new Map<string, number>();
-    puts.forEach((put, i) => {
-      newest.set(put.key, i);
-      if (put.startMs + (trace[i]!.followers[`n${f + 2}`]?.ackedMs ?? Number.POSITIVE_INFINITY) <= now) held.set(put.key, i);
+  return nodesOf(followers)
+    .slice(1)
+    .map(({ id, url }) => {
+      const newest = new Map<string, number>();
+      const held = new Map<string, number>();
+      puts.forEach((put, i) => {
+        newest.set(put.key, i);
+        if (put.startMs + (trace[i]!.followers[id]?.ackedMs ?? Number.POSITIVE_INFINITY) <= now) held.set(put.key, i);
+      });
+      const missing = [...newest].filter(([key]) => !held.has(key)).length;
+      const stale = [...newest].filter(([key, i]) => held.has(key) && held.get(key) !== i).length;
+      return parityRow({ node: id, url, status: missing + stale > 0 ? 'lag' : 'match', missing, stale, compared_keys: newest.size });
     });
-    const missing = [...newest].filter(([key]) => !held.has(key)).length;
-    const stale = [...newest].filter(([key, i]) => held.has(key) && held.get(key) !== i).length;
-    totals.missing += missing;
-    totals.stale += stale;
-    if (missing + stale > 0) totals.lag++;
-    else totals.match++;
-  }
-  return totals;
 }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { enginesTable } from '../../../src/bench/report/bench-tables.ts';
 import { enginesChart } from '../../../src/bench/report/charts/engines.ts';
-import { explainRun } from '../../../src/bench/report/explain/run.ts';
+import { headlineOf } from '../../../src/bench/report/headline.ts';
 import { titleText } from './chart-checks.ts';
 import { makeRun, quorumSweep, type Story } from './run-fixture.ts';
 
@@ -19,11 +19,11 @@ describe('a comparison of databases', () => {
 
   test('doubts in headline, picture and table the means that cannot be trusted, and no others', () => {
     const one = storyOf(doubted, {});
-    expect(explainRun(makeRun(one).result)[0]).toMatch(/^A write with quorum 5 takes \d+ ms on kvctl, .* on Redis \(inconclusive\)\.$/);
+    expect(headlineOf(makeRun(one).result).text).toMatch(/^A write with quorum 5 takes \d+ ms on kvctl, .* on Redis \(inconclusive\)\.$/);
     const table = enginesTable(makeRun(one).result)!;
     expect(table.rows.map((row) => row.map((cell) => cell.endsWith('?')))).toEqual(Array(5).fill([false, false, false, true, false]));
-    expect(table.notes[0]).toMatch(/^\? inconclusive at quorums 1 to 5 on Redis: the load generator was busy/);
-    for (const text of [titleOf(storyOf(doubted)), explainRun(makeRun(storyOf(doubted)).result)[0]])
+    expect(table.notes[0]).toMatch(/^\? Redis at quorums 1 to 5: the load generator was busy/);
+    for (const text of [titleOf(storyOf(doubted)), headlineOf(makeRun(storyOf(doubted)).result).text])
       expect(text).toMatch(/^Inconclusive: a write with quorum 5 takes/);
   });
 });

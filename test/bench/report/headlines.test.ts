@@ -20,7 +20,7 @@ const steps = [stepOf('a', 'put', 0, 1)];
 const TABLE: readonly (readonly [sentence: RegExp, isTrue: RunResult, isFalse: RunResult])[] = [
   [/^Violation: n2 had other data than the leader\.$/, violation(), { ...violation(), verdict: 'ok' }],
   [/^\d\d % of the reads at a follower miss the write right after its ack/, run({ sweeps: [], staleReads: [makeStale().stale] }), run({})],
-  [/^A write took \d+ ms at first and \d+ ms after "quorum 3 → 1"\.$/, changed('quorum'), changed('kill')],
+  [/^Writes took \d+ ms at first and took \d+ ms after "quorum 3 → 1"\.$/, changed('quorum'), changed('kill')],
   [/^The load had ended 900 ms before "kill n4", so it does not show the effect: use a longer load\.$/, late(900), run({})],
   [
     /^During "kill n6", all 100 writes succeeded at quorum 3, in \d+ ms on average\.$/,
@@ -28,17 +28,13 @@ const TABLE: readonly (readonly [sentence: RegExp, isTrue: RunResult, isFalse: R
     run({ sweeps: [singleLoad('a')], marks: [{ kind: 'kill', text: 'kill n6', nodes: ['n6'], at_ms: 1e8, until_ms: 1e9 }] }),
   ],
   [
-    /^The mean write latency rises from delay 50 /,
+    /^The mean latency rises from [\d.]+ ms at delay 50 /,
     run({ sweeps: [quorumSweep({ parameter: 'delay', values: ['50', '500'], each: (delay) => ({ delay }) })] }),
     run({ sweeps: [quorumSweep({ parameter: 'delay', values: ['50', '50'], each: (delay) => ({ delay }) })] }),
   ],
-  [/^The expectation of this scenario is met\.$/, run({ sweeps: [], steps, expectations: [met] }), run({ sweeps: [], steps })],
-  [/^This scenario expects nothing in particular/, run({ sweeps: [], steps }), run({ sweeps: [], steps, expectations: [met] })],
-  [
-    /^1 of 1 expectation is not met: a mean<9, which got 12\.$/,
-    run({ expectations: [{ ...met, got: 12, is_met: false }] }),
-    run({ expectations: [met] }),
-  ],
+  [/^The expectation is met\.$/, run({ sweeps: [], steps, expectations: [met] }), run({ sweeps: [], steps })],
+  [/^The scenario ran to its end\.$/, run({ sweeps: [], steps }), run({ sweeps: [], steps, expectations: [met] })],
+  [/^The expectation is not met\.$/, run({ expectations: [{ ...met, got: 12, is_met: false }] }), run({ expectations: [met] })],
   [/^A step failed: a \(why\)\.$/, run({ steps: [{ ...steps[0]!, status: 'failed', detail: 'why' }] }), run({ steps })],
 ];
 

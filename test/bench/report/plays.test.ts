@@ -2,11 +2,11 @@
  * Plays of reports: a line describes an experiment, and below it is what the report says about it. The experiments are simulated from requests on, so a play
  * covers the whole way to the sentence.
  *
- *   > headline followers=3 quorums=1,2,3 delay=50 → Wait for 1 of 3 followers: 51.8 ms per write.
+ *   > headline followers=3 quorums=1,2,3 delay=50 → Recommended: quorum 1, at 51.8 ms per write.
  *
- * The first word is `headline`, `replicas` or `doubts` (below the table), `answer` (the table itself), the name of a chart (for its title), or that of a sentence in explain/run.ts. Options are those of the course
+ * The first word is `headline`, the name of a chart (for its title), or a name in `TEXTS`. Options are those of the course
  * lab in bench-fixture.ts. `fail=4:0.1` lets a tenth of the writes of quorum 4 fail, `means=50,60±3` replaces the measured means and their intervals,
- * `in-sync=5,3` the followers in sync at the last acknowledgement, `by=delay:5;50` changes another parameter than the quorum, and `during=kill:n6` makes it a
+ * `by=delay:5;50` changes another parameter than the quorum, and `during=kill:n6` makes it a
  * scenario during which a fault was in force. `zones=a,a,b` has the zone of each node. `existing` and `settings` are what the report says of a database. Its
  * `standbys=near:3` store a write after 3 ms, and with `held=near:0.5` this one had half of the writes. `-` stands for no sentence.
  */
@@ -19,19 +19,18 @@ import type { BenchResult, DatabaseResult, Parameter, QuorumResult } from '../..
 import { answerTable } from '../../../src/bench/report/answer-tables.ts';
 import { benchTable } from '../../../src/bench/report/bench-tables.ts';
 import { sweepCharts } from '../../../src/bench/report/charts/sweep.ts';
-import { explainOverhead } from '../../../src/bench/report/explain/model.ts';
-import { explainSettled } from '../../../src/bench/report/explain/replicas.ts';
-import { explain } from '../../../src/bench/report/explain/run.ts';
-import { factsOf } from '../../../src/bench/report/facts.ts';
+import { explainRowLocks } from '../../../src/bench/report/explain/engine.ts';
+import { explainConclusion, explainQuorumZero, explainReplication, explainRise } from '../../../src/bench/report/explain/latency.ts';
+import { explainFailures, explainLittlesLaw } from '../../../src/bench/report/explain/load.ts';
+import { explainBelowFloor, explainCounterfactual, explainLoss, explainOverhead } from '../../../src/bench/report/explain/model.ts';
+import { type Facts, factsOf } from '../../../src/bench/report/facts.ts';
 import { markdownTable } from '../../../src/bench/report/files.ts';
 import { headlineOf } from '../../../src/bench/report/headline.ts';
 import { databaseTables, explainDatabase } from '../../../src/bench/report/own-database.ts';
 import { workloadText } from '../../../src/bench/report/sweep.ts';
 import { mainColumns } from '../../../src/bench/report/table.ts';
 import { terminalChart } from '../../../src/bench/report/terminal-chart.ts';
-import type { ParityRow } from '../../../src/cluster/watch/parity-schema.ts';
 import type { StoreName } from '../../../src/store/api/store.ts';
-import { parityRow } from '../../support/parity-row.ts';
 import { expectPlay } from '../../support/play.ts';
 import { type Lab, type MadeBench, makeSweep } from './bench-fixture.ts';
 import { titleText } from './chart-checks.ts';
@@ -70,13 +69,7 @@ function labOf(options: Options): Lab {
 function changesOf({ quorum }: QuorumResult, options: Options): Partial<QuorumResult> {
   const [means, by = '0'] = (options.get('means') ?? '').split('±');
   const mean = means === '' || means === undefined ? undefined : numbersOf(means)[quorum - 1];
-  const match = numbersOf(options.get('in-sync') ?? '')[quorum - 1];
-  const level = { mismatch: 0, unreachable: 0, missing: 0, stale: 0 };
-  return {
-    ...(mean === undefined ? {} : { avg_latency_ms: mean, ci95_ms: [mean - Number(by), mean + Number(by)] as const }),
-    ...(match === undefined || !options.has('in-sync') ? {} : { parity_at_last_ack: { ...level, match, lag: 5 - match } }),
-    ...(options.get('unsettled')?.split(',').includes(`${quorum}`) ? { settle_ms: null } : {}),
-  };
+  return mean === undefined ? {} : { avg_latency_ms: mean, ci95_ms: [mean - Number(by), mean + Number(by)] };
 }
 
 /** Many plays are about the same experiment. */
@@ -95,14 +88,7 @@ function simulated(options: Options): MadeBench {
   const option = parameter === 'quorum' ? 'quorums' : parameter;
   const each = (value: string) => labOf(new Map([...options, [option, value]]));
   const sweep = makeSweep({ ...lab, parameter: parameter as Parameter, values: text === '' ? [] : text.split(';'), each });
-  const result = inZones(sweep, options.get('zones')?.split(','));
-  const found = new Map(pairsOf(options.get('replicas')).map(([node, status]) => [node, status as ParityRow['status']]));
-  const rows = found.has('n1') ? [parityRow({ node: 'n1' })] : result.parity;
-  const parity = rows.map((row): ParityRow => {
-    const status = found.get(row.node ?? '') ?? row.status;
-    return { ...row, status, ...(status === 'mismatch' ? { stale: 2, corrupt: 1, keys: ['key7'], altered: ['n1'] } : {}) };
-  });
-  return { ...sweep, result: { ...result, parity } };
+  return { ...sweep, result: inZones(sweep, options.get('zones')?.split(',')) };
 }
 
 /** Returns the result of a cluster whose nodes are in these zones. */
@@ -161,18 +147,24 @@ function headline(options: Options): string {
   return Object.values(headlineOf(result)).join('\n').trimEnd();
 }
 
-function sentences(result: BenchResult): Readonly<Record<string, string | null>> {
-  const facts = factsOf(result);
-  const [replicas = null, ...doubts] = mainColumns(benchTable(result)).notes;
-  const others = {
-    replicas,
-    doubts: doubts.length === 0 ? null : doubts.join('\n'),
-    workload: workloadText(result),
-    answer: result.answer === undefined ? null : markdownTable(answerTable(result.answer, result), true).replace(/\n\n/g, '\n'),
-    terminal: terminalChart(facts, 80),
-  };
-  return { ...explain(result), overhead: explainOverhead(facts), settled: explainSettled(facts), ...others };
-}
+const TEXTS: Readonly<Record<string, (facts: Facts) => string | null>> = {
+  conclusion: (facts) => explainConclusion(facts).join(' '),
+  rise: explainRise,
+  replication: explainReplication,
+  quorumZero: explainQuorumZero,
+  overhead: explainOverhead,
+  belowFloor: explainBelowFloor,
+  loss: explainLoss,
+  counterfactual: explainCounterfactual,
+  failures: explainFailures,
+  littlesLaw: explainLittlesLaw,
+  rowLocks: explainRowLocks,
+  doubts: ({ result }) => mainColumns(benchTable(result)).notes.join('\n') || null,
+  workload: ({ result }) => workloadText(result),
+  answer: ({ result }) =>
+    result.answer === undefined ? null : markdownTable(answerTable(result.answer, result, true), true).replace(/\n\n/g, '\n'),
+  terminal: (facts) => terminalChart(facts, 80),
+};
 
 test.each(readdirSync(join(packageRoot, PLAYS)))('%s', async (name) => {
   await expectPlay(`${PLAYS}/${name}`, async (input) => {
@@ -182,6 +174,9 @@ test.each(readdirSync(join(packageRoot, PLAYS)))('%s', async (name) => {
     if (what === 'existing' || what === 'settings') return existing(options, what === 'settings');
     const { result, distributions } = sweepOf(options);
     const chart = CHARTS.test(what) ? sweepCharts(result, distributions).find(({ name }) => name === what) : undefined;
-    return chart === undefined ? (sentences(result)[what] ?? '-') : titleText(chart);
+    if (chart !== undefined) return titleText(chart);
+    const text = TEXTS[what];
+    if (text === undefined) throw new Error(`unknown input: ${input}`);
+    return text(factsOf(result)) ?? '-';
   });
 });

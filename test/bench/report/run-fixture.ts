@@ -55,8 +55,8 @@ const CIRCUMSTANCES = { environment: { kvctl: '0.1.0', node: 'v24' }, startedAt:
 
 /** Returns a benchmark as the verb `bench` stores it. */
 export function makeBenchRun(lab: Lab = {}): MadeRun {
-  const { result: sweep, samples, trace } = makeBench(lab);
-  const result: RunResult = { ...NOTHING, kind: 'bench', scenario: 'bench', sweeps: [sweep] };
+  const { result: sweep, samples, trace, parity } = makeBench(lab);
+  const result: RunResult = { ...NOTHING, kind: 'bench', scenario: 'bench', sweeps: [sweep], parity };
   const byRow = Map.groupBy(samples, (sample) => sample.row);
   return { result, samples, trace, input: { result, ...rawInput(result, byRow), ...CIRCUMSTANCES, command: 'kvctl bench --seed 1' } };
 }
@@ -85,7 +85,7 @@ export function makeRun(story: Story = {}): MadeRun {
     stale_reads: story.staleReads ?? [],
     steps: story.steps ?? sweeps.map((sweep, i) => stepOf(`${sweep.name}`, 'sweep', i * 1000, beganMs)),
     marks: story.marks ?? [],
-    parity: story.parity ?? sweeps.flatMap((sweep) => sweep.results.map((row) => lookOf(row.row, 'settled', row.ended_ms + 100))),
+    parity: story.parity ?? made.flatMap(({ parity }) => parity),
     expectations: story.expectations ?? [{ step: sweeps[0]?.results[0]?.row ?? 'put-1', threshold: 'p(95)<900', got: 401.5, is_met: true }],
   };
   const samples = made.flatMap((each) => each.samples);

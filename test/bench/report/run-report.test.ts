@@ -1,12 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import type { RunResult } from '../../../src/bench/measure/result.ts';
 import { requestRows, runRecords, runRows } from '../../../src/bench/report/csv.ts';
 import { chartsOf, documentOf } from '../../../src/bench/report/document.ts';
-import { explainRun, explainStale, explainSweep } from '../../../src/bench/report/explain/run.ts';
+import { concludeSweep, explainDetails, explainExpectations, explainStale, explainSteps } from '../../../src/bench/report/explain/run.ts';
 import { reportFiles, reportHtml, reportMarkdown } from '../../../src/bench/report/files.ts';
 import { headlineOf } from '../../../src/bench/report/headline.ts';
 import type { ReportInput } from '../../../src/bench/report/input.ts';
-import { parityMatrix } from '../../../src/bench/report/run-tables.ts';
+import { parityStepsTable } from '../../../src/bench/report/parity-table.ts';
 import { splitTable } from '../../../src/bench/report/table.ts';
 import { toCsv } from '../../../src/lib/csv.ts';
 import { lookOf, makeBenchRun, makeRun, makeStale, markOf, quorumSweep, RUNS, type Story, singleLoad, stepOf } from './run-fixture.ts';
@@ -24,8 +23,8 @@ describe.each(Object.entries(RUNS))('%s', (_, story) => {
     expect(requestRows(input.requests)).toHaveLength(input.requests.length);
     expect(runRecords(result).filter(({ kind }) => kind === 'mark')).toHaveLength(result.marks.length);
     const sentences = [
-      ...explainRun(result),
-      ...result.sweeps.flatMap((sweep) => explainSweep(result, sweep)),
+      ...explainSteps(result),
+      ...result.sweeps.flatMap((sweep) => [...concludeSweep(result, sweep), ...explainDetails(result, sweep)]),
       ...result.stale_reads.flatMap(explainStale),
     ];
     for (const text of sentences) expect(text).toMatch(/^\P{Ll}.*[.]$/u);
@@ -58,9 +57,8 @@ describe('the page', () => {
     expect(html).not.toMatch(/<img|<\/?script/);
   });
 
-  test('says once what every quorum means', () => {
+  test('lists the settings of other databases once', () => {
     const html = pageOf({ sweeps: [quorumSweep({ name: 'a' }), quorumSweep({ name: 'b' }), singleLoad('c')] });
-    expect(html.match(/Durability: an acknowledged write/g)).toHaveLength(1);
     expect(html.match(/The same replicas in other databases/g)).toHaveLength(1);
   });
 
@@ -68,69 +66,48 @@ describe('the page', () => {
     const html = pageOf({
       expectations: [{ step: 'all', threshold: 'failed==0', got: 2, is_met: false }],
       parity: [
-        lookOf('p', 'looked', 1, [
+        lookOf('sweep-1 quorum=1', 'last ack', 1, [
           { status: 'lag', missing: 2 },
-          { status: 'mismatch', stale: 3 },
+          { status: 'lag', stale: 4 },
         ]),
+        lookOf('sweep-1 quorum=1', 'settled', 2, ['match', { status: 'mismatch', stale: 3 }]),
       ],
     });
     expect(html).toContain('<td data-label="verdict" class="bad">not met</td>');
-    expect(html).toContain('<td data-label="p" class="bad">mismatch (3)</td>');
+    expect(html).toContain('<td data-label="n3" class="number bad">4→3</td>');
     expect(html).toContain('<td data-label="expected">failed==0</td>');
-    expect(html).toContain('<td data-label="p">lag (2)</td>');
+    expect(html).toContain('<td data-label="n2" class="number">2</td>');
   });
 });
 
 describe('tables', () => {
-  test('replicas are rows and looks are columns, in the order of the nodes’ numbers', () => {
-    const { result } = makeRun({
-      parity: [
-        lookOf('q', 'last ack', 1, [
-          { node: 'n10', status: 'lag', missing: 1, stale: 2 },
-          { node: 'n2', status: 'unreachable' },
-        ]),
-        lookOf('parity', 'looked', 2, [{ node: 'n2', status: 'mismatch', corrupt: 1 }]),
-      ],
-    });
-    const { columns, rows } = parityMatrix(result);
-    expect(columns.map(({ heading, unit }) => `${heading} ${unit}`.trim())).toEqual(['replica', 'q last ack', 'parity']);
-    expect(rows).toEqual([
-      ['n2', 'unreachable', 'mismatch (1)'],
-      ['n10', 'lag (3)', '-'],
-    ]);
-  });
-
   test('a wide table is split below each other with its first column in front of each part, and loses no column', () => {
-    const looks = Array.from({ length: 12 }, (_, i) => lookOf(`quorum=${i}`, 'settled', i));
-    const table = parityMatrix(makeRun({ parity: looks }).result);
+    const table = parityStepsTable(makeRun({ parity: [lookOf('check', 'looked', 1, Array(12).fill('unreachable'))] }).result)!.table;
     const parts = splitTable(table, 79, 3);
     expect(parts.length).toBeGreaterThan(2);
     expect(parts.flatMap(({ columns }) => columns.slice(1))).toEqual(table.columns.slice(1));
     for (const { columns, rows } of parts) {
-      expect(columns[0]?.heading).toBe('replica');
-      expect(rows.map(([node]) => node)).toEqual(['n2', 'n3', 'n4', 'n5', 'n6']);
+      expect(columns[0]?.heading).toBe('step');
+      expect(rows.map(([step]) => step)).toEqual(['check']);
     }
-    expect(splitTable(table, 1, 3)).toHaveLength(12);
+    expect(splitTable(table, 1, 3)).toHaveLength(13);
   });
 });
 
 describe('sentences', () => {
   const expected = (...met: boolean[]) =>
     makeRun({ expectations: met.map((is_met, i) => ({ step: `s${i}`, threshold: 'mean<1', got: 2, is_met })) }).result;
-  const verdictOf = (result: RunResult) => explainRun(result)[0];
 
-  test('the verdict comes first, with the first three that were not met', () => {
-    expect(verdictOf(expected(true, true))).toBe('All 2 expectations are met.');
-    expect(verdictOf(expected(true, false))).toBe('1 of 2 expectations is not met: s1 mean<1, which got 2.');
-    expect(verdictOf(expected(false, false, false, false))).toMatch(
-      /^4 of 4 expectations are not met: s0 .*; s1 .*; s2 .*\. The others are in the table\.$/,
-    );
-    expect(verdictOf(expected())).toContain('expects nothing in particular');
+  test('the expectations are counted', () => {
+    expect(explainExpectations(expected(true, true))).toBe('All 2 expectations are met.');
+    expect(explainExpectations(expected(true, false))).toBe('1 of 2 expectations is not met.');
+    expect(explainExpectations(expected(false, false, true))).toBe('2 of 3 expectations are not met.');
+    expect(explainExpectations(expected())).toBeNull();
   });
 
   test('stale reads are explained by the quorum, and held against the model', () => {
     const say = (story: Parameters<typeof makeStale>[0]) => explainStale(makeStale(story).stale);
-    expect(say({})[1]).toContain('1 follower of 5 has it');
+    expect(say({})[1]).toContain('at least 1 of 5 followers has it');
     expect(say({})[2]).toMatch(/at most \d\.\d percentage points from the measured one, everywhere within its 95 % interval\.$/);
     expect(say({ quorum: 5 })[1]).toContain('only when each of them has it');
     const { stale } = makeStale();
@@ -160,12 +137,11 @@ test('the bundle names every file of a report once', () => {
   );
 });
 
-test('replicas have a table only if one of them does not match', () => {
-  const { result, ...input } = makeBenchRun().input;
-  const [sweep] = result.sweeps;
-  const parity = sweep!.parity.map((row, i) => (i === 0 ? { ...row, status: 'lag' as const } : row));
-  expect(htmlOf({ ...input, result })).not.toContain('<h2>Replicas</h2>');
-  expect(htmlOf({ ...input, result: { ...result, sweeps: [{ ...sweep!, parity }] } })).toContain('<h2>Replicas</h2>');
+test('the page and the Markdown begin with the tables of latency and parity, outside of any closed section', () => {
+  const { input } = makeBenchRun();
+  const titles = /Latency: 100 writes per quorum.*Parity: keys that a follower lacked/s;
+  expect(htmlOf(input).split('<details')[0]).toMatch(titles);
+  expect(markdownOf(input).split('## Distribution')[0]).toMatch(titles);
 });
 
 test('the download link holds the result', () => {

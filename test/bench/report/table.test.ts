@@ -32,7 +32,7 @@ test('how long no write succeeded is a column where something was broken meanwhi
   const kill = (at_ms: number): Mark => ({ kind: 'kill', text: 'kill n1', nodes: ['n1'], at_ms, until_ms: at_ms + 10 });
   const during = benchTable(result, [kill(last!.began_ms + 1)]);
   expect([cell(during, 0, 'gap'), cell(during, 1, 'gap')]).toEqual([first!.gap!.ms.toFixed(0), '>4980']);
-  expect(during.notes).toContain('> until the load ended: no write succeeded any more');
+  expect(during.notes).toContain('gap: longest time without a successful write; with >, it lasted until the load ended');
   expect(fitTable(during, 80, 2).columns.map(({ heading }) => heading)).toContain('gap');
   for (const marks of [[], [kill(last!.ended_ms + 1)], [{ ...kill(last!.began_ms + 1), kind: 'quorum', until_ms: null }]]) {
     expect(benchTable(result, marks)).toEqual(benchTable(result));

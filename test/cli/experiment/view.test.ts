@@ -85,18 +85,25 @@ test('a name that would drive the terminal is shown instead of obeyed', () => {
     ).toEqual([]);
 });
 
-test('what a person needs fits a screen, however many looks and expectations there were', () => {
-  const looks = Array.from({ length: 9 }, (_, i) => lookOf(`quorum=${i}`, 'settled', i));
-  const expectations = looks.map(({ step }) => ({ step, threshold: 'failed==0', got: 0, is_met: true }));
-  const text = printed(makeRun({ sweeps, parity: looks, expectations }).result, 'table', 80);
-  expect(text.split('\n').length).toBeLessThan(24);
-  expect(text).toContain('All 9 expectations are met.');
+test('a threshold that is met is listed once for all its rows, and one that is missed once with its value', () => {
+  const met = Array.from({ length: 9 }, (_, i) => ({ step: `quorum=${i}`, threshold: 'failed==0', got: 0, is_met: true }));
+  const expectations = [...met, { step: 'quorum=3', threshold: 'p(95)<900', got: 1010.2, is_met: false }];
+  const text = printed(
+    { ...makeRun({ sweeps, expectations }).result, verdict: 'threshold', reason: 'quorum=3: expected p(95)<900' },
+    'table',
+    80,
+  );
+  expect(text).toContain('Expectations\n✓ failed==0 (9 rows)\n✗ p(95)<900 (quorum=3): got 1010.2\n');
+  expect(text.match(/p\(95\)<900/g)).toHaveLength(1);
+  expect(text).toContain('threshold: 1 of 10 expectations is not met\n');
 });
 
-test('the last 24 lines of a benchmark hold its whole table, with the reason why it is inconclusive', () => {
-  const text = printed(makeBenchRun({ delay: '0-10', overheadMs: 4 }).result, 'table', 80);
-  const onScreen = text.split('\n').flatMap((line) => line.match(/.{1,80}/g) ?? ['']);
-  expect(onScreen.slice(-23).join('\n')).toMatch(
-    /^quorum +mean ms .*\n( +\d +\d+\.\d\? .*\n){5}(.*\n)*\? Quorums 1 to 5: waiting for followers takes/m,
-  );
+test('a benchmark fits 80 columns with both tables and the three facts, and gives the reason why it is inconclusive once', () => {
+  const { result } = makeBenchRun({ delay: '0-10', overheadMs: 4 });
+  const [why] = result.sweeps[0]!.results[0]!.reasons;
+  const text = printed({ ...result, verdict: 'inconclusive', reason: `quorum=1: ${why}, and 4 more` }, 'table', 80);
+  expect(text).toMatch(/^ +5 +[\d.]+\? +[\d.]+ +[\d.]+ +\+[\d.]+\? +6 +0 +2$/m);
+  expect(text).toMatch(/^ +5( +✓){5} +5 of 5 /m);
+  expect(Math.max(...text.split('\n').map(({ length }) => length))).toBeLessThanOrEqual(80);
+  expect(text.match(/the overhead of a write/g)).toHaveLength(1);
 });

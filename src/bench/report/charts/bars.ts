@@ -73,7 +73,7 @@ export function parityAtLastAck(facts: Facts): Panel {
     { field: 'unreachable', word: 'unknown', color: COLORS.quiet, textColor: 'white' },
   ] as const;
   const segmentsOf = (hasWords: boolean): Segment[] =>
-    facts.rows.flatMap(({ x, parity_at_last_ack }) => {
+    facts.measured.flatMap(({ x, parity_at_last_ack }) => {
       let from = 0;
       return kinds.flatMap(({ field, word, color, textColor }) => {
         const n = parity_at_last_ack[field] + (field === 'unreachable' ? (parity_at_last_ack.unknown ?? 0) : 0);
@@ -83,19 +83,17 @@ export function parityAtLastAck(facts: Facts): Panel {
       });
     });
   return {
-    title: parityFinding(facts),
+    title: facts.measured.length === 0 ? 'No write succeeded' : `Followers in sync ${parityMoment(facts)}`,
     subtitle: [workloadText(facts.result)],
-    alt: altOf(
-      'Followers in sync when the last write was acknowledged',
-      facts,
-      (row) => `${row.parity_at_last_ack.match} of ${followersOf(row)}`,
+    alt: altOf(`Followers in sync ${parityMoment(facts)}`, facts, (row) =>
+      row.successes === 0 ? 'no write succeeded' : `${row.parity_at_last_ack.match} of ${followersOf(row)}`,
     ),
     draw: (width) => {
       const hasWords = width / facts.rows.length >= MIN_WORDED_BAR;
       return stackedBars(facts, width, segmentsOf(hasWords), {
         scale: { domain: [0, Math.max(1, facts.followers)] },
         axis: {
-          title: `followers at the last acknowledgement${hasWords ? '' : ': in sync (blue), behind (amber)'}`,
+          title: `followers${hasWords ? '' : ': in sync (blue), behind (amber)'}`,
           format: 'd',
           tickMinStep: 1,
           tickCount: 5,
@@ -145,36 +143,16 @@ function stackedBars(facts: Facts, width: number, segments: readonly Segment[], 
   };
 }
 
-export function throughputFinding({ measured, trend, result: { workload, sweep }, isQuorumSweep, isDoubtful }: Facts): string {
-  const first = measured[0];
-  const last = measured.at(-1);
+function throughputFinding({ measured, result: { sweep }, isDoubtful, name }: Facts): string {
+  const [first, last] = [measured[0], measured.at(-1)];
   if (first === undefined || last === undefined) return 'No write succeeded';
-  if (!isQuorumSweep) {
-    const isSame = Math.abs(last.writes_per_s - first.writes_per_s) <= NEARLY_EQUAL * first.writes_per_s;
-    const noun = PARAMETERS[sweep.parameter].noun;
-    return isSame
-      ? `Throughput by ${noun}`
-      : `Throughput by ${noun}: ${figure(first.writes_per_s)} writes/s become ${figure(last.writes_per_s)}`;
-  }
-  if (workload.loop === 'open') {
-    return workload.rate === null
-      ? 'Throughput follows the rate that came'
-      : `Throughput follows the ${figure(workload.rate)} requests/s that came`;
-  }
-  if (trend === 'rising' && !isDoubtful && first.writes_per_s > last.writes_per_s) {
-    return `Throughput falls as the quorum grows: ${figure(first.writes_per_s)} writes/s become ${figure(last.writes_per_s)}`;
-  }
-  return 'Throughput by quorum';
+  const isSame = Math.abs(last.writes_per_s - first.writes_per_s) <= NEARLY_EQUAL * first.writes_per_s;
+  if (isSame || isDoubtful || typeof first.x === 'string') return `Throughput by ${PARAMETERS[sweep.parameter].noun}`;
+  return `Throughput: ${figure(first.writes_per_s)} writes/s at ${name([first])}, ${figure(last.writes_per_s)} at ${name([last])}`;
 }
 
-export function parityFinding({ rows, isQuorumSweep }: Facts): string {
-  const behind = rows.map((row) => followersOf(row) - row.parity_at_last_ack.match);
-  const [first, last] = [behind[0] ?? 0, behind.at(-1) ?? 0];
-  if (rows.some((row) => row.parity_at_last_ack.mismatch > 0)) return 'Some followers contradict what they claim to hold';
-  if (rows.every(({ successes }) => successes === 0)) return 'No write succeeded';
-  if (behind.every((n) => n === 0)) return 'Every follower was in sync when the last write was acknowledged';
-  const isFalling = first > last && behind.every((n, i) => n <= (behind[i - 1] ?? n));
-  return isFalling && isQuorumSweep
-    ? 'Higher quorums leave fewer followers behind when the last write is acknowledged'
-    : 'Followers behind the leader when the last write was acknowledged';
+/** Says when the followers were compared. Without a trace, they were read after the load. */
+function parityMoment({ rows }: Facts): string {
+  const isExact = rows.every(({ successes, parity_method: method }) => successes === 0 || method?.source === 'trace');
+  return isExact ? 'when the last write was acknowledged' : 'when they were read after the last write';
 }

@@ -123,8 +123,8 @@ const BESIDE = 90;
 const TITLE_BESIDE = 150;
 /** Width of a picture's plot, in px. With its labels it is little wider than a phone. */
 const PICTURE_WIDTH = 290;
-/** The main chart of a page takes its whole width. */
-const LARGE = { width: 600, height: 200 } as const;
+/** The main chart of a page takes its whole width, or half of a wide screen. */
+const LARGE = { width: 520, height: 230 } as const;
 
 export function chart(name: string, panel: Panel, height: number = SIZE.height): Chart {
   const { title, subtitle, alt, draw } = panel;

@@ -55,7 +55,7 @@ export function latencyDistribution(facts: Facts, distributions: readonly Latenc
   const rows = filled.map((distribution) => rowOf(facts, distribution, distribution.swept, width, Math.ceil(reach / width)));
   const model = rows.some((row) => row.bins.some((bin) => bin.expected !== null)) ? '; outline: the delays alone' : '';
   return {
-    title: distributionFinding(facts),
+    title: 'Distribution of the write latency',
     subtitle: [workloadText(facts.result)],
     alt:
       `Histograms of write latency, one per ${PARAMETERS[facts.result.sweep.parameter].noun}. ` +
@@ -166,10 +166,4 @@ function outlineOf({ bins }: DistributionRow): { at: number; share: number }[] {
     Math.max(0, isSeen.indexOf(true) - 1),
     isSeen.lastIndexOf(true) + 2,
   );
-}
-
-export function distributionFinding({ trend, exception, isDoubtful, isQuorumSweep }: Facts): string {
-  return trend === 'rising' && exception === null && !isDoubtful && isQuorumSweep
-    ? 'Waiting for one follower more moves the whole distribution'
-    : 'How the latencies of single writes are distributed';
 }

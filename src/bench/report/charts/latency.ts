@@ -131,7 +131,7 @@ function findingAcross(facts: Facts, first: MeasuredRow, last: MeasuredRow): str
     case 'falling':
       return `From ${from} to ${to} latency ${facts.changeMs > 0 ? 'rises' : 'falls'} by ${ms(Math.abs(facts.changeMs))}${but}`;
     case 'undecided':
-      return `Too few writes to tell whether latency changes from ${from} to ${to}`;
+      return `This run does not show whether latency changes from ${from} to ${to}`;
     default:
       return `From ${from} to ${to} latency changes by no more than the noise${but}`;
   }
@@ -142,15 +142,14 @@ function quorumFinding(facts: Facts, first: MeasuredRow, last: MeasuredRow): str
   if (facts.exception !== null) return findingAcross(facts, first, last);
   switch (facts.trend) {
     case 'rising':
-      return `Each additional follower adds about ${ms(facts.changeMs / (last.quorum - first.quorum))} to a write`;
     case 'falling':
-      return 'Latency falls as the quorum rises: something else was measured';
+      return findingAcross(facts, first, last);
     case 'flat':
       return facts.expectsRise
         ? `Latency ${facts.changeMs > facts.noiseMs ? 'hardly rises' : 'does not rise'} with the quorum, ` +
             `though the delays alone would add ${ms(facts.expectedChangeMs ?? 0)}`
-        : 'Equal delays: the quorum makes no difference to latency';
+        : findingAcross(facts, first, last);
     default:
-      return 'Too few writes to tell whether latency rises with the quorum';
+      return 'This run does not show whether latency rises with the quorum';
   }
 }

@@ -50,9 +50,7 @@ export function sweepCharts(sweep: BenchResult, distributions: readonly LatencyD
     [`${prefix}throughput`, throughput(facts), LOW],
     ...(facts.followers === 0 ? [] : [[`${prefix}parity-at-last-ack`, parityAtLastAck(facts), LOW] as const]),
   ];
-  const title = facts.isQuorumSweep
-    ? 'What a write quorum costs, and what it buys'
-    : `Latency and throughput by ${PARAMETERS[sweep.sweep.parameter].noun}`;
+  const title = `Latency, throughput and parity by ${PARAMETERS[sweep.sweep.parameter].noun}`;
   const overview = overviewOf(
     `${prefix}overview`,
     { title, subtitle: workloadText(sweep) },

@@ -154,7 +154,7 @@ function latencyAxis(latencies: readonly number[], end: number): LatencyAxis {
 
 function findingOf({ marks }: RunResult, points: readonly TimePoint[], noun: string): string {
   const failed = points.filter((point) => !point.ok);
-  if (failed.length === 0) return points.length === 1 ? `The ${noun} was answered` : `All ${count(points.length, noun)} were answered`;
+  if (failed.length === 0) return points.length === 1 ? `The ${noun} succeeded` : `All ${count(points.length, noun)} succeeded`;
   if (failed.length === points.length) return `All ${count(points.length, noun)} failed`;
   const during = failed.filter((point) => marks.some((mark) => FAULTS.includes(mark.kind) && isDuring(mark, point))).length;
   const failures = `${failed.length} of ${count(points.length, noun)} failed`;
@@ -172,7 +172,7 @@ function altOf({ marks }: RunResult, writes: readonly TimePoint[], reads: readon
     { noun: 'read', points: reads },
   ].flatMap(({ noun, points }) => {
     const slowest = points.reduce((most, point) => (point.ok ? Math.max(most, point.latency_ms) : most), 0);
-    const outcome = points.some(({ ok }) => ok) ? `the slowest answered after ${ms(slowest)}` : 'none of which succeeded';
+    const outcome = points.some(({ ok }) => ok) ? `the slowest took ${ms(slowest)}` : 'none of which succeeded';
     return points.length === 0 ? [] : [`${count(points.length, noun)}, ${outcome}`];
   });
   const done = marks.slice(0, 12).map((mark) => `${mark.text} at ${ms(mark.at_ms)}`);

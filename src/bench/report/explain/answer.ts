@@ -1,12 +1,10 @@
-/**
- * The first sentence of every report of several quorums recommends one of them (recommendation.ts). The following sentences
- * compare its cost and protection with those of the lower and the higher ones.
- */
+/** The recommendation of a quorum (recommendation.ts) in words. The table beside it has the values of all quorums. */
 import { traitsOf } from '../../../databases/traits.ts';
 import { majorityOf } from '../../../lib/majority.ts';
+import { count } from '../../../lib/text.ts';
 import { isSlower, type Recommendation, recommend } from '../../measure/recommendation.ts';
 import type { Answer } from '../../measure/result.ts';
-import { ms, msRange, quorums } from '../wording.ts';
+import { ms, quorums } from '../wording.ts';
 
 export interface Headline {
   /** One sentence: the answer. */
@@ -19,17 +17,8 @@ type ExplainedQuorum = Answer['quorums'][number];
 /** A quorum with what it costs more than the one before. */
 type QuorumStep = ExplainedQuorum & { readonly more: NonNullable<ExplainedQuorum['more']> };
 
-/** The next higher quorum is offered as well if it tolerates as many failures and takes at most this fraction longer. */
-const CLOSE = 0.15;
 /** One follower is named if it makes a step this many times as expensive as all others. */
 const EXPENSIVE = 1.5;
-
-/** What happens to writes when too few followers are there. */
-const WITHOUT = {
-  waits: 'commits hang',
-  'waits for a time': 'commits first hang and then succeed unprotected',
-  'is kept': 'writes are kept on fewer nodes',
-} as const;
 
 export function explainAnswer(answer: Answer): Headline {
   const found = recommend(answer);
@@ -39,20 +28,18 @@ export function explainAnswer(answer: Answer): Headline {
     return { text, reason: '' };
   }
   const { chosen } = found;
-  const slow = slowStep(answer);
   const reasons = [
-    lowerText(answer, found),
-    higherText(answer, chosen, slow),
-    slow === null ? '' : `Quorum ${slow.quorum} waits for ${slow.waits_for}, which adds ${ms(slow.more.ms)}.`,
+    toleranceText(answer, chosen),
+    alikeText(answer, found),
+    higherText(answer, chosen),
+    slowFollowerText(answer),
     zoneText(answer, chosen),
     afterFailover(answer, chosen),
-    failedText(answer),
-    chosen.is_doubted === true ? 'These latencies are not reliable; the reason is below the table.' : '',
   ];
   const about = answer.source === 'model' || chosen.is_doubted === true ? 'about ' : '';
   const basis = answer.source === 'model' ? basisOf(answer) : '';
   return {
-    text: `Wait for ${whom(chosen.quorum, answer.followers)}: ${about}${ms(chosen.ms)} per write${alternative(answer, chosen)}${basis}.`,
+    text: `Recommended: quorum ${chosen.quorum}, at ${about}${ms(chosen.ms)} per write${basis}.`,
     reason: reasons.filter((text) => text !== '').join(' '),
   };
 }
@@ -62,52 +49,46 @@ function basisOf({ store = 'sqlite' }: Answer): string {
   return traitsOf(store).isDurable ? ' plus disk syncs, estimated from the delays' : ', estimated from the delays alone';
 }
 
-function whom(quorum: number, followers: number): string {
-  return followers === 1 ? 'the follower' : `${quorum} of ${followers} followers`;
+/** Returns the number of nodes that can fail, whichever they are, so that writes go on and no acknowledged write is lost. */
+function toleratedFailures({ may_be_away: mayBeDown, survives = 0 }: ExplainedQuorum): number {
+  return Math.min(mayBeDown, survives);
 }
 
-function alternative({ quorums: all }: Answer, chosen: Recommendation['chosen']): string {
-  const next = all.find(({ quorum }) => quorum > chosen.quorum);
-  const isClose = next?.ms != null && next.survives === chosen.survives && next.may_be_away > 0 && next.ms <= (1 + CLOSE) * chosen.ms;
-  return isClose && isSlower(next) ? `, or for ${next.quorum}: ${ms(next.ms)}` : '';
-}
-
-function lowerText({ quorums: all, source }: Answer, { chosen, alike }: Recommendation): string {
-  const { more } = chosen;
-  const before = all.find(({ quorum }) => quorum === more?.than);
-  if (more === null || before === undefined) return '';
-  if (alike.length > 0) {
-    const same = source === 'model' ? 'takes as long as' : 'is not measurably slower than';
-    return `Quorum ${chosen.quorum} ${same} ${quorums(alike.map(({ quorum }) => quorum))}, and an unsafe promotion loses fewer writes.`;
+function toleranceText({ quorums: all }: Answer, chosen: ExplainedQuorum): string {
+  const tolerated = toleratedFailures(chosen);
+  if (tolerated === 0) {
+    return chosen.survives === 0 ? 'It allows no safe failover.' : 'It does not tolerate the failure of a follower.';
   }
-  const cost = isSlower(chosen)
-    ? `Waiting for ${chosen.quorum} takes ${ms(more.ms)} more than waiting for ${before.quorum}`
-    : `Waiting for ${chosen.quorum} is not measurably slower than waiting for ${before.quorum}`;
-  if (before.quorum === 0) return `${cost.replace(/\d+$/, 'none')}, where the failure of the leader loses acknowledged writes.`;
-  const [now, then] = [chosen.survives ?? 0, before.survives ?? 0];
-  return now > then ? `${cost}, and acknowledged writes survive the failure of ${now} nodes instead of ${then}.` : `${cost}.`;
+  const isLowest = !all.some((other) => other.quorum < chosen.quorum && toleratedFailures(other) >= tolerated);
+  const isWholeRange = all.filter(({ quorum }) => quorum > 0 && quorum < chosen.quorum).length === chosen.quorum - 1;
+  const lowest = `It is the lowest ${isWholeRange ? 'quorum' : 'of these quorums'} that tolerates`;
+  const failures = tolerated === 1 ? 'the failure of any one node' : `the failure of any ${tolerated} nodes`;
+  return `${isLowest ? lowest : 'It tolerates'} ${failures}: writes can go on, and a failover loses no acknowledged write.`;
 }
 
-/** Says what waiting for more followers would change. */
+function alikeText({ source }: Answer, { alike }: Recommendation): string {
+  if (alike.length === 0) return '';
+  const same = source === 'model' ? 'takes about as long as' : 'took about as long as';
+  return `It ${same} ${quorums(alike.map(({ quorum }) => quorum))}, and keeps more copies.`;
+}
+
+/** Explains why the last column of the table stops growing. */
 function higherText(
-  { quorums: all, followers, elects_by_majority: elects = true, without_quorum: without }: Answer,
-  chosen: ExplainedQuorum,
-  slow: QuorumStep | null,
+  { quorums: all, followers, elects_by_majority: elects = true }: Answer,
+  { quorum, survives = 0 }: ExplainedQuorum,
 ): string {
-  const higher = all.filter(({ quorum, ms: took }) => quorum > chosen.quorum && took != null);
-  const [next] = higher;
-  if (next === undefined) return '';
-  if ((next.survives ?? 0) > (chosen.survives ?? 0)) {
-    const limit = next.may_be_away === 0 ? 'as soon as a follower is down' : `when ${next.may_be_away + 1} followers are down`;
-    const end = without === undefined ? 'writes stop' : WITHOUT[without];
-    const cost = hasCost(next) ? `adds ${ms(next.more.ms)}, and ` : '';
-    return `Waiting for ${next.quorum} protects writes against ${next.survives} failures, but ${cost}${end} ${limit}.`;
-  }
-  const costs = higher.flatMap((step) => (hasCost(step) && step.quorum !== slow?.quorum ? [step.more.ms] : []));
-  const begin = costs.length === 0 ? 'Higher quorums do' : `Each higher quorum adds ${msRange(costs)} but does`;
-  const nodes = followers + 1;
-  const why = elects ? `, because a failover to a new leader needs ${majorityOf(nodes)} of all ${nodes} nodes` : '';
-  return `${begin} not survive more failures${why}.`;
+  const isAtLimit = elects && survives === followers + 1 - majorityOf(followers + 1);
+  if (!isAtLimit || !all.some((other) => other.quorum > quorum && other.ms != null)) return '';
+  return `Higher quorums keep more copies, but after ${count(survives + 1, 'failure')} no majority is left to choose a leader.`;
+}
+
+/** Names the follower that makes one step far more expensive than all others. */
+function slowFollowerText({ quorums: all }: Answer): string {
+  const steps = all.filter((quorum): quorum is QuorumStep => quorum.more !== null);
+  const [first, second] = steps.toSorted((a, b) => b.more.ms - a.more.ms);
+  if (first === undefined || first.waits_for == null || !isSlower(first)) return '';
+  const isOutstanding = second === undefined || first.more.ms > EXPENSIVE * second.more.ms;
+  return isOutstanding ? `At quorum ${first.quorum}, a write usually waits for ${first.waits_for}.` : '';
 }
 
 /** A leader and all followers in its zone fail together. */
@@ -135,23 +116,6 @@ function afterFailover(
   { quorum }: ExplainedQuorum,
 ): string {
   return elects || without !== 'waits' || quorum < followers ? '' : 'After a failover, commits hang until another follower is added.';
-}
-
-function hasCost(quorum: ExplainedQuorum): quorum is QuorumStep {
-  return isSlower(quorum);
-}
-
-/** Returns the step that one slow follower makes far more expensive than all others. */
-function slowStep({ quorums: all }: Answer): QuorumStep | null {
-  const steps = all.filter((quorum): quorum is QuorumStep => quorum.more !== null);
-  const [first, second] = steps.toSorted((a, b) => b.more.ms - a.more.ms);
-  if (first === undefined || first.waits_for == null || !hasCost(first)) return null;
-  return second === undefined || first.more.ms > EXPENSIVE * second.more.ms ? first : null;
-}
-
-function failedText({ quorums: all }: Answer): string {
-  const failed = all.filter(({ ms: took }) => took === null).map(({ quorum }) => quorum);
-  return failed.length === 0 ? '' : `No write succeeded at ${quorums(failed)}.`;
 }
 
 /** Returns the quorum whose settings serve as an example: the recommended one. */

@@ -11,18 +11,11 @@ import { ms, msRange } from '../wording.ts';
 const NOTABLE_WAIT = 0.05;
 
 export function explainRowLocks({ measured, result, name }: Facts): string | null {
-  const locked = measured.flatMap((row) =>
-    row.row_locks_ms === undefined || row.model_ms === null ? [] : [{ ...row, waitMs: row.row_locks_ms, delayMs: row.model_ms }],
-  );
-  const notable = locked.filter(({ waitMs, delayMs }) => waitMs > NOTABLE_WAIT * delayMs);
+  const notable = measured.filter(({ row_locks_ms: waitMs = 0, model_ms: modelMs }) => modelMs !== null && waitMs > NOTABLE_WAIT * modelMs);
   if (notable.length === 0) return null;
-  const { keys, concurrency } = result.workload;
-  const models = notable.map(({ waitMs, delayMs }) => ms(waitMs + delayMs));
   return (
-    `${traitsOf(result.cluster.store).title} keeps a row locked while its commit waits for the standbys, ` +
-    `so the ${concurrency} writes in flight on ${keys} keys wait for each other, too: by the model with row locks ` +
-    `${msRange(notable.map(({ waitMs }) => waitMs))} more, ${list(models)} in all at ${name(notable)}. ` +
-    'This is not caused by this machine. Longer delays increase it, and more keys (--keys) reduce it.'
+    `${traitsOf(result.cluster.store).title} keeps a row locked while its commit waits for replicas. By the model, that adds ` +
+    `${msRange(notable.map(({ row_locks_ms: waitMs = 0 }) => waitMs))} at ${name(notable)}; more --keys reduce it.`
   );
 }
 

@@ -1,8 +1,8 @@
-/** Sentences about the load: which rows cannot be trusted, what limits the throughput, and what reads cost. */
-import { capitalised, count, list } from '../../../lib/text.ts';
-import { type Facts, SAME_MODEL } from '../facts.ts';
-import { concurrencyOf, type SweptRow } from '../sweep.ts';
-import { figure, ms, msRange, percent } from '../wording.ts';
+/** Sentences about the load: why writes failed, which rows cannot be trusted, and what limits the throughput. */
+import { capitalised, count } from '../../../lib/text.ts';
+import type { Facts } from '../facts.ts';
+import { concurrencyOf } from '../sweep.ts';
+import { figure, ms } from '../wording.ts';
 
 const WHY_WRITES_FAIL: Readonly<Record<string, string>> = {
   quorum_not_met: 'too few followers had them in time, or the leader’s own disk did not',
@@ -40,21 +40,11 @@ export function explainDoubts({ rows, name }: Facts): string[] {
   return [...all].map((reason) => `${capitalised(name(rows.filter(({ reasons }) => reasons.includes(reason))))}: ${reason}.`);
 }
 
-/** Only names quorums that the delays tell apart. Between equal ones, more writes would show no difference either. */
-export function explainOverlaps({ result: { overlaps }, compared, isQuorumSweep, isDoubtful }: Facts): string | null {
-  const rowOf = (quorum: number) => compared.find((row) => row.quorum === quorum);
-  const isOpen = (a: SweptRow | undefined, b: SweptRow | undefined) =>
-    a !== undefined && b !== undefined && (a.model_ms === null || b.model_ms === null || b.model_ms - a.model_ms > SAME_MODEL * b.model_ms);
-  const pairs = overlaps.flatMap(([a, b]) => (isOpen(rowOf(a), rowOf(b)) ? [`${a} and ${b}`] : []));
-  if (pairs.length === 0 || !isQuorumSweep || isDoubtful) return null;
-  return `The 95 % intervals of quorums ${list(pairs)} overlap, so this run does not show which is slower. Increase --writes.`;
-}
-
 /** Little's law is named as the reason for a throughput of at least this share of the limit that it sets. */
 const NEAR_LIMIT = 0.8;
 
 /** Applies Little's law to the slowest row. Rows with reads are left out, because reads are in flight too. */
-export function explainLittlesLaw({ measured, trend, result, isQuorumSweep, isDoubtful, name }: Facts): string | null {
+export function explainLittlesLaw({ measured, result, name }: Facts): string | null {
   const { workload } = result;
   const slowest = [...measured].sort((a, b) => b.avg_latency_ms - a.avg_latency_ms)[0];
   if (
@@ -69,20 +59,8 @@ export function explainLittlesLaw({ measured, trend, result, isQuorumSweep, isDo
   const limit = (inFlight / slowest.avg_latency_ms) * 1000;
   // In a short run the last writes matter, when fewer are in flight. Then the law only gives an upper limit.
   if (slowest.writes_per_s < NEAR_LIMIT * limit) return null;
-  const why =
-    trend === 'rising' && isQuorumSweep && !isDoubtful ? ' A higher quorum lowers the throughput only because the clients wait.' : '';
   return (
-    `In a closed loop latency sets the throughput: ${inFlight} in flight at ${ms(slowest.avg_latency_ms)} each allow ` +
-    `${figure(limit)} writes/s at ${name([slowest])} (Little’s law), and ${figure(slowest.writes_per_s)} were measured.${why}`
-  );
-}
-
-export function explainReads({ measured, result: { workload, sweep } }: Facts): string | null {
-  const rows = measured.flatMap((row) => (row.reads?.avg_latency_ms == null ? [] : [row.reads.avg_latency_ms]));
-  if (rows.length === 0) return null;
-  return (
-    `${sweep.parameter === 'read_share' ? 'Some' : percent(workload.read_share)} of the requests were reads, ` +
-    `which are counted separately: ${msRange(rows)} on average. ` +
-    'A read of the newest committed version asks only the leader and waits for no follower.'
+    `Clients wait for each response, so latency limits the throughput: ${inFlight} at a time and ${ms(slowest.avg_latency_ms)} per write ` +
+    `allow ${figure(limit)} writes/s at ${name([slowest])} (Little’s law).`
   );
 }

@@ -6,36 +6,28 @@ import { count, list } from '../../../lib/text.ts';
 import type { BenchResult, RunResult, StaleReads } from '../../measure/result.ts';
 import { staleFinding } from '../charts/stale-reads.ts';
 import { type Facts, factsOf } from '../facts.ts';
-import { measuredText, ms, percent } from '../wording.ts';
-import { databasesOf, engineFinding, explainRowLocks, explainSurprises } from './engine.ts';
+import { ms, percent } from '../wording.ts';
+import { explainSurprises } from './engine.ts';
 import { explainFailover } from './failover.ts';
 import { explainConclusion, explainQuorumZero, explainReplication, explainRise } from './latency.ts';
-import { explainFailures, explainLittlesLaw, explainOverlaps, explainReads } from './load.ts';
-import { explainBelowFloor, explainCounterfactual, explainDistanceToModel, explainLoss } from './model.ts';
-import { explainGuarantee, explainLagAtLastAck, explainMismatch } from './replicas.ts';
+import { explainLittlesLaw } from './load.ts';
+import { explainBelowFloor, explainCounterfactual, explainLoss, explainOverhead } from './model.ts';
 
 /** Longest list in a sentence. The tables have all entries. */
 const MAX_LISTED = 3;
 
-/** Returns the sentences about a scenario. The first says whether its expectations are met. */
-export function explainRun(result: RunResult): readonly [string, ...string[]] {
-  const others = [explainFailedSteps(result), explainSkippedSteps(result)].filter((sentence) => sentence !== null);
-  if (databasesOf(result).length === 0) return [explainExpectations(result), ...others];
-  return [`${engineFinding(result)}.`, ...others];
+/** Returns the sentences about steps that failed or never began. */
+export function explainSteps(result: RunResult): readonly string[] {
+  return [explainFailedSteps(result), explainSkippedSteps(result)].filter((sentence) => sentence !== null);
 }
 
-function explainExpectations({ expectations }: RunResult): string {
-  const unmet = expectations.filter((each) => !each.is_met);
-  if (expectations.length === 0) return 'This scenario expects nothing in particular; here is what it measured.';
-  if (unmet.length === 0) {
-    return expectations.length === 1 ? 'The expectation of this scenario is met.' : `All ${expectations.length} expectations are met.`;
-  }
-  const shown = unmet.slice(0, MAX_LISTED).map((each) => `${each.step} ${each.threshold}, which got ${measuredText(each.got)}`);
-  const more = unmet.length > MAX_LISTED ? ` The others are in the table.` : '';
-  return (
-    `${unmet.length} of ${count(expectations.length, 'expectation')} ${unmet.length === 1 ? 'is' : 'are'} not met: ` +
-    `${shown.join('; ')}.${more}`
-  );
+/** Says how many expectations are met; null if the run has none. A table or a list names them. */
+export function explainExpectations({ expectations }: RunResult): string | null {
+  const unmet = expectations.filter((each) => !each.is_met).length;
+  if (expectations.length === 0) return null;
+  if (expectations.length === 1) return `The expectation is ${unmet === 0 ? '' : 'not '}met.`;
+  if (unmet === 0) return `All ${expectations.length} expectations are met.`;
+  return `${unmet} of ${expectations.length} expectations ${unmet === 1 ? 'is' : 'are'} not met.`;
 }
 
 function explainFailedSteps({ steps }: RunResult): string | null {
@@ -62,9 +54,11 @@ function explainWhyStale({ quorum, followers }: StaleReads): string | null {
     return 'The quorum is all followers, so a write is acknowledged only when each of them has it.';
   }
   const has =
-    quorum === 0 ? 'no follower needs to have it' : `${count(quorum, 'follower')} of ${followers} ${quorum === 1 ? 'has' : 'have'} it`;
+    quorum === 0
+      ? 'no follower needs to have it'
+      : `at least ${quorum} of ${count(followers, 'follower')} ${quorum === 1 ? 'has' : 'have'} it`;
   return (
-    `When a write is acknowledged ${has}. The others get it when their delay has passed. ` +
+    `When a write is acknowledged, ${has}. The others get it when their delay has passed. ` +
     'Until then, a read there returns the old value.'
   );
 }
@@ -85,51 +79,29 @@ function explainStaleModel({ points }: StaleReads): string | null {
         `is ${distance}, and outside of its 95 % interval ${list(outside.map(({ point }) => ms(point.after_ms)))} after the ack.`;
 }
 
-/**
- * Returns the sentences about one sweep of a run; the first is the conclusion. The guarantee of a quorum is explained only at the
- * main sweep. If the leader was away, they say when writes continued, and not how long they took on average.
- */
-export function explainSweep(result: RunResult, sweep: BenchResult): readonly [string, ...string[]] {
-  const isLeftOut = (name: string) => {
-    if (result.lab !== undefined && OF_KVCTL.has(name)) return true;
-    return name === 'guarantee' ? mainSweep(result) !== sweep : name === 'distance' && result.database !== undefined;
-  };
-  const texts = Object.entries(explain(sweep)).flatMap(([name, text]) => (isLeftOut(name) ? [] : text));
-  const [conclusion, ...others] = texts as [string, ...string[]];
-  return [...(explainFailover(factsOf(sweep), result.marks) ?? ([conclusion] as const)), ...others];
+/** Returns the conclusion of a sweep, with its limits. If the leader was away, it says when writes continued instead of their latency. */
+export function concludeSweep({ marks }: RunResult, sweep: BenchResult): readonly [string, ...string[]] {
+  const facts = factsOf(sweep);
+  return explainFailover(facts, marks) ?? explainConclusion(facts);
 }
 
-/** Sentences about the way in which kvctl's nodes replicate. */
-const OF_KVCTL: ReadonlySet<string> = new Set(['rise', 'guarantee', 'quorumZero', 'distance', 'mismatch']);
+/** Returns why the latencies of a sweep are as they are. kvctl knows that only of the nodes that it has started. */
+export function explainLatency({ lab, database }: RunResult, sweep: BenchResult): readonly string[] {
+  return lab === undefined && database === undefined ? sentences(sweep, [explainRise, explainOverhead]) : [];
+}
+
+/** Returns what the tables of a sweep do not show. */
+export function explainDetails({ lab }: RunResult, sweep: BenchResult): readonly string[] {
+  const ofReplication = [explainReplication, explainQuorumZero, explainBelowFloor, explainLoss, explainSurprises, explainCounterfactual];
+  return sentences(sweep, [...(lab === undefined ? ofReplication : []), explainLittlesLaw]);
+}
+
+function sentences(sweep: BenchResult, rules: readonly ((facts: Facts) => string | null)[]): string[] {
+  const facts = factsOf(sweep);
+  return rules.flatMap((rule) => rule(facts) ?? []);
+}
 
 /** Returns the first sweep of the quorum with more than one row. */
 export function mainSweep({ sweeps }: RunResult): BenchResult | undefined {
   return sweeps.find((sweep) => sweep.sweep.parameter === 'quorum' && sweep.results.length > 1);
-}
-
-const SENTENCES: Readonly<Record<string, (facts: Facts) => string | null>> = {
-  conclusion: explainConclusion,
-  failures: explainFailures,
-  rise: explainRise,
-  replication: explainReplication,
-  quorumZero: explainQuorumZero,
-  rowLocks: explainRowLocks,
-  distance: explainDistanceToModel,
-  belowFloor: explainBelowFloor,
-  loss: explainLoss,
-  overlaps: explainOverlaps,
-  littlesLaw: explainLittlesLaw,
-  reads: explainReads,
-  lag: explainLagAtLastAck,
-  mismatch: explainMismatch,
-  guarantee: explainGuarantee,
-  surprises: explainSurprises,
-  counterfactual: explainCounterfactual,
-};
-
-/** Returns the sentences that are true for the sweep, by their names in the table. The first is always the conclusion. */
-export function explain(result: BenchResult): Readonly<Record<string, string>> {
-  const facts = factsOf(result);
-  const texts = Object.entries(SENTENCES).map(([name, rule]) => [name, rule(facts)] as const);
-  return Object.fromEntries(texts.filter((entry): entry is [string, string] => entry[1] !== null));
 }

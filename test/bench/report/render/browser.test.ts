@@ -43,7 +43,7 @@ const pageOf = (input: ReportInput, title: string): Page => {
 };
 
 const PAGES: Readonly<Record<string, () => Page>> = {
-  'a benchmark': () => pageOf(makeBenchRun().input, 'Wait for 2 of 5 followers'),
+  'a benchmark': () => pageOf(makeBenchRun().input, 'Recommended: quorum 2'),
   'a durability run': () => pageOf(makeDurabilityDocument().input, 'If a follower takes over'),
   'a run with faults, reads, sweeps and stale reads': () => {
     const { marks = [] } = RUNS['faults, reads and a sweep of delays'] ?? {};
@@ -94,8 +94,15 @@ test('on a phone a benchmark begins with a table that compares quorums, and its 
     await tab.setContent(html(await picturesOf([...charts, ...forPhones])));
     await tab.evaluate(OPEN_ALL);
     const headings = (table: number) => tab.locator('table').nth(table).locator('th').filter({ visible: true }).allTextContents();
-    expect(await headings(0)).toEqual(['quorum', 'mean ms', 'costs more ms', 'may be down', 'failures survived']);
-    expect(await headings(1)).toEqual(['quorum', 'mean ms', 'p95 ms', 'verdict']);
+    expect(await headings(0)).toEqual([
+      'quorum',
+      'mean ms',
+      'copies of a write',
+      'followers that may be down',
+      'safe failover after … failures',
+    ]);
+    expect(await headings(1)).toEqual(['quorum', 'in sync', 'all in sync after']);
+    expect(await headings(2)).toEqual(['quorum', 'mean ms', 'p95 ms', 'verdict']);
     const places = await tab
       .locator('figure')
       .filter({ visible: true })
@@ -111,10 +118,28 @@ test('on a phone a benchmark begins with a table that compares quorums, and its 
       expect(width).toBeGreaterThan(350);
       expect(top).toBeGreaterThan(places[i - 1]?.bottom ?? 0);
     }
-    await tab.getByLabel('All columns').nth(1).check();
+    await tab.getByLabel('All columns').nth(2).check();
     expect(await tab.locator('td[data-label="model, ms"]').first().isVisible()).toBe(true);
   } finally {
     await context.close();
+  }
+});
+
+test('a window of 1366 × 768 px shows the chart and both tables of a benchmark without scrolling', async (ctx) => {
+  requireOrSkip(ctx, 'browser', hasBrowser, `no browser at ${CHROME}; set CHROME_PATH`);
+  const { charts, forPhones = [], html } = pageOf(makeBenchRun().input, '');
+  const tab = await browser.newPage({ viewport: { width: 1366, height: 768 } });
+  try {
+    await tab.setContent(html(await picturesOf([...charts, ...forPhones])));
+    const boxes = await tab.locator('main .large figure, main .wide').evaluateAll((all) =>
+      (all as unknown as Box[]).map((box) => ({
+        isAbove: box.getBoundingClientRect().bottom <= 768,
+        hidden: box.scrollWidth - box.clientWidth,
+      })),
+    );
+    expect(boxes).toEqual(Array(3).fill({ isAbove: true, hidden: 0 }));
+  } finally {
+    await tab.close();
   }
 });
 

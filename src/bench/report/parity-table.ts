@@ -1,0 +1,273 @@
+/**
+ * The parity table of a run: one row per load, one column per follower. A cell has the number of keys that the follower lacked at the
+ * last acknowledgement, and what it still lacked in the end. The title says how exact these numbers are.
+ */
+
+import type { ParityRow } from '../../cluster/watch/parity-schema.ts';
+import { count } from '../../lib/text.ts';
+import { INTERRUPTED } from '../measure/conclusion.ts';
+import { followersOf } from '../measure/metrics.ts';
+import type { BenchResult, ParityColumn, QuorumResult, RunResult } from '../measure/result.ts';
+import { PARAMETERS, rowsInRunOrder } from './sweep.ts';
+import { type ColumnDefinition, type Table, type TitledTable, tableOf } from './table.ts';
+import { ms } from './wording.ts';
+
+const IN_SYNC = '✓';
+const UNKNOWN = '?';
+
+/** The comparisons after one load. */
+interface LoadParity {
+  readonly name: string;
+  readonly row: QuorumResult;
+  readonly first: readonly ParityRow[];
+  readonly final: readonly ParityRow[];
+  /** True if Ctrl-C ended the wait for the followers. */
+  readonly isInterrupted: boolean;
+}
+
+/** Returns null if the run has no load, or no follower. */
+export function parityTable(result: RunResult): TitledTable | null {
+  const sweeps = result.sweeps.filter(({ results }) => results.length > 0);
+  const loads = sweeps.flatMap((sweep) => loadsOf(result, sweep, sweeps.length === 1));
+  const [sweep] = sweeps;
+  if (sweep === undefined || loads.every(({ row }) => followersOf(row) === 0)) return null;
+  const isByPosition = result.database !== undefined;
+  const isMixed = new Set(loads.filter(hasAck).map(isExact)).size > 1 && !isByPosition;
+  const isSweep = sweeps.length === 1 && sweep.sweep.parameter !== 'from';
+  const followers = followerColumns<LoadParity>(
+    loads.flatMap(({ first, final }) => [...first, ...final]),
+    loadCell,
+  );
+  const columns: readonly ColumnDefinition<LoadParity>[] = [
+    { ...(isSweep ? sweptHeading(sweep) : { heading: 'load' }), value: ({ name }) => name },
+    ...followers,
+    { heading: 'in sync', isNumber: true, isBrief: true, value: inSyncText },
+    ...(isMixed ? [READ_AFTER] : []),
+    { heading: 'all in sync after', wrapAt: 11, isNumber: true, isBrief: true, value: inSyncAfterText },
+  ];
+  const table = tableOf(columns, loads);
+  const notes = [...legend(table, isByPosition), ...accuracy(loads, isByPosition), ...outcome(loads, isSweep ? sweep : null)];
+  return { title: titleOf(loads, isByPosition), table: { ...table, notes } };
+}
+
+/** Returns one row for each step that only compares the replicas; null if there is no such step. */
+export function parityStepsTable({ parity }: RunResult): TitledTable | null {
+  const steps = parity.filter(({ moment }) => moment === 'looked');
+  if (steps.length === 0) return null;
+  const columns: readonly ColumnDefinition<ParityColumn>[] = [
+    { heading: 'step', value: ({ step }) => step },
+    ...followerColumns<ParityColumn>(
+      steps.flatMap(({ rows }) => rows),
+      ({ rows }, node) => stateText(rows.find((row) => row.node === node)),
+    ),
+    { heading: 'keys compared', isNumber: true, isBrief: true, value: ({ rows }) => comparedKeys(rows)[0]?.toString() ?? null },
+  ];
+  return { title: 'Parity: keys that differed from the leader at a step', table: tableOf(columns, steps) };
+}
+
+/** Returns the parity of several runs of one plan, with one row per load; null if they have no load, or no follower. */
+export function repeatedParityTable(results: readonly RunResult[]): TitledTable | null {
+  const loads = results.flatMap((result) => result.sweeps.flatMap((sweep) => loadsOf(result, sweep, false))).filter(hasAck);
+  if (loads.every(({ row }) => followersOf(row) === 0)) return null;
+  const inSync = (own: readonly LoadParity[], pick: (...values: number[]) => number): string =>
+    `${pick(...own.map(({ row }) => row.parity_at_last_ack.match))} of ${pick(...own.map(({ row }) => followersOf(row)))}`;
+  const columns: readonly ColumnDefinition<readonly [name: string, own: readonly LoadParity[]]>[] = [
+    { heading: 'row', value: ([name]) => name },
+    { heading: 'fewest', isNumber: true, value: ([, own]) => inSync(own, Math.min) },
+    { heading: 'most', isNumber: true, value: ([, own]) => inSync(own, Math.max) },
+    {
+      heading: 'runs that ended in sync',
+      isNumber: true,
+      value: ([, own]) => `${own.filter(({ final }) => areInSync(final)).length} of ${own.length}`,
+    },
+  ];
+  const isByPosition = results.some(({ database }) => database !== undefined);
+  const moment = loads.every(isExact) || isByPosition ? 'when the last write was acknowledged' : lateness(loads);
+  return {
+    title: `Parity: followers in sync ${moment}`,
+    table: tableOf(columns, [...Map.groupBy(loads, ({ name }) => name)], accuracy(loads, isByPosition)),
+  };
+}
+
+/** Returns the replicas whose data were wrong, and not only behind; null if there are none. */
+export function mismatchTable({ parity }: RunResult): TitledTable | null {
+  const rows = parity.flatMap(({ step, moment, rows: all }) =>
+    all.filter(({ status }) => status === 'mismatch').map((row) => ({ ...row, step: moment === 'last ack' ? `${step}, at once` : step })),
+  );
+  if (rows.length === 0) return null;
+  const columns: readonly ColumnDefinition<(typeof rows)[number]>[] = [
+    { heading: 'after', value: ({ step }) => step },
+    { heading: 'node', value: ({ node }) => node },
+    ...(['missing', 'stale', 'extra', 'corrupt'] as const).map(
+      (kind): ColumnDefinition<ParityRow> => ({ heading: kind, isNumber: true, value: (row) => `${row[kind]}` }),
+    ),
+    { heading: 'for example', rank: 1, value: ({ keys }) => keys.map((key) => JSON.stringify(key)).join(' ') || null },
+  ];
+  const altered = [...new Set(rows.flatMap((row) => row.altered))];
+  const notes = altered.map((node) => `The rows of ${node} do not match the digest that it stores.`);
+  return { title: 'Mismatch: keys that differ although the follower reports that it has them', table: tableOf(columns, rows, notes) };
+}
+
+/** Returns true if followers were behind at a last acknowledgement, and every one of them caught up. */
+export function wasLagTemporary({ parity }: RunResult): boolean {
+  const at = (moment: ParityColumn['moment']): ParityRow[] => parity.flatMap((each) => (each.moment === moment ? each.rows : []));
+  return at('last ack').some(({ status }) => status === 'lag') && at('settled').every(({ status }) => status === 'match');
+}
+
+function loadsOf({ parity, steps }: RunResult, sweep: BenchResult, isOnlySweep: boolean): LoadParity[] {
+  const rows = rowsInRunOrder(sweep);
+  // The parts of a load whose settings changed share one comparison, at its end.
+  const isSplit = sweep.sweep.parameter === 'from';
+  return (isSplit ? rows.slice(-1) : rows).map((row) => {
+    const step = isSplit ? row.row.replace(/ from=[^ ]*$/, '') : row.row;
+    const rowsAt = (moment: ParityColumn['moment']) => parity.find((each) => each.step === step && each.moment === moment)?.rows ?? [];
+    return {
+      name: isOnlySweep && !isSplit ? row.value : step,
+      row,
+      first: rowsAt('last ack'),
+      final: rowsAt('settled'),
+      isInterrupted: steps.some((each) => each.step === step && each.detail === INTERRUPTED),
+    };
+  });
+}
+
+function sweptHeading(sweep: BenchResult): Pick<ColumnDefinition<LoadParity>, 'heading' | 'unit' | 'isNumber'> {
+  const { parameter } = sweep.sweep;
+  const { noun, unit } = PARAMETERS[parameter];
+  return {
+    heading: parameter === 'quorum' ? 'quorum' : noun,
+    unit,
+    isNumber: rowsInRunOrder(sweep).every(({ x }) => typeof x === 'number'),
+  };
+}
+
+function followerColumns<Row>(compared: readonly ParityRow[], cell: (row: Row, node: string) => string | null): ColumnDefinition<Row>[] {
+  const nodes = [...new Set(compared.map(({ node }) => node))].sort(new Intl.Collator('en', { numeric: true }).compare);
+  return nodes.map((node) => ({ heading: node, isNumber: true, value: (row) => cell(row, node) }));
+}
+
+function hasAck({ row }: LoadParity): boolean {
+  return row.successes > 0;
+}
+
+function isExact({ row }: LoadParity): boolean {
+  return row.parity_method?.source === 'trace';
+}
+
+function loadCell(load: LoadParity, node: string): string | null {
+  const [first, final] = [load.first, load.final].map((rows) => rows.find((row) => row.node === node));
+  const atFirst = hasAck(load) || first?.status === 'unreachable' ? stateText(first) : null;
+  const isOpen = load.isInterrupted && final?.status === 'lag';
+  if (final === undefined || final.status === 'match' || isOpen) return atFirst;
+  const inTheEnd = stateText(final);
+  const isUnread = final.status === 'unreachable' || final.status === 'unknown';
+  return isUnread && atFirst === inTheEnd ? atFirst : `${atFirst ?? '-'}→${inTheEnd}`;
+}
+
+/** Returns null for a node that was not compared, such as the leader. */
+function stateText(row: ParityRow | undefined): string | null {
+  if (row === undefined) return null;
+  const keys = row.missing + row.stale + row.extra + row.corrupt;
+  switch (row.status) {
+    case 'match':
+      return IN_SYNC;
+    case 'unknown':
+      return UNKNOWN;
+    case 'unreachable':
+      return 'unreachable';
+    case 'lag':
+      return keys === 0 ? 'behind' : `${keys}`;
+    case 'mismatch':
+      return keys === 0 ? 'mismatch' : `${keys}`;
+  }
+}
+
+function inSyncText(load: LoadParity): string | null {
+  if (!hasAck(load)) return null;
+  const { match, unknown = 0 } = load.row.parity_at_last_ack;
+  const isLeaderLost = load.first.length === 1 && followersOf(load.row) > 1;
+  if (isLeaderLost || (match === 0 && unknown > 0)) return 'unknown';
+  return `${unknown > 0 ? '≥ ' : ''}${match} of ${followersOf(load.row)}`;
+}
+
+const READ_AFTER: ColumnDefinition<LoadParity> = {
+  heading: 'read after',
+  wrapAt: 5,
+  isNumber: true,
+  value: (load) => {
+    const afterMs = load.row.parity_method?.read_after_ms ?? null;
+    if (!hasAck(load)) return null;
+    return afterMs === null ? 'exact' : ms(afterMs);
+  },
+};
+
+function inSyncAfterText(load: LoadParity): string | null {
+  const { row, first, final, isInterrupted } = load;
+  const { parity_method: method, settle_ms: settleMs } = row;
+  const waited = method === undefined ? '' : ` (waited ${ms(method.waited_ms)})`;
+  const differs = final.some(({ status }) => status === 'mismatch' || (status === 'lag' && !isInterrupted));
+  if (differs) return `never${waited}`;
+  if (!hasAck(load)) return null;
+  if (!areInSync(final) || method === undefined) return 'unknown';
+  if (method.source === 'trace' && settleMs !== null) return settleMs === 0 ? '0 ms' : ms(settleMs);
+  const boundMs = areInSync(first) ? (method.read_after_ms ?? method.waited_ms) : method.waited_ms;
+  return boundMs === 0 ? '0 ms' : `≤ ${ms(boundMs)}`;
+}
+
+function areInSync(rows: readonly ParityRow[]): boolean {
+  return rows.length > 0 && rows.every(({ status }) => status === 'match');
+}
+
+function titleOf(loads: readonly LoadParity[], isByPosition: boolean): string {
+  if (isByPosition) return 'Parity: replicas that were in sync when the last write was acknowledged';
+  const what = 'Parity: keys that a follower lacked';
+  const acknowledged = loads.filter(hasAck);
+  if (acknowledged.length === 0) return `${what}; no write was acknowledged`;
+  if (acknowledged.some(isExact)) return `${what} when the last write was acknowledged`;
+  return `${what}, ${lateness(acknowledged)}`;
+}
+
+/** Says how late the replicas were read. Runs of older versions did not record that. */
+function lateness(loads: readonly LoadParity[]): string {
+  if (loads.some(({ row }) => row.parity_method === undefined)) return 'read at an unknown time after the last write';
+  return `read up to ${ms(Math.max(...loads.map(({ row }) => row.parity_method?.read_after_ms ?? 0)))} after the last write`;
+}
+
+function legend({ rows }: Table, isByPosition: boolean): string[] {
+  const cells = rows.flatMap((row) => row.slice(1));
+  const unknown = isByPosition ? 'the server did not report the position of this replica' : 'the data of the node could not be read';
+  return [
+    ...(cells.some((cell) => cell.includes('→')) ? ['→ what the follower still lacked when kvctl stopped waiting'] : []),
+    ...(cells.some((cell) => cell.includes(UNKNOWN)) ? [`${UNKNOWN} ${unknown}`] : []),
+  ];
+}
+
+function accuracy(loads: readonly LoadParity[], isByPosition: boolean): string[] {
+  if (isByPosition) return ['This is from replication positions and acknowledgements. The data of the replicas were not compared.'];
+  const isLate = loads.some((load) => hasAck(load) && !isExact(load));
+  return isLate ? ['A follower may have caught up before it was read.'] : [];
+}
+
+const FEW_FOLLOWERS: Readonly<Record<number, string>> = { 1: 'the follower', 2: 'both followers' };
+
+/** Says what the final comparisons found, if the data of all followers were read and matched every time. */
+function outcome(loads: readonly LoadParity[], sweep: BenchResult | null): string[] {
+  const measured = loads.filter(({ row }) => row.not_set === undefined);
+  const finals = measured.flatMap(({ final }) => final);
+  const isCompared = finals.every(({ compared_by: by }) => by !== 'position');
+  if (!isCompared || measured.length === 0 || !measured.every(({ final }) => areInSync(final))) return [];
+  const keys = comparedKeys(finals);
+  if (keys.length === 1 && keys[0] === 0) return ['The leader had no keys to compare.'];
+  const sizes = new Set(measured.map(({ final }) => final.length));
+  const [size = 0] = sizes;
+  const each = sweep?.sweep.parameter === 'quorum' && measured.length === loads.length ? 'each quorum' : 'each load';
+  const range = keys.length > 1 ? `${keys[0]} to ` : '';
+  const amount = keys.length === 0 ? 'keys' : `${range}${count(keys.at(-1) ?? 0, 'key')}`;
+  const who = sizes.size > 1 ? 'all followers' : (FEW_FOLLOWERS[size] ?? `all ${size} followers`);
+  return [`${loads.length === 1 ? 'Afterwards' : `After ${each}`}, ${who} matched the leader (${amount} compared).`];
+}
+
+/** Returns the different numbers of compared keys in ascending order; none for runs of older versions. */
+function comparedKeys(rows: readonly ParityRow[]): number[] {
+  return [...new Set(rows.flatMap(({ compared_keys: keys }) => keys ?? []))].sort((a, b) => a - b);
+}

@@ -1,0 +1,59 @@
+/** Counts the writes of a benchmark by the versions that the leader gives out, and holds them against what the benchmark says. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeAll, expect, test } from 'vitest';
+import { runHere, succeed } from '../cli/here.ts';
+import { MEASURED } from '../cli/kvctl.ts';
+import { freePorts } from '../cluster/sandbox.ts';
+import { sharedHome } from './home-per-test.ts';
+
+const home = sharedHome();
+/** Without the variable that shortens the warm-up in other tests. */
+const env = { KVCTL_WARM_UP_WRITES: '' };
+const MEASURED_WRITES = 10;
+/** The run writes one key, and deletes it at the end. */
+const DELETES = 1;
+
+beforeAll(async () => {
+  await succeed(home, ...`up --followers 1 --quorum 1 --delay 0 --store memory --port ${await freePorts(2)}`.split(' '));
+});
+
+async function nextSeq(): Promise<number> {
+  const { version } = JSON.parse(await succeed(home, 'put', 'marker', '1', '-o', 'json'));
+  return Number(version.split('.')[1]);
+}
+
+test.each([
+  { options: [], writes: 2_000, plan: 'warm-up   2000 unmeasured writes', method: '2000 unmeasured writes before the measurement.' },
+  {
+    options: ['--initial-warmup', '7'],
+    writes: 7,
+    plan: 'warm-up   7 unmeasured writes',
+    method: '7 unmeasured writes before the measurement.',
+  },
+  { options: ['--initial-warmup', '0'], writes: 0, plan: 'warm-up   none', method: 'none.' },
+])(
+  'bench $options makes the $writes unmeasured writes that its plan, progress and report name',
+  async ({ options, writes, plan, method }) => {
+    const folder = join(home.path, `run-${writes}`);
+    const before = await nextSeq();
+    const words = ['bench', '--quorums', '1', '--keys', '1', '--writes', `${MEASURED_WRITES}`, '--out', folder, ...options];
+    const { exitCode, stderr } = await runHere(home, words, { env });
+    expect(MEASURED, stderr).toContain(exitCode);
+    expect((await nextSeq()) - before - 1).toBe(writes + MEASURED_WRITES + DELETES);
+    expect(stderr).toContain(plan);
+    expect(stderr.includes(`warm-up: ${writes} writes`)).toBe(writes > 0);
+    expect(stderr).toContain('the keys of the run are deleted');
+    expect(readFileSync(join(folder, 'summary.md'), 'utf8')).toContain(`**Warm-up**: ${method}`);
+  },
+);
+
+test('a temporary cluster gets exactly the number of writes that was asked for, although they are sent in rounds', async () => {
+  const folder = join(home.path, 'temporary');
+  const words = ['run', 'lab-2', '--initial-warmup', '13', '--out', folder, '--no-report'];
+  const small = ['cluster.followers=1', 'cluster.quorum=1', 'cluster.network.delay=0', 'steps.0.sweep.quorum=1', 'steps.0.load.writes=1'];
+  await runHere(home, [...words, ...[...small, 'expect={}'].flatMap((value) => ['--set', value])], { env });
+  const [first] = readFileSync(join(folder, 'samples.ndjson'), 'utf8').split('\n');
+  expect(JSON.parse(first ?? '').version).toBe('1.14');
+  expect(JSON.parse(readFileSync(join(folder, 'summary.json'), 'utf8')).initial_warmup_writes).toBe(13);
+});
