@@ -20,6 +20,7 @@ const LONGEST = [
   ...['databases/gateway-sql', 'postgres/own', 'node/life'],
   ...['check-course', 'check-guards', 'check-submission', 'check-continued', 'labs-compose', 'engine-containers', 'upgrade', 'chaos'],
   ...['release', 'scenarios', 'engines-alone', 'engines', 'products', 'failover-scenario', 'inherited', 'check-dialects'],
+  'lab-explanations',
 ];
 /** More than there are cores, because tests also wait for processes and timers. */
 const FIRST_GROUP = availableParallelism() + 2;

@@ -121,6 +121,12 @@ export class Recorder {
     this.#warmUpWrites = (this.#warmUpWrites ?? 0) + writes;
   }
 
+  /** Replaces the rows of a step's table, for verdicts that depend on all of them. */
+  revise(step: MeasureStep, revised: (sweep: BenchResult) => readonly QuorumResult[]): void {
+    const { rows } = this.#sweeps[step.sweep] as SweepFindings;
+    rows.splice(0, rows.length, ...revised(this.#sweepResult(step.sweep)));
+  }
+
   parity(step: string, atMs: Ms, rows: readonly ParityRow[]): void {
     this.#parity.push({ step, moment: 'looked', at_ms: atMs, rows: [...rows] });
     this.#judge(step, parityFigures(rows));

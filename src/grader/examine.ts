@@ -11,13 +11,13 @@ import { leaderSettings, type SubmittedSettings } from '../labs/leader-settings.
 import type { RunningServers } from '../labs/servers.ts';
 import type { SourceFile } from '../labs/source-settings.ts';
 import { Submission } from '../labs/submission.ts';
-import { filesIn } from '../labs/submission-files.ts';
 import { inItsWords } from '../labs/trouble.ts';
 import { type Distribution, formatDistribution } from '../lib/distribution.ts';
 import { KvctlError } from '../lib/errors.ts';
 import type { Mapping } from '../store/api/labs/dialect.ts';
 import { type Check, unknown } from './check.ts';
 import { forTeacher } from './for-teacher.ts';
+import { submittedFiles } from './generated-files.ts';
 import { type CheckResult, Grader, lastOutput } from './grade.ts';
 import type { GradedServers, HandedIn } from './graded-servers.ts';
 import { handedIn } from './handed-in.ts';
@@ -59,7 +59,7 @@ export function gradeSubmission(root: string, options: GradeOptions, run: Gradin
     const limits = (await submission.limitsReached()).map((line) => `${line}.`);
     const remarks = [...settingsSentences(subject), ...again.remarks, ...limits];
     const tables = files.tables.map((table) => table.name);
-    const notGraded = forTeacher(filesIn(root), tables, submission, again.results);
+    const notGraded = forTeacher(submittedFiles(root), tables, submission, again.results);
     const facts = {
       name,
       addresses,

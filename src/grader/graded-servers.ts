@@ -15,6 +15,8 @@ export interface HandedIn {
   readonly tables: readonly LatencyTable[];
   /** Paths of pictures, and of programs that may draw them. */
   readonly plots: readonly string[];
+  /** Folders of runs of kvctl. Their files are neither in `tables` nor in `plots`. */
+  readonly runs: readonly string[];
   readonly test: TestPlan;
   /** Restarts the nodes with the settings of their file, without data, and runs the test. Only for a plan with something to run. */
   runTest(): Promise<ProgramRun>;

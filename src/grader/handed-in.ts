@@ -2,8 +2,9 @@
 
 import type { ProgramRun } from '../labs/servers.ts';
 import type { Submission } from '../labs/submission.ts';
-import { filesIn, textsOf } from '../labs/submission-files.ts';
+import { textsOf } from '../labs/submission-files.ts';
 import { plotFiles } from './for-teacher.ts';
+import { submittedFiles } from './generated-files.ts';
 import type { HandedIn } from './graded-servers.ts';
 import { DIRECTORY, IMAGES, NOT_PREPARED, PROGRAMS, planTest, type TestPlan, testFiles } from './integration-test.ts';
 import { latencyTables, TABLE_FILES } from './latency-table.ts';
@@ -54,12 +55,13 @@ Promise.all(process.env.PORTS.split('\\n').map((line) => {
 
 /** `root` is the directory of the submission. */
 export function handedIn(root: string, submission: Submission): HandedIn {
-  const files = filesIn(root);
+  const { authored: files, runs } = submittedFiles(root);
   const like = (pattern: RegExp) => files.filter((file) => pattern.test(file));
   const test = planFor(submission, () => planTest(textsOf(root, testFiles(files)), textsOf(root, like(/(^|\/)package\.json$/))));
   return {
     tables: textsOf(root, like(TABLE_FILES)).flatMap(latencyTables),
     plots: plotFiles(files),
+    runs,
     test,
     runTest: async () => {
       // The checks have left data and other settings, and replicas that may differ.

@@ -2,6 +2,11 @@
 import { type Members, members } from './compose-sandbox.ts';
 import type { SourceVariable } from './source-settings.ts';
 
+export type Variables = Readonly<Record<string, string>>;
+
+export const MS_OF = { ms: 1, s: 1000 };
+export type Unit = keyof typeof MS_OF;
+
 /** The environment variables of the leader that the course's task asks for. */
 export interface ComposeSettings {
   /** null if neither the file nor the sources name such a variable. */
@@ -16,7 +21,7 @@ export interface DelaySettings {
   readonly min: string;
   readonly max: string;
   /** The unit, if the names or values tell it; null if it has to be measured. */
-  readonly unit: 'ms' | 's' | null;
+  readonly unit: Unit | null;
   /** The file sets them to these values, in that unit; null if it does not set both. */
   readonly range: readonly [min: number, max: number] | null;
 }

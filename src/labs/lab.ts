@@ -3,28 +3,30 @@
  * sets them. Closing it removes what was started for it.
  */
 import { askUntil } from '../io/wait.ts';
-import type { Distribution } from '../lib/distribution.ts';
+import { quantileOf } from '../lib/distribution.ts';
 import { KvctlError } from '../lib/errors.ts';
 import { fail, ok, type Result } from '../lib/result.ts';
 import type { Ms } from '../lib/units.ts';
 import { followersAmong } from './acquaintance.ts';
 import { Api, NOT_READY, type Reply } from './api.ts';
 import { type CallOptions, type KnownCalls, learnCalls, readAs, textsIn } from './calls.ts';
-import type { DelaySettings } from './compose-settings.ts';
+import { type DelaySettings, MS_OF, type Variables } from './compose-settings.ts';
 import { runCommand } from './control.ts';
-import { LeaderStarter, MS_OF, START_KEY, type Variables } from './leader-starter.ts';
+import type { DelayRange } from './file-settings.ts';
+import { LeaderStarter, START_KEY } from './leader-starter.ts';
 import type { LabServers, RunningServers } from './servers.ts';
 import { Submission } from './submission.ts';
 import type { SubmissionOptions } from './submission-plan.ts';
 import { inItsWords } from './trouble.ts';
 
-/** The delays of a lab's program: each is between two bounds. */
-export type DelayRange = Extract<Distribution, { kind: 'uniform' | 'constant' }>;
-
 export interface Lab {
   readonly servers: Pick<LabServers, 'leader' | 'followers' | 'mapping' | 'absent' | 'timeoutMs'>;
   /** The simulated delay of each follower; null if it is not known. */
   readonly delay: DelayRange | null;
+  /** An upper bound of the delays; 0 if there is none. */
+  readonly longestDelayMs: Ms;
+  /** The environment variables, or the option, with which kvctl sets the quorum and the delays; null and none if it does not. */
+  readonly setWith: { readonly quorum: string | null; readonly delays: readonly string[] };
   /** What a reader has to know about the settings, in sentences. */
   readonly remarks: readonly string[];
   /** Sets the write quorum. Fails with the reason if the program does not take it. */
@@ -38,6 +40,8 @@ export interface Lab {
 export interface LabOptions extends CallOptions {
   /** The delays to set or, where that is not possible, those that the servers have; null for those of the assignment. */
   readonly delay: DelayRange | null;
+  /** True if a submission runs with the delays of its Compose file, and with its quorum until another one is set. */
+  readonly keepsSettings?: boolean;
   readonly signal: AbortSignal;
   readonly onStep: (text: string) => void;
 }
@@ -72,11 +76,16 @@ async function openStarted(root: string, submission: Submission, options: LabOpt
   const more = await followersAmong({ leader, followers: candidates, mapping: calls.mapping, timeoutMs }, signal);
   const servers = { ...calls, leader, followers: [...calls.followers, ...more], timeoutMs };
   const starter = new LeaderStarter(submission, servers, settings.quorum?.name ?? null, signal);
-  onStep('setting its delays');
-  const { delay, remarks } = await setDelays(starter, settings.delay, options.delay);
+  const file = submission.fileSettings;
+  if (!options.keepsSettings) onStep('setting its delays');
+  const { delay, variables, remarks } = options.keepsSettings
+    ? { delay: file.delay, variables: [], remarks: [] }
+    : await setDelays(starter, settings.delay, options.delay);
   return {
     servers,
     delay,
+    longestDelayMs: delay === null ? file.longestDelayMs : quantileOf(delay, 1),
+    setWith: { quorum: settings.quorum?.name ?? null, delays: variables },
     remarks,
     // Without a variable, the user has said which quorum is fixed in the source.
     setQuorum: async (quorum) => (settings.quorum === null ? ok(null) : starter.startWith(quorum)),
@@ -87,21 +96,26 @@ async function openStarted(root: string, submission: Submission, options: LabOpt
 
 interface SetDelays {
   readonly delay: DelayRange | null;
+  /** The variables that were set; none if the program has its own delays. */
+  readonly variables: readonly string[];
   readonly remarks: readonly string[];
 }
 
 /** Sets the delays. If the program does not take them, it keeps those of its own file. */
 async function setDelays(starter: LeaderStarter, settings: DelaySettings | null, wanted: DelayRange | null): Promise<SetDelays> {
-  if (settings === null)
-    return { delay: wanted, remarks: ['Its program has no environment variables for the delays, so they are those of its source.'] };
+  if (settings === null) return { delay: wanted, variables: [], remarks: ['kvctl found no environment variables for the delays.'] };
   const unit = settings.unit ?? (await starter.measureUnit(settings));
-  if (unit === null) return { delay: wanted, remarks: ['The unit of its delays is not known, so they are those of its own file.'] };
+  if (unit === null) {
+    // Measuring the unit has left other delays.
+    await starter.firstAccepted([{}]);
+    return { delay: wanted, variables: [], remarks: ['The unit of its delays is unknown, so they are those of its Compose file.'] };
+  }
   const [min, max] = settings.range ?? [];
   const own = min === undefined || max === undefined ? null : uniform(MS_OF[unit] * min, MS_OF[unit] * max);
   const delay = wanted ?? ASSIGNED_DELAY;
   const accepted = await starter.firstAccepted([variablesFor(settings, delay, MS_OF[unit]), {}]);
-  if (accepted === 0) return { delay, remarks: [] };
-  return { delay: own, remarks: [...starter.refusals] };
+  if (accepted === 0) return { delay, variables: [settings.min, settings.max], remarks: [] };
+  return { delay: own, variables: [], remarks: [...starter.refusals] };
 }
 
 function uniform(min: Ms, max: Ms): DelayRange {
@@ -134,6 +148,8 @@ export async function openLab(running: RunningServers, { quorum, command }: Quor
   return {
     servers,
     delay: options.delay,
+    longestDelayMs: options.delay === null ? 0 : quantileOf(options.delay, 1),
+    setWith: { quorum: command === null ? null : '--quorum-cmd', delays: [] },
     remarks: [],
     setQuorum: async (wanted) => {
       if (command !== null) return setByCommand(command.replaceAll('{quorum}', `${wanted}`), servers, options.signal);

@@ -11,7 +11,8 @@ import { percentile } from '../lib/quantile.ts';
 import type { Ms } from '../lib/units.ts';
 import type { Mapping } from '../store/api/labs/dialect.ts';
 import { Api } from './api.ts';
-import { LeaderStarter, MS_OF, type Restartable, START_KEY, type Unit, type Variables, WRITE_MS } from './leader-starter.ts';
+import { MS_OF, type Unit, type Variables } from './compose-settings.ts';
+import { LeaderStarter, type Restartable, START_KEY, WRITE_MS } from './leader-starter.ts';
 import { visibleDelay } from './pace.ts';
 import type { LabNode, LabServers, NodeControl } from './servers.ts';
 

@@ -2,7 +2,7 @@
 import { fail, ok, type Result } from '../lib/result.ts';
 import type { Ms } from '../lib/units.ts';
 import { Api, NOT_READY, type Reply, shows } from './api.ts';
-import type { DelaySettings } from './compose-settings.ts';
+import type { DelaySettings, Unit, Variables } from './compose-settings.ts';
 import { assignments } from './exchange.ts';
 import type { LabNode, LabServers } from './servers.ts';
 import type { Submission } from './submission.ts';
@@ -10,9 +10,6 @@ import { failedStart } from './trouble.ts';
 
 /** What has to be known of a submission. */
 export type Restartable = Pick<Submission, 'leader' | 'control' | 'settings' | 'restartLeader'>;
-
-export type Variables = Readonly<Record<string, string>>;
-export type Unit = keyof typeof MS_OF;
 
 /** A write that waits for one second takes at least this long, in ms. Timers may be early by a few. */
 const SECOND_MS = 990;
@@ -27,7 +24,6 @@ export const WRITE_MS = 10_000;
 const ALONE_MS = 3_000;
 const READY_MS = 20_000;
 const PAUSE_MS = 100;
-export const MS_OF = { ms: 1, s: 1000 };
 /** A key with a value at every leader that was started here. */
 export const START_KEY = 'checkstart';
 

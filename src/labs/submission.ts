@@ -14,9 +14,10 @@ import { fail, ok, type Result } from '../lib/result.ts';
 import type { Ms } from '../lib/units.ts';
 import type { ComposeNode, PublishedPort } from './compose-file.ts';
 import { type Members, members } from './compose-sandbox.ts';
-import { type ComposeSettings, variablesOf } from './compose-settings.ts';
+import { type ComposeSettings, type Variables, variablesOf } from './compose-settings.ts';
 import { send } from './connection.ts';
 import { Containers } from './containers.ts';
+import { type FileSettings, fileSettingsOf } from './file-settings.ts';
 import { closedBetween, listeningText, listensAnywhere } from './listening.ts';
 import type { LabNode, NodeControl, ProgramRun } from './servers.ts';
 import type { ComposeStart } from './submission-plan.ts';
@@ -40,8 +41,6 @@ const LAST_PORT = 32_000;
 const FIRST_AUTHOR_PORT = 8001;
 /** Any answer to this request shows that a node speaks HTTP. */
 const ROOT = { method: 'GET', target: '/', body: null } as const;
-
-type Variables = Readonly<Record<string, string>>;
 
 export class Submission {
   readonly plan: SubmissionPlan;
@@ -115,6 +114,10 @@ export class Submission {
       taken.add(outside);
       return { service, inside, url: `http://127.0.0.1:${now}`, outside, isPublished: known !== undefined };
     });
+  }
+
+  get fileSettings(): FileSettings {
+    return fileSettingsOf(this.settings, this.#variablesOf(this.plan.nodes.leader));
   }
 
   get variables(): ReadonlySet<string> {
@@ -241,7 +244,7 @@ export class Submission {
     if (this.#isInDocker) await this.#containers.removeAll();
   }
 
-  #variablesOf(peer: LabNode): ReadonlyMap<string, string> {
+  #variablesOf(peer: Pick<LabNode, 'name'>): ReadonlyMap<string, string> {
     return variablesOf(this.plan.sandboxed.document.services[this.#nodeOf(peer).service] ?? {});
   }
 

@@ -59,7 +59,7 @@ await import(${JSON.stringify(join(packageRoot, 'src', 'store', 'node', 'main.ts
 
 /** Returns how many requests the only run of this test has recorded. */
 function countSamples(): number {
-  const [folder = ''] = readdirSync(join(home.path, 'runs'));
+  const [folder = ''] = readdirSync(join(home.path, 'runs')).filter((name) => name !== '.gitignore');
   const text = readFileSync(join(home.path, 'runs', folder, 'samples.ndjson'), 'utf8');
   return text.trim().split('\n').length;
 }

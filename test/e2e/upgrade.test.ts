@@ -105,7 +105,7 @@ test('under a command that runs for long: it loads what it needs late, and start
   const { exitCode, stderr } = await ended;
   expect([0, INCONCLUSIVE], stderr).toContain(exitCode);
   const runs = join(home.path, 'runs');
-  const [run = ''] = readdirSync(runs).filter((name) => name !== 'latest');
+  const [run = ''] = readdirSync(runs).filter((name) => name !== 'latest' && name !== '.gitignore');
   expect(readdirSync(join(runs, run))).toEqual(expect.arrayContaining(['report.html']));
   expect(stderr).not.toMatch(/cannot find|could not paint/i);
 });

@@ -135,14 +135,18 @@ const refused = (names: string, status = 500) => ({
   },
 });
 /** The analysis of a submission, with the latencies in its tables. */
-const analysis = (plots: readonly string[], tables: Readonly<Record<string, readonly number[]>> = {}): Partial<GradedServers> => ({
+const analysis = (
+  plots: readonly string[],
+  tables: Readonly<Record<string, readonly number[]>> = {},
+  runs: readonly string[] = [],
+): Partial<GradedServers> => ({
   ownDelay: { kind: 'uniform', min: 0, max: 100 },
   handedIn: {
     tables: Object.entries(tables).map(([name, ms]) => {
       const latencies = new Map(ms.map((each, index) => [index + 1, each]));
       return { name, column: name === 'b.csv' ? 'mean' : null, latencies, isInMs: name === 'b.csv', isAmbiguous: false };
     }),
-    ...{ plots, test: { kind: 'none', files: [], why: 'no test' }, runTest: () => Promise.reject(new Error('there is no test')) },
+    ...{ plots, runs, test: { kind: 'none', files: [], why: 'no test' }, runTest: () => Promise.reject(new Error('there is no test')) },
   },
 });
 
@@ -241,6 +245,7 @@ const SERVERS: readonly Case[] = [
   ['answers with 500 what only it has', 'round-trip', '', right, refused('leader')],
   ['has no route for writes', 'round-trip', '', right, refused('', 404)],
   ['has an analysis without values', 'analysis', '', right, { target: analysis([]) }],
+  ['has only a run of kvctl', 'analysis', '', right, { target: analysis([], {}, ['runs/a']) }],
   ['has a plot', 'analysis', '', right, { target: analysis(['plot.png']), isFixed: true }],
   ['has a table, and one quorum', 'analysis', '', right, { target: analysis([], { 'a.csv': [10, 20, 30] }), isFixed: true }],
 ];

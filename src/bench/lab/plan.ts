@@ -1,10 +1,15 @@
 /** Plans the benchmark of the user's own program, as far as that is known before it runs. */
-import type { DelayRange } from '../../labs/lab.ts';
+import type { DelayRange } from '../../labs/file-settings.ts';
 import { formatDistribution } from '../../lib/distribution.ts';
-import { count, visible } from '../../lib/text.ts';
+import { count, list, visible } from '../../lib/text.ts';
 import { expectedKth } from '../measure/order-statistic.ts';
+import { LEAST_ROWS } from '../measure/sending.ts';
 import { describeLoad, expectedLoadMs, type LoadOptions } from '../plan/load.ts';
 import { describeThresholds, type ExperimentPlan, formatEstimate, type MeasureStep } from '../plan/plan.ts';
+import { quorums as quorumsText } from '../report/wording.ts';
+import { EXPERIMENT_WRITES } from './cause-experiment.ts';
+import { WARM_UP_WRITES } from './load.ts';
+import { SINGLE_WRITES } from './single-writes.ts';
 
 export interface LabPlan extends ExperimentPlan {
   readonly steps: readonly MeasureStep[];
@@ -32,8 +37,11 @@ const START_MS = 20_000;
 
 export function planLab({ name, isSubmission, leader, followers, quorums, load, seed, delay }: LabPlanOptions): LabPlan {
   const delays = followers.map(() => delay ?? NO_DELAY);
+  const singleAt = hasSingleWrites({ quorums, delay }) ? quorums.find((quorum) => quorum > 0) : undefined;
   const steps = quorums.map((quorum): MeasureStep => {
     const modelMs = expectedKth(delays, quorum);
+    const writesInTurn = Math.ceil((WARM_UP_WRITES + load.warmup) / load.concurrency) + (quorum === singleAt ? SINGLE_WRITES : 0);
+    const unmeasuredMs = writesInTurn * (WRITE_MS + modelMs) + expectedKth(delays, delays.length) - modelMs;
     return {
       kind: 'measure',
       step: `quorum=${quorum}`,
@@ -47,7 +55,7 @@ export function planLab({ name, isSubmission, leader, followers, quorums, load, 
       during: [],
       isSplit: false,
       modelMs,
-      expectedMs: ROW_MS + expectedLoadMs(load, WRITE_MS + modelMs),
+      expectedMs: ROW_MS + unmeasuredMs + expectedLoadMs(load, WRITE_MS + modelMs),
     };
   });
   const edges = isSubmission
@@ -71,16 +79,27 @@ export function planLab({ name, isSubmission, leader, followers, quorums, load, 
   };
 }
 
+function hasSingleWrites({ quorums, delay }: Pick<LabPlanOptions, 'quorums' | 'delay'>): boolean {
+  return delay !== null && quorums.length >= LEAST_ROWS;
+}
+
 const NO_DELAY: DelayRange = { kind: 'constant', value: 0 };
 
 /** Returns what was found and what the run does, one line each. */
 export function describeLab(options: LabPlanOptions, plan: LabPlan): string[] {
-  const { name, leader, followers, load, delay } = options;
+  const { name, leader, followers, quorums, load, delay } = options;
+  const unmeasured = [
+    `${WARM_UP_WRITES + load.warmup} warm-up writes per quorum`,
+    ...(hasSingleWrites(options) ? [`${SINGLE_WRITES} single writes`] : []),
+    'a few probes',
+  ];
   return [
     `program   ${visible(name)}: leader ${visible(leader)}, ${count(followers.length, 'follower')} (${visible(followers.join(', '))})`,
+    `measures  ${quorumsText(quorums)}`,
     `delays    ${delay === null ? 'those of the program' : `${formatDistribution(delay)} ms to each follower`}`,
     `load      per quorum ${describeLoad(load)}`,
+    `besides   ${list(unmeasured)}; up to ${2 * EXPERIMENT_WRITES} more if followers stay different`,
     ...(plan.expectations.length === 0 ? [] : [`expects   ${describeThresholds(plan)}`]),
-    `expected  about ${formatEstimate(plan.expectedMs)} for ${count(plan.steps.length, 'quorum')}`,
+    `expected  about ${formatEstimate(plan.expectedMs)} with a correct leader on an idle machine${options.isSubmission ? ', plus the first build' : ''}`,
   ];
 }

@@ -2,28 +2,19 @@
  * Compares the followers of the user's own program with its leader, through its HTTP API: the keys of one load, value by value. Every
  * value of a load is different, so a follower's value tells which write it is from.
  */
-import { unreachableRow } from '../../cluster/watch/comparison.ts';
 import type { ParityReason, ParityRow } from '../../cluster/watch/parity-schema.ts';
 import { Api, type Reading } from '../../labs/api.ts';
 import type { Lab } from '../../labs/lab.ts';
 import type { LabNode } from '../../labs/servers.ts';
 import type { LabResult } from '../measure/result.ts';
-
-/** A write, with its times by performance.now(). */
-export interface LabWrite {
-  /** The name of the key at the servers. */
-  readonly key: string;
-  readonly value: string;
-  readonly version: string | null;
-  readonly sentMs: number;
-  readonly answeredMs: number;
-  readonly ok: boolean;
-}
+import type { LabWrite } from './writes.ts';
 
 export interface ComparedReplicas {
   readonly rows: readonly ParityRow[];
-  /** The first key of the first follower that differs; null if none does. */
-  readonly difference: Omit<LabResult['differences'][number], 'row'> | null;
+  /** Those of all followers that could be read. */
+  readonly differences: readonly (Difference & { readonly node: string })[];
+  /** The first of them, with the writes of its key; null if there is none. */
+  readonly example: Omit<LabResult['differences'][number], 'row'> | null;
 }
 
 type Difference = Pick<ParityReason, 'key' | 'leader' | 'replica'> & {
@@ -48,8 +39,8 @@ export async function compareFollowers(
   const byKey = Map.groupBy(writes, ({ key }) => key);
   const keys = [...byKey.keys()];
   const [ofLeader = [], ...ofFollowers] = await Promise.all([servers.leader, ...servers.followers].map((node) => readAll(api, node, keys)));
-  if (ofLeader.some(({ outcome }) => outcome === 'unanswered'))
-    return { rows: [unreachableRow(servers.leader.name, servers.leader.url)], difference: null };
+  const leaderRow = rowOf(servers.leader, ofLeader, [], isSettled);
+  if (leaderRow.compared_by === null) return { rows: [leaderRow], differences: [], example: null };
   const found = servers.followers.map((node, index) => {
     const readings = ofFollowers[index] ?? [];
     const differences = keys.flatMap((key, place) =>
@@ -57,12 +48,12 @@ export async function compareFollowers(
     );
     return { node, row: rowOf(node, readings, differences, isSettled), differences };
   });
-  const [first] = found.filter(({ row }) => row.status === 'mismatch' || row.status === 'lag');
-  const [shown] = first?.differences ?? [];
-  return {
-    rows: found.map(({ row }) => row),
-    difference: first === undefined || shown === undefined ? null : historyOf(first.node, shown, byKey.get(shown.key) ?? []),
-  };
+  const differences = found
+    .filter(({ row }) => row.compared_by !== null)
+    .flatMap(({ node, differences: own }) => own.map((difference) => ({ node: node.name, ...difference })));
+  const [first] = differences;
+  const example = first === undefined ? null : historyOf(first.node, first, byKey.get(first.key) ?? []);
+  return { rows: found.map(({ row }) => row), differences, example };
 }
 
 async function readAll(api: Api, node: LabNode, keys: readonly string[]): Promise<Reading[]> {
@@ -87,7 +78,7 @@ function kindOf(writes: readonly LabWrite[], atLeader: string | null, atFollower
 }
 
 /** Some servers keep values as text, whatever type they were written with. */
-function textOf({ value }: Reading): string | null {
+export function textOf({ value }: Reading): string | null {
   if (value === undefined || value === null) return null;
   return typeof value === 'string' ? value : JSON.stringify(value);
 }
@@ -121,7 +112,7 @@ function rowOf(node: LabNode, readings: readonly Reading[], differences: readonl
   return { ...compared, status: isSettled ? 'mismatch' : 'lag' };
 }
 
-function historyOf({ name: node }: LabNode, { key, values: [leader, follower] }: Difference, writes: readonly LabWrite[]) {
+function historyOf(node: string, { key, values: [leader, follower] }: Difference, writes: readonly LabWrite[]) {
   const inOrder = writes.toSorted((a, b) => a.sentMs - b.sentMs);
   // The follower's value can be a much older one.
   const last = inOrder.filter(({ value }, index) => value === follower || index >= inOrder.length - MOST_WRITES);

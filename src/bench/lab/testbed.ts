@@ -5,25 +5,29 @@ import type { Lab } from '../../labs/lab.ts';
 import { describeMapping } from '../../labs/recognise-api.ts';
 import { formatDistribution } from '../../lib/distribution.ts';
 import { KvctlError } from '../../lib/errors.ts';
-import { latencyOf, measured, type Sample } from '../../store/client/sample.ts';
+import { latencyOf, measured } from '../../store/client/sample.ts';
 import { lookAtMachine, othersBetween } from '../machine-load.ts';
-import { expectedKth } from '../measure/order-statistic.ts';
-import type { LabResult, QuorumResult, RunResult } from '../measure/result.ts';
+import { judgedByCurve } from '../measure/lab-curve.ts';
+import type { BenchResult, LabResult, QuorumResult, RunResult } from '../measure/result.ts';
+import { LEAST_ROWS, type SingleWrites } from '../measure/sending.ts';
 import { summariseQuorum } from '../measure/summary.ts';
-import { MANY_OTHERS, OTHERS_ARE_BUSY } from '../measure/verdict.ts';
 import type { MeasureStep, Step } from '../plan/plan.ts';
 import type { ClusterFacts } from '../recorder.ts';
+import { foundMissing } from '../report/lab-differences.ts';
 import type { Run, StepOutcome, Testbed } from '../run.ts';
-import { delaysOf, sendLoad, settle } from './load.ts';
+import { type CauseExperiment, findCause } from './cause-experiment.ts';
+import { delaysOf, sendLoad } from './load.ts';
+import { settle } from './settle.ts';
+import { writeSingly } from './single-writes.ts';
 
 /** How long to look what else keeps the machine busy, before each load. */
 const QUIET_MS = 600;
-/** If a mean is further from the model than this fraction, other programs on the machine may be the reason. */
-const FAR = 0.2;
 
 export interface LabTestbedOptions {
   readonly name: string;
   readonly isSubmission: boolean;
+  /** The arguments of `kvctl check` for this program; null for servers that were already running. */
+  readonly checkArgs: readonly string[] | null;
   readonly seed: number;
 }
 
@@ -32,6 +36,9 @@ export class LabTestbed implements Testbed {
   readonly #options: LabTestbedOptions;
   readonly #lab: Lab;
   readonly #differences: LabResult['differences'][number][] = [];
+  readonly #experiments: CauseExperiment[] = [];
+  #single: SingleWrites | undefined;
+  #warmUpWrites = 0;
   #connections: LabResult['connections'];
   #isOpen = true;
 
@@ -52,22 +59,13 @@ export class LabTestbed implements Testbed {
     if (run.signal.aborted) return null;
     const row = set.ok ? await this.#measure(step, run) : this.#notSet(step, run, set.message);
     if (row === null) return null;
+    if (row.successes > 0) await this.#investigate(step, run);
+    run.recorder.revise(step, (sweep: BenchResult) => judgedByCurve(this.#findings(), sweep));
     return { isMet: true, detail: row.not_set ?? `${row.successes} of ${row.requests} writes acknowledged` };
   }
 
   complete(result: RunResult): RunResult {
-    const { servers, delay, remarks } = this.#lab;
-    const { name, isSubmission: is_submission } = this.#options;
-    const lab: LabResult = {
-      name,
-      is_submission,
-      api: describeMapping(servers.mapping),
-      has_known_delays: delay !== null,
-      remarks: [...remarks],
-      ...(this.#connections === undefined ? {} : { connections: this.#connections }),
-      differences: [...this.#differences],
-    };
-    return { ...result, lab };
+    return { ...result, lab: this.#findings() };
   }
 
   async close(): Promise<readonly string[]> {
@@ -82,18 +80,63 @@ export class LabTestbed implements Testbed {
     }
   }
 
+  #findings(): LabResult {
+    const { servers, delay, setWith, remarks } = this.#lab;
+    const { name, isSubmission, checkArgs } = this.#options;
+    return {
+      name,
+      is_submission: isSubmission,
+      api: describeMapping(servers.mapping),
+      has_known_delays: delay !== null,
+      ...(checkArgs === null ? {} : { check_args: checkArgs }),
+      set_with: setWith,
+      warm_up_writes: this.#warmUpWrites,
+      ...(this.#single === undefined ? {} : { single_writes: this.#single }),
+      ...(this.#experiments.length === 0 ? {} : { experiments: [...this.#experiments] }),
+      remarks: [...remarks],
+      ...(this.#connections === undefined ? {} : { connections: this.#connections }),
+      differences: [...this.#differences],
+    };
+  }
+
+  /** Makes the writes that explain a row. They come after its load and its comparison, so that they change neither. */
+  async #investigate({ step, quorum }: MeasureStep, { plan, signal, progress }: Run): Promise<void> {
+    try {
+      if (this.#single === undefined && quorum > 0 && this.#lab.delay !== null && plan.steps.length >= LEAST_ROWS) {
+        progress({ phase: 'acting', text: 'making single writes' });
+        this.#single = await writeSingly(this.#lab, quorum, signal);
+      }
+      if (this.#differences.at(-1)?.row === step && this.#needsExperiment(quorum)) {
+        progress({ phase: 'acting', text: 'looking for the cause of the differences' });
+        this.#experiments.push(await findCause(this.#lab, quorum, signal));
+      }
+    } catch (error) {
+      if (!signal.aborted) throw error;
+    }
+  }
+
+  /** One experiment is enough, except that missing writes usually depend on whether the quorum includes all followers. */
+  #needsExperiment(quorum: number): boolean {
+    const { length: followers } = this.#lab.servers.followers;
+    const [first, second] = this.#experiments;
+    if (first === undefined) return true;
+    return second === undefined && (first.quorum === followers || (quorum === followers && foundMissing(first)));
+  }
+
   async #measure(step: MeasureStep, run: Run): Promise<QuorumResult | null> {
     const { quorum } = step;
     const others = await othersInQuiet(run.signal);
     const beganMs = run.nowMs();
     const options = { quorum, load: step.load, seed: this.#options.seed, signal: run.signal, progress: run.progress };
     const { writes, ...outcome } = await sendLoad(this.#lab, options);
+    this.#warmUpWrites += outcome.samples.filter(({ phase }) => phase === 'warmup').length;
     const acknowledged = measured(outcome.samples, 'put').filter(({ ok }) => ok);
     if (run.signal.aborted && acknowledged.length === 0) return null;
     const atLastAck = run.nowMs();
-    const replicas = await settle(this.#lab, writes, options);
+    run.progress({ phase: 'settling', text: 'waiting until the replicas are in sync' });
+    const { example, method, differences: _, ...replicas } = await settle(this.#lab, writes, run.signal);
     const lookedMs = { atLastAck, settled: run.nowMs() };
-    if (replicas.difference !== null) this.#differences.push({ row: step.step, ...replicas.difference });
+    if (example !== null) this.#differences.push({ row: step.step, ...example });
     await this.#countConnections(acknowledged.length);
     const facts = this.#facts();
     const summary = summariseQuorum({
@@ -107,7 +150,6 @@ export class LabTestbed implements Testbed {
       followersUp: this.#lab.servers.followers.map(({ name }) => name),
       isSteady: true,
       isBeyondModel: false,
-      changes: this.#disturbance(acknowledged, step, others),
       parityAtLastAck: parityTotals(replicas.atLastAck),
       settleMs: replicas.settleMs,
       generatorBusy: outcome.busy,
@@ -115,7 +157,7 @@ export class LabTestbed implements Testbed {
       othersBusy: others,
     });
     const latencies = acknowledged.map(latencyOf);
-    const row: QuorumResult = { ...summary, ...(replicas.method === null ? {} : { parity_method: replicas.method }) };
+    const row: QuorumResult = { ...summary, ...(method === null ? {} : { parity_method: method }) };
     run.recorder.row(step, { row, cluster: facts, trace: [], latencies, ...replicas, lookedMs });
     await run.keep({ row: step.step, samples: outcome.samples });
     return row;
@@ -144,14 +186,6 @@ export class LabTestbed implements Testbed {
   async #countConnections(writes: number): Promise<void> {
     const closed = await this.#lab.closedConnections().catch(() => null);
     if (closed !== null) this.#connections = { closed, writes };
-  }
-
-  /** Returns why the mean of a row is not reliable; nothing if it is, or if it is near the model anyway. */
-  #disturbance(writes: readonly Sample[], { quorum }: MeasureStep, others: number | null): string[] {
-    const delays = delaysOf(this.#lab);
-    const modelMs = quorum > delays.length ? 0 : expectedKth(delays, quorum);
-    const meanMs = writes.reduce((sum, sample) => sum + latencyOf(sample), 0) / writes.length;
-    return (others ?? 0) > MANY_OTHERS && meanMs > (1 + FAR) * modelMs ? [OTHERS_ARE_BUSY] : [];
   }
 
   #facts(): ClusterFacts {

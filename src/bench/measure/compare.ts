@@ -44,6 +44,8 @@ export interface Change {
   readonly verdict: 'better' | 'worse' | 'same' | 'inconclusive';
   /** True if one of the runs says itself that its latencies cannot be trusted; then no change of them counts. */
   readonly is_doubted: boolean;
+  /** The run whose latencies are unreliable; null unless `is_doubted`. */
+  readonly doubted_run: 'a' | 'b' | 'both' | null;
   /** True if write i met the same random numbers in both runs, so that their writes were compared pair by pair. */
   readonly is_paired: boolean;
 }
@@ -97,9 +99,22 @@ export function compareRows(a: readonly ComparedRowData[], b: readonly ComparedR
       const isDoubted = difference.unit === 'ms' && (before.isDoubted || after.isDoubted);
       const verdict = isDoubted ? 'inconclusive' : verdictOf(ci95, sizeOf(minChange, difference));
       const ends = { ci95_low: ci95?.[0] ?? null, ci95_high: ci95?.[1] ?? null };
-      return { row: before.row, ...difference, change, ...ends, verdict, is_doubted: isDoubted };
+      return {
+        row: before.row,
+        ...difference,
+        change,
+        ...ends,
+        verdict,
+        is_doubted: isDoubted,
+        doubted_run: isDoubted ? doubtedRun(before, after) : null,
+      };
     });
   });
+}
+
+function doubtedRun(a: ComparedRowData, b: ComparedRowData): Change['doubted_run'] {
+  if (!a.isDoubted) return 'b';
+  return b.isDoubted ? 'both' : 'a';
 }
 
 type PairedDifference = Pick<Change, 'figure' | 'unit' | 'a' | 'b' | 'is_paired'> & { readonly ci95: Interval | null };

@@ -158,7 +158,10 @@ export const databaseSchema = z.object({
   waits_for: count.optional(),
 });
 
-/** The user's own program, as a benchmark found it. */
+/** The number of keys whose writes were acknowledged, and of those for which something was found. */
+const keysFound = z.object({ keys: count, found: count });
+
+/** The user's own program, as a benchmark found it. Optional members are absent in runs of older versions. */
 export const labSchema = z.object({
   /** The directory of a submission, or the address of a leader that was already running. */
   name: z.string(),
@@ -167,6 +170,41 @@ export const labSchema = z.object({
   api: z.string(),
   /** False if the delays of its followers are not known; then there is no model. */
   has_known_delays: z.boolean(),
+  /** The arguments of `kvctl check` for this program, from the directory of the run's command; absent for running servers. */
+  check_args: z.array(z.string()).optional(),
+  /** The environment variables, or the option, with which kvctl set the quorum and the delays; null and none if it did not. */
+  set_with: z.object({ quorum: z.string().nullable(), delays: z.array(z.string()) }).optional(),
+  /** Writes before the loads that were not measured. */
+  warm_up_writes: count.optional(),
+  /** Writes of a single client after the first load; absent if the run has too few quorums for a curve, or unknown delays. */
+  single_writes: z
+    .object({
+      quorum: count,
+      /** `stored_on`: the followers that returned the value right after the response; null if one could not be read. */
+      writes: z.array(z.object({ ok: z.boolean(), latency_ms: number, stored_on: z.array(z.string()).nullable() })),
+    })
+    .optional(),
+  /** Writes that looked for the cause of `differences` (lab/cause-experiment.ts); absent if there were none. */
+  experiments: z
+    .array(
+      z.object({
+        /** Null if it is unknown. */
+        quorum: count.nullable(),
+        writes: count,
+        /** False if a node could not be read, or a follower still changed at the end. */
+        is_complete: z.boolean(),
+        /** If false, the spaced writes may have overlapped. */
+        are_delays_known: z.boolean(),
+        /** Time from the last acknowledgement to the final comparison. */
+        waited_ms: number,
+        /** Keys that were written once and are missing on a follower: written one at a time, and concurrently. */
+        missing_spaced: keysFound,
+        missing_concurrent: keysFound,
+        /** Keys that were written twice, and of which a follower had the leader's final value before it ended with the other one. */
+        reordered: keysFound,
+      }),
+    )
+    .optional(),
   /** What a reader has to know about its settings, in sentences. */
   remarks: z.array(z.string()),
   /** Connections between leader and followers that were closed during the last load, and its writes; absent if that is not known. */

@@ -1,6 +1,7 @@
-/** The table of `kvctl compare`, and the sentence that it ends with. measure/compare.ts decides what counts as a change. */
-import { list } from '../../lib/text.ts';
+/** The tables of `kvctl compare`, and the sentences that it ends with. measure/compare.ts decides what counts as a change. */
+import { capitalised, count, list } from '../../lib/text.ts';
 import { type Change, nameOfFigure } from '../measure/compare.ts';
+import type { FollowerCounts, ParityChange } from '../measure/compare-parity.ts';
 import { type ColumnDefinition, type Table, tableOf } from './table.ts';
 import { decimalsFor, msRange, signed } from './wording.ts';
 
@@ -15,7 +16,7 @@ const COMPARISON_COLUMNS: readonly ColumnDefinition<Change>[] = [
     value: ({ unit, change }) => (change === null ? null : signed(unit === 'share' ? change * 100 : change)),
   },
   { heading: '95 % interval', isNumber: true, value: intervalText },
-  { heading: 'verdict', value: ({ verdict }) => verdict },
+  { heading: 'verdict', value: ({ verdict, is_doubted: isDoubted }) => (isDoubted ? 'unreliable' : verdict) },
 ];
 
 /** Returns one row per figure of each row. `differences` are sentences about what else differs between the runs. */
@@ -46,6 +47,7 @@ export function comparisonSentence(changes: readonly Change[]): string {
   const means = changes.filter(({ figure }) => figure === 'mean');
   const of = (verdict: Change['verdict']) => means.filter((change) => change.verdict === verdict);
   const [slower, faster, same, open] = [of('worse'), of('better'), of('same'), of('inconclusive')];
+  const noise = open.filter((change) => whyNotJudged(change) === null);
   const by = (some: readonly Change[]) =>
     `${msRange(some.map(({ change }) => Math.abs(change ?? 0)))} on average at ${rowsText(some, means)}`;
   const parts = [
@@ -55,12 +57,56 @@ export function comparisonSentence(changes: readonly Change[]): string {
     ...(slower.length === 0 ? [] : [`run b is slower by ${by(slower)}`]),
     ...(faster.length === 0 ? [] : [`run b is faster by ${by(faster)}`]),
     ...(same.length === 0 ? [] : [`the mean latency is the same at ${rowsText(same, means)}`]),
-    ...(open.length === 0 || open.length === means.length ? [] : [`the difference is not significant at ${rowsText(open, means)}`]),
+    ...(noise.length === 0 || noise.length === means.length ? [] : [`the difference is not significant at ${rowsText(noise, means)}`]),
   ];
   // Durability runs measure no latency, and neither do runs in which every write failed.
   const what = means.length === 0 ? 'difference' : 'difference of the mean latency';
-  const text = parts.length === 0 ? `no ${what} is significant` : list(parts);
-  return `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
+  const judged = parts.length === 0 && noise.length === means.length ? [`no ${what} is significant`] : parts;
+  const unjudged = [...Map.groupBy(open, whyNotJudged)].flatMap(([why, some]) =>
+    why === null
+      ? []
+      : [`the mean latency is not compared${some.length === means.length ? '' : ` at ${rowsText(some, means)}`}, because ${why}`],
+  );
+  return [...(judged.length === 0 ? [] : [list(judged)]), ...unjudged].map((text) => `${capitalised(text)}.`).join(' ');
+}
+
+/** Returns why a change has no verdict, whatever its size is; null if it was tested. */
+function whyNotJudged({ a, b, ci95_low: low, doubted_run: run }: Change): string | null {
+  if (a === null || b === null) return `no write of run ${a === null ? 'a' : 'b'} succeeded`;
+  if (run !== null) return run === 'both' ? 'both runs are unreliable' : `run ${run} is unreliable`;
+  return low === null ? 'there are too few writes' : null;
+}
+
+const PARITY_COLUMNS: readonly ColumnDefinition<ParityChange>[] = [
+  { heading: 'row', value: ({ row }) => row },
+  { heading: 'followers in sync in a', isNumber: true, value: ({ a }) => countsText(a) },
+  { heading: 'in b', isNumber: true, value: ({ b }) => countsText(b) },
+];
+
+function countsText({ in_sync: inSync, not_in_sync: others, unread }: FollowerCounts): string {
+  if (inSync + others === 0) return 'not compared';
+  return `${inSync} of ${inSync + others}${unread === 0 ? '' : ` (${count(unread, 'other')} not read)`}`;
+}
+
+/** Returns the followers that were in sync in the end, by row; null if all were, in both runs. */
+export function parityComparisonTable(changes: readonly ParityChange[]): Table | null {
+  return changes.every(({ a, b }) => areInSync(a) && areInSync(b)) ? null : tableOf(PARITY_COLUMNS, changes);
+}
+
+/** Says in which run followers stayed different from the leader; null if none did but some could not be read, or without rows. */
+export function parityComparisonSentence(changes: readonly ParityChange[]): string | null {
+  if (changes.length === 0) return null;
+  if (changes.every(({ a, b }) => areInSync(a) && areInSync(b)))
+    return 'In both runs, all followers were in sync with the leader in the end.';
+  const places = (['a', 'b'] as const).flatMap((run) => {
+    const some = changes.filter((change) => change[run].not_in_sync > 0);
+    return some.length === 0 ? [] : [`in run ${run} at ${rowsText(some, changes)}`];
+  });
+  return places.length === 0 ? null : `Followers were not in sync with the leader in the end ${places.join(', and ')}.`;
+}
+
+function areInSync({ not_in_sync: others, unread }: FollowerCounts): boolean {
+  return others + unread === 0;
 }
 
 const SHARES: Readonly<Record<string, string>> = {
@@ -69,7 +115,7 @@ const SHARES: Readonly<Record<string, string>> = {
   lost_safely: 'writes lost in a safe promotion',
 };
 
-function rowsText(some: readonly Change[], all: readonly Change[]): string {
+function rowsText(some: readonly Pick<Change, 'row'>[], all: readonly Pick<Change, 'row'>[]): string {
   if (some.length === all.length) return all.length === 1 ? `${all[0]?.row}` : 'every row';
   return some.length <= MAX_LISTED ? list(some.map(({ row }) => row)) : `${some.length} of ${all.length} rows`;
 }

@@ -34,7 +34,7 @@ function benchHeadline(result: RunResult): Headline {
   const [only] = result.sweeps;
   const { database, lab } = result;
   if (only === undefined || only.results.length === 0) return { text: database?.outage ?? 'Nothing was measured.', reason: '' };
-  if (lab !== undefined) return labHeadline(lab, only, concludeSweep(result, only)[0]);
+  if (lab !== undefined) return labHeadline(lab, only);
   const found = only.answer === undefined ? headlineFrom(concludeSweep(result, only)) : explainAnswer(only.answer);
   return database === undefined ? found : databaseHeadline(database, only, found);
 }

@@ -9,14 +9,15 @@ import {
   rowsOfSamples,
   rowsOfTrials,
 } from '../../bench/measure/compare.ts';
-import { comparisonSentence, comparisonTable } from '../../bench/report/comparison.ts';
+import { compareParity } from '../../bench/measure/compare-parity.ts';
+import { comparisonSentence, comparisonTable, parityComparisonSentence, parityComparisonTable } from '../../bench/report/comparison.ts';
 import { databasesOf } from '../../bench/report/explain/engine.ts';
 import { markdownTable } from '../../bench/report/files.ts';
 import { programsText } from '../../bench/report/lab.ts';
 import { findRun, readRun, type SavedRun } from '../../bench/runs/saved-run.ts';
 import { EXIT } from '../../lib/errors.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
-import { markdownText } from '../../lib/text.ts';
+import { markdownText, visible } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { runsOf } from '../experiment/compare-programs.ts';
 import { examples, parsedBy, repeatable, usage } from '../options.ts';
@@ -46,6 +47,7 @@ Two programs are measured first, with the same delays and the same load: directo
 
 Figures: mean, p(50), p(95) and p(99) of the write latency, and the share of failed writes; of two runs of \`bench --durability\`, the \
 shares of acknowledged writes that were lost (lost_unsafely, lost_safely). A change is significant if its whole 95 % interval is beyond --min-change.
+The followers that were in sync with the leader in the end are compared, too.
 Exit codes: 0, or 99 if a limit of --fail-on is exceeded for certain.`,
     );
 }
@@ -70,22 +72,25 @@ export async function run(context: Context, { minChange, failOn }: Options, name
   const settings = differingSettings(a, b, changes);
   const hasPrograms = a.result.lab !== undefined || b.result.lab !== undefined;
   const shown = hasPrograms && !out.isWide ? changes.filter(({ figure }) => figure === 'mean') : changes;
-  const table = comparisonTable(shown, settings);
-  const sentence = [comparisonSentence(changes), ...programsText(a.result, b.result)].join(' ');
+  const parity = compareParity(a.result, b.result);
+  const tables = [comparisonTable(shown, settings), parityComparisonTable(parity)].filter((table) => table !== null);
+  const conclusion = [comparisonSentence(changes), parityComparisonSentence(parity)].filter((text) => text !== null).join(' ');
+  const explanations = programsText(a.result, b.result);
+  const runs = `a  ${a.dir}\n   ${a.command}\nb  ${b.dir}\n   ${b.command}`;
   out.result({
-    table: () =>
-      `a  ${a.dir}\n   ${a.command}\nb  ${b.dir}\n   ${b.command}\n\n${out.reportTable(table)}\n\n${out.paint('bold', sentence)}`,
+    table: () => [runs, ...tables.map((table) => out.reportTable(table)), out.paint('bold', conclusion), ...explanations].join('\n\n'),
     json: {
-      answer: { sentence },
+      answer: { sentence: [conclusion, ...explanations].join(' ') },
       a: { run: a.dir, command: a.command },
       b: { run: b.dir, command: b.command },
       min_change: minChange,
       settings,
       changes,
+      parity,
       limits,
     },
     rows: changes,
-    md: () => `${markdownTable(table, out.isWide)}\n\n${markdownText(sentence)}`,
+    md: () => [...tables.map((table) => markdownTable(table, out.isWide)), ...[conclusion, ...explanations].map(markdownText)].join('\n\n'),
   });
   for (const { limit, row, verdict } of limits) if (verdict !== 'ok') out.warn(`limit ${verdict}: ${limit} in ${row}`);
   return limits.some(({ verdict }) => verdict === 'failed') ? EXIT.threshold : EXIT.ok;
@@ -115,25 +120,20 @@ function remarksOn(name: string, kept: SavedRun, own: readonly ComparedRowData[]
   return [...kept.remarks, ...missing].map((remark) => `${name}: ${remark}`);
 }
 
-/** Returns the first reason for which each run doubts its own figures, and where; a doubt that both have is told once. */
+/** Returns the reasons for which rows of the runs are unreliable. One that both runs have in the same rows is given once. */
 function doubts(a: SavedRun, b: SavedRun): string[] {
-  const [first, second] = [a, b].map(doubtOf);
-  if (first !== undefined && first === second) return [`both runs doubt their own ${first}`];
-  return Object.entries({ a: first, b: second }).flatMap(([name, doubt]) =>
-    doubt === undefined ? [] : [`${name}: this run doubts its own ${doubt}`],
-  );
+  const [ofA, ofB] = [doubtsOf(a), doubtsOf(b)];
+  return [...new Set([...ofA, ...ofB])].map((doubt) => {
+    if (!ofA.includes(doubt)) return `run b is unreliable${doubt}`;
+    return ofB.includes(doubt) ? `both runs are unreliable${doubt}` : `run a is unreliable${doubt}`;
+  });
 }
 
-function doubtOf({ result: { durability, sweeps } }: SavedRun): string | undefined {
-  if (durability !== null) {
-    const [reason] = durability.results.flatMap(({ reasons }) => reasons);
-    return reason === undefined ? undefined : `figures: ${reason}`;
-  }
-  const rows = sweeps.flatMap((sweep) => sweep.results);
-  const [reason] = rows.flatMap(({ reasons }) => reasons);
-  if (reason === undefined) return undefined;
-  const doubted = rows.filter(({ reasons }) => reasons.includes(reason));
-  return `latencies in ${namesOf(doubted)}, so no change of them counts there: ${reason}`;
+function doubtsOf({ result: { durability, sweeps } }: SavedRun): string[] {
+  const trials = durability?.results.map(({ quorum, reasons }) => ({ row: `quorum=${quorum}`, reasons }));
+  const rows = trials ?? sweeps.flatMap((sweep) => sweep.results);
+  const reasons = new Set(rows.flatMap((row) => row.reasons));
+  return [...reasons].map((reason) => ` at ${namesOf(rows.filter((row) => row.reasons.includes(reason)))}: ${reason}`);
 }
 
 /** Returns what was asked for differently in rows that both runs have, because a change may come from that alone. */
@@ -141,22 +141,24 @@ function differingSettings(a: SavedRun, b: SavedRun, changes: readonly { readonl
   const found = [...new Set(changes.map(({ row }) => row))].flatMap((row) => {
     const [ofA, ofB] = [settingsOf(a, row), settingsOf(b, row)];
     return Object.keys(ofA)
-      .filter((name) => ofA[name] !== ofB[name])
+      .filter((name) => name in ofB && ofA[name] !== ofB[name])
       .map((name) => `The runs differ in ${name}: ${ofA[name]} in a, ${ofB[name]} in b.`);
   });
   return [...new Set(found)];
 }
 
-function settingsOf({ result: { durability, sweeps, seed } }: SavedRun, name: string): Readonly<Record<string, string>> {
+function settingsOf({ result: { durability, sweeps, seed, lab } }: SavedRun, name: string): Readonly<Record<string, string>> {
   const sweep = sweeps.find(({ results }) => results.some(({ row }) => row === name));
   const row = sweep?.results.find((each) => each.row === name);
   const cluster = durability?.cluster ?? sweep?.cluster;
-  const common = { followers: `${cluster?.followers}`, store: `${cluster?.store}`, seed: `${seed}` };
+  // How the user's own program stores its data is unknown.
+  const program = lab === undefined ? { program: 'kvctl', store: `${cluster?.store}` } : { program: visible(lab.name) };
+  const common = { followers: `${cluster?.followers}`, ...program, seed: `${seed}` };
   if (sweep === undefined || row === undefined) return { delay: `${durability?.cluster.delay} ms`, ...common };
   const { concurrency, rate, keys, value_bytes: bytes, read_share: reads, writes } = sweep.workload;
   return {
     'write quorum': `${row.quorum}`,
-    delay: `${row.delay} ms`,
+    delay: lab?.has_known_delays === false ? 'unknown' : `${row.delay} ms`,
     ...common,
     'simulated loss': `${sweep.cluster.loss}`,
     concurrency: rate === null ? `${concurrency}` : 'an open loop',

@@ -91,11 +91,11 @@ export async function run(context: Context, options: ParityOptions, directory?: 
 async function parityOfProgram(context: Context, { wait, full, ...options }: ParityOptions, program: Program): Promise<number> {
   if (wait !== undefined || full !== undefined)
     throw usage(`--${wait === undefined ? 'full' : 'wait'}: expected none with a program of your own, which is always compared to the end`);
-  const { rows, example } = await compareProgram(context, program, options, DEFAULT_SEED);
+  const { rows, run: ran, settings, explanation } = await compareProgram(context, program, options, DEFAULT_SEED);
   const { out } = context;
   // The numbers of the writes are kvctl's own, so the story of one key says more.
   const brief = rows.map((row) => ({ ...row, reasons: [] }));
-  out.result({ table: () => [renderParity(context, brief), ...example].join('\n\n'), json: { parity: rows }, rows });
+  out.result({ table: () => [settings, renderParity(context, brief), ...explanation].join('\n\n'), json: { parity: rows, ...ran }, rows });
   return exitCodeOf(rows, true);
 }
 

@@ -8,7 +8,8 @@ import { LabTestbed } from '../../bench/lab/testbed.ts';
 import { checkLoad, type LoadOptions } from '../../bench/plan/load.ts';
 import type { MeasureOptions } from '../../bench/runs/measure-run.ts';
 import type { RemoteAddress } from '../../cluster/remote.ts';
-import { ASSIGNED_DELAY, type DelayRange, type Lab, type LabOptions, openLab, readLab, startLab } from '../../labs/lab.ts';
+import type { DelayRange, FileSettings } from '../../labs/file-settings.ts';
+import { ASSIGNED_DELAY, type Lab, type LabOptions, openLab, readLab, startLab } from '../../labs/lab.ts';
 import type { LabNode } from '../../labs/servers.ts';
 import { parseDistribution } from '../../lib/distribution.ts';
 import { EXIT } from '../../lib/errors.ts';
@@ -80,17 +81,23 @@ export async function benchLab(context: Context, program: Program, options: LabB
   return runs === 1 ? runExperiment(context, experiment) : runRepeatedly(context, experiment, runs);
 }
 
+type StartOptions = Pick<LabOptions, 'signal' | 'onStep' | 'keepsSettings'>;
+
 export interface PlannedProgram {
   readonly about: LabPlanOptions;
   readonly plan: LabPlan;
+  /** Null for servers that already run, like `checkArgs`. */
+  readonly file: FileSettings | null;
+  /** The arguments of `kvctl check` for this program. */
+  readonly checkArgs: readonly string[] | null;
   /** Starts the program, or looks at the servers that run. */
-  readonly start: (other: Pick<LabOptions, 'signal' | 'onStep'>) => Promise<Lab>;
+  readonly start: (other: StartOptions) => Promise<Lab>;
 }
 
 /** Returns how a run opens the program. */
-export function opening({ about, start }: PlannedProgram): NonNullable<MeasureOptions['open']> {
+export function opening({ about, checkArgs, start }: PlannedProgram): NonNullable<MeasureOptions['open']> {
   return async ({ seed }, { signal = new AbortController().signal, onStep = () => undefined }) =>
-    new LabTestbed({ ...about, seed }, await start({ signal, onStep }));
+    new LabTestbed({ ...about, checkArgs, seed }, await start({ signal, onStep }));
 }
 
 /** Reads what the program is like without starting anything of it, and plans its rows. */
@@ -102,7 +109,7 @@ export async function planProgram(
   const { load, seed, mapping, trust: isTrusted = false } = options;
   orUsage(checkLoad(load, (field) => `--${field.replace('_', '-')}`));
   const delay = delayRange(options.delay);
-  const labOptions = (other: Pick<LabOptions, 'signal' | 'onStep'>): LabOptions => ({
+  const labOptions = (other: StartOptions): LabOptions => ({
     ...(mapping === undefined ? {} : { mapping }),
     timeout: TIMEOUT_MS,
     delay,
@@ -111,6 +118,8 @@ export async function planProgram(
   const planned = (about: LabPlanOptions, open: (lab: LabOptions) => Promise<Lab>): PlannedProgram => ({
     about,
     plan: planLab(about),
+    file: null,
+    checkArgs: null,
     start: (other) => open(labOptions(other)),
   });
   if ('remote' in program) {
@@ -122,7 +131,7 @@ export async function planProgram(
     return planned(about, (lab) => openLab(servers, known, lab));
   }
   const read = (ending: AbortSignal) => readLab(program.root, { isTrusted, signal: ending });
-  const { plan: found } = await read(signal);
+  const { plan: found, fileSettings: file } = await read(signal);
   const { leader, followers, unlisted } = found.nodes;
   const names = (followers.length > 0 ? followers : unlisted).map(({ name }) => name);
   if (found.settings.quorum === null && options.quorums?.length !== 1)
@@ -134,7 +143,9 @@ export async function planProgram(
   const name = basename(resolve(program.root));
   const expected = delay ?? (found.settings.delay === null ? null : ASSIGNED_DELAY);
   const about = { name, isSubmission: true, leader: leader.name, followers: names, quorums, load, seed, delay: expected };
-  return planned(about, async (lab) => startLab(program.root, await read(lab.signal), lab));
+  const path = program.root.startsWith('-') ? `./${program.root}` : program.root;
+  const checkArgs = [path, ...(mapping === undefined ? [] : ['--mapping', mapping]), ...(isTrusted ? ['--trust'] : [])];
+  return { ...planned(about, async (lab) => startLab(program.root, await read(lab.signal), lab)), file, checkArgs };
 }
 
 function chosenQuorums(wanted: readonly number[] | null, followers: number): readonly number[] {

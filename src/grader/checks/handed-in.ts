@@ -22,7 +22,9 @@ export const ANALYSIS: Check = {
   run: async ({ subject }) => {
     const { handedIn, ownDelay = null } = subject.target;
     if (handedIn === undefined) return doesNotApply(NO_FILES);
-    const { tables, plots } = handedIn;
+    const { tables, plots, runs } = handedIn;
+    if (tables.length === 0 && plots.length === 0 && runs.length > 0)
+      return unknown('Not compared: the only tables and plots that were found are in run folders, which kvctl generated.');
     if (tables.length === 0 && plots.length === 0)
       return unknown('Not compared: no table with latencies by quorum was found in a CSV, JSON or Markdown file, and no plot.');
     const measured = await latencyByQuorum(subject);

@@ -132,11 +132,11 @@ type DiagnosisOf<Kind> = Extract<Timing['diagnosis'], { readonly kind: Kind }>;
 
 function tooEarly({ proofs, rule }: DiagnosisOf<'early'>, writes: readonly WatchedWrite[]): CheckFinding {
   const [{ quorum }] = proofs as [WatchedWrite];
-  const needed = quorum === 1 ? '1 follower' : `${quorum} followers`;
+  const [early, all] = [proofs, writes].map((some) => some.filter((write) => write.quorum === quorum).length);
+  const shown = quorum === 1 ? 'no follower' : `fewer than ${quorum} followers`;
   return failed(
     'too early',
-    `Success comes too early: after ${proofs.length} of ${writes.length} writes a read that was sent after the success still showed ` +
-      `fewer than ${needed} with the value, at quorum ${quorum}.${fewerOf(rule)}`,
+    `Success comes too early: at quorum ${quorum}, ${shown} had the value yet when ${early} of ${all} writes were acknowledged.${fewerOf(rule)}`,
     proofs.slice(0, 2).flatMap(earlyRequests),
     tableOf(writes),
   );

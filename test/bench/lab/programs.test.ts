@@ -52,13 +52,16 @@ test('a directory is measured at each quorum that it takes, its replicas are com
   ]);
   const [{ node, follower, writes }] = lab.differences;
   expect({ node, isWritten: writes.some(({ value }: { value: string }) => value === follower) }).toEqual({ node: 'f2', isWritten: true });
-  expect(readFileSync(join(home.path, 'run', 'summary.md'), 'utf8')).toMatch(/f2 is not in sync with the leader/);
+  expect(readFileSync(join(home.path, 'run', 'summary.md'), 'utf8')).toMatch(
+    /At quorum 2, the cause of the differences is unknown.*a follower ignores the later write/,
+  );
+  expect(lab.check_args).toEqual([join(home.path, 'my lab')]);
   expect(docker.left).toEqual([]);
 
   const compared = await runHere(home, ['parity', join(home.path, 'my lab')], { env: { PATH: docker.path } });
   expect(compared).toMatchObject({
     exitCode: 3,
-    stdout: expect.stringMatching(/f2 +mismatch .*2 of 3 followers are in sync.*ended as "/s),
+    stdout: expect.stringMatching(/f2 +mismatch .*2 of 3 followers are in sync.*and f2 has "v/s),
   });
   expect(docker.left).toEqual([]);
 });

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
-import { sendLoad, settle } from '../../../src/bench/lab/load.ts';
+import { sendLoad } from '../../../src/bench/lab/load.ts';
 import { compareFollowers } from '../../../src/bench/lab/replicas.ts';
+import { settle } from '../../../src/bench/lab/settle.ts';
 import { LAB_LOAD } from '../../../src/bench/plan/load.ts';
 import type { StepProgress } from '../../../src/bench/run.ts';
 import { openLab } from '../../../src/labs/lab.ts';
@@ -30,7 +31,7 @@ test.each([
     const stores: Store[] = [right, right, holding({ a: 'a1', c: 'other', d: 'd2' }), () => [500], () => null];
     const [leader, ...followers] = await Promise.all(stores.map((store, index) => startStore(store, { name: `n${index}` })));
     const servers = { mapping: LAB_1, leader, followers, timeoutMs: 20_000 } as unknown as LabServers;
-    const { rows, difference } = await compareFollowers({ servers }, WRITES, isSettled, new AbortController().signal);
+    const { rows, example: difference } = await compareFollowers({ servers }, WRITES, isSettled, new AbortController().signal);
     expect(rows).toMatchObject([
       { node: 'n1', status: 'match', keys: [], compared_keys: 4 },
       { node: 'n2', status, missing: 1, stale: 1, extra: 1, corrupt: 1, keys: [...'abcd'], reasons: reasons.map((reason) => ({ reason })) },
@@ -42,6 +43,13 @@ test.each([
     expect(difference).toEqual({ node: 'n2', key: 'a', leader: 'a2', follower: 'a1', writes });
   },
 );
+
+test('no follower is blamed if the leader responds to reads with an error', async () => {
+  const [leader, follower] = [await startStore(() => [500]), await startStore(holding({ a: 'a2' }), { name: 'f1' })];
+  const servers = { mapping: LAB_1, leader, followers: [follower], timeoutMs: 20_000 } as unknown as LabServers;
+  const compared = await compareFollowers({ servers }, WRITES, true, new AbortController().signal);
+  expect(compared).toMatchObject({ rows: [{ node: 'leader', status: 'unknown' }], differences: [], example: null });
+});
 
 test('a load has keys of its own, and a follower that keeps the first value of a key differs when nothing changes any more', async () => {
   stopClock();
@@ -70,12 +78,12 @@ test('a load has keys of its own, and a follower that keeps the first value of a
     'load 500 http_500 null',
     'load 0 unreachable null',
   ]);
-  const { atLastAck, settled, settleMs, method, difference } = await settle(lab, writes, { signal, progress });
+  const { atLastAck, settled, settleMs, method, example: difference } = await settle(lab, writes, signal);
   expect([atLastAck[0]?.status, settled[0]?.status, settleMs]).toEqual(['lag', 'mismatch', null]);
   expect(method?.source).toBe('read');
   expect(method?.waited_ms).toBeGreaterThan(5_000 + (method?.read_after_ms as number));
   expect(difference?.key).toMatch(/^bench[\da-f]{6}\w+$/);
   // The value of the follower, and the last eight.
   expect(difference?.writes.map(({ value }) => value)).toEqual([writes[0], ...writes.slice(-8)].map((write) => write?.value));
-  expect([...steps]).toEqual(['detecting their HTTP API', 'warmup', 'load', 'settling: waiting until the replicas are in sync']);
+  expect([...steps]).toEqual(['detecting their HTTP API', 'warmup', 'load']);
 });

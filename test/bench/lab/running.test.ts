@@ -22,7 +22,16 @@ test('servers that run are measured at each quorum that a command sets', { timeo
     { quorum: 1, requests: 20, successes: 20, may_be_away: 0 },
   ]);
   const api = 'POST /write and GET /read?key={key}';
-  expect(lab).toEqual({ name: leader.url, is_submission: false, api, has_known_delays: false, remarks: [], differences: [] });
+  expect(lab).toEqual({
+    name: leader.url,
+    is_submission: false,
+    api,
+    has_known_delays: false,
+    set_with: { quorum: '--quorum-cmd', delays: [] },
+    warm_up_writes: 20,
+    remarks: [],
+    differences: [],
+  });
   expect(cluster).toMatchObject({ name: leader.url, followers: 1, store: 'lab', delay: '0', loss: 0 });
   expect(parity).toMatchObject([{ node: 'f', url: follower.url, status: 'match', compared_by: 'rows', altered: [] }]);
 });

@@ -48,6 +48,18 @@ test('comparisons.txt', async () => {
   });
 });
 
+test('a change in an unreliable row is not called insignificant', () => {
+  const [a, b] = [rowsOf('{}'), rowsOf('{ overheadMs: 43 }')];
+  const unreliable = (rows: readonly ComparedRowData[], ...names: readonly string[]) =>
+    rows.map((row) => ({ ...row, isDoubted: names.includes(row.row) }));
+  expect(comparisonSentence(compareRows(a, unreliable(b, 'quorum=1', 'quorum=3'), 0.01))).toBe(
+    'The mean latency is not compared, because run b is unreliable.',
+  );
+  expect(comparisonSentence(compareRows(unreliable(a, 'quorum=1'), b, 0.01))).toMatch(
+    /^Run b is slower by .* at quorum=3\. The mean latency is not compared at quorum=1, because run a is unreliable\.$/,
+  );
+});
+
 test('writes are paired in the order in which the leader took them, not in that of the answers', () => {
   const { samples } = makeBench({ quorums: [1, 3] });
   const byAnswer = samples.toSorted((x, y) => x.endMs - y.endMs);

@@ -22,6 +22,13 @@ test('a run folder is named by time and name, and exists as soon as it is opened
   expect(await readdir(run.dir)).toEqual([]);
 });
 
+test('Git ignores a directory for runs that kvctl created, and not one of the user', async () => {
+  await open({ root: join(root, 'runs') });
+  expect((await readFile(join(root, 'runs', '.gitignore'), 'utf8')).split('\n')).toContain('*');
+  await open();
+  expect(await readdir(root)).not.toContain('.gitignore');
+});
+
 test('a name becomes one part of a path, whatever is in it', async () => {
   const run = await open({ name: '../ a/b "ü"' });
   expect(join(root, basename(run.dir))).toBe(run.dir);

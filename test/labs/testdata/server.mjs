@@ -1,5 +1,6 @@
 // The leader or a follower of a small store that does what the task asks. ODD names what is odd about it: `whole-seconds` and `majority` refuse other values, `cold` is
-// slow once after each start. `lies` and `keeps-first` (of a follower) are mistakes.
+// slow once after each start. `lies`, `stops-at-quorum`, `waits-for-all` and `one-first` are mistakes of a leader, and `keeps-first`,
+// `keeps-last` and `discards-late` those of a follower.
 // @ts-nocheck: it has no types and uses no `fetch`, because both slow its start down.
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { createServer, request } from 'node:http';
@@ -28,12 +29,20 @@ let version = 0;
 
 function store(row) {
   if (ODD === 'keeps-first' && rows.has(row.key)) return;
-  if ((rows.get(row.key)?.version ?? 0) < row.version) rows.set(row.key, row);
+  if (ODD === 'keeps-last' || (rows.get(row.key)?.version ?? 0) < row.version) rows.set(row.key, row);
+}
+
+/** The same writes get the same delays in every run (Park and Miller's generator). */
+let seed = 20_251_121;
+function drawDelay() {
+  seed = (seed * 48_271) % 2_147_483_647;
+  return leastMs + ((mostMs - leastMs) * seed) / 2_147_483_647;
 }
 
 /** Sends a copy until the follower has it. `onDone` is told of the first attempt, and of the success that may come later. */
-async function replicate(url, copy, onDone) {
-  await delay(leastMs + (mostMs - leastMs) * Math.random());
+async function replicate(url, copy, onDone, isWanted) {
+  await delay(drawDelay());
+  if (!isWanted()) return;
   for (let isFirst = true; ; isFirst = false) {
     const isTaken = await new Promise((resolve) => {
       const sent = request(`${url}/replicate`, { method: 'POST' }, (answer) => resolve(answer.resume().statusCode === 200));
@@ -50,15 +59,23 @@ async function write({ key, value }) {
   const copy = { key, value, version };
   rows.set(key, copy);
   if (ODD === 'cold' && version === 1) await delay(900);
+  if (ODD !== 'one-first') return sendTo(followers, copy, ODD === 'waits-for-all' ? followers.length : quorum);
+  const first = await sendTo(followers.slice(0, 1), copy, 1);
+  const others = sendTo(followers.slice(1), copy, quorum - 1);
+  return quorum === 1 ? first : others;
+}
+
+/** Sends a copy to these followers at once, and returns the response for the client when `needed` of them have it. */
+function sendTo(urls, copy, needed) {
   return new Promise((resolve) => {
     let [acks, answered] = [0, 0];
-    for (const url of followers)
-      void replicate(url, JSON.stringify(copy), (isTaken) => {
-        answered += 1;
-        if (isTaken) acks += 1;
-        if (acks >= quorum) resolve([200, { acks }]);
-        else if (answered >= followers.length) resolve([ODD === 'lies' ? 200 : 503, { acks, quorum_met: false }]);
-      });
+    const onDone = (isTaken) => {
+      answered += 1;
+      if (isTaken) acks += 1;
+      if (acks >= needed) resolve([200, { acks }]);
+      else if (answered >= urls.length) resolve([ODD === 'lies' ? 200 : 503, { acks, quorum_met: false }]);
+    };
+    for (const url of urls) void replicate(url, JSON.stringify(copy), onDone, () => ODD !== 'stops-at-quorum' || acks < needed);
   });
 }
 
@@ -69,6 +86,8 @@ async function answer({ method }, url, body) {
   }
   const message = JSON.parse(body);
   if (url.pathname === '/replicate') {
+    if (ODD === 'discards-late' && message.version < version) return [200, {}];
+    version = message.version;
     appendFileSync(LOG, `${body}\n`);
     store(message);
     return [200, {}];

@@ -1,0 +1,36 @@
+/** Compares the replicas of two runs row by row. Only final comparisons count: earlier ones depend on when the replicas were read. */
+import type { ParityRow } from '../../cluster/watch/parity-schema.ts';
+import type { RunResult } from './result.ts';
+
+/** The followers of one run after one row. */
+export interface FollowerCounts {
+  readonly in_sync: number;
+  readonly not_in_sync: number;
+  /** Nodes that could not be read. If the leader is one, no follower was compared. */
+  readonly unread: number;
+}
+
+export interface ParityChange {
+  readonly row: string;
+  readonly a: FollowerCounts;
+  readonly b: FollowerCounts;
+}
+
+/** Returns the rows after which both runs compared their replicas, in the order of a. */
+export function compareParity(a: Pick<RunResult, 'parity'>, b: Pick<RunResult, 'parity'>): ParityChange[] {
+  const ofB = finalCounts(b);
+  return [...finalCounts(a)].flatMap(([row, counts]) => {
+    const other = ofB.get(row);
+    return other === undefined ? [] : [{ row, a: counts, b: other }];
+  });
+}
+
+function finalCounts({ parity }: Pick<RunResult, 'parity'>): Map<string, FollowerCounts> {
+  const final = parity.filter(({ moment, rows }) => moment !== 'last ack' && rows.length > 0);
+  return new Map(final.map(({ step, rows }) => [step, countsOf(rows)]));
+}
+
+function countsOf(rows: readonly ParityRow[]): FollowerCounts {
+  const counted = (...statuses: readonly ParityRow['status'][]): number => rows.filter(({ status }) => statuses.includes(status)).length;
+  return { in_sync: counted('match'), not_in_sync: counted('lag', 'mismatch'), unread: counted('unreachable', 'unknown') };
+}

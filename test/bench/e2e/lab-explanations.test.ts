@@ -1,0 +1,128 @@
+/**
+ * What `bench`, `parity` and `compare` say about programs with known faults. Their containers are processes (docker-stand-in.ts). The
+ * explanation must be true on any machine. It may leave the cause of the latency open only if the run recorded a busy machine.
+ */
+import { spawn } from 'node:child_process';
+import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { setPriority } from 'node:os';
+import { join } from 'node:path';
+import { describe, type ExpectStatic, test } from 'vitest';
+import { packageRoot } from '#entry';
+import type { QuorumResult } from '../../../src/bench/measure/result.ts';
+import { finished, Home, NODE, type Ran } from '../../cli/kvctl.ts';
+import { DockerStandIn } from '../../support/docker-stand-in.ts';
+
+const TIMEOUT = { timeout: 400_000 };
+
+interface Program {
+  /** The values of ODD in server.mjs. */
+  readonly leader?: string;
+  readonly follower?: string;
+  readonly quorum?: number;
+  readonly followers?: number;
+}
+
+/** Hands a program in as `labs/mine`, and runs kvctl. */
+async function runOn(home: Home, program: Program, words: readonly string[]): Promise<Ran> {
+  const { leader = 'nothing', follower = 'nothing', quorum = 3, followers = 5 } = program;
+  const names = Array.from({ length: followers }, (_, index) => `f${index + 1}`);
+  const service = (environment: string): string =>
+    `{ image: node, volumes: ["./server.mjs:/server.mjs:ro"], expose: [8000], command: [node, /server.mjs], environment: { ${environment} } }`;
+  const urls = names.map((name) => `http://${name}:8000`).join(',');
+  const services = [
+    `leader: ${service(`ROLE: leader, ODD: ${leader}, WRITE_QUORUM: ${quorum}, MIN_DELAY: 0, MAX_DELAY: 300, FOLLOWERS: "${urls}"`)}`,
+    ...names.map((name) => `${name}: ${service(`ROLE: follower, ODD: ${follower}`)}`),
+  ];
+  const root = join(home.path, 'labs/mine');
+  mkdirSync(root, { recursive: true });
+  copyFileSync(join(packageRoot, 'test/labs/testdata/server.mjs'), join(root, 'server.mjs'));
+  writeFileSync(join(root, 'compose.yaml'), `services:\n${services.map((line) => `  ${line}\n`).join('')}`);
+  await using docker = await DockerStandIn.start();
+  return await finished(home.start(words, { env: { PATH: docker.path } }));
+}
+
+/** Uses both processors, with a low priority, so that the other tests can still run. */
+function keepBusy(): Disposable {
+  const children = [1, 2].map(() => spawn(NODE, ['-e', `for (const end = Date.now() + ${TIMEOUT.timeout}; Date.now() < end; );`]));
+  for (const { pid } of children) if (pid !== undefined) setPriority(pid, 15);
+  return { [Symbol.dispose]: () => void children.map((child) => child.kill('SIGKILL')) };
+}
+
+const STOPS = /followers miss acknowledged writes: .*stops sending a write when its quorum is reached/;
+const LEADERS = [
+  { odd: 'nothing', fits: 'waits for as many followers as its quorum says', possible: '' },
+  { odd: 'stops-at-quorum', fits: 'waits for as many followers as its quorum says', possible: '' },
+  { odd: 'waits-for-all', fits: 'waits for all 5 followers, whatever its quorum is', possible: 'waits for more followers than its quorum' },
+  { odd: 'one-first', fits: 'waits for one follower before it sends the write to the others', possible: 'does not send to all followers' },
+] as const;
+
+async function expectTrueExplanation({ odd, fits, possible }: (typeof LEADERS)[number], expect: ExpectStatic): Promise<void> {
+  using home = new Home();
+  const words = 'bench labs/mine --quorums 1,3,5 --writes 40 --delay 0-600 --out run'.split(' ');
+  const { exitCode, stdout, stderr } = await runOn(home, { leader: odd }, words);
+  const { answer, lab, sweeps } = JSON.parse(readFileSync(join(home.path, 'run/summary.json'), 'utf8'));
+  const rows: readonly QuorumResult[] = sweeps[0].results;
+  const [, named = null] = /this fits a leader that (.*)\.$/.exec(answer.sentence) ?? [];
+  const wasBusy = rows.some(({ others_busy: share, reasons }) => (share ?? 1) > 0.2 || reasons.length > 0);
+  expect(wasBusy ? [fits, null] : [fits], stdout).toContain(named);
+  if (named === null && rows.every(({ verdict }) => verdict === 'ok')) expect(answer.reason).toContain(possible);
+  expect(stdout).not.toMatch(/their doing|another order/);
+
+  const losesWrites = odd === 'stops-at-quorum';
+  expect(STOPS.test(answer.reason), answer.reason).toBe(losesWrites);
+  expect(rows.map(({ settle_ms: ms }) => ms !== null)).toEqual([!losesWrites, !losesWrites, true]);
+  expect(losesWrites ? [3] : [0, 5], stderr).toContain(exitCode);
+
+  expect(lab.single_writes.writes).toHaveLength(12);
+  expect(rows.map(({ requests }) => requests)).toEqual([40, 40, 40]);
+  expect(stdout).toContain('quorums 1, 3 and 5 (set with WRITE_QUORUM) and delays of 0-600 ms (set with MIN_DELAY and MAX_DELAY)');
+  expect(stdout).toMatch(losesWrites ? /60 for the warm-up, 12 single ones .* and 65 to find/ : /60 for the warm-up and 12 single ones/);
+  expect(stdout).toContain('`kvctl check labs/mine`');
+}
+
+describe('bench gives a true explanation', () => {
+  test.for(LEADERS)('of a leader with the fault $odd', TIMEOUT, (leader, { expect }) => expectTrueExplanation(leader, expect));
+
+  test('of all four at once, beside two busy processes', TIMEOUT, async ({ expect }) => {
+    using _busy = keepBusy();
+    const outcomes = await Promise.allSettled(LEADERS.map((leader) => expectTrueExplanation(leader, expect)));
+    for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
+  });
+});
+
+describe.concurrent('parity', () => {
+  test('keeps the quorum and the delays of the Compose file, and prints them', TIMEOUT, async ({ expect }) => {
+    using home = new Home();
+    const { exitCode, stdout } = await runOn(home, { leader: 'stops-at-quorum', quorum: 3, followers: 3 }, ['parity', 'labs/mine']);
+    expect(stdout).toContain('quorum  3 followers (WRITE_QUORUM=3 in the Compose file)');
+    expect(stdout).toContain('delays  0-300 ms (MIN_DELAY=0 and MAX_DELAY=300 in the Compose file)');
+    expect(stdout).toContain('writes  200 of 200 acknowledged');
+    expect(stdout).toContain('3 of 3 followers are in sync with the leader (10 keys compared)');
+    expect(exitCode).toBe(0);
+  });
+
+  test('names the order if followers keep the write that arrives last', TIMEOUT, async ({ expect }) => {
+    using home = new Home();
+    const { exitCode, stdout } = await runOn(home, { follower: 'keeps-last', quorum: 1 }, ['parity', 'labs/mine']);
+    expect(stdout).toContain('At quorum 1, followers apply writes in another order than the leader');
+    expect(stdout).not.toContain('miss acknowledged writes');
+    expect(exitCode).toBe(3);
+  });
+
+  test('lists discarding as a cause if followers discard a write that arrives after a later one', TIMEOUT, async ({ expect }) => {
+    using home = new Home();
+    const { stdout } = await runOn(home, { follower: 'discards-late', quorum: 1, followers: 3 }, ['parity', 'labs/mine']);
+    expect(stdout).toMatch(/followers miss acknowledged writes: .* Possible causes: .*a follower discards/);
+    expect(stdout).not.toMatch(/This fits|another order/);
+  });
+});
+
+test.concurrent('compare says that a program loses writes, and that kvctl does not', TIMEOUT, async ({ expect }) => {
+  using home = new Home();
+  const { stdout } = await runOn(home, { leader: 'stops-at-quorum', quorum: 2, followers: 2 }, ['compare', 'labs/mine', 'kvctl']);
+  expect(stdout).toMatch(/quorum=1 +0 of 2 +2 of 2\nquorum=2 +2 of 2 +2 of 2/);
+  expect(stdout).toContain('Followers were not in sync with the leader in the end in run a at quorum=1.');
+  expect(stdout).toContain('The runs differ in program: mine in a, kvctl in b.');
+  expect(stdout).toMatch(STOPS);
+  expect(stdout).not.toMatch(/\blab\b/);
+});
