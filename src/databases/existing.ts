@@ -38,6 +38,8 @@ export interface FoundDatabase {
   readonly limits: readonly string[];
   /** Why no write succeeds at this moment, and how to end that; null if writes go on, or if the server does not tell. */
   readonly outage: string | null;
+  /** Present if it is unknown whether the server is a primary whose commits return: why, and how to let kvctl find out. */
+  readonly unverified?: string;
   /** For how many replicas the server lets each write wait; null where each write says that itself, and if it is not known. */
   readonly waitsFor: number | null;
   /** Present if the writes of a run wait for these replicas, too, so that no load can have a lower quorum. */
@@ -92,6 +94,17 @@ export interface OwnDatabase {
   close(): Promise<readonly string[]>;
 }
 
+/**
+ * Throws `not_ready` unless the server is known to be a primary whose commits return. A write to a replica can stop its replication,
+ * and a commit that times out can make the server stop waiting for replicas for all of its clients.
+ */
+export function requireWritable({ outage, unverified }: FoundDatabase): void {
+  const reason = outage ?? unverified;
+  if (reason !== undefined) throw new KvctlError('not_ready', `${reason} Nothing was written.`);
+}
+
+/** A commit that has waited so long hangs. It is more than a replica on the other side of the world takes. */
+export const HANG_MS = 3_000;
 /** How long the server may take to accept a connection. */
 export const CONNECT_MS = 10_000;
 /** How long a write may wait for its replicas. */

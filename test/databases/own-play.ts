@@ -46,6 +46,11 @@ function factsOf(members: object): string[] {
   });
 }
 
+async function bench(words: readonly string[]): Promise<string> {
+  const { exitCode, marked } = await runHere(home, ['bench', ...words], { env: process.env as Record<string, string> });
+  return `[${exitCode}] ${marked.trimEnd().replace(/\n! usage: .*/s, '')}`;
+}
+
 function commonVerbs(steady: (text: string) => string): Verbs {
   let database: OwnDatabase;
   let pending: Promise<unknown>;
@@ -78,6 +83,8 @@ function commonVerbs(steady: (text: string) => string): Verbs {
       return fill(changed) || 'as at first';
     },
     prepare: () => database.prepare?.(),
+    /** Takes the words after `kvctl bench --database`. For runs that are refused. */
+    bench: (rest) => bench(['--out', join(home.path, 'run'), '--database', ...rest.split(' ')]),
     /** Takes a quorum or a level. */
     put: (way) => ask(way, (writer) => writer.put('k', '"it\'s"', null)),
     /** The same, but only `end` waits for the result. */
@@ -113,11 +120,7 @@ function commonVerbs(steady: (text: string) => string): Verbs {
       ]);
     },
     /** Takes the words after `kvctl bench --dry-run --database`. */
-    plan: async (rest) => {
-      const env = process.env as Record<string, string>;
-      const { exitCode, marked } = await runHere(home, ['bench', '--dry-run', '--database', ...rest.split(' ')], { env });
-      return `[${exitCode}] ${marked.trimEnd().replace(/\n! usage: .*/s, '')}`;
-    },
+    plan: (rest) => bench(['--dry-run', '--database', ...rest.split(' ')]),
     file: (rest) => {
       const [name = '', ...lines] = wordsOf(rest);
       mkdirSync(dirname(join(home.path, name)), { recursive: true });

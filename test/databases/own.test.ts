@@ -33,8 +33,17 @@ test('mariadb.txt', SLOW, async (ctx) => {
   requireEngine(ctx, 'mariadb');
   const server = await startMariadb('mariadb', [DELAYS[0]]);
   onTestFinished(() => server.stop());
-  const verbs = { ...administration(server.query), kill: () => server.kill(0) };
-  await expectOwnPlay('mariadb', { ports: [server.port, ...server.standbyPorts], verbs, usual: { MYSQL_PWD: PASSWORD } });
+  const delay = (ms: string): void => {
+    for (const link of server.links) link.delayMs = Number(ms);
+  };
+  /** Sends a statement to the primary, and does not wait for its commit. */
+  const send = (text: string): void => void server.query(text).catch(() => null);
+  const verbs = { ...administration(server.query), delay, send, kill: () => server.kill(0) };
+  await expectOwnPlay('mariadb', {
+    ports: [server.port, ...server.standbyPorts, ...server.links.map(({ port }) => port)],
+    verbs,
+    usual: { MYSQL_PWD: PASSWORD },
+  });
 });
 
 /** `always P0 REQUEST => ANSWER` tells a server how to answer what begins so. What `now` and `and` tell it holds until the next `now`. */

@@ -113,14 +113,15 @@ function describeUnmeasured({ initialWarmUp: writes, steps }: DatabasePlan): str
 
 /** Returns what was found and what the run would do, one line each. */
 export function describeDatabase(
-  { version, address, replicas, hidesReplicas, settings, limits, makes, outage, risk }: FoundDatabase,
+  { version, address, replicas, hidesReplicas, settings, limits, makes, outage, unverified, risk }: FoundDatabase,
   plan: DatabasePlan,
 ): string[] {
   const [first] = plan.steps;
+  const refusal = outage ?? unverified;
   const labelled = (label: string, lines: readonly string[]) =>
     lines.map((line, i) => `${(i === 0 ? label : '').padEnd(10)}${visible(line)}`);
   return [
-    ...[outage, risk].filter((alarm) => alarm !== null).map(visible),
+    ...[refusal === undefined ? null : `${refusal} A run would write nothing.`, risk].filter((alarm) => alarm !== null).map(visible),
     `database  ${version} at ${address}`,
     ...labelled(
       'replicas',

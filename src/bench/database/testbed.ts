@@ -1,7 +1,7 @@
 /** Carries out the steps of a plan on an existing database. Closing the database removes what the run wrote. */
 
 import type { WriteTrace } from '../../cluster/watch/trace.ts';
-import type { Lags, OwnDatabase } from '../../databases/existing.ts';
+import { type Lags, type OwnDatabase, requireWritable } from '../../databases/existing.ts';
 import { formatDelays } from '../../lib/delay-plan.ts';
 import type { Distribution } from '../../lib/distribution.ts';
 import { KvctlError } from '../../lib/errors.ts';
@@ -52,6 +52,8 @@ export class DatabaseTestbed implements Testbed {
   async prepare({ recorder, signal }: Run): Promise<void> {
     this.#signal = AbortSignal.any([signal, this.#database.refusal.signal]);
     recorder.cluster = this.#facts();
+    // The server may have changed since the run was planned.
+    requireWritable(this.#database.found);
     await this.#database.prepare?.();
   }
 

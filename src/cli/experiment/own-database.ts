@@ -5,7 +5,7 @@ import { DatabaseTestbed } from '../../bench/database/testbed.ts';
 import { checkLoad, type LoadOptions } from '../../bench/plan/load.ts';
 import { type Address, parseAddress } from '../../databases/address.ts';
 import { openExisting } from '../../databases/databases.ts';
-import type { FoundDatabase, OwnDatabase } from '../../databases/existing.ts';
+import { type FoundDatabase, type OwnDatabase, requireWritable } from '../../databases/existing.ts';
 import { quorumLimit, type StoreTraits, traitsOf } from '../../databases/traits.ts';
 import { EXIT, KvctlError } from '../../lib/errors.ts';
 import { list } from '../../lib/text.ts';
@@ -41,6 +41,7 @@ export async function benchDatabase(context: Context, options: DatabaseOptions):
   const address = orUsage(parseAddress(options.database), '--database: ');
   orUsage(checkLoad(load, (field) => `--${field.replace('_', '-')}`));
   const { found, levels } = await look(address);
+  if (!isForecast) requireWritable(found);
   const planned = planDatabase({ found, load, seed, rows: rowsOf(found, options), levels, initialWarmUp: options.initialWarmUp });
   const limited = withLimits(planned, options.failOn);
   const plan = withZones(limited, options.zones, [{ id: 'n1' }, ...found.replicas]);

@@ -81,6 +81,7 @@ export class EtcdDatabase implements OwnDatabase {
         throw new KvctlError('not_ready', `${address.shown} has no leader now, so it takes no writes`);
       if (status.errors?.some((error) => error.includes('NOSPACE')))
         throw new KvctlError('not_ready', `${address.shown} takes no writes, because its space quota is used up: ${recovery(status)}`);
+      if (status.errors?.length) throw new KvctlError('not_ready', `${address.shown} reports a problem: ${status.errors.join('; ')}`);
       const quota = Number(status.dbSizeQuota ?? 0) || (await server.metric('etcd_server_quota_backend_bytes')) || DEFAULT_QUOTA;
       // A negative quota turns the limit off.
       const freeBytes = quota < 0 ? null : Math.max(0, quota - Number(status.dbSize ?? 0));

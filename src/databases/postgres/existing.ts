@@ -12,6 +12,7 @@ import type { Address } from '../address.ts';
 import {
   type ExistingReplica,
   type FoundDatabase,
+  HANG_MS,
   type Lags,
   type OwnDatabase,
   openError,
@@ -23,7 +24,7 @@ import { type Arrival, LagWatch } from '../lag-watch.ts';
 import { SharedQuestion } from '../shared-question.ts';
 import { APPLICATION, connectPostgres, disconnect, processOf } from './client.ts';
 import { leftoverOf, REMAINS, type Remains } from './leftover.ts';
-import { outageOf, presentQuorum } from './outage.ts';
+import { outageOf, presentQuorum, waitsFor } from './outage.ts';
 import { isBroken, PostgresWriter, PREFIX } from './writer.ts';
 
 /** The levels of `synchronous_commit`, from the weakest to the strongest. */
@@ -45,15 +46,12 @@ interface Look extends Remains {
   readonly waiting: readonly string[];
 }
 
-/** Longer than a commit takes that waits for a standby on the other side of the world. */
-const LONG_MS = 3_000;
-
 const LOOK = `
 select current_setting('server_version') as version, pg_is_in_recovery() as "isStandby", pg_backend_pid() as pid,
   current_setting('synchronous_standby_names') as names, current_setting('synchronous_commit') as level,
   pg_has_role('pg_read_all_stats', 'usage') as "maySeeStandbys", current_setting('transaction_read_only') = 'on' as "isReadOnly", current_user as user,
   array(select slot_name::text from pg_replication_slots where slot_type = 'logical' and database = current_database() order by 1) as slots,
-  array(select backend_xid::text from pg_stat_activity where wait_event = 'SyncRep' and query_start < clock_timestamp() - interval '${LONG_MS} ms') as waiting,
+  array(select backend_xid::text from pg_stat_activity where wait_event = 'SyncRep' and query_start < clock_timestamp() - interval '${HANG_MS} ms') as waiting,
   ${REMAINS}`;
 
 /** A process of the server that sends WAL to a client. */
@@ -128,6 +126,7 @@ export class PostgresDatabase implements OwnDatabase {
       settings: { synchronous_standby_names: `'${look.names}'`, synchronous_commit: look.level },
       limits: [...limitsOf(look, processOf(control) !== look.pid), ...othersOf(look, senders), ...leftoverOf(look)],
       outage: look.maySeeStandbys ? outageOf(look, senders.filter(isSynchronous)) : null,
+      ...(!look.maySeeStandbys && waitsFor(look.names, look.level) > 0 ? { unverified: unknownCommits(look) } : {}),
       waitsFor: presentQuorum(look, this.#standbys),
       risk: null,
       makes: 'no table: each write is a message in the WAL',
@@ -252,7 +251,7 @@ export class PostgresDatabase implements OwnDatabase {
 /** Looks again after some seconds, because a long statement may make one commit after the other. */
 async function isWaitingStill(control: Client, transactions: readonly string[]): Promise<boolean> {
   if (transactions.length === 0) return false;
-  await pause(LONG_MS);
+  await pause(HANG_MS);
   const same = `select from pg_stat_activity where wait_event = 'SyncRep' and backend_xid::text = any($1)`;
   return (await control.query(same, [transactions])).rows.length > 0;
 }
@@ -278,6 +277,11 @@ function limitsOf({ maySeeStandbys, user, slots }: Look, isBehindPooler: boolean
   ].filter((line) => line !== false);
 }
 
+function unknownCommits({ user }: Look): string {
+  const reason = 'the server waits for standbys, and this user may not see them';
+  return `It is unknown whether commits return: ${reason}. Run \`grant pg_monitor to ${escapeIdentifier(user)}\`.`;
+}
+
 function othersOf({ names }: Look, senders: readonly Sender[]): string[] {
   const counted = names.includes('*') ? '. PostgreSQL counts them, because synchronous_standby_names has a *' : '';
   const repeated = [...Map.groupBy(senders.filter(isFollowing), ({ name }) => name)].flatMap(([name, own]) =>
@@ -297,7 +301,7 @@ function othersOf({ names }: Look, senders: readonly Sender[]): string[] {
 }
 
 function refuseReadOnly({ isStandby, isReadOnly }: Look, { shown }: Address): void {
-  if (isStandby) throw new KvctlError('not_ready', `${shown} is a standby: name the server that takes the writes`);
+  if (isStandby) throw new KvctlError('not_ready', `${shown} is a standby: specify the primary`);
   if (isReadOnly) throw new KvctlError('not_ready', `${shown} is read-only: name a database that takes writes`);
 }
 

@@ -22,7 +22,7 @@ export function parseStandbyNames(setting: string): Awaited | null {
 }
 
 /** Returns for how many standbys a commit waits. */
-function waitsFor(setting: string, level: string): number {
+export function waitsFor(setting: string, level: string): number {
   return ['off', 'local'].includes(level) ? 0 : (parseStandbyNames(setting)?.count ?? 0);
 }
 

@@ -27,6 +27,7 @@ import {
 } from '../existing.ts';
 import { type Arrival, LagWatch } from '../lag-watch.ts';
 import { type Client, clientOf, infoOf, versionIn } from './client.ts';
+import { requirePrimary } from './role.ts';
 
 const DEFAULT_PORT = 6379;
 /** How long a response may take. `WAIT` may use all of `WRITE_MS`. */
@@ -42,10 +43,8 @@ interface Follower extends ExistingReplica {
 }
 
 interface Replication {
-  readonly role: string;
   readonly offset: number;
   readonly followers: readonly Follower[];
-  readonly primary: string;
 }
 
 export class RedisDatabase implements OwnDatabase {
@@ -73,12 +72,10 @@ export class RedisDatabase implements OwnDatabase {
     const control = await connect(address);
     try {
       const server = await infoOf(control, 'server');
-      if (server?.get('redis_mode') === 'sentinel') throw await sentinelError(control, address);
+      const mode = await requirePrimary(control, address.shown);
       const replication = server === null ? null : await replicationOf(control);
-      if (replication !== null && replication.role !== 'master')
-        throw new KvctlError('not_ready', `${address.shown} is a replica of ${replication.primary}: name that one`);
       const followers = replication?.followers.filter(({ isOnline }) => isOnline) ?? [];
-      const prefix = await ownPrefix(control, server?.get('redis_mode') === 'cluster');
+      const prefix = await ownPrefix(control, mode === 'cluster');
       const memory = await memoryOf(control);
       return new RedisDatabase(address, control, prefix, {
         engine: 'redis',
@@ -269,16 +266,6 @@ function certificatesOf({ options }: Address): { readonly ca?: string; readonly 
   return Object.fromEntries(given);
 }
 
-/** A Sentinel stores no keys. It reports where the primary of each name is. */
-async function sentinelError(client: Client, { shown }: Address): Promise<KvctlError> {
-  const masters = await client.sendCommand<string[][]>(['SENTINEL', 'MASTERS']).catch(() => []);
-  const places = masters.map((fields) => {
-    const read = (field: string) => fields[fields.indexOf(field) + 1] ?? '';
-    return `${read('name')} at ${read('ip')}:${read('port')}`;
-  });
-  return new KvctlError('not_ready', `${shown} is a Sentinel: name the primary${places.length === 0 ? '' : `, ${places.join(' or ')}`}`);
-}
-
 interface Memory {
   /** What the server may still use. */
   readonly freeBytes: number;
@@ -341,10 +328,8 @@ async function replicationOf(client: Client): Promise<Replication | null> {
   });
   followers.sort((a, b) => (a.name < b.name ? -1 : 1));
   return {
-    role: info.get('role') ?? 'master',
     offset: Number(info.get('master_repl_offset')),
     followers: followers.map((follower, index) => ({ id: `n${index + 2}`, ...follower })),
-    primary: `${info.get('master_host')}:${info.get('master_port')}`,
   };
 }
 

@@ -59,8 +59,6 @@ export class MariadbDatabase implements OwnDatabase {
   }
 
   async prepare(): Promise<void> {
-    // A commit of the run would hang, too, and then make the server stop waiting for all of its clients.
-    if (this.found.outage !== null) throw new KvctlError('not_ready', this.found.outage);
     await this.#table.name().catch((error: Error) => {
       const database = `\`${this.#login.database.replaceAll('`', '``')}\``;
       const grant = `; this allows it: GRANT CREATE, DROP, INSERT, UPDATE, SELECT ON ${database}.* TO ${this.#survey.account}`;

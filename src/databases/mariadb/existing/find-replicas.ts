@@ -25,6 +25,7 @@ export interface Primary {
   readonly account: string;
 }
 
+export const SEMI_SYNCHRONOUS = 'semi-synchronous';
 export const NO_PRIVILEGE = 1227;
 /** The server knows no user of this host, or rejects the user. */
 const NO_LOGIN = [1130, 1698, ACCESS_DENIED];
@@ -94,7 +95,7 @@ async function visit(primary: Primary, place: Place): Promise<Visit> {
     if (status === null) throw new Error('it is not connected to this primary');
     const variables = await replica.variables();
     const isSemiSync = [...variables].some(([variable, value]) => /_(?:slave|replica)_enabled$/.test(variable) && value === 'ON');
-    return { name, replica, state: isSemiSync ? 'semi-synchronous' : 'asynchronous', serverId: variables.get('server_id') ?? name };
+    return { name, replica, state: isSemiSync ? SEMI_SYNCHRONOUS : 'asynchronous', serverId: variables.get('server_id') ?? name };
   } catch (error) {
     replica.close();
     return { name, problem: problemOf(error, primary) };

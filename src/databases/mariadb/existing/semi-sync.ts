@@ -1,6 +1,8 @@
 /** What a primary reports about its semi-synchronous replication, and what follows from that for its clients. */
+import { until } from '../../../io/wait.ts';
 import { count } from '../../../lib/text.ts';
 import type { Ms } from '../../../lib/units.ts';
+import { HANG_MS } from '../../existing.ts';
 import type { Connection } from '../connection.ts';
 
 /** MySQL's newer plugin has "source" and "replica" in its names, where the older one and MariaDB have "master" and "slave". */
@@ -10,6 +12,10 @@ export interface Counters {
   /** False after a timeout: commits do not wait until enough replicas have caught up. */
   readonly isWaiting: boolean;
   readonly replicas: number;
+  /** The sessions whose commits wait now. */
+  readonly waiting: number;
+  /** The commits that replicas acknowledged. */
+  readonly acknowledged: number;
   /** The commits that no replica acknowledged. */
   readonly unprotected: number;
   /** The commits that have waited, and how long all of them took. */
@@ -48,6 +54,8 @@ export async function countersOf(primary: Connection): Promise<Counters> {
   return {
     isWaiting: own.get('status') === 'ON',
     replicas: numberOf('clients'),
+    waiting: numberOf('wait_sessions'),
+    acknowledged: numberOf('yes_tx'),
     unprotected: numberOf('no_tx'),
     waits: numberOf('tx_waits'),
     waitedMs: numberOf('tx_wait_time') / 1_000,
@@ -59,11 +67,38 @@ export function waitBetween(before: Counters, after: Counters): Ms | null {
   return after.waits > before.waits ? (after.waitedMs - before.waitedMs) / (after.waits - before.waits) : null;
 }
 
-/** Returns why the next commit hangs; null if it does not. */
-export function outageOf(semiSync: SemiSync): string | null {
-  const { quorum, counters, timeoutMs } = semiSync;
-  if (quorum === 0 || !counters.isWaiting || counters.replicas >= quorum) return null;
-  return `Commits hang now for ${timeoutMs / 1_000} s, and then succeed unprotected: ${lackOf(semiSync)}`;
+/** Why commits hang, or why it is unknown whether they return. Both are null if they return. */
+export interface Commits {
+  readonly outage: string | null;
+  readonly unverified: string | null;
+}
+
+const RETURNING: Commits = { outage: null, unverified: null };
+const POLL_MS: Ms = 50;
+
+/**
+ * Finds out without a write whether commits return. The number of connected replicas does not tell, because the connection of a
+ * replica that has stopped responding stays open. So either enough of them respond, or the server acknowledges another client's commit.
+ *
+ * @param responding the semi-synchronous replicas that have responded to kvctl
+ */
+export async function checkCommits(primary: Connection, semiSync: SemiSync, responding: number): Promise<Commits> {
+  const { quorum, counters: first, timeoutMs } = semiSync;
+  if (quorum === 0 || !first.isWaiting) return RETURNING;
+  const hang = `Commits hang now for ${timeoutMs / 1_000} s, and then succeed unprotected`;
+  if (first.replicas < quorum) return { ...RETURNING, outage: `${hang}: ${lackOf(semiSync)}` };
+  let now = first;
+  const isReturning = async (): Promise<boolean> => {
+    now = await countersOf(primary);
+    return now.acknowledged > first.acknowledged || !now.isWaiting || (now.waiting === 0 && responding >= quorum);
+  };
+  if (await until(isReturning, { withinMs: HANG_MS, everyMs: POLL_MS })) return RETURNING;
+  if (now.waiting > 0) {
+    const seen = `${count(now.waiting, 'session')} waiting, and no commit was acknowledged in ${HANG_MS / 1_000} s`;
+    return { ...RETURNING, outage: `${hang}: ${seen}. Check whether the replicas run and can reach the primary.` };
+  }
+  const needed = `the server waits for ${count(quorum, 'semi-synchronous replica')}, and kvctl reached ${responding}`;
+  return { ...RETURNING, unverified: `It is unknown whether commits return: ${needed}.` };
 }
 
 /** Returns a warning if the server has stopped waiting. */

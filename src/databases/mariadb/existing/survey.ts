@@ -1,16 +1,18 @@
 /** Reads what an existing MariaDB or MySQL is like, and changes nothing. */
 import { KvctlError } from '../../../lib/errors.ts';
 import { isAtLeast } from '../../../lib/program-version.ts';
+import { capitalised } from '../../../lib/text.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { Address } from '../../address.ts';
 import { type FoundDatabase, NAME } from '../../existing.ts';
 import { traitsOf } from '../../traits.ts';
 import { type Connection, hasErrno } from '../connection.ts';
 import { type Dialect, dialectOf, type ReplicaStatus } from './dialect.ts';
-import { type FoundReplica, findReplicas, NO_PRIVILEGE, type Primary, parsePlaces } from './find-replicas.ts';
+import { type FoundReplica, findReplicas, NO_PRIVILEGE, type Primary, parsePlaces, SEMI_SYNCHRONOUS } from './find-replicas.ts';
 import type { Login } from './login.ts';
+import { ROLE_VARIABLES, requirePrimary } from './role.ts';
 import { leftoversOn } from './scratch-table.ts';
-import { outageOf, remarksOn, riskOf, semiSyncOf } from './semi-sync.ts';
+import { checkCommits, remarksOn, riskOf, semiSyncOf } from './semi-sync.ts';
 
 export interface Survey {
   readonly found: FoundDatabase;
@@ -21,25 +23,30 @@ export interface Survey {
 
 /** The oldest versions that have all statements and privileges that are used here. */
 const LEAST = { mariadb: '10.6', mysql: '8.0.26' } as const;
-const VARIABLES = ['version', 'server_id', 'server_uuid', 'gtid_mode', 'read_only', 'log_bin'];
+const VARIABLES = ['version', 'server_id', 'server_uuid', 'gtid_mode', 'log_bin', ...ROLE_VARIABLES];
 /** A longer way to the primary is mentioned, because it makes the replicas look slower than they are. */
 const FAR_MS: Ms = 3;
 const PINGS = 5;
 
-/** Throws `usage`, and `not_ready` for a server that takes no writes or is too old. The caller closes the replicas. */
+/** Throws `usage`, and `not_ready` for a server that is no primary or is too old. The caller closes the replicas. */
 export async function survey(connection: Connection, login: Login, address: Address): Promise<Survey> {
   const typed = address.options.get('replicas');
   const named = typed === undefined ? null : parsePlaces(typed);
   const variables = await connection.show(`global variables where variable_name in ('${VARIABLES.join(`', '`)}')`);
   const dialect = dialectOf(variables);
-  const version = requireUsable(variables, dialect, address);
+  const version = requireVersion(variables, dialect, address);
   const account = await accountOf(connection);
   const primary: Primary = { connection, login, dialect, account, serverId: Number(variables.get('server_id')) };
+  const unknownRole = await requirePrimary(primary, variables, address.shown);
   const semiSync = await semiSyncOf(connection);
   const leftovers = await leftoversOn(connection);
   const distanceMs = await roundTripOf(connection);
   const obstacle = await logObstacleOf(primary, variables);
   const { replicas, remarks } = obstacle === null ? await findReplicas(primary, named) : { replicas: [], remarks: [obstacle] };
+  const responding = replicas.filter(({ state }) => state === SEMI_SYNCHRONOUS).length;
+  const commits = await checkCommits(connection, semiSync, responding);
+  const reasons = remarks.map((remark) => ` ${capitalised(remark)}.`).join('');
+  const unverified = unknownRole ?? (commits.unverified === null ? null : `${commits.unverified}${reasons}`);
   const far =
     `the primary is ${Math.round(distanceMs)} ms away, and the times of the replicas include their way to this machine: ` +
     'run kvctl near the primary to leave that out';
@@ -51,7 +58,8 @@ export async function survey(connection: Connection, login: Login, address: Addr
     hidesReplicas: remarks.length > 0,
     settings: semiSync.settings,
     limits: [...remarks, ...remarksOn(semiSync), ...(distanceMs > FAR_MS && replicas.length > 0 ? [far] : []), ...leftovers],
-    outage: outageOf(semiSync),
+    outage: commits.outage,
+    ...(unverified === null ? {} : { unverified }),
     waitsFor: semiSync.quorum,
     ...(semiSync.quorum > 0 ? { alwaysWaits: true } : {}),
     risk: riskOf(semiSync),
@@ -62,13 +70,11 @@ export async function survey(connection: Connection, login: Login, address: Addr
 }
 
 /** Returns the name of the server with its version. */
-function requireUsable(variables: ReadonlyMap<string, string>, { name }: Dialect, { shown }: Address): string {
+function requireVersion(variables: ReadonlyMap<string, string>, { name }: Dialect, { shown }: Address): string {
   const { title } = traitsOf(name);
   const number = (variables.get('version') ?? '').replace(/-.*/, '');
   if (!isAtLeast(number, LEAST[name]))
     throw new KvctlError('not_ready', `${shown}: expected ${title} ${LEAST[name]} or newer, got ${number}`);
-  if (variables.get('read_only') !== 'OFF')
-    throw new KvctlError('not_ready', `${shown} is read-only, as replicas are: name the server that takes the writes`);
   return `${title} ${number}`;
 }
 
