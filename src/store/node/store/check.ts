@@ -2,7 +2,7 @@
  * Checks the whole data file when its node starts. SQLite itself finds damaged pages, but not a changed byte of a value.
  *
  * If an older kvctl wrote the file last, its checksums are not valid (sqlite-format.ts). Then only its digest is checked, which
- * covers keys with a value, and this start adds the checksums.
+ * covers keys with a value, and this start gives every row its checksum.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -30,14 +30,14 @@ export function checkFile(database: DatabaseSync): void {
   const hasChecksums = names[0] === names[1];
   const node = readNode(database, hasChecksums);
   const digest = hasChecksums ? null : new ContentDigest(sha256);
-  const { rowSum, entrySum } = readRows(database, (record, isChanged) => {
+  const { rowSum, entrySum, hasAllChecksums } = readRows(database, (record, isChanged) => {
     if (hasChecksums && isChanged) throw new Damage(`the row of key ${JSON.stringify(record.key)} was changed`);
     digest?.replace(null, record);
   });
   const isSame = digest === null ? rowSum === node.rowSum : isSameContent(digest.content, node.content);
   if (!isSame) throw new Damage('rows were changed, added or lost');
   if (entrySum !== sumOfIndex(database)) throw new Damage('the index of versions does not fit the rows');
-  if (!hasChecksums) addChecksums(database, { ...node, rowSum });
+  if (!hasChecksums || !hasAllChecksums) addChecksums(database, { ...node, rowSum });
 }
 
 /** Returns whether a node that does not run refuses to start because rows were changed. False if SQLite cannot read the file at all. */
@@ -87,18 +87,27 @@ function isIntact(database: DatabaseSync): boolean {
   }
 }
 
-/** Returns the sums of the checksums of all rows, and of their keys and versions. */
-function readRows(database: DatabaseSync, onRow: (record: KvRecord, isChanged: boolean) => void): { rowSum: number; entrySum: number } {
+interface RowSums {
+  /** The sums of the checksums of all rows, and of their keys and versions. */
+  readonly rowSum: number;
+  readonly entrySum: number;
+  /** False if a row has no checksum of its own, because an older kvctl wrote it. */
+  readonly hasAllChecksums: boolean;
+}
+
+function readRows(database: DatabaseSync, onRow: (record: KvRecord, isChanged: boolean) => void): RowSums {
   let [rowSum, entrySum] = [0, 0];
+  let hasAllChecksums = true;
   for (const row of database.prepare(`SELECT ${ROW} FROM kv`).iterate() as Iterable<unknown> as Iterable<SqliteRow>) {
     const record = unchecked(row);
     const entry = checksumOfEntry(record.key, record.version);
     const checksum = checksumOf(record, entry);
     onRow(record, row[6] !== null && row[6] !== checksum);
+    hasAllChecksums &&= row[6] !== null;
     rowSum = plus(rowSum, checksum);
     entrySum = plus(entrySum, entry);
   }
-  return { rowSum, entrySum };
+  return { rowSum, entrySum, hasAllChecksums };
 }
 
 function isSameContent(one: StoredNode['content'], other: StoredNode['content']): boolean {
@@ -113,9 +122,18 @@ function sumOfIndex(database: DatabaseSync): number {
   return sum;
 }
 
-/** Rows get their own checksums when they are written again. Those that an older kvctl did not update are removed. */
+/** Texts are passed as bytes, because a function would get them only up to their first NUL. */
+const CHECKSUM_OF_ROW = 'checksum_of(CAST(key AS BLOB), CAST(value AS BLOB), epoch, seq, need, timestamp_ms)';
+
+/** Gives every row and the node's position the checksum of what they contain now, in one transaction. */
 function addChecksums(database: DatabaseSync, node: StoredNode): void {
-  database.exec('BEGIN IMMEDIATE; UPDATE kv SET checksum = NULL WHERE checksum IS NOT NULL');
+  const textOf = (bytes: unknown): string | null => (bytes === null ? null : Buffer.from(bytes as Uint8Array).toString());
+  database.function('checksum_of', { deterministic: true, varargs: true }, (key, value, ...numbers) =>
+    checksumOf(unchecked([textOf(key), textOf(value), ...numbers, null] as unknown as SqliteRow)),
+  );
+  database.exec(`BEGIN IMMEDIATE; UPDATE kv SET checksum = ${CHECKSUM_OF_ROW} WHERE checksum IS NOT ${CHECKSUM_OF_ROW}`);
   database.prepare(WRITE_NODE).run(...nodeColumns(node));
   database.exec('UPDATE node SET checked_by = opening; COMMIT');
+  // The log may be as large as the file now, and would keep that size.
+  database.exec('PRAGMA wal_checkpoint(TRUNCATE)');
 }

@@ -78,7 +78,7 @@ const SCHEMA = `
  */
 const ADD_QUORUM = 'ALTER TABLE node ADD COLUMN quorum TEXT;';
 
-/** The columns of checksums, which are added in the same way. Rows that an older kvctl wrote have none. */
+/** The columns of checksums, which are added in the same way. check.ts fills them. */
 const ADD_CHECKSUMS = `
   ALTER TABLE kv ADD COLUMN checksum INTEGER;
   ALTER TABLE node ADD COLUMN row_sum INTEGER;
@@ -115,7 +115,7 @@ export type SqliteRow = readonly [
 /** Throws Damage if the row does not have its checksum. */
 export function recordOf(row: SqliteRow): KvRecord {
   const record = unchecked(row);
-  if (row[6] !== null && row[6] !== checksumOf(record)) throw new Damage(`the row of key ${JSON.stringify(row[0])} was changed`);
+  if (row[6] !== checksumOf(record)) throw new Damage(`the row of key ${JSON.stringify(row[0])} was changed`);
   return record;
 }
 

@@ -5,7 +5,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { openSqliteStore, type SqliteStore } from '../../../../src/store/node/store/sqlite.ts';
-import { makeTempDirectory, positionAt, record, scanAll, version } from './model.ts';
+import { makeTempDirectory, ODD_KEYS, positionAt, record, scanAll, version } from './model.ts';
 
 const DAMAGED = /^the data of this node are damaged: /;
 const RELEASED = fileURLToPath(new URL('../../../released/testdata/cluster/data/n2', import.meta.url));
@@ -133,6 +133,23 @@ test('a file of the first release is checked by its digest, and completely from 
   await again.close();
   change(released, 'UPDATE kv SET need = need + 1 WHERE value IS NULL');
   await expect(open(released)).rejects.toThrow(DAMAGED);
+});
+
+test.each([
+  ['an older kvctl wrote the file last', `UPDATE kv SET checksum = 1; UPDATE node SET opening = 'of the older one'`],
+  ['an earlier start left rows without checksums', 'UPDATE kv SET checksum = NULL'],
+])('a row that changes after the first start is not served if %s (failure 211)', async (_, sql) => {
+  const dataDir = await written();
+  const before = await open(dataDir);
+  await before.commit({ records: ODD_KEYS.map((key, i) => record(key, version(100 + i, 2), JSON.stringify(key))) });
+  const expected = contentOf(before);
+  await before.close();
+  change(dataDir, sql);
+  const store = await open(dataDir);
+  onTestFinished(() => store.close());
+  expect(contentOf(store)).toEqual(expected);
+  change(dataDir, `UPDATE kv SET value = '"other"' WHERE key = 'key1'`);
+  expect(() => store.get('key1')).toThrow(/the row of key "key1" was changed/);
 });
 
 test('an older kvctl can write to the file in between, although it leaves the checksums as they are', async () => {
