@@ -230,7 +230,7 @@ export class Faults {
     const { opened } = this.#oracle.epochs;
     // An epoch that no node with data knows is forgotten, with all of its writes.
     const isForgetful = (holder.disk.hard?.promisedEpoch ?? 0) < opened;
-    if (opened === 0 || !this.#holds(holder) || isForgetful) return null;
+    if (opened === 0 || !this.#holds(holder) || this.#oracle.ledger.isOlderCopy(holder) || isForgetful) return null;
     for (const node of others) {
       this.#cluster.crash(node);
       if (world.store === 'sqlite') this.#cluster.wipe(node);

@@ -274,7 +274,8 @@ export class Opening {
       : obstacleTo(this.#self, this.#own, assessment, `promised epoch ${this.promisedEpoch} and handed over what they hold`);
     if (obstacle !== null) return obstacle.message;
     // A node that did not say where it stands is not waited for again, because the old leader takes no writes any more.
-    const answering = [...this.#positions.keys(), ...this.#gathering.positions().map(({ node }) => node)];
+    // A restarted leader waits only for nodes that have promised, so that a hanging disk of a follower does not delay it.
+    const answering = [...(this.#resumes ? [] : this.#positions.keys()), ...this.#gathering.positions().map(({ node }) => node)];
     const isEnough = !this.#isPatient || this.#hasTried(answering, complete);
     if (!isEnough) return `missing: ${assessment.missing.join(', ')}`;
     const givers = this.#gathers ? assessment.sources.flatMap((node) => complete.get(node) ?? []) : [];

@@ -113,7 +113,6 @@ test('a promise for an epoch that was given up does not count for the next one',
   expect(restart.sent.findLast(({ to }) => to === 'n2')).toMatchObject({ to: 'n2', message: { t: 'fence', epoch: 6 } });
   restart.answers('n2', 6, 'n1');
   restart.handsOver('n2');
-  restart.opening.failed(restart.newest('n3'), restart.now);
   expect(restart.opening.result()).toMatchObject({ kMin: 2 });
 });
 
