@@ -23,6 +23,14 @@ import { compareVersions, isNewer, maxVersion, minVersion, type Version, ZERO } 
 
 type LinkState = 'probe' | 'install' | 'catch-up' | 'stream';
 
+/**
+ * A page is one commit of the follower, which rewrites up to a disk page for each row. The cost per row stays the same only if pages
+ * grow with the table, so a page has this share of the rows sent so far. Reading a large page delays clients, so pages grow only while
+ * none writes, and at most by the factor `MOST_PAGE_GROWTH`.
+ */
+const PAGE_SHARE = 0.25;
+const MOST_PAGE_GROWTH = 8;
+
 interface InFlight {
   readonly records: readonly KvRecord[];
   readonly page: PageHeader | null;
@@ -75,7 +83,7 @@ export class Link {
   readonly #timer: ProbeTimer;
   readonly #inFlight = new Numbered<InFlight>();
 
-  // The next four say something in one state only, and `#become` sets them.
+  // The next five say something in one state only, and `#become` sets them.
   /** In `install`: what the follower named, and the rows for it. */
   #install = new Install();
   /** In `catch-up`: the follower has every row up to here. */
@@ -84,6 +92,8 @@ export class Link {
   #hasPaged = false;
   /** In `catch-up`: true if the page in flight ends where the backlog begins, so that its ack starts the stream. */
   #isLastPage = false;
+  /** In `catch-up`: the leader's head when it sent the last page, and the number of rows that it has sent since the head last moved. */
+  #idle = { head: ZERO, rows: 0 };
 
   /** @param index the follower's place in the list of followers */
   constructor(node: NodeId, index: number, leader: LinkOwner, { limits, network, host }: LinkContext) {
@@ -159,6 +169,7 @@ export class Link {
   sendPage({ rows, ...page }: RecordPage, now: Ms): void {
     const end = this.#queue.before(this.#epoch) ?? page.head;
     this.#isLastPage = compareVersions(page.coversTo, end) >= 0;
+    this.#idle = { head: this.#leader.head, rows: this.#idleRows + rows.length };
     this.#send(rows, page, now);
   }
 
@@ -223,11 +234,16 @@ export class Link {
 
   #pumpCatchUp(now: Ms, durable: Version): void {
     const until = minVersion(this.#queue.before(this.#epoch) ?? durable, durable);
-    const { pageRows: limit, batchBytes: maxBytes } = this.#limits;
+    const { pageRows, batchBytes: maxBytes } = this.#limits;
+    const limit = Math.min(Math.max(pageRows, Math.floor(this.#idleRows * PAGE_SHARE)), pageRows * MOST_PAGE_GROWTH);
     // The first page is sent even if it is empty, because it tells the follower up to where it must catch up.
     if (!this.#hasPaged || isNewer(until, this.#cursor))
       this.sendPage(this.#host.scan({ since: this.#cursor, until, limit, maxBytes }), now);
     else this.#sendNews(now);
+  }
+
+  get #idleRows(): number {
+    return compareVersions(this.#idle.head, this.#leader.head) === 0 ? this.#idle.rows : 0;
   }
 
   /** Sends an empty request if one is needed, or as a heartbeat. */
@@ -269,6 +285,7 @@ export class Link {
     this.#cursor = cursor;
     this.#hasPaged = false;
     this.#isLastPage = false;
+    this.#idle = { head: ZERO, rows: 0 };
   }
 
   /** Forgets everything that was known about the follower. */
@@ -304,7 +321,7 @@ export class Link {
 }
 
 export interface LinkLimits extends QueueLimits {
-  /** Largest number of rows in one page. */
+  /** Largest number of rows in one page, unless it grows; see `PAGE_SHARE`. */
   readonly pageRows: number;
   /** Largest number of stream requests in flight. */
   readonly window: number;

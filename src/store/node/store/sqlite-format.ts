@@ -35,6 +35,12 @@ export const READ_TIMEOUT_MS = 5_000;
  */
 const START_TIMEOUT_MS = 20_000;
 
+/**
+ * After this many pages, the log is copied back into the file, which delays one commit by about 10 ms. For the stream of writes,
+ * neither 4,000 pages nor a larger cache was faster.
+ */
+export const CHECKPOINT_PAGES = 1_000;
+
 const SCHEMA = `
   CREATE TABLE kv (
     key TEXT NOT NULL PRIMARY KEY,
@@ -138,6 +144,11 @@ export type PositionRow = readonly [
   changes: number,
   peers: string,
 ];
+
+/** Returns true if a catch-up has read beyond the watermark, and has not ended. */
+export function isCatchingUp([watermarkEpoch, watermarkSeq, cursorEpoch, cursorSeq]: PositionRow): boolean {
+  return cursorEpoch !== watermarkEpoch || cursorSeq !== watermarkSeq;
+}
 
 export function positionIn({ position, history }: StoredNode): Position {
   const [watermarkEpoch, watermarkSeq, cursorEpoch, cursorSeq, scanEpoch, quorum, kMin, changes, peers] = position;
@@ -255,11 +266,9 @@ export function openWriter(file: string): DatabaseSync {
       if (lacks('checked_by')) database.exec(`BEGIN IMMEDIATE; ${ADD_CHECKSUMS} COMMIT`);
       if (lacks('certain_for_quorum', 'history')) database.exec(ADD_CERTAIN);
     }
-    // Every 1,000 pages, the log is copied back into the file, which delays one
-    // commit by about 10 ms. Neither 4,000 pages nor a larger cache was faster.
     database.exec(
       'PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; ' +
-        'PRAGMA fullfsync = ON; PRAGMA cache_size = -4096; PRAGMA wal_autocheckpoint = 1000',
+        `PRAGMA fullfsync = ON; PRAGMA cache_size = -4096; PRAGMA wal_autocheckpoint = ${CHECKPOINT_PAGES}`,
     );
     return database;
   } catch (error) {

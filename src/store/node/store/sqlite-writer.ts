@@ -16,8 +16,10 @@ import { type DiskFault, FaultyDisk } from './disk-fault.ts';
 import { isBusy, storageError } from './file-errors.ts';
 import { sha256 } from './sha256.ts';
 import {
+  CHECKPOINT_PAGES,
   HISTORY,
   type HistoryRow,
+  isCatchingUp,
   nodeColumns,
   openWriter,
   readNode,
@@ -34,6 +36,12 @@ const INSERT = 'INSERT INTO kv (value, epoch, seq, need, timestamp_ms, checksum,
 const REMOVE = 'DELETE FROM kv WHERE key = ?';
 const FORGET = 'DELETE FROM history';
 const REMEMBER = `INSERT INTO history (${HISTORY}) VALUES (?, ?, ?, ?, ?, ?, ?)`;
+
+/**
+ * `CHECKPOINT_PAGES` during a catch-up: 64 MiB. Its rows come in the order of versions, so in a large table each one changes another
+ * page. With the usual limit, every commit would be followed by a checkpoint, which reads and writes each of these pages again.
+ */
+const CATCH_UP_CHECKPOINT_PAGES = 16_000;
 
 /** A row that this file has or had, with its checksum. */
 interface CheckedRecord extends KvRecord {
@@ -56,6 +64,7 @@ export class Writer {
   /** The sum of the checksums of all rows, also of those that the running commit has written. */
   #rowSum: number;
   #failure: string | null = null;
+  #isCatchingUp = false;
 
   /**
    * Throws a StoreError if the file cannot be opened.
@@ -102,6 +111,7 @@ export class Writer {
       this.#end.run();
       this.#disk.sync(changed);
       this.#node = node;
+      this.#adaptCheckpoints(isCatchingUp(node.position));
       return { kind: 'persisted', previous, grown: inserted - removed, content };
     } catch (error) {
       this.#failure = storageError('write', this.#file, error).message;
@@ -116,6 +126,14 @@ export class Writer {
 
   close(): void {
     this.database.close();
+  }
+
+  #adaptCheckpoints(isCatchUp: boolean): void {
+    if (isCatchUp === this.#isCatchingUp) return;
+    this.#isCatchingUp = isCatchUp;
+    this.database.exec(`PRAGMA wal_autocheckpoint = ${isCatchUp ? CATCH_UP_CHECKPOINT_PAGES : CHECKPOINT_PAGES}`);
+    // The log would keep its size. If a reader prevents this, the next automatic checkpoint only empties it.
+    if (!isCatchUp) this.database.exec('PRAGMA wal_checkpoint(TRUNCATE)');
   }
 
   #read(keys: readonly string[]): Columns {
@@ -154,7 +172,10 @@ export class Writer {
   /** Returns the number of new keys. */
   #write(rows: Columns): number {
     let inserted = 0;
-    for (const record of unpackRows(rows)) {
+    const records = unpackRows(rows);
+    // In the order of keys, the rows of one page follow each other, so the page is read and written once.
+    if (this.#isCatchingUp) records.sort((a, b) => (a.key < b.key ? -1 : 1));
+    for (const record of records) {
       const held = this.#get(record.key);
       if (held !== null && !isNewer(record.version, held.version)) continue;
       this.#put(held, withChecksum(record));

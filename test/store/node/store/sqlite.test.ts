@@ -1,3 +1,4 @@
+import { statSync } from 'node:fs';
 import { rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
@@ -189,4 +190,17 @@ test('a leader that gets no thread for its commits goes on without, says so, and
   });
   expect(reasons.slice(1)).toEqual([null]);
   expect(store.get('key')?.version).toEqual(version(seq));
+});
+
+test('a catch-up postpones checkpoints, and its last page empties the log', async () => {
+  const dataDir = await makeTempDirectory();
+  const store = await openSqliteStore({ dataDir, hasWriterThread: false });
+  onTestFinished(() => store.close());
+  const logBytes = () => statSync(join(dataDir, 'data.sqlite-wal')).size;
+  const [pages, value] = [8, JSON.stringify('v'.repeat(2 ** 20))];
+  for (let seq = 1; seq <= pages; seq++)
+    await store.commit({ records: [record(`k${seq}`, version(seq), value)], position: positionAt(version(0), { cursor: version(seq) }) });
+  expect(logBytes()).toBeGreaterThan(pages * value.length);
+  await store.commit({ records: [], position: positionAt(version(pages)) });
+  expect([logBytes(), store.count()]).toEqual([0, pages]);
 });
