@@ -23,7 +23,7 @@ interface Contacts {
   leads: { readonly epoch: number; readonly since: Ms };
   /** The nodes that missed their leader when this one asked them, since it last heard one itself. */
   readonly missedBy: Set<NodeId>;
-  /** When it last began to look around. */
+  /** When it last asked another node in order to take over. */
   lookedAt: Ms;
   /** When it was told to shut down while it led an open epoch; null if it was not, or has told the others since. */
   drainsSince: Ms | null;
@@ -121,8 +121,8 @@ export class Failovers {
     const { now } = this.#cluster;
     const since = Math.max(contacts.heardAt, contacts.lookedAt);
     // The same question goes to all other nodes, and again to those that did not answer.
-    if (now - since < this.#cluster.world.failoverMs - ROUNDING_MS) return;
     contacts.lookedAt = now;
+    if (now - since < this.#cluster.world.failoverMs - ROUNDING_MS) return;
     this.#pauses.push(now - since);
   }
 

@@ -229,7 +229,8 @@ export class Faults {
     const others = nodes.filter((node) => node !== holder && node.isRunning && (x * 1009 * (node.index + 1)) % 1 < 0.8);
     const { opened } = this.#oracle.epochs;
     // An epoch that no node with data knows is forgotten, with all of its writes.
-    const isForgetful = (holder.disk.hard?.promisedEpoch ?? 0) < opened;
+    const promised = nodes.map(({ disk }) => disk.hard?.promisedEpoch ?? 0);
+    const isForgetful = (promised[holder.index] as number) < Math.max(opened, ...promised);
     if (opened === 0 || !this.#holds(holder) || this.#oracle.ledger.isOlderCopy(holder) || isForgetful) return null;
     for (const node of others) {
       this.#cluster.crash(node);

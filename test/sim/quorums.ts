@@ -63,10 +63,12 @@ export class Quorums {
     this.#told.set(epoch, told.add(`${setting.quorum}@${formatVersion(setting.setAt)}`));
   }
 
-  opens({ leader: node, base: from, isRefill }: EpochHistory): void {
+  opens(history: EpochHistory): void {
+    const { leader: node, base: from } = history;
     const base = from?.epoch ?? null;
-    // The nodes that had stored it may have lost it.
-    if (isRefill) this.#confirmed = null;
+    // The nodes that had stored it may have lost it. The forced epoch need not have opened.
+    const confirmedIn = this.#confirmed?.setting.setAt.epoch ?? 0;
+    if (history.isRefill || [...history.chain()].some(({ isRefill, epoch }) => isRefill && epoch > confirmedIn)) this.#confirmed = null;
     const setting = node.disk.store.position().quorum;
     must(
       setting !== null && node.replica.leader?.quorum === setting.quorum,

@@ -234,10 +234,12 @@ class Simulation {
       if (ids.length < rivals.length || results().includes(undefined)) return 'one of them is not answered';
       return this.#isLed ? null : 'there is no leader';
     });
-    for (const result of results()) {
+    for (const [i, result] of results().entries()) {
       // A message may be lost, and with it a node that the promotion needed.
       const isUnproven = result?.ok === false && ((result.detail['missing'] ?? []) as readonly string[]).length > 0;
-      const isRight = result?.ok || isUnproven || result?.detail['leader'] === cluster.leader?.id;
+      // A node may learn only now that another one remembers commits which it has lost.
+      const isRight =
+        result?.ok || isUnproven || oracle.ledger.isOlderCopy(rivals[i] as SimNode) || result?.detail['leader'] === cluster.leader?.id;
       must(
         isRight,
         'I15',

@@ -273,10 +273,7 @@ export class Opening {
       ? missingAtBirth(this.#others, complete)
       : obstacleTo(this.#self, this.#own, assessment, `promised epoch ${this.promisedEpoch} and handed over what they hold`);
     if (obstacle !== null) return obstacle.message;
-    // A node that did not say where it stands is not waited for again, because the old leader takes no writes any more.
-    // A restarted leader waits only for nodes that have promised, so that a hanging disk of a follower does not delay it.
-    const answering = [...(this.#resumes ? [] : this.#positions.keys()), ...this.#gathering.positions().map(({ node }) => node)];
-    const isEnough = !this.#isPatient || this.#hasTried(answering, complete);
+    const isEnough = this.#hasTried(this.#awaited(assessment), complete);
     if (!isEnough) return `missing: ${assessment.missing.join(', ')}`;
     const givers = this.#gathers ? assessment.sources.flatMap((node) => complete.get(node) ?? []) : [];
     const completeTo = givers.reduce((newest, { watermark }) => maxVersion(newest, watermark), this.#own.watermark);
@@ -407,6 +404,15 @@ export class Opening {
 
   #assess(positions: ReadonlyMap<NodeId, NodePosition>): Assessment {
     return assess(this.#own, [...positions.values()], this.#self.members);
+  }
+
+  /** Returns the nodes whose rows are waited for although the others are enough, until a request to them fails. */
+  #awaited({ certainForQuorum, losslessForQuorum }: Assessment): NodeId[] {
+    const promised = this.#gathering.positions().map(({ node }) => node);
+    // A node that did not say where it stands is not waited for again, because the old leader takes no writes any more.
+    if (this.#isPatient && !this.#resumes) return [...this.#positions.keys(), ...promised];
+    // A responder that has restarted may have lost writes undetected. A node with a hanging disk makes no promise, and delays nothing.
+    return certainForQuorum > losslessForQuorum ? promised : [];
   }
 
   /** Returns the most changes that this node is known to have stored. If it was outdated, it is not after a higher number. */

@@ -14,7 +14,7 @@ const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'a lost record is not sent again': 50,
   "a birth's fence counts all nodes that respond": 97,
   'candidates are compared by seq alone, whatever epoch they reached': 48,
-  'who promised an epoch to the one who lost refuses the one who won it': 199,
+  'who promised an epoch to the one who lost refuses the one who won it': 732,
   'a write after a forced lower quorum reports no risk': 38,
 };
 const OPTIONS = { events: DEFAULT_EVENTS, followers: null, faults: null };
