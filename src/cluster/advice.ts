@@ -6,7 +6,16 @@ import { candidacyOf } from './inspect.ts';
 import { accessTo, type Cluster, optionOf, storeOf } from './remote.ts';
 import type { ClusterState } from './state.ts';
 import { type ClusterStatus, clusterStatus, conditionOfRow, type NodeRow } from './status.ts';
-import { type Candidacy, type CommandsFor, type SaidTrouble, type SeenCluster, sayTrouble, sayWays, troubleOf } from './watch/trouble.ts';
+import {
+  type Candidacy,
+  type CommandsFor,
+  type SaidTrouble,
+  type SeenCluster,
+  type SeenDamage,
+  sayTrouble,
+  sayWays,
+  troubleOf,
+} from './watch/trouble.ts';
 
 /** How long a node may ask the others before it says whether it could lead, in ms. Those that are silent until then count as missing. */
 const LOOK_MS = 700;
@@ -35,26 +44,51 @@ export async function adviceOnLeader(cluster: Cluster): Promise<string> {
   return sayWays(troubleOf({ ...seen, leader: null })?.ways ?? [], commandsFor(cluster));
 }
 
+/**
+ * Returns what to type instead of accepting the changed data of these stopped nodes; null if nothing else keeps every acknowledged
+ * write.
+ */
+export async function adviceOnDamage(cluster: Cluster, changed: readonly string[]): Promise<string | null> {
+  const seen = await seenCluster(cluster, await clusterStatus(cluster), changed);
+  const purge = { kind: 'purge', nodes: changed.join(), isForced: false } as const;
+  const ways = seen.leader === null ? (troubleOf(seen)?.ways ?? []) : [[purge]];
+  return ways.flat().some(({ kind }) => kind === 'accept') ? null : sayWays(ways, commandsFor(cluster));
+}
+
+/** @param isChanged true if its rows are known to be changed, although it may not have tried to start */
+async function damageOf({ waiting_for: reason, data_dir }: NodeRow, epoch: number, isChanged: boolean): Promise<SeenDamage | null> {
+  if (reason === null && !isChanged) return null;
+  const { damageIn } = await import('../store/node/store/file-errors.ts');
+  const found = isChanged ? { isAcceptable: true } : damageIn(reason ?? '');
+  if (found === null) return null;
+  const { HardStateFile } = await import('../store/node/store/hard-state.ts');
+  const hard = data_dir === null ? null : await new HardStateFile(data_dir).load().catch(() => null);
+  return { isAcceptable: found.isAcceptable, isAhead: (hard?.promisedEpoch ?? 0) > epoch };
+}
+
 function commandsFor(cluster: Cluster): CommandsFor {
   return { option: optionOf(cluster), hasProcesses: cluster.target !== 'remote' };
 }
 
-async function seenCluster(
-  cluster: Cluster,
-  { leader, last_leader, write_quorum: quorum, failover, nodes }: ClusterStatus,
-): Promise<SeenCluster> {
+/** @param changed stopped nodes whose rows are known to be changed */
+async function seenCluster(cluster: Cluster, status: ClusterStatus, changed: readonly string[] = []): Promise<SeenCluster> {
+  const { leader, last_leader, epoch, write_quorum: quorum, k_min: kMin, failover, nodes } = status;
+  const damages = await Promise.all(nodes.map((row) => damageOf(row, epoch ?? 0, changed.includes(row.node))));
   const leading = nodes.find(({ node, state, phase }) => node === leader && state !== 'failed' && phase === 'open') ?? null;
   const candidacies = leading === null ? await askCandidates(cluster, nodes) : new Map<string, Candidacy>();
   return {
-    nodes: nodes.map((row) => ({
+    nodes: nodes.map((row, index) => ({
       id: row.node,
       condition: conditionOfRow(row),
       candidacy: candidacies.get(row.node) ?? null,
       isBlank: row.is_blank ?? false,
+      isOutdated: row.is_outdated ?? false,
+      ...(damages[index] && { damage: damages[index] }),
     })),
     leader: leading?.node ?? null,
     lastLeader: last_leader ?? (cluster.target === 'remote' ? null : (cluster.nodes.find(isNotedLeader)?.id ?? null)),
     quorum: quorum ?? (cluster.target === 'remote' ? 0 : cluster.spec.quorum),
+    ...(kMin !== null && { kMin }),
     store: storeOf(cluster),
     hasSuccessor: failover !== null && failover.waiting_for === null,
   };

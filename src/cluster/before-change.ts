@@ -72,7 +72,7 @@ export async function nextOpenLeader(state: ClusterState, patience: Patience): P
     const isStarting = answers.length < running.length;
     const isOpening = leader !== null && whyStuck(leader, answers) === null;
     const canTakeOver = failoverMsOf(state) > 0 && whyNobodyTakesOver(answers, running) === null;
-    return { open: leader?.phase === 'open' ? leader : null, isExpected: areEnough && (isOpening || isStarting || canTakeOver) };
+    return { open: leader?.phase === 'open' ? leader : null, isExpected: isStarting || (areEnough && (isOpening || canTakeOver)) };
   };
   const last = await askUntil(look, ({ open, isExpected }) => open !== null || !isExpected, patience);
   return last.open;

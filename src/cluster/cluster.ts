@@ -20,7 +20,9 @@ import { removePath } from '../io/own-files.ts';
 import { type ProcessIdentity, thisMachine } from '../io/process.ts';
 import { until } from '../io/wait.ts';
 import { KvctlError } from '../lib/errors.ts';
-import { nextOpenLeader, observeForChange, openLeader } from './before-change.ts';
+import { count } from '../lib/text.ts';
+import { adviceOnDamage } from './advice.ts';
+import { nextOpenLeader, observeForChange } from './before-change.ts';
 import type { DriverOptions, StartOptions } from './driver.ts';
 import { driverOf, observeNodes } from './drivers.ts';
 import { type ClusterPaths, clusterPaths, requireOwnHome } from './home.ts';
@@ -93,6 +95,8 @@ const PORT_ATTEMPTS = 5;
 /** How many more free blocks of ports each new attempt chooses among, so that two commands that collided do not collide again. */
 const PORT_SPREAD = 6;
 const LEADER_POLL_MS = 100;
+/** How many damaged keys a warning names. */
+const SHOWN_KEYS = 20;
 /** How long an error may be held back. The other nodes may need the one that has failed. */
 const OTHERS_MS = 8_000;
 
@@ -229,9 +233,11 @@ export interface RestartOptions extends WaitOptions {
   readonly purge?: boolean;
   /**
    * Restarts even if that loses data: with `purge`, with data in memory, and with data that was changed on disk and that no
-   * leader can send again.
+   * other node has.
    */
   readonly force?: boolean;
+  /** Is told what `force` gives up, before that happens. */
+  readonly onLoss?: (warning: string) => void;
 }
 
 /**
@@ -253,15 +259,11 @@ export async function restart(name: string, ids: readonly string[] | null, optio
     if (wanted.length === 0) return lacksGateway(state) ? startGateway(state, observed, paths, options) : null;
     const inMemory = state.spec.store === 'memory' ? wanted.filter((id) => !stopped.includes(id)) : [];
     const emptied = options.purge ? wanted : inMemory;
-    if (emptied.length > 0 && !options.force) {
-      const { requireNoDataLoss } = await import('./holders.ts');
-      await requireNoDataLoss(state, emptied, options.purge ? '--purge' : 'the data is in memory');
-    }
+    if (emptied.length > 0) await checkEmptying(state, emptied, options);
     if (options.purge) await (await driverOf(state)).requireRefill?.(state, paths, wanted);
     await stopNodes(state, wanted, options);
     if (options.purge) await (await driverOf(state)).removeData(state, wanted);
-    else if (options.force) await acceptDataLeft(state, wanted, options);
-    return start(state, wanted, paths, options);
+    return options.force && !options.purge ? startByForce(state, wanted, paths, options) : start(state, wanted, paths, options);
   });
   if (started === null) return [];
   const shared = {
@@ -278,19 +280,51 @@ export async function restart(name: string, ids: readonly string[] | null, optio
   return started.state.nodes.filter(({ id }) => started.wanted.includes(id));
 }
 
+/** Throws `node_failed` if the cluster cannot do without the data of these nodes, unless that is forced. */
+async function checkEmptying(state: ClusterState, ids: readonly string[], { purge, force, onLoss }: RestartOptions): Promise<void> {
+  if (force && onLoss === undefined) return;
+  const { riskOfEmptying } = await import('./holders.ts');
+  const risk = await riskOfEmptying(state, ids);
+  if (risk === null) return;
+  if (force) return onLoss?.(`--force continues, and ${risk.loss}`);
+  const message = `${purge ? '--purge' : 'the data is in memory'}: expected ${risk.expected}; --force continues anyway, and ${risk.loss}`;
+  throw new KvctlError('node_failed', message, { nodes: ids });
+}
+
 /**
- * Lets these stopped nodes start although their data were changed on disk, unless a leader can send them the right data.
- * Otherwise a changed value would be served, and a promotion could spread it.
+ * Starts stopped nodes although the data of some were changed on disk. Throws `not_ready` instead if other nodes have every
+ * acknowledged write, because a changed value would be served, and a promotion could spread it. The intact nodes are started first,
+ * since they may be those.
  */
-async function acceptDataLeft(state: ClusterState, ids: readonly string[], options: WaitOptions): Promise<void> {
-  if ((await openLeader(state)) !== null) return;
+async function startByForce(state: ClusterState, ids: readonly string[], paths: ClusterPaths, options: RestartOptions): Promise<Started> {
   const driver = await driverOf(state);
   const changed = (await driver.changedData?.(state, ids)) ?? [];
-  if (changed.length === 0) return;
-  const { waitTimeoutMs: withinMs = DEFAULT_WAIT_MS, signal, onStep } = options;
-  onStep?.(`looking for a leader that has the data of ${changed.join(', ')}`);
-  const leader = await nextOpenLeader(state, { withinMs, everyMs: LEADER_POLL_MS, signal });
-  if (leader === null) await driver.acceptData?.(state, changed);
+  if (changed.length === 0) return start(state, ids, paths, options);
+  const intact = ids.filter((id) => !changed.includes(id));
+  const first = intact.length === 0 ? null : await start(state, intact, paths, options);
+  const current = first?.state ?? state;
+  const { waitTimeoutMs: withinMs = DEFAULT_WAIT_MS, signal, onStep, onLoss } = options;
+  const names = changed.join(', ');
+  onStep?.(`looking for nodes that have the data of ${names}`);
+  await nextOpenLeader(current, { withinMs, everyMs: LEADER_POLL_MS, signal });
+  const advice = await adviceOnDamage(current, changed);
+  if (advice !== null) {
+    const message = `--force does not accept the damaged data of ${names} while other nodes may have intact ones: ${advice}`;
+    throw new KvctlError('not_ready', message, { missing: changed });
+  }
+  for (const id of changed) {
+    const keys = (await driver.acceptData?.(current, id)) ?? [];
+    onLoss?.(sayAccepted(id, keys));
+  }
+  const rest = await start(current, changed, paths, options);
+  return { ...rest, wanted: ids, started: [...(first?.started ?? []), ...rest.started], stoppedAt: (first ?? rest).stoppedAt };
+}
+
+function sayAccepted(id: string, keys: readonly string[]): string {
+  if (keys.length === 0) return `${id} goes on with damaged data: it is unknown which keys are wrong or missing`;
+  const shown = keys.slice(0, SHOWN_KEYS).map((key) => JSON.stringify(key));
+  const more = keys.length > SHOWN_KEYS ? ` and ${keys.length - SHOWN_KEYS} more` : '';
+  return `${id} goes on with ${count(keys.length, 'damaged key')}, whose ${keys.length === 1 ? 'value' : 'values'} may be wrong: ${shown.join(', ')}${more}`;
 }
 
 type Started = Pick<ReadinessOptions, 'state' | 'wanted' | 'started' | 'stoppedAt'>;

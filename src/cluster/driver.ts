@@ -95,8 +95,8 @@ export interface Driver {
    */
   changedData?(state: ClusterState, ids: readonly string[]): Promise<readonly string[]>;
 
-  /** Lets nodes that do not run start with the data that are left of theirs. */
-  acceptData?(state: ClusterState, ids: readonly string[]): Promise<void>;
+  /** Lets a node that does not run start with the data that are left. Returns the keys that are known to be damaged. */
+  acceptData?(state: ClusterState, id: string): Promise<readonly string[]>;
 
   /** Removes the data of nodes that do not run, so that they start again empty. */
   removeData(state: ClusterState, ids: readonly string[]): Promise<void>;

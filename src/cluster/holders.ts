@@ -7,7 +7,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { traitsOf } from '../databases/traits.ts';
-import { KvctlError } from '../lib/errors.ts';
 import { majorityOf } from '../lib/majority.ts';
 import type { NodeStatus } from '../store/api/api.ts';
 import { HardStateFile } from '../store/node/store/hard-state.ts';
@@ -29,35 +28,36 @@ interface Others {
   readonly silent: readonly string[];
 }
 
-/**
- * Throws `node_failed` unless a leader can fill the nodes again and a majority keeps its data meanwhile.
- * @param why begins the message: what empties the nodes
- */
-export async function requireNoDataLoss(state: ClusterState, ids: readonly string[], why: string): Promise<void> {
-  const refusal = (what: string, loss = `loses writes that only ${ids.join(', ')} had`) =>
-    new KvctlError('node_failed', `${why}: expected ${what}; --force continues anyway, and ${loss}`, { nodes: ids });
+export interface Risk {
+  /** What is missing, and how to get it. It follows the word "expected". */
+  readonly expected: string;
+  /** What happens without it. It follows the words "--force continues, and". */
+  readonly loss: string;
+}
+
+/** Returns null if a leader can fill the nodes again, and a majority keeps its data meanwhile. */
+export async function riskOfEmptying(state: ClusterState, ids: readonly string[]): Promise<Risk | null> {
+  const risk = (expected: string, loss = `loses writes that only ${ids.join(', ')} had`): Risk => ({ expected, loss });
   const leader = await openLeader(state);
-  if (leader === null) throw refusal(`a leader that fills ${ids.join(', ')} again, but there is no leader: ${await adviceOnLeader(state)}`);
+  if (leader === null) return risk(`a leader that fills ${ids.join(', ')} again, but there is no leader: ${await adviceOnLeader(state)}`);
   if (ids.includes(leader.node)) {
-    throw refusal(
-      `followers, but ${leader.node} leads: make another node lead first, with \`kvctl promote${nameOption(state.name)} NODE\``,
-    );
+    return risk(`followers, but ${leader.node} leads: make another node lead first, with \`kvctl promote${nameOption(state.name)} NODE\``);
   }
   const { holders, silent } = await lookAtOthers(state, ids, leader);
   const majority = majorityOf(state.nodes.length);
   // With a single follower there is never a majority, and no other way to fill it.
   if (holders.length < majority && state.nodes.length > 2) {
-    throw refusal(
+    return risk(
       `${majority} of ${state.nodes.length} nodes to keep their data, but only ${holders.join(', ')} would: ` +
         'name fewer, or let the others be filled first',
     );
   }
   const answering = holders.filter((id) => !silent.includes(id));
-  if (silent.length === 0 || answering.length >= majorityOf(state.nodes.length - 1)) return;
+  if (silent.length === 0 || answering.length >= majorityOf(state.nodes.length - 1)) return null;
   const restart = (nodes: readonly string[]) => `kvctl restart${nameOption(state.name)} ${nodes.join(',')}`;
   const [names, all] = [silent.join(', '), state.nodes.map(({ id }) => id).filter((id) => ids.includes(id) || silent.includes(id))];
   const damaged = `if the data of ${names} are damaged, too, fill all of them again with \`${restart(all)} --purge --force\``;
-  throw refusal(
+  return risk(
     `${names} to run, because ${ids.join(', ')} could not be filled again before: use \`${restart(silent)}\`; ${damaged}`,
     `writes may fail without ${names}`,
   );

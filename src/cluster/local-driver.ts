@@ -39,9 +39,9 @@ export const localDriver: Driver = {
     const { hasChanges } = await import('../store/node/store/check.ts');
     return nodes.flatMap(({ id, data_dir }) => (ids.includes(id) && data_dir !== null && hasChanges(data_dir) ? [id] : []));
   },
-  acceptData: async ({ nodes }, ids) => {
+  acceptData: async ({ nodes }, wanted) => {
     const { acceptChanges } = await import('../store/node/store/check.ts');
-    for (const { id, data_dir } of nodes) if (ids.includes(id) && data_dir !== null) acceptChanges(data_dir);
+    return nodes.flatMap(({ id, data_dir }) => (id === wanted && data_dir !== null ? acceptChanges(data_dir) : []));
   },
   removeData: async ({ nodes }, ids) => {
     for (const { id, data_dir } of nodes) if (ids.includes(id) && data_dir !== null) removePath(data_dir);

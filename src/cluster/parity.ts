@@ -9,7 +9,7 @@
  */
 
 import { until } from '../io/wait.ts';
-import type { KvctlError } from '../lib/errors.ts';
+import { KvctlError } from '../lib/errors.ts';
 import type { Ms } from '../lib/units.ts';
 import type { DumpHeader } from '../store/api/api.ts';
 import type { ReceivedDump } from '../store/client/dump.ts';
@@ -182,9 +182,12 @@ async function replicationState(
   return awaited.some((replica) => replica.is_up) ? 'behind' : 'down';
 }
 
-async function readLeader<Read>({ url }: NodeAddress, read: () => Promise<Read>): Promise<Read> {
-  const [found] = await Promise.all([read(), new KvClient({ timeoutMs: LEADER_ANSWER_MS }).health(url)]);
-  return found;
+/** Throws `node_failed` for a candidate. It may lack writes of its followers, which would pass for writes that are under way. */
+async function readLeader<Read>({ id, url }: NodeAddress, read: () => Promise<Read>): Promise<Read> {
+  const client = new KvClient({ timeoutMs: LEADER_ANSWER_MS });
+  const [found, status] = await Promise.all([read(), client.status(url).catch(() => null), client.health(url)]);
+  if (status?.phase !== 'looking' && status?.phase !== 'fencing') return found;
+  throw new KvctlError('node_failed', `there is no leader to compare with, because ${id} waits: ${status.waiting_for}`, { node: id });
 }
 
 /** Returns what `read` finds, or the row of a follower that is not a replica of this leader or cannot be read. */

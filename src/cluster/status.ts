@@ -25,6 +25,8 @@ export interface ClusterStatus {
   readonly last_leader: string | null;
   readonly epoch: number | null;
   readonly write_quorum: number | null;
+  /** The smallest quorum of a write that some node may lack, as far as those that answer know. */
+  readonly k_min: number | null;
   /**
    * How long a leader may be silent before another node takes over by itself, and for how long its followers have missed it, with the
    * reason why none of them took over. Null if only an operator changes the leader.
@@ -59,6 +61,10 @@ export interface NodeRow extends Pick<InspectedNode, 'url' | 'pid' | 'data_dir' 
   readonly waiting_for: string | null;
   /** True if the node lost its data and has not been filled again; null if it does not tell. */
   readonly is_blank: boolean | null;
+  /** True if the node lost the end of its log or has an older copy of its data, and no leader has called it since. */
+  readonly is_outdated: boolean | null;
+  /** Number of rolled-back writes that may have been acknowledged, and were not listed yet. */
+  readonly unseen_rollbacks: number | null;
 }
 
 /** How long a local node may take to answer, in ms, so that `status` prints within a second even if a node hangs. */
@@ -78,6 +84,7 @@ export async function clusterStatus(cluster: Cluster): Promise<ClusterStatus> {
   const said = await Promise.all(inspected.map(async (item) => ({ item, ...(await completeAnswer(client, item, answerOf(item))) })));
   const leader = leaderOf(answers);
   const newest = newestOf(answers);
+  const kMins = answers.flatMap(({ k_min: kMin }) => kMin ?? []);
   return {
     name: cluster.name,
     target: cluster.target,
@@ -86,10 +93,12 @@ export async function clusterStatus(cluster: Cluster): Promise<ClusterStatus> {
     last_leader: leader?.node ?? newest?.leader ?? null,
     epoch: newest?.epoch ?? null,
     write_quorum: leader?.write_quorum ?? null,
+    k_min: kMins.length === 0 ? null : Math.min(...kMins),
     failover: failoverOf(cluster, leader, answers, running),
     nodes: said.map(({ item, answer, failure, cutFrom }) => {
       const isOld = answer !== null && isReplaced(answer, answers);
-      return { ...rowOf(item, { answer, failure: refusals.get(item.id) ?? failure, cutFrom }, leader), is_replaced: isOld };
+      const row = rowOf(item, { answer, failure: refusals.get(item.id) ?? failure, cutFrom }, leader);
+      return { ...row, is_replaced: isOld, is_outdated: answer?.is_outdated ?? null, unseen_rollbacks: answer?.unseen_rollbacks ?? null };
     }),
   };
 }
@@ -195,8 +204,8 @@ function rowOf(
   { id, url, process: state, pid, isDisconnected, data_dir, log }: InspectedNode,
   { answer, failure, cutFrom }: NodeAnswers,
   leader: NodeStatus | null,
-): Omit<NodeRow, 'is_replaced'> {
-  const isLeader = answer !== null && answer.node === leader?.node;
+): Omit<NodeRow, 'is_replaced' | 'is_outdated' | 'unseen_rollbacks'> {
+  const isLeader = answer !== null && answer.node === leader?.node && !answer.is_outdated;
   const link = leader?.replicas.find((replica) => replica.node === id);
   return {
     node: id,

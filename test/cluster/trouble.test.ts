@@ -13,9 +13,13 @@ test('each command that is named works (failures 107, 189)', async () => {
     const candidacy = ['safe', 'unsafe', 'impossible'].find((kind) => said.has(kind));
     const nodes = Array.from({ length: Number(said.get('nodes') ?? 6) }, (_, index) => {
       const id = `n${index + 1}`;
-      const [condition = 'running', isBlank] = (said.get(id) ?? 'running').split(', ') as [NodeCondition, string?];
+      const [condition = 'running', data] = (said.get(id) ?? 'running').split(', ') as [NodeCondition, string?];
       const own = candidacy === undefined || condition !== 'running' ? null : ({ kind: candidacy, why: '' } as Candidacy);
-      return { id, condition, candidacy: own, ...(isBlank && { isBlank: true }) };
+      const damage = ['changed', 'unreadable', 'ahead'].includes(`${data}`) && {
+        isAcceptable: data !== 'unreadable',
+        isAhead: data === 'ahead',
+      };
+      return { id, condition, candidacy: own, isBlank: data === 'blank', isOutdated: data === 'outdated', ...(damage && { damage }) };
     });
     const leader = said.has('leaderless') ? null : 'n1';
     const [quorum, store] = [Number(said.get('quorum') ?? 3), (said.get('store') ?? 'sqlite') as StoreName];

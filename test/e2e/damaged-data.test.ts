@@ -10,17 +10,19 @@ import { homeOfTest } from './home-per-test.ts';
 const TO_PURGE = { exitCode: 4, stderr: expect.stringContaining('`kvctl restart n2 --purge`') };
 const withAnotherValue = (text: string) => text.replaceAll('balance-1000', 'balance-9000');
 
-/** Starts a cluster with one key, stops it, and changes the data file of this node. */
-async function damaged(followers: number, node: string, options = `--quorum ${followers}`, change = withAnotherValue) {
+/** Starts a cluster with one key, stops it, and changes the data files of these nodes. */
+async function damaged(followers: number, nodes: string, options = `--quorum ${followers}`, change = withAnotherValue) {
   const home = homeOfTest();
   const kvctl = (words: string) => runHere(home, words.split(' '));
   const port = await freePorts(followers + 1);
   for (const words of [`up --followers ${followers} ${options} --delay 0 --port ${port}`, 'put money balance-1000', 'down'])
     expect(await kvctl(words)).toMatchObject({ exitCode: 0 });
-  const file = join(clusterPaths('default', home.path).dataRoot, node, 'data.sqlite');
-  const text = readFileSync(file, 'latin1');
-  expect(text).toContain('balance-1000');
-  writeFileSync(file, change(text), 'latin1');
+  for (const node of nodes.split(',')) {
+    const file = join(clusterPaths('default', home.path).dataRoot, node, 'data.sqlite');
+    const text = readFileSync(file, 'latin1');
+    expect(text).toContain('balance-1000');
+    writeFileSync(file, change(text), 'latin1');
+  }
   return kvctl;
 }
 
@@ -28,7 +30,7 @@ test('the other nodes start without it, `status` shows the cause, and `restart -
   const kvctl = await damaged(2, 'n2');
   const cause = 'the data of n2 are damaged: the row of key "money" was changed';
   expect(await kvctl('up')).toMatchObject({ exitCode: 4, stderr: expect.stringContaining(cause) });
-  expect((await kvctl('status')).stdout).toMatch(new RegExp(`n2 could not start: ${cause}.*\`kvctl restart n2 --purge\``));
+  expect((await kvctl('status')).stdout).toMatch(new RegExp(`\`kvctl restart n2 --purge\`.*\nn2 could not start: ${cause}`));
   expect(await kvctl('get money --read linearizable')).toMatchObject({ stdout: 'balance-1000\n' });
   // A changed value is not accepted while a leader has the right one.
   expect(await kvctl('restart n2 --force')).toMatchObject(TO_PURGE);
@@ -53,13 +55,44 @@ test('`restart --force` starts the other nodes although the data of one cannot b
   expect((await kvctl('status')).stdout).toMatch(/n3 +follower +running/);
 });
 
+/** Returns the commands that a text advises. */
+const commandsIn = (text: string): string[] => text.match(/(?<=`kvctl )[^`]+(?=`)/g) ?? [];
+
+test('`restart --force` does not accept the damaged data of a leader whose followers are intact (failure 210)', async () => {
+  const kvctl = await damaged(2, 'n1', '--quorum 1');
+  // No node runs yet, so the command has to start the followers to find out.
+  const refused = await kvctl('restart --force');
+  const advised = commandsIn(refused.stderr);
+  expect([refused.exitCode, advised]).toEqual([4, ['promote n2', 'restart n1 --purge']]);
+  for (const words of advised) expect(await kvctl(words)).toMatchObject({ exitCode: 0 });
+  expect(await kvctl('get money --node n1')).toMatchObject({ stdout: 'balance-1000\n' });
+});
+
+test('with two damaged followers, all advice names the same commands, and they lose nothing (failure 210)', async () => {
+  const kvctl = await damaged(2, 'n2,n3', '--quorum 1');
+  await kvctl('up');
+  const [purge, promote] = ['restart n2,n3 --purge --force', 'promote n1 --force'];
+  expect(commandsIn((await kvctl('status')).stdout)).toEqual([purge, promote]);
+  for (const words of ['restart n2 --purge', 'restart n2 --force'])
+    expect(commandsIn((await kvctl(words)).stderr)).toEqual([purge, promote]);
+  const { stderr } = await kvctl(purge);
+  expect(stderr).toContain('--force continues, and loses writes that only n2, n3 had');
+  expect(commandsIn(stderr)).toEqual([promote]);
+  expect(await kvctl(promote)).toMatchObject({ exitCode: 0 });
+  expect(await kvctl('parity --full --wait 20s')).toMatchObject({ exitCode: 0 });
+  expect(await kvctl('get money --node n3')).toMatchObject({ stdout: 'balance-1000\n' });
+});
+
 test('a node that is alone goes on with what is left, if that is asked for (failure 210)', async () => {
   const kvctl = await damaged(0, 'n1');
   expect(await kvctl('up')).toMatchObject({
     exitCode: 4,
     stderr: expect.stringContaining('`kvctl restart n1 --force` goes on with what is left'),
   });
-  expect(await kvctl('restart n1 --force')).toMatchObject({ exitCode: 0 });
+  expect(await kvctl('restart n1 --force')).toMatchObject({
+    exitCode: 0,
+    stderr: expect.stringContaining('n1 goes on with 1 damaged key, whose value may be wrong: "money"'),
+  });
   expect(await kvctl('get money')).toMatchObject({ stdout: 'balance-9000\n' });
   // It has become the node's own data.
   expect(await kvctl('restart n1')).toMatchObject({ exitCode: 0 });

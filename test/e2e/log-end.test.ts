@@ -35,18 +35,24 @@ test('a leader that lost the end of its log does not lead, and the advised promo
     exitCode: 4,
     stderr: expect.stringMatching(/there is no leader, because n1 lost stored writes: .*`kvctl promote n2`/),
   });
+  expect((await kvctl('status')).stdout).toMatch(/^cluster "default": no leader\n.*\nn1 +candidate +outdated /);
+  expect(await kvctl('parity')).toMatchObject({
+    exitCode: 1,
+    stdout: '',
+    stderr: expect.stringContaining('there is no leader to compare with'),
+  });
   await succeed('promote n2', 'parity --full --wait 20s');
   expect(await kvctl('get late --node n1')).toMatchObject({ stdout: '2\n' });
 });
 
-test('a leader that also lost its commit mark gathers its writes from the followers (failure 214)', async () => {
+test('a leader that also lost its commit mark does not make the followers roll back (failure 214)', async () => {
   const { kvctl, succeed, cutLater, loseMark } = await started(2);
-  // The followers do not learn of this write in the leader's progress, because it is the last one.
   const cut = cutLater('n1');
   await succeed('put late 2', 'kill all');
   cut();
   loseMark('n1');
-  await succeed('restart');
+  // If a heartbeat came before the kill, the followers remember that n1 had more, and it does not lead.
+  if ((await kvctl('restart')).exitCode !== 0) await succeed('promote n2');
   expect(await kvctl('get late')).toMatchObject({ stdout: '2\n' });
 });
 
@@ -76,6 +82,8 @@ test('a rollback that may lose an acknowledged write is reported until it was li
   for (const words of ['restart n1', 'restart n1']) expect((await kvctl(words)).stderr).toContain(warning);
   await succeed('list other --rolled-back --node n1');
   expect((await kvctl('heal')).stderr).toContain(warning);
+  expect((await kvctl('status')).stdout).toContain(warning);
   expect((await kvctl('list --rolled-back --node n1')).stdout).toMatch(/late +"?2"? +1\.2 +- +perhaps/);
+  expect((await kvctl('status')).stdout).not.toContain('rolled back');
   expect((await kvctl('restart n1')).stderr).not.toContain('rolled back');
 });

@@ -22,7 +22,7 @@ export function describe(command: Command): void {
     .argument('[nodes...]', 'names, comma lists, leader, followers or all (default: those that are stopped or have failed)')
     .option('--wait-timeout <duration>', `timeout for them to become ready (default: ${DEFAULT_WAIT_MS / 1000}s)`, duration)
     .option('--purge', 'delete their data first; the other nodes send them again')
-    .option('--force', 'go on although data would be lost, or were changed on disk')
+    .option('--force', 'accept lost data, or damaged data that no other node has')
     .addHelpText('after', examples('kvctl restart n3', 'kvctl restart followers', 'kvctl restart', 'kvctl restart n3 --purge'));
 }
 
@@ -32,7 +32,14 @@ export async function run(context: Context, options: RestartFlags, selectors: re
   const ids = selectors.length === 0 ? null : await resolveNodes(loadState(name), selectors.join(','));
   const { waitTimeout: waitTimeoutMs, purge = false, force = false } = options;
   const nodes = await context.out.step(`restarting ${ids?.join(', ') ?? 'what is stopped or has failed'}`, (progress) =>
-    restart(name, ids, { waitTimeoutMs, purge, force, signal: context.signal, onStep: progress.detail }),
+    restart(name, ids, {
+      waitTimeoutMs,
+      purge,
+      force,
+      signal: context.signal,
+      onStep: progress.detail,
+      onLoss: (warning) => context.out.warn(warning),
+    }),
   );
   const rows = nodes.map(({ id, url, pid, data_dir }) => ({ node: id, url, pid, removed: purge ? data_dir : null }));
   const lines = rows.map(({ node, url, pid, removed }) => {

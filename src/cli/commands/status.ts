@@ -3,10 +3,12 @@ import type { Command } from 'commander';
 import { troubleOfStatus } from '../../cluster/advice.ts';
 import { leftByRun } from '../../cluster/interrupted-run.ts';
 import { adviceFor } from '../../cluster/remote.ts';
+import { sayRollbacks } from '../../cluster/rollbacks.ts';
 import { type ClusterStatus, clusterStatus, conditionOfRow, type NodeRow } from '../../cluster/status.ts';
 import type { SaidTrouble } from '../../cluster/watch/trouble.ts';
 import { pause } from '../../io/wait.ts';
 import { formatMs } from '../../lib/units.ts';
+import { damageIn } from '../../store/node/store/file-errors.ts';
 import { clusterOf } from '../chosen-node.ts';
 import type { Context } from '../context.ts';
 import { examples, usage } from '../options.ts';
@@ -51,6 +53,7 @@ state    running; catching up: it receives missed writes; cut off: from the lead
 unreachable: it runs but does not respond; \
 failed: it runs but accepts nothing until it is restarted; taking over: a candidate that takes no writes yet; \
 no data: it is new or was purged, and no leader fills it yet; \
+outdated: it lost stored writes, and no leader fills it yet; \
 replaced: an old leader that was cut off and does not know the new one
 version  of the newest write that the node knows of. 2.17 is write 17 of epoch 2; \
 each new leader, and each restart of a leader, starts an epoch
@@ -81,8 +84,14 @@ async function look(context: Context, isWide: boolean): Promise<CommandResult> {
   const cluster = await clusterOf(context);
   const status = await clusterStatus(cluster);
   const [trouble, left] = await Promise.all([troubleOfStatus(cluster, status), leftByRun(cluster)]);
+  const rollbacks = status.nodes.flatMap(({ node, unseen_rollbacks: unseen }) =>
+    unseen ? context.out.paint('red', sayRollbacks(cluster, node, unseen)) : [],
+  );
   return {
-    table: () => [renderStatus(context, status, trouble, isWide), ...(left === null ? [] : [`${left.finding}: ${left.advice}`])].join('\n'),
+    table: () =>
+      [renderStatus(context, status, trouble, isWide), ...rollbacks, ...(left === null ? [] : [`${left.finding}: ${left.advice}`])].join(
+        '\n',
+      ),
     json: { ...status, trouble, left_by_run: left },
     rows: status.nodes,
   };
@@ -150,6 +159,7 @@ function stateText(row: NodeRow): string {
   if (state !== 'running') return state;
   if (isReplaced || phase === 'deposed') return 'replaced';
   if (row.is_blank && row.link === null) return 'no data';
+  if (row.is_outdated) return 'outdated';
   if (role === 'leader') return phase === 'open' ? state : 'taking over';
   return conditionOfRow(row);
 }
@@ -158,7 +168,7 @@ function stateText(row: NodeRow): string {
 function reasons({ target, nodes }: ClusterStatus, hasAdvice: boolean): string[] {
   const reasonOf = ({ waiting_for: reason }: NodeRow): string => {
     // A node cannot tell whether another one needs --force, and the advice for the whole cluster can.
-    const finding = hasAdvice ? `${reason}`.replace(/; [^;]*`kvctl promote [^;]*$/, '') : `${reason}`;
+    const finding = hasAdvice ? (damageIn(`${reason}`)?.finding ?? `${reason}`.replace(/; [^;]*`kvctl promote [^;]*$/, '')) : `${reason}`;
     // No node can be added to a cluster of this machine.
     return target === 'remote' ? finding : finding.replace(/\. A node that was added .*/, '');
   };
@@ -169,7 +179,12 @@ function reasons({ target, nodes }: ClusterStatus, hasAdvice: boolean): string[]
 function remarks(status: ClusterStatus, hasAdvice: boolean): string[] {
   const { target, host, nodes } = status;
   const those = (condition: string) =>
-    nodes.filter((row) => stateText(row) === condition && (row.waiting_for === null || condition === 'failed')).map(({ node }) => node);
+    nodes
+      .filter(
+        (row) =>
+          stateText(row) === condition && (row.waiting_for === null || (condition === 'failed' && damageIn(row.waiting_for) === null)),
+      )
+      .map(({ node }) => node);
   const waiting = reasons(status, hasAdvice);
   const cuts = new Set(nodes.flatMap(({ node, cut_from }) => cut_from?.map((other) => [node, other].sort().join('-')) ?? []));
   if (cuts.size > 0) waiting.push(`cut: ${[...cuts].join(', ')}; \`kvctl heal\` mends them`);

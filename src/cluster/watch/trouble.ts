@@ -51,6 +51,17 @@ export interface SeenNode {
   readonly candidacy: Candidacy | null;
   /** True for a node that lost its data and has not been filled again. It cannot store a write yet, and counts for no majority. */
   readonly isBlank?: boolean;
+  /** True for a node that lost the end of its log. It counts for no majority, but can be forced to lead. */
+  readonly isOutdated?: boolean;
+  /** Set if the node cannot run with its files, so that a plain restart does not help. */
+  readonly damage?: SeenDamage;
+}
+
+export interface SeenDamage {
+  /** True if the files can be read, so that `restart --force` can accept them as they are. */
+  readonly isAcceptable: boolean;
+  /** True if the node has promised a newer epoch than the running nodes know, so that they may lack its writes. */
+  readonly isAhead: boolean;
 }
 
 export interface SeenCluster {
@@ -60,6 +71,8 @@ export interface SeenCluster {
   /** The leader, or the last one that was seen. */
   readonly lastLeader: string | null;
   readonly quorum: number;
+  /** The smallest quorum of a write that some node may lack; by default `quorum`. */
+  readonly kMin?: number;
   readonly store: StoreName;
   /** True if another node takes over by itself when the leader is gone, and none has said why it cannot. */
   readonly hasSuccessor?: boolean;
@@ -75,6 +88,10 @@ export type Remedy =
   | { readonly kind: 'renew' }
   /** The leader opens a new epoch by force, so that nodes without data need not wait for others. */
   | { readonly kind: 'refill'; readonly nodes: string }
+  /** The nodes delete their damaged data, and a leader fills them again. */
+  | { readonly kind: 'purge'; readonly nodes: string; readonly isForced: boolean }
+  /** The nodes go on with their damaged data. */
+  | { readonly kind: 'accept'; readonly nodes: string }
   /** No node has said that it could lead; asked with more time, it says why not. */
   | { readonly kind: 'ask'; readonly nodes: string };
 /** What makes nodes available again. */
@@ -113,13 +130,15 @@ export function reachedFrom<Node extends Pick<SeenNode, 'id' | 'condition' | 'is
  * Returns true if nodes without data can be filled again. They first ask for their old promises: a majority of the other nodes
  * that has data, or else all other nodes. See docs/protocol.md, "Followers that were away".
  */
-function canBeFilled(nodes: readonly Pick<SeenNode, 'condition' | 'isBlank'>[]): boolean {
+function canBeFilled(nodes: readonly Holding[]): boolean {
   return nodes.every(isThere) || holdersAmong(nodes).length >= majorityOf(nodes.length - 1);
 }
 
-/** Returns the nodes that are there and have data. */
-function holdersAmong<Node extends Pick<SeenNode, 'condition' | 'isBlank'>>(nodes: readonly Node[]): readonly Node[] {
-  return nodes.filter((node) => isThere(node) && !node.isBlank);
+type Holding = Pick<SeenNode, 'condition' | 'isBlank' | 'isOutdated'>;
+
+/** Returns the nodes that are there and have all their data. */
+function holdersAmong<Node extends Holding>(nodes: readonly Node[]): readonly Node[] {
+  return nodes.filter((node) => isThere(node) && !node.isBlank && !node.isOutdated);
 }
 
 /** Returns null if the cluster can take writes. */
@@ -131,20 +150,23 @@ export function troubleOf(cluster: SeenCluster): Trouble | null {
   if (quorum <= there) return null;
   const cut = nodes.find(({ id, condition }) => id === leader && condition === 'cut off');
   if (cut !== undefined) return { kind: 'too few', there, silent: null, ways: [bringBack([cut])] };
-  const away = followers.filter((node) => !isThere(node));
+  const away = followers.filter((node) => !isThere(node)).sort((a, b) => Number(isDamaged(a)) - Number(isDamaged(b)));
   // Blank followers wait until all other nodes are back, unless an operator decides that those never will.
   const areWaiting = followers.some((node) => node.isBlank && isThere(node)) && !canBeFilled(nodes);
   // Nodes that kept their data in memory come back without them, and are filled under the same condition.
   const needsAll = areWaiting || (store === 'memory' && !canBeFilled(nodes));
-  const back = bringBack(needsAll ? away : away.slice(0, quorum - there));
+  const needed = needsAll ? away : away.slice(0, quorum - there);
+  const back = [...bringBack(needed.filter((node) => !isDamaged(node))), ...(needed.some(isDamaged) ? purge(nodes, true) : [])];
   const refill: readonly Remedy[] = areWaiting ? [{ kind: 'refill', nodes: leader }] : [];
   const ways = [back, refill, areWaiting ? [] : lower(cluster, there)];
   return { kind: 'too few', there, silent: null, ways: ways.filter((way) => way.length > 0) };
 }
 
-function noLeader({ nodes, lastLeader, quorum, store, hasSuccessor = false }: SeenCluster): Trouble {
+function noLeader(cluster: SeenCluster): Trouble {
+  const { nodes, lastLeader, quorum, store, hasSuccessor = false } = cluster;
   const there = holdersAmong(nodes).length;
   if (hasSuccessor && there >= majorityOf(nodes.length)) return { kind: 'no leader', there, silent: null, ways: [[{ kind: 'wait' }]] };
+  if (nodes.some(isDamaged)) return { kind: 'no leader', there, silent: null, ways: waysPastDamage(cluster) };
   const away = nodes.filter((node) => !isThere(node));
   const last = away.find(({ id }) => id === lastLeader);
   const silent = last?.condition === 'unreachable' ? last.id : null;
@@ -166,14 +188,46 @@ function noLeader({ nodes, lastLeader, quorum, store, hasSuccessor = false }: Se
   const next = missing > 0 ? [] : promotion(nodes);
   const byPromotion = [...bringBack(others.slice(0, absent)), ...next];
   // A leader that lost its data must not lead the others again.
-  if (last === undefined || isEmptied) return { kind: 'no leader', there, silent, ways: [byPromotion] };
+  if (last === undefined || isEmptied) {
+    const mayBecomeSafe = next.some((step) => step.kind === 'promote' && step.isForced) && returning.length > 0;
+    return { kind: 'no leader', there, silent, ways: mayBecomeSafe ? [bringBack(returning), byPromotion] : [byPromotion] };
+  }
   const byReturn = bringBack([last, ...others].slice(0, Math.max(1, absent)));
   return { kind: 'no leader', there, silent, ways: next.length === 0 ? [byReturn] : [byReturn, byPromotion] };
 }
 
+function isDamaged({ damage }: SeenNode): boolean {
+  return damage !== undefined;
+}
+
+/** Returns what helps if there is no leader, and some nodes cannot start. A way that may lose data is named only if no other exists. */
+function waysPastDamage({ nodes, lastLeader, quorum, kMin = quorum }: SeenCluster): Trouble['ways'] {
+  const damaged = nodes.filter(isDamaged);
+  const safe = nodes.find(({ candidacy }) => candidacy?.kind === 'safe');
+  if (safe !== undefined) return [[{ kind: 'promote', nodes: safe.id, isForced: false }, ...purge(nodes, true)]];
+  const absent = nodes.filter((node) => !isThere(node) && !isDamaged(node));
+  if (absent.length > 0) return [bringBack(absent)];
+  const holders = holdersAmong(nodes);
+  const next = holders.find(({ id }) => id === lastLeader) ?? holders[0];
+  const refill: readonly Remedy[] = next === undefined ? [] : [...purge(nodes, false), { kind: 'refill', nodes: next.id }];
+  // An acknowledged write is on its leader and on at least kMin followers.
+  const hasEveryWrite = next !== undefined && (next.id === lastLeader || nodes.length - holders.length <= kMin);
+  if (hasEveryWrite && !damaged.some(({ damage }) => damage?.isAhead)) return [refill];
+  const acceptable = damaged.filter(({ damage }) => damage?.isAcceptable).map(({ id }) => id);
+  const accept: readonly Remedy[] = acceptable.length === 0 ? [] : [{ kind: 'accept', nodes: acceptable.join() }];
+  return [accept, refill].filter((way) => way.length > 0);
+}
+
+/** Without force, `restart --purge` needs a leader, and a majority that keeps its data; see ../holders.ts. */
+function purge(nodes: readonly SeenNode[], hasLeader: boolean): readonly Remedy[] {
+  const kept = nodes.filter((node) => !isDamaged(node) && !node.isBlank).length;
+  const isForced = !hasLeader || (kept < majorityOf(nodes.length) && nodes.length > 2);
+  return [{ kind: 'purge', nodes: nodes.flatMap((node) => (isDamaged(node) ? node.id : [])).join(), isForced }];
+}
+
 /** Too few nodes have data to elect a leader. One of them has to be forced, as soon as a majority is there to be filled from it. */
 function refillFrom(nodes: readonly SeenNode[], returning: readonly SeenNode[], quorum: number): readonly Remedy[] {
-  const holders = [...holdersAmong(nodes), ...returning];
+  const holders = [...outdatedFirst(nodes).filter((node) => isThere(node) && !node.isBlank), ...returning];
   const next = holders.find(({ candidacy }) => candidacy?.kind === 'unsafe') ?? holders[0];
   if (next === undefined) return [{ kind: 'renew' }];
   const away = nodes.filter((node) => !isThere(node) && node !== next);
@@ -182,9 +236,14 @@ function refillFrom(nodes: readonly SeenNode[], returning: readonly SeenNode[], 
   return [...back, { kind: 'promote', nodes: next.id, isForced: true }];
 }
 
+/** The rows of an outdated node are certainly kept only if it is the one that is forced to lead. */
+function outdatedFirst(nodes: readonly SeenNode[]): readonly SeenNode[] {
+  return [...nodes.filter(({ isOutdated }) => isOutdated), ...nodes.filter(({ isOutdated }) => !isOutdated)];
+}
+
 /** The node that loses nothing, else one that would have to be forced, else the question who could lead. */
 function promotion(nodes: readonly SeenNode[]): readonly Remedy[] {
-  const those = (kind: Candidacy['kind']) => nodes.find(({ candidacy }) => candidacy?.kind === kind);
+  const those = (kind: Candidacy['kind']) => outdatedFirst(nodes).find(({ candidacy }) => candidacy?.kind === kind);
   const next = those('safe') ?? those('unsafe');
   if (next !== undefined) return [{ kind: 'promote', nodes: next.id, isForced: next.candidacy?.kind === 'unsafe' }];
   const [first] = nodes.filter(isThere);
@@ -252,6 +311,14 @@ export function sayRemedy(step: Remedy, { option, hasProcesses }: CommandsFor): 
       const command = formatAction({ kind: 'promote', nodes: step.nodes, isForced: true }, option);
       return `make ${step.nodes} fill the others with \`kvctl ${command}\`, which may lose acknowledged writes`;
     }
+    case 'purge': {
+      const how = hasProcesses
+        ? `with \`kvctl restart${option} ${step.nodes} --purge${step.isForced ? ' --force' : ''}\``
+        : 'where it runs';
+      return `delete the damaged data of ${step.nodes.replaceAll(',', ', ')} ${how}`;
+    }
+    case 'accept':
+      return `accept the damaged data of ${step.nodes.replaceAll(',', ', ')} with \`kvctl restart${option} ${step.nodes} --force\`, which may return wrong values`;
     case 'wait':
       return 'its nodes are about to replace the leader by themselves: ask again in a moment';
     case 'renew':

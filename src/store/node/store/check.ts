@@ -26,8 +26,7 @@ import {
 
 /** Throws Damage if the file is not as it was written. It reads every row, which `npm run bench:check` measures. */
 export function checkFile(database: DatabaseSync): void {
-  const names = database.prepare('SELECT opening, checked_by FROM node').get() as unknown as readonly [string, string | null];
-  const hasChecksums = names[0] === names[1];
+  const hasChecksums = areChecksumsValid(database);
   const node = readNode(database, hasChecksums);
   const digest = hasChecksums ? null : new ContentDigest(sha256);
   const { rowSum, entrySum, hasAllChecksums } = readRows(database, (record, isChanged) => {
@@ -52,14 +51,29 @@ export function hasChanges(dataDir: string): boolean {
 /**
  * Lets a node start with data that were changed on disk, for a cluster in which no other node has them. The digest then describes
  * what is left. The node must not run. Throws a StoreError if SQLite cannot read the file.
+ * @returns the keys whose rows do not fit their checksums. A lost row, or one without a valid checksum, cannot be named
  */
-export function acceptChanges(dataDir: string): void {
+export function acceptChanges(dataDir: string): readonly string[] {
+  const changed: string[] = [];
   withFile(dataDir, (database) => {
     database.exec('REINDEX');
     const digest = new ContentDigest(sha256);
-    const { rowSum } = readRows(database, (record) => digest.replace(null, record));
+    const hasChecksums = areChecksumsValid(database);
+    const { rowSum } = readRows(database, (record, isChanged) => {
+      if (hasChecksums && isChanged) changed.push(record.key);
+      digest.replace(null, record);
+    });
     addChecksums(database, { ...readNode(database, false), content: digest.content, rowSum });
   });
+  return changed;
+}
+
+function areChecksumsValid(database: DatabaseSync): boolean {
+  const [opening, checkedBy] = database.prepare('SELECT opening, checked_by FROM node').get() as unknown as readonly [
+    string,
+    string | null,
+  ];
+  return opening === checkedBy;
 }
 
 /** Returns what `use` returns, or null if the node has not stored anything yet. */

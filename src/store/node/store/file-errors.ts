@@ -62,6 +62,12 @@ export function damaged(file: string, what: string, cause?: unknown): StoreError
   return new StoreError(`the data of ${name} are damaged: ${what} (${file}). ${refill}${otherwise}`, cause);
 }
 
+/** Returns what a message of `damaged` reports, without its advice; null for any other message. */
+export function damageIn(message: string): { readonly finding: string; readonly isAcceptable: boolean } | null {
+  const [, finding, advice] = /^(.*)\. ((?:Remove them with `|Stop the node, remove ).*)$/s.exec(message) ?? [];
+  return finding === undefined ? null : { finding, isAcceptable: advice?.includes(' --force`') === true };
+}
+
 /** Returns true if the file was locked by another program, so that nothing was read or written. */
 export function isBusy(error: unknown): boolean {
   const code = codeOf(error);
