@@ -11,7 +11,7 @@
 import { until } from '../io/wait.ts';
 import { KvctlError } from '../lib/errors.ts';
 import type { Ms } from '../lib/units.ts';
-import type { DumpHeader } from '../store/api/api.ts';
+import type { DumpHeader, ReplicaStatus } from '../store/api/api.ts';
 import type { ReceivedDump } from '../store/client/dump.ts';
 import { KvClient } from '../store/client/kv-client.ts';
 import { Pace } from './pace.ts';
@@ -175,7 +175,10 @@ async function replicationState(
 ): Promise<'level' | 'gone' | 'down' | 'behind'> {
   const answer = await client.replicaStatus(leader.url).catch(() => null);
   if (answer === null) return gone.has(leader.id) ? 'gone' : 'down';
-  const late = answer.replicas.filter((replica) => replica.lag_records !== 0);
+  // While other clients write to a database, its followers are always behind by writes that are not compared.
+  const hasOwnWrites = ({ lag_records, is_behind, watermark }: ReplicaStatus): boolean =>
+    lag_records === 0 || (is_behind === true && watermark === answer.head);
+  const late = answer.replicas.filter((replica) => !hasOwnWrites(replica));
   if (late.length === 0) return 'level';
   const awaited = late.filter(({ node }) => !gone.has(node));
   if (awaited.length === 0) return 'gone';

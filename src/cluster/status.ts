@@ -54,6 +54,8 @@ export interface NodeRow extends Pick<InspectedNode, 'url' | 'pid' | 'data_dir' 
   readonly watermark: string | null;
   /** How many writes the node lacks, as the leader knows, also of nodes that are away; 0 for the leader itself. */
   readonly lag_records: number | null;
+  /** Present if a database lacks a part of the log, and `lag_records` is unknown. */
+  readonly is_behind?: true;
   readonly lag_ms: number | null;
   /** Nodes with which it does not exchange messages because of a partition; null if it does not tell. */
   readonly cut_from: readonly string[] | null;
@@ -219,6 +221,7 @@ function rowOf(
     head: answer?.head ?? null,
     watermark: answer?.watermark ?? null,
     lag_records: isLeader ? 0 : (link?.lag_records ?? null),
+    ...(link?.is_behind && { is_behind: true }),
     lag_ms: isLeader ? 0 : (link?.lag_ms ?? null),
     cut_from: cutFrom,
     waiting_for: isDisconnected ? OFF_NETWORK : (failure ?? answer?.waiting_for ?? null),

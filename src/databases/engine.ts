@@ -99,8 +99,16 @@ export interface EngineStanding {
   readonly received: number;
   /** Whether it receives the log of the present primary; true for the primary itself. */
   readonly isStreaming: boolean;
-  /** True if it may have discarded writes that it had acknowledged, and has not reached a primary since. */
+  /** True if it may lack writes that it has acknowledged, because it has not recovered or received them again. */
   readonly mayHaveForgotten?: boolean;
+  /** Present if `position` counts only kvctl's writes: the offset in the log of all clients. Only those of one log can be compared. */
+  readonly offset?: { readonly log: string; readonly bytes: number };
+}
+
+/** Returns true if a node has applied all that the primary had in its log, also the writes of other clients. */
+export function hasApplied({ position, offset }: EngineStanding, primary: EngineStanding): boolean {
+  if (offset === undefined || primary.offset === undefined) return position >= primary.position;
+  return offset.log === primary.offset.log && offset.bytes >= primary.offset.bytes;
 }
 
 export interface Engine {
@@ -140,6 +148,8 @@ export interface Engine {
   /** Returns the next rows that have a value, in the order of the keys' UTF-8 bytes: none if there are no more, else at least one. */
   list(node: number, range: EngineRange): Promise<readonly EngineRow[]>;
   standing(node: number): Promise<EngineStanding>;
+  /** Returns when the primary's position includes all commits so far. Absent if it always does. */
+  untilFlushed?(): Promise<void>;
   /** True if the error came from the server. False if there was no response, for example because the connection broke. */
   isAnswer(error: unknown): boolean;
   /**

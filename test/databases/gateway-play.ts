@@ -3,7 +3,6 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, existsSync, mkdirSync, openSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { createClient } from '@redis/client';
 import { expect, onTestFinished, type TestContext } from 'vitest';
 import type { StartOptions } from '../../src/cluster/driver.ts';
 import { primaryOf, requireRefill, startRefilled, termFileOf } from '../../src/cluster/engine/refill.ts';
@@ -15,17 +14,15 @@ import { Gateway } from '../../src/databases/gateway/gateway.ts';
 import { Link } from '../../src/databases/gateway/link.ts';
 import { Network } from '../../src/databases/gateway/network.ts';
 import { createServers } from '../../src/databases/gateway/routes.ts';
-import { Connection } from '../../src/databases/mariadb/connection.ts';
-import { ownClient } from '../../src/databases/postgres/client.ts';
 import { findSegments } from '../../src/databases/postgres/shared-memory.ts';
 import { openLog } from '../../src/io/log.ts';
 import { findChildren, findProcess, readText, signalProcess } from '../../src/io/process.ts';
 import type { EngineName } from '../../src/store/api/store.ts';
 import { freePorts, makeHome, stateOf, until } from '../cluster/sandbox.ts';
 import { expectApiPlay } from '../support/api-play.ts';
-import { wordsOf } from '../support/play.ts';
 import { RawConnection, requestText } from '../support/raw-http.ts';
 import { requireEngine } from '../support/require.ts';
+import { sendPast } from './other-client.ts';
 
 const IDS = ['n1', 'n2', 'n3'];
 const TOKEN = 'secret';
@@ -107,26 +104,9 @@ async function start(name: EngineName) {
     resume: (id) => signal(id, 'SIGCONT'),
     wipe,
     purge: (ids) => requireRefill(state, paths, ids.split(',')).then(() => wipe(ids).then(() => run(ids))),
-    on: (id, text) => sendPast(name, ports[IDS.indexOf(id)] as number, text),
+    on: (id, text) => sendPast(name, ports[IDS.indexOf(id)] as number, TOKEN, text),
   };
   return { nodes, verbs };
-}
-
-/** Sends a command to a database itself. Only PostgreSQL's first value is returned. */
-async function sendPast(name: EngineName, port: number, text: string): Promise<unknown> {
-  const place = { host: '127.0.0.1', port };
-  if (name === 'postgres') {
-    const client = ownClient(port, TOKEN, 20_000);
-    await client.connect();
-    return (await client.query({ text, rowMode: 'array' }).finally(() => client.end())).rows[0]?.[0];
-  }
-  if (name === 'redis') {
-    const client = await createClient({ socket: place, password: TOKEN }).connect();
-    return void (await client.sendCommand(wordsOf(text)).finally(() => client.destroy()));
-  }
-  const login = { user: 'root', password: TOKEN, database: 'kvctl' };
-  const client = await Connection.open({ place, ...login, multipleStatements: true, timeoutMs: 20_000 });
-  return void (await client.query(text).finally(() => client.close()));
 }
 
 /** After a promotion it depends on the time which numbers PostgreSQL skips. A connection to a killed server may break or be refused. */

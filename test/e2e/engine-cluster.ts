@@ -11,6 +11,7 @@ import { KvClient } from '../../src/store/client/kv-client.ts';
 import { succeed } from '../cli/here.ts';
 import type { Home } from '../cli/kvctl.ts';
 import { freePorts } from '../cluster/sandbox.ts';
+import { sendPast } from '../databases/other-client.ts';
 
 export const client = new KvClient();
 /** The state directory of the test that runs. */
@@ -57,7 +58,7 @@ export async function valueAt(node: string, key: string): Promise<unknown> {
 
 /** Its ports are its own, so that no other cluster takes them while it is down. */
 export async function start(engine: EngineName, ...more: string[]): Promise<string> {
-  const port = `${await freePorts(12)}`;
+  const port = `${await freePorts(20)}`;
   return run('up', '--engine', engine, '--followers', '2', '--delay', '0-50', '--port', port, '--wait-timeout', '100s', ...more);
 }
 
@@ -79,6 +80,11 @@ export const portsOf = () => loadState('default', home.path).nodes.map(({ port }
 
 /** Where the database of a node listens itself, past the gateway. */
 const serverOf = (id: string) => ({ host: '127.0.0.1', port: portsOf()[Number(id.slice(1)) - 1] as number });
+
+/** Sends a command to the database of a node, as another client would. */
+export function sendTo(engine: EngineName, id: string, text: string): Promise<unknown> {
+  return sendPast(engine, serverOf(id).port, loadState('default', home.path).token, text);
+}
 
 export async function redisOf(id: string) {
   const database = createClient({ socket: serverOf(id), password: loadState('default', home.path).token });

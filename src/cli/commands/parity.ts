@@ -2,15 +2,19 @@
  * `kvctl parity`: compares every replica with the leader. Rows are only read if digests differ, or with --full. Lag is not a
  * fault, unless --wait asks for equal replicas.
  */
+import { once } from 'node:events';
 import type { Command } from 'commander';
+import { LOG_GRACE_MS, type LogParityRow, waitForLog, withLog } from '../../cluster/log-parity.ts';
 import { compareDigests, compareReplicas } from '../../cluster/parity.ts';
 import { DEFAULT_SEED } from '../../cluster/plan/spec.ts';
-import { adviceFor, optionOf } from '../../cluster/remote.ts';
+import { adviceFor, type Cluster, optionOf, storeOf } from '../../cluster/remote.ts';
 import { clusterStatus, conditionOfRow } from '../../cluster/status.ts';
 import type { ParityReason, ParityRow } from '../../cluster/watch/parity-schema.ts';
 import { askUntil } from '../../io/wait.ts';
 import { EXIT } from '../../lib/errors.ts';
 import { count } from '../../lib/text.ts';
+import type { FollowerLog } from '../../store/api/api.ts';
+import { isEngine } from '../../store/api/store.ts';
 import { type ChosenNode, chosenNodeOf } from '../chosen-node.ts';
 import type { Context } from '../context.ts';
 import { type Program, type ProgramOptions, programOf } from '../experiment/lab.ts';
@@ -47,6 +51,7 @@ Reasons for a difference: lag, which is normal; lost-update (the replica claims 
 phantom (a version that the leader never wrote).
 cut off: the replica lags, and cannot catch up while the leader does not reach it. In JSON and CSV its status is lag.
 Each node keeps a digest of its data. If it shows that a replica is in sync, kvctl reads no rows of it, unless --full is given.
+log: whether the replica of a database has applied the leader's log. Data of other clients are compared only by this position.
 Your own program gets 200 writes of 10 keys first, because only keys that kvctl knows can be compared.
 ${examples('kvctl parity', 'kvctl parity --wait 20s', 'kvctl parity my-lab')}`,
     );
@@ -60,7 +65,7 @@ export async function run(context: Context, options: ParityOptions, directory?: 
   const isFull = options.full ?? false;
   const rows =
     options.wait === undefined
-      ? await compareOnce(target, isFull)
+      ? await compareNow(target, isFull)
       : await context.out.step(
           'waiting until all replicas are in sync',
           () => compareUntilInSync(target, isFull, options.wait ?? 0, context.signal),
@@ -73,6 +78,11 @@ export async function run(context: Context, options: ParityOptions, directory?: 
   for (const { node, why } of rows) {
     if (why !== undefined) context.out.warn(`${node} answers, but could not be compared: ${why}`);
   }
+  for (const { log_error: error } of rows) {
+    if (error) context.out.warn(error);
+  }
+  if (isDatabase(target.cluster) && rows.some(({ log }) => log === undefined))
+    context.out.note("only kvctl's keys were compared, because the cluster was started by an earlier version of kvctl");
   for (const node of new Set(rows.flatMap(({ altered }) => altered))) {
     const command = target.cluster.target === 'remote' ? '' : ` with \`kvctl restart${optionOf(target.cluster)} ${node} --purge\``;
     context.out.warn(
@@ -103,9 +113,28 @@ function areInSync(rows: readonly ParityRow[]): boolean {
   return rows.every(({ status }) => status === 'match');
 }
 
-function compareUntilInSync(target: ChosenNode, isFull: boolean, withinMs: number, signal: AbortSignal): Promise<ParityRow[]> {
-  const patience = { withinMs, everyMs: FIRST_PAUSE_MS, slowingToMs: LAST_PAUSE_MS, signal };
-  return askUntil(() => compareOnce(target, isFull), areInSync, patience);
+async function compareNow(target: ChosenNode, isFull: boolean): Promise<LogParityRow[]> {
+  const rows = await compareOnce(target, isFull);
+  const hasMatch = rows.some(({ status }) => status === 'match');
+  return withLog(rows, await logsOf(target, hasMatch ? LOG_GRACE_MS : 0));
+}
+
+async function compareUntilInSync(target: ChosenNode, isFull: boolean, withinMs: number, signal: AbortSignal): Promise<LogParityRow[]> {
+  const deadlineMs = performance.now() + withinMs;
+  const logs = await Promise.race([logsOf(target, withinMs), once(signal, 'abort').then(() => null)]);
+  signal.throwIfAborted();
+  const hasFailed = logs?.some(({ state }) => state === 'failed');
+  const leftMs = hasFailed ? 0 : deadlineMs - performance.now();
+  const patience = { withinMs: leftMs, everyMs: FIRST_PAUSE_MS, slowingToMs: LAST_PAUSE_MS, signal };
+  return withLog(await askUntil(() => compareOnce(target, isFull), areInSync, patience), logs);
+}
+
+async function logsOf({ cluster, client, node }: ChosenNode, withinMs: number): Promise<readonly FollowerLog[] | null> {
+  return isDatabase(cluster) ? waitForLog(client, node, withinMs) : null;
+}
+
+function isDatabase(cluster: Cluster): boolean {
+  return isEngine(storeOf(cluster));
 }
 
 function compareOnce({ cluster, client, node: leader }: ChosenNode, isFull: boolean): Promise<ParityRow[]> {
@@ -128,22 +157,40 @@ function exitCodeOf(rows: readonly ParityRow[], mustBeEqual: boolean): number {
   return mustBeEqual && has('lag') ? EXIT.violation : EXIT.ok;
 }
 
-function renderParity(context: Context, rows: readonly ParityRow[], cutOff: readonly string[] = []): string {
+function renderParity(context: Context, rows: readonly LogParityRow[], cutOff: readonly string[] = []): string {
   const style = { match: 'green', lag: 'yellow', mismatch: 'red', unreachable: 'red', unknown: 'red' } as const;
   const hasDifferences = rows.some(({ keys }) => keys.length > 0);
+  const hasLog = rows.some(({ log }) => log !== undefined);
   const replicas = context.out.table(
-    ['node', 'status', 'by', '>missing', '>stale', '>extra', '>corrupt', ...(hasDifferences ? ['differing keys'] : [])],
+    [
+      'node',
+      'status',
+      'by',
+      '>missing',
+      '>stale',
+      '>extra',
+      '>corrupt',
+      ...(hasLog ? ['log'] : []),
+      ...(hasDifferences ? ['differing keys'] : []),
+    ],
     rows.map((row) => {
       const counts = row.compared_by === null ? [null, null, null, null] : [row.missing, row.stale, row.extra, row.corrupt];
       const status = context.out.paint(style[row.status], cutOff.includes(row.node) ? 'cut off' : row.status);
-      return [row.node, status, row.compared_by, ...counts, ...(hasDifferences ? [row.keys.join(' ')] : [])];
+      return [
+        row.node,
+        status,
+        row.compared_by,
+        ...counts,
+        ...(hasLog ? [row.log ?? null] : []),
+        ...(hasDifferences ? [row.keys.join(' ')] : []),
+      ];
     }),
   );
   const reasons = rows.flatMap(({ node, reasons }) => reasons.slice(0, SHOWN_REASONS).map((reason) => ({ node, ...reason })));
   return [replicas, ...(reasons.length === 0 ? [] : ['', renderReasons(context, reasons), '']), conclusionOf(rows)].join('\n');
 }
 
-function conclusionOf(rows: readonly ParityRow[]): string {
+function conclusionOf(rows: readonly LogParityRow[]): string {
   if (rows.length === 0) return 'nothing was compared: the cluster has no followers';
   if (rows.every(({ compared_by }) => compared_by === null)) return 'nothing was compared: no follower could be read';
   const inSync = rows.filter(({ status }) => status === 'match').length;
@@ -152,7 +199,9 @@ function conclusionOf(rows: readonly ParityRow[]): string {
   const counts = rows.flatMap(({ compared_keys: keys }) => keys ?? []);
   if (counts.length === 0) return finding;
   const [fewest, most] = [Math.min(...counts), Math.max(...counts)];
-  if (most > 0) return `${finding} (${fewest === most ? '' : `${fewest} to `}${count(most, 'key')} compared)`;
+  const keys = `${fewest === most ? '' : `${fewest} to `}${count(most, 'key')} compared`;
+  if (rows.some(({ log }) => log !== undefined)) return `${finding} (${keys}; other data by position in the log)`;
+  if (most > 0) return `${finding} (${keys})`;
   return rows.some(({ keys }) => keys.length > 0) ? `${finding}, which has no keys` : 'nothing was compared: the leader has no keys';
 }
 

@@ -93,7 +93,8 @@ async function look(context: Context, isWide: boolean): Promise<CommandResult> {
         '\n',
       ),
     json: { ...status, trouble, left_by_run: left },
-    rows: status.nodes,
+    // Each row has the same columns.
+    rows: status.nodes.map(({ is_behind, ...row }) => row),
   };
 }
 
@@ -112,7 +113,7 @@ function renderStatus({ out }: Context, status: ClusterStatus, trouble: SaidTrou
           row.epoch,
           row.head,
           row.watermark,
-          row.lag_records,
+          lagOf(row),
           row.lag_ms === null ? null : formatMs(row.lag_ms),
           row.pid,
           row.url,
@@ -123,7 +124,7 @@ function renderStatus({ out }: Context, status: ClusterStatus, trouble: SaidTrou
         nodes.map((row) => {
           const condition = stateText(row);
           const style = condition === row.state ? STYLES[row.state] : 'yellow';
-          return [row.node, roleText(row), out.paint(style, condition), row.head, row.lag_records, row.url];
+          return [row.node, roleText(row), out.paint(style, condition), row.head, lagOf(row), row.url];
         }),
       );
   return [
@@ -210,4 +211,8 @@ function remarks(status: ClusterStatus, hasAdvice: boolean): string[] {
       return ids.length === 0 ? [] : [`${condition}: \`kvctl ${verb} ${ids.join(',')}\``];
     }),
   ];
+}
+
+function lagOf({ lag_records: writes, is_behind: isBehind }: NodeRow): number | string | null {
+  return isBehind ? 'behind' : writes;
 }

@@ -4,6 +4,7 @@
  * another node the primary.
  */
 
+import { dirname, join } from 'node:path';
 import type { Log } from '../../io/log.ts';
 import { pause } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
@@ -21,6 +22,7 @@ import {
   type EngineWritten,
   EPOCH_SIZE,
   formatSeq,
+  hasApplied,
   isRefused,
   tryWithin,
   within,
@@ -28,6 +30,7 @@ import {
 import { quorumLimit, traitsOf } from '../traits.ts';
 import type { Network } from './network.ts';
 import { pidIn } from './owners.ts';
+import { DatabaseQuorum } from './quorum.ts';
 import { Trace, type TracedFollower } from './trace.ts';
 
 export interface GatewayConfig {
@@ -63,6 +66,7 @@ export class Gateway {
   readonly config: GatewayConfig;
   readonly engine: Engine;
   readonly network: Network;
+  readonly quorum: DatabaseQuorum;
   readonly trace = new Trace();
   /** 1 for the first primary, one more for each that was promoted. */
   epoch: number;
@@ -77,7 +81,6 @@ export class Gateway {
   readonly #heardAt: (Ms | null)[];
   /** When each node was last seen with all that the primary had. */
   readonly #levelAt: Ms[];
-  #quorum: number;
   #version = '';
   /** Why the last attempt to open the primary failed; null before it has failed. */
   #obstacle: string | null = null;
@@ -86,7 +89,7 @@ export class Gateway {
     this.config = config;
     this.engine = engine;
     this.network = network;
-    this.#quorum = config.quorum;
+    this.quorum = new DatabaseQuorum(engine, config.quorum, join(dirname(config.termFile), 'quorums.json'));
     this.epoch = config.epoch;
     this.#metrics = config.members.map(() => new CommonMetrics());
     this.#heardAt = config.members.map(() => null);
@@ -104,7 +107,7 @@ export class Gateway {
       try {
         await this.engine.lead(this.engine.primary, this.epoch);
         this.#version = await this.engine.version();
-        await this.engine.setQuorum(this.#quorum);
+        await this.quorum.set(this.quorum.inForce);
         this.isOpen = true;
         this.#obstacle = null;
         return;
@@ -123,10 +126,6 @@ export class Gateway {
 
   get title(): string {
     return traitsOf(this.config.engine).title;
-  }
-
-  get quorum(): number {
-    return this.#quorum;
   }
 
   roleOf(node: number): 'leader' | 'follower' {
@@ -189,7 +188,7 @@ export class Gateway {
     const version = standing === null ? '0.0' : formatSeq(standing.head);
     const obstacle = this.#obstacle === null ? '' : ` (${this.#obstacle})`;
     const phase = isOpening ? 'installing' : 'open';
-    const waitingFor = isPrimary ? null : await this.#obstacleOf(node, Infinity);
+    const waitingFor = isPrimary ? null : await this.obstacleOf(node, Infinity);
     return {
       node: this.idOf(node),
       role: this.roleOf(node),
@@ -205,13 +204,13 @@ export class Gateway {
       head: version,
       watermark: version,
       committed_through: version,
-      write_quorum: this.#quorum,
-      k_min: this.#quorum,
+      write_quorum: this.quorum.inForce,
+      k_min: this.quorum.kMin,
       forced_epoch: null,
       waiting_writes: this.waiting,
       keys: 0,
       store: this.config.engine,
-      engine: { version: this.#version, settings: this.engine.settings(this.#quorum) },
+      engine: { version: this.#version, settings: this.engine.settings(this.quorum.inForce) },
       dialect: 'native',
       data_dir: null,
       pid: pidIn(this.config.stateFile, node) ?? 0,
@@ -230,43 +229,45 @@ export class Gateway {
 
   /** Compares each follower with where the primary stood a moment ago. */
   async replicas(primary: EngineStanding): Promise<ReplicaStatus[]> {
-    const others = this.config.members.map((member, node) => ({ ...member, node })).filter(({ node }) => node !== this.engine.primary);
-    return Promise.all(
-      others.map(async ({ id, url, node }) => {
-        const standing = await this.standing(node).catch(() => null);
-        const now = performance.now();
-        const isLevel = standing !== null && standing.position >= primary.position;
-        if (isLevel) this.#levelAt[node] = now;
-        const heardAt = this.#heardAt[node] ?? null;
-        // Such a replica connects again and again.
-        const isLost = standing !== null && (await this.#obstacleOf(node, primary.position - standing.received)) !== null;
-        return {
-          node: id,
-          url,
-          link: standing?.isStreaming === false || isLost ? 'catch-up' : 'stream',
-          is_up: (standing?.isStreaming === true || isLost) && !this.network.isCut(node, this.engine.primary),
-          silent_ms: heardAt === null ? null : now - heardAt,
-          is_blank: false,
-          watermark: formatSeq(standing?.head ?? 0),
-          lag_records: standing && (isLevel ? 0 : Math.max(1, (primary.head % EPOCH_SIZE) - (standing.head % EPOCH_SIZE))),
-          lag_ms: isLevel ? 0 : now - (this.#levelAt[node] ?? now),
-          in_flight: 0,
-          queued: 0,
-        };
-      }),
-    );
+    const followers = this.config.members.map((_, node) => node).filter((node) => node !== this.engine.primary);
+    const standings = await Promise.all(followers.map((node) => this.standing(node).catch(() => null)));
+    this.quorum.replicatedThrough(Math.min(primary.position, ...standings.map((standing) => standing?.received ?? -1)));
+    return Promise.all(followers.map((node, index) => this.#replica(node, standings[index] ?? null, primary)));
   }
 
-  #obstacleOf(node: number, behind: number): Promise<string | null> {
+  async #replica(node: number, standing: EngineStanding | null, primary: EngineStanding): Promise<ReplicaStatus> {
+    const { id, url } = this.config.members[node] as GatewayConfig['members'][number];
+    const now = performance.now();
+    const isLevel = standing !== null && hasApplied(standing, primary);
+    if (isLevel) this.#levelAt[node] = now;
+    const heardAt = this.#heardAt[node] ?? null;
+    // Such a replica connects again and again.
+    const isLost = standing !== null && (await this.obstacleOf(node, primary.position - standing.received)) !== null;
+    const lag = standing && (isLevel ? 0 : lagOf(standing, primary));
+    return {
+      node: id,
+      url,
+      link: standing?.isStreaming === false || isLost ? 'catch-up' : 'stream',
+      is_up: (standing?.isStreaming === true || isLost) && !this.network.isCut(node, this.engine.primary),
+      silent_ms: heardAt === null ? null : now - heardAt,
+      is_blank: false,
+      watermark: formatSeq(standing?.head ?? 0),
+      lag_records: lag,
+      ...(standing !== null && lag === null && { is_behind: true }),
+      lag_ms: isLevel ? 0 : now - (this.#levelAt[node] ?? now),
+      in_flight: 0,
+      queued: 0,
+    };
+  }
+
+  /** See `Engine.obstacleOf`. */
+  obstacleOf(node: number, behind: number): Promise<string | null> {
     return tryWithin(STANDING_MS, this.engine.obstacleOf(node, behind));
   }
 
   async setQuorum(quorum: number): Promise<void> {
     this.checkQuorum(quorum);
-    const changed = this.engine.setQuorum(quorum).then(() => {
-      this.#quorum = quorum;
-    });
-    await this.answerOf(this.engine.primary, CHANGE_MS, changed);
+    await this.answerOf(this.engine.primary, CHANGE_MS, this.quorum.set(quorum));
   }
 
   /** Throws `invalid_quorum`. */
@@ -285,7 +286,7 @@ export class Gateway {
           .then((standing) => this.replicas(standing))
           .catch(() => [])
       : [];
-    return (this.#metrics[node] as CommonMetrics).textOf({ epoch: this.epoch, quorum: isPrimary ? this.#quorum : null, replicas });
+    return (this.#metrics[node] as CommonMetrics).textOf({ epoch: this.epoch, quorum: isPrimary ? this.quorum.inForce : null, replicas });
   }
 
   /** Throws `quorum_not_met`, which says what the engine answered, and `storage_failed` if nothing was written. */
@@ -310,9 +311,9 @@ export class Gateway {
   ): Promise<AcceptedWrite> {
     // Whatever else a write may ask for has to be refused here, or done: a database would ignore it, and write.
     others satisfies Record<string, never>;
-    const required = quorum ?? this.#quorum;
+    const required = quorum ?? this.quorum.inForce;
     this.checkQuorum(required);
-    const refusal = this.engine.refusalOf(required, this.#quorum);
+    const refusal = this.engine.refusalOf(required, this.quorum.inForce);
     if (refusal !== null) throw new KvctlError('invalid_quorum', refusal, { got: required });
     if (ifVersion !== null && !this.engine.comparesVersions) {
       const message =
@@ -334,7 +335,7 @@ export class Gateway {
     const traceEnd = this.trace.begin(required, () => this.#tracedFollowers());
     let written: EngineWritten | undefined;
     try {
-      written = await this.engine.write({ key, value, quorum: required, timeoutMs, ...(ifSeq !== null && { ifSeq }) });
+      written = await this.quorum.track(this.engine.write({ key, value, quorum: required, timeoutMs, ...(ifSeq !== null && { ifSeq }) }));
     } finally {
       this.waiting -= 1;
       traceEnd(written?.seq ?? null, written?.unmet === null && epoch === this.epoch);
@@ -368,4 +369,13 @@ export class Gateway {
   isCommitted(node: number): true | null {
     return this.engine.hidesPending && node === this.engine.primary ? true : null;
   }
+}
+
+/**
+ * Returns how many of kvctl's writes a follower that is behind lacks. Null if that is unknown: it lacks only writes of other clients,
+ * or it is in another epoch, whose numbers begin after a gap.
+ */
+function lagOf(follower: EngineStanding, primary: EngineStanding): number | null {
+  const isSameEpoch = Math.floor(follower.head / EPOCH_SIZE) === Math.floor(primary.head / EPOCH_SIZE);
+  return isSameEpoch && primary.head > follower.head ? primary.head - follower.head : null;
 }

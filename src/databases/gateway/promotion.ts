@@ -7,6 +7,7 @@ import { type Patience, until, untilItWorks } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { PromoteAnswer, PromoteRequest } from '../../store/api/api.ts';
+import { keepsAllWrites, losslessQuorum } from '../../store/core/durability.ts';
 import { type EngineStanding, EPOCH_SIZE, within } from '../engine.ts';
 import { type Gateway, OWN_STANDING_MS } from './gateway.ts';
 
@@ -32,18 +33,22 @@ const POLL_MS = 5;
  */
 export async function promote(gateway: Gateway, node: number, request: PromoteRequest): Promise<PromoteAnswer> {
   const { dry_run: isDryRun = false, force = false, gather = 'all' } = request;
-  const { engine, quorum: usual } = gateway;
-  const { quorum = usual } = request;
+  const { engine } = gateway;
+  const { quorum = gateway.quorum.inForce } = request;
   gateway.checkQuorum(quorum);
   const all = gateway.config.members.map((_, other) => other);
   const found = await standingsSeenBy(gateway, node);
   const silent = all.filter((other) => found[other] === null);
   const namesOf = (nodes: readonly number[]) => nodes.map((other) => gateway.idOf(other));
   const forgetful = all.filter((other) => found[other]?.mayHaveForgotten === true);
-  // A write with quorum k is on k + 1 nodes, so one of them shows it unless more than k are silent or forgetful. The primary has all writes.
-  const losslessForQuorum = silent.includes(engine.primary) ? silent.length + forgetful.length : 0;
-  const isLossless = gather === 'all' && losslessForQuorum <= usual;
-  if (!isLossless && !force) throw notLossless(gather, namesOf(silent), namesOf(forgetful));
+  const losslessForQuorum = losslessQuorum(silent.length + forgetful.length, !silent.includes(engine.primary));
+  // The writes up to the furthest responder's position are there, whatever their quorum was.
+  const kMin = gateway.quorum.kMinAfter(Math.max(...found.map((standing) => standing?.received ?? -1)));
+  const isLossless = gather === 'all' && keepsAllWrites(losslessForQuorum, kMin);
+  if (!isLossless && !force) {
+    const earlierQuorum = kMin < gateway.quorum.inForce ? kMin : null;
+    throw notLossless(gather, { silent: namesOf(silent), forgetful: namesOf(forgetful), earlierQuorum });
+  }
 
   const isChange = !isDryRun && node !== engine.primary;
   const { recovered, strays } = isChange ? await takeOver(gateway, node, found, request) : { recovered: 0, strays: [] };
@@ -60,7 +65,7 @@ export async function promote(gateway: Gateway, node: number, request: PromoteRe
     responders: namesOf(all.filter((other) => !missing.includes(other))),
     missing: namesOf(missing),
     lossless_for_quorum: losslessForQuorum,
-    k_min: gateway.quorum,
+    k_min: Math.min(kMin, quorum),
     forced: !isLossless,
     recovered,
     write_quorum: quorum,
@@ -79,10 +84,20 @@ function standingsSeenBy(gateway: Gateway, node: number): Promise<Standings> {
   return Promise.all(gateway.config.members.map((_, other) => standingOf(other)));
 }
 
-function notLossless(gather: PromoteRequest['gather'], silent: readonly string[], forgetful: readonly string[]): KvctlError {
-  const restarted = forgetful.length === 0 ? '' : `, because a restart of ${forgetful.join(', ')} discarded what was not applied`;
+interface Exposure {
+  readonly silent: readonly string[];
+  readonly forgetful: readonly string[];
+  /** A quorum below the present one, if the responders lack writes from its time. */
+  readonly earlierQuorum: number | null;
+}
+
+function notLossless(gather: PromoteRequest['gather'], { silent, forgetful, earlierQuorum }: Exposure): KvctlError {
+  const restarted = forgetful.length === 0 ? '' : `, because ${forgetful.join(', ')} restarted and did not catch up`;
+  const earlier = earlierQuorum === null ? '' : ` (the quorum was ${earlierQuorum} before it was raised)`;
   const why =
-    gather === 'none' ? 'other nodes may have more writes' : `${silent.join(', ')} may have writes that no other node has${restarted}`;
+    gather === 'none'
+      ? 'other nodes may have more writes'
+      : `${silent.join(', ')} may have writes that no other node has${restarted}${earlier}`;
   const message = `expected to lose no acknowledged write, but ${why}: start what is missing, or go on with --force`;
   return new KvctlError('not_lossless', message, { missing: silent });
 }

@@ -11,6 +11,8 @@ import type { Log } from '../../io/log.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import {
   type healthAnswer,
+  type logStatusAnswer,
+  MAX_LOG_WAIT_MS,
   networkRequest,
   promoteRequest,
   type quorumAnswer,
@@ -35,6 +37,7 @@ import { ignoredMembers, MAX_TIMEOUT_MS, parseWriteOptions } from '../../store/n
 import { EPOCH_SIZE, formatSeq } from '../engine.ts';
 import { dumpText, itemText, listRows } from './dump.ts';
 import { type Gateway, OWN_STANDING_MS } from './gateway.ts';
+import { logStatusOf } from './log-status.ts';
 import { promote } from './promotion.ts';
 
 const ANY_KEY = /^\/kv\/.*$/s;
@@ -210,13 +213,14 @@ function addAdministration({ router, gateway, node, id, bodies }: Routed): void 
 
   router.get('/admin/quorum', (context) => {
     gateway.mustLead(node);
-    context.body = { write_quorum: gateway.quorum, previous: gateway.quorum } satisfies z.infer<typeof quorumAnswer>;
+    const { inForce } = gateway.quorum;
+    context.body = { write_quorum: inForce, previous: inForce } satisfies z.infer<typeof quorumAnswer>;
   });
 
   router.post('/admin/quorum', async (context) => {
     gateway.mustLead(node);
     const { write_quorum: quorum } = parseBody(quorumRequest, await controlOf(context), '{"write_quorum": 3}');
-    const previous = gateway.quorum;
+    const previous = gateway.quorum.inForce;
     await gateway.setQuorum(quorum);
     context.body = { write_quorum: quorum, previous } satisfies z.infer<typeof quorumAnswer>;
   });
@@ -236,6 +240,15 @@ function addAdministration({ router, gateway, node, id, bodies }: Routed): void 
     const replicas = await gateway.replicas(standing);
     const head = formatSeq(standing.head);
     context.body = { node: id, epoch: gateway.epoch, head, replicas } satisfies z.infer<typeof replicaStatusAnswer>;
+  });
+
+  router.get('/admin/log-status', async (context) => {
+    gateway.mustLead(node);
+    const { wait_ms: wait = '0' } = parseQuery(context.querystring, ['wait_ms']);
+    const waitMs = integerParameter('wait_ms', wait, 0, MAX_LOG_WAIT_MS);
+    const gone = new AbortController();
+    context.res.once('close', () => gone.abort());
+    context.body = { followers: await logStatusOf(gateway, waitMs, gone.signal) } satisfies z.infer<typeof logStatusAnswer>;
   });
 
   /** The trace is exact enough only for watching, which is what `stride` is for. Measurements get none. */

@@ -6,7 +6,7 @@
  */
 import { EPOCH_SIZE } from '../engine.ts';
 import type { Connection } from './connection.ts';
-import { USERS } from './schema.ts';
+import { DATABASE, TABLE_STATEMENTS, USERS } from './schema.ts';
 
 /** What a server reports about its replication. */
 export interface Role {
@@ -45,8 +45,19 @@ interface Positions {
   readonly applied: string;
 }
 
+interface Account {
+  readonly user: string;
+  readonly host: string;
+  readonly isRole: number;
+}
+
 /** The number of this error, 1236, also stands for a log that cannot be read. */
 const REJECTED = /not in the master's binlog|missing the GTID/;
+const SYSTEM_DATABASES = ['mysql', 'information_schema', 'performance_schema', 'sys'];
+/** The accounts that neither the installation nor kvctl has created. */
+const ACCOUNTS = `
+select user as user, host as host, is_role = 'Y' as isRole from mysql.user
+where user not in ('', 'PUBLIC', 'mariadb.sys', 'mysql', '${Object.values(USERS).join(`', '`)}')`;
 /** How long a replica may take to apply what it has received, in s. */
 const APPLY_S = 20;
 
@@ -131,10 +142,30 @@ export async function resume(server: Connection): Promise<void> {
   await server.query('start slave');
 }
 
-/** Deletes the rows and the log of a replica, which then gets all transactions of its source again. */
+/** Deletes the data and the log of a replica, which then gets all transactions of its source again. */
 export async function forget(server: Connection): Promise<void> {
   await server.query('stop slave');
-  await server.query('set statement sql_log_bin = 0 for truncate kv');
+  await server.query('set sql_log_bin = 0, foreign_key_checks = 0');
+  try {
+    await dropReplicated(server);
+  } finally {
+    await server.query('set sql_log_bin = 1, foreign_key_checks = 1');
+  }
   await server.query('reset master');
   await server.query('reset slave all');
+}
+
+/** Leaves only what a new server has. Whatever other clients have created is in the log, too, and could not be created twice. */
+async function dropReplicated(server: Connection): Promise<void> {
+  const databases = await server.query<{ name: string }>('select schema_name as name from information_schema.schemata');
+  for (const { name } of databases) {
+    if (![...SYSTEM_DATABASES, DATABASE].includes(name)) await server.query(`drop database \`${name.replaceAll('`', '``')}\``);
+  }
+  await server.query(`create or replace database ${DATABASE}`);
+  await server.query(`use ${DATABASE}`);
+  for (const statement of TABLE_STATEMENTS) await server.query(statement);
+  for (const { user, host, isRole } of await server.query<Account>(ACCOUNTS)) {
+    if (isRole === 1) await server.query('drop role ?', [user]);
+    else await server.query('drop user ?@?', [user, host]);
+  }
 }

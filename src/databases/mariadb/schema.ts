@@ -11,9 +11,15 @@ export const USERS = {
   replica: 'replica',
 } as const;
 
+/** A larger cache of the sequence means fewer commits of its own, each of which waits for a replica. */
+export const TABLE_STATEMENTS: readonly string[] = [
+  `create sequence if not exists ${DATABASE}.kv_seq minvalue 0 cache 1000000`,
+  `create table if not exists ${DATABASE}.kv (name varbinary(1024) primary key, value longblob, seq bigint not null, existed bool not null)`,
+];
+
 /**
  * Returns the statements that each server runs when it starts, one per line. They bypass the binary log, so that all servers
- * begin with the same empty one. A larger cache of the sequence means fewer commits of its own, each of which waits for a replica.
+ * begin with the same empty one.
  */
 export function startStatements(token: string): string {
   const account = (user: string): string => `${user}@'127.0.0.1'`;
@@ -24,8 +30,7 @@ export function startStatements(token: string): string {
     `grant select, insert, update on ${DATABASE}.* to ${account(USERS.client)}`,
     `grant replication slave on *.* to ${account(USERS.replica)}`,
     `create database if not exists ${DATABASE}`,
-    `create sequence if not exists ${DATABASE}.kv_seq minvalue 0 cache 1000000`,
-    `create table if not exists ${DATABASE}.kv (name varbinary(1024) primary key, value longblob, seq bigint not null, existed bool not null)`,
+    ...TABLE_STATEMENTS,
   ];
   return statements.map((statement) => `${statement};\n`).join('');
 }

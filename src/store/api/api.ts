@@ -78,11 +78,25 @@ export const replicaStatus = z.object({
   watermark: versionText,
   /** How many writes the follower lacks; null while the leader does not know what it holds. */
   lag_records: z.nullable(z.int()),
+  /** Present for a database that lacks a part of the log with an unknown number of writes, for example those of other clients. */
+  is_behind: z.optional(z.literal(true)),
   lag_ms: z.number(),
   in_flight: z.int(),
   queued: z.int(),
 });
 export type ReplicaStatus = z.infer<typeof replicaStatus>;
+
+const followerLog = z.object({
+  node: z.string(),
+  /** Whether it has applied the primary's log up to the position at the time of the request. `failed`: it cannot, see `error`. */
+  state: z.enum(['applied', 'behind', 'failed', 'unknown']),
+  error: z.nullable(z.string()),
+});
+export type FollowerLog = z.infer<typeof followerLog>;
+
+/** `GET /admin/log-status`, which only the gateway of a database has. */
+export const logStatusAnswer = z.object({ followers: z.array(followerLog) });
+export const MAX_LOG_WAIT_MS = 86_400_000;
 
 const engineFacts = z.object({
   /** The name of the database with its version, for example `PostgreSQL 15.18`. */

@@ -18,10 +18,12 @@ import {
   dumpHeader,
   type FaultsAnswer,
   type FaultsRequest,
+  type FollowerLog,
   faultsAnswer,
   healthAnswer,
   type ListAnswer,
   listAnswer,
+  logStatusAnswer,
   type NetworkAnswer,
   type NetworkRequest,
   type NodeStatus,
@@ -240,6 +242,12 @@ export class KvClient {
 
   replicaStatus(url: string): Promise<z.infer<typeof replicaStatusAnswer>> {
     return this.#call({ method: 'GET', url, path: '/admin/replica-status' }, replicaStatusAnswer);
+  }
+
+  /** Waits until the followers of a database have applied the log that the leader has now, at most for `waitMs`. */
+  async logStatus(url: string, waitMs: number): Promise<readonly FollowerLog[]> {
+    const path = `/admin/log-status${queryText({ wait_ms: waitMs })}`;
+    return (await this.#call({ method: 'GET', url, path }, logStatusAnswer, undefined, waitMs + this.#timeoutMs)).followers;
   }
 
   /** Returns all writes newer than `since` (`epoch.seq`) that are still in the node's trace, the oldest first. */

@@ -8,6 +8,7 @@
 import { assert } from '../../lib/assert.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Confirmations } from './confirmations.ts';
+import { QuorumHistory } from './durability.ts';
 import type { Host, QuorumOutcome, WriteFailure } from './message.ts';
 import type { QuorumSetting } from './record.ts';
 import { isNewer, type Version } from './version.ts';
@@ -87,11 +88,7 @@ interface QuorumContext {
 
 /** The cluster's write quorum while one node leads. */
 export class ClusterQuorum {
-  /**
-   * The quorums that the cluster had, as long as some node may lack writes from then, each with its last write.
-   * They are strictly ascending, so that there are at most N + 1, however long a follower is away.
-   */
-  readonly #earlier: { readonly quorum: number; readonly through: Version }[] = [];
+  readonly #earlier = new QuorumHistory<Version>(isNewer);
   /** What every node is to store. It is in force, or will be when a majority has stored it. */
   setting: QuorumSetting;
   #inForce: number;
@@ -130,7 +127,7 @@ export class ClusterQuorum {
 
   /** See `Position.kMin`. */
   get kMin(): number {
-    return Math.min(this.#inForce, this.setting.quorum, this.#earlier[0]?.quorum ?? Number.POSITIVE_INFINITY);
+    return Math.min(this.#inForce, this.setting.quorum, this.#earlier.smallest);
   }
 
   /** Returns when a change has to be answered, or Infinity. */
@@ -140,13 +137,12 @@ export class ClusterQuorum {
 
   /** Writes up to this version were taken with this quorum, and some node may lack them. */
   ended(quorum: number, through: Version): void {
-    while ((this.#earlier.at(-1)?.quorum ?? -1) >= quorum) this.#earlier.pop();
-    this.#earlier.push({ quorum, through });
+    this.#earlier.add(quorum, through);
   }
 
   /** Every node has the writes up to this version. */
   forget(version: Version): void {
-    while (this.#earlier[0] !== undefined && !isNewer(this.#earlier[0].through, version)) this.#earlier.shift();
+    this.#earlier.forget(version);
   }
 
   /**

@@ -6,6 +6,7 @@
  * same rule, and Flexible Paxos explains it. See docs/protocol.md, "Opening an epoch".
  */
 import { majorityOf } from '../../lib/majority.ts';
+import { keepsAllWrites, losslessQuorum } from './durability.ts';
 import type { LeaderContact, NodeId, NodePosition, Purpose } from './message.ts';
 import { isOlderCopy } from './promise.ts';
 import type { Member, QuorumSetting } from './record.ts';
@@ -64,8 +65,8 @@ export function assess(own: NodePosition, others: readonly NodePosition[], membe
   const leader = sources.find(({ promisedEpoch }) => promisedEpoch === reached)?.promisedTo ?? null;
   const blank = positions.filter(({ isBlank }) => isBlank).map(({ node }) => node);
   const isMajority = responders.length >= majorityOf(members.length);
-  const quorumKeptBy = (nodes: readonly NodePosition[]): number =>
-    nodes.some(({ watermark, ledEpoch }) => watermark.epoch === reached && ledEpoch === reached) ? 0 : members.length - nodes.length;
+  const isLeader = ({ watermark, ledEpoch }: NodePosition): boolean => watermark.epoch === reached && ledEpoch === reached;
+  const quorumKeptBy = (nodes: readonly NodePosition[]): number => losslessQuorum(members.length - nodes.length, nodes.some(isLeader));
   const losslessForQuorum = quorumKeptBy(counted);
   return {
     responders,
@@ -81,7 +82,7 @@ export function assess(own: NodePosition, others: readonly NodePosition[], membe
     kMin,
     losslessForQuorum,
     certainForQuorum: quorumKeptBy(counted.filter(({ hasCaughtUp }) => hasCaughtUp)),
-    isLossless: kMin === null || losslessForQuorum <= kMin,
+    isLossless: keepsAllWrites(losslessForQuorum, kMin),
   };
 }
 
