@@ -28,7 +28,9 @@ import { driverOf, observeNodes } from './drivers.ts';
 import { type ClusterPaths, clusterPaths, requireOwnHome } from './home.ts';
 import { hasLiving } from './liveness.ts';
 import { holderOf, withLock } from './lock.ts';
+import { requireNoOrphans } from './orphans.ts';
 import { planOf } from './plan/cluster-plan.ts';
+import { nameOption } from './plan/names.ts';
 import type { ClusterSpec } from './plan/spec.ts';
 import { isPortFree, type PortOptions, portTaken } from './ports.ts';
 import { discard, requireSame, reserve, reusableState } from './prepare.ts';
@@ -198,8 +200,11 @@ export async function down(name: string, options: ClusterOptions & { purge?: boo
       return { ended: [], isPurged, store: copy.state.spec.store };
     }
     const state = readState(paths);
+    const hasStateFile = existsSync(paths.stateFile);
     const ended = state === null ? [] : await stopNodes(state, idsOf(state), options);
     if (state !== null) await (await driverOf(state)).release(state, paths, isPurged);
+    // An earlier version may have started nodes without updating the second copy.
+    if (!hasStateFile) requireNoOrphans(paths, { purge: isPurged, isRecorded: state !== null });
     if (isPurged) remove(paths);
     else if (state !== null) recordStop(state, paths);
     return { ended, isPurged, store: state?.spec.store ?? null };
@@ -337,7 +342,7 @@ async function start(planned: ClusterState, wanted: readonly string[], paths: Cl
   const nodes = plan.nodes
     .filter(({ id }) => wanted.includes(id))
     .map((node) => ({ ...node, environment: { ...node.environment, ...environment[node.id] } }));
-  await requireFreePorts(listeningPorts(planned, nodes));
+  await requireFreePorts(listeningPorts(planned, nodes), 0, adviceOnPort(planned));
   onStep?.(`starting ${wanted.join(', ') || 'the process in front of the database'}`);
   const onStarted = (id: string, identity: ProcessIdentity) => {
     state = withProcess(state, id, identity);
@@ -427,7 +432,7 @@ async function stopAfterFailure(paths: ClusterPaths, isNew: boolean): Promise<vo
  * Throws `port_taken` unless all ports are free within `patienceMs`. An existing cluster cannot move to
  * other ports, because its nodes know each other by them.
  */
-async function requireFreePorts(ports: readonly number[], patienceMs = 0): Promise<void> {
+async function requireFreePorts(ports: readonly number[], patienceMs: number, advice = 'stop that first'): Promise<void> {
   let taken: number | undefined;
   const areFree = async () => {
     const free = await Promise.all(ports.map(isPortFree));
@@ -435,7 +440,12 @@ async function requireFreePorts(ports: readonly number[], patienceMs = 0): Promi
     return taken === undefined;
   };
   await until(areFree, { withinMs: patienceMs, everyMs: PORT_POLL_MS });
-  if (taken !== undefined) throw portTaken(taken, 'stop that first');
+  if (taken !== undefined) throw portTaken(taken, advice);
+}
+
+function adviceOnPort({ name, spec }: ClusterState): string | undefined {
+  if (traitsOf(spec.store).storesPorts) return undefined;
+  return `stop that first, or move the stopped cluster with its data: \`kvctl up${nameOption(name)} --port PORT\``;
 }
 
 /** Removes the cluster's directory, even if the state file is missing. Throws `node_failed` if a process still uses the data. */

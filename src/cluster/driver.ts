@@ -89,6 +89,9 @@ export interface Driver {
    */
   adopt(plan: ClusterPlan, original: ClusterState): Promise<void>;
 
+  /** Prepares the data of a stopped cluster, so that its nodes can start at the ports of the plan. It can be repeated. */
+  move(plan: ClusterPlan, before: ClusterState): Promise<void>;
+
   /**
    * Returns which of these stopped nodes refuse to start because their data were changed on disk. Nodes whose data cannot be read
    * are left out, because they have nothing to accept. Drivers without this method cannot tell.

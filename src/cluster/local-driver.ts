@@ -47,6 +47,7 @@ export const localDriver: Driver = {
     for (const { id, data_dir } of nodes) if (ids.includes(id) && data_dir !== null) removePath(data_dir);
   },
   adopt: changeMembers,
+  move: changeMembers,
   release: async () => {},
   logs: async ({ nodes }, ids, count) => {
     const sources = nodes.filter(({ id }) => ids.includes(id));

@@ -1,12 +1,13 @@
 /**
  * Prepares the start of a cluster: finds out whether there is data to continue with, chooses the ports, and writes the state file.
  *
- * Invariant: data that may hold acknowledged writes is never removed here. The nodes of a cluster and their addresses are fixed at its
- * first start (docs/protocol.md, "Opening an epoch"), so existing data fixes the number of nodes, the store and the ports. Quorum, delay,
- * seed and settings may change with each start.
+ * Invariant: data that may hold acknowledged writes is never removed here. The nodes of a cluster are fixed at its first start
+ * (docs/protocol.md, "Opening an epoch"), so existing data fixes the number of nodes and the store. Quorum, delay, seed and settings
+ * may change with each start, and so may the ports, except those of etcd, whose members store each other's addresses.
  */
 import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
+import { traitsOf } from '../databases/traits.ts';
 import { makePrivateDirectory, removePath } from '../io/own-files.ts';
 import { thisMachine, thisProcess } from '../io/process.ts';
 import { KvctlError } from '../lib/errors.ts';
@@ -63,7 +64,7 @@ export function requireSame(running: ClusterState, spec: ClusterSpec): void {
 
 /**
  * Returns the state of a stopped cluster whose data is to be used again, or null if there is none. Throws `cluster_differs` if that data
- * belongs to a cluster of another size, store, port or target.
+ * belongs to a cluster of another size, store or target, or to an etcd with other ports.
  */
 export async function reusableState(spec: ClusterSpec, paths: ClusterPaths): Promise<ClusterState | null> {
   const existing = readState(paths);
@@ -74,7 +75,8 @@ export async function reusableState(spec: ClusterSpec, paths: ClusterPaths): Pro
     throw differs(spec.name, `there is data of a cluster "${spec.name}" in ${paths.dataRoot}, but no state file`, [], keep);
   }
   if (!(await (await driverOf(existing)).hasData(existing, paths))) return null;
-  const { followers, store, port, target } = spec;
+  const { followers, store, target } = spec;
+  const port = traitsOf(existing.spec.store).storesPorts ? spec.port : null;
   const asked: ClusterSpec = { ...existing.spec, followers, store, port, target };
   const found = differences(existing.spec, existing.nodes[0]?.port ?? null, asked);
   if (found.length === 0) return existing;
@@ -104,6 +106,7 @@ export async function reserve(
     const token = kept?.token ?? randomBytes(24).toString('hex');
     const project = kept?.project ?? (spec.target === 'compose' ? await freeProject(paths) : paths.project);
     const plan = planCluster(spec, basePort, { ...paths, project }, token);
+    if (kept !== null && kept.nodes[0]?.port !== basePort) await (await driverOf(spec)).move(plan, kept);
     const state: ClusterState = {
       schema_version: 1,
       name: spec.name,
@@ -149,7 +152,8 @@ export function discard(paths: ClusterPaths): void {
 async function basePortOf(spec: ClusterSpec, kept: ClusterState | null, paths: ClusterPaths, choice: PortChoice = {}): Promise<number> {
   const keptPort = kept?.nodes[0]?.port;
   const reserved = reservedPorts(spec.name, paths.home);
-  return keptPort ?? (await choosePorts({ ...choice, count: portCount(spec), port: spec.port, reserved }));
+  if (keptPort !== undefined && (spec.port ?? keptPort) === keptPort) return keptPort;
+  return choosePorts({ ...choice, count: portCount(spec), port: spec.port, reserved });
 }
 
 /** Keeps the project name of the first start, by which Docker knows the containers: the state directory may have been moved since. */

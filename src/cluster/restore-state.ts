@@ -20,7 +20,7 @@ import { holderOf, withLock } from './lock.ts';
 import { planCluster } from './plan/cluster-plan.ts';
 import { parseSpec } from './plan/spec.ts';
 import { stoppedNodes } from './prepare.ts';
-import { inodeOf, isStateLost, type NodeAddress, writeState } from './state.ts';
+import { inodeOf, isStateLost, type NodeAddress, readState, writeState } from './state.ts';
 
 /** How long a running node may take to answer the requests that it has accepted, in ms. */
 const GRACE_MS = 10_000;
@@ -30,13 +30,13 @@ export interface RestoreOptions extends DriverOptions {
 }
 
 /**
- * Changes nothing if the state file can be read. Throws `io` if no node has stored the addresses, and `node_failed` if a node
+ * Returns false and changes nothing if the state file or its second copy describes the cluster. Throws `io` if no node has stored the addresses, and `node_failed` if a node
  * cannot be stopped.
  */
-export async function restoreState(name: string, options: RestoreOptions = {}): Promise<void> {
+export async function restoreState(name: string, options: RestoreOptions = {}): Promise<boolean> {
   const paths = clusterPaths(name, options.home);
-  await withLock(paths.lock, { ...options, doing: 'kvctl up' }, async () => {
-    if (!isStateLost(paths)) return;
+  return withLock(paths.lock, { ...options, doing: 'kvctl up' }, async () => {
+    if (!isStateLost(paths) && !isCopyOutdated(paths)) return false;
     const members = await storedMembers(paths);
     const first = members.find(({ id }) => id === 'n1');
     const spec = parseSpec({ name, followers: members.length - 1 });
@@ -62,7 +62,15 @@ export async function restoreState(name: string, options: RestoreOptions = {}): 
       created_at: now,
       born_at: now,
     });
+    return true;
   });
+}
+
+/** Returns true if only the second copy is left, and a node runs that it does not name. Earlier versions did not update the copy. */
+function isCopyOutdated(paths: ClusterPaths): boolean {
+  if (existsSync(paths.stateFile)) return false;
+  const nodes = readState(paths)?.nodes ?? [];
+  return nodes.some(({ id, pid }) => ![null, pid].includes(holderOf(join(paths.dataRoot, id))));
 }
 
 /** Returns the members as the node knows them that made the newest promise. */

@@ -228,12 +228,20 @@ function isSameFile(one: string, other: string): boolean {
 
 function parseState(paths: ClusterPaths): ClusterState | null {
   const text = readStateFile(paths.stateFile);
-  if (text === null) return null;
+  if (text === null) return stateOfMissingFile(paths);
   try {
     return clusterState.parse(JSON.parse(text));
   } catch (error) {
     return readSecondCopy(paths) ?? refuse(paths, text, error);
   }
+}
+
+/** Earlier versions left the second copy behind when they removed the data of a cluster. Such a copy describes nothing. */
+function stateOfMissingFile(paths: ClusterPaths): ClusterState | null {
+  const copy = readSecondCopy(paths);
+  if (copy === null) return null;
+  const isOutsideDataRoot = copy.target === 'compose' || copy.spec.store === 'memory';
+  return isOutsideDataRoot || existsSync(paths.dataRoot) ? copy : null;
 }
 
 /** Returns null if there is no such file. */
@@ -283,7 +291,8 @@ export function isStateLost(paths: ClusterPaths): boolean {
   }
 }
 
-function hasNodeData({ dataRoot }: ClusterPaths): boolean {
+/** Returns true if nodes of kvctl's own store have stored data. */
+export function hasNodeData({ dataRoot }: ClusterPaths): boolean {
   // The name is that of node/store/hard-state.ts, which few commands need.
   return existsSync(dataRoot) && readdirSync(dataRoot).some((id) => existsSync(join(dataRoot, id, 'hard-state.json')));
 }
@@ -321,13 +330,18 @@ export function writeState(paths: ClusterPaths, state: ClusterState): void {
 
 /** Removes the state file and its second copy. */
 export function removeState({ stateFile }: ClusterPaths): void {
-  removePath(stateFile);
   removePath(secondCopyOf(stateFile));
+  removePath(stateFile);
 }
 
-/** Is read if the state file is damaged. */
+/** Is read if the state file is damaged or missing. */
 function secondCopyOf(stateFile: string): string {
   return `${stateFile}.copy`;
+}
+
+/** Returns true if the state file or its second copy describes a cluster. */
+export function hasState(paths: ClusterPaths): boolean {
+  return existsSync(paths.stateFile) || stateOfMissingFile(paths) !== null;
 }
 
 /** Returns the names of all clusters that have a state file, sorted. */
@@ -335,7 +349,7 @@ export function listNames(home = stateHome()): string[] {
   const root = join(home, 'clusters');
   try {
     return readdirSync(root)
-      .filter((name) => existsSync(join(root, name, 'state.json')))
+      .filter((name) => hasState(clusterPaths(name, home)))
       .sort();
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];

@@ -1,10 +1,9 @@
 /** `kvctl down`: stops a cluster, or all of this machine. It is not an error if nothing runs. */
-import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import { type DownOutcome, down } from '../../cluster/cluster.ts';
 import { clusterPaths } from '../../cluster/home.ts';
 import { DEFAULT_NAME, nameOption } from '../../cluster/plan/names.ts';
-import { listNames, readState } from '../../cluster/state.ts';
+import { hasState, listNames, readState } from '../../cluster/state.ts';
 import { sameProcess } from '../../io/process.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Context } from '../context.ts';
@@ -65,7 +64,7 @@ async function stop({ out, signal }: Context, name: string, { purge = false }: D
   // Refuses a copy of another cluster before anything is said to be stopped. Deleting a copy is possible.
   if (!purge) readState(clusterPaths(name));
   // Without a state file there are no nodes to stop, but perhaps files to remove.
-  if (!existsSync(clusterPaths(name).stateFile)) return down(name, { purge, signal });
+  if (!hasState(clusterPaths(name))) return down(name, { purge, signal });
   return out.step(`stopping cluster "${name}"`, (progress) => down(name, { purge, signal, onStep: progress.detail }));
 }
 

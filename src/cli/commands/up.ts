@@ -1,5 +1,6 @@
 /** `kvctl up`: starts a cluster and returns when it is ready. */
 
+import { existsSync } from 'node:fs';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { adopt } from '../../cluster/adopt.ts';
 import { DEFAULT_WAIT_MS, type UpOutcome, up } from '../../cluster/cluster.ts';
@@ -11,7 +12,7 @@ import { nameOption, TARGETS } from '../../cluster/plan/names.ts';
 import { type ClusterSpec, DEFAULT_BASE_PORT, DEFAULT_DELAY, DEFAULT_FOLLOWERS, DEFAULT_SEED } from '../../cluster/plan/spec.ts';
 import { planUp, specOf } from '../../cluster/prepare.ts';
 import { rollbackWarnings } from '../../cluster/rollbacks.ts';
-import { isStateLost, readState } from '../../cluster/state.ts';
+import { hasState, isStateLost, readState } from '../../cluster/state.ts';
 import { whyUseless } from '../../cluster/succession.ts';
 import { quorumLimit } from '../../databases/traits.ts';
 import { formatMs } from '../../lib/units.ts';
@@ -120,12 +121,14 @@ export async function run(context: Context, options: UpOptions): Promise<void> {
 
 /** Writes a damaged state file again. */
 async function restore({ clusterName, out, signal }: Context): Promise<void> {
-  if (!isStateLost(clusterPaths(clusterName))) return;
+  const paths = clusterPaths(clusterName);
+  const hasOnlyCopy = !existsSync(paths.stateFile) && hasState(paths);
+  if (!isStateLost(paths) && !hasOnlyCopy) return;
   const { restoreState } = await import('../../cluster/restore-state.ts');
-  await restoreState(clusterName, { signal });
+  if (!(await restoreState(clusterName, { signal }))) return;
   out.warn(
     'the state file was damaged or missing, and was written again from the data of the nodes. ' +
-      'Delays and settings are the defaults: `kvctl network` changes the delays',
+      'Delays and settings are the defaults, and automatic failover is off',
   );
 }
 

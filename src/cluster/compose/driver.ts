@@ -64,6 +64,8 @@ export const composeDriver: Driver = {
   },
   setConnected,
   adopt: copyVolumes,
+  // Containers get their ports at each start.
+  move: async () => {},
   removeData,
   release,
   logs: viewLogs,

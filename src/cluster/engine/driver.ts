@@ -54,6 +54,11 @@ export function engineDriver(engine: EngineName): Driver {
     adopt: async ({ nodes }) => {
       for (const node of nodes) await DATABASES[engine].server.adopt?.(node);
     },
+    move: async ({ nodes }, before) => {
+      const ids = nodes.map(({ id }) => id);
+      removeRemains(engine, before, ids);
+      for (const node of nodes) await DATABASES[engine].server.adopt?.(node);
+    },
     removeData: async (state, ids) => {
       removeRemains(engine, state, ids);
       await localDriver.removeData(state, ids);
