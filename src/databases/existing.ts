@@ -103,7 +103,7 @@ export function requireWritable({ outage, unverified }: FoundDatabase): void {
   if (reason !== undefined) throw new KvctlError('not_ready', `${reason} Nothing was written.`);
 }
 
-/** A commit that has waited so long hangs. It is more than a replica on the other side of the world takes. */
+/** A commit that waits longer counts as hanging. A replica on another continent takes less. */
 export const HANG_MS = 3_000;
 /** How long the server may take to accept a connection. */
 export const CONNECT_MS = 10_000;

@@ -11,7 +11,7 @@ import { NO_PRIVILEGE, type Primary } from './find-replicas.ts';
 export const ROLE_VARIABLES = ['read_only', 'wsrep_on', 'group_replication_group_name'];
 
 /**
- * Throws `not_ready` if the server is no such primary.
+ * Throws `not_ready` if the server is not such a primary.
  *
  * @param shown the address of the server
  * @returns why the role is unknown; null if the server is a primary

@@ -28,7 +28,7 @@ const VARIABLES = ['version', 'server_id', 'server_uuid', 'gtid_mode', 'log_bin'
 const FAR_MS: Ms = 3;
 const PINGS = 5;
 
-/** Throws `usage`, and `not_ready` for a server that is no primary or is too old. The caller closes the replicas. */
+/** Throws `usage`, and `not_ready` for a server that is not a primary or is too old. The caller closes the replicas. */
 export async function survey(connection: Connection, login: Login, address: Address): Promise<Survey> {
   const typed = address.options.get('replicas');
   const named = typed === undefined ? null : parsePlaces(typed);
