@@ -21,6 +21,8 @@ export type CauseExperiment = NonNullable<LabResult['experiments']>[number];
 const SPACED = 5;
 const CONCURRENT = 40;
 const PAIRS = 10;
+/** The number of pairs that are written together. With more, a slow machine reads each key too seldom to see its first value. */
+const WATCHED = 2;
 export const EXPERIMENT_WRITES = SPACED + CONCURRENT + 2 * PAIRS;
 const CLIENTS = 10;
 /** How long a message may take in addition to its delay, and how long if the delays are unknown. */
@@ -43,9 +45,13 @@ export async function findCause(lab: Lab, quorum: number | null, signal: AbortSi
   }
   const once = concurrent.map((key) => ({ key, value: key }));
   await writer.writeAll(once, CLIENTS);
-  const twice = paired.flatMap((key) => ['a', 'b'].map((suffix) => ({ key, value: `${key}${suffix}` })));
-  const writing = writer.writeAll(twice, CLIENTS).then(() => pause(arrivalMs, signal));
-  const seen = await valuesSeen(api, followers, paired, writing);
+  const seen = new Set<string>();
+  for (let first = 0; first < PAIRS; first += WATCHED) {
+    const keys = paired.slice(first, first + WATCHED);
+    const twice = keys.flatMap((key) => ['a', 'b'].map((suffix) => ({ key, value: `${key}${suffix}` })));
+    const writing = writer.writeAll(twice, twice.length).then(() => pause(arrivalMs, signal));
+    for (const each of await valuesSeen(api, followers, keys, writing)) seen.add(each);
+  }
 
   const { settled, differences, method } = await settle(lab, writer.writes, signal);
   signal.throwIfAborted();

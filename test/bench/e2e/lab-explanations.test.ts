@@ -12,7 +12,7 @@ import type { QuorumResult } from '../../../src/bench/measure/result.ts';
 import { finished, Home, NODE, type Ran } from '../../cli/kvctl.ts';
 import { DockerStandIn } from '../../support/docker-stand-in.ts';
 
-const TIMEOUT = { timeout: 400_000 };
+const TIMEOUT_MS = 400_000;
 
 interface Program {
   /** The values of ODD in server.mjs. */
@@ -20,17 +20,18 @@ interface Program {
   readonly follower?: string;
   readonly quorum?: number;
   readonly followers?: number;
+  readonly longestMs?: number;
 }
 
 /** Hands a program in as `labs/mine`, and runs kvctl. */
 async function runOn(home: Home, program: Program, words: readonly string[]): Promise<Ran> {
-  const { leader = 'nothing', follower = 'nothing', quorum = 3, followers = 5 } = program;
+  const { leader = 'nothing', follower = 'nothing', quorum = 3, followers = 5, longestMs = 300 } = program;
   const names = Array.from({ length: followers }, (_, index) => `f${index + 1}`);
   const service = (environment: string): string =>
     `{ image: node, volumes: ["./server.mjs:/server.mjs:ro"], expose: [8000], command: [node, /server.mjs], environment: { ${environment} } }`;
   const urls = names.map((name) => `http://${name}:8000`).join(',');
   const services = [
-    `leader: ${service(`ROLE: leader, ODD: ${leader}, WRITE_QUORUM: ${quorum}, MIN_DELAY: 0, MAX_DELAY: 300, FOLLOWERS: "${urls}"`)}`,
+    `leader: ${service(`ROLE: leader, ODD: ${leader}, WRITE_QUORUM: ${quorum}, MIN_DELAY: 0, MAX_DELAY: ${longestMs}, FOLLOWERS: "${urls}"`)}`,
     ...names.map((name) => `${name}: ${service(`ROLE: follower, ODD: ${follower}`)}`),
   ];
   const root = join(home.path, 'labs/mine');
@@ -43,7 +44,7 @@ async function runOn(home: Home, program: Program, words: readonly string[]): Pr
 
 /** Uses both processors, with a low priority, so that the other tests can still run. */
 function keepBusy(): Disposable {
-  const children = [1, 2].map(() => spawn(NODE, ['-e', `for (const end = Date.now() + ${TIMEOUT.timeout}; Date.now() < end; );`]));
+  const children = [1, 2].map(() => spawn(NODE, ['-e', `for (const end = Date.now() + ${TIMEOUT_MS}; Date.now() < end; );`]));
   for (const { pid } of children) if (pid !== undefined) setPriority(pid, 15);
   return { [Symbol.dispose]: () => void children.map((child) => child.kill('SIGKILL')) };
 }
@@ -81,17 +82,19 @@ async function expectTrueExplanation({ odd, fits, possible }: (typeof LEADERS)[n
 }
 
 describe('bench gives a true explanation', () => {
-  test.for(LEADERS)('of a leader with the fault $odd', TIMEOUT, (leader, { expect }) => expectTrueExplanation(leader, expect));
+  test.for(LEADERS)('of a leader with the fault $odd', { timeout: TIMEOUT_MS }, (leader, { expect }) =>
+    expectTrueExplanation(leader, expect),
+  );
 
-  test('of all four at once, beside two busy processes', TIMEOUT, async ({ expect }) => {
+  test('of all four at once, beside two busy processes', { timeout: TIMEOUT_MS }, async ({ expect }) => {
     using _busy = keepBusy();
     const outcomes = await Promise.allSettled(LEADERS.map((leader) => expectTrueExplanation(leader, expect)));
     for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
   });
 });
 
-describe.concurrent('parity', () => {
-  test('keeps the quorum and the delays of the Compose file, and prints them', TIMEOUT, async ({ expect }) => {
+describe.concurrent('the replicas of a program', () => {
+  test('parity keeps the quorum and the delays of the Compose file, and prints them', { timeout: TIMEOUT_MS }, async ({ expect }) => {
     using home = new Home();
     const { exitCode, stdout } = await runOn(home, { leader: 'stops-at-quorum', quorum: 3, followers: 3 }, ['parity', 'labs/mine']);
     expect(stdout).toContain('quorum  3 followers (WRITE_QUORUM=3 in the Compose file)');
@@ -101,28 +104,30 @@ describe.concurrent('parity', () => {
     expect(exitCode).toBe(0);
   });
 
-  test('names the order if followers keep the write that arrives last', TIMEOUT, async ({ expect }) => {
+  test('parity names the order if followers keep the write that arrives last', { timeout: TIMEOUT_MS }, async ({ expect }) => {
     using home = new Home();
-    const { exitCode, stdout } = await runOn(home, { follower: 'keeps-last', quorum: 1 }, ['parity', 'labs/mine']);
+    const { exitCode, stdout } = await runOn(home, { follower: 'keeps-last', quorum: 1, longestMs: 1_000 }, ['parity', 'labs/mine']);
     expect(stdout).toContain('At quorum 1, followers apply writes in another order than the leader');
     expect(stdout).not.toContain('miss acknowledged writes');
     expect(exitCode).toBe(3);
   });
 
-  test('lists discarding as a cause if followers discard a write that arrives after a later one', TIMEOUT, async ({ expect }) => {
+  test('parity lists discarding as a cause if followers discard a write that arrives after a later one', { timeout: TIMEOUT_MS }, async ({
+    expect,
+  }) => {
     using home = new Home();
     const { stdout } = await runOn(home, { follower: 'discards-late', quorum: 1, followers: 3 }, ['parity', 'labs/mine']);
     expect(stdout).toMatch(/followers miss acknowledged writes: .* Possible causes: .*a follower discards/);
     expect(stdout).not.toMatch(/This fits|another order/);
   });
-});
 
-test.concurrent('compare says that a program loses writes, and that kvctl does not', TIMEOUT, async ({ expect }) => {
-  using home = new Home();
-  const { stdout } = await runOn(home, { leader: 'stops-at-quorum', quorum: 2, followers: 2 }, ['compare', 'labs/mine', 'kvctl']);
-  expect(stdout).toMatch(/quorum=1 +0 of 2 +2 of 2\nquorum=2 +2 of 2 +2 of 2/);
-  expect(stdout).toContain('Followers were not in sync with the leader in the end in run a at quorum=1.');
-  expect(stdout).toContain('The runs differ in program: mine in a, kvctl in b.');
-  expect(stdout).toMatch(STOPS);
-  expect(stdout).not.toMatch(/\blab\b/);
+  test('compare says that a program loses writes, and that kvctl does not', { timeout: TIMEOUT_MS }, async ({ expect }) => {
+    using home = new Home();
+    const { stdout } = await runOn(home, { leader: 'stops-at-quorum', quorum: 2, followers: 2 }, ['compare', 'labs/mine', 'kvctl']);
+    expect(stdout).toMatch(/quorum=1 +0 of 2 +2 of 2\nquorum=2 +2 of 2 +2 of 2/);
+    expect(stdout).toContain('Followers were not in sync with the leader in the end in run a at quorum=1.');
+    expect(stdout).toContain('The runs differ in program: mine in a, kvctl in b.');
+    expect(stdout).toMatch(STOPS);
+    expect(stdout).not.toMatch(/\blab\b/);
+  });
 });
