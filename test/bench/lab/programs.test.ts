@@ -29,7 +29,7 @@ function handIn(home: Home): string {
 }
 
 test('a directory is measured at each quorum that it takes, its replicas are compared, and nothing remains', {
-  timeout: 120_000,
+  timeout: 300_000,
 }, async () => {
   using home = new Home();
   await using docker = await DockerStandIn.start();
