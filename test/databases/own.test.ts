@@ -2,6 +2,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { Connection } from '../../src/databases/mariadb/connection.ts';
 import { dialectOf, withOldNames } from '../../src/databases/mariadb/existing/dialect.ts';
+import { roleOf } from '../../src/databases/mariadb/roles.ts';
 import { freePorts } from '../cluster/sandbox.ts';
 import { home, homePerTest } from '../e2e/home-per-test.ts';
 import { wordsOf } from '../support/play.ts';
@@ -68,4 +69,17 @@ test.each(['redis', 'etcd', 'mysql'] as const)('scripted-%s.txt', SLOW, async (p
   const heard = (pattern: string) => [...(servers[0]?.heard ?? [])].filter((request) => request.match(pattern)).join('\n');
   const verbs = { always: (rest: string) => tell(rest, true), now, and: tell, heard, follow };
   await expectOwnPlay(`scripted-${protocol}`, { ports: servers.map(({ port }) => port), verbs });
+});
+
+test.each([
+  [0, false],
+  [1, true],
+  ['OFF', false],
+  ['ON', true],
+  ['NO_LOCK', true],
+])('a MariaDB that reports read_only as %j is read-only: %s', async (readOnly, isReadOnly) => {
+  const scripted = await Scripted.start('mysql');
+  scripted.answers.push({ beginning: 'select', answer: JSON.stringify([{ readOnly, logged: '', applied: '' }]), isLasting: true });
+  const server = await Connection.open({ place: { host: '127.0.0.1', port: scripted.port }, user: 'a', timeoutMs: 20_000 });
+  expect(await roleOf(server).finally(() => server.close())).toMatchObject({ isReadOnly });
 });

@@ -40,7 +40,8 @@ interface SlaveStatus {
 }
 
 interface Positions {
-  readonly isReadOnly: number;
+  /** A number until MariaDB 11, and then a text like `OFF` or `NO_LOCK`. */
+  readonly readOnly: number | string;
   readonly logged: string;
   readonly applied: string;
 }
@@ -63,15 +64,16 @@ const APPLY_S = 20;
 
 export async function roleOf(server: Connection): Promise<Role> {
   const [status] = await server.query<SlaveStatus>('show slave status');
-  const text = 'select @@read_only + 0 as isReadOnly, @@gtid_binlog_pos as logged, @@gtid_slave_pos as applied';
-  const [{ isReadOnly, logged, applied }] = (await server.query<Positions>(text)) as [Positions];
+  const text = 'select @@read_only as readOnly, @@gtid_binlog_pos as logged, @@gtid_slave_pos as applied';
+  const [{ readOnly, logged, applied }] = (await server.query<Positions>(text)) as [Positions];
+  const isReadOnly = !['0', 'OFF'].includes(`${readOnly}`);
   const position = numberOf(status === undefined ? logged : applied);
-  if (status === undefined) return { isReadOnly: isReadOnly === 1, position, received: position, link: null };
+  if (status === undefined) return { isReadOnly, position, received: position, link: null };
   // A replica discards what it has not applied when both of its threads start again.
   const pending = status.Slave_SQL_Running === 'Yes' ? numberOf(status.Gtid_IO_Pos) : 0;
   const error = status.Last_SQL_Error || status.Last_IO_Error;
   const link = { port: status.Master_Port, state: stateOf(status), error, hasConnected: status.Master_Server_Id !== 0 };
-  return { isReadOnly: isReadOnly === 1, position, received: Math.max(position, pending), link };
+  return { isReadOnly, position, received: Math.max(position, pending), link };
 }
 
 function stateOf(status: SlaveStatus): ReplicaLink['state'] {
