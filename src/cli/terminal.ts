@@ -77,8 +77,8 @@ const COMMAND = `kvctl(?= (?:${Object.keys(VERB_LIST).join('|')}|COMMAND|--help)
 const COMMANDS = new RegExp(`(?<!npx |[\\w./-])${COMMAND}`, 'g');
 /** A command at the beginning of a line or in backticks that does not name its cluster. */
 const WITHOUT_CLUSTER = new RegExp(`(?<=\`|^ *)kvctl (?:${ON_A_CLUSTER})(?![\\w-]|[^\`\\n]* (?:-n|--leader) )`, 'gm');
-/** Lines that people copy into a shell, where a line feed would end the command. */
-const COMMAND_LINE = new RegExp(`^\\s*(?:curl|echo|-H|(?:npx )?${COMMAND}) `);
+/** Lines that people copy into a shell or a configuration file, where a line feed would end the command. */
+const COMMAND_LINE = new RegExp(`^\\s*(?:curl|echo|-H|ALTER SYSTEM|synchronous_standby_names =|(?:npx )?${COMMAND}) `);
 const QUOTED_COMMAND = /`(?:kvctl|npx) [^`]*`/g;
 /** Stands for a space at which a line must not be broken. No sanitized text contains this character. */
 const NO_BREAK = '\u0000';

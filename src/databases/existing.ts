@@ -12,6 +12,7 @@ import type { Ms } from '../lib/units.ts';
 import type { DatabaseName } from '../store/api/store.ts';
 import type { LoadAnswer, LoadClient } from '../store/client/load-client.ts';
 import type { Address } from './address.ts';
+import type { Topology } from './advice/topology.ts';
 
 export interface ExistingReplica {
   readonly id: string;
@@ -30,6 +31,8 @@ export interface FoundDatabase {
   readonly address: string;
   /** Only those that can be promoted or vote. */
   readonly replicas: readonly ExistingReplica[];
+  /** What advice rests on. It has `replicas` under the same ids, and also those that cannot be measured. Absent without settings. */
+  readonly topology?: Topology;
   /** True if this user may not see the replicas. */
   readonly hidesReplicas: boolean;
   /** The settings that decide for how many replicas a write waits. */
@@ -89,6 +92,8 @@ export interface OwnDatabase {
   writerAt?(level: string): LoadClient;
   /** The times until each replica had received and replayed writes, by its id. Absent where the server does not report them. */
   readonly stages?: ReadonlyMap<string, { readonly written: readonly Ms[]; readonly replayed: readonly Ms[] }>;
+  /** Returns the ids of the replicas that do not apply the last write of `lags` in time. Absent if `found` has that already. */
+  notApplying?(signal: AbortSignal): Promise<readonly string[]>;
   standing(): Promise<Standing>;
   /** Removes what this run wrote. Returns a message for each thing that it could not remove. */
   close(): Promise<readonly string[]>;
@@ -101,6 +106,11 @@ export interface OwnDatabase {
 export function requireWritable({ outage, unverified }: FoundDatabase): void {
   const reason = outage ?? unverified;
   if (reason !== undefined) throw new KvctlError('not_ready', `${reason} Nothing was written.`);
+}
+
+/** Returns the obstacle to advice for a server that shows this sign of a managed service. */
+export function managedObstacle(sign: string): string {
+  return `the server has ${sign} of a managed service, whose storage may be replicated in a way that kvctl cannot see`;
 }
 
 /** A commit that waits longer counts as hanging. A replica on another continent takes less. */

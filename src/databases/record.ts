@@ -4,6 +4,7 @@
  */
 import type { Ms } from '../lib/units.ts';
 import type { EngineName } from '../store/api/store.ts';
+import type { Line, Setting, Topology } from './advice/topology.ts';
 
 /** What differs between the stores of a cluster: databases, and kvctl's own nodes. */
 export interface StoreTraits {
@@ -30,7 +31,7 @@ export interface StoreTraits {
   readonly withoutQuorum: 'fails' | 'waits' | 'waits for a time' | 'is kept';
   /** True if the leader and the followers acknowledge what is on their disks. */
   readonly isDurable: boolean;
-  /** True if its setting names the replicas that count, so that a write can wait for those in other zones only. */
+  /** True if its settings choose the replicas that count, so that a write can wait for those in other zones only. */
   readonly namesReplicas: boolean;
   /** True if the next write to a key waits until the one before has its quorum. */
   readonly locksRows: boolean;
@@ -79,24 +80,19 @@ export interface UrlForm {
 }
 
 /** The setting that makes a write wait for replicas, and what to know about it. */
-export interface Advice {
+interface SettingTexts {
   /** What happens to a write that fewer replicas acknowledge than it waits for, as a clause. */
   readonly withoutQuorum: string;
-  /** Returns what makes a write wait for `k` followers. `names` are those of the replicas; without them, every connected one counts. */
-  readonly settingOf: (k: number, followers: number, names: readonly string[]) => string;
-  /** A setting without which that of `settingOf` has no effect, and which a server that waits for no replica may lack. */
-  readonly needs?: string;
+  /** Returns the line that has the quorum. */
+  readonly settingOf: (setting: Setting, topology: Topology) => string;
+  /** Returns all that an administrator enters for a quorum above 0, in order. */
+  readonly linesOf: (setting: Setting, topology: Topology) => readonly Line[];
   /** What else a reader has to know before relying on it; may be empty. */
   readonly remark: string;
 }
 
-/** A place where an administrator sets the quorum, with what to write there. */
-export type Setting = readonly [place: string, text: string];
-
 /** What reports say about the database. Only that of an existing one has more than the surprises. */
 export interface OwnReport {
-  /** Returns how to configure a quorum above 0. `remote` are the names of the replicas in other zones than the primary. */
-  readonly settingsOf: (k: number, setting: string, remote: readonly string[]) => readonly Setting[];
   /** What a write of the benchmark is, if that needs an explanation. */
   readonly writes: string | null;
   /** How the latency of a quorum is computed from writes that did not wait, in a sentence; null if each quorum is waited for. */
@@ -112,7 +108,7 @@ export interface OwnReport {
 /** What advice and reports need of a database. */
 export interface MeasuredRecord {
   readonly traits: StoreTraits;
-  readonly advice: Advice;
+  readonly advice: SettingTexts;
   readonly report: OwnReport;
 }
 

@@ -7,7 +7,7 @@ import { mysql } from './mysql/record.ts';
 import type { DatabaseRecord, MeasuredRecord, StoreTraits } from './record.ts';
 import * as records from './records.ts';
 
-export type { MeasuredRecord, Setting, StoreTraits } from './record.ts';
+export type { MeasuredRecord, StoreTraits } from './record.ts';
 
 export const RECORDS: Readonly<Record<EngineName, DatabaseRecord>> = records;
 

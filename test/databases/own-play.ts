@@ -73,11 +73,19 @@ function commonVerbs(steady: (text: string) => string): Verbs {
       writers.clear();
       database = await openExisting(addressOf(url || firstUrl));
       opened.push(database);
-      const { address: _, ...found } = database.found;
+      const { address: _, topology, ...found } = database.found;
       // Whether the primary counts as far away depends on the machine.
       const limits = found.limits.filter((limit) => !limit.startsWith('the primary is '));
       const replicas = found.replicas.map(({ id, name, state }) => `${id} ${name} ${state}`);
-      const lines = factsOf({ ...found, replicas, limits, levels: database.levels.join(' ') || null }).map(steady);
+      const others = topology?.replicas.slice(replicas.length).map(({ id, name, condition }) => `${id} ${name} ${condition}`) ?? [];
+      const obstacle = topology?.obstacle === undefined || found.hidesReplicas ? {} : { obstacle: topology.obstacle };
+      const lines = factsOf({
+        ...found,
+        replicas: [...replicas, ...others],
+        limits,
+        ...obstacle,
+        levels: database.levels.join(' ') || null,
+      }).map(steady);
       const changed = lines.filter((line) => !first?.includes(line));
       first ??= lines;
       return fill(changed) || 'as at first';

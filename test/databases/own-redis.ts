@@ -1,7 +1,7 @@
 /** An existing Redis with replicas, which kvctl did not start. Each replica follows the primary through a link that delays what it gets. */
 
 import { type ChildProcess, spawn } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { appendFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Link } from '../../src/databases/gateway/link.ts';
@@ -21,13 +21,16 @@ export async function startRedis(delays: readonly number[], settings: readonly s
   const start = (at: number, ...more: string[]) => {
     const common = ['--port', `${at}`, '--bind', '127.0.0.1', '--dir', root, '--save', '', '--repl-diskless-sync-delay', '0'];
     const secret = ['--requirepass', PASSWORD, '--masterauth', PASSWORD, '--dbfilename', `${at}.rdb`];
-    const child = spawn(findProgram('redis'), [...common, ...secret, ...more], { stdio: 'ignore' });
+    // CONFIG REWRITE needs a file.
+    const file = join(root, `${at}.conf`);
+    appendFileSync(file, '');
+    const child = spawn(findProgram('redis'), [file, '--appenddirname', `${at}.aof`, ...common, ...secret, ...more], { stdio: 'ignore' });
     return killAtExit(child);
   };
   const portOf = (replica: number) => port + 1 + replica;
   const links = delays.map((delayMs, index) => Object.assign(new Link(port + 1 + delays.length + index, () => port), { delayMs }));
   for (const link of links) await link.open();
-  const primary = start(port, ...settings);
+  let primary = start(port, ...settings);
   const replicas = links.map((link, index) => start(portOf(index), '--replicaof', '127.0.0.1', `${link.port}`));
   const ask = async <T>(command: readonly string[], on = port): Promise<T> => {
     const client = clientOf({ host: '127.0.0.1', port: on }, { password: PASSWORD, database: 0 });
@@ -44,7 +47,21 @@ export async function startRedis(delays: readonly number[], settings: readonly s
     stop().then(() => Promise.reject(error)),
   );
   const kill = (replica: number) => end(replicas[replica] as ChildProcess);
-  return { port, replicaPorts: delays.map((_, index) => portOf(index)), links, ask, kill, killPrimary: () => end(primary), stop };
+  const restartPrimary = async () => {
+    await end(primary, 'SIGTERM');
+    primary = start(port, ...settings);
+  };
+  return {
+    restartPrimary,
+    online,
+    port,
+    replicaPorts: delays.map((_, index) => portOf(index)),
+    links,
+    ask,
+    kill,
+    killPrimary: () => end(primary),
+    stop,
+  };
 }
 
 export async function end(child: ChildProcess, signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {

@@ -64,6 +64,21 @@ describe.each(['mariadb', 'mysql'] as const)('%s', (kind) => {
     }
   });
 
+  test.runIf(kind === 'mysql')(
+    'a first login without TLS works on the socket, and over TCP if the key of the server is accepted',
+    async () => {
+      const [{ socket = '' } = {}] = await server.query<{ socket?: string }>('select concat(@@datadir, @@socket) as socket');
+      const plan = async (options: string) => {
+        // This empties the cache of logins.
+        await server.query('flush privileges');
+        return runHere(home, ['bench', '--dry-run', '--database', `${urlOf()}?ssl-mode=DISABLED${options}`], { env });
+      };
+      expect((await plan('')).stderr).toContain('add `?get-server-public-key=1`');
+      expect(await plan(`&socket=${socket}`)).toMatchObject({ exitCode: 0 });
+      expect((await plan('&get-server-public-key=1')).stdout).toMatch(/n3 \S+ semi-synchronous/);
+    },
+  );
+
   test('a server that kvctl did not start on the port of a node gets no login', async () => {
     const engine = new MariadbEngine({ ports: [server.port], linkPorts: [], password: 'token', primary: 0, isOwn: () => false });
     await expect(engine.standing(0)).rejects.toThrow('another program listens there');

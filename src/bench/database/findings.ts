@@ -1,5 +1,6 @@
 /** Makes the part of a result that only a run on an existing database has, from its writes. */
 
+import type { Topology } from '../../databases/advice/topology.ts';
 import type { OwnDatabase } from '../../databases/existing.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import { Prng } from '../../lib/prng.ts';
@@ -32,11 +33,17 @@ export function levelOf(level: string, samples: readonly Sample[]): Level {
   };
 }
 
+interface Findings {
+  readonly noted: readonly NotedWrite[];
+  readonly levels: readonly Level[];
+  /** The ids of the replicas that did not apply a write of the run in time. */
+  readonly notApplying: readonly string[];
+}
+
 export function databaseResult(
   plan: DatabasePlan,
   { found, stages }: OwnDatabase,
-  noted: readonly NotedWrite[],
-  levels: readonly Level[],
+  { noted, levels, notApplying }: Findings,
 ): DatabaseResult {
   const { address, version, replicas, limits, outage, risk, waitsFor } = found;
   const quorums = plan.steps.filter(({ way }) => way !== 'level').map(({ quorum }) => quorum);
@@ -50,14 +57,15 @@ export function databaseResult(
       return {
         id,
         name,
-        state,
+        state: notApplying.includes(id) ? `${state}, not applying` : state,
         noted: lags.length,
         lag_ms: lags.length === 0 ? null : { median: percentile(lags, 50), p95: percentile(lags, 95) },
         ...(written.length === 0 ? {} : { received_ms: percentile(sorted(written), 50) }),
-        ...(replayed.length === 0 ? {} : { replayed_ms: percentile(sorted(replayed), 50) }),
+        ...(replayed.length === 0 || notApplying.includes(id) ? {} : { replayed_ms: percentile(sorted(replayed), 50) }),
         held: held.flatMap(({ quorum, shares }) => (shares.has(id) ? [{ quorum, share: shares.get(id) ?? 0 }] : [])),
       };
     }),
+    ...(found.topology === undefined ? {} : { topology: completed(found.topology, plan, notApplying) }),
     forecast: plan.steps.filter(({ way }) => way === 'forecast').map(({ quorum }) => quorum),
     // Runs of an older kvctl have it, which changed the setting of the server to compare.
     compared: [],
@@ -67,6 +75,20 @@ export function databaseResult(
     ...(outage === null ? {} : { outage }),
     ...(risk === null ? {} : { risk }),
     ...(waitsFor === null ? {} : { waits_for: waitsFor }),
+  };
+}
+
+/** Adds the zones that the user gave, and what only writes can show. */
+function completed({ primary, replicas, ...others }: Topology, { zones = {} }: DatabasePlan, notApplying: readonly string[]): Topology {
+  const placed = (id: string): { readonly zone?: string } => (zones[id] === undefined ? {} : { zone: zones[id] });
+  return {
+    ...others,
+    primary: { ...primary, ...placed('n1') },
+    replicas: replicas.map((replica) => ({
+      ...replica,
+      ...placed(replica.id),
+      condition: notApplying.includes(replica.id) ? 'not applying' : replica.condition,
+    })),
   };
 }
 

@@ -113,11 +113,13 @@ function describeUnmeasured({ initialWarmUp: writes, steps }: DatabasePlan): str
 
 /** Returns what was found and what the run would do, one line each. */
 export function describeDatabase(
-  { version, address, replicas, hidesReplicas, settings, limits, makes, outage, unverified, risk }: FoundDatabase,
+  { version, address, replicas, hidesReplicas, settings, limits, makes, outage, unverified, risk, topology }: FoundDatabase,
   plan: DatabasePlan,
 ): string[] {
   const [first] = plan.steps;
   const refusal = outage ?? unverified;
+  const unmeasured = (topology?.replicas ?? []).slice(replicas.length).map(({ id, name, condition }) => ({ id, name, state: condition }));
+  const all = [...replicas, ...unmeasured];
   const labelled = (label: string, lines: readonly string[]) =>
     lines.map((line, i) => `${(i === 0 ? label : '').padEnd(10)}${visible(line)}`);
   return [
@@ -125,9 +127,9 @@ export function describeDatabase(
     `database  ${version} at ${address}`,
     ...labelled(
       'replicas',
-      replicas.length === 0
+      all.length === 0
         ? [hidesReplicas ? 'not visible to this user' : 'none']
-        : replicas.map(({ id, name, state }) => `${id} ${name}: ${state}`),
+        : all.map(({ id, name, state }) => `${id} ${name}: ${state}`),
     ),
     ...labelled(
       'settings',
@@ -138,6 +140,7 @@ export function describeDatabase(
     `makes     ${makes}`,
     'changes   no setting',
     ...labelled('remarks', limits),
+    ...labelled('advice', topology?.obstacle === undefined || hidesReplicas ? [] : [`none, because ${topology.obstacle}`]),
     ...(plan.expectations.length === 0 ? [] : [`expects   ${describeThresholds(plan)}`]),
     `expected  about ${formatEstimate(plan.expectedMs)} for ${count(plan.steps.length, 'row')}, ` +
       'and longer the further away the replicas are',

@@ -40,6 +40,8 @@ export class DatabaseTestbed implements Testbed {
   #signal: AbortSignal;
   /** The writes that waited for no replica, with the time until each replica had stored them. */
   #noted: readonly NotedWrite[] = [];
+  /** Null until the server was asked. */
+  #notApplying: readonly string[] | null = null;
   #written = 0;
   #isOpen = true;
 
@@ -74,7 +76,14 @@ export class DatabaseTestbed implements Testbed {
   }
 
   complete(result: RunResult): RunResult {
-    return { ...result, database: databaseResult(this.#plan, this.#database, this.#noted, this.#levels) };
+    return {
+      ...result,
+      database: databaseResult(this.#plan, this.#database, {
+        noted: this.#noted,
+        levels: this.#levels,
+        notApplying: this.#notApplying ?? [],
+      }),
+    };
   }
 
   async close(): Promise<readonly string[]> {
@@ -116,6 +125,7 @@ export class DatabaseTestbed implements Testbed {
       if (sample.phase === 'load' && !this.#signal.aborted) noted.push({ sample, lags });
       return true;
     });
+    if (!this.#signal.aborted) this.#notApplying ??= (await this.#database.notApplying?.(this.#signal)) ?? [];
   }
 
   async #lags(isStored: boolean, count?: number): Promise<Lags> {

@@ -1,11 +1,10 @@
 /** Adds to the result of a run what it answers about the write quorum: it makes the plain data of answer.ts from rows and requests. */
 
-import { traitsOf } from '../../databases/traits.ts';
+import { recordOf, traitsOf } from '../../databases/traits.ts';
 import { survivedFailures } from '../../lib/majority.ts';
-import { leaderZoneOf } from '../../lib/zones.ts';
-import type { MeasuredStore } from '../../store/api/store.ts';
 import { latencyOf, measured, type Sample, sequenceOf } from '../../store/client/sample.ts';
-import { type AnswerInput, answerOf, type MeasuredCost, withRecommendation } from './answer.ts';
+import type { Placement } from './advice.ts';
+import { answerOf, type MeasuredCost, withRecommendation } from './answer.ts';
 import type { Answer, BenchResult, DatabaseResult, QuorumResult, RunResult } from './result.ts';
 import { followerIds, observedSlowFollower } from './slow-follower.ts';
 
@@ -15,51 +14,38 @@ type Samples = ReadonlyMap<string, readonly Sample[]>;
 export function withAnswers(result: RunResult, samples: Samples): RunResult {
   // The rules of the user's own program are not known, so there is no advice for it.
   if (result.lab !== undefined) return result;
-  const about = result.database === undefined ? SIMULATED : aboutDatabase(result.database, result.sweeps[0]?.cluster.store);
-  return { ...result, sweeps: result.sweeps.map((sweep) => withAnswer(sweep, samples, about)) };
-}
-
-type About = Pick<AnswerInput, 'source' | 'standbys'>;
-
-const SIMULATED: About = { source: 'measured' };
-
-function aboutDatabase(database: DatabaseResult, store: MeasuredStore = 'sqlite'): About {
-  return { source: database.forecast.length > 0 ? 'forecast' : 'measured', standbys: settableNames(database, store) };
-}
-
-/** Returns the names of the replicas, the nearest first; none if the setting of this database does not name them, or if names repeat. */
-export function settableNames({ replicas }: DatabaseResult, store: MeasuredStore): readonly string[] {
-  const lagOf = ({ lag_ms: lag }: DatabaseResult['replicas'][number]) => lag?.median ?? Number.MAX_VALUE;
-  const names = new Set(replicas.toSorted((a, b) => lagOf(a) - lagOf(b)).map(({ name }) => name));
-  return traitsOf(store).namesReplicas && names.size === replicas.length ? [...names] : [];
+  return { ...result, sweeps: result.sweeps.map((sweep) => withAnswer(sweep, samples, result.database)) };
 }
 
 /** Returns one table with its answer; another one as it is. */
-export function withAnswer(sweep: BenchResult, samples: Samples, about: About = SIMULATED): BenchResult {
-  if (sweep.answer !== undefined) return { ...sweep, answer: completed(sweep.answer, sweep) };
+export function withAnswer(sweep: BenchResult, samples: Samples, database?: DatabaseResult): BenchResult {
+  const placement: Placement = database === undefined ? sweep.cluster : { ...sweep.cluster, database };
+  if (sweep.answer !== undefined) return { ...sweep, answer: completed(sweep.answer, sweep, placement) };
   if (sweep.sweep.parameter !== 'quorum') return sweep;
   const ids = followerIds(sweep.cluster);
   const costs = sweep.results.map((row) => ({
     ...costOf(row, samples.get(row.row) ?? []),
     waitsFor: observedSlowFollower(row, ids),
   }));
-  const { store, followers, nodes, leader } = sweep.cluster;
-  const answer = answerOf({ ...about, store, followers, leaderZone: leaderZoneOf(nodes, leader), costs });
+  const { store, followers } = sweep.cluster;
+  const source = database !== undefined && database.forecast.length > 0 ? 'forecast' : 'measured';
+  const answer = answerOf({ source, store, followers, placement, costs });
   return answer === null ? sweep : { ...sweep, answer };
 }
 
 /** Adds what answers of older versions lack, as far as the rows have it. */
-function completed({ store: known, ...old }: Answer, { results, cluster: { store } }: BenchResult): Answer {
+function completed({ store: known, ...old }: Answer, { results, cluster: { store } }: BenchResult, placement: Placement): Answer {
   const { successor, withoutQuorum } = traitsOf(known ?? store);
   const rules = withoutQuorum === 'fails' ? {} : { without_quorum: withoutQuorum };
   const answer = { ...old, store: known ?? store, elects_by_majority: successor !== 'any', ...rules };
-  if (answer.recommended !== undefined) return answer;
+  const lacksAdvice = answer.advice === undefined && recordOf(answer.store) !== null;
+  if (answer.recommended !== undefined) return lacksAdvice ? withRecommendation(answer, placement) : answer;
   const quorums = answer.quorums.map((each) => {
     const row = results.find(({ quorum }) => quorum === each.quorum);
     const survives = survivedFailures(each.quorum, answer.followers, answer.elects_by_majority);
     return { ...each, ms: row?.avg_latency_ms ?? null, is_doubted: row?.verdict !== 'ok', survives };
   });
-  return withRecommendation({ ...answer, quorums });
+  return withRecommendation({ ...answer, quorums }, placement);
 }
 
 function costOf({ quorum, verdict, row_locks_ms: locksMs = 0 }: QuorumResult, samples: readonly Sample[]): MeasuredCost {

@@ -1,6 +1,7 @@
 /**
  * The answer to "how many followers should a write wait for?": for each quorum its latency, the cost over the quorum before, the
- * failures it tolerates, and the equivalent settings of databases. recommendation.ts chooses one.
+ * failures it tolerates, and the equivalent settings of databases. recommendation.ts chooses one for kvctl's own store,
+ * and advice.ts for a database.
  *
  * Takes plain data, so that runs of kvctl's nodes, runs of real databases and forecasts get the same answer.
  *
@@ -8,11 +9,13 @@
  * be certain although neither mean is. Pairs with nothing in common only widen the interval.
  */
 
-import { mongoSetting } from '../../databases/systems.ts';
-import { RECORDS, traitsOf } from '../../databases/traits.ts';
-import { mayBeAway, promotionOf, survivedFailures } from '../../lib/majority.ts';
-import type { LeaderZone } from '../../lib/zones.ts';
+import { candidateAt } from '../../databases/advice/advise.ts';
+import type { Advice } from '../../databases/advice/topology.ts';
+import { RECORDS, recordOf, traitsOf } from '../../databases/traits.ts';
+import { majorityOf, mayBeAway, promotionOf, survivedFailures } from '../../lib/majority.ts';
+import { leaderZoneOf } from '../../lib/zones.ts';
 import type { MeasuredStore } from '../../store/api/store.ts';
+import { adviceOf, type Placement, topologyOf } from './advice.ts';
 import { expectedLoss } from './durability.ts';
 import type { Interval } from './interval.ts';
 import { recommend } from './recommendation.ts';
@@ -44,9 +47,8 @@ export interface AnswerInput {
   readonly followers: number;
   /** In any order. Of two with the same quorum the first counts. */
   readonly costs: readonly QuorumCost[];
-  /** The names of the standbys of an existing PostgreSQL; by default its setting accepts all that are connected. */
-  readonly standbys?: readonly string[];
-  readonly leaderZone?: LeaderZone | null;
+  /** By default the followers have no zones, and their delays are not known. */
+  readonly placement?: Placement;
   /** What keeps the data, which decides how a new leader is chosen; by default kvctl's own nodes. */
   readonly store?: MeasuredStore;
 }
@@ -61,7 +63,7 @@ const MIN_PAIRS = 40;
 const CLOCK_MS = 0.001;
 
 /** Returns the answer with the quorums in ascending order; null for fewer than two, because then there is nothing to choose. */
-export function answerOf({ source, followers, costs, standbys, leaderZone = null, store = 'sqlite' }: AnswerInput): Answer | null {
+export function answerOf({ source, followers, costs, placement = placementOf(followers), store = 'sqlite' }: AnswerInput): Answer | null {
   const known = costs.filter(({ quorum }, i) => costs.findIndex((other) => other.quorum === quorum) === i);
   if (known.length < 2) return null;
   const { successor, withoutQuorum } = traitsOf(store);
@@ -79,15 +81,44 @@ export function answerOf({ source, followers, costs, standbys, leaderZone = null
       may_be_away: mayBeAway(cost.quorum, followers),
       lost_alone: followers === 0 ? 1 : expectedLoss(cost.quorum, followers),
       takeover_needs: cost.quorum === 0 ? null : promotionOf(cost.quorum, followers, isElected).lossless_promotion_needs,
-      settings: databaseSettings(cost.quorum, followers, standbys),
+      settings: databaseSettings(cost.quorum, followers),
     }));
   const difference = withoutQuorum === 'fails' ? {} : { without_quorum: withoutQuorum };
+  const leaderZone = leaderZoneOf(placement.nodes, placement.leader);
   const zone = leaderZone === null ? {} : { leader_zone: leaderZone };
-  return withRecommendation({ source, store, followers, ...zone, elects_by_majority: isElected, ...difference, quorums });
+  return withRecommendation({ source, store, followers, ...zone, elects_by_majority: isElected, ...difference, quorums }, placement);
 }
 
-export function withRecommendation(answer: Answer): Answer {
-  return { ...answer, recommended: recommend(answer)?.chosen.quorum ?? null };
+function placementOf(followers: number): Placement {
+  return { nodes: Array.from({ length: followers + 1 }, (_, index) => ({ id: `n${index + 1}` })), leader: 'n1', delay: '' };
+}
+
+export function withRecommendation(answer: Answer, placement: Placement): Answer {
+  const ofPostgres = adviceOf(RECORDS.postgres, answer, placement);
+  const quorums = answer.quorums.map((row) => {
+    const setting = candidateAt(ofPostgres, row.quorum)?.setting;
+    const isOther = placement.database !== undefined && answer.store !== 'postgres';
+    if (setting === undefined || isOther) return row;
+    return { ...row, settings: { ...row.settings, postgresql: RECORDS.postgres.advice.settingOf(setting, ofPostgres.topology) } };
+  });
+  const record = recordOf(answer.store ?? 'sqlite');
+  if (record === null) return { ...answer, quorums, recommended: recommend(answer)?.chosen.quorum ?? null };
+  const advice = adviceOf(record, answer, placement);
+  return { ...answer, quorums: evaluated(quorums, advice), recommended: advice.chosen?.setting.quorum ?? null, advice };
+}
+
+/** Gives each quorum the figures of its setting. A step from or to an estimate is a difference of estimates. */
+function evaluated(quorums: Answer['quorums'], advice: Advice): Answer['quorums'] {
+  return quorums.map((row, index) => {
+    const own = candidateAt(advice, row.quorum);
+    if (own === undefined) return row;
+    const figures = { ms: own.ms, copies: own.copies, survives: own.safe_failover_after, may_be_away: own.may_be_down };
+    const before = candidateAt(advice, quorums[index - 1]?.quorum ?? -1);
+    if (!own.is_estimated && before?.is_estimated !== true) return { ...row, ...figures };
+    if (before?.ms == null || own.ms === null) return { ...row, ...figures, waits_for: null, more: null };
+    const more = moreThan({ quorum: before.setting.quorum, forecastMs: before.ms }, { quorum: row.quorum, forecastMs: own.ms });
+    return { ...row, ...figures, waits_for: null, more };
+  });
 }
 
 type More = Answer['quorums'][number]['more'];
@@ -155,15 +186,17 @@ function verdictOf(ci95: Interval | null): NonNullable<More>['verdict'] {
   return low === 0 && high === 0 ? 'same' : 'undecided';
 }
 
-/** Returns the lines with which real databases wait for `quorum` followers. */
-export function databaseSettings(
-  quorum: number,
-  followers: number,
-  standbys: readonly string[] = [],
-): Answer['quorums'][number]['settings'] {
+/** The most members of a MongoDB replica set that vote. Its majority counts only these. Source: the manual of MongoDB 8. */
+const MONGO_VOTERS = 7;
+
+/** Returns the lines with which real databases wait for any `quorum` followers. */
+export function databaseSettings(quorum: number, followers: number): Answer['quorums'][number]['settings'] {
+  const topology = topologyOf(placementOf(followers));
+  const setting = { quorum, replicas: topology.replicas.map(({ id }) => id) };
+  const isMajority = quorum + 1 === majorityOf(Math.min(MONGO_VOTERS, followers + 1));
   return {
-    postgresql: RECORDS.postgres.advice.settingOf(quorum, followers, standbys),
-    redis: quorum === 0 ? null : RECORDS.redis.advice.settingOf(quorum, followers, []),
-    mongodb: mongoSetting(quorum, followers),
+    postgresql: RECORDS.postgres.advice.settingOf(setting, topology),
+    redis: quorum === 0 ? null : RECORDS.redis.advice.settingOf(setting, topology),
+    mongodb: `w: ${isMajority ? '"majority"' : quorum + 1}, j: true`,
   };
 }

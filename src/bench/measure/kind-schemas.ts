@@ -1,5 +1,6 @@
 /** What only one kind of run measures: stale reads, durability, chaos, an existing database, and the user's own program. See result.ts. */
 import { z } from 'zod';
+import { topologySchema } from '../../databases/advice/topology.ts';
 import type { Judgement } from '../../history/judgement.ts';
 
 const number = z.number();
@@ -130,6 +131,8 @@ export const databaseSchema = z.object({
       held: z.array(z.object({ quorum: count, share: number })).optional(),
     }),
   ),
+  /** What the advice rests on; absent for etcd, which has no setting, and in runs of older versions. */
+  topology: topologySchema.optional(),
   /** The quorums whose rows are computed from the writes of quorum 0. */
   forecast: z.array(count),
   /** Medians of the quorums that were computed from the writes of quorum 0 and also measured. */

@@ -1,12 +1,11 @@
 /**
- * Chooses a write quorum. docs/choose-a-quorum.md documents the rule.
+ * Chooses a write quorum for kvctl's own store. docs/choose-a-quorum.md documents the rule.
  *
  * Two failures matter. Followers that are down stop writes at a high quorum. Nodes that are lost with the leader take
  * acknowledged writes with them at a low one. The best quorum tolerates the most failures of both kinds; of several, the lowest
  * is the fastest. A higher one is chosen only if it costs nothing, because an unsafe promotion then loses less. If the zones are
  * known, a write must also be stored outside of the leader's zone.
  */
-import { traitsOf } from '../../databases/traits.ts';
 import { majorityOf, survivedFailures } from '../../lib/majority.ts';
 import type { Answer } from './result.ts';
 
@@ -21,12 +20,9 @@ export interface Recommendation {
 /** A higher quorum counts as equally fast if a write takes at most this fraction longer, even if the difference is significant. */
 const ALIKE = 0.05;
 
-/**
- * Returns the lowest quorum at which every write is stored outside of the leader's zone. Returns 0 if no quorum ensures that, or
- * if the setting can name the replicas of other zones instead.
- */
-function quorumAgainstZone({ leader_zone: zone, followers, elects_by_majority: elects = true, store = 'sqlite' }: Answer): number {
-  if (zone === undefined || traitsOf(store).namesReplicas) return 0;
+/** Returns the lowest quorum at which every write is stored outside of the leader's zone; 0 if no quorum ensures that. */
+function quorumAgainstZone({ leader_zone: zone, followers, elects_by_majority: elects = true }: Answer): number {
+  if (zone === undefined) return 0;
   const canFailOver = !elects || followers - zone.followers >= majorityOf(followers + 1);
   return canFailOver ? zone.followers + 1 : 0;
 }

@@ -1,6 +1,7 @@
 /** The tables of a run's document: their rows, what other quorums would have cost, and which quorum to choose. See result.ts. */
 import { z } from 'zod';
 import { parityRowSchema, parityTotalsSchema } from '../../cluster/watch/parity-schema.ts';
+import { adviceSchema } from '../../databases/advice/topology.ts';
 import { MEASURED_STORES } from '../../store/api/store.ts';
 
 const number = z.number();
@@ -121,8 +122,10 @@ export const answerSchema = z.object({
   elects_by_majority: z.boolean().optional(),
   /** What happens to a write without its quorum, if it does not fail: PostgreSQL's commit waits, MySQL's for a time, and Redis keeps the write. */
   without_quorum: z.enum(['waits', 'waits for a time', 'is kept']).optional(),
-  /** The recommended quorum, by the rule in recommendation.ts; null if no write succeeded; absent in runs of older versions. */
+  /** The recommended quorum; null if no write succeeded or there is no advice; absent in runs of older versions. */
   recommended: count.nullable().optional(),
+  /** The evaluated settings of a database. Each of `quorums` then has the figures of the best one with that quorum. */
+  advice: adviceSchema.optional(),
   /** Ascending. */
   quorums: z.array(
     z.object({

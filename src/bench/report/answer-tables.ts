@@ -2,6 +2,7 @@
 import { majorityOf } from '../../lib/majority.ts';
 import type { Answer, BenchResult, QuorumResult } from '../measure/result.ts';
 import { isThinPercentile } from '../measure/verdict.ts';
+import { hasSettingsTable } from './advice-tables.ts';
 import { THIN_LEGEND } from './bench-tables.ts';
 import { explainRowLocks } from './explain/engine.ts';
 import { explainDoubts, explainFailures } from './explain/load.ts';
@@ -92,6 +93,7 @@ const WITHOUT = {
  */
 export function answerTable(answer: Answer, sweep: BenchResult | null, hasDetails: boolean): Table {
   const { quorums } = answer;
+  if (sweep !== null && hasSettingsTable(answer)) return measuredTable(answer, sweep);
   const rows = quorums.map(
     (each, index): AnsweredRow => ({
       ...each,
@@ -119,6 +121,19 @@ export function answerTable(answer: Answer, sweep: BenchResult | null, hasDetail
   return { ...table, chosenRow: quorums.findIndex(({ quorum }) => quorum === answer.recommended) };
 }
 
+/** Returns only what was measured, for a database whose settings have their own table. */
+function measuredTable({ quorums }: Answer, sweep: BenchResult): Table {
+  const rows = quorums.map((each): AnsweredRow => {
+    const row = sweep.results.find(({ quorum }) => quorum === each.quorum);
+    return { ...each, ms: row?.avg_latency_ms ?? null, row, isStepDoubted: false };
+  });
+  const columns = [QUORUM, ...(rows.some(({ row }) => (row?.fails ?? 0) > 0) ? [FAILED] : []), MEAN, ...PERCENTILES];
+  return tableOf(columns, rows, [
+    'Here a write waits for the fastest of all connected replicas, not counting the primary.',
+    ...remarks(sweep),
+  ]);
+}
+
 function legend({ followers, elects_by_majority: isElected = true, without_quorum: without }: Answer, sweep: BenchResult | null): string[] {
   const failover = isElected ? ` A failover needs ${majorityOf(followers + 1)} of ${followers + 1} nodes.` : '';
   const hasUnreachable = sweep?.results.some(({ parity_at_last_ack: { unreachable } }) => unreachable > 0) ?? false;
@@ -138,12 +153,17 @@ function remarks(sweep: BenchResult): string[] {
   ];
 }
 
-export function settingsTable({ quorums }: Answer): Table {
+/** `hasUntested` adds MongoDB, whose rule no test has checked. */
+export function settingsTable({ quorums }: Answer, hasUntested: boolean): Table {
   const columns: readonly ColumnDefinition<AnsweredQuorum>[] = [
     { heading: 'quorum', isNumber: true, value: ({ quorum }) => `${quorum}` },
     { heading: 'postgresql.conf', value: ({ settings }) => settings.postgresql },
     { heading: 'Redis, after the write', rank: 1, value: ({ settings }) => settings.redis },
-    { heading: 'MongoDB, write concern', rank: 1, value: ({ settings }) => settings.mongodb },
   ];
-  return tableOf(columns, quorums, ['PostgreSQL and Redis count only followers. MongoDB also counts the leader.']);
+  const mongo: ColumnDefinition<AnsweredQuorum> = { heading: 'MongoDB, write concern', rank: 1, value: ({ settings }) => settings.mongodb };
+  const note = 'PostgreSQL and Redis count only followers.';
+  if (!hasUntested) return tableOf(columns, quorums, [note]);
+  return tableOf([...columns, mongo], quorums, [
+    `${note} MongoDB also counts the leader; its column is from its documentation, and not tested.`,
+  ]);
 }

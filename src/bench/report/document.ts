@@ -4,6 +4,7 @@
  */
 import { count, list } from '../../lib/text.ts';
 import type { BenchResult, ChaosResult, RunResult, StaleReads } from '../measure/result.ts';
+import { candidatesTable, linesTable } from './advice-tables.ts';
 import { settingsTable } from './answer-tables.ts';
 import { benchTable, enginesTable, readTable } from './bench-tables.ts';
 import type { Chart } from './charts/chart.ts';
@@ -13,7 +14,7 @@ import { staleReadsChart } from './charts/stale-reads.ts';
 import { chartPrefix, mainChartName, sweepCharts } from './charts/sweep.ts';
 import { timeChart } from './charts/time.ts';
 import { durabilityChart, durabilityTable } from './durability.ts';
-import { equivalentsTable, equivalentsTerms, ownSetting } from './equivalents.ts';
+import { equivalentsTable, equivalentsTerms } from './equivalents.ts';
 import type { Headline } from './explain/answer.ts';
 import { databasesOf } from './explain/engine.ts';
 import { explainDetails, explainLatency, explainStale, mainSweep } from './explain/run.ts';
@@ -105,7 +106,7 @@ export function documentOf(input: ReportInput): ReportDocument {
     ...(result.kind === 'bench' || result.steps.length === 0
       ? []
       : [{ ...section('Steps', table(stepsTable(result), 'Every step, in order')), isOpen: !isDone }]),
-    ...(main === undefined || result.database !== undefined || result.lab !== undefined ? [] : equivalentsSection(main)),
+    ...(main === undefined || result.lab !== undefined ? [] : equivalentsSection(main)),
     section('How it was measured', { kind: 'terms', terms: methodOf(result) }),
     section(
       'Environment',
@@ -292,18 +293,24 @@ function staleSection(reads: StaleReads): Section {
 }
 
 /** Returns what the result means for real databases. A run on one of them has only its own setting. */
-function equivalentsSection({ answer }: BenchResult): Section[] {
+function equivalentsSection({ answer, cluster }: BenchResult): Section[] {
   if (answer === undefined) return [];
-  const equivalents = equivalentsTable(answer);
-  const own = ownSetting(answer);
-  if (equivalents === null) return own === null ? [] : [section('Setting', text(`${own}.`))];
+  const equivalents = equivalentsTable(answer, cluster);
+  if (equivalents === null) {
+    const [candidates, lines] = [candidatesTable(answer), linesTable(answer)];
+    const blocks = [
+      ...(candidates === null ? [] : [table(candidates, 'What each setting costs and protects')]),
+      ...(lines === null ? [] : [table(lines, 'How to apply the recommended setting')]),
+    ];
+    return blocks.length === 0 ? [] : [{ ...section('Setting', ...blocks), isOpen: candidates !== null }];
+  }
   return [
     section(
       'The same replicas in other databases',
       table(equivalents, 'The recommended quorum of each database'),
       { kind: 'terms', terms: equivalentsTerms() },
       heading('Every quorum'),
-      table(settingsTable(answer), 'How to set each quorum'),
+      table(settingsTable(answer, false), 'How to set each quorum'),
     ),
   ];
 }

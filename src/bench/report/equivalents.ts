@@ -1,40 +1,46 @@
-/** How to configure real databases for the measured latencies: the quorum that the rules of each one recommend, and its settings. */
-import { SYSTEMS } from '../../databases/systems.ts';
-import { recordOf, traitsOf } from '../../databases/traits.ts';
-import { type Elsewhere, elsewhere } from '../measure/elsewhere.ts';
+/** How to configure real databases for the latencies of kvctl's own store: the setting that the rules of each one recommend. */
+import type { Evaluation } from '../../databases/advice/topology.ts';
+import { MEASURED_RECORDS, recordOf } from '../../databases/traits.ts';
+import { MEASURED_DATABASES } from '../../store/api/store.ts';
+import { adviceOf, type Placement, topologyOf } from '../measure/advice.ts';
 import type { Answer } from '../measure/result.ts';
-import { exampleQuorum } from './explain/answer.ts';
+import { awaitedText, evaluationColumns } from './advice-tables.ts';
 import type { Terms } from './method.ts';
 import { type ColumnDefinition, type Table, tableOf } from './table.ts';
-import { toleranceColumns } from './tolerance-columns.ts';
 
-const COLUMNS: readonly ColumnDefinition<Elsewhere>[] = [
-  { heading: 'database', value: ({ system }) => system.title },
-  { heading: 'setting', isBrief: true, value: ({ setting }) => setting },
-  { heading: 'mean', unit: 'ms', isNumber: true, rank: 1, value: ({ ms }) => ms },
-  ...toleranceColumns(({ copies, mayBeAway, survives }: Elsewhere) => ({ copies, mayBeDown: mayBeAway, safeFailoverAfter: survives }), 2),
-];
+interface Equivalent {
+  readonly title: string;
+  readonly line: string;
+  readonly chosen: Evaluation;
+}
+
+const RECORDS = MEASURED_DATABASES.map((name) => MEASURED_RECORDS[name]);
 
 /** Returns one row per database; null for a run on a database, which has settings of its own, and if no write succeeded. */
-export function equivalentsTable(answer: Answer): Table | null {
-  const rows = recordOf(answer.store ?? 'sqlite') === null && answer.followers > 0 ? elsewhere(answer) : [];
-  return rows.length === 0
-    ? null
-    : tableOf(COLUMNS, rows, ['These databases have other rules than kvctl, so another quorum can be the best.']);
+export function equivalentsTable(answer: Answer, placement: Placement): Table | null {
+  if (recordOf(answer.store ?? 'sqlite') !== null || answer.followers === 0) return null;
+  const topology = topologyOf(placement);
+  const rows = RECORDS.flatMap((record): Equivalent[] => {
+    const { chosen } = adviceOf(record, answer, placement);
+    return chosen === null ? [] : [{ title: record.traits.title, line: record.advice.settingOf(chosen.setting, topology), chosen }];
+  });
+  const namesReplicas = rows.some(({ chosen }) => chosen.setting.replicas.length < topology.replicas.length);
+  const columns: readonly ColumnDefinition<Equivalent>[] = [
+    { heading: 'database', value: ({ title }) => title },
+    { heading: 'setting', isBrief: true, value: ({ line }) => line },
+    ...(namesReplicas ? [{ heading: 'waits for', value: ({ chosen }: Equivalent) => awaitedText(chosen) }] : []),
+    ...evaluationColumns(({ chosen }: Equivalent) => chosen, topology.primary.zone, 2),
+  ];
+  const notes = [
+    'These databases have other rules than kvctl, so another quorum can be the best.',
+    `Redis also needs appendonly yes. MariaDB and MySQL need semi-synchronous replication on ${namesReplicas ? 'the listed replicas, and on no others' : 'each server'}.`,
+  ];
+  return rows.length === 0 ? null : tableOf(columns, rows, notes);
 }
 
 /** What to know before relying on these settings. */
 export function equivalentsTerms(): Terms {
   return Object.fromEntries(
-    SYSTEMS.map(({ title, withoutQuorum, remark }) => [title, `If more replicas are down, ${withoutQuorum}. ${remark}`.trim()]),
+    RECORDS.map(({ traits, advice }) => [traits.title, `If more replicas are down, ${advice.withoutQuorum}. ${advice.remark}`.trim()]),
   );
-}
-
-/** Returns the setting of the recommended quorum for a run on a database that kvctl started; null if there is nothing to set. */
-export function ownSetting(answer: Answer): string | null {
-  const { title, engine, onlyQuorum } = traitsOf(answer.store ?? 'sqlite');
-  const system = SYSTEMS.find((each) => each.title === title);
-  const example = exampleQuorum(answer);
-  if (engine === null || onlyQuorum !== null || system === undefined || example === undefined) return null;
-  return `Quorum ${example.quorum} in ${title}: ${system.settingOf(example.quorum, answer.followers, [])}`;
 }

@@ -1,10 +1,9 @@
-/** The parts of a report that only an existing database has: its replicas, its settings, and how its values were measured. */
-import { levelNameOf, type MeasuredRecord, recordOf, type Setting, traitsOf } from '../../databases/traits.ts';
-import { survivedFailures } from '../../lib/majority.ts';
-import { capitalised, count, list } from '../../lib/text.ts';
-import { settableNames } from '../measure/answer-run.ts';
+/** The parts of a report that only an existing database has: its replicas, and how its values were measured. */
+import { levelNameOf, type MeasuredRecord, recordOf, traitsOf } from '../../databases/traits.ts';
+import { capitalised, count } from '../../lib/text.ts';
 import type { BenchCluster, BenchResult, DatabaseResult, RunResult } from '../measure/result.ts';
-import { exampleQuorum, type Headline } from './explain/answer.ts';
+import { explainObstacle } from './explain/advice.ts';
+import type { Headline } from './explain/answer.ts';
 import { type ColumnDefinition, type Table, tableOf } from './table.ts';
 import { ms, percent, quorums } from './wording.ts';
 
@@ -59,44 +58,12 @@ export function databaseTables({ database, sweeps }: RunResult): readonly (reado
     ...(replicas.some(({ noted }) => noted > 0) ? LAG_COLUMNS : []),
     ...(hasStages ? STAGE_COLUMNS : []),
   ];
-  const settings = settingsOf(database, sweeps[0]);
   const named: ColumnDefinition<Level> = { heading: levelNameOf(sweeps[0]?.cluster.store), value: ({ level }) => level };
   return [
     ...(replicas.length === 0 ? [] : [['Replicas', tableOf(columns, replicas, hasStages ? stageNotes(sweeps) : [])] as const]),
     ...(compared.length === 0 ? [] : [['Forecast and measurement', tableOf(COMPARED_COLUMNS, compared)] as const]),
     ...(levels.length === 0 ? [] : [['With the present settings of the server', tableOf([named, ...LEVEL_COLUMNS], levels)] as const]),
-    ...(settings === null ? [] : [['Settings', settings] as const]),
   ];
-}
-
-/**
- * Returns how to configure the highest quorum with which writes continue while a replica is down. Null for etcd, whose quorum
- * follows from its members.
- */
-function settingsOf(database: DatabaseResult, sweep: BenchResult | undefined): Table | null {
-  const chosen = sweep?.answer === undefined ? undefined : exampleQuorum(sweep.answer);
-  if (sweep === undefined || chosen === undefined || chosen.quorum === 0) return null;
-  const { quorum: k } = chosen;
-  return tableOf<Setting>(
-    [
-      { heading: `quorum ${k} in`, value: ([place]) => place },
-      { heading: 'setting', value: ([, text]) => text },
-    ],
-    recordOf(sweep.cluster.store)?.report.settingsOf(k, settingOf(database, sweep, k), remoteNames(sweep.cluster)) ?? [],
-  );
-}
-
-/** Returns the setting of this database for a quorum. */
-function settingOf(database: DatabaseResult, { cluster: { store, followers } }: BenchResult, quorum: number): string {
-  return recordOf(store)?.advice.settingOf(quorum, followers, settableNames(database, store)) ?? '';
-}
-
-/** Returns the names of the replicas in other zones than the primary; none if the zones are not known, or if a name is that of several replicas. */
-function remoteNames({ nodes, leader }: BenchCluster): readonly string[] {
-  const own = nodes.find(({ id }) => id === leader)?.zone;
-  const names = nodes.flatMap(({ id, url }) => (id === leader ? [] : [url]));
-  if (own === undefined || new Set(names).size < names.length) return [];
-  return nodes.flatMap(({ zone, url }) => (zone === own ? [] : [url]));
 }
 
 /** Returns the record of the database that a run measured; null for other runs. */
@@ -112,11 +79,10 @@ function stageNotes(sweeps: RunResult['sweeps']): readonly string[] {
 /** Returns none for a run on another cluster. */
 export function explainDatabase({ database, sweeps }: Pick<RunResult, 'database' | 'sweeps'>): readonly string[] {
   if (database === undefined) return [];
-  const { forecast, replicas, compared, limits, row_locks: locks } = database;
+  const { forecast, compared, limits, row_locks: locks } = database;
   const record = measuredRecord(sweeps);
   const far = compared.filter((row) => distanceOf(row) > CLOSE);
   return [
-    ...explainHolders(replicas),
     ...(forecast.length === 0
       ? []
       : [
@@ -129,22 +95,6 @@ export function explainDatabase({ database, sweeps }: Pick<RunResult, 'database'
     ...explainLocks(locks, record?.traits.title ?? 'The server'),
     ...limits.map((text) => `${capitalised(text)}.`),
   ];
-}
-
-/** Names the replicas that an unsafe promotion should avoid, for the lowest quorum at which they differ. */
-function explainHolders(replicas: readonly Replica[]): readonly string[] {
-  const quorum = replicas[0]?.held?.find(({ quorum }) => new Set(replicas.map((replica) => shareAt(replica, quorum))).size > 1)?.quorum;
-  if (quorum === undefined) return [];
-  const shares = replicas.map((replica) => ({ name: nameOf(replica), share: shareAt(replica, quorum) })).sort((a, b) => b.share - a.share);
-  const texts = shares.map(({ name, share }) => `${name} had ${percent(share)}`);
-  return [
-    `When a write was acknowledged at quorum ${quorum}, ${list(texts)} of the writes stored. ` +
-      'A replica loses the writes that it lacks if it is promoted without syncing.',
-  ];
-}
-
-function shareAt({ held = [] }: Replica, quorum: number): number {
-  return held.find((each) => each.quorum === quorum)?.share ?? 0;
 }
 
 /** Describes the highest quorum, where locks cost most. */
@@ -160,79 +110,26 @@ function explainLocks(locks: DatabaseResult['row_locks'], title: string): readon
 
 /**
  * Begins with what matters more than a quorum: that no write succeeds now, or that a restart deletes all data. The recommendation
- * follows, with what changes compared with the present setting.
+ * follows, or the reason why there is none.
  */
 export function databaseHeadline(database: DatabaseResult, sweep: BenchResult, found: Headline): Headline {
   const { outage, risk } = database;
   // Without the missing replicas, there is nothing to recommend.
   if (outage !== undefined)
     return sentences(outage, risk, 'The values below are of the connected replicas, and of writes that do not wait for the others.');
-  const more = [found.reason, explainPresent(database, sweep), explainNearest(database, sweep), explainRemote(database, sweep)];
-  return risk === undefined ? sentences(found.text, ...more) : sentences(risk, found.text, ...more);
+  const { text, reason } = sweep.answer === undefined ? withoutChoice(database, sweep, found) : found;
+  return risk === undefined ? sentences(text, reason) : sentences(risk, text, reason);
+}
+
+/** A run with a single row has no answer. */
+function withoutChoice({ topology }: DatabaseResult, { results: [row] }: BenchResult, found: Headline): Headline {
+  const reasons = topology === undefined ? null : explainObstacle(topology);
+  if (reasons === null || row?.avg_latency_ms == null) return found;
+  return sentences(`A write took ${ms(row.avg_latency_ms)} on average.`, ...reasons);
 }
 
 function sentences(text: string, ...others: readonly (string | undefined)[]): Headline {
   return { text, reason: others.filter((other) => other !== undefined && other !== '').join(' ') };
-}
-
-/** Names the setting with which writes survive the loss of the primary's zone, and its latency. */
-function explainRemote({ replicas }: DatabaseResult, { answer, cluster }: BenchResult): string {
-  const zone = answer?.leader_zone;
-  const names = remoteNames(cluster);
-  const lags = replicas.flatMap(({ name, lag_ms: lag }) => (names.includes(name) && lag !== null ? [lag.median] : []));
-  const alone = answer?.quorums.find(({ quorum }) => quorum === 0)?.ms;
-  if (zone === undefined || lags.length === 0 || alone == null || !traitsOf(cluster.store).namesReplicas) return '';
-  const setting = recordOf(cluster.store)?.advice.settingOf(1, cluster.followers, names);
-  return `With ${setting}, a write takes about ${ms(alone + Math.min(...lags))} and survives the failure of zone ${zone.name}.`;
-}
-
-/** A setting, with its quotes, that accepts every standby, or waits for none. */
-const ANY_STANDBY = /^'(?:\s*any\s+\d+\s*\(\s*\*\s*\)\s*)?'$/i;
-
-/** Compares the recommendation with the setting of the server, and says how to change it. */
-function explainPresent(database: DatabaseResult, sweep: BenchResult): string {
-  const { waits_for: present } = database;
-  const { answer, cluster } = sweep;
-  const chosen = answer?.quorums.find(({ quorum }) => quorum === answer.recommended);
-  if (answer === undefined || chosen === undefined) return '';
-  if (present === undefined) {
-    const names = cluster.engine?.settings['synchronous_standby_names'] ?? '';
-    // Runs of older versions have no `waits_for`, whatever the setting was.
-    if (names === '' || ANY_STANDBY.test(names)) return '';
-    return `The server waits for certain standbys now (${names}): compare what these protect before you change that.`;
-  }
-  if (present === chosen.quorum) return `The server is configured for quorum ${present}.`;
-  const setting = settingOf(database, sweep, chosen.quorum);
-  const needed = present === 0 ? recordOf(cluster.store)?.advice.needs : undefined;
-  const settings = needed === undefined ? setting : `${needed} and ${setting}`;
-  const change = setting.includes('*') || traitsOf(cluster.store).hasQuorumPerWrite ? '' : ` To change that, set ${settings}.`;
-  if (present === 0) return `The server waits for none now, so the failure of the primary loses acknowledged writes.${change}`;
-  if (present < chosen.quorum) return `The server waits for ${present} now.${change}`;
-  const survived = survivedFailures(present, answer.followers, answer.elects_by_majority);
-  return `The server waits for ${present} now, so a failover is safe after ${count(survived, 'failure')}; with ${chosen.quorum}, after ${chosen.survives}.`;
-}
-
-/** Replicas count as near if they store a write in less than this fraction of the time that the slowest one takes. */
-const NEAR = 0.5;
-
-/** The nearest replicas are usually in the same building as the primary. */
-function explainNearest({ replicas }: DatabaseResult, { answer, cluster }: BenchResult): string {
-  const lagOf = ({ lag_ms: lag }: Replica) => lag?.median ?? Number.POSITIVE_INFINITY;
-  const slowest = Math.max(...replicas.map(lagOf).filter(Number.isFinite));
-  const near = replicas.filter((replica) => lagOf(replica) < NEAR * slowest);
-  const isKnown = cluster.nodes.some(({ zone }) => zone !== undefined);
-  if (isKnown || near.length === 0 || near.length < (answer?.recommended ?? Number.POSITIVE_INFINITY)) return '';
-  const names = list(near.map(nameOf));
-  const places = ['n1', ...replicas.map(({ id }) => id)].map((id) => `${id}=…`).join(',');
-  return (
-    `Most writes are first stored by ${names}: if ${near.length === 1 ? 'it is' : 'these are'} in the same zone as the primary, one failure can ` +
-    `affect every copy. \`--zones ${places}\` takes the zones into account.`
-  );
-}
-
-/** Names can occur twice, and ids cannot. */
-function nameOf({ id, name }: Replica): string {
-  return `${name} (${id})`;
 }
 
 export function databaseTitle({ version, replicas }: DatabaseResult): string {

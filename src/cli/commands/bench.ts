@@ -21,6 +21,7 @@ import { DEFAULT_DELAY, DEFAULT_FOLLOWERS, DEFAULT_SEED, parseSpec } from '../..
 import { traitsOf } from '../../databases/traits.ts';
 import type { LabNode } from '../../labs/servers.ts';
 import { hasComposeFile } from '../../labs/submission-files.ts';
+import { parseDelays } from '../../lib/delay-plan.ts';
 import { EXIT } from '../../lib/errors.ts';
 import { hostsIn } from '../../lib/ping.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
@@ -293,10 +294,17 @@ function withDelays(options: Omit<BenchOptions, 'ping'>, delay: string): Omit<Be
   return { ...options, delay, followers };
 }
 
+/** `--delay n2=5` names all followers, as `n2=5,n3=9` does. */
+function withOnlyFollower(options: Omit<BenchOptions, 'ping'>): Omit<BenchOptions, 'ping'> {
+  const parsed = parseDelays(options.delay ?? DEFAULT_DELAY);
+  const isOnly = parsed.ok && parsed.value.all === null && `${[...parsed.value.perNode.keys()]}` === 'n2';
+  return isOnly && options.followers === undefined ? { ...options, followers: [1] } : options;
+}
+
 /** Returns all that the options ask for. Whatever is not in it has no effect. Throws `usage`. */
 export async function measurementOf(context: Context, { ping, ...given }: BenchOptions): Promise<Measurement> {
   if (ping !== undefined && given.delay !== undefined) throw usage('--ping: expected no --delay beside it');
-  const options = ping === undefined ? given : withDelays(given, await delaysFromPing(context, ping));
+  const options = ping === undefined ? withOnlyFollower(given) : withDelays(given, await delaysFromPing(context, ping));
   const { waitTimeout, out, open: openReport, runs = 1, dryRun: isForecast = false } = options;
   const how = { waitTimeout, out, openReport, runs, isForecast };
   if (options.separateLoads) throw usage('--separate-loads: expected only with --database');
@@ -370,7 +378,10 @@ async function planOf(context: Context, options: BenchOptions): Promise<Pick<Exp
     const advice = 'leave --quorums away, and measure several numbers of followers with --followers 2,4,6';
     throw usage(`--quorums: expected ${only}, because ${title} always waits for a majority, got ${quorums}: ${advice}`);
   }
-  return { plan: orUsage(planExperiment({ cluster, seed, delay, quorums: quorums ?? only, load })), ...opening };
+  // With one follower, the choice is between asynchronous and synchronous replication.
+  const wantsAdvice = options.zones !== undefined || (engines.length > 0 && cluster.kind === 'own');
+  const usual = only ?? (wantsAdvice && followersOf({ cluster }) === 1 ? [0, 1] : null);
+  return { plan: orUsage(planExperiment({ cluster, seed, delay, quorums: quorums ?? usual, load })), ...opening };
 }
 
 /** Returns the options that describe a cluster, with the first one of several engines. Throws `usage` for several sizes. */

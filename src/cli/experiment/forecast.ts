@@ -1,16 +1,17 @@
 /** What the simulated delays alone will cost, by the same model that measured figures are held against. Nothing is started for it. */
 
+import type { Placement } from '../../bench/measure/advice.ts';
 import { answerOf } from '../../bench/measure/answer.ts';
 import type { Answer } from '../../bench/measure/result.ts';
 import { slowFollower } from '../../bench/measure/slow-follower.ts';
 import { isOpenLoop } from '../../bench/plan/load.ts';
 import { type ExperimentPlan, rowsOf } from '../../bench/plan/plan.ts';
+import { hasSettingsTable } from '../../bench/report/advice-tables.ts';
 import { answerTable } from '../../bench/report/answer-tables.ts';
 import { explainAnswer } from '../../bench/report/explain/answer.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import { formatDelayMap, formatDelays } from '../../lib/delay-plan.ts';
 import { formatMs } from '../../lib/units.ts';
-import { type LeaderZone, leaderZoneOf } from '../../lib/zones.ts';
 import type { CommandResult, Output } from '../output.ts';
 import { settingsText } from './view.ts';
 
@@ -31,7 +32,7 @@ export function showForecast(out: Output, plan: ExperimentPlan, description: rea
   return {
     table: () =>
       [
-        ...answers.flatMap((answer) => [...answerLines(out, answer, answers.length > 1), '']),
+        ...answers.flatMap((answer) => [...answerLines(out, answer, placementOf(plan), answers.length > 1), '']),
         ...description,
         '',
         out.table(['row', '>delays alone', '>writes/s at most'], cells),
@@ -48,19 +49,34 @@ function answersOf(plan: ExperimentPlan): readonly Answer[] {
     const costs = rowsOf(plan)
       .filter(({ sweep }) => sweep === index)
       .map(({ quorum, modelMs }) => ({ quorum, forecastMs: modelMs, waitsFor: slowFollower(quorum, ...delaysOf(plan)) }));
-    return answerOf({ source: 'model', followers: followersOf(plan), leaderZone: leaderZoneIn(plan), store, costs }) ?? [];
+    // With one follower, the choice is between asynchronous and synchronous replication.
+    const asynchronous = followersOf(plan) === 1 && traitsOf(store).onlyQuorum === null ? [{ quorum: 0, forecastMs: 0 }] : [];
+    return (
+      answerOf({
+        source: 'model',
+        followers: followersOf(plan),
+        placement: placementOf(plan),
+        store,
+        costs: [...costs, ...asynchronous],
+      }) ?? []
+    );
   });
 }
 
-function leaderZoneIn({ zones, cluster }: ExperimentPlan): LeaderZone | null {
-  const nodes = Object.entries(zones ?? {}).map(([id, zone]) => ({ id, zone }));
-  return leaderZoneOf(nodes, cluster.kind === 'own' ? 'n1' : cluster.view.leader);
+function placementOf(plan: ExperimentPlan): Placement {
+  const { cluster, zones } = plan;
+  const [delay, followers] = delaysOf(plan);
+  const ids = cluster.kind === 'own' ? ['n1', ...followers] : cluster.view.nodes.map(({ id }) => id);
+  return { nodes: ids.map((id) => ({ id, zone: zones?.[id] })), leader: cluster.kind === 'own' ? 'n1' : cluster.view.leader, delay };
 }
 
-function answerLines(out: Output, answer: Answer, isNamed: boolean): readonly string[] {
+function answerLines(out: Output, answer: Answer, placement: Placement, isNamed: boolean): readonly string[] {
   const { text, reason } = explainAnswer(answer);
   const name = isNamed ? `${traitsOf(answer.store ?? 'sqlite').title}: ` : '';
-  const tables = [out.reportTable(answerTable(answer, null, out.isWide)), ...settingsText(out, answer, true)];
+  const tables = [
+    ...(hasSettingsTable(answer) ? [] : [out.reportTable(answerTable(answer, null, out.isWide))]),
+    ...settingsText(out, answer, placement, true),
+  ];
   return [out.paint('bold', `${name}${text}`), reason, '', tables.join('\n\n')];
 }
 

@@ -44,7 +44,10 @@ export async function benchDatabase(context: Context, options: DatabaseOptions):
   if (!isForecast) requireWritable(found);
   const planned = planDatabase({ found, load, seed, rows: rowsOf(found, options), levels, initialWarmUp: options.initialWarmUp });
   const limited = withLimits(planned, options.failOn);
-  const plan = withZones(limited, options.zones, [{ id: 'n1' }, ...found.replicas]);
+  const unmeasured = (found.topology?.replicas ?? []).slice(found.replicas.length).map((replica) => ({ ...replica, isOptional: true }));
+  // Zones of hidden replicas cannot be checked. The output names what hides them, and has no setting.
+  const zones = found.hidesReplicas ? undefined : options.zones;
+  const plan = withZones(limited, zones, [{ id: 'n1' }, ...found.replicas, ...unmeasured]);
   const description = [...describeDatabase(found, plan), ...afterwards({ out, openReport })];
   const problem = spaceProblem(found, plan);
   if (isForecast) {

@@ -1,14 +1,16 @@
 /** The results of runs as the command line prints them. */
 
 import { join } from 'node:path';
+import type { Placement } from '../../bench/measure/advice.ts';
 import { hasFindings } from '../../bench/measure/conclusion.ts';
 import type { Answer, ChaosResult, DurabilityResult, RunResult, StaleReads } from '../../bench/measure/result.ts';
+import { candidatesTable, linesText } from '../../bench/report/advice-tables.ts';
 import { settingsTable } from '../../bench/report/answer-tables.ts';
 import { benchTable, enginesTable, readTable, rowsTable } from '../../bench/report/bench-tables.ts';
 import { runRecords, runRows } from '../../bench/report/csv.ts';
 import { sweepTitle } from '../../bench/report/document.ts';
 import { durabilityTable, durabilityTerminalChart } from '../../bench/report/durability.ts';
-import { equivalentsTable, ownSetting } from '../../bench/report/equivalents.ts';
+import { equivalentsTable } from '../../bench/report/equivalents.ts';
 import { explainSteps } from '../../bench/report/explain/run.ts';
 import { factsOf } from '../../bench/report/facts.ts';
 import { markdownTable } from '../../bench/report/files.ts';
@@ -89,14 +91,14 @@ function forPeople(out: Output, view: RunView): string {
   // An outage of an existing database matters more than any table, and its settings refer to the recommendation.
   const isConclusionFirst = database !== undefined || durability !== null;
   const parts = [
-    ...(isConclusionFirst ? conclusion : []),
+    ...(isConclusionFirst ? [...conclusion, ...settingsOfRun(out, result)] : []),
     ...(chaos === null ? [] : chaosText(out, result, chaos)),
     ...(durability === null ? [] : durabilityText(out, durability)),
     ...(chaos === null && durability === null ? measurementText(out, result) : []),
     ...databaseText(out, result),
     ...(isConclusionFirst ? [] : conclusion),
     ...labText(out, result),
-    ...settingsOfRun(out, result),
+    ...(isConclusionFirst ? [] : settingsOfRun(out, result)),
     ...verdictText(out, result),
     filesText(view),
   ];
@@ -177,17 +179,22 @@ function labText(out: Output, result: RunResult): string[] {
   ];
 }
 
-/** A database that kvctl has started gets its setting. The settings of other databases are in the report, and shown with `--wide`. */
-function settingsOfRun(out: Output, { kind, database, sweeps: [sweep] }: RunResult): string[] {
-  return kind === 'bench' && database === undefined && sweep?.answer !== undefined ? settingsText(out, sweep.answer, out.isWide) : [];
+/** A database gets its settings. For kvctl's own store, those of databases are in the report, and shown with `--wide`. */
+function settingsOfRun(out: Output, { kind, sweeps: [sweep] }: RunResult): string[] {
+  return kind === 'bench' && sweep?.answer !== undefined ? settingsText(out, sweep.answer, sweep.cluster, out.isWide) : [];
 }
 
 /** Returns how to configure the recommended quorum. `hasEquivalents` adds other databases to a result of kvctl's own store. */
-export function settingsText(out: Output, answer: Answer, hasEquivalents: boolean): string[] {
-  const equivalents = equivalentsTable(answer);
-  const own = ownSetting(answer);
-  if (equivalents === null) return own === null ? [] : [own];
-  return [...(hasEquivalents ? [out.wholeReportTable(equivalents)] : []), ...(out.isWide ? [out.reportTable(settingsTable(answer))] : [])];
+export function settingsText(out: Output, answer: Answer, placement: Placement, hasEquivalents: boolean): string[] {
+  const equivalents = equivalentsTable(answer, placement);
+  if (equivalents === null) {
+    const candidates = candidatesTable(answer);
+    return [candidates === null ? null : out.reportTable(candidates), linesText(answer)].filter((text) => text !== null);
+  }
+  return [
+    ...(hasEquivalents ? [out.wholeReportTable(equivalents)] : []),
+    ...(out.isWide ? [out.reportTable(settingsTable(answer, true))] : []),
+  ];
 }
 
 function durabilityText(out: Output, durability: DurabilityResult): string[] {

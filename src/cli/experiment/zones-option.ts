@@ -8,6 +8,8 @@ import { usage } from '../options.ts';
 export interface PlacedNode {
   readonly id: string;
   readonly name?: string;
+  /** True for a replica that is not measured, which needs no zone. */
+  readonly isOptional?: boolean;
 }
 
 /** Adds the zones to a plan. Throws `usage` unless each node has exactly one. */
@@ -21,8 +23,8 @@ export function withZones<Plan extends ExperimentPlan>(
     throw usage('--zones: expected several quorums to choose from');
   const unknown = Object.keys(zones).find((key) => !nodes.some(({ id, name }) => id === key || name === key));
   const zoneOf = (key: string) => (Object.hasOwn(zones, key) ? zones[key] : undefined);
-  const places = nodes.map(({ id, name = id }) => [id, zoneOf(id) ?? zoneOf(name)] as const);
-  const missing = places.filter(([, zone]) => zone === undefined).map(([id]) => id);
+  const places = nodes.map(({ id, name = id }) => [id, zoneOf(id) ?? zoneOf(name)] as const).filter(([, zone]) => zone !== undefined);
+  const missing = nodes.filter(({ id, isOptional }) => !isOptional && !places.some(([placed]) => placed === id)).map(({ id }) => id);
   if (unknown !== undefined) throw usage(`--zones: expected nodes among ${list(nodes.map(({ id }) => id))}, got ${unknown}`);
   if (missing.length > 0)
     throw usage(`--zones: expected a zone for every node, and ${list(missing)} ${missing.length === 1 ? 'has' : 'have'} none`);

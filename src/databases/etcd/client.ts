@@ -1,6 +1,6 @@
 /** The JSON API of one member of an etcd. */
 import { Pool } from 'undici';
-import { parseJson } from '../../lib/text.ts';
+import { parseJson, visible } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 
 /** An error that etcd reported, with its gRPC status code. */
@@ -24,6 +24,8 @@ interface Options {
 
 /** A token expires when it is not used, with each change of the users, and when etcd ends. Without a valid one there is no user name. */
 const EXPIRED = /invalid auth token|user name is empty|revision of auth store is old/;
+/** How many characters an error repeats of a response that is not JSON. */
+const MAX_DETAIL = 200;
 const WRITES = ['kv/put', 'kv/txn'];
 
 export class EtcdClient {
@@ -100,8 +102,18 @@ function isExpired({ code, message }: NodeJS.ErrnoException, path: string): bool
 /** Returns the error that the text describes; that of the HTTP status if the text does not come from etcd. */
 function errorOf(text: string, status: number): EtcdError {
   const { error, message, code = 0 } = (parseJson(text) ?? {}) as { error?: string; message?: string; code?: number };
-  const unknown = status === 404 ? 'it has no JSON API: add `enable-grpc-gateway: true` to its configuration file' : `HTTP ${status}`;
+  const unknown =
+    status === 404
+      ? 'it has no JSON API: add `enable-grpc-gateway: true` to its configuration file, or name a port of --listen-client-http-urls'
+      : `HTTP ${status}${detailOf(text)}`;
   return new EtcdError(message ?? error ?? unknown, code);
+}
+
+/** With authentication, the JSON API rejects a client certificate that has a common name, which `etcdctl` may use. */
+function detailOf(text: string): string {
+  const line = visible(text.trim().split('\n', 1)[0]?.slice(0, MAX_DETAIL) ?? '');
+  const advice = /CommonName/.test(line) ? '; use a certificate without a common name, with ETCDCTL_USER and ETCDCTL_PASSWORD' : '';
+  return line === '' ? '' : `, ${line}${advice}`;
 }
 
 /** The API has keys and values in base64. */

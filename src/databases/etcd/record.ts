@@ -38,8 +38,9 @@ export const etcd: DatabaseRecord = {
   },
   advice: {
     withoutQuorum: 'writes fail',
-    settingOf: (_k, followers) => `${majorityOf(followers + 1)} of ${followers + 1} members, which is not a setting`,
+    settingOf: ({ quorum }, { replicas }) => `${quorum + 1} of ${replicas.length + 1} members, which is not a setting`,
+    linesOf: () => [],
     remark: '',
   },
-  report: { settingsOf: () => [], writes: null, forecast: null, stages: null, level: null, surprises: [] },
+  report: { writes: null, forecast: null, stages: null, level: null, surprises: [] },
 };

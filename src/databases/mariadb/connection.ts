@@ -8,6 +8,8 @@ import { type ConnectionOptions, createConnection, type Connection as Driver } f
 import type { Ms } from '../../lib/units.ts';
 
 export interface Target extends Pick<ConnectionOptions, 'user' | 'password' | 'database' | 'ssl' | 'host' | 'multipleStatements'> {
+  /** True if the password may be encrypted with a key that the server sends, which a third party on the network could replace. */
+  readonly allowPublicKeyRetrieval?: boolean;
   readonly place: NetConnectOpts;
   readonly timeoutMs: Ms;
   /** Is called before anything is sent, and throws to prevent that. */
@@ -61,7 +63,8 @@ export class Connection {
     try {
       await once(socket, 'connect');
       onConnected?.();
-      const connection = new Connection(socket, options);
+      // The driver treats a connection with `socketPath` as secure, as the server does.
+      const connection = new Connection(socket, 'path' in place ? { ...options, socketPath: place.path } : options);
       await connection.#call((done) => connection.#driver.connect(done));
       return connection;
     } catch (error) {

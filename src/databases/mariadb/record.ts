@@ -1,5 +1,6 @@
 /** What is particular to MariaDB. Source: the manual of MariaDB, "Semisynchronous Replication". */
 import type { DatabaseRecord } from '../record.ts';
+import { mariadbLines, mariadbSetting } from './setting.ts';
 
 export const mariadb: DatabaseRecord = {
   traits: {
@@ -14,7 +15,7 @@ export const mariadb: DatabaseRecord = {
     withoutQuorum: 'waits for a time',
     // A replica acknowledges what it has written to its relay log, which it does not sync.
     isDurable: false,
-    namesReplicas: false,
+    namesReplicas: true,
     // With AFTER_COMMIT, the default, a commit releases its locks before it waits.
     locksRows: false,
     successor: 'any',
@@ -34,20 +35,17 @@ export const mariadb: DatabaseRecord = {
   url: {
     schemes: { 'mysql:': false, 'mariadb:': false },
     example: 'mysql://db1.internal/test',
-    options: ['replicas', 'socket', 'ssl-mode', 'ssl-ca', 'ssl-cert', 'ssl-key'],
+    options: ['replicas', 'socket', 'ssl-mode', 'ssl-ca', 'ssl-cert', 'ssl-key', 'get-server-public-key'],
     ignored: ['charset'],
     hasLonePassword: false,
   },
   advice: {
-    withoutQuorum: 'commits wait for 10 s, and then go on unprotected',
-    settingOf: (k) => `rpl_semi_sync_master_enabled = ${k === 0 ? 'OFF' : 'ON'}`,
+    withoutQuorum: 'commits wait until a timeout (10 s by default), and then go on unprotected',
+    settingOf: mariadbSetting,
+    linesOf: mariadbLines,
     remark: 'It waits for one replica at most, which needs rpl_semi_sync_slave_enabled = ON.',
   },
   report: {
-    settingsOf: (_k, setting) => [
-      ['my.cnf of the primary', setting],
-      ['my.cnf of each replica', 'rpl_semi_sync_slave_enabled = ON'],
-    ],
     writes: 'rows of a table kvctl_bench_…, which the server drops when the run ends.',
     forecast: 'Each replica reports when it has received a write, and a semi-synchronous commit waits that long.',
     stages: 'Medians. A commit waits until a replica has received it, and not until readers see it there ("replayed").',

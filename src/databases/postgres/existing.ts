@@ -6,9 +6,10 @@
  * each standby took to flush it, which is the delay that a synchronous commit adds.
  */
 import type { Client } from 'pg';
-import { pause } from '../../io/wait.ts';
+import { pause, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Address } from '../address.ts';
+import type { Replica } from '../advice/topology.ts';
 import {
   type ExistingReplica,
   type FoundDatabase,
@@ -25,6 +26,7 @@ import { SharedQuestion } from '../shared-question.ts';
 import { APPLICATION, connectPostgres, disconnect, processOf } from './client.ts';
 import { leftoverOf, REMAINS, type Remains } from './leftover.ts';
 import { outageOf, presentQuorum, waitsFor } from './outage.ts';
+import { type Configuration, hidesLevel, MANAGED_ROLES, topologyOf } from './topology.ts';
 import { isBroken, PostgresWriter, PREFIX } from './writer.ts';
 
 /** The levels of `synchronous_commit`, from the weakest to the strongest. */
@@ -32,13 +34,16 @@ const LEVELS = ['off', 'local', 'remote_write', 'on', 'remote_apply'];
 /** Without synchronous standbys, all levels from `local` on are the same. */
 const LEVELS_ALONE = ['off', 'on'];
 
-interface Look extends Remains {
+const REPLAY_POLL_MS = 20;
+
+interface Look extends Remains, Configuration {
   readonly version: string;
   readonly isStandby: boolean;
   readonly pid: number;
-  readonly names: string;
-  readonly level: string;
-  readonly maySeeStandbys: boolean;
+  /** Those of the two settings that the command line of the server has. */
+  readonly fixed: readonly string[];
+  /** The users and databases whose own level waits for no standby. */
+  readonly exempt: readonly string[];
   readonly isReadOnly: boolean;
   readonly user: string;
   readonly slots: readonly string[];
@@ -52,6 +57,12 @@ select current_setting('server_version') as version, pg_is_in_recovery() as "isS
   pg_has_role('pg_read_all_stats', 'usage') as "maySeeStandbys", current_setting('transaction_read_only') = 'on' as "isReadOnly", current_user as user,
   array(select slot_name::text from pg_replication_slots where slot_type = 'logical' and database = current_database() order by 1) as slots,
   array(select backend_xid::text from pg_stat_activity where wait_event = 'SyncRep' and query_start < clock_timestamp() - interval '${HANG_MS} ms') as waiting,
+  (select source from pg_settings where name = 'synchronous_commit') as "levelSource",
+  array(select name from pg_settings where name in ('synchronous_commit', 'synchronous_standby_names') and source = 'command line') as fixed,
+  array(select rolname::text from pg_roles where rolname in ('${MANAGED_ROLES.join(`', '`)}') order by 1) as "managedRoles",
+  array(select concat_ws(' in ', 'user ' || r.rolname, 'database ' || d.datname)
+    from pg_db_role_setting s left join pg_roles r on r.oid = s.setrole left join pg_database d on d.oid = s.setdatabase
+    where exists (select from unnest(s.setconfig) entry where entry ~* '^synchronous_commit=(off|local|false|no|0)$') order by 1) as exempt,
   ${REMAINS}`;
 
 /** A process of the server that sends WAL to a client. */
@@ -82,6 +93,7 @@ interface StandbyProgress {
   readonly end: number;
   readonly pid: number | null;
   readonly position: number | null;
+  readonly replayPosition: number | null;
   readonly written: number | null;
   readonly flushed: number | null;
   readonly replayed: number | null;
@@ -89,6 +101,7 @@ interface StandbyProgress {
 
 const PROGRESS = `
 select pg_wal_lsn_diff(pg_current_wal_flush_lsn(), '0/0')::float8 as end, pid, pg_wal_lsn_diff(flush_lsn, '0/0')::float8 as position,
+  pg_wal_lsn_diff(replay_lsn, '0/0')::float8 as "replayPosition",
   extract(epoch from write_lag)::float8 * 1000 as written, extract(epoch from flush_lag)::float8 * 1000 as flushed,
   extract(epoch from replay_lag)::float8 * 1000 as replayed
 from (values (1)) always left join pg_stat_get_wal_senders() on true`;
@@ -106,6 +119,8 @@ export class PostgresDatabase implements OwnDatabase {
   readonly #writers = new Set<PostgresWriter>();
   /** Whether some standbys were disconnected at the last look. */
   #isIncomplete = false;
+  /** Where the first and the last write that `lags` followed end in the WAL. */
+  #followed: { readonly first: number; readonly last: number } | null = null;
   readonly #watch = new LagWatch();
   readonly #progress = new SharedQuestion(() => this.#ask<StandbyProgress>(PROGRESS));
 
@@ -122,12 +137,12 @@ export class PostgresDatabase implements OwnDatabase {
       version: `PostgreSQL ${look.version.split(' ')[0]}`,
       address: address.shown,
       replicas: this.#standbys.map(({ id, name, state }) => ({ id, name, state })),
+      topology: topologyOf(look, connectedOf(senders)),
       hidesReplicas: !look.maySeeStandbys,
       settings: { synchronous_standby_names: `'${look.names}'`, synchronous_commit: look.level },
       limits: [...limitsOf(look, processOf(control) !== look.pid), ...othersOf(look, senders), ...leftoverOf(look)],
-      outage: look.maySeeStandbys ? outageOf(look, senders.filter(isSynchronous)) : null,
-      ...(!look.maySeeStandbys && waitsFor(look.names, look.level) > 0 ? { unverified: unknownCommits(look) } : {}),
-      waitsFor: presentQuorum(look, this.#standbys),
+      ...commitsOf(look, senders),
+      waitsFor: hidesLevel(look) && look.names !== '' ? null : presentQuorum(look, this.#standbys),
       risk: null,
       makes: 'no table: each write is a message in the WAL',
       space: null,
@@ -165,6 +180,7 @@ export class PostgresDatabase implements OwnDatabase {
     if (this.#isIncomplete) await this.#findAgain();
     let senders = await this.#progress.ask();
     const written = senders[0]?.end ?? 0;
+    this.#followed = { first: this.#followed?.first ?? written, last: written };
     const senderOf = (id: string) => {
       const pid = this.#standbys.find((standby) => standby.id === id)?.pid;
       return senders.find((each) => each.pid === pid);
@@ -189,7 +205,22 @@ export class PostgresDatabase implements OwnDatabase {
     const stages = this.stages.get(id) ?? { written: [], replayed: [] };
     this.stages.set(id, stages);
     if (sender?.written != null) stages.written.push(sender.written);
-    if (sender?.replayed != null) stages.replayed.push(sender.replayed);
+    // Until a standby has replayed a write of the run, the server reports how long it has been waiting for that.
+    const hasReplayed = (sender?.replayPosition ?? 0) >= (this.#followed?.first ?? 0);
+    if (sender?.replayed != null && hasReplayed) stages.replayed.push(sender.replayed);
+  }
+
+  /** Only a standby knows its `recovery_min_apply_delay`, and whether its replay is paused. The primary sees the effect. */
+  async notApplying(signal: AbortSignal): Promise<readonly string[]> {
+    const last = this.#followed?.last ?? 0;
+    let behind: readonly Standby[] = [];
+    const isReplayed = async (): Promise<boolean> => {
+      const senders = await this.#progress.ask();
+      behind = this.#standbys.filter(({ pid }) => senders.some((sender) => sender.pid === pid && (sender.replayPosition ?? 0) < last));
+      return behind.length === 0 || signal.aborted;
+    };
+    await until(isReplayed, { withinMs: HANG_MS, everyMs: REPLAY_POLL_MS });
+    return behind.map(({ id }) => id);
   }
 
   /** A standby that connects again has another process on the server. */
@@ -265,11 +296,34 @@ function isSynchronous({ state, sync }: Sender): boolean {
   return state === 'streaming' && sync !== 'async';
 }
 
-function limitsOf({ maySeeStandbys, user, slots }: Look, isBehindPooler: boolean): string[] {
+/** Begins with the measured standbys. A base backup is left out, because it acknowledges nothing. */
+function connectedOf(senders: readonly Sender[]): readonly Pick<Replica, 'name' | 'condition'>[] {
+  const others = senders.filter((sender) => !isFollowing(sender) && sender.state !== 'backup');
+  return [
+    ...senders.filter(isFollowing).map(({ name }) => ({ name, condition: 'streaming' as const })),
+    ...others.map(({ name, isStandby }) => ({ name, condition: isStandby ? ('not connected' as const) : ('no standby' as const) })),
+  ];
+}
+
+/** The level of this connection says nothing about other clients if it is not that of the server. */
+function commitsOf(look: Look & { readonly hasWaited: boolean }, senders: readonly Sender[]): Pick<FoundDatabase, 'outage' | 'unverified'> {
+  const isHidden = hidesLevel(look) && waitsFor(look.names, look.level) === 0;
+  const level = isHidden ? 'on' : look.level;
+  if (!look.maySeeStandbys) return { outage: null, ...(waitsFor(look.names, level) > 0 ? { unverified: unknownCommits(look) } : {}) };
+  const outage = outageOf({ ...look, level }, senders.filter(isSynchronous));
+  if (outage === null || !isHidden) return { outage };
+  const doubt = `This holds unless the whole server has synchronous_commit = off or local, which the own value of this connection hides.`;
+  return { outage: null, unverified: `${outage} ${doubt}` };
+}
+
+function limitsOf({ maySeeStandbys, user, slots, fixed, exempt }: Look, isBehindPooler: boolean): string[] {
   return [
     !maySeeStandbys &&
       'this user may not see how far the standbys are, so only quorum 0 is measured: ' +
         `\`grant pg_monitor to ${escapeIdentifier(user)}\` allows the others`,
+    fixed.length > 0 && `the command line of the server sets ${fixed.join(' and ')}, which overrides ALTER SYSTEM: remove it there`,
+    exempt.length > 0 &&
+      `synchronous_commit is off or local for ${exempt.map((whom) => whom || 'all users').join(', ')}, so no setting protects these commits`,
     isBehindPooler && 'a connection pooler adds its time to every value: use the URL of the server itself to leave it out',
     slots.length > 0 &&
       `consumers of the logical replication slots (${slots.join(', ')}) may receive the messages, ` +

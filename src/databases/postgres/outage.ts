@@ -3,14 +3,20 @@
  * Source: PostgreSQL's documentation of `synchronous_standby_names`.
  */
 import { count, list } from '../../lib/text.ts';
+import { LOCAL_LEVELS } from '../advice/evaluate.ts';
 
 /** For how many standbys a commit waits, of which ones; `names` is null if any standby counts. */
 interface Awaited {
   readonly count: number;
   readonly names: readonly string[] | null;
+  /** The list as it is written, with any `*`. */
+  readonly listed: readonly string[];
+  /** True unless the setting begins with ANY. */
+  readonly isOrdered: boolean;
 }
 
 const SETTING = /^\s*(?:(?:first|any)\s+)?(?:(\d+)\s*\((.*)\)|(.*))\s*$/is;
+const ANY = /^\s*any\b/i;
 const NAMES = /"((?:[^"]|"")*)"|[^\s,"]+/g;
 
 /** Returns null if commits wait for no standby. */
@@ -18,12 +24,12 @@ export function parseStandbyNames(setting: string): Awaited | null {
   const [, count = '1', within, alone = ''] = SETTING.exec(setting) ?? [];
   const names = [...(within ?? alone).matchAll(NAMES)].map(([text, quoted]) => quoted?.replaceAll('""', '"') ?? text);
   if (names.length === 0) return null;
-  return { count: Number(count), names: names.includes('*') ? null : names };
+  return { count: Number(count), names: names.includes('*') ? null : names, listed: names, isOrdered: !ANY.test(setting) };
 }
 
 /** Returns for how many standbys a commit waits. */
 export function waitsFor(setting: string, level: string): number {
-  return ['off', 'local'].includes(level) ? 0 : (parseStandbyNames(setting)?.count ?? 0);
+  return LOCAL_LEVELS.includes(level) ? 0 : (parseStandbyNames(setting)?.count ?? 0);
 }
 
 /** Returns the quorum if any of these standbys can acknowledge a commit; null if the server waits for certain ones. */
@@ -33,7 +39,7 @@ export function presentQuorum(
 ): number | null {
   const quorum = waitsFor(setting, level);
   const named = parseStandbyNames(setting)?.names ?? null;
-  const isAny = /^\s*any\b/i.test(setting) && (named === null || standbys.every(({ name }) => named.includes(name)));
+  const isAny = ANY.test(setting) && (named === null || standbys.every(({ name }) => named.includes(name)));
   return quorum === 0 || isAny ? quorum : null;
 }
 

@@ -9,12 +9,14 @@ import { KvctlError } from '../../lib/errors.ts';
 import { list } from '../../lib/text.ts';
 import type { LoadAnswer, LoadClient } from '../../store/client/load-client.ts';
 import type { Address } from '../address.ts';
+import type { Topology } from '../advice/topology.ts';
 import {
   CONNECT_MS,
   EXPIRE_S,
   type ExistingReplica,
   type FoundDatabase,
   type Lags,
+  managedObstacle,
   NAME,
   type OwnDatabase,
   openError,
@@ -27,7 +29,7 @@ import {
 } from '../existing.ts';
 import { type Arrival, LagWatch } from '../lag-watch.ts';
 import { type Client, clientOf, infoOf, versionIn } from './client.ts';
-import { requirePrimary } from './role.ts';
+import { type Mode, requirePrimary } from './role.ts';
 
 const DEFAULT_PORT = 6379;
 /** How long a response may take. `WAIT` may use all of `WRITE_MS`. */
@@ -77,17 +79,20 @@ export class RedisDatabase implements OwnDatabase {
       const followers = replication?.followers.filter(({ isOnline }) => isOnline) ?? [];
       const prefix = await ownPrefix(control, mode === 'cluster');
       const memory = await memoryOf(control);
+      const hasLog = (await infoOf(control, 'persistence'))?.get('aof_enabled');
+      const topology = topologyOf(followers, hasLog === '1', obstacleOf(server, mode, hasLog));
       return new RedisDatabase(address, control, prefix, {
         engine: 'redis',
         version: versionIn(server),
         address: address.shown,
         replicas: followers.map(({ id, name, state }) => ({ id, name, state })),
+        topology,
         hidesReplicas: server === null,
         settings: { 'after each write': 'WAIT k' },
         limits: limitsOf(address, server !== null, memory, followers),
         outage: await outageOf(control),
         waitsFor: null,
-        risk: followers.length === 0 ? null : await riskOf(control),
+        risk: followers.length > 0 && hasLog === '0' && !isManaged(server) ? NO_LOG : null,
         makes: `keys that begin with ${NAME}:, which are removed afterwards and expire after an hour in any case`,
         space: memory === null || memory.evicts ? null : { freeBytes: memory.freeBytes, keepsHistory: false },
       });
@@ -299,18 +304,33 @@ function limitsOf(address: Address, seesReplicas: boolean, memory: Memory | null
   ].filter((line) => line !== false);
 }
 
-/**
- * A primary without persistence comes back empty, and its replicas copy that. Null if that cannot happen, or if this user may not
- * read the settings.
- */
-async function riskOf(client: Client): Promise<string | null> {
-  const persistence = await infoOf(client, 'persistence');
-  const [, save] = await client.sendCommand<string[]>(['CONFIG', 'GET', 'save']).catch(() => []);
-  if (persistence?.get('aof_enabled') !== '0' || save !== '') return null;
-  return (
-    'A restart of the primary deletes data: it saves nothing to disk by itself, so it comes back empty or with an old state, and the replicas copy that. ' +
-    '`CONFIG SET appendonly yes` and `CONFIG REWRITE` turn on persistence without a restart.'
-  );
+/** Snapshots do not prevent this: by default, the last one can be an hour old. */
+const NO_LOG =
+  'A restart of the primary deletes acknowledged writes: appendonly is off, so it comes back empty or with its last snapshot, and the replicas copy that. ' +
+  '`CONFIG SET appendonly yes` and `CONFIG REWRITE` turn it on without a restart.';
+
+type Info = Awaited<ReturnType<typeof infoOf>>;
+
+/** `WAIT` counts every replica that is connected to the primary, and no other. */
+function topologyOf(followers: readonly Follower[], isPersistent: boolean, obstacle: string | null): Topology {
+  return {
+    source: 'observed',
+    primary: { is_persistent: isPersistent },
+    replicas: followers.map(({ id, name }) => ({ id, name, condition: 'streaming' })),
+    ...(obstacle === null ? {} : { obstacle }),
+  };
+}
+
+/** @param hasLog `aof_enabled` of INFO */
+function obstacleOf(server: Info, mode: Mode, hasLog: string | undefined): string | null {
+  if (mode === 'cluster') return 'the server belongs to a cluster, whose failover may promote a replica that lacks acknowledged writes';
+  if (server === null) return 'this user may not see the replicas';
+  if (isManaged(server)) return managedObstacle(`the operating system ${JSON.stringify(server.get('os'))}`);
+  return hasLog === undefined ? 'the server does not report whether appendonly is on' : null;
+}
+
+function isManaged(server: Info): boolean {
+  return /^Amazon (?:ElastiCache|MemoryDB)/.test(server?.get('os') ?? '');
 }
 
 async function replicationOf(client: Client): Promise<Replication | null> {

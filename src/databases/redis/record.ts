@@ -1,4 +1,5 @@
 /** What is particular to Redis and Valkey. Source: the manual of Redis 8, "WAIT", "WAITAOF" and "Redis persistence". */
+import type { Line, Setting } from '../advice/topology.ts';
 import type { DatabaseRecord } from '../record.ts';
 
 export const redis: DatabaseRecord = {
@@ -38,21 +39,32 @@ export const redis: DatabaseRecord = {
   },
   advice: {
     withoutQuorum: 'WAIT returns a smaller number, and the write stays',
-    settingOf: (k) => (k === 0 ? 'a write without WAIT' : `WAIT ${k} 1000`),
+    settingOf: waitCommand,
+    linesOf,
     remark:
-      'Send it on the same connection, after each write. If a primary without persistence restarts by itself, ' +
-      'it is empty, and the replicas delete their data, too.',
+      'Send it on the same connection, after each write. A primary that restarts without appendonly has an old state, and the replicas copy that.',
   },
   report: {
-    settingsOf: (k) => [
-      ['after each write', `WAIT ${k} 1000`],
-      // With `appendfsync everysec`, a sync takes up to two seconds.
-      ['after each write, to wait for the disks (Redis 7.2, appendonly yes on all servers)', `WAITAOF 1 ${k} 3000`],
-    ],
     writes: null,
     forecast: null,
     stages: null,
     level: null,
-    surprises: [],
+    surprises: [
+      'Unless appendfsync is always, a Redis primary can lack its last writes after a crash, and its replicas copy that state. ' +
+        'Promote a replica instead of restarting the primary.',
+    ],
   },
 };
+
+function waitCommand({ quorum }: Setting): string {
+  return quorum === 0 ? 'a write without WAIT' : `WAIT ${quorum} 1000`;
+}
+
+/** A restart with `appendonly yes` in the file alone would begin with an empty log, so the server gets commands. */
+function linesOf(setting: Setting): readonly Line[] {
+  const persisting = setting.enables_persistence ? ['CONFIG SET appendonly yes', 'CONFIG REWRITE'] : [];
+  return [
+    ...persisting.map((text) => ({ place: 'redis-cli on each server', text })),
+    { place: 'after each write, on its connection; treat a lower result as a failure', text: waitCommand(setting) },
+  ];
+}

@@ -130,9 +130,8 @@ test('the lines for real databases', () => {
     mongodb: 'w: 3, j: true',
   });
   expect(databaseSettings(0, 5)).toEqual({ postgresql: "synchronous_standby_names = ''", redis: null, mongodb: 'w: 1, j: true' });
-  expect(databaseSettings(1, 5, ['n2', 'my-standby', 'any', 'a"b', "it's"]).postgresql).toBe(
-    `synchronous_standby_names = 'ANY 1 (n2, "my-standby", "any", "a""b", "it''s")'`,
-  );
+  // At most seven members of MongoDB vote.
+  expect([3, 4].map((quorum) => databaseSettings(quorum, 8).mongodb)).toEqual(['w: "majority", j: true', 'w: 5, j: true']);
 });
 
 describe('of a run', () => {
@@ -169,20 +168,16 @@ describe('of a run', () => {
     expect(locked!.ci95_ms![1]).toBeGreaterThan(free!.ci95_ms![1] + 50);
   });
 
-  test.each<[string, StoreName, Readonly<Record<string, number | null>>, number[], string]>([
-    ['PostgreSQL, the nearest first', 'postgres', { near: 20, 'far-away': 5, silent: null }, [1], 'ANY 1 ("far-away", near, silent)'],
-    ['PostgreSQL without names of their own', 'postgres', { walreceiver: 5, 'walreceiver ': 20 }, [1], 'ANY 1 (*)'],
-    ['Redis', 'redis', { near: 20 }, [], 'ANY 1 (*)'],
-  ])('the settings name the standbys of an existing %s', (_what, store, lags, forecast, names) => {
-    const replicas = Object.entries(lags).map(([name, median], i) => {
-      const lag_ms = median === null ? null : { median, p95: median };
-      return { id: `n${i + 2}`, name: name.trim(), state: 'async', noted: 100, lag_ms };
-    });
-    const about = { address: 'db1', version: 'PostgreSQL 18', replicas, forecast, compared: [], commit_levels: [], limits: [] };
-    const sweeps = [{ ...result, cluster: { ...result.cluster, store } }];
-    const { source, quorums } = withAnswers({ ...run, database: about, sweeps }, new Map()).sweeps[0]!.answer!;
-    expect(source).toBe(forecast.length === 0 ? 'measured' : 'forecast');
-    expect(quorums[0]!.settings.postgresql).toBe(`synchronous_standby_names = '${names}'`);
+  test('the recommended quorum of an existing PostgreSQL has the line and the figures of the chosen setting', () => {
+    const replicas = ['a', 'b', 'b'].map((zone, i) => ({ id: `n${i + 2}`, name: `s${i + 1}`, zone, condition: 'streaming' as const }));
+    const topology = { source: 'observed', primary: { zone: 'a', is_persistent: true }, replicas } as const;
+    const about = { address: 'db1', version: '18', replicas: [], topology, forecast: [1], compared: [], commit_levels: [], limits: [] };
+    const sweeps = [{ ...result, cluster: { ...result.cluster, store: 'postgres' as const } }];
+    const all = Map.groupBy(samples, ({ row }) => row);
+    const { source, recommended, quorums, advice } = withAnswers({ ...run, database: about, sweeps }, all).sweeps[0]!.answer!;
+    expect([source, recommended, advice?.chosen?.setting]).toEqual(['forecast', 1, { quorum: 1, replicas: ['n3', 'n4'] }]);
+    const settings = { postgresql: "synchronous_standby_names = 'ANY 1 (s2, s3)'" };
+    expect(quorums[0]).toMatchObject({ ms: advice?.chosen?.ms, may_be_away: 1, survives: 1, settings });
   });
 
   test('without its requests it still says what a quorum buys', () => {

@@ -63,6 +63,10 @@ const CLAIMS: Readonly<Record<string, readonly [pattern: string, check: Check]>>
       return tolerated(experiment, Number(k)) === claimed && (lowest === '' || !isBeaten);
     },
   ],
+  replicasDown: [
+    String.raw`Recommended: quorum (\d+),.*\nWrites (?:go on with (\d+) replicas? down|miss their quorum if .* is down)\.`,
+    ([k, down], { followers }) => Number(down ?? 0) === followers - Number(k),
+  ],
   majority: [
     String.raw`Higher quorums keep more copies, but after (\d+) failures? no majority is left to choose a leader\.`,
     ([failures], { followers, needsMajority }) =>

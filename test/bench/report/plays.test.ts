@@ -8,7 +8,7 @@
  * lab in bench-fixture.ts. `fail=4:0.1` lets a tenth of the writes of quorum 4 fail, `means=50,60±3` replaces the measured means and their intervals,
  * `by=delay:5;50` changes another parameter than the quorum, and `during=kill:n6` makes it a
  * scenario during which a fault was in force. `zones=a,a,b` has the zone of each node. `existing` and `settings` are what the report says of a database. Its
- * `standbys=near:3` store a write after 3 ms, and with `held=near:0.5` this one had half of the writes. `-` stands for no sentence.
+ * `standbys=near:3` store a write after 3 ms, `are=near:delayed` gives one a condition, and `waits=1:n2,n3` is the present setting. `-` stands for no sentence.
  */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -16,6 +16,7 @@ import { test } from 'vitest';
 import { packageRoot } from '#entry';
 import { withAnswer, withAnswers } from '../../../src/bench/measure/answer-run.ts';
 import type { BenchResult, DatabaseResult, Parameter, QuorumResult } from '../../../src/bench/measure/result.ts';
+import { candidatesTable, linesText } from '../../../src/bench/report/advice-tables.ts';
 import { answerTable } from '../../../src/bench/report/answer-tables.ts';
 import { benchTable } from '../../../src/bench/report/bench-tables.ts';
 import { sweepCharts } from '../../../src/bench/report/charts/sweep.ts';
@@ -26,10 +27,11 @@ import { explainBelowFloor, explainCounterfactual, explainLoss, explainOverhead 
 import { type Facts, factsOf } from '../../../src/bench/report/facts.ts';
 import { markdownTable } from '../../../src/bench/report/files.ts';
 import { headlineOf } from '../../../src/bench/report/headline.ts';
-import { databaseTables, explainDatabase } from '../../../src/bench/report/own-database.ts';
+import { explainDatabase } from '../../../src/bench/report/own-database.ts';
 import { workloadText } from '../../../src/bench/report/sweep.ts';
 import { mainColumns } from '../../../src/bench/report/table.ts';
 import { terminalChart } from '../../../src/bench/report/terminal-chart.ts';
+import type { Topology } from '../../../src/databases/advice/topology.ts';
 import type { StoreName } from '../../../src/store/api/store.ts';
 import { expectPlay } from '../../support/play.ts';
 import { type Lab, type MadeBench, makeSweep } from './bench-fixture.ts';
@@ -102,35 +104,60 @@ function inZones({ result, samples }: MadeBench, zones: readonly string[] | unde
   );
 }
 
-/** Returns what the report of an existing database begins with and says of the replicas, or how to set what it recommends. */
+/** Returns what the report of an existing database begins with, or its settings and how to apply the recommended one. */
 function existing(options: Options, isAboutSettings: boolean): string {
-  const held = new Map(pairsOf(options.get('held')));
   const replicas = pairsOf(options.get('standbys')).map(([name, lag], i) => ({
     ...{ id: `n${i + 2}`, name, state: 'streaming', noted: 40 },
     lag_ms: lag === '-' ? null : { median: Number(lag), p95: 2 * Number(lag) },
-    held: [{ quorum: 1, share: Number(held.get(name) ?? 1) }],
   }));
-  const [waits, risk, outage] = ['waits', 'risk', 'outage'].map((name) => options.get(name)?.replaceAll('_', ' '));
+  const [risk, outage] = ['risk', 'outage'].map((name) => options.get(name)?.replaceAll('_', ' '));
   const database: DatabaseResult = {
     ...{ address: 'db1', version: 'PostgreSQL 18', replicas, forecast: [], compared: [], commit_levels: [], limits: [] },
-    ...(waits === undefined ? {} : { waits_for: Number(waits) }),
+    ...(options.has('old') ? {} : { topology: topologyOf(options) }),
     ...(risk === undefined ? {} : { risk }),
     ...(outage === undefined ? {} : { outage }),
   };
   const { result, samples } = sweepOf(options);
-  const { answer: _, cluster, ...others } = result;
-  const nodes = cluster.nodes.map((node, i) => ({ ...node, url: replicas[i - 1]?.name ?? 'primary' }));
-  const names = options.get('names')?.replaceAll('_', ' ');
-  const engine = names === undefined ? {} : { engine: { version: 'PostgreSQL 18', settings: { synchronous_standby_names: names } } };
-  const sweeps = [{ ...others, cluster: { ...cluster, nodes, ...engine } }];
+  const { answer: _, ...sweep } = result;
   const run = withAnswers(
-    { ...NOTHING, kind: 'bench', sweeps, database },
+    { ...NOTHING, kind: 'bench', sweeps: [sweep], database },
     Map.groupBy(samples, ({ row }) => row),
   );
-  const [, settings] = databaseTables(run).find(([title]) => title === 'Settings') ?? [];
-  if (isAboutSettings) return settings === undefined ? '-' : markdownTable(settings, true);
   const { text, reason } = headlineOf(run);
-  return [text, reason, ...explainDatabase(run)].join('\n');
+  if (!isAboutSettings) return [text, reason, ...explainDatabase(run)].join('\n').trimEnd();
+  const answer = run.sweeps[0]?.answer;
+  const table = answer === undefined ? null : candidatesTable(answer);
+  return answer === undefined || table === null
+    ? '-'
+    : `${markdownTable(table, true)}\n${linesText(answer) ?? ''}`.replaceAll('\n\n', '\n').trimEnd();
+}
+
+function topologyOf(options: Options): Topology {
+  const [zones = [], plugins = []] = ['zones', 'plugins'].map((name) => options.get(name)?.split(','));
+  const conditions = new Map(pairsOf(options.get('are')?.replaceAll('_', ' ')));
+  const names = [...conditions.keys()].filter((name) => conditions.get(name) === 'not connected');
+  const nodeOf = (index: number) => ({
+    zone: zones[index],
+    semi_sync_variable: plugins[index] ? `rpl_semi_sync_${plugins[index]}_enabled` : undefined,
+  });
+  const replicas = [...pairsOf(options.get('standbys')).map(([name]) => name), ...names].map((name, i) => ({
+    ...{ id: `n${i + 2}`, name, ...nodeOf(i + 1) },
+    condition: (conditions.get(name) ?? 'streaming') as Topology['replicas'][number]['condition'],
+  }));
+  const [quorum, ids] = options.get('waits')?.split(':') ?? [];
+  const present = {
+    quorum: Number(quorum),
+    replicas: ids?.split(',') ?? replicas.map(({ id }) => id),
+    is_ordered: options.has('first'),
+    level: options.get('level'),
+  };
+  return {
+    source: 'observed',
+    primary: { ...nodeOf(0), is_persistent: !options.has('volatile') },
+    replicas,
+    present: quorum === undefined ? undefined : present,
+    obstacle: options.get('obstacle')?.replaceAll('_', ' '),
+  };
 }
 
 function headline(options: Options): string {

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'vitest';
 import { packageRoot } from '#entry';
+import { withAnswers } from '../../../src/bench/measure/answer-run.ts';
 import type { DatabaseResult, RunResult } from '../../../src/bench/measure/result.ts';
 import { type Chart, UPRIGHT_TITLE } from '../../../src/bench/report/charts/chart.ts';
 import { timeChart } from '../../../src/bench/report/charts/time.ts';
@@ -45,6 +46,12 @@ test('the report of an existing database, and of a comparison of databases', () 
     address: 'postgresql://me@127.0.0.1:5432/db',
     version: 'PostgreSQL 17.2',
     replicas: [replica('n2', 'near', 2, 1), replica('n3', 'far', 30, 0.25)],
+    topology: {
+      source: 'observed',
+      primary: { is_persistent: true },
+      replicas: ['near', 'far'].map((name, index) => ({ id: `n${index + 2}`, name, condition: 'streaming' })),
+      present: { quorum: 0, replicas: [], level: 'on' },
+    },
     forecast: [1, 2],
     compared: [
       { quorum: 1, forecast_ms: 4, waited_ms: 4.4 },
@@ -69,7 +76,8 @@ test('the report of an existing database, and of a comparison of databases', () 
   const textOf = (result: RunResult) => reportMarkdown(documentOf({ ...input, result }), true).replace(others, '');
   // Other reports have the other explanations.
   const comparison = textOf({ ...input.result, kind: 'run', sweeps: compared }).replace(/^- \*\*(?!PostgreSQL|Delays).*\n/gm, '');
-  expectGolden(`${TESTDATA}/databases.md`, `${textOf({ ...input.result, database })}\n${comparison}`);
+  const sweeps = input.result.sweeps.map((sweep) => ({ ...sweep, answer: { ...sweep.answer!, advice: undefined } }));
+  expectGolden(`${TESTDATA}/databases.md`, `${textOf(withAnswers({ ...input.result, sweeps, database }, new Map()))}\n${comparison}`);
 });
 
 test('the outline of each report: what it begins with, and its sections with their tables', async () => {

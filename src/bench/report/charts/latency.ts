@@ -43,7 +43,7 @@ function drawLatency(facts: Facts, width: number, height: number): ChartSpec {
 
 function recommendedMark({ measured, result: { answer } }: Facts): ChartSpec {
   const values = measured
-    .filter(({ quorum }) => quorum === answer?.recommended)
+    .filter(({ quorum }) => quorum === answer?.recommended && answer.advice?.chosen?.is_estimated !== true)
     .map(({ x, avg_latency_ms: mean }) => ({ x, ms: mean, text: 'recommended' }));
   // The labels of the lines are to the right of the last point.
   const align = measured.at(-1)?.quorum === answer?.recommended ? 'right' : 'center';

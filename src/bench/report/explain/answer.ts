@@ -5,6 +5,7 @@ import { count } from '../../../lib/text.ts';
 import { isSlower, type Recommendation, recommend } from '../../measure/recommendation.ts';
 import type { Answer } from '../../measure/result.ts';
 import { ms, quorums } from '../wording.ts';
+import { explainChoice, explainObstacle } from './advice.ts';
 
 export interface Headline {
   /** One sentence: the answer. */
@@ -21,7 +22,14 @@ type QuorumStep = ExplainedQuorum & { readonly more: NonNullable<ExplainedQuorum
 const EXPENSIVE = 1.5;
 
 export function explainAnswer(answer: Answer): Headline {
-  const found = recommend(answer);
+  const { advice } = answer;
+  const basis = answer.source === 'model' ? basisOf(answer) : '';
+  if (advice !== undefined) {
+    const [text, ...others] =
+      (advice.chosen === null ? explainObstacle(advice.topology) : explainChoice(answer, advice.chosen, basis)) ?? [];
+    if (text !== undefined) return { text, reason: others.join(' ') };
+  }
+  const found = advice === undefined ? recommend(answer) : null;
   if (found === null) {
     const isAsynchronous = answer.quorums.some(({ quorum, ms: took }) => quorum === 0 && took != null);
     const text = isAsynchronous ? 'Writes succeeded only at quorum 0, which waits for no follower.' : 'No write succeeded at any quorum.';
@@ -34,10 +42,8 @@ export function explainAnswer(answer: Answer): Headline {
     higherText(answer, chosen),
     slowFollowerText(answer),
     zoneText(answer, chosen),
-    afterFailover(answer, chosen),
   ];
   const about = answer.source === 'model' || chosen.is_doubted === true ? 'about ' : '';
-  const basis = answer.source === 'model' ? basisOf(answer) : '';
   return {
     text: `Recommended: quorum ${chosen.quorum}, at ${about}${ms(chosen.ms)} per write${basis}.`,
     reason: reasons.filter((text) => text !== '').join(' '),
@@ -93,7 +99,7 @@ function slowFollowerText({ quorums: all }: Answer): string {
 
 /** A leader and all followers in its zone fail together. */
 function zoneText(answer: Answer, { quorum }: ExplainedQuorum): string {
-  const { leader_zone: zone, followers, elects_by_majority: elects = true, store = 'sqlite' } = answer;
+  const { leader_zone: zone, followers, elects_by_majority: elects = true } = answer;
   if (zone === undefined) return '';
   const failure = `the failure of zone ${zone.name}`;
   const [left, majority] = [followers - zone.followers, majorityOf(followers + 1)];
@@ -104,21 +110,5 @@ function zoneText(answer: Answer, { quorum }: ExplainedQuorum): string {
       `it needs ${majority} of ${followers + 1} nodes, and ${left} would be left.`
     );
   if (quorum > zone.followers) return `Acknowledged writes also survive ${failure}.`;
-  if (traitsOf(store).namesReplicas) return `Acknowledged writes survive ${failure} only if commits wait for a replica in another zone.`;
-  if (zone.followers >= (traitsOf(store).mostQuorum ?? followers))
-    return `Acknowledged writes survive ${failure} only if no replica in that zone acknowledges commits.`;
   return `That does not protect against ${failure}, which needs quorum ${zone.followers + 1}.`;
-}
-
-/** Where a follower takes over without a majority, it has one follower fewer than the leader had. */
-function afterFailover(
-  { followers, elects_by_majority: elects = true, without_quorum: without }: Answer,
-  { quorum }: ExplainedQuorum,
-): string {
-  return elects || without !== 'waits' || quorum < followers ? '' : 'After a failover, commits hang until another follower is added.';
-}
-
-/** Returns the quorum whose settings serve as an example: the recommended one. */
-export function exampleQuorum({ quorums: all, recommended }: Answer): ExplainedQuorum | undefined {
-  return all.find(({ quorum }) => quorum === recommended) ?? all.findLast(({ quorum, may_be_away }) => quorum > 0 && may_be_away > 0);
 }

@@ -59,7 +59,7 @@ export class MariadbDatabase implements OwnDatabase {
   }
 
   async prepare(): Promise<void> {
-    await this.#table.name().catch((error: Error) => {
+    await this.#table.check().catch((error: Error) => {
       const database = `\`${this.#login.database.replaceAll('`', '``')}\``;
       const grant = `; this allows it: GRANT CREATE, DROP, INSERT, UPDATE, SELECT ON ${database}.* TO ${this.#survey.account}`;
       const advice = hasErrno(error, TABLE_DENIED) ? grant : '';
@@ -84,13 +84,14 @@ export class MariadbDatabase implements OwnDatabase {
     if (commit === null) return new Map();
     const lags = new Map<string, Ms | null>(this.found.replicas.map(({ id }) => [id, null]));
     const enough = Promise.withResolvers<void>();
-    let arrived = 0;
-    const followed = this.#survey.replicas.map(async ({ id, replica }) => {
+    let [arrived, acknowledged] = [0, 0];
+    const followed = this.#survey.replicas.map(async ({ id, replica, isSemiSync }) => {
       const stages = this.stages.get(id);
       const arrival = await replica.follow(commit.mark, signal, (applied) => stages?.replayed.push(lagOf(commit, applied)));
       if (arrival === null) return;
       arrived += 1;
-      const isAwaited = arrived <= (this.found.waitsFor ?? 0);
+      if (isSemiSync) acknowledged += 1;
+      const isAwaited = isSemiSync && acknowledged <= (this.found.waitsFor ?? 0);
       const lagMs = isAwaited && commit.waitMs !== null ? commit.waitMs : lagOf(commit, arrival);
       lags.set(id, lagMs);
       stages?.written.push(lagMs);

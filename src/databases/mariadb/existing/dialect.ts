@@ -59,6 +59,23 @@ export function dialectOf(variables: ReadonlyMap<string, string>): Dialect {
   };
 }
 
+/** For a MariaDB with a replica that follows by file and position. It costs each write another question. */
+export function withPositions(dialect: Dialect): Dialect {
+  const markOf = async (writer: Connection): Promise<Mark> => {
+    const mark = await dialect.markOf(writer);
+    const end = await writer.show(`status like 'binlog_snapshot%'`);
+    const [file = '', position] = [end.get('binlog_snapshot_file'), Number(end.get('binlog_snapshot_position'))];
+    return { ...mark, isReceived: (status) => mark.isReceived(status) || hasRead(status, file, position) };
+  };
+  return { ...dialect, markOf };
+}
+
+function hasRead(status: ReplicaStatus, file: string, position: number): boolean {
+  const numberOf = (name: unknown): number => Number(`${name}`.split('.').at(-1));
+  const filesAhead = numberOf(status['master_log_file']) - numberOf(file);
+  return filesAhead > 0 || (filesAhead === 0 && Number(status['read_master_log_pos']) >= position);
+}
+
 /** Returns a row with the names that both servers had before MySQL 8.0.22, in lower case. */
 export function withOldNames(row: ReplicaStatus): ReplicaStatus {
   const oldName = (name: string): string => name.toLowerCase().replace('source', 'master').replace('replica_', 'slave_');
@@ -92,12 +109,8 @@ async function mysqlMark(writer: Connection, uuid: string): Promise<Mark> {
 /** For a MySQL without GTIDs, which is the default of MySQL 8. */
 async function positionMark(writer: Connection, logStatus: string): Promise<Mark> {
   const [{ File: file = '', Position: position = 0 } = {}] = await writer.query<{ File?: string; Position?: number }>(logStatus);
-  const numberOf = (name: unknown): number => Number(`${name}`.split('.').at(-1));
   return {
-    isReceived: (status) => {
-      const filesAhead = numberOf(status['master_log_file']) - numberOf(file);
-      return filesAhead > 0 || (filesAhead === 0 && Number(status['read_master_log_pos']) >= position);
-    },
+    isReceived: (status) => hasRead(status, file, position),
     untilApplied: async (replica, status) => {
       const events = await resultOf(replica, 'source_pos_wait(?, ?, ?, ?)', [file, position, WAIT_S, `${status['channel_name']}`]);
       return events !== null && events !== -1;

@@ -1,18 +1,29 @@
 /** Finds the replicas of a primary and logs in to them. For each one that cannot be measured, it returns why, and what to do. */
 import { KvctlError } from '../../../lib/errors.ts';
 import { list } from '../../../lib/text.ts';
+import type { Replica as TopologyReplica } from '../../advice/topology.ts';
 import type { ExistingReplica } from '../../existing.ts';
 import { type Connection, hasErrno } from '../connection.ts';
 import { type Dialect, type ReplicaStatus, withOldNames } from './dialect.ts';
 import { ACCESS_DENIED, DEFAULT_PORT, type Login, nameOf, type Place, reasonOf } from './login.ts';
 import { Replica } from './replica.ts';
 
-export interface FoundReplica extends ExistingReplica {
+/** What a replica reports of itself. */
+export interface ReplicaFacts extends Readonly<Pick<TopologyReplica, 'name' | 'condition' | 'semi_sync_variable'>> {
+  readonly isSemiSync: boolean;
+}
+
+export interface FoundReplica extends ExistingReplica, ReplicaFacts {
   readonly replica: Replica;
+  /** True if a MariaDB follows by file and position, and so does not report the GTIDs that it has received. */
+  readonly lacksGtids: boolean;
 }
 
 export interface FoundReplicas {
   readonly replicas: readonly FoundReplica[];
+  /** Those that respond, and do not receive from this primary. */
+  readonly disconnected: readonly ReplicaFacts[];
+  /** Why there may be further replicas, of which nothing is known. */
   readonly remarks: readonly string[];
 }
 
@@ -25,7 +36,6 @@ export interface Primary {
   readonly account: string;
 }
 
-export const SEMI_SYNCHRONOUS = 'semi-synchronous';
 export const NO_PRIVILEGE = 1227;
 /** The server knows no user of this host, or rejects the user. */
 const NO_LOGIN = [1130, 1698, ACCESS_DENIED];
@@ -50,13 +60,15 @@ export async function findReplicas(primary: Primary, named: readonly Place[] | n
   const reached = visits.filter((each) => 'replica' in each);
   // Two names may lead to one server, which acknowledges only once.
   const distinct = reached.filter((each) => reached.find(({ serverId }) => serverId === each.serverId) === each);
-  for (const each of reached) if (!distinct.includes(each)) each.replica.close();
+  const connected = distinct.filter(({ condition }) => condition !== 'not connected' && condition !== 'cascading');
+  for (const each of reached) if (!connected.includes(each)) each.replica.close();
   const missed = visits.filter((each) => 'problem' in each);
   const problems = [...Map.groupBy(missed, ({ problem }) => problem)].map(
     ([problem, own]) => `not measured: ${list(own.map(({ name }) => name))}, because ${problem}`,
   );
   return {
-    replicas: distinct.map(({ name, state, replica }, index) => ({ id: `n${index + 2}`, name, state, replica })),
+    replicas: connected.map((each, index) => ({ ...each, id: `n${index + 2}` })),
+    disconnected: distinct.filter((each) => !connected.includes(each)),
     remarks: [...remarks, ...problems],
   };
 }
@@ -82,24 +94,37 @@ async function listedBy(primary: Primary): Promise<{ readonly places: readonly P
   return { places, remarks: places.length < listed.length ? [hidden] : [] };
 }
 
-type Visit = { readonly name: string } & (
-  | { readonly replica: Replica; readonly state: string; readonly serverId: string }
-  | { readonly problem: string }
-);
+type Visit = (Omit<FoundReplica, 'id'> & { readonly serverId: string }) | { readonly name: string; readonly problem: string };
 
 async function visit(primary: Primary, place: Place): Promise<Visit> {
   const name = nameOf(place);
   const replica = new Replica(() => primary.login.toReplica(place), primary.dialect, primary.serverId);
   try {
-    const status = await replica.status();
-    if (status === null) throw new Error('it is not connected to this primary');
+    const channels = await replica.channels();
+    if (channels.length === 0) throw new Error('it is not a replica');
+    const own = channels.find((channel) => channel['master_server_id'] === primary.serverId);
+    const condition = own === undefined ? otherCondition(channels) : conditionOf(own);
     const variables = await replica.variables();
-    const isSemiSync = [...variables].some(([variable, value]) => /_(?:slave|replica)_enabled$/.test(variable) && value === 'ON');
-    return { name, replica, state: isSemiSync ? SEMI_SYNCHRONOUS : 'asynchronous', serverId: variables.get('server_id') ?? name };
+    const [variable, value] = [...variables].find(([each]) => /_(?:slave|replica)_enabled$/.test(each)) ?? [];
+    const isSemiSync = (own?.['slave_io_running'] === 'Yes' ? await replica.acknowledges() : null) ?? value === 'ON';
+    const state = `${isSemiSync ? 'semi-synchronous' : 'asynchronous'}${condition === 'streaming' ? '' : `, ${condition}`}`;
+    const facts: ReplicaFacts = { name, condition, isSemiSync, ...(variable === undefined ? {} : { semi_sync_variable: variable }) };
+    return { ...facts, replica, state, lacksGtids: own?.['using_gtid'] === 'No', serverId: variables.get('server_id') ?? name };
   } catch (error) {
     replica.close();
     return { name, problem: problemOf(error, primary) };
   }
+}
+
+function conditionOf(channel: ReplicaStatus): ReplicaFacts['condition'] {
+  if (channel['slave_io_running'] !== 'Yes') return 'not connected';
+  if (channel['slave_sql_running'] === 'No') return 'not applying';
+  return Number(channel['sql_delay'] ?? 0) > 0 ? 'delayed' : 'streaming';
+}
+
+/** A replica that has not connected since its start does not report the id of its source. */
+function otherCondition(channels: readonly ReplicaStatus[]): ReplicaFacts['condition'] {
+  return channels.every((channel) => channel['slave_io_running'] === 'Yes') ? 'cascading' : 'not connected';
 }
 
 function problemOf(error: unknown, { account, dialect }: Primary): string {

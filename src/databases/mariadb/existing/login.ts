@@ -4,15 +4,14 @@
  *
  * Sources: the manual of MySQL 8.4, "Connecting to the Server Using URI-Like Strings" and "Using Option Files".
  */
-import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
-import { homedir, userInfo } from 'node:os';
-import { join } from 'node:path';
+import { userInfo } from 'node:os';
 import type { SslOptions } from 'mysql2';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { Address } from '../../address.ts';
 import { CONNECT_MS, readNamed } from '../../existing.ts';
 import { Connection, hasErrno, type Target } from '../connection.ts';
+import { readOptionFile } from './option-file.ts';
 
 export interface Place {
   readonly host: string;
@@ -31,6 +30,7 @@ export class Login {
   readonly #account: { readonly user: string; readonly password: string };
   readonly #mode: string;
   readonly #ssl: SslOptions;
+  readonly #takesServerKey: boolean;
   /** Servers without encryption. They count each attempt with it as a failed connection. */
   readonly #plain = new Set<string>();
 
@@ -58,6 +58,7 @@ export class Login {
       return path === undefined ? [] : [[name, readNamed(`ssl-${name}`, path)]];
     });
     const checks = { rejectUnauthorized: this.#mode.startsWith('VERIFY'), verifyIdentity: this.#mode === 'VERIFY_IDENTITY' };
+    this.#takesServerKey = isOn(option('get-server-public-key'));
     this.#ssl = { ...Object.fromEntries(files), ...checks };
   }
 
@@ -78,7 +79,14 @@ export class Login {
   }
 
   async #open(place: Place, more: Partial<Target>): Promise<Connection> {
-    const target = { place, host: place.host, ...this.#account, timeoutMs: CONNECT_MS, ...more };
+    const target = {
+      place,
+      host: place.host,
+      ...this.#account,
+      allowPublicKeyRetrieval: this.#takesServerKey,
+      timeoutMs: CONNECT_MS,
+      ...more,
+    };
     if (this.#mode === 'DISABLED' || this.#plain.has(nameOf(place))) return Connection.open(target);
     // The driver would compare the certificate with the name localhost.
     if (this.#ssl.verifyIdentity && isIP(place.host) !== 0) throw new Error('ssl-mode=VERIFY_IDENTITY needs the name of the host');
@@ -94,10 +102,20 @@ export function nameOf({ host, port }: Place): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** The error for a name with several addresses has only a code. */
+/** Replaces the messages of the driver that name its own options. The error for a name with several addresses has only a code. */
 export function reasonOf(error: unknown): string {
   const { message, code } = error as NodeJS.ErrnoException;
-  return message || `${code}`;
+  if (/RSA public key/.test(message))
+    return 'without TLS, this login needs the RSA key of the server: use TLS, or add `?get-server-public-key=1` on a network that you trust';
+  const [, unknown, clear] = /unknown plugin (\w+)|using (mysql_clear_password)/.exec(message) ?? [];
+  const plugin = unknown ?? clear;
+  if (plugin === undefined) return message || `${code}`;
+  return `kvctl does not support the authentication plugin ${plugin}: use a user with mysql_native_password or caching_sha2_password`;
+}
+
+/** A switch without a value is on. */
+function isOn(value = 'off'): boolean {
+  return /^(|1|on|true)$/i.test(value);
 }
 
 function portIn(file: ReadonlyMap<string, string>): number {
@@ -108,21 +126,7 @@ function portIn(file: ReadonlyMap<string, string>): number {
 
 /** MariaDB's client has two switches instead of `ssl-mode`. */
 function impliedMode(option: (name: string) => string | undefined): string {
-  const isOn = (name: string): boolean => /^(|1|on|true)$/i.test(option(name) ?? 'off');
-  if (isOn('ssl-verify-server-cert')) return 'VERIFY_IDENTITY';
+  if (isOn(option('ssl-verify-server-cert'))) return 'VERIFY_IDENTITY';
   if (option('ssl-ca') !== undefined) return 'VERIFY_CA';
-  return isOn('ssl') ? 'REQUIRED' : 'PREFERRED';
-}
-
-/** A switch without a value has the empty text. */
-function readOptionFile(): ReadonlyMap<string, string> {
-  const file = join(homedir(), '.my.cnf');
-  const options = new Map<string, string>();
-  let group = '';
-  for (const line of existsSync(file) ? readNamed(file, file).split(/\r?\n/) : []) {
-    group = /^\s*\[(.*?)\]/.exec(line)?.[1] ?? group;
-    const [, name, , quoted, plain = ''] = /^\s*([\w-]+)\s*(?:=\s*(?:(["'])(.*?)\2|([^#]*)))?/.exec(line) ?? [];
-    if (group === 'client' && name !== undefined) options.set(name.replaceAll('_', '-'), quoted ?? plain.trim());
-  }
-  return options;
+  return isOn(option('ssl')) ? 'REQUIRED' : 'PREFERRED';
 }

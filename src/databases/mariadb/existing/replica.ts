@@ -30,6 +30,7 @@ const MAX_MISSED = 3;
 export class Replica {
   readonly #polling: Line;
   readonly #waiting: Line;
+  readonly #replicaStatus: string;
   readonly #status: SharedQuestion<ReplicaStatus | null>;
   #last: ReplicaStatus = {};
   /** The waits for commits to be applied. Behind two others, one would return too late to tell anything. */
@@ -40,14 +41,26 @@ export class Replica {
 
   /** @param primary the `server_id` of the primary, because a replica may follow several */
   constructor(open: () => Promise<Connection>, { replicaStatus }: Dialect, primary: number) {
+    this.#replicaStatus = replicaStatus;
     this.#polling = new Line(open);
     this.#waiting = new Line(open);
     this.#status = new SharedQuestion(async () => {
-      const rows = await this.#polling.use((replica) => replica.query<ReplicaStatus>(replicaStatus));
-      const own = rows.map(withOldNames).find((row) => row['master_server_id'] === primary && row['slave_io_running'] === 'Yes');
+      const own = (await this.channels()).find((row) => row['master_server_id'] === primary && row['slave_io_running'] === 'Yes');
       this.#last = own ?? this.#last;
       return own ?? null;
     });
+  }
+
+  /** Returns one row for each source that the server is configured to follow. */
+  async channels(): Promise<readonly ReplicaStatus[]> {
+    return (await this.#polling.use((replica) => replica.query<ReplicaStatus>(this.#replicaStatus))).map(withOldNames);
+  }
+
+  /** Returns whether its connection is semi-synchronous, which a changed variable does not affect; null if it does not report that. */
+  async acknowledges(): Promise<boolean | null> {
+    const status = await this.#polling.use((replica) => replica.show(`global status like 'rpl_semi_sync%'`));
+    const value = status.get('rpl_semi_sync_replica_status') ?? status.get('rpl_semi_sync_slave_status');
+    return value === undefined ? null : value === 'ON';
   }
 
   /** Returns null unless the server is connected to the primary. */

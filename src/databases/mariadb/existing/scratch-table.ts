@@ -47,6 +47,14 @@ export class ScratchTable {
     return (await this.#present).name;
   }
 
+  /** Creates the table. Throws unless this user may also use it, which EXPLAIN shows without a write. */
+  async check(): Promise<void> {
+    const name = await this.name();
+    const line = new Line(() => this.#login.toPrimary());
+    const insert = `insert into ${name} values ('', '', 1) on duplicate key update writes = writes + 1`;
+    await line.use((primary) => primary.query(`explain ${insert}`)).finally(() => line.close());
+  }
+
   /** Returns a message if a table may remain. */
   async close(): Promise<readonly string[]> {
     this.#isClosed = true;

@@ -27,7 +27,7 @@ export interface SemiSync {
   /** For how many replicas a commit is to wait; 0 if semi-synchronous replication is off. */
   readonly quorum: number;
   readonly timeoutMs: Ms;
-  /** How the names of this server begin. */
+  /** How the names of this server begin; empty without the plugin. */
   readonly prefix: string;
   readonly settings: Readonly<Record<string, string>>;
   readonly counters: Counters;

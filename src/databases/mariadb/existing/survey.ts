@@ -7,12 +7,13 @@ import type { Address } from '../../address.ts';
 import { type FoundDatabase, NAME } from '../../existing.ts';
 import { traitsOf } from '../../traits.ts';
 import { type Connection, hasErrno } from '../connection.ts';
-import { type Dialect, dialectOf, type ReplicaStatus } from './dialect.ts';
-import { type FoundReplica, findReplicas, NO_PRIVILEGE, type Primary, parsePlaces, SEMI_SYNCHRONOUS } from './find-replicas.ts';
+import { type Dialect, dialectOf, type ReplicaStatus, withPositions } from './dialect.ts';
+import { type FoundReplica, findReplicas, NO_PRIVILEGE, type Primary, parsePlaces } from './find-replicas.ts';
 import type { Login } from './login.ts';
 import { ROLE_VARIABLES, requirePrimary } from './role.ts';
 import { leftoversOn } from './scratch-table.ts';
 import { checkCommits, remarksOn, riskOf, semiSyncOf } from './semi-sync.ts';
+import { SERVICE_VARIABLES, topologyOf } from './topology.ts';
 
 export interface Survey {
   readonly found: FoundDatabase;
@@ -23,7 +24,7 @@ export interface Survey {
 
 /** The oldest versions that have all statements and privileges that are used here. */
 const LEAST = { mariadb: '10.6', mysql: '8.0.26' } as const;
-const VARIABLES = ['version', 'server_id', 'server_uuid', 'gtid_mode', 'log_bin', ...ROLE_VARIABLES];
+const VARIABLES = ['version', 'server_id', 'server_uuid', 'gtid_mode', 'log_bin', ...ROLE_VARIABLES, ...SERVICE_VARIABLES];
 /** A longer way to the primary is mentioned, because it makes the replicas look slower than they are. */
 const FAR_MS: Ms = 3;
 const PINGS = 5;
@@ -42,8 +43,9 @@ export async function survey(connection: Connection, login: Login, address: Addr
   const leftovers = await leftoversOn(connection);
   const distanceMs = await roundTripOf(connection);
   const obstacle = await logObstacleOf(primary, variables);
-  const { replicas, remarks } = obstacle === null ? await findReplicas(primary, named) : { replicas: [], remarks: [obstacle] };
-  const responding = replicas.filter(({ state }) => state === SEMI_SYNCHRONOUS).length;
+  const seen = obstacle === null ? await findReplicas(primary, named) : { replicas: [], disconnected: [], remarks: [obstacle] };
+  const { replicas, remarks } = seen;
+  const responding = replicas.filter(({ isSemiSync }) => isSemiSync).length;
   const commits = await checkCommits(connection, semiSync, responding);
   const reasons = remarks.map((remark) => ` ${capitalised(remark)}.`).join('');
   const unverified = unknownRole ?? (commits.unverified === null ? null : `${commits.unverified}${reasons}`);
@@ -55,6 +57,7 @@ export async function survey(connection: Connection, login: Login, address: Addr
     version,
     address: address.shown,
     replicas: replicas.map(({ id, name, state }) => ({ id, name, state })),
+    topology: topologyOf(seen, semiSync, variables),
     hidesReplicas: remarks.length > 0,
     settings: semiSync.settings,
     limits: [...remarks, ...remarksOn(semiSync), ...(distanceMs > FAR_MS && replicas.length > 0 ? [far] : []), ...leftovers],
@@ -66,7 +69,7 @@ export async function survey(connection: Connection, login: Login, address: Addr
     makes: `a table ${NAME}_…, which the server drops when the run ends or is killed`,
     space: null,
   };
-  return { found, dialect, account, replicas };
+  return { found, dialect: replicas.some(({ lacksGtids }) => lacksGtids) ? withPositions(dialect) : dialect, account, replicas };
 }
 
 /** Returns the name of the server with its version. */

@@ -1,0 +1,89 @@
+/** The advice for a database in words. Each sentence repeats members of an evaluation (databases/advice/evaluate.ts). */
+import type { Advice, Evaluation, Replica, Topology } from '../../../databases/advice/topology.ts';
+import { count, list } from '../../../lib/text.ts';
+import type { Answer } from '../../measure/result.ts';
+import { ms } from '../wording.ts';
+
+/** Returns the first sentence and the others. `basis` says what an estimate leaves out. */
+export function explainChoice(answer: Answer, chosen: Evaluation, basis: string): readonly string[] {
+  const { advice, source, quorums } = answer;
+  if (advice === undefined) return [];
+  const { quorum, replicas: ids } = chosen.setting;
+  const { replicas } = advice.topology;
+  const among = ids.length === replicas.length ? '' : ` of ${namesOf(replicas.filter(({ id }) => ids.includes(id)))}`;
+  const isExact = source !== 'model' && !chosen.is_estimated && !quorums.some((row) => row.quorum === quorum && row.is_doubted === true);
+  const cost = chosen.ms === null ? '' : `, at ${isExact ? '' : 'about '}${ms(chosen.ms)} per write${basis}`;
+  return [
+    `Recommended: quorum ${quorum}${among}${cost}.`,
+    toleranceText(chosen),
+    ...zoneTexts(chosen),
+    ...presentTexts(advice),
+    ...conditionTexts(advice.topology),
+  ];
+}
+
+/** Returns why there is no recommendation although writes succeeded; null if the reason is not in the topology. */
+export function explainObstacle({ obstacle, replicas }: Topology): readonly string[] | null {
+  if (obstacle !== undefined) return [`No setting is recommended, because ${obstacle}.`];
+  if (replicas.some(({ condition }) => condition === 'streaming')) return null;
+  return ['No setting is recommended, because no connected replica applies writes.', ...conditionTexts({ replicas })];
+}
+
+function toleranceText({ may_be_down: mayBeDown, safe_failover_after: failures }: Evaluation): string {
+  const writes =
+    mayBeDown === 0
+      ? 'Writes miss their quorum if one of the replicas that they wait for is down.'
+      : `Writes go on with ${count(mayBeDown, 'replica')} down.`;
+  if (failures === 0) return `${writes} It does not ensure a safe failover.`;
+  const failed = failures === 1 ? 'the primary' : `the primary and ${count(failures - 1, 'replica')}`;
+  return `${writes} A failover loses no acknowledged write after the failure of ${failed}.`;
+}
+
+function zoneTexts({ zones }: Evaluation): readonly string[] {
+  const sentences = {
+    'safe failover': (names: string) => `A failover is safe after the failure of zone ${names}.`,
+    'no safe failover': (names: string) => `It does not protect against the failure of zone ${names}.`,
+    'writes go on': (names: string) => `Writes go on after the failure of zone ${names}.`,
+    'writes stop': (names: string) => `Writes miss their quorum after the failure of zone ${names}.`,
+  } as const;
+  const alike = Map.groupBy(zones, ({ outcome }) => outcome);
+  return [...alike].map(([outcome, own]) => sentences[outcome](own.map(({ name }) => name).join(' or ')));
+}
+
+function presentTexts({ present, lines }: Advice): readonly string[] {
+  if (present === null) return [];
+  if (lines.length === 0) return ['The server has this setting.'];
+  const { setting, copies, zones } = present;
+  if (present.commits_hang) return ['With the present setting, commits hang, because too few replicas can acknowledge them.'];
+  if (copies === 1) {
+    const cause = setting.quorum === 0 ? '' : `, because synchronous_commit is ${setting.level}`;
+    return [
+      `Commits wait for no replica now${cause}. The failure of the primary can lose acknowledged writes, unless its storage is replicated.`,
+    ];
+  }
+  const exposed = zones.find(({ outcome }) => outcome === 'no safe failover');
+  if (present.safe_failover_after === 0) return ['The present setting does not ensure a safe failover.'];
+  if (exposed !== undefined) return [`The present setting does not protect against the failure of zone ${exposed.name}.`];
+  return [
+    present.may_be_down === 0 ? 'With the present setting, no replica that it waits for may be down.' : 'The server has another setting.',
+  ];
+}
+
+const CONDITIONS: Readonly<Record<Exclude<Replica['condition'], 'streaming' | 'no standby'>, string>> = {
+  delayed: 'Applying writes with a delay, so not counted for a failover',
+  'not applying': 'Not applying writes, or with a delay, so not counted for a failover',
+  'not connected': 'Not streaming from the primary, so unable to acknowledge now',
+  cascading: 'Following another server, so unable to acknowledge',
+};
+
+function conditionTexts({ replicas }: Pick<Topology, 'replicas'>): readonly string[] {
+  return Object.entries(CONDITIONS).flatMap(([condition, text]) => {
+    const own = replicas.filter((replica) => replica.condition === condition);
+    return own.length === 0 ? [] : [`${text}: ${namesOf(own)}.`];
+  });
+}
+
+/** Names can occur twice, and ids cannot. */
+function namesOf(replicas: readonly Replica[]): string {
+  return list(replicas.map(({ id, name }) => (name === id ? id : `${name} (${id})`)));
+}

@@ -1,0 +1,90 @@
+/** The values from which advice for a database is computed, and the advice itself. Run folders store them in this form. */
+import { z } from 'zod';
+
+const count = z.int().min(0);
+
+const replicaSchema = z.object({
+  id: z.string(),
+  /** The name by which a setting or an administrator refers to it. Several standbys of PostgreSQL can have the same. */
+  name: z.string(),
+  /** Absent unless the user gave it. */
+  zone: z.string().optional(),
+  /**
+   * - `streaming`: it receives and applies writes
+   * - `delayed`, `not applying`: it receives writes, and applies them late or never
+   * - `no standby`: a WAL archive or a logical subscriber, which can acknowledge writes and cannot be promoted
+   * - `not connected`: it receives nothing from the primary now, and can acknowledge writes when it returns
+   * - `cascading`: it follows another server
+   */
+  condition: z.enum(['streaming', 'delayed', 'not applying', 'no standby', 'not connected', 'cascading']),
+  /** The variable that turns on semi-synchronous replication on this server; absent without that plugin. */
+  semi_sync_variable: z.string().optional(),
+});
+
+const settingSchema = z.object({
+  /** For how many replicas a commit waits. */
+  quorum: count,
+  /** The ids of the replicas whose acknowledgements count. All others are asynchronous. */
+  replicas: z.array(z.string()).readonly(),
+  /** True if a commit waits for the first connected ones of `replicas`, and not for the fastest. */
+  is_ordered: z.boolean().optional(),
+  /** PostgreSQL's `synchronous_commit`. */
+  level: z.string().optional(),
+  /** True if the setting also turns on the log of a primary that is not persistent. */
+  enables_persistence: z.boolean().optional(),
+});
+
+export const topologySchema = z.object({
+  /** `observed`: read from an existing database. `given`: described by options, so names and plugins are not known. */
+  source: z.enum(['observed', 'given']),
+  primary: z.object({
+    zone: z.string().optional(),
+    /** False if it restarts without its last writes, and its replicas copy that state. */
+    is_persistent: z.boolean(),
+    semi_sync_variable: z.string().optional(),
+  }),
+  replicas: z.array(replicaSchema).readonly(),
+  /** What the server is set to; absent if each write has its own quorum, and in a given topology. */
+  present: settingSchema.optional(),
+  /** The fact that prevents advice, as a clause that follows "because". */
+  obstacle: z.string().optional(),
+});
+
+const evaluationSchema = z.object({
+  setting: settingSchema,
+  /** True if fewer replicas can acknowledge a commit than it waits for. */
+  commits_hang: z.boolean(),
+  /** Mean latency of a write; null if it is not known. */
+  ms: z.number().nullable(),
+  /** True if `ms` is computed from the delays of single replicas, because no row waited for exactly these. */
+  is_estimated: z.boolean(),
+  /** How many nodes have a write when it is acknowledged, at least. */
+  copies: count,
+  /** How many more replicas can be down, whichever they are, while writes get their quorum. */
+  may_be_down: count,
+  /** How many nodes can fail, including the primary, so that a replica with all acknowledged writes can be promoted. */
+  safe_failover_after: count,
+  /** What follows the failure of each zone, beginning with that of the primary; empty without zones. */
+  zones: z
+    .array(z.object({ name: z.string(), outcome: z.enum(['safe failover', 'no safe failover', 'writes go on', 'writes stop']) }))
+    .readonly(),
+});
+
+export const adviceSchema = z.object({
+  topology: topologySchema,
+  /** Null without `topology.present`, and with an obstacle. */
+  present: evaluationSchema.nullable(),
+  /** By ascending quorum; empty with an obstacle. */
+  candidates: z.array(evaluationSchema).readonly(),
+  /** The recommended candidate; null with an obstacle, and if no write succeeded at a quorum above 0. */
+  chosen: evaluationSchema.nullable(),
+  /** What to enter where, for the chosen candidate; empty if the server has that setting already. */
+  lines: z.array(z.object({ place: z.string(), text: z.string() })).readonly(),
+});
+
+export type Replica = z.infer<typeof replicaSchema>;
+export type Setting = z.infer<typeof settingSchema>;
+export type Topology = z.infer<typeof topologySchema>;
+export type Evaluation = z.infer<typeof evaluationSchema>;
+export type Advice = z.infer<typeof adviceSchema>;
+export type Line = Advice['lines'][number];

@@ -1,0 +1,142 @@
+/**
+ * Follows the advice of `kvctl bench --database` on random topologies of real servers, and causes the failures that it calls harmless.
+ * Everything that the test knows of the advice is read from the printed text.
+ *
+ * A replica counts as down while its link is cut. Before a failover, the links of the survivors are cut, too, and are restored one by
+ * one until the write is acknowledged, so that as few of them as possible have it.
+ */
+import { rmSync } from 'node:fs';
+import { setTimeout as pause } from 'node:timers/promises';
+import { expect, test } from 'vitest';
+import { Prng } from '../../src/lib/prng.ts';
+import { runHere } from '../cli/here.ts';
+import { MEASURED } from '../cli/kvctl.ts';
+import { type Fleet, type Instruction, type Kind, pick, postgresFleet, redisFleet, semiSyncFleet } from '../databases/fleets.ts';
+import { hasMysql } from '../databases/own-mariadb.ts';
+import { requireEngine, requireOrSkip } from '../support/require.ts';
+import { home, homePerTest } from './home-per-test.ts';
+
+homePerTest();
+
+/** How long a write is watched that must not be acknowledged, and how long one may take that must. */
+const HANGING_MS = 400;
+const WRITE_MS = 60_000;
+
+const ALL_KINDS: readonly Kind[] = ['ordinary', 'ordinary', 'ordinary', 'asynchronous', 'down', 'delayed', 'cascading', 'not applying'];
+const DATABASES = {
+  postgres: { kinds: ALL_KINDS, start: postgresFleet },
+  redis: { kinds: ['ordinary', 'ordinary', 'ordinary', 'down', 'cascading'], start: redisFleet },
+  mariadb: { kinds: ALL_KINDS, start: semiSyncFleet.bind(null, 'mariadb') },
+  mysql: { kinds: ALL_KINDS, start: semiSyncFleet.bind(null, 'mysql') },
+} as const;
+
+/** The seed decides the database. Those that start faster get more cases. */
+const TURNS = ['postgres', 'redis', 'mariadb', 'mysql', 'postgres', 'redis', 'mariadb', 'postgres', 'redis', 'postgres'] as const;
+// KVCTL_CASES=100 tries more of them, and KVCTL_SEED begins with another seed.
+const FIRST_SEED = Number(process.env.KVCTL_SEED ?? 0);
+const CASES = Array.from({ length: Number(process.env.KVCTL_CASES ?? 5) }, (_, index) => FIRST_SEED + index).map(
+  (seed) => [TURNS[seed % TURNS.length] ?? 'postgres', seed] as const,
+);
+
+interface Claims {
+  readonly mayBeDown: number;
+  /** How many replicas may fail together with the primary; null if no failover is called safe. */
+  readonly mayFailToo: number | null;
+  readonly safeZones: readonly string[];
+  readonly harmlessZones: readonly string[];
+  readonly instructions: readonly Instruction[];
+}
+
+function claimsOf(output: string): Claims {
+  const text = output.replaceAll(/\s+/g, ' ');
+  const zonesAfter = (beginning: string) =>
+    new RegExp(`${beginning} after the failure of zone (.*?)\\.`).exec(text)?.[1]?.split(' or ') ?? [];
+  const failover = /loses no acknowledged write after the failure of the primary(?: and (\d+) replica)?/.exec(text);
+  const block = /^To apply the recommended setting\n((?: .*\n)+)/m.exec(output)?.[1] ?? '';
+  return {
+    mayBeDown: Number(/Writes go on with (\d+) replica/.exec(text)?.[1] ?? 0),
+    mayFailToo: failover === null ? null : Number(failover[1] ?? 0),
+    safeZones: zonesAfter('A failover is safe'),
+    harmlessZones: zonesAfter('Writes go on'),
+    instructions: [...block.matchAll(/^ {2}(\S.*):\n((?: {4}.*\n)+)/gm)].map(([, place = '', lines = '']) => ({
+      place,
+      lines: lines.trim().split(/\n +/),
+    })),
+  };
+}
+
+function subsetsOf(values: readonly number[], size: number): number[][] {
+  if (size === 0) return [[]];
+  return values.flatMap((value, index) => subsetsOf(values.slice(index + 1), size - 1).map((others) => [value, ...others]));
+}
+
+async function isAcknowledged(write: Promise<unknown>, withinMs: number): Promise<boolean> {
+  return Promise.race([write.then(() => true), pause(withinMs, false, { ref: false })]);
+}
+
+function cutOnly({ links }: Fleet, replicas: readonly number[]): void {
+  for (const [index, link] of links.entries()) link.isCut = replicas.includes(index);
+}
+
+test.for(CASES)('the printed setting of %s protects as printed: seed %d', { timeout: 600_000 }, async ([database, seed], ctx) => {
+  if (database === 'mysql') requireOrSkip(ctx, database, hasMysql(), 'no mysqld of MySQL in PATH');
+  else requireEngine(ctx, database);
+  const prng = new Prng(seed);
+  const others = Array.from({ length: pick(prng, [0, 1, 2, 2, 3, 3]) }, () => pick<Kind>(prng, DATABASES[database].kinds));
+  const kinds: readonly Kind[] = ['ordinary', ...others];
+  const zones = prng.int(4) === 0 ? null : kinds.map(() => pick(prng, ['a', 'a', 'b', 'b', 'c']));
+  const fleet = await DATABASES[database].start(prng, kinds);
+  const connected = kinds.flatMap((kind, index) => (kind === 'down' || kind === 'cascading' ? [] : [index]));
+  const promotable = connected.filter((index) => kinds[index] === 'ordinary' || kinds[index] === 'asynchronous');
+  const inZone = (zone: string): number[] => connected.filter((index) => zones?.[index] === zone);
+  const bench = async (): Promise<string> => {
+    const out = `${home.path}/run`;
+    rmSync(out, { recursive: true, force: true });
+    const placed =
+      zones === null ? [] : ['--zones', ['n1=a', ...connected.map((index) => `${fleet.names[index]}=${zones[index]}`)].join(',')];
+    const words = ['bench', '--database', fleet.url, '--writes', '3', '--out', out, ...placed];
+    const { exitCode, stdout, marked } = await runHere(home, words, { env: fleet.env });
+    expect(MEASURED, marked).toContain(exitCode);
+    return stdout;
+  };
+
+  const output = await bench();
+  const story = `${kinds} in ${zones}, with ${fleet.description}\n${output}`;
+  const { mayBeDown, mayFailToo, safeZones, harmlessZones, instructions } = claimsOf(output);
+  // The advice must also use what the topology offers.
+  expect(mayFailToo, story).not.toBeNull();
+  if (zones === null && promotable.length > 1) expect(mayBeDown, story).toBeGreaterThan(0);
+  if (zones !== null) expect(safeZones, story).toEqual(promotable.some((index) => zones[index] !== 'a') ? ['a'] : []);
+
+  await fleet.apply(instructions);
+  if (database !== 'redis') expect(claimsOf(await bench()), story).toMatchObject({ mayBeDown, mayFailToo, safeZones, instructions: [] });
+
+  for (const down of [...subsetsOf(connected, mayBeDown), ...harmlessZones.map(inZone)]) {
+    cutOnly(fleet, down);
+    expect(await isAcknowledged(fleet.write(`without ${down}`), WRITE_MS), `a write without ${down}: ${story}`).toBe(true);
+  }
+
+  const losses = [...subsetsOf(connected, mayFailToo ?? 0), ...safeZones.map(inZone)];
+  const survivorsOf = (lost: readonly number[]): number[] => promotable.filter((index) => !lost.includes(index));
+  for (const lost of losses) {
+    cutOnly(fleet, survivorsOf(lost));
+    const write = fleet.write(`only on ${lost}`);
+    expect(await isAcknowledged(write, HANGING_MS), `a write that the loss of ${lost} would delete: ${story}`).toBe(false);
+    cutOnly(fleet, []);
+    await write;
+  }
+
+  const lost = pick(prng, losses);
+  const waiting = survivorsOf(lost);
+  cutOnly(fleet, waiting);
+  const last = fleet.write('last');
+  while (waiting.length > 0 && !(await isAcknowledged(last, HANGING_MS))) {
+    waiting.splice(prng.int(waiting.length), 1);
+    cutOnly(fleet, waiting);
+  }
+  await last;
+  for (const replica of lost) await fleet.kill(replica);
+  const holders: boolean[] = [];
+  for (const replica of survivorsOf(lost)) holders.push(await fleet.hasAfterFailover(replica, 'last'));
+  expect(holders, `after the loss of ${lost}: ${story}`).toContain(true);
+});
