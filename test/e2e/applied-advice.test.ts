@@ -32,11 +32,12 @@ const DATABASES = {
 
 /** The seed decides the database. Those that start faster get more cases. */
 const TURNS = ['postgres', 'redis', 'mariadb', 'mysql', 'postgres', 'redis', 'mariadb', 'postgres', 'redis', 'postgres'] as const;
-// KVCTL_CASES=100 tries more of them, and KVCTL_SEED begins with another seed.
-const FIRST_SEED = Number(process.env.KVCTL_SEED ?? 0);
-const CASES = Array.from({ length: Number(process.env.KVCTL_CASES ?? 5) }, (_, index) => FIRST_SEED + index).map(
-  (seed) => [TURNS[seed % TURNS.length] ?? 'postgres', seed] as const,
-);
+/** One for each database, in which a replica in the zone of the primary must not complete the quorum. */
+const USUAL_SEEDS = [20, 21, 52, 73];
+// KVCTL_CASES=100 tries as many seeds, beginning with KVCTL_SEED or 0.
+const { KVCTL_CASES: cases, KVCTL_SEED: first = 0 } = process.env;
+const SEEDS = cases === undefined ? USUAL_SEEDS : Array.from({ length: Number(cases) }, (_, index) => Number(first) + index);
+const CASES = SEEDS.map((seed) => [TURNS[seed % TURNS.length] ?? 'postgres', seed] as const);
 
 interface Claims {
   readonly mayBeDown: number;

@@ -130,19 +130,24 @@ test(
 );
 
 test('Ctrl-C cancels a commit of the run that hangs', async () => {
-  await configure(`alter system set synchronous_standby_names = 'ANY 1 (absent)'`);
+  await configure(`alter system set synchronous_standby_names = 'ANY 1 (far)'`);
+  // The server still lists the standby, so the run is not refused.
+  const far = server.links[1]!;
+  far.isCut = true;
   const waiting = async () => {
     const rows = await server.query(`select from pg_stat_activity where application_name = 'kvctl bench' and wait_event = 'SyncRep'`);
     return rows.length;
   };
   try {
-    const child = home.start(['bench', '--database', urlOf(), '--quorums', '0', '--writes', '2'], { env: { PGPASSWORD: PASSWORD } });
+    const load = ['--quorums', '0', '--writes', '1', '--initial-warmup', '0'];
+    const child = home.start(['bench', '--database', urlOf(), ...load], { env: { PGPASSWORD: PASSWORD } });
     const ended = finished(child);
     await until('a commit waits', async () => (await waiting()) > 0);
     child.kill('SIGINT');
     expect(await ended).toMatchObject({ exitCode: 105 });
     await until('it no longer waits', async () => (await waiting()) === 0);
   } finally {
+    far.isCut = false;
     await configure('alter system reset synchronous_standby_names');
   }
 });
