@@ -34,7 +34,7 @@ export interface Support {
   /** The candidate is known to hold less than it had stored, so it does not count. */
   readonly isOutdated: boolean;
   readonly hasHeardBlank: boolean;
-  /** Number of nodes that promised the epoch and have data, the candidate included. */
+  /** Number of responders that are not outdated, the candidate included. */
   readonly holders: number;
 }
 
@@ -96,14 +96,15 @@ export class Candidacies {
     const own = node.replica.nodePosition();
     const counted = [...promised].filter(([id, { watermark }]) => complete.has(id) || watermark.epoch !== own.watermark.epoch);
     const isAsked = asked === epoch;
-    const isOutdated = node.disk.isBehindMark || isOlderCopy(own, [own, ...(isAsked ? counted : []).map(([, position]) => position)]);
+    const others = (isAsked ? counted : []).map(([, position]) => position);
+    const isOutdated = node.disk.isBehindMark || isOlderCopy(own, [own, ...others]);
     return {
       responders: new Map(isAsked ? counted : []),
       answering: isAsked ? [...promised.keys()].filter((id) => !failed.has(id)) : [],
       own,
       isOutdated,
       hasHeardBlank,
-      holders: (isOutdated ? 0 : 1) + (isAsked ? promised.size : 0),
+      holders: (isOutdated ? 0 : 1) + others.filter((each) => !isOlderCopy(each, [own, ...others])).length,
     };
   }
 

@@ -27,6 +27,8 @@ interface Promises {
   kMin: number | null;
   /** Its disk was replaced by an older copy, which it may not have noticed yet. */
   isCopy: boolean;
+  /** Another node has lost the end of its log since, and with it perhaps what it knew of this node. */
+  mayBeUntold: boolean;
 }
 
 /** What a node began an epoch with. */
@@ -54,7 +56,15 @@ export class Epochs {
   readonly #goals: Goals;
 
   constructor(nodes: number, goals: Goals) {
-    this.#promises = Array.from({ length: nodes }, () => ({ hard: null, epoch: 0, reached: 0, lost: 0, kMin: null, isCopy: false }));
+    this.#promises = Array.from({ length: nodes }, () => ({
+      hard: null,
+      epoch: 0,
+      reached: 0,
+      lost: 0,
+      kMin: null,
+      isCopy: false,
+      mayBeUntold: false,
+    }));
     this.candidacies = new Candidacies(nodes);
     this.#majority = majorityOf(nodes);
     this.#goals = goals;
@@ -98,7 +108,8 @@ export class Epochs {
     if (support.hasHeardBlank) this.#goals.reach('a blank node did not count for a promotion');
     if (isForced || base === null) return;
     for (const [index, kMin] of basis.kMins) {
-      const isSource = index === leader.index || support.responders.get(`n${index + 1}`)?.watermark.epoch === base.epoch;
+      const isSource =
+        (index === leader.index && !support.isOutdated) || support.responders.get(`n${index + 1}`)?.watermark.epoch === base.epoch;
       must(
         !isSource || kMin === null || history.keptNeed <= kMin,
         'k_min',
@@ -138,13 +149,14 @@ export class Epochs {
   wiped(node: SimNode, isCopy = false): void {
     const promises = this.#of(node);
     promises.isCopy = isCopy;
+    promises.mayBeUntold = false;
     promises.lost = Math.min(promises.hard?.promisedEpoch ?? 0, this.opened);
     promises.hard = null;
   }
 
-  /** The node lost the end of its log, and kept its hard state. */
-  truncated(node: SimNode): void {
-    this.#of(node).isCopy = true;
+  /** A node lost the end of its log, and kept its hard state. */
+  truncated(): void {
+    for (const promises of this.#promises) promises.mayBeUntold = promises.isCopy;
   }
 
   /** The node says that its epoch is open. */
@@ -186,7 +198,7 @@ export class Epochs {
         // A late request for an epoch that is open elects no other leader. The next message of that leader shows that the data are a copy.
         const isLate = promises.isCopy && promisedEpoch <= this.opened;
         const isForced = promises.isCopy && state.promisedTo === node.id;
-        must(blank || isLate || isForced, 'I6', () => `${node.id} lost its memory, and is not blank`);
+        must(blank || isLate || isForced || promises.mayBeUntold, 'I6', () => `${node.id} lost its memory, and is not blank`);
         const { lost } = promises;
         must(
           promisedEpoch >= lost,

@@ -55,6 +55,8 @@ const SAFETY_MAX_MS = 120_000;
 /** Longer than every deadline, backoff, delay and clog together. */
 const CONVERGE_MS = 60_000;
 const CHECK_EVERY_MS = 20;
+/** Longer than a node takes to act on a message, and the simulator to look again. */
+const LATE_MS = 1000;
 const OPERATOR_WAITS_MS = 5000;
 /** Promotions of each node. */
 const ROUNDS = 3;
@@ -127,6 +129,10 @@ class Simulation {
     if (oracle.ledger.lineage.epochs.size > 0 && !this.#isLed) this.#findLeader();
     this.#enoughWithoutSome();
     cluster.say('all is healed');
+    // The request of a candidate that has crashed since may leave a clog only now, and depose the leader.
+    const isDeposedLate = () => cluster.leader === null && oracle.epochs.opened > 0 && cluster.now < cluster.wire.lastClogEnd + LATE_MS;
+    this.#until('healing', () => (isDeposedLate() ? null : this.#difference()));
+    if (isDeposedLate()) this.#findLeader();
     this.#until('healing', () => this.#difference());
     this.#serves();
     this.#hasOneWinner();

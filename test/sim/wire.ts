@@ -16,6 +16,8 @@ export class Wire {
   duplicatePercent = 0;
   /** While above 0, everything takes ten times longer. */
   slow = 0;
+  /** When the last clog ends. Messages that wait in it arrive then, also after the healing. */
+  lastClogEnd: Ms = 0;
   readonly #world: World;
   readonly #size: number;
   readonly #blocked: Int32Array;
@@ -51,6 +53,7 @@ export class Wire {
   clog(from: number, to: number, until: Ms): void {
     const at = from * this.#size + to;
     this.#cloggedUntil[at] = Math.max(this.#cloggedUntil[at] as number, until);
+    this.lastClogEnd = Math.max(this.lastClogEnd, until);
   }
 
   /** From now on nothing is lost or comes twice. */
