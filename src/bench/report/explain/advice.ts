@@ -1,4 +1,5 @@
 /** The advice for a database in words. Each sentence repeats members of an evaluation (databases/advice/evaluate.ts). */
+import { isConnected } from '../../../databases/advice/evaluate.ts';
 import type { Advice, Evaluation, Replica, Topology } from '../../../databases/advice/topology.ts';
 import { count, list } from '../../../lib/text.ts';
 import type { Answer } from '../../measure/result.ts';
@@ -26,7 +27,8 @@ export function explainChoice(answer: Answer, chosen: Evaluation, basis: string)
 export function explainObstacle({ obstacle, replicas }: Topology): readonly string[] | null {
   if (obstacle !== undefined) return [`No setting is recommended, because ${obstacle}.`];
   if (replicas.some(({ condition }) => condition === 'streaming')) return null;
-  return ['No setting is recommended, because no connected replica applies writes.', ...conditionTexts({ replicas })];
+  const reason = replicas.some(isConnected) ? 'no connected replica applies writes' : 'no replica is connected';
+  return [`No setting is recommended, because ${reason}.`, ...conditionTexts({ replicas })];
 }
 
 function toleranceText({ may_be_down: mayBeDown, safe_failover_after: failures }: Evaluation): string {
