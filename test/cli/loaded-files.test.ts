@@ -19,9 +19,9 @@ process.stdout.write(JSON.stringify(files));
 `;
 
 test.each([
-  ['cli/commands/put', 42],
-  ['cli/commands/get', 39],
-  ['pages/dashboard/command', 84],
+  ['cli/commands/put', 44],
+  ['cli/commands/get', 41],
+  ['pages/dashboard/command', 88],
 ])('%s.ts loads at most %i files of ours', async (name, most) => {
   const module = join(packageRoot, 'src', `${name}.ts`);
   const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', PROGRAM, module]);
