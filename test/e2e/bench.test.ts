@@ -42,7 +42,7 @@ test('Ctrl-C in the middle ends with 105, keeps and prints what was measured, an
   expect(exitCode).toBe(105);
   expect(JSON.parse(stdout).results).toMatchObject([{ row: 'quorum=1', fails: 0, avg_latency_ms: expect.any(Number) }]);
   expect([readdirSync(join(home.path, 'clusters')), await isAnswered(port), await isAnswered(port + 1)]).toEqual([[], false, false]);
-  expect(readdirSync(fileOf('..')).sort()).toEqual([expect.stringMatching(/-bench$/), 'latest']);
+  expect(readdirSync(fileOf('..')).sort()).toEqual(['.gitignore', expect.stringMatching(/-bench$/), 'latest']);
   expect(jsonOf(fileOf('outcome.json'))).toMatchObject({ ending: 'interrupted', exit_code: 105 });
   expect((await home.kvctl(['report', '--list'])).stdout).toMatch(/^run .*\n\w+-bench +interrupted, 105 +kvctl bench .*\n$/);
   expect(new Set(readFileSync(fileOf('samples.ndjson'), 'utf8').match(/"ok":\w+/g))).toEqual(new Set(['"ok":true']));
