@@ -14,5 +14,7 @@ export interface Context {
   readonly setInterruptMessage: (text: string) => void;
   /** Says what a verb with `cleansUp` does after Ctrl-C, if that is not to restore the previous state. */
   readonly setCleanUpMessage: (text: string) => void;
+  /** Hands SIGINT, SIGTERM and SIGHUP to a verb that runs another program. They then no longer abort `signal`. */
+  readonly forwardSignals: (receiver: (signal: NodeJS.Signals) => void) => void;
   readonly stdin: NodeJS.ReadStream;
 }

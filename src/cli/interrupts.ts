@@ -23,6 +23,8 @@ export class Interrupts {
   interruptMessage: string | null = null;
   /** Printed at the first interrupt of a verb that ends by itself. */
   cleanUpMessage = 'restoring the previous state (press Ctrl-C again to skip this)';
+  /** Gets the signals instead, if it is set. */
+  receiver: ((signal: NodeJS.Signals) => void) | null = null;
   readonly #controller = new AbortController();
   readonly #announce: (text: string) => void;
   #firstAtMs: number | null = null;
@@ -73,6 +75,7 @@ export class Interrupts {
 
   #onInterrupt(name: 'SIGINT' | 'SIGTERM' | 'SIGHUP'): void {
     if (name === 'SIGHUP' && isUnderNohup()) return;
+    if (this.receiver !== null) return this.receiver(name);
     const nowMs = performance.now();
     // The kernel and the shell both report a closed terminal, at different times. The second SIGHUP must not count as the user's wish to
     // end the verb at once.

@@ -100,6 +100,9 @@ async function createContext(program: Command, verb: Verb, interrupts: Interrupt
     setCleanUpMessage: (text) => {
       interrupts.cleanUpMessage = text;
     },
+    forwardSignals: (receiver) => {
+      interrupts.receiver = receiver;
+    },
     // Few verbs read it, and Node makes it when it is first asked for.
     get stdin() {
       return process.stdin;

@@ -34,6 +34,8 @@ export const VERB_LIST = {
   status: { group: LIFE, summary: 'show roles, versions and lag of every node' },
   logs: { group: LIFE, summary: 'show the logs of the nodes', ...LOCAL },
   token: { group: LIFE, summary: 'print the token for requests to /admin', ...LOCAL },
+  exec: { group: LIFE, summary: 'run a command against a temporary cluster', ...LOCAL, ...CLEANS_UP, ...NO_CLUSTER },
+  env: { group: LIFE, summary: 'print the variables that connect an application', ...LOCAL },
   promote: { group: LIFE, summary: 'make another node the leader', ...DESTRUCTIVE },
 
   put: { group: DATA, summary: 'write a key, or many from a file' },

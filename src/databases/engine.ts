@@ -149,7 +149,7 @@ export interface Engine {
   list(node: number, range: EngineRange): Promise<readonly EngineRow[]>;
   standing(node: number): Promise<EngineStanding>;
   /** Returns when the primary's position includes all commits so far. Absent if it always does. */
-  untilFlushed?(): Promise<void>;
+  flush?(): Promise<void>;
   /** True if the error came from the server. False if there was no response, for example because the connection broke. */
   isAnswer(error: unknown): boolean;
   /**

@@ -1,5 +1,6 @@
 /** The code of a database. records.ts has its data. */
 import type { Address } from './address.ts';
+import type { ApplicationAccess } from './application.ts';
 import type { Engine, EngineOptions } from './engine.ts';
 import type { OwnDatabase } from './existing.ts';
 import type { Server } from './server.ts';
@@ -8,6 +9,8 @@ import type { Server } from './server.ts';
 export interface DatabaseModule {
   readonly server: Server;
   readonly engine: () => Promise<new (options: EngineOptions) => Engine>;
+  /** Absent if applications use kvctl's HTTP API. */
+  readonly application?: ApplicationAccess;
   /** Connects to one that kvctl did not start. */
   readonly open: (address: Address) => Promise<OwnDatabase>;
 }

@@ -13,6 +13,7 @@ import { Home } from '../cli/kvctl.ts';
 import { freePorts } from '../cluster/sandbox.ts';
 import { belongingsOf, docker, whyNoDocker } from '../support/docker.ts';
 import { requireOrSkip } from '../support/require.ts';
+import { CLIENTS, catchUp } from './application-clients.ts';
 
 const STAND_IN = 'kvctl-test-engines';
 /** It has the users, directories and paths of the official images, as far as kvctl uses them. */
@@ -84,6 +85,13 @@ test.each(ENGINES)('%s in containers goes on with its data', { timeout: 400_000 
   await run(...up);
   await run('parity', '--wait', '30s');
   expect(await run('get', 'a', '--node', 'n1')).toBe(['postgres', 'mariadb'].includes(engine) ? '2\n' : '1\n');
+  if (engine !== 'etcd') {
+    const { DATABASE_URL, REPLICA_DATABASE_URL, KVCTL_URL } = JSON.parse(await run('env', '-o', 'json')).variables;
+    const [primary, replica] = [await CLIENTS[engine](DATABASE_URL), await CLIENTS[engine](REPLICA_DATABASE_URL)];
+    await primary.migrate();
+    await primary.add('Ä');
+    expect([(await catchUp(KVCTL_URL)).status, await replica.has('Ä'), (await replica.lower?.('Ä')) ?? 'ä']).toEqual([200, true, 'ä']);
+  }
   await run('down', '--purge');
   expect(belongingsOf(clusterPaths(engine, home.path).project)).toEqual([]);
 });

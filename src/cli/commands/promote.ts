@@ -71,10 +71,13 @@ export async function run(context: Context, options: PromoteOptions, selector: s
   for (const warning of await rollbackWarnings(cluster, context.signal)) context.out.warn(warning);
 }
 
-function adviceOnCopies({ dry_run: isDryRun, missing }: PromoteAnswer, store: StoreName): string[] {
+function adviceOnCopies({ dry_run: isDryRun, missing, responders }: PromoteAnswer, store: StoreName): string[] {
   const { title, copiesOldLeader } = traitsOf(store);
   if (!copiesOldLeader || isDryRun || missing.length === 0) return [];
-  return [`${title}'s old primary follows only with a new copy of the data: \`kvctl restart ${missing.join(',')}\` makes one`];
+  return [
+    `${title}'s old primary follows only with a new copy of the data: \`kvctl restart ${missing.join(',')}\` makes one`,
+    ...(responders.length === 1 ? ['while no follower runs, REPLICA_DATABASE_URL leads to the leader'] : []),
+  ];
 }
 
 function describeAnswer(

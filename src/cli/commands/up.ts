@@ -1,65 +1,35 @@
 /** `kvctl up`: starts a cluster and returns when it is ready. */
 
 import { existsSync } from 'node:fs';
-import { type Command, InvalidArgumentError, Option } from 'commander';
+import { type Command, Option } from 'commander';
 import { adopt } from '../../cluster/adopt.ts';
-import { DEFAULT_WAIT_MS, type UpOutcome, up } from '../../cluster/cluster.ts';
+import { accessOf } from '../../cluster/application.ts';
+import { type UpOutcome, up } from '../../cluster/cluster.ts';
 import { driverOf } from '../../cluster/drivers.ts';
 import { clusterPaths } from '../../cluster/home.ts';
 import { isRunning } from '../../cluster/liveness.ts';
 import { maskToken, renderPlan } from '../../cluster/plan/cluster-plan.ts';
-import { nameOption, TARGETS } from '../../cluster/plan/names.ts';
-import { type ClusterSpec, DEFAULT_BASE_PORT, DEFAULT_DELAY, DEFAULT_FOLLOWERS, DEFAULT_SEED } from '../../cluster/plan/spec.ts';
+import { nameOption } from '../../cluster/plan/names.ts';
+import { type ClusterSpec, DEFAULT_BASE_PORT, DEFAULT_DELAY, DEFAULT_FOLLOWERS } from '../../cluster/plan/spec.ts';
 import { planUp, specOf } from '../../cluster/prepare.ts';
 import { rollbackWarnings } from '../../cluster/rollbacks.ts';
 import { hasState, isStateLost, readState } from '../../cluster/state.ts';
 import { whyUseless } from '../../cluster/succession.ts';
 import { quorumLimit } from '../../databases/traits.ts';
 import { formatMs } from '../../lib/units.ts';
-import { OWN_STORES } from '../../store/api/store.ts';
+import { addClusterOptions, type ClusterOptions, specInputOf } from '../cluster-options.ts';
 import type { Context } from '../context.ts';
-import { ENGINE_CHOICES, engineNamed, storeOption } from '../engine-option.ts';
-import { failoverOption, failoverSetting } from '../failover-option.ts';
-import { choice, duration, examples, integer } from '../options.ts';
+import { examples } from '../options.ts';
 
-interface UpOptions {
-  readonly followers?: number;
-  readonly quorum?: number;
-  readonly delay?: string;
-  readonly store?: string;
-  readonly engine?: string;
-  readonly seed?: number;
-  readonly set?: Readonly<Record<string, string>>;
-  readonly failover?: number;
-  readonly port?: number;
-  readonly target?: string;
-  readonly waitTimeout?: number;
+interface UpOptions extends ClusterOptions {
   readonly adopt?: boolean;
   readonly dryRun?: boolean;
 }
 
 export function describe(command: Command): void {
+  const port = `${DEFAULT_BASE_PORT}, or the next free ones`;
+  addClusterOptions(command, { followers: `${DEFAULT_FOLLOWERS}`, quorum: '3, or all if there are fewer', delay: DEFAULT_DELAY, port });
   command
-    .option('--followers <n>', `number of followers, not counting the leader (default: ${DEFAULT_FOLLOWERS})`, integer(0))
-    .option(
-      '--quorum <k>',
-      'number of followers, not counting the leader, that must store a write (default: 3, or all if there are fewer)',
-      integer(0),
-    )
-    .option(
-      '--delay <delays>',
-      `simulated round-trip time to each follower in ms; exceptions follow: 0-1000,n2=5,n3=lognormal:20,0.5 (default: ${DEFAULT_DELAY})`,
-    )
-    .addOption(
-      new Option('--store <kind>', 'sqlite keeps data on disk, memory only while a node runs (default: sqlite)').choices(OWN_STORES),
-    )
-    .addOption(choice('--engine <name>', 'store of kvctl, or a real database (default: kvctl)', ENGINE_CHOICES, engineNamed))
-    .option('--seed <n>', `seed of the simulated network (default: ${DEFAULT_SEED})`, integer(0))
-    .addOption(failoverOption())
-    .option('--set <variable=value>', 'a setting of the nodes, e.g. BATCH_MAX=1 or LOG_LEVEL=debug; may be repeated', collect)
-    .option('--port <port>', `port of n1; the others follow (default: ${DEFAULT_BASE_PORT}, or the next free ones)`, integer(0))
-    .addOption(new Option('--target <kind>', 'where the nodes run: processes, or containers (default: local)').choices(TARGETS))
-    .option('--wait-timeout <duration>', `how long the nodes may take to be ready (default: ${DEFAULT_WAIT_MS / 1000}s)`, duration)
     .addOption(new Option('--adopt', 'start a copied cluster as a separate one').conflicts('dryRun'))
     .option('--dry-run', 'print nodes, ports and environment, and start nothing')
     .addHelpText(
@@ -75,18 +45,10 @@ export function describe(command: Command): void {
     );
 }
 
-/** Adds `A=1` to the values of earlier occurrences of the option. */
-function collect(text: string, before: Readonly<Record<string, string>> = {}): Readonly<Record<string, string>> {
-  const equals = text.indexOf('=');
-  if (equals < 1) throw new InvalidArgumentError(`expected VARIABLE=value, got ${JSON.stringify(text)}`);
-  return { ...before, [text.slice(0, equals)]: text.slice(equals + 1) };
-}
-
 export async function run(context: Context, options: UpOptions): Promise<void> {
-  const settings = { ...options.set, ...failoverSetting(options.failover) };
   if (options.adopt) await adopt(context.clusterName, { port: options.port, signal: context.signal });
   else if (!options.dryRun) await restore(context);
-  const spec = specOf({ ...options, ...storeOption(options), name: context.clusterName, settings });
+  const spec = specOf({ ...specInputOf(options), name: context.clusterName });
   if (options.dryRun) {
     const plan = await planUp(spec);
     return context.out.result({ table: () => renderPlan(plan), json: maskToken(plan), rows: maskToken(plan).nodes });
@@ -153,6 +115,7 @@ function describeOutcome(
 ): string {
   const { paint } = context.out;
   const name = nameOption(state.name);
+  const client = accessOf(spec.store)?.client;
   // Quorum and delays may have changed since a running cluster was started.
   const head = isAlreadyRunning ? 'is already running' : `is ready after ${formatMs(tookMs)}: ${describeSpec(state.spec)}`;
   const faults = [
@@ -170,6 +133,7 @@ function describeOutcome(
     `  kvctl put${name} greeting hello`,
     `  kvctl status${name}`,
     `  kvctl bench${name} --quorums ${suggestedQuorums(spec)}`,
+    ...(client === undefined ? [] : [`  eval "$(kvctl env${name})" && ${client}`]),
     `stop: kvctl down${name}${spec.store === 'memory' ? '' : '   (its data stays; --purge removes it)'}`,
   ].join('\n');
 }

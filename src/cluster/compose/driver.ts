@@ -7,6 +7,7 @@
 
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { applicationPassword } from '../../databases/application.ts';
 import { DATABASES } from '../../databases/databases.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import { removePath, replaceFile } from '../../io/own-files.ts';
@@ -93,7 +94,7 @@ async function start({ state, paths, nodes, signal, onStep }: StartOptions): Pro
   onStep?.(`starting the containers ${wanted.join(', ')}`);
   await composeText(projectOf(state), text, ['up', '--detach', '--no-build', '--no-recreate', '--no-deps', ...wanted], {
     timeoutMs: UP_MS,
-    environment: { CLUSTER_TOKEN: state.token },
+    environment: secretsOf(state),
   });
   const started = (await observeContainers(state)).filter(isWanted);
   return started.map(({ node, container }) => ({ id: node.id, exit: watch(container?.id ?? null) }));
@@ -176,9 +177,13 @@ async function release(state: ClusterState, paths: ClusterPaths, purge: boolean)
   const text = existsSync(file) ? readFileSync(file, 'utf8') : writeFile(state, paths, imageName());
   await composeText(projectOf(state), text, ['down', '--remove-orphans', ...(purge ? ['--volumes'] : [])], {
     timeoutMs: UP_MS,
-    environment: { CLUSTER_TOKEN: state.token },
+    environment: secretsOf(state),
   });
   if (purge) removePath(file);
+}
+
+function secretsOf({ token }: ClusterState): Record<string, string> {
+  return { CLUSTER_TOKEN: token, APPLICATION_PASSWORD: applicationPassword(token) };
 }
 
 async function keepLogs(observed: readonly ObservedNode[]): Promise<void> {

@@ -21,7 +21,7 @@ export function renderEngineFile(plan: ClusterPlan, engine: EngineName, isFirst:
       image: DATABASES[engine].server.image,
       network_mode: 'host',
       volumes: [`${node.id}:${directory}`],
-      environment: { CLUSTER_TOKEN: null, ...environment },
+      environment: { CLUSTER_TOKEN: null, APPLICATION_PASSWORD: null, ...environment },
       ...service,
     };
   });

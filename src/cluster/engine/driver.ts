@@ -19,7 +19,7 @@ import type { Driver, StartedNode, StartOptions } from '../driver.ts';
 import { endProcesses, spawnNode, untilGone } from '../local.ts';
 import { identitiesOf, localDriver } from '../local-driver.ts';
 import { tailLog } from '../logs.ts';
-import { planOf } from '../plan/cluster-plan.ts';
+import { planOf, rolePortsOf } from '../plan/cluster-plan.ts';
 import { type ClusterState, GATEWAY, type ObservedNode } from '../state.ts';
 import { primaryOf, requireRefill, startRefilled, termFileOf } from './refill.ts';
 
@@ -110,7 +110,7 @@ async function start(options: StartOptions): Promise<readonly StartedNode[]> {
 
 /** Returns null if the gateway runs already. */
 export async function startGateway(
-  { spec, token, created_at, gateway }: ClusterState,
+  { spec, token, created_at, gateway, nodes }: ClusterState,
   all: StartOptions['nodes'],
   paths: StartOptions['paths'],
   onStarted: StartOptions['onStarted'],
@@ -118,12 +118,14 @@ export async function startGateway(
   if (gateway !== undefined && sameProcess(gateway) !== null) return null;
   const { stateFile, directory, logRoot } = paths;
   const portsOf = (name: string) => all.map(({ environment }) => environment[name]).join(',');
+  const rolePorts = rolePortsOf({ nodes });
   const environment = {
     ENGINE: spec.store,
     NODES: all.map(({ id, url }) => `${id}=${url}`).join(','),
     ENGINE_PORTS: portsOf('PORT'),
     LINK_PORTS: portsOf('LINK_PORT'),
     PEER_PORTS: portsOf('PEER_PORT'),
+    ROLE_PORTS: `${rolePorts.leader},${rolePorts.replica}`,
     WRITE_QUORUM: `${spec.quorum}`,
     DELAY: spec.delay,
     SEED: `${spec.seed}`,

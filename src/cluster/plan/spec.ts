@@ -145,7 +145,7 @@ export function parseStore(name: string): StoreName {
  * Returns the number of followers in `n2=0.4,n3=0.9,n4=12`, a list of them all. A single entry is more likely an exception
  * without the others' delay.
  */
-function followersNamed(delay = DEFAULT_DELAY): number | null {
+export function followersNamed(delay = DEFAULT_DELAY): number | null {
   const parsed = parseDelays(delay);
   if (!parsed.ok || parsed.value.all !== null || parsed.value.perNode.size < 2) return null;
   const { perNode } = parsed.value;

@@ -31,6 +31,7 @@ import { quorumLimit, traitsOf } from '../traits.ts';
 import type { Network } from './network.ts';
 import { pidIn } from './owners.ts';
 import { DatabaseQuorum } from './quorum.ts';
+import type { RolePorts } from './role-port.ts';
 import { Trace, type TracedFollower } from './trace.ts';
 
 export interface GatewayConfig {
@@ -67,6 +68,8 @@ export class Gateway {
   readonly engine: Engine;
   readonly network: Network;
   readonly quorum: DatabaseQuorum;
+  /** Null if applications do not connect to the database itself. */
+  readonly rolePorts: RolePorts | null;
   readonly trace = new Trace();
   /** 1 for the first primary, one more for each that was promoted. */
   epoch: number;
@@ -85,7 +88,8 @@ export class Gateway {
   /** Why the last attempt to open the primary failed; null before it has failed. */
   #obstacle: string | null = null;
 
-  constructor(config: GatewayConfig, engine: Engine, network: Network) {
+  constructor(config: GatewayConfig, engine: Engine, network: Network, rolePorts: RolePorts | null = null) {
+    this.rolePorts = rolePorts;
     this.config = config;
     this.engine = engine;
     this.network = network;

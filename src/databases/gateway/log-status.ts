@@ -3,21 +3,40 @@
  * clients. The primary's position is read once, because the lag never reaches zero while a client writes.
  */
 import { askUntil } from '../../io/wait.ts';
+import { KvctlError } from '../../lib/errors.ts';
+import { list } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { FollowerLog } from '../../store/api/api.ts';
-import { type EngineStanding, hasApplied } from '../engine.ts';
+import { type EngineStanding, hasApplied, isRefused } from '../engine.ts';
 import { type Gateway, OWN_STANDING_MS } from './gateway.ts';
 
-const POLL_MS: Ms = 10;
-const SLOWEST_POLL_MS: Ms = 200;
+const POLL_MS: Ms = 2;
+const SLOWEST_POLL_MS: Ms = 20;
 /** How long the primary may take to write its log to disk. */
 const FLUSH_MS: Ms = 5_000;
 
-/** Waits at most `waitMs` for each follower that is behind. */
-export async function logStatusOf(gateway: Gateway, waitMs: Ms, signal: AbortSignal): Promise<FollowerLog[]> {
+interface Waiting {
+  /** How long to wait for a follower that is behind. */
+  readonly waitMs: Ms;
+  readonly waitsForStopped: boolean;
+  readonly signal: AbortSignal;
+}
+
+/** Returns when the followers have what was committed before the call. Stopped ones serve no reads. Throws `not_caught_up`. */
+export async function catchUp(gateway: Gateway, waitMs: Ms, signal: AbortSignal): Promise<FollowerLog[]> {
+  const followers = await logStatusOf(gateway, { waitMs, waitsForStopped: false, signal });
+  const late = followers.filter(({ state }) => state !== 'applied' && state !== 'stopped');
+  if (late.length === 0) return followers;
+  const nodes = late.map(({ node }) => node);
+  const errors = late.flatMap(({ error }) => error ?? []);
+  const message = errors.length > 0 ? errors.join('; ') : `${list(nodes)} did not apply the leader's log within ${waitMs} ms`;
+  throw new KvctlError('not_caught_up', message, { nodes });
+}
+
+export async function logStatusOf(gateway: Gateway, { waitMs, waitsForStopped, signal }: Waiting): Promise<FollowerLog[]> {
   const { engine } = gateway;
   const { primary } = engine;
-  if (engine.untilFlushed !== undefined) await gateway.answerOf(primary, FLUSH_MS, engine.untilFlushed());
+  if (engine.flush !== undefined) await gateway.answerOf(primary, FLUSH_MS, engine.flush());
   let goal = await gateway.standing(primary, OWN_STANDING_MS);
   const look = async (node: number): Promise<FollowerLog> => {
     // A Redis that has restarted begins another log when the first replica connects.
@@ -27,14 +46,15 @@ export async function logStatusOf(gateway: Gateway, waitMs: Ms, signal: AbortSig
   };
   const followers = gateway.config.members.map((_, node) => node).filter((node) => node !== primary);
   const patience = { withinMs: waitMs, everyMs: POLL_MS, slowingToMs: SLOWEST_POLL_MS, signal };
-  const isFinal = ({ state }: FollowerLog): boolean => state === 'applied' || state === 'failed';
+  const isFinal = ({ state }: FollowerLog): boolean =>
+    state === 'applied' || state === 'failed' || (state === 'stopped' && !waitsForStopped);
   return Promise.all(followers.map((node) => askUntil(() => look(node), isFinal, patience)));
 }
 
 async function followerLogOf(gateway: Gateway, index: number, goal: EngineStanding): Promise<FollowerLog> {
   const node = gateway.idOf(index);
-  const standing = await gateway.standing(index, OWN_STANDING_MS).catch(() => null);
-  if (standing === null) return { node, state: 'unknown', error: null };
+  const standing = await gateway.standing(index, OWN_STANDING_MS).catch((error: Error) => error);
+  if (standing instanceof Error) return { node, state: isRefused(standing.cause) ? 'stopped' : 'unknown', error: null };
   if (hasApplied(standing, goal)) return { node, state: 'applied', error: null };
   const error = await gateway.obstacleOf(index, goal.position - standing.received);
   return { node, state: error === null ? 'behind' : 'failed', error };

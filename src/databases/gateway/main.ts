@@ -15,6 +15,7 @@ import { Link } from './link.ts';
 import { Network } from './network.ts';
 import { type OwnsPort, ownersIn } from './owners.ts';
 import { readTerm } from './promotion.ts';
+import { RolePort, type RolePorts } from './role-port.ts';
 import { createServers } from './routes.ts';
 
 const HOST = '127.0.0.1';
@@ -40,6 +41,20 @@ function linksOfPeers(engine: EtcdEngine, { linkPorts }: EngineOptions, peerPort
       ),
   );
   return links;
+}
+
+/** The replica's port leads to the first follower that runs, or else to the primary. */
+function rolePortsOf(
+  engine: Engine,
+  { ports }: EngineOptions,
+  [leaderPort = 0, replicaPort = 0]: readonly number[],
+  owns: OwnsPort,
+): RolePorts {
+  const isOwn = (port: number): boolean => owns(ports.indexOf(port), port);
+  const primary = (): number[] => ports.filter((_, node) => node === engine.primary);
+  const followers = (): number[] => ports.filter((_, node) => node !== engine.primary);
+  const leader = new RolePort(leaderPort, primary, isOwn);
+  return { leader, replica: replicaPort === leaderPort ? leader : new RolePort(replicaPort, () => [...followers(), ...primary()], isOwn) };
 }
 
 async function main(): Promise<void> {
@@ -68,6 +83,8 @@ async function main(): Promise<void> {
     name === 'etcd' ? linksOfPeers(engine as EtcdEngine, options, portsOf('PEER_PORTS'), owns) : linksToPrimary(engine, options, owns);
   // The replicas look for the primary as soon as they start, and some try again only after a second.
   await Promise.all(links.map((link) => link.open()));
+  const rolePorts = DATABASES[name].application === undefined ? null : rolePortsOf(engine, options, portsOf('ROLE_PORTS'), owns);
+  for (const port of new Set(rolePorts === null ? [] : [rolePorts.leader, rolePorts.replica])) await port.open();
   const config = {
     engine: name,
     members,
@@ -80,7 +97,7 @@ async function main(): Promise<void> {
   };
   const ids = members.map(({ id }) => id);
   const network = new Network(engine, links, { ids, delay: setting('DELAY'), seed: Number(setting('SEED')) });
-  const gateway = new Gateway(config, engine, network);
+  const gateway = new Gateway(config, engine, network, rolePorts);
   const servers = createServers(gateway, token, log, process.env['MANAGED_CLUSTER'] ?? null);
   await Promise.all(
     servers.map(

@@ -8,7 +8,7 @@ import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { PromoteAnswer, PromoteRequest } from '../../store/api/api.ts';
 import { keepsAllWrites, losslessQuorum } from '../../store/core/durability.ts';
-import { type EngineStanding, EPOCH_SIZE, within } from '../engine.ts';
+import { type EngineStanding, EPOCH_SIZE, hasApplied, within } from '../engine.ts';
 import { type Gateway, OWN_STANDING_MS } from './gateway.ts';
 
 /** The node that takes the writes, by its index, and its epoch: 1 for the first leader, one more for each that was promoted. */
@@ -166,8 +166,13 @@ async function catchUp(gateway: Gateway, node: number, source: number, deadline:
     gateway.engine.follow(source);
     gateway.network.reconnect();
   }
-  const { received: goal } = await patientStanding(gateway, source, deadline);
-  const isLevel = async () => ((await gateway.standing(node).catch(() => null))?.position ?? 0) >= goal;
+  const goal = await patientStanding(gateway, source, deadline);
+  const isLevel = async (): Promise<boolean> => {
+    const standing = await gateway.standing(node).catch(() => null);
+    if (standing === null || standing.position < goal.received) return false;
+    // Only the offset counts the writes of other clients.
+    return standing.offset?.log !== goal.offset?.log || hasApplied(standing, goal);
+  };
   if (await until(isLevel, patienceUntil(deadline))) return;
   const [id, other] = [gateway.idOf(node), gateway.idOf(source)];
   throw new KvctlError('not_open', `expected ${id} to receive in time what only ${other} has: ask again, or promote ${other}`);
@@ -196,8 +201,9 @@ function patientStanding(gateway: Gateway, node: number, deadline: Ms): Promise<
 }
 
 function furthest(standings: Standings): number {
-  const received = standings.map((standing) => standing?.received ?? -1);
-  return received.indexOf(Math.max(...received));
+  const ranked = standings.flatMap((standing, node) => (standing === null ? [] : [{ ...standing, node }]));
+  ranked.sort((a, b) => b.received - a.received || (b.offset?.bytes ?? 0) - (a.offset?.bytes ?? 0));
+  return ranked[0]?.node ?? 0;
 }
 
 function patienceUntil(deadline: Ms): Patience {

@@ -18,6 +18,7 @@ import {
   type quorumAnswer,
   quorumRequest,
   type replicaStatusAnswer,
+  type roleConnectionsAnswer,
   type TraceAnswer,
 } from '../../store/api/api.ts';
 import { keyInUrl } from '../../store/api/key.ts';
@@ -37,7 +38,7 @@ import { ignoredMembers, MAX_TIMEOUT_MS, parseWriteOptions } from '../../store/n
 import { EPOCH_SIZE, formatSeq } from '../engine.ts';
 import { dumpText, itemText, listRows } from './dump.ts';
 import { type Gateway, OWN_STANDING_MS } from './gateway.ts';
-import { logStatusOf } from './log-status.ts';
+import { catchUp, logStatusOf } from './log-status.ts';
 import { promote } from './promotion.ts';
 
 const ANY_KEY = /^\/kv\/.*$/s;
@@ -51,6 +52,7 @@ const READ_MS = 5_000;
 const READ_PARAMETERS = ['read', 'min_version', 'timeout_ms'] as const;
 const LIST_LIMIT = 100;
 const MAX_LIST_LIMIT = 1_000;
+const CATCH_UP_MS = 10_000;
 const MAX_DUMPS = 16;
 /** How long a client may read nothing of a dump that waits for it, before the connection is closed. */
 const UNREAD_MS = 30_000;
@@ -177,6 +179,12 @@ function addState({ router, gateway, node, id }: Routed, prover: Prover): void {
     context.body = await gateway.status(node);
   });
 
+  router.post('/catch-up', async (context) => {
+    const { timeout_ms: timeout = `${CATCH_UP_MS}` } = parseQuery(context.querystring, ['timeout_ms']);
+    const followers = await catchUp(gateway, integerParameter('timeout_ms', timeout, 0, MAX_LOG_WAIT_MS), signalOf(context));
+    context.body = { followers } satisfies z.infer<typeof logStatusAnswer>;
+  });
+
   router.get('/metrics', async (context) => {
     context.type = METRICS_TYPE;
     context.body = await gateway.metricsOf(node);
@@ -246,9 +254,14 @@ function addAdministration({ router, gateway, node, id, bodies }: Routed): void 
     gateway.mustLead(node);
     const { wait_ms: wait = '0' } = parseQuery(context.querystring, ['wait_ms']);
     const waitMs = integerParameter('wait_ms', wait, 0, MAX_LOG_WAIT_MS);
-    const gone = new AbortController();
-    context.res.once('close', () => gone.abort());
-    context.body = { followers: await logStatusOf(gateway, waitMs, gone.signal) } satisfies z.infer<typeof logStatusAnswer>;
+    const followers = await logStatusOf(gateway, { waitMs, signal: signalOf(context), waitsForStopped: true });
+    context.body = { followers } satisfies z.infer<typeof logStatusAnswer>;
+  });
+
+  router.get('/admin/connections', (context) => {
+    const { leader, replica } = gateway.rolePorts ?? {};
+    if (leader === undefined || replica === undefined) return;
+    context.body = { leader: leader.connections, replica: replica.connections } satisfies z.infer<typeof roleConnectionsAnswer>;
   });
 
   /** The trace is exact enough only for watching, which is what `stride` is for. Measurements get none. */
@@ -264,6 +277,13 @@ function addAdministration({ router, gateway, node, id, bodies }: Routed): void 
   router.post('/admin/promote', async (context) => {
     context.body = await promote(gateway, node, parseBody(promoteRequest, await controlOf(context), '{"dry_run": true}'));
   });
+}
+
+/** Aborts when the client has gone. */
+function signalOf({ res }: Koa.Context): AbortSignal {
+  const gone = new AbortController();
+  res.once('close', () => gone.abort());
+  return gone.signal;
 }
 
 async function* resumed(first: string, rest: AsyncIterable<string>): AsyncGenerator<string> {

@@ -76,7 +76,7 @@ export class MariadbEngine implements Engine {
     this.primary = options.primary;
     this.source = options.primary;
     this.#connections = new Connections(options.ports.length, MAX_CONNECTIONS, {
-      forRequests: (node) => this.#connect(node, USERS.client, CLIENT_MS),
+      forRequests: (node) => this.#connectClient(node),
       forQuestions: (node) => this.#connect(node, USERS.admin, CONNECT_MS),
       close: (connection) => connection.close(),
     });
@@ -234,6 +234,16 @@ export class MariadbEngine implements Engine {
 
   async #isLevel(node: number): Promise<boolean> {
     return (await this.standing(this.primary)).position <= (await this.standing(node)).position;
+  }
+
+  /** The server's isolation level is that of applications. Its gap locks would let kvctl's writes wait for each other. */
+  async #connectClient(node: number): Promise<Connection> {
+    const client = await this.#connect(node, USERS.client, CLIENT_MS);
+    await client.query('set session transaction isolation level read committed').catch((error: unknown) => {
+      client.close();
+      throw error;
+    });
+    return client;
   }
 
   #connect(node: number, user: string, timeoutMs: Ms): Promise<Connection> {

@@ -4,9 +4,10 @@
  * The transactions of an epoch are numbered after all of earlier ones, so a GTID never means two transactions, and the number of
  * a server's last one is its position in the log.
  */
+import { APPLICATION } from '../application.ts';
 import { EPOCH_SIZE } from '../engine.ts';
 import type { Connection } from './connection.ts';
-import { DATABASE, TABLE_STATEMENTS, USERS } from './schema.ts';
+import { DATABASE, SCHEMA_STATEMENTS, USERS } from './schema.ts';
 
 /** What a server reports about its replication. */
 export interface Role {
@@ -58,7 +59,7 @@ const SYSTEM_DATABASES = ['mysql', 'information_schema', 'performance_schema', '
 /** The accounts that neither the installation nor kvctl has created. */
 const ACCOUNTS = `
 select user as user, host as host, is_role = 'Y' as isRole from mysql.user
-where user not in ('', 'PUBLIC', 'mariadb.sys', 'mysql', '${Object.values(USERS).join(`', '`)}')`;
+where user not in ('', 'PUBLIC', 'mariadb.sys', 'mysql', '${APPLICATION}', '${Object.values(USERS).join(`', '`)}')`;
 /** How long a replica may take to apply what it has received, in s. */
 const APPLY_S = 20;
 
@@ -165,7 +166,7 @@ async function dropReplicated(server: Connection): Promise<void> {
   }
   await server.query(`create or replace database ${DATABASE}`);
   await server.query(`use ${DATABASE}`);
-  for (const statement of TABLE_STATEMENTS) await server.query(statement);
+  for (const statement of SCHEMA_STATEMENTS) await server.query(statement);
   for (const { user, host, isRole } of await server.query<Account>(ACCOUNTS)) {
     if (isRole === 1) await server.query('drop role ?', [user]);
     else await server.query('drop user ?@?', [user, host]);

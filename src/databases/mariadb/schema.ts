@@ -1,7 +1,9 @@
-/** The users and the table of a MariaDB that kvctl starts. All users have the cluster's token as their password. */
+/** The users and the table of a MariaDB that kvctl starts. */
+import { APPLICATION } from '../application.ts';
 
 export const DATABASE = 'kvctl';
 
+/** They have the cluster's token as their password. */
 export const USERS = {
   /** Changes the role of a server. */
   admin: 'root',
@@ -12,7 +14,8 @@ export const USERS = {
 } as const;
 
 /** A larger cache of the sequence means fewer commits of its own, each of which waits for a replica. */
-export const TABLE_STATEMENTS: readonly string[] = [
+export const SCHEMA_STATEMENTS: readonly string[] = [
+  `create database if not exists ${APPLICATION}`,
   `create sequence if not exists ${DATABASE}.kv_seq minvalue 0 cache 1000000`,
   `create table if not exists ${DATABASE}.kv (name varbinary(1024) primary key, value longblob, seq bigint not null, existed bool not null)`,
 ];
@@ -21,16 +24,19 @@ export const TABLE_STATEMENTS: readonly string[] = [
  * Returns the statements that each server runs when it starts, one per line. They bypass the binary log, so that all servers
  * begin with the same empty one.
  */
-export function startStatements(token: string): string {
+export function startStatements(token: string, applicationPassword: string): string {
   const account = (user: string): string => `${user}@'127.0.0.1'`;
   const statements = [
-    'set sql_log_bin = 0',
+    // In a container, a shell would run what is between backticks.
+    `set sql_log_bin = 0, sql_mode = 'ANSI_QUOTES'`,
     ...Object.values(USERS).map((user) => `create or replace user ${account(user)} identified by '${token}'`),
     `grant all on *.* to ${account(USERS.admin)}`,
     `grant select, insert, update on ${DATABASE}.* to ${account(USERS.client)}`,
     `grant replication slave on *.* to ${account(USERS.replica)}`,
+    `create or replace user ${account(APPLICATION)} identified by '${applicationPassword}'`,
+    ...[APPLICATION, 'test'].map((prefix) => `grant all on "${prefix}%".* to ${account(APPLICATION)}`),
     `create database if not exists ${DATABASE}`,
-    ...TABLE_STATEMENTS,
+    ...SCHEMA_STATEMENTS,
   ];
   return statements.map((statement) => `${statement};\n`).join('');
 }

@@ -8,6 +8,7 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { makePrivateDirectory, removePath, replaceFile } from '../../io/own-files.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { applicationPassword } from '../application.ts';
 import { findProgram } from '../programs.ts';
 import type { Server, ServerNode } from '../server.ts';
 import { startStatements } from './schema.ts';
@@ -40,7 +41,9 @@ const SETTINGS = [
   '--sync-binlog=1',
   // A replica is rejected if it has a transaction that the primary lacks.
   '--gtid-strict-mode',
-  '--transaction-isolation=READ-COMMITTED',
+  // For applications. Without the second, they could create no triggers.
+  '--character-set-server=utf8mb4',
+  '--log-bin-trust-function-creators',
   // With one thread, a replica syncs for each commit, and falls behind a primary that syncs once for many.
   '--slave-parallel-threads=4',
   // A replica that stops tells its primary so, and by default waits 5 s for one that is cut off.
@@ -51,7 +54,10 @@ const SETTINGS = [
 export const mariadbServer: Server = {
   prepare: async (nodes) => {
     await createDatabases(nodes.filter((node) => !existsSync(dataDirOf(node))));
-    for (const node of nodes) replaceFile(join(dataDirOf(node), START_FILE), startStatements(`${node.environment['CLUSTER_TOKEN']}`));
+    for (const node of nodes) {
+      const token = `${node.environment['CLUSTER_TOKEN']}`;
+      replaceFile(join(dataDirOf(node), START_FILE), startStatements(token, applicationPassword(token)));
+    }
   },
   commandOf: (node) => {
     // It runs as root only if it is told to.
@@ -95,7 +101,7 @@ if [ ! -e ${dataDir} ]; then
   mv ${draft} ${dataDir}
 fi
 cat >${dataDir}/${START_FILE} <<END
-${startStatements(token)}END
+${startStatements(token, '$APPLICATION_PASSWORD')}END
 exec mariadbd "$@"`;
 }
 

@@ -7,7 +7,7 @@
  * the quorum was not met: so warnings are read.
  */
 import { type Client, DatabaseError } from 'pg';
-import { pause, until } from '../../io/wait.ts';
+import { pause } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
 import {
@@ -69,9 +69,10 @@ from pg_ls_dir('pg_wal') name where name ~ '^[0-9A-F]{24}$'`;
 /** A primary has at least this much of its log. */
 const MIN_KEPT_BYTES = 1024 * 1024;
 
-const LOG_END = `select pg_current_wal_insert_lsn()::text as lsn, setting::int as "delayMs" from pg_settings where name = 'wal_writer_delay'`;
-/** Source: PostgreSQL's documentation, "Asynchronous Commit". */
-const FLUSH_CYCLES = 3;
+/** It commits only if something is not flushed, because every follower then lags by that commit. */
+const FLUSH = `
+select set_config('synchronous_commit', 'local', true), pg_logical_emit_message(true, 'kvctl', '')
+where pg_current_wal_insert_lsn() > pg_current_wal_flush_lsn()`;
 
 /** Ends a server at once, from inside, where programs run in its data directory. */
 const END = `copy (select 1) to program 'kill -QUIT $(head -n 1 postmaster.pid)'`;
@@ -263,15 +264,9 @@ select pg_is_in_recovery() as "isReplica", exists (select from pg_stat_wal_recei
     return { head: row.head, position, received, isStreaming: isPrimary || row.isStreaming, mayHaveForgotten };
   }
 
-  /**
-   * An asynchronous commit is visible before it is in the flushed log. A commit would flush it, but every follower would then lag by
-   * that commit. Other records may stay in memory for long, so this waits only as long as an asynchronous commit can.
-   */
-  async untilFlushed(): Promise<void> {
-    const [end] = await this.#ask<{ lsn: string; delayMs: number }>(this.primary, LOG_END);
-    if (end === undefined) return;
-    const isFlushed = async () => (await this.#ask(this.primary, `select where pg_current_wal_flush_lsn() >= '${end.lsn}'`)).length > 0;
-    await until(isFlushed, { withinMs: FLUSH_CYCLES * end.delayMs, everyMs: 4 * POLL_MS });
+  /** An asynchronous commit is visible before it is in the flushed log. A local commit flushes all that precedes it. */
+  async flush(): Promise<void> {
+    await this.#ask(this.primary, FLUSH);
   }
 
   /**

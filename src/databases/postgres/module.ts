@@ -1,8 +1,23 @@
+import { APPLICATION } from '../application.ts';
 import type { DatabaseModule } from '../module.ts';
 import { postgresServer } from './server.ts';
 
 export const postgres: DatabaseModule = {
   server: postgresServer,
+  application: {
+    scheme: 'postgres',
+    path: `/${APPLICATION}`,
+    administrator: 'postgres',
+    variablesOf: ({ host, port, user, password }) => ({
+      PGHOST: host,
+      PGPORT: `${port}`,
+      PGUSER: user,
+      PGPASSWORD: password,
+      PGDATABASE: APPLICATION,
+    }),
+    client: 'psql',
+    create: async (port, token) => (await import('./application.ts')).createApplication(port, token),
+  },
   engine: async () => (await import('./engine.ts')).PostgresEngine,
   open: async (address) => (await import('./existing.ts')).PostgresDatabase.open(address),
 };

@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { makePrivateDirectory } from '../../io/own-files.ts';
+import { APPLICATION, applicationPassword } from '../application.ts';
 import { findProgram } from '../programs.ts';
 import type { Server, ServerNode } from '../server.ts';
 
@@ -9,7 +10,11 @@ export const redisServer: Server = {
   prepare: async (nodes) => {
     for (const node of nodes) {
       makePrivateDirectory(dataDirOf(node));
-      writeFileSync(join(dataDirOf(node), 'redis.conf'), redisConfiguration(node), { mode: 0o600 });
+      writeFileSync(
+        join(dataDirOf(node), 'redis.conf'),
+        redisConfiguration(node, applicationPassword(`${node.environment['CLUSTER_TOKEN']}`)),
+        { mode: 0o600 },
+      );
     }
   },
   commandOf: (node) => ({ file: findProgram('redis'), args: [join(dataDirOf(node), 'redis.conf')], user: null, stdin: null }),
@@ -18,20 +23,21 @@ export const redisServer: Server = {
   image: 'redis:8',
   serviceOf: (node) => ({
     // The shell puts the password into the configuration, so that no command line shows it.
-    command: ['sh', '-c', `exec redis-server - <<END\n${redisConfiguration(node)}END`],
+    command: ['sh', '-c', `exec redis-server - <<END\n${redisConfiguration(node, '$APPLICATION_PASSWORD')}END`],
     user: 'redis',
     directory: dataDirOf(node),
   }),
 };
 
 /** It has the password, so other users must not be able to read it. A command line would be visible to all users. */
-function redisConfiguration(node: ServerNode): string {
+function redisConfiguration(node: ServerNode, password: string): string {
   const { PORT, CLUSTER_TOKEN } = node.environment;
   return `${[
     'bind 127.0.0.1',
     `port ${PORT}`,
     `requirepass ${CLUSTER_TOKEN}`,
     `masterauth ${CLUSTER_TOKEN}`,
+    `user ${APPLICATION} on >${password} ~* &* +@all -@admin`,
     `dir ${JSON.stringify(dataDirOf(node))}`,
     'save ""',
     'appendonly yes',

@@ -89,12 +89,15 @@ export type ReplicaStatus = z.infer<typeof replicaStatus>;
 const followerLog = z.object({
   node: z.string(),
   /** Whether it has applied the primary's log up to the position at the time of the request. `failed`: it cannot, see `error`. */
-  state: z.enum(['applied', 'behind', 'failed', 'unknown']),
+  state: z.enum(['applied', 'behind', 'failed', 'stopped', 'unknown']),
   error: z.nullable(z.string()),
 });
 export type FollowerLog = z.infer<typeof followerLog>;
 
-/** `GET /admin/log-status`, which only the gateway of a database has. */
+/** `GET /admin/connections` of a gateway: how many connections were made to the addresses of `kvctl env`. */
+export const roleConnectionsAnswer = z.object({ leader: z.int(), replica: z.int() });
+
+/** `GET /admin/log-status` and `POST /catch-up`, which only the gateway of a database has. */
 export const logStatusAnswer = z.object({ followers: z.array(followerLog) });
 export const MAX_LOG_WAIT_MS = 86_400_000;
 

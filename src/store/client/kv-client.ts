@@ -37,6 +37,7 @@ import {
   type RolledBackItem,
   readAnswer,
   replicaStatusAnswer,
+  roleConnectionsAnswer,
   rolledBackHeader,
   rolledBackItem,
   seenAnswer,
@@ -248,6 +249,16 @@ export class KvClient {
   async logStatus(url: string, waitMs: number): Promise<readonly FollowerLog[]> {
     const path = `/admin/log-status${queryText({ wait_ms: waitMs })}`;
     return (await this.#call({ method: 'GET', url, path }, logStatusAnswer, undefined, waitMs + this.#timeoutMs)).followers;
+  }
+
+  /** The same, but throws `not_caught_up` if a running follower has not. */
+  async catchUp(url: string, timeoutMs: number): Promise<void> {
+    const path = `/catch-up${queryText({ timeout_ms: timeoutMs })}`;
+    await this.#call({ method: 'POST', url, path }, logStatusAnswer, undefined, timeoutMs + this.#timeoutMs);
+  }
+
+  roleConnections(url: string): Promise<z.infer<typeof roleConnectionsAnswer>> {
+    return this.#call({ method: 'GET', url, path: '/admin/connections' }, roleConnectionsAnswer);
   }
 
   /** Returns all writes newer than `since` (`epoch.seq`) that are still in the node's trace, the oldest first. */

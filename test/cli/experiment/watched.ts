@@ -35,6 +35,7 @@ export function watchedContext(signal = new AbortController().signal) {
     signal,
     setCleanUpMessage() {},
     setInterruptMessage() {},
+    forwardSignals() {},
     stdin: process.stdin,
   };
   return { context, said: () => stderr.told.text.replaceAll('npx kvctl', 'kvctl').trimEnd() };

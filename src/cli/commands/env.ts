@@ -1,0 +1,46 @@
+/** `kvctl env`: prints the variables with which an application connects to a running cluster. */
+import type { Command } from 'commander';
+import { accessOf, prepareApplication, variablesOf } from '../../cluster/application.ts';
+import { loadState } from '../../cluster/state.ts';
+import { KvctlError } from '../../lib/errors.ts';
+import { shellWord } from '../../lib/text.ts';
+import { chosenNodeOf } from '../chosen-node.ts';
+import type { Context } from '../context.ts';
+import { examples, usage } from '../options.ts';
+
+interface EnvOptions {
+  readonly admin?: boolean;
+}
+
+/** How long the followers may take to receive a new database. */
+const CATCH_UP_MS = 10_000;
+
+export function describe(command: Command): void {
+  command.option('--admin', "connect as the database's administrator").addHelpText(
+    'after',
+    `${examples('eval "$(kvctl env)"', 'kvctl env -n two -o json')}
+
+DATABASE_URL leads to the leader, and REPLICA_DATABASE_URL to a follower. See docs/applications.md.`,
+  );
+}
+
+export async function run(context: Context, { admin: isAdmin = false }: EnvOptions): Promise<void> {
+  const { out } = context;
+  const state = loadState(context.clusterName);
+  if (isAdmin && accessOf(state.spec.store) === null)
+    throw usage('--admin: expected a cluster of PostgreSQL, MariaDB or Redis; `kvctl token` prints the token of others');
+  const { node: leader } = await chosenNodeOf(context);
+  await prepareApplication(state, leader, CATCH_UP_MS).catch((error: unknown) => {
+    if (!(error instanceof KvctlError) || error.code !== 'not_caught_up') throw error;
+    out.warn(`not every follower has the database yet: ${error.message}`);
+  });
+  if (isAdmin) out.warn("the password is the cluster's token. This user can write on a replica of MariaDB, which stops its replication");
+  const variables = variablesOf(state, leader, { isAdmin });
+  const entries = Object.entries(variables);
+  out.result({
+    table: () => entries.map(([name, value]) => `export ${name}=${shellWord(value)}`).join('\n'),
+    json: { variables },
+    rows: entries.map(([name, value]) => ({ name, value })),
+    content: 'data',
+  });
+}

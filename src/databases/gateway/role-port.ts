@@ -1,0 +1,66 @@
+/**
+ * A port that leads each new connection to the node that has a role now, as a DNS name or a load balancer would. A promotion closes
+ * no connection, because that would hide the bugs of pools that stay with a demoted primary.
+ */
+import { once } from 'node:events';
+import { connect, createServer, type Socket } from 'node:net';
+
+const HOST = '127.0.0.1';
+
+export interface RolePorts {
+  readonly leader: RolePort;
+  readonly replica: RolePort;
+}
+
+export class RolePort {
+  /** How many clients have connected. */
+  connections = 0;
+  readonly #port: number;
+  readonly #candidates: () => readonly number[];
+  readonly #isOwn: (port: number) => boolean;
+  readonly #server = createServer({ noDelay: true, allowHalfOpen: true }, (client) => void this.#serve(client));
+
+  /**
+   * @param candidates returns the ports of the servers that may take a connection, the preferred one first
+   * @param isOwn returns false if another program has the port of a server. It gets no connection, and so no password
+   */
+  constructor(port: number, candidates: () => readonly number[], isOwn: (port: number) => boolean) {
+    this.#port = port;
+    this.#candidates = candidates;
+    this.#isOwn = isOwn;
+  }
+
+  /** Rejects with the error of `listen`, for example EADDRINUSE. */
+  async open(): Promise<void> {
+    await once(this.#server.listen(this.#port, HOST), 'listening');
+  }
+
+  async #serve(client: Socket): Promise<void> {
+    this.connections += 1;
+    client.on('error', () => undefined);
+    const server = await this.#connect();
+    if (server === null || client.destroyed) {
+      server?.destroy();
+      client.destroy();
+      return;
+    }
+    join(client, server);
+    join(server, client);
+  }
+
+  async #connect(): Promise<Socket | null> {
+    for (const port of this.#candidates()) {
+      const server = connect({ host: HOST, port, noDelay: true, allowHalfOpen: true }).on('error', () => undefined);
+      const isConnected = await once(server, 'connect').then(Boolean, () => false);
+      if (isConnected && this.#isOwn(port)) return server;
+      server.destroy();
+    }
+    return null;
+  }
+}
+
+/** What the source has sent is delivered before the other side is closed, because the last message of a server says why it ends. */
+function join(source: Socket, target: Socket): void {
+  source.pipe(target);
+  source.once('close', () => target.destroySoon());
+}

@@ -1,0 +1,51 @@
+/** Applications connect with the variables of `kvctl env`. */
+import { expect, test } from 'vitest';
+import { loadState } from '../../src/cluster/state.ts';
+import { requireEngine } from '../support/require.ts';
+import { CLIENTS, catchUp, READ_ONLY } from './application-clients.ts';
+import { home, run, start, useHome } from './engine-cluster.ts';
+import { homePerTest } from './home-per-test.ts';
+
+homePerTest(useHome);
+
+/** Long enough that a busy machine reads before the write has arrived. */
+const DELAY_MS = 2_000;
+const TEXTS = ['a', 'b', 'c', 'd', 'Ä🙂'];
+
+test.for(['postgres', 'mariadb', 'redis'] as const)('%s: stale reads, waiting, and a promotion', async (engine, ctx) => {
+  requireEngine(ctx, engine);
+  expect(await start(engine, '--followers', '1', '--quorum', '0', '--delay', '0')).toContain('eval "$(kvctl env)" && ');
+  const printed = await run('env', '-o', 'json');
+  expect(printed).not.toContain(loadState('default', home.path).token);
+  const { DATABASE_URL, REPLICA_DATABASE_URL, KVCTL_URL } = JSON.parse(printed).variables;
+  const [primary, replica] = [await CLIENTS[engine](DATABASE_URL), await CLIENTS[engine](REPLICA_DATABASE_URL)];
+  await primary.migrate();
+  expect((await catchUp(KVCTL_URL)).status).toBe(200);
+  await expect(replica.add('x')).rejects.toThrow(READ_ONLY[engine]);
+  expect((await primary.lower?.('Ä')) ?? 'ä').toBe('ä');
+
+  await run('network', '--delay', `${DELAY_MS}`);
+  for (const text of TEXTS) {
+    await primary.add(text);
+    expect([await replica.has(text), await primary.has(text)]).toEqual([false, true]);
+  }
+  expect((await catchUp(KVCTL_URL)).status).toBe(200);
+  for (const text of TEXTS) expect(await replica.has(text)).toBe(true);
+
+  await run('network', '--delay', '1000');
+  await run('partition', 'followers');
+  await primary.add('held');
+  expect(await (await catchUp(KVCTL_URL, 100)).json()).toMatchObject({ error: 'not_caught_up', detail: { nodes: ['n2'] } });
+  await run('heal');
+
+  await primary.add('before');
+  await run('promote', 'n2');
+  await expect(primary.add('lost')).rejects.toThrow(engine === 'postgres' ? /terminat|not queryable|ECONNRESET/ : READ_ONLY[engine]);
+  const next = await CLIENTS[engine](DATABASE_URL);
+  await next.add('after');
+  expect((await catchUp(KVCTL_URL)).status).toBe(200);
+  const reader = await CLIENTS[engine](REPLICA_DATABASE_URL);
+  for (const text of ['held', 'before', 'lost', 'after']) expect(await reader.has(text), text).toBe(text !== 'lost');
+  // The connection that was made to the replica now has the primary.
+  await replica.add('promoted');
+});
