@@ -87,6 +87,7 @@ export function rowParity({ cluster, writtenKeys }: StepContext, { load, first, 
       source: traced === null ? 'read' : 'trace',
       read_after_ms: traced === null ? first.endedMs - lastAckMs : null,
       waited_ms: final.endedMs - lastAckMs,
+      ...(traced !== null && traced.inSyncAfterMs === null && observedMs !== null && { is_settle_bound: true }),
     },
   };
 }

@@ -7,6 +7,7 @@ import type { Context } from './context.ts';
 const EXIT_CANNOT_RUN = 126;
 const EXIT_NOT_FOUND = 127;
 const EXIT_SIGNAL_BASE = 128;
+const REASONS: Readonly<Record<string, string>> = { ENOENT: 'command not found', EACCES: 'permission denied' };
 
 /** libpq prefers these to PGHOST, so they would lead the command to another server. */
 const REMOVED = { PGHOSTADDR: undefined, PGSERVICE: undefined };
@@ -26,8 +27,6 @@ export async function runUserCommand(
   const { exitCode, signal, code, originalMessage } = await child;
   if (exitCode !== undefined) return exitCode;
   if (signal !== undefined) return EXIT_SIGNAL_BASE + constants.signals[signal];
-  const isMissing = code === 'ENOENT';
-  const reason = isMissing ? 'command not found' : code === 'EACCES' ? 'permission denied' : originalMessage;
-  context.out.failure(new KvctlError('io', `cannot run ${JSON.stringify(file)}: ${reason}`));
-  return isMissing ? EXIT_NOT_FOUND : EXIT_CANNOT_RUN;
+  context.out.failure(new KvctlError('io', `cannot run ${JSON.stringify(file)}: ${REASONS[code ?? ''] ?? originalMessage}`));
+  return code === 'ENOENT' ? EXIT_NOT_FOUND : EXIT_CANNOT_RUN;
 }

@@ -144,8 +144,8 @@ const UNSTEADY = [
   /(?<=self.signed certificate|does not match certificate).*/g,
   /(?<=NOAUTH|NOPERM)[^;\n]*|[A-Z][A-Z, ]+ command denied[^;\n]*/g,
 ];
-/** The version and the free space of a real server. */
-const UNKNOWN = /(?<=SQL |DB )\d+\.[\d.]*|(Redis|Valkey) [\d.]+|(?<="freeBytes":)\d+/g;
+/** The version, the free space and the counters of a real server. */
+const UNKNOWN = /(?<=SQL |DB )\d+\.[\d.]*|(Redis|Valkey) [\d.]+|(?<="freeBytes":)\d+|\d+(?= commits succeeded)/g;
 
 interface Stage {
   readonly ports: readonly number[];

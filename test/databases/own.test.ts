@@ -37,9 +37,14 @@ test('mariadb.txt', SLOW, async (ctx) => {
   const delay = (ms: string): void => {
     for (const link of server.links) link.delayMs = Number(ms);
   };
+  /** Ends the delay, and discards what it holds back. */
+  const unlink = (): void => {
+    delay('0');
+    for (const link of server.links) link.reset();
+  };
   /** Sends a statement to the primary, and does not wait for its commit. */
   const send = (text: string): void => void server.query(text).catch(() => null);
-  const verbs = { ...administration(server.query), delay, send, kill: () => server.kill(0) };
+  const verbs = { ...administration(server.query), delay, unlink, send, kill: () => server.kill(0) };
   await expectOwnPlay('mariadb', {
     ports: [server.port, ...server.standbyPorts, ...server.links.map(({ port }) => port)],
     verbs,

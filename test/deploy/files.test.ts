@@ -106,8 +106,16 @@ function startOf({ environment, start }: Container): {
   return { stderr, config: parsed.config };
 }
 
-/** A configuration without what depends on where the node runs. */
-function comparable({ host: _host, port: _port, publicUrl: _url, dataDir: _directory, members, ...rest }: NodeConfig): object {
+/** A configuration without what depends on where the node runs, and on who starts it. */
+function comparable({
+  host: _host,
+  port: _port,
+  publicUrl: _url,
+  dataDir: _directory,
+  managedCluster: _cluster,
+  members,
+  ...rest
+}: NodeConfig): object {
   return { ...rest, members: members.map(({ id }) => id) };
 }
 

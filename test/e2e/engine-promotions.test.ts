@@ -17,6 +17,30 @@ const NODES = ['n1', 'n2', 'n3', 'n4'];
 /** A write without its quorum fails after this time. It may then be kept or lost. */
 const WRITE_MS = 400;
 
+/** For a cluster without a leader. */
+async function restartGateway(): Promise<void> {
+  const state = loadState('default', home.path);
+  process.kill(state.gateway?.pid as number, 'SIGKILL');
+  await until('the gateway has ended', () => lacksGateway(state));
+  // It starts the gateway, and then reports that there is no leader.
+  await runHere(home, ['restart', 'n3', '--wait-timeout', '1s']);
+  for (const id of ['n2', 'n3']) await until(`${id} responds`, () => client.health(urlOf(id)).then(Boolean, () => false));
+}
+
+test('a replica that was emptied does not count until it has caught up, also after the gateway restarts', async (ctx) => {
+  requireEngine(ctx, 'redis');
+  await start('redis', '--quorum', '1');
+  await cutOff('n3');
+  await put('a', '1');
+  await cutOff('n2');
+  await runHere(home, ['restart', 'n2', '--purge', '--force', '--wait-timeout', '1s']);
+  await until('n2 responds', () => client.health(urlOf('n2')).then(Boolean, () => false));
+  await killNode('n1');
+  await restartGateway();
+  await healAll();
+  expect((await runHere(home, ['promote', 'n3'])).stderr).toMatch(/n2\s+restarted\s+and\s+did\s+not\s+catch\s+up/);
+});
+
 describe.each(['postgres', 'redis', 'mariadb'] as const)('%s', (engine) => {
   /** MariaDB waits for one replica at most. */
   const most = engine === 'mariadb' ? 1 : 3;
@@ -28,12 +52,7 @@ describe.each(['postgres', 'redis', 'mariadb'] as const)('%s', (engine) => {
     await put('early', '1');
     await run('quorum', '1');
     await killNode('n1');
-    const state = loadState('default', home.path);
-    process.kill(state.gateway?.pid as number, 'SIGKILL');
-    await until('the gateway has ended', () => lacksGateway(state));
-    // It starts the gateway, and then reports that there is no leader.
-    await runHere(home, ['restart', 'n3', '--wait-timeout', '1s']);
-    await until('n2 responds', () => client.health(urlOf('n2')).then(Boolean, () => false));
+    await restartGateway();
     await healAll();
 
     const refused = await runHere(home, ['promote', 'n2']);

@@ -72,6 +72,8 @@ const row = reads.extend({
       read_after_ms: maybe,
       /** Time from the last acknowledgement to the end of the final comparison, which always reads the replicas. */
       waited_ms: number,
+      /** Present if the trace lacks an acknowledgement, so that the time until all followers were in sync is an upper bound. */
+      is_settle_bound: z.literal(true).optional(),
     })
     .optional(),
   /** Why the program of a lab could not be started with this quorum, so that nothing was measured; absent if it was. */

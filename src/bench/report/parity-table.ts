@@ -209,7 +209,7 @@ function inSyncAfterText(load: LoadParity): string | null {
   if (differs) return `never${waited}`;
   if (!hasAck(load)) return null;
   if (!areInSync(final) || method === undefined) return 'unknown';
-  if (method.source === 'trace' && settleMs !== null) return settleMs === 0 ? '0 ms' : ms(settleMs);
+  if (method.source === 'trace' && settleMs !== null && !method.is_settle_bound) return settleMs === 0 ? '0 ms' : ms(settleMs);
   const boundMs = areInSync(first) ? (method.read_after_ms ?? method.waited_ms) : method.waited_ms;
   return boundMs === 0 ? '0 ms' : `≤ ${ms(boundMs)}`;
 }
@@ -262,9 +262,9 @@ function outcome(loads: readonly LoadParity[], sweep: BenchResult | null): strin
   const [size = 0] = sizes;
   const each = sweep?.sweep.parameter === 'quorum' && measured.length === loads.length ? 'each quorum' : 'each load';
   const range = keys.length > 1 ? `${keys[0]} to ` : '';
-  const amount = keys.length === 0 ? 'keys' : `${range}${count(keys.at(-1) ?? 0, 'key')}`;
+  const amount = keys.length === 0 ? '' : ` (${range}${count(keys.at(-1) ?? 0, 'key')} compared)`;
   const who = sizes.size > 1 ? 'all followers' : (FEW_FOLLOWERS[size] ?? `all ${size} followers`);
-  return [`${loads.length === 1 ? 'Afterwards' : `After ${each}`}, ${who} matched the leader (${amount} compared).`];
+  return [`${loads.length === 1 ? 'Afterwards' : `After ${each}`}, ${who} matched the leader${amount}.`];
 }
 
 /** Returns the different numbers of compared keys in ascending order; none for runs of older versions. */

@@ -86,7 +86,7 @@ async function listRolledBack(context: Context, { client, node }: ChosenNode, op
   context.out.result({
     table: () =>
       items.length === 0
-        ? `${node.id} rolled nothing back`
+        ? `${node.id} rolled ${isAll ? 'nothing back' : `back no key that begins with ${JSON.stringify(prefix)}`}`
         : context.out.table(
             ['key', 'value', 'version', 'instead', 'acknowledged and lost'],
             items.map((item) => [

@@ -60,7 +60,7 @@ export async function run(context: Context, options: PromoteOptions, selector: s
   context.out.result({
     table: () =>
       [
-        describeAnswer({ ...answer, gather }, phase === 'open', cluster.nodes.length, paint),
+        describeAnswer({ ...answer, gather, store: storeOf(cluster) }, phase === 'open', cluster.nodes.length, paint),
         ...adviceOnCopies(answer, storeOf(cluster)),
         ...(trouble === null ? [] : [paint('red', trouble.finding), trouble.advice]),
       ].join('\n'),
@@ -81,7 +81,7 @@ function adviceOnCopies({ dry_run: isDryRun, missing, responders }: PromoteAnswe
 }
 
 function describeAnswer(
-  answer: PromoteAnswer & Pick<PromoteOptions, 'gather'>,
+  answer: PromoteAnswer & Pick<PromoteOptions, 'gather'> & { readonly store: StoreName },
   wasLeader: boolean,
   nodes: number,
   paint: Context['out']['paint'],
@@ -90,12 +90,15 @@ function describeAnswer(
   const isAgain = wasLeader && !answer.forced;
   const leads = `${node} leads ${isAgain ? 'already' : 'now'}, with write quorum ${quorum}`;
   const given = answer.gather === 'none' || missing.length === 0 ? `${node} lacks` : `only ${missing.join(', ')} had`;
+  const fate = traitsOf(answer.store).hasGateway
+    ? 'a node discards them without a record when it rejoins'
+    : '`kvctl list --rolled-back --node NODE` shows what a node kept of them';
   const lines = [
     paint('bold', isDryRun && !wasLeader ? `${node} could lead` : leads),
     `${responders.length} of ${nodes} nodes answered with their data: ` +
       `${responders.join(', ')}${missing.length === 0 ? '' : `; not: ${missing.join(', ')}`}`,
     answer.forced
-      ? `by force: acknowledged writes that ${given} may be lost; \`kvctl list --rolled-back --node NODE\` shows what a node kept of them`
+      ? `by force: acknowledged writes that ${given} may be lost; ${fate}`
       : "no write that was acknowledged with the cluster's quorum is lost: each is on a node that answered",
   ];
   if (recovered > 0) lines.push(`${count(recovered, 'write')} that it lacked came from the others`);

@@ -70,7 +70,7 @@ function describeChange(previous: number, k: number): string {
 }
 
 function meaningOf(k: number, followers: number): string {
-  if (k === 0) return `a write is acknowledged when the leader has stored it; its ${followers} followers get it afterwards`;
+  if (k === 0) return `a write is acknowledged when the leader has stored it; followers get it afterwards`;
   return `a write is acknowledged when the leader and ${k} of ${followers} followers have stored it`;
 }
 

@@ -31,6 +31,7 @@ import { quorumLimit, traitsOf } from '../traits.ts';
 import type { Network } from './network.ts';
 import { pidIn } from './owners.ts';
 import { DatabaseQuorum } from './quorum.ts';
+import { RefillWatch } from './refill-watch.ts';
 import type { RolePorts } from './role-port.ts';
 import { Trace, type TracedFollower } from './trace.ts';
 
@@ -84,6 +85,7 @@ export class Gateway {
   readonly #heardAt: (Ms | null)[];
   /** When each node was last seen with all that the primary had. */
   readonly #levelAt: Ms[];
+  readonly #refills: RefillWatch;
   #version = '';
   /** Why the last attempt to open the primary failed; null before it has failed. */
   #obstacle: string | null = null;
@@ -94,6 +96,7 @@ export class Gateway {
     this.engine = engine;
     this.network = network;
     this.quorum = new DatabaseQuorum(engine, config.quorum, join(dirname(config.termFile), 'quorums.json'));
+    this.#refills = new RefillWatch(join(dirname(config.termFile), 'refills.json'));
     this.epoch = config.epoch;
     this.#metrics = config.members.map(() => new CommonMetrics());
     this.#heardAt = config.members.map(() => null);
@@ -151,7 +154,11 @@ export class Gateway {
     const standing = await this.answerOf(node, timeoutMs, this.engine.standing(node));
     this.#heardAt[node] = performance.now();
     if (standing.isStreaming && node !== this.engine.primary) this.network.begin(node);
-    return standing;
+    // A replica that does not roll back is replaced by a complete copy.
+    if (!this.engine.rollsBack) return standing;
+    const { received, mayHaveForgotten: hasDiscarded = false } = standing;
+    const isPrimary = node === this.engine.primary;
+    return { ...standing, mayHaveForgotten: this.#refills.observe(node, { received, isPrimary, hasDiscarded }) };
   }
 
   /** Returns the answer of a node's database. Throws `storage_failed` at the end of the time, because a frozen one never answers. */

@@ -23,7 +23,6 @@ import {
   within,
 } from '../engine.ts';
 import { Connections } from '../gateway/connections.ts';
-import { RefillWatch } from '../refill-watch.ts';
 import { Connection, isRejected, ServerError } from './connection.ts';
 import { becomePrimary, becomeReplica, forget, headOf, type Role, resume, roleOf, setQuorum, stepDown } from './roles.ts';
 import { DATABASE, USERS } from './schema.ts';
@@ -69,7 +68,6 @@ export class MariadbEngine implements Engine {
   /** By node: its position when it was last asked, and that of its source when it was last told to connect. */
   readonly #positions = new Map<number, number>();
   readonly #goals = new Map<number, number>();
-  readonly #refills = new RefillWatch();
 
   constructor(options: EngineOptions) {
     this.#options = options;
@@ -187,8 +185,7 @@ export class MariadbEngine implements Engine {
       if (!this.#goals.has(node)) this.#aim(node);
       const hasCaughtUp = link?.state === 'streaming' && position >= (this.#goals.get(node) ?? 0);
       const isStreaming = node === this.primary || hasCaughtUp;
-      const observed = { received, isPrimary: node === this.primary, hasDiscarded: link?.hasConnected === false };
-      return { head: await headOf(server), position, received, isStreaming, mayHaveForgotten: this.#refills.observe(node, observed) };
+      return { head: await headOf(server), position, received, isStreaming, mayHaveForgotten: link?.hasConnected === false };
     });
   }
 

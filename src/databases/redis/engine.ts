@@ -23,7 +23,6 @@ import {
   within,
 } from '../engine.ts';
 import { Connections } from '../gateway/connections.ts';
-import { RefillWatch } from '../refill-watch.ts';
 import { type Client, clientOf, infoOf, versionIn } from './client.ts';
 
 const PREFIX = 'kvctl:';
@@ -74,7 +73,6 @@ export class RedisEngine implements Engine {
   source: number;
   readonly #options: EngineOptions;
   readonly #connections: Connections<Client>;
-  readonly #refills = new RefillWatch();
 
   constructor(options: EngineOptions) {
     this.#options = options;
@@ -180,12 +178,10 @@ export class RedisEngine implements Engine {
     return this.#connections.ask(node, async (client) => {
       const info = await infoOf(client, 'replication');
       const head = Number((await client.sendCommand<string | null>(['GET', COUNTER])) ?? 0);
-      const isPrimary = node === this.primary;
       // The offset begins at 0 after a restart, so it cannot tell which of two nodes has more.
       const offset = { log: info?.get('master_replid') ?? '', bytes: Number(info?.get('master_repl_offset')) };
-      const mayHaveForgotten = this.#refills.observe(node, { received: head, isPrimary, hasDiscarded: false });
-      const isStreaming = isPrimary || info?.get('master_link_status') === 'up';
-      return { head, position: head, received: head, isStreaming, offset, mayHaveForgotten };
+      const isStreaming = node === this.primary || info?.get('master_link_status') === 'up';
+      return { head, position: head, received: head, isStreaming, offset };
     });
   }
 

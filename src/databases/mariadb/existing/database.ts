@@ -16,6 +16,7 @@ import { Line } from './line.ts';
 import { Login } from './login.ts';
 import type { Arrival } from './replica.ts';
 import { ScratchTable } from './scratch-table.ts';
+import { countersOf } from './semi-sync.ts';
 import { type Survey, survey } from './survey.ts';
 import { type Commit, MariadbWriter, type WriterOptions } from './writer.ts';
 
@@ -24,6 +25,9 @@ const SURVEY_MS = 4 * CONNECT_MS;
 /** The time for the last replica to apply a commit. On a shared disk or processor, that would slow the next one. */
 const REST_MS = 20;
 const TABLE_DENIED = 1142;
+const STOPPED_WAITING =
+  'a commit timed out during the run, and the server has stopped waiting for replicas. ' +
+  'Commits of all clients are unprotected until a replica has caught up: check the replicas';
 
 export class MariadbDatabase implements OwnDatabase {
   readonly found: FoundDatabase;
@@ -35,6 +39,7 @@ export class MariadbDatabase implements OwnDatabase {
   readonly #table: ScratchTable;
   readonly #writers = new Set<MariadbWriter>();
   #last: Commit | null = null;
+  #isPrepared = false;
 
   private constructor(login: Login, surveyed: Survey) {
     this.#login = login;
@@ -59,12 +64,15 @@ export class MariadbDatabase implements OwnDatabase {
   }
 
   async prepare(): Promise<void> {
+    this.#isPrepared = true;
     await this.#table.check().catch((error: Error) => {
       const database = `\`${this.#login.database.replaceAll('`', '``')}\``;
       const grant = `; this allows it: GRANT CREATE, DROP, INSERT, UPDATE, SELECT ON ${database}.* TO ${this.#survey.account}`;
       const advice = hasErrno(error, TABLE_DENIED) ? grant : '';
       throw new KvctlError('not_ready', `could not create the table of the run: ${error.message}${advice}`, {}, error);
     });
+    if (await this.#hasStoppedWaiting())
+      throw new KvctlError('not_ready', 'no replica acknowledged the first commit, so the run has ended');
   }
 
   writer(): MariadbWriter {
@@ -113,7 +121,17 @@ export class MariadbDatabase implements OwnDatabase {
   async close(): Promise<readonly string[]> {
     await Promise.all([...this.#writers].map((writer) => writer.close()));
     for (const { replica } of this.#survey.replicas) replica.close();
-    return this.#table.close();
+    const failures = await this.#table.close();
+    return this.#isPrepared && (await this.#hasStoppedWaiting()) ? [STOPPED_WAITING, ...failures] : failures;
+  }
+
+  /** A link that stalls while the server is idle shows only when a commit times out. Returns false if that is unknown. */
+  async #hasStoppedWaiting(): Promise<boolean> {
+    if (!this.#survey.isWaiting) return false;
+    const line = new Line(() => this.#login.toPrimary());
+    const counters = await line.use(countersOf).catch(() => null);
+    line.close();
+    return counters?.isWaiting === false;
   }
 
   #writer(options: Pick<WriterOptions, 'wait' | 'onCommit'>): MariadbWriter {

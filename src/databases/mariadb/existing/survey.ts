@@ -19,6 +19,8 @@ export interface Survey {
   readonly found: FoundDatabase;
   readonly dialect: Dialect;
   readonly account: string;
+  /** True if commits wait for replicas now. */
+  readonly isWaiting: boolean;
   readonly replicas: readonly FoundReplica[];
 }
 
@@ -69,7 +71,8 @@ export async function survey(connection: Connection, login: Login, address: Addr
     makes: `a table ${NAME}_…, which the server drops when the run ends or is killed`,
     space: null,
   };
-  return { found, dialect: replicas.some(({ lacksGtids }) => lacksGtids) ? withPositions(dialect) : dialect, account, replicas };
+  const isWaiting = semiSync.quorum > 0 && semiSync.counters.isWaiting;
+  return { found, dialect: replicas.some(({ lacksGtids }) => lacksGtids) ? withPositions(dialect) : dialect, account, isWaiting, replicas };
 }
 
 /** Returns the name of the server with its version. */

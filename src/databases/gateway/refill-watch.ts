@@ -1,7 +1,12 @@
 /**
  * Finds the replicas that have lost writes and have not received them again, for example after `restart --purge`. Such a replica
- * responds, but does not prove that the writes which it acknowledged are there.
+ * responds, but does not prove that the writes which it acknowledged are there. They are kept in a file, because they can stay behind
+ * for longer than the gateway runs.
  */
+import * as z from 'zod/mini';
+import { replaceWhole } from '../../io/draft.ts';
+import { readText } from '../../io/process.ts';
+import { parseJson } from '../../lib/text.ts';
 
 export interface Observation {
   /** The position up to which the node has received the log. */
@@ -14,10 +19,18 @@ export interface Observation {
 export class RefillWatch {
   readonly #last = new Map<number, number>();
   /** By node: the position that it must reach. Null until the primary has been observed after the loss. */
-  readonly #goals = new Map<number, number | null>();
+  readonly #goals: Map<number, number | null>;
+  readonly #file: string;
+
+  constructor(file: string) {
+    const nodes = z.array(z.int()).safeParse(parseJson(readText(file))).data ?? [];
+    this.#goals = new Map(nodes.map((node) => [node, null]));
+    this.#file = file;
+  }
 
   /** Returns true if the node may lack writes that it has acknowledged. */
   observe(node: number, { received, isPrimary, hasDiscarded }: Observation): boolean {
+    const before = this.#goals.size;
     const hasLost = hasDiscarded || received < (this.#last.get(node) ?? 0);
     this.#last.set(node, received);
     if (isPrimary) {
@@ -25,6 +38,7 @@ export class RefillWatch {
       for (const [replica, goal] of this.#goals) this.#goals.set(replica, Math.min(goal ?? received, received));
     } else if (hasLost) this.#goals.set(node, null);
     else if (received >= (this.#goals.get(node) ?? Number.POSITIVE_INFINITY)) this.#goals.delete(node);
+    if (this.#goals.size !== before) replaceWhole(this.#file, JSON.stringify([...this.#goals.keys()]));
     return this.#goals.has(node);
   }
 }
