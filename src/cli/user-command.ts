@@ -9,16 +9,13 @@ const EXIT_NOT_FOUND = 127;
 const EXIT_SIGNAL_BASE = 128;
 const REASONS: Readonly<Record<string, string>> = { ENOENT: 'command not found', EACCES: 'permission denied' };
 
-/** libpq prefers these to PGHOST, so they would lead the command to another server. */
-const REMOVED = { PGHOSTADDR: undefined, PGSERVICE: undefined };
-
-/** Returns its exit code. From now on, signals go to the command and do not interrupt kvctl. */
+/** Returns its exit code. A variable that is undefined is removed. From now on, signals go to the command and do not interrupt kvctl. */
 export async function runUserCommand(
   context: Context,
   [file = '', ...args]: readonly string[],
-  variables: Readonly<Record<string, string>>,
+  variables: Readonly<Record<string, string | undefined>>,
 ): Promise<number> {
-  const child = execa(file, args, { stdio: 'inherit', env: { ...REMOVED, ...variables }, reject: false, forceKillAfterDelay: false });
+  const child = execa(file, args, { stdio: 'inherit', env: variables, reject: false, forceKillAfterDelay: false });
   // A terminal sends Ctrl-C to the command itself, and many programs skip their cleanup at a second one.
   const hasTerminal = [process.stdin, process.stdout, process.stderr].some(({ isTTY }) => isTTY);
   context.forwardSignals((signal) => {

@@ -28,6 +28,8 @@ export interface ApplicationAccess {
   readonly administrator: string;
   /** Returns the variables that the database's own programs read. */
   variablesOf(leader: Endpoint): Readonly<Record<string, string>>;
+  /** The variables that the database's own programs prefer to those, and that would lead them to another server. */
+  readonly overriding: readonly string[];
   /** The command that opens a session with these variables. */
   readonly client: string;
   /**

@@ -27,18 +27,23 @@ DATABASE_URL leads to the leader, and REPLICA_DATABASE_URL to a follower. See do
 export async function run(context: Context, { admin: isAdmin = false }: EnvOptions): Promise<void> {
   const { out } = context;
   const state = loadState(context.clusterName);
-  if (isAdmin && accessOf(state.spec.store) === null)
+  const access = accessOf(state.spec.store);
+  if (isAdmin && access === null)
     throw usage('--admin: expected a cluster of PostgreSQL, MariaDB or Redis; `kvctl token` prints the token of others');
   const { node: leader } = await chosenNodeOf(context);
   await prepareApplication(state, leader, CATCH_UP_MS).catch((error: unknown) => {
     if (!(error instanceof KvctlError) || error.code !== 'not_caught_up') throw error;
     out.warn(`not every follower has the database yet: ${error.message}`);
   });
-  if (isAdmin) out.warn("the password is the cluster's token. This user can write on a replica of MariaDB, which stops its replication");
+  if (isAdmin) {
+    const danger = state.spec.store === 'mariadb' ? '. It can write on a replica, which stops its replication' : '';
+    out.warn(`the user is ${access?.administrator}, and its password is the cluster's token${danger}`);
+  }
+  const unset = access?.overriding.length ? [`unset ${access.overriding.join(' ')}`] : [];
   const variables = variablesOf(state, leader, { isAdmin });
   const entries = Object.entries(variables);
   out.result({
-    table: () => entries.map(([name, value]) => `export ${name}=${shellWord(value)}`).join('\n'),
+    table: () => [...unset, ...entries.map(([name, value]) => `export ${name}=${shellWord(value)}`)].join('\n'),
     json: { variables },
     rows: entries.map(([name, value]) => ({ name, value })),
     content: 'data',

@@ -1,7 +1,7 @@
 /** `kvctl exec -- COMMAND`: runs a command against a temporary cluster. stdout belongs to the command. */
 import { randomBytes } from 'node:crypto';
 import type { Command } from 'commander';
-import { prepareApplication, replicaConnections, variablesOf } from '../../cluster/application.ts';
+import { accessOf, prepareApplication, replicaConnections, variablesOf } from '../../cluster/application.ts';
 import { DEFAULT_WAIT_MS, removeOwn, up } from '../../cluster/cluster.ts';
 import { stateHome } from '../../cluster/home.ts';
 import { type ClusterSpec, followersNamed, parseSpec } from '../../cluster/plan/spec.ts';
@@ -43,11 +43,13 @@ export async function run(context: Context, options: ClusterOptions, command: re
   const { out } = context;
   if (spec.quorum > 0 && spec.store !== 'etcd')
     out.warn(`with quorum ${spec.quorum}, commits wait for followers, which hides most stale reads`);
+  if (spec.followers === 0) out.warn('without followers, REPLICA_DATABASE_URL leads to the leader');
   context.setCleanUpMessage('removing the cluster');
   const dismissWatchdog = watchCluster(spec.name);
   try {
     const state = await start(context, spec, options.waitTimeout ?? DEFAULT_WAIT_MS);
-    const variables = { ...variablesOf(state, leaderOf(state)), KVCTL_HOME: stateHome() };
+    const removed = Object.fromEntries((accessOf(spec.store)?.overriding ?? []).map((name) => [name, undefined]));
+    const variables = { ...removed, ...variablesOf(state, leaderOf(state)), KVCTL_HOME: stateHome() };
     const exitCode = await runUserCommand(context, command, variables);
     if (exitCode === 0 && (await replicaConnections(state)) === 0)
       out.warn('nothing connected to REPLICA_DATABASE_URL, so no read from a replica was tested');

@@ -10,6 +10,7 @@ export const mariadb: DatabaseModule = {
     path: `/${APPLICATION}`,
     administrator: USERS.admin,
     variablesOf: ({ host, port, password }) => ({ MYSQL_HOST: host, MYSQL_TCP_PORT: `${port}`, MYSQL_PWD: password }),
+    overriding: [],
     client: `mariadb -u ${APPLICATION} ${APPLICATION}`,
   },
   engine: async () => (await import('./engine.ts')).MariadbEngine,

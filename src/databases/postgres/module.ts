@@ -15,6 +15,7 @@ export const postgres: DatabaseModule = {
       PGPASSWORD: password,
       PGDATABASE: APPLICATION,
     }),
+    overriding: ['PGHOSTADDR', 'PGSERVICE'],
     client: 'psql',
     create: async (port, token) => (await import('./application.ts')).createApplication(port, token),
   },

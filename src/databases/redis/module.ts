@@ -8,6 +8,7 @@ export const redis: DatabaseModule = {
     path: '',
     administrator: 'default',
     variablesOf: () => ({}),
+    overriding: [],
     client: 'redis-cli -u "$DATABASE_URL"',
   },
   engine: async () => (await import('./engine.ts')).RedisEngine,
