@@ -12,11 +12,12 @@ const replicaSchema = z.object({
   /**
    * - `streaming`: it receives and applies writes
    * - `delayed`, `not applying`: it receives writes, and applies them late or never
+   * - `filtered`: it acknowledges all writes, and applies only those that pass a replication filter
    * - `no standby`: a WAL archive or a logical subscriber, which can acknowledge writes and cannot be promoted
    * - `not connected`: it receives nothing from the primary now, and can acknowledge writes when it returns
    * - `cascading`: it follows another server
    */
-  condition: z.enum(['streaming', 'delayed', 'not applying', 'no standby', 'not connected', 'cascading']),
+  condition: z.enum(['streaming', 'delayed', 'not applying', 'filtered', 'no standby', 'not connected', 'cascading']),
   /** The variable that turns on semi-synchronous replication on this server; absent without that plugin. */
   semi_sync_variable: z.string().optional(),
 });

@@ -18,6 +18,7 @@ export function explainChoice(answer: Answer, chosen: Evaluation, basis: string)
     `Recommended: quorum ${quorum}${among}${cost}.`,
     toleranceText(chosen),
     ...zoneTexts(chosen),
+    ...assumptionTexts(chosen, replicas),
     ...presentTexts(advice),
     ...conditionTexts(advice.topology),
   ];
@@ -52,6 +53,13 @@ function zoneTexts({ zones }: Evaluation): readonly string[] {
   return [...alike].map(([outcome, own]) => sentences[outcome](own.map(({ name }) => name).join(' or ')));
 }
 
+/** The evaluation takes a replica that is not connected for one that can be promoted, which kvctl has not seen. */
+function assumptionTexts({ setting, safe_failover_after: failures }: Evaluation, replicas: readonly Replica[]): readonly string[] {
+  const absent = replicas.filter(({ id, condition }) => condition === 'not connected' && setting.replicas.includes(id));
+  if (absent.length === 0 || failures === 0) return [];
+  return [`The failover is safe only if ${namesOf(absent)} can be promoted on return; kvctl could not check that.`];
+}
+
 function presentTexts({ present, lines }: Advice): readonly string[] {
   if (present === null) return [];
   if (lines.length === 0) return ['The server has this setting.'];
@@ -74,6 +82,7 @@ function presentTexts({ present, lines }: Advice): readonly string[] {
 const CONDITIONS: Readonly<Record<Exclude<Replica['condition'], 'streaming' | 'no standby'>, string>> = {
   delayed: 'Applying writes with a delay, so not counted for a failover',
   'not applying': 'Not applying writes, or with a delay, so not counted for a failover',
+  filtered: 'Applying only some writes because of a replication filter, so not counted for a failover',
   'not connected': 'Not streaming from the primary, so unable to acknowledge now',
   cascading: 'Following another server, so unable to acknowledge',
 };

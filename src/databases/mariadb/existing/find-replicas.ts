@@ -40,6 +40,8 @@ export const NO_PRIVILEGE = 1227;
 /** The server knows no user of this host, or rejects the user. */
 const NO_LOGIN = [1130, 1698, ACCESS_DENIED];
 const NAME_THEM = '`?replicas=HOST:PORT,HOST:PORT` after the URL';
+/** The columns of the replica status that list what a replica applies or skips. */
+const FILTER = /^replicate_(?:wild_)?(?:do|ignore|rewrite)_(?:db|table|domain_ids)$/;
 const LOOPBACK = /^(?:localhost|127\..*|::1)$/;
 
 /** Parses the option `replicas` of the URL. Throws `usage`, which does not repeat the text. */
@@ -119,6 +121,7 @@ async function visit(primary: Primary, place: Place): Promise<Visit> {
 function conditionOf(channel: ReplicaStatus): ReplicaFacts['condition'] {
   if (channel['slave_io_running'] !== 'Yes') return 'not connected';
   if (channel['slave_sql_running'] === 'No') return 'not applying';
+  if (Object.entries(channel).some(([column, value]) => FILTER.test(column) && value)) return 'filtered';
   return Number(channel['sql_delay'] ?? 0) > 0 ? 'delayed' : 'streaming';
 }
 

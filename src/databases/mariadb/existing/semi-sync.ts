@@ -27,6 +27,8 @@ export interface SemiSync {
   /** For how many replicas a commit is to wait; 0 if semi-synchronous replication is off. */
   readonly quorum: number;
   readonly timeoutMs: Ms;
+  /** The variable with which commits stop waiting as soon as too few replicas are connected; null unless it is set that way. */
+  readonly skipsTimeoutBy: string | null;
   /** How the names of this server begin; empty without the plugin. */
   readonly prefix: string;
   readonly settings: Readonly<Record<string, string>>;
@@ -42,6 +44,7 @@ export async function semiSyncOf(primary: Connection): Promise<SemiSync> {
   return {
     quorum: own.get('enabled') === 'ON' ? wanted : 0,
     timeoutMs: Number(own.get('timeout')),
+    skipsTimeoutBy: [...variables].find(([name, value]) => /_wait_no_(?:slave|replica)$/.test(name) && value === 'OFF')?.[0] ?? null,
     prefix: PREFIX.exec(settings[0]?.[0] ?? '')?.[0] ?? '',
     settings: settings.length === 0 ? { 'semisynchronous plugin': 'not installed' } : Object.fromEntries(settings),
     counters: await countersOf(primary),
@@ -101,10 +104,12 @@ export async function checkCommits(primary: Connection, semiSync: SemiSync, resp
   return { ...RETURNING, unverified: `It is unknown whether commits return: ${needed}.` };
 }
 
-/** Returns a warning if the server has stopped waiting. */
+/** Returns a warning if the server has stopped waiting, or would stop without a timeout. */
 export function riskOf(semiSync: SemiSync): string | null {
-  const { quorum, counters } = semiSync;
-  if (quorum === 0 || counters.isWaiting) return null;
+  const { quorum, counters, skipsTimeoutBy } = semiSync;
+  if (quorum === 0) return null;
+  if (counters.isWaiting)
+    return skipsTimeoutBy && `Commits go on unprotected as soon as too few replicas are connected, because ${skipsTimeoutBy} is OFF.`;
   const next =
     counters.replicas < quorum ? lackOf(semiSync) : 'it waits again when its replicas have caught up. Check why they are behind.';
   return `Commits are unprotected now, because the server has stopped waiting for replicas: ${next}`;
