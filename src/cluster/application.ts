@@ -42,7 +42,7 @@ export function variablesOf(state: ClusterState, leader: NodeAddress, { isAdmin 
  * Creates the user and the database of applications if they are missing, and then waits until the followers have them. Throws
  * `not_caught_up` if some do not in time, and `not_ready` for a cluster that an earlier version started.
  */
-export async function prepareApplication(state: ClusterState, leader: NodeAddress, withinMs: Ms): Promise<void> {
+export async function prepareApplication(state: ClusterState, leader: NodeAddress, withinMs: Ms, signal: AbortSignal): Promise<void> {
   const access = accessOf(state.spec.store);
   if (access === null) return;
   const client = new KvClient(accessTo(state));
@@ -56,7 +56,7 @@ export async function prepareApplication(state: ClusterState, leader: NodeAddres
     const message = `could not create the database ${APPLICATION} in ${traitsOf(state.spec.store).title}: ${cause.message}`;
     throw new KvctlError('node_failed', message, {}, cause);
   });
-  if (isCreated) await client.catchUp(leader.url, withinMs);
+  if (isCreated) await client.catchUp(leader.url, withinMs, signal);
 }
 
 /** Returns how many connections were made to `REPLICA_DATABASE_URL`; null if that is unknown. */

@@ -22,8 +22,13 @@ export interface LogParityRow extends ParityRow {
 export const LOG_GRACE_MS: Ms = 1_500;
 
 /** Returns null if the leader has no such log: it is a node of kvctl's own store, or the gateway of an earlier version. */
-export function waitForLog(client: KvClient, leader: NodeAddress, withinMs: Ms): Promise<readonly FollowerLog[] | null> {
-  return client.logStatus(leader.url, Math.min(Math.ceil(withinMs), MAX_LOG_WAIT_MS)).catch((error: unknown) => {
+export function waitForLog(
+  client: KvClient,
+  leader: NodeAddress,
+  withinMs: Ms,
+  signal: AbortSignal,
+): Promise<readonly FollowerLog[] | null> {
+  return client.logStatus(leader.url, Math.min(Math.ceil(withinMs), MAX_LOG_WAIT_MS), signal).catch((error: unknown) => {
     if (error instanceof KvctlError && error.code === 'not_found') return null;
     throw error;
   });

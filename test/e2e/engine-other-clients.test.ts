@@ -1,6 +1,8 @@
 /** What `parity` and `status` report of a database to which other clients write, too. */
+import { once } from 'node:events';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { runHere } from '../cli/here.ts';
+import { finished } from '../cli/kvctl.ts';
 import { requireEngine } from '../support/require.ts';
 import { cutOff, healAll, home, killNode, put, restartNodes, run, sendTo, start, useHome } from './engine-cluster.ts';
 import { homePerTest } from './home-per-test.ts';
@@ -46,6 +48,20 @@ describe.each(['postgres', 'redis', 'mariadb'] as const)('%s', (engine) => {
     await writer;
     expect(found).toMatch(/2 of 2 followers are in sync with the leader \(1 key compared; other data by\s+position in the log\)/);
   });
+});
+
+test('Ctrl-C ends a parity that waits for the log', async (ctx) => {
+  requireEngine(ctx, 'redis');
+  await start('redis', '--quorum', '0');
+  await cutOff('n3');
+  await put('a', '1');
+  const child = home.start(['parity', '--wait', '10m']);
+  const ended = finished(child);
+  await once(child.stderr as NodeJS.ReadableStream, 'data');
+  // This takes longer than the other command needs to send its request.
+  await parity('--wait', '1s');
+  child.kill('SIGINT');
+  expect((await ended).exitCode).toBe(105);
 });
 
 test("MariaDB's old leader rejoins with other clients' data, and a follower that cannot apply the log is an error", async (ctx) => {

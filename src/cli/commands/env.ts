@@ -31,7 +31,7 @@ export async function run(context: Context, { admin: isAdmin = false }: EnvOptio
   if (isAdmin && access === null)
     throw usage('--admin: expected a cluster of PostgreSQL, MariaDB or Redis; `kvctl token` prints the token of others');
   const { node: leader } = await chosenNodeOf(context);
-  await prepareApplication(state, leader, CATCH_UP_MS).catch((error: unknown) => {
+  await prepareApplication(state, leader, CATCH_UP_MS, context.signal).catch((error: unknown) => {
     if (!(error instanceof KvctlError) || error.code !== 'not_caught_up') throw error;
     out.warn(`not every follower has the database yet: ${error.message}`);
   });

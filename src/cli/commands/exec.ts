@@ -76,7 +76,7 @@ function specFor(options: ClusterOptions): ClusterSpec {
 function start({ out, signal }: Context, spec: ClusterSpec, waitTimeoutMs: number): Promise<ClusterState> {
   return out.step('starting a temporary cluster', async ({ detail }) => {
     const { state } = await up(spec, { isOwned: true, firstPort: seldomUsedPort(), waitTimeoutMs, signal, onStep: detail });
-    await prepareApplication(state, leaderOf(state), waitTimeoutMs);
+    await prepareApplication(state, leaderOf(state), waitTimeoutMs, signal);
     signal.throwIfAborted();
     return state;
   });

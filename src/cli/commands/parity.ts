@@ -2,7 +2,6 @@
  * `kvctl parity`: compares every replica with the leader. Rows are only read if digests differ, or with --full. Lag is not a
  * fault, unless --wait asks for equal replicas.
  */
-import { once } from 'node:events';
 import type { Command } from 'commander';
 import { LOG_GRACE_MS, type LogParityRow, waitForLog, withLog } from '../../cluster/log-parity.ts';
 import { compareDigests, compareReplicas } from '../../cluster/parity.ts';
@@ -65,7 +64,7 @@ export async function run(context: Context, options: ParityOptions, directory?: 
   const isFull = options.full ?? false;
   const rows =
     options.wait === undefined
-      ? await compareNow(target, isFull)
+      ? await compareNow(target, isFull, context.signal)
       : await context.out.step(
           'waiting until all replicas are in sync',
           () => compareUntilInSync(target, isFull, options.wait ?? 0, context.signal),
@@ -113,24 +112,27 @@ function areInSync(rows: readonly ParityRow[]): boolean {
   return rows.every(({ status }) => status === 'match');
 }
 
-async function compareNow(target: ChosenNode, isFull: boolean): Promise<LogParityRow[]> {
+async function compareNow(target: ChosenNode, isFull: boolean, signal: AbortSignal): Promise<LogParityRow[]> {
   const rows = await compareOnce(target, isFull);
   const hasMatch = rows.some(({ status }) => status === 'match');
-  return withLog(rows, await logsOf(target, hasMatch ? LOG_GRACE_MS : 0));
+  return withLog(rows, await logsOf(target, hasMatch ? LOG_GRACE_MS : 0, signal));
 }
 
 async function compareUntilInSync(target: ChosenNode, isFull: boolean, withinMs: number, signal: AbortSignal): Promise<LogParityRow[]> {
   const deadlineMs = performance.now() + withinMs;
-  const logs = await Promise.race([logsOf(target, withinMs), once(signal, 'abort').then(() => null)]);
-  signal.throwIfAborted();
+  const logs = await logsOf(target, withinMs, signal);
   const hasFailed = logs?.some(({ state }) => state === 'failed');
   const leftMs = hasFailed ? 0 : deadlineMs - performance.now();
   const patience = { withinMs: leftMs, everyMs: FIRST_PAUSE_MS, slowingToMs: LAST_PAUSE_MS, signal };
   return withLog(await askUntil(() => compareOnce(target, isFull), areInSync, patience), logs);
 }
 
-async function logsOf({ cluster, client, node }: ChosenNode, withinMs: number): Promise<readonly FollowerLog[] | null> {
-  return isDatabase(cluster) ? waitForLog(client, node, withinMs) : null;
+async function logsOf(
+  { cluster, client, node }: ChosenNode,
+  withinMs: number,
+  signal: AbortSignal,
+): Promise<readonly FollowerLog[] | null> {
+  return isDatabase(cluster) ? waitForLog(client, node, withinMs, signal) : null;
 }
 
 function isDatabase(cluster: Cluster): boolean {
@@ -194,7 +196,7 @@ function conclusionOf(rows: readonly LogParityRow[]): string {
   if (rows.length === 0) return 'nothing was compared: the cluster has no followers';
   if (rows.every(({ compared_by }) => compared_by === null)) return 'nothing was compared: no follower could be read';
   const inSync = rows.filter(({ status }) => status === 'match').length;
-  const finding = `${inSync} of ${count(rows.length, 'follower')} ${inSync === 1 ? 'is' : 'are'} in sync with the leader`;
+  const finding = `${inSync} of ${count(rows.length, 'follower')} ${inSync === 1 || rows.length === 1 ? 'is' : 'are'} in sync with the leader`;
   // The leader may be read twice, so during writes the rows can have different numbers.
   const counts = rows.flatMap(({ compared_keys: keys }) => keys ?? []);
   if (counts.length === 0) return finding;

@@ -16,6 +16,8 @@ export interface Call {
   /** Base URL of the node, for example `http://127.0.0.1:8000`. */
   readonly url: string;
   readonly path: string;
+  /** Ends a call that may wait for long. */
+  readonly signal?: AbortSignal;
 }
 
 /** Returns the parsed body of a success. For any other status, throws the error that the node reported. */

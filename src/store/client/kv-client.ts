@@ -246,15 +246,15 @@ export class KvClient {
   }
 
   /** Waits until the followers of a database have applied the log that the leader has now, at most for `waitMs`. */
-  async logStatus(url: string, waitMs: number): Promise<readonly FollowerLog[]> {
+  async logStatus(url: string, waitMs: number, signal: AbortSignal): Promise<readonly FollowerLog[]> {
     const path = `/admin/log-status${queryText({ wait_ms: waitMs })}`;
-    return (await this.#call({ method: 'GET', url, path }, logStatusAnswer, undefined, waitMs + this.#timeoutMs)).followers;
+    return (await this.#call({ method: 'GET', url, path, signal }, logStatusAnswer, undefined, waitMs + this.#timeoutMs)).followers;
   }
 
   /** The same, but throws `not_caught_up` if a running follower has not. */
-  async catchUp(url: string, timeoutMs: number): Promise<void> {
+  async catchUp(url: string, timeoutMs: number, signal: AbortSignal): Promise<void> {
     const path = `/catch-up${queryText({ timeout_ms: timeoutMs })}`;
-    await this.#call({ method: 'POST', url, path }, logStatusAnswer, undefined, timeoutMs + this.#timeoutMs);
+    await this.#call({ method: 'POST', url, path, signal }, logStatusAnswer, undefined, timeoutMs + this.#timeoutMs);
   }
 
   roleConnections(url: string): Promise<z.infer<typeof roleConnectionsAnswer>> {
@@ -288,7 +288,7 @@ export class KvClient {
   /** `body` is JSON text. `nodeTimeoutMs` is the time that the node was given for the call. */
   async #call<T>(call: Call, schema: z.ZodMiniType<T>, body?: string, nodeTimeoutMs?: number): Promise<T> {
     const timeoutMs = nodeTimeoutMs === undefined ? this.#timeoutMs : Math.max(this.#timeoutMs, nodeTimeoutMs + ANSWER_GRACE_MS);
-    const response = await this.#send(call, { request: timeoutMs }, body);
+    const response = await this.#send(call, { request: timeoutMs }, body).finally(() => call.signal?.throwIfAborted());
     return parseAnswer(call, response.statusCode, await textOf(response.body).catch(throwAs(call)), schema);
   }
 
@@ -312,7 +312,7 @@ export class KvClient {
     return new Promise((resolve, reject) => {
       const agent = this.#needsIntroduction(call) ? this.#introducedAt(call.url) : null;
       // The path is sent as it is. A URL object would remove dots, and turn one key into another (api/key.ts).
-      const options = { method: call.method, path: call.path, agent: agent ?? this.#agent, headers: headersOf(body) };
+      const options = { method: call.method, path: call.path, agent: agent ?? this.#agent, headers: headersOf(body), signal: call.signal };
       const request = http.request(call.url, options);
       let response: http.IncomingMessage | undefined;
       const giveUp = () => (response ?? request).destroy(new Error('no answer in time'));
@@ -350,6 +350,7 @@ export class KvClient {
       // The path is sent as it is, as in `#sendPlainly`.
       request: (url, options) => https.request(url, { ...options, path: call.path }),
       timeout,
+      signal: call.signal,
       headers: { ...headersOf(body), ...(token !== null && isAdmin(call) ? { authorization: `Bearer ${token}` } : {}) },
       ...(body === undefined ? {} : { body }),
     });
