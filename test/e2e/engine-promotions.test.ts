@@ -1,5 +1,8 @@
 /** An unforced promotion of a database keeps every acknowledged write. `KVCTL_SEED` and `KVCTL_ROUNDS` select other and more cases. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
+import { clusterPaths } from '../../src/cluster/home.ts';
 import { lacksGateway, loadState } from '../../src/cluster/state.ts';
 import { KvctlError } from '../../src/lib/errors.ts';
 import { Prng } from '../../src/lib/prng.ts';
@@ -38,7 +41,11 @@ test('a replica that was emptied does not count until it has caught up, also aft
   await killNode('n1');
   await restartGateway();
   await healAll();
-  expect((await runHere(home, ['promote', 'n3'])).stderr).toMatch(/n2\s+restarted\s+and\s+did\s+not\s+catch\s+up/);
+  expect((await runHere(home, ['promote', 'n3'])).stderr).toMatch(/n2\s+may\s+have\s+lost\s+data/);
+
+  writeFileSync(join(clusterPaths('default', home.path).dataRoot, 'refills.json'), '[1');
+  await restartGateway();
+  expect((await runHere(home, ['promote', 'n3'])).stderr).toMatch(/n2,\s+n3\s+may\s+have\s+lost\s+data/);
 });
 
 describe.each(['postgres', 'redis', 'mariadb'] as const)('%s', (engine) => {

@@ -174,7 +174,7 @@ describe.each(['postgres', 'redis', 'mariadb'] as const)('%s', (engine) => {
     await down('default', options());
     await expect(restartNodes(...['n1', 'n2', 'n3'].filter((id) => id !== lost.node))).rejects.toMatchObject({ code: 'not_ready' });
     // A replica of MariaDB acknowledges what is in its relay log, and discards that when it starts.
-    if (engine === 'mariadb') expect((await home.kvctl(['promote', next])).stderr).toContain('restarted and did not catch up');
+    if (engine === 'mariadb') expect((await home.kvctl(['promote', next])).stderr).toContain('may have lost data and not caught up');
     await run('promote', next, ...(engine === 'mariadb' ? ['--force'] : []));
     await restartNodes(lost.node);
     expect(await valueAt(lost.node, 'a')).toBe(8);

@@ -96,7 +96,7 @@ export class Gateway {
     this.engine = engine;
     this.network = network;
     this.quorum = new DatabaseQuorum(engine, config.quorum, join(dirname(config.termFile), 'quorums.json'));
-    this.#refills = new RefillWatch(join(dirname(config.termFile), 'refills.json'));
+    this.#refills = new RefillWatch(join(dirname(config.termFile), 'refills.json'), [...config.members.keys()]);
     this.epoch = config.epoch;
     this.#metrics = config.members.map(() => new CommonMetrics());
     this.#heardAt = config.members.map(() => null);

@@ -92,7 +92,7 @@ interface Exposure {
 }
 
 function notLossless(gather: PromoteRequest['gather'], { silent, forgetful, earlierQuorum }: Exposure): KvctlError {
-  const restarted = forgetful.length === 0 ? '' : `, because ${forgetful.join(', ')} restarted and did not catch up`;
+  const restarted = forgetful.length === 0 ? '' : `, because ${forgetful.join(', ')} may have lost data and not caught up`;
   const earlier = earlierQuorum === null ? '' : ` (the quorum was ${earlierQuorum} before it was raised)`;
   const why =
     gather === 'none'

@@ -3,6 +3,7 @@
  * responds, but does not prove that the writes which it acknowledged are there. They are kept in a file, because they can stay behind
  * for longer than the gateway runs.
  */
+import { existsSync } from 'node:fs';
 import * as z from 'zod/mini';
 import { replaceWhole } from '../../io/draft.ts';
 import { readText } from '../../io/process.ts';
@@ -22,8 +23,9 @@ export class RefillWatch {
   readonly #goals: Map<number, number | null>;
   readonly #file: string;
 
-  constructor(file: string) {
-    const nodes = z.array(z.int()).safeParse(parseJson(readText(file))).data ?? [];
+  /** @param all the nodes of the cluster. If the file is damaged, any of them may have been in it */
+  constructor(file: string, all: readonly number[]) {
+    const nodes = existsSync(file) ? (z.array(z.int()).safeParse(parseJson(readText(file))).data ?? all) : [];
     this.#goals = new Map(nodes.map((node) => [node, null]));
     this.#file = file;
   }

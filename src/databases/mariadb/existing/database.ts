@@ -26,7 +26,7 @@ const SURVEY_MS = 4 * CONNECT_MS;
 const REST_MS = 20;
 const TABLE_DENIED = 1142;
 const STOPPED_WAITING =
-  'a commit timed out during the run, and the server has stopped waiting for replicas. ' +
+  'the server stopped waiting for replicas during the run. ' +
   'Commits of all clients are unprotected until a replica has caught up: check the replicas';
 
 export class MariadbDatabase implements OwnDatabase {
@@ -72,7 +72,7 @@ export class MariadbDatabase implements OwnDatabase {
       throw new KvctlError('not_ready', `could not create the table of the run: ${error.message}${advice}`, {}, error);
     });
     if (await this.#hasStoppedWaiting())
-      throw new KvctlError('not_ready', 'no replica acknowledged the first commit, so the run has ended');
+      throw new KvctlError('not_ready', 'the server has stopped waiting for replicas, so nothing was measured');
   }
 
   writer(): MariadbWriter {
