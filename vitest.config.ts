@@ -15,9 +15,18 @@ const PAGES = ['test/pages/e2e/{dashboard,lesson}.test.ts'];
 const GRADING = ['test/grader/e2e/check-*.test.ts'];
 /** These take longest. They begin, so that in the end no core idles until one of them is done. */
 const LONGEST = [
-  ...['grader/checks', 'cli/cluster', 'cluster/engine', 'experiment/run', 'cluster/cluster', 'witnesses', 'gateway', 'grader/submission'],
-  ...['databases/own', 'lab/running', 'compose/containers', 'cli/scenario', 'node/reads', 'lab/programs', 'mutants'],
-  ...['databases/gateway-sql', 'postgres/own', 'node/life'],
+  ...[
+    'grader/checks',
+    'cli/cluster',
+    'database/engine',
+    'experiment/run-experiment',
+    'up-down-restart',
+    'verify-local-reads',
+    'gateway',
+    'grader/submission',
+  ],
+  ...['databases/existing', 'program/running', 'compose/containers', 'cli/scenario', 'node/reads', 'program/programs', 'mutants'],
+  ...['databases/gateway-sql', 'postgres/existing', 'node/life'],
   ...['check-course', 'check-guards', 'check-submission', 'check-continued', 'labs-compose', 'engine-containers', 'upgrade', 'chaos'],
   ...['release', 'scenarios', 'engines-alone', 'engines', 'products', 'failover-scenario', 'inherited', 'check-dialects'],
   'lab-explanations',
@@ -27,14 +36,15 @@ const FIRST_GROUP = availableParallelism() + 2;
 const SIDE_BY_SIDE = 4;
 export const THOROUGH = [
   'test/grader/*-odds.test.ts',
-  'test/bench/lab/programs.test.ts',
+  'test/bench/testbeds/program/programs.test.ts',
   'test/history/linearizability.test.ts',
-  'test/bench/measure/{equal-runs,interval}.test.ts',
+  'test/bench/measure/equal-runs.test.ts',
+  'test/bench/stats/confidence-intervals.test.ts',
   'test/store/node/store/sqlite-process.test.ts',
   'test/databases/etcd.test.ts',
   'test/docs/pasted.test.ts',
   'test/io/incoming.test.ts',
-  'test/cli/{loaded-files,progress}.test.ts',
+  'test/cli/{loaded-files,output/progress}.test.ts',
   'test/docker/image-parts.test.ts',
   'test/store/node/{addressed,metrics,quorum,replication-stream,requests,rolled-back,start,unread-answers}.test.ts',
   'test/pages/browser/layout.test.ts',

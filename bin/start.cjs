@@ -76,10 +76,10 @@ function runWith(node) {
     process.removeAllListeners('warning');
     process.execve(node, [node, ...args], process.env);
   }
-  // By this variable kvctl knows that it has to end with this process (src/cli/interrupts.ts).
+  // By this variable kvctl knows that it has to end with this process (src/cli/signals.ts).
   const env = { ...process.env, KVCTL_WRAPPER: `${process.pid}` };
   const child = require('node:child_process').spawn(node, args, { stdio: 'inherit', env });
-  // What a terminal sends arrives twice, as under npm; src/cli/interrupts.ts counts it once.
+  // What a terminal sends arrives twice, as under npm; src/cli/signals.ts counts it once.
   for (const signal of /** @type {const} */ (['SIGINT', 'SIGHUP', 'SIGTERM'])) process.on(signal, () => child.kill(signal));
   child.on('error', (error) => refuseOldNode(new Error(`the newer one does not start (${error.message})`)));
   child.on('exit', (code, signal) => {

@@ -156,7 +156,7 @@ const slimPackages = {
 };
 
 /**
- * src/cli/output.ts gives cli-table3 only characters of one column, and control characters of none. The package that it would measure them with
+ * src/cli/output/output.ts gives cli-table3 only characters of one column, and control characters of none. The package that it would measure them with
  * needs longer to compile its list of emojis than the table takes.
  * @type {import('rolldown').Plugin}
  */
@@ -235,7 +235,7 @@ async function writePrograms(directory) {
   const groups = [{ debugName: 'chunks', name: (/** @type {string} */ id) => chunks.get(id) ?? null }];
   const files = await bundle(directory, [COMMAND_LINE], { groups, includeDependenciesRecursively: false }, (graph) => {
     const commands = QUICK_VERBS.map((verb) => join(root, 'src', 'cli', 'commands', `${verb}.ts`));
-    for (const id of loadedWith(graph, [...commands, join(root, 'src', 'cli', 'output.ts')])) chunks.set(id, 'ask');
+    for (const id of loadedWith(graph, [...commands, join(root, 'src', 'cli', 'output', 'output.ts')])) chunks.set(id, 'ask');
     for (const id of loadedWith(graph, [sourceOf(COMMAND_LINE)])) chunks.set(id, 'start');
   });
   for (const program of SINGLE_FILES) files.push(...(await bundle(directory, [program], false)));

@@ -1,7 +1,8 @@
 /** The program: the module of each command, and `main`. Nothing imports this file, and a product is left out with its line here. */
+
+import type { Verb, Verbs } from './cli/command.ts';
+import { VERB_LIST, type VerbName } from './cli/command-list.ts';
 import { main as run } from './cli/main.ts';
-import type { Verb, Verbs } from './cli/verb.ts';
-import { VERB_LIST, type VerbName } from './cli/verb-list.ts';
 
 const MODULES: Readonly<Partial<Record<VerbName, Verb['load']>>> = {
   up: () => import('./cli/commands/up.ts'),

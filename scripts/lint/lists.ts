@@ -1,6 +1,6 @@
 /** Finds what is missing on pages that list all things of a kind. */
-import { ACTION_KINDS } from '../../src/bench/plan/scenario/schema.ts';
-import { FAULT_KINDS } from '../../src/cluster/watch/action.ts';
+import { ACTION_KINDS } from '../../src/bench/scenario/schema.ts';
+import { FAULT_KINDS } from '../../src/cluster/model/action.ts';
 import { VERBS } from '../../src/commands.ts';
 import { DELAY_KINDS } from '../../src/lib/distribution.ts';
 import { faultsRequest } from '../../src/store/api/api.ts';

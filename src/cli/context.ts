@@ -1,6 +1,6 @@
 /** What every verb gets from the command line. */
-import type { RemoteAddress } from '../cluster/remote.ts';
-import type { Output } from './output.ts';
+import type { RemoteAddress } from '../cluster/inspect/cluster-ref.ts';
+import type { Output } from './output/output.ts';
 
 export interface Context {
   /** The name of the cluster: that of -n, else KVCTL_NAME, else `default`. */

@@ -4,13 +4,13 @@ import type { Command } from 'commander';
 import { keepModules } from '#entry';
 import { EXIT, KvctlError } from '../lib/errors.ts';
 import { visible } from '../lib/text.ts';
+import type { Verb, Verbs } from './command.ts';
 import type { Context } from './context.ts';
-import { describeFailure, stackOf } from './failure.ts';
-import { Interrupts } from './interrupts.ts';
+import { describeFailure, stackOf } from './errors.ts';
+import { selectRemote } from './options/remote.ts';
+import { printText, sanitize } from './output/terminal.ts';
 import { createProgram, type GlobalOptions, verbOptions } from './program.ts';
-import { selectRemote } from './remote-options.ts';
-import { printText, sanitize } from './terminal.ts';
-import type { Verb, Verbs } from './verb.ts';
+import { Interrupts } from './signals.ts';
 
 /** Runs the words after `kvctl` and returns the exit code. Never throws. */
 export async function main(args: readonly string[], verbs: Verbs): Promise<number> {
@@ -58,7 +58,7 @@ async function afterUpgrade(
   attempt: () => Promise<number>,
 ): Promise<number> {
   if (!(error instanceof KvctlError) || error.code !== 'internal' || remote !== null) throw error;
-  const { renewNodes } = await import('../cluster/older-nodes.ts');
+  const { renewNodes } = await import('../cluster/lifecycle/restart-after-upgrade.ts');
   const renewed = await out.step('looking for nodes of an older kvctl', () => renewNodes(clusterName, signal));
   if (renewed.length === 0) throw error;
   out.note(`${renewed.join(', ')} ran an older kvctl, whose files an upgrade has removed: started again, with their data`);
@@ -73,14 +73,14 @@ function withHelp(args: readonly string[]): string[] {
 
 /** Prints one candidate per line, followed by a tab and its description. */
 async function printCandidates(words: readonly string[], verbs: Verbs): Promise<void> {
-  const { candidatesFor } = await import('./candidates.ts');
+  const { candidatesFor } = await import('./completion.ts');
   const lines = (await candidatesFor(words, verbs)).map(({ text, description }) => `${visible(text)}\t${visible(description)}\n`);
   process.stdout.write(lines.join(''));
 }
 
 /** output.ts is imported here and not above, because help does not need it and should be fast. */
 async function createContext(program: Command, verb: Verb, interrupts: Interrupts): Promise<Context> {
-  const { Output } = await import('./output.ts');
+  const { Output } = await import('./output/output.ts');
   const globals = program.opts<GlobalOptions>();
   const remote = await selectRemote(program, verb);
   const named = globals.name === 'default' ? '' : ` -n ${globals.name}`;

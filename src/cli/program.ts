@@ -1,11 +1,11 @@
 /** The global options and the list of verbs, as commander needs them. main.ts adds the options of the verb that is used. */
 import { Command, Help, Option } from 'commander';
-import { parseName } from '../cluster/plan/names.ts';
+import { parseName } from '../cluster/spec/names.ts';
 import { readVersion } from '../io/installation.ts';
-import { choice, FORMATS, type Format } from './options.ts';
-import { addRemoteOptions, type RemoteOptions } from './remote-options.ts';
-import { type ColorMode, printText, wantsColor } from './terminal.ts';
-import type { Verbs } from './verb.ts';
+import type { Verbs } from './command.ts';
+import { choice, FORMATS, type Format } from './options/parsers.ts';
+import { addRemoteOptions, type RemoteOptions } from './options/remote.ts';
+import { type ColorMode, printText, wantsColor } from './output/terminal.ts';
 
 export interface GlobalOptions extends RemoteOptions {
   readonly name: string;

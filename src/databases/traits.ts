@@ -3,11 +3,11 @@
  * name in `ENGINES`, and a line each in records.ts and modules.ts.
  */
 import { type DatabaseName, type EngineName, MEASURED_DATABASES, type MeasuredStore } from '../store/api/store.ts';
-import { mysql } from './mysql/record.ts';
-import type { DatabaseRecord, MeasuredRecord, StoreTraits } from './record.ts';
-import * as records from './records.ts';
+import type { DatabaseRecord, MeasuredRecord, StoreTraits } from './descriptor.ts';
+import * as records from './descriptors.ts';
+import { mysql } from './mysql/descriptor.ts';
 
-export type { MeasuredRecord, StoreTraits } from './record.ts';
+export type { MeasuredRecord, StoreTraits } from './descriptor.ts';
 
 export const RECORDS: Readonly<Record<EngineName, DatabaseRecord>> = records;
 

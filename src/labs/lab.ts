@@ -7,17 +7,17 @@ import { quantileOf } from '../lib/distribution.ts';
 import { KvctlError } from '../lib/errors.ts';
 import { fail, ok, type Result } from '../lib/result.ts';
 import type { Ms } from '../lib/units.ts';
-import { followersAmong } from './acquaintance.ts';
-import { Api, NOT_READY, type Reply } from './api.ts';
-import { type CallOptions, type KnownCalls, learnCalls, readAs, textsIn } from './calls.ts';
-import { type DelaySettings, MS_OF, type Variables } from './compose-settings.ts';
+import { Api, NOT_READY, type Reply } from './api/client.ts';
+import { type CallOptions, type KnownCalls, learnCalls, readAs, textsIn } from './api/resolve-mapping.ts';
+import { followersAmong } from './api/verify-api.ts';
+import { type DelaySettings, MS_OF, type Variables } from './compose/settings.ts';
 import { runCommand } from './control.ts';
-import type { DelayRange } from './file-settings.ts';
-import { LeaderStarter, START_KEY } from './leader-starter.ts';
+import { inItsWords } from './grading-error.ts';
 import type { LabServers, RunningServers } from './servers.ts';
-import { Submission } from './submission.ts';
-import type { SubmissionOptions } from './submission-plan.ts';
-import { inItsWords } from './trouble.ts';
+import type { DelayRange } from './submission/file-settings.ts';
+import { LeaderStarter, START_KEY } from './submission/leader-starter.ts';
+import type { SubmissionOptions } from './submission/plan.ts';
+import { Submission } from './submission/submission.ts';
 
 export interface Lab {
   readonly servers: Pick<LabServers, 'leader' | 'followers' | 'mapping' | 'absent' | 'timeoutMs'>;

@@ -7,11 +7,11 @@ import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Command } from 'commander';
-import { mustTakePage, writePage } from '../bench/runs/overwrite.ts';
+import { mustTakePage, writePage } from '../bench/run-folder/overwrite-guard.ts';
 import type { Context } from '../cli/context.ts';
 import { openPage } from '../cli/open-page.ts';
-import { examples, pagePort, path } from '../cli/options.ts';
-import { portTaken } from '../cluster/ports.ts';
+import { examples, pagePort, path } from '../cli/options/parsers.ts';
+import { portTaken } from '../cluster/drivers/ports.ts';
 import { readLesson, withLesson } from './lesson-files.ts';
 import { PLAYGROUND_FILE } from './playground-file.ts';
 

@@ -1,9 +1,10 @@
 /** Writes a state file like that of `up`, for clusters that do not run, and for nodes in this process. */
-import { clusterPaths } from '../../src/cluster/home.ts';
-import { planCluster } from '../../src/cluster/plan/cluster-plan.ts';
-import { type ClusterSpecInput, parseSpec } from '../../src/cluster/plan/spec.ts';
-import { stoppedNodes } from '../../src/cluster/prepare.ts';
-import { type ClusterState, loadState, withProcess, writeState } from '../../src/cluster/state.ts';
+
+import { stoppedNodes } from '../../src/cluster/lifecycle/prepare.ts';
+import { planCluster } from '../../src/cluster/spec/node-plan.ts';
+import { type ClusterSpecInput, parseSpec } from '../../src/cluster/spec/spec.ts';
+import { clusterPaths } from '../../src/cluster/state/paths.ts';
+import { type ClusterState, loadState, withProcess, writeState } from '../../src/cluster/state/state-file.ts';
 import { thisMachine, thisProcess } from '../../src/io/process.ts';
 import { TOKEN } from '../support/real-node.ts';
 

@@ -4,8 +4,8 @@
  */
 import { writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { clusterPaths } from '../../src/cluster/home.ts';
-import { loadState } from '../../src/cluster/state.ts';
+import { clusterPaths } from '../../src/cluster/state/paths.ts';
+import { loadState } from '../../src/cluster/state/state-file.ts';
 import { findProcess } from '../../src/io/process.ts';
 import { freePorts } from '../cluster/sandbox.ts';
 import { homeOfTest } from '../e2e/home-per-test.ts';

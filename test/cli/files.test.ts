@@ -3,12 +3,12 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { packageRoot } from '#entry';
-import type { Spread } from '../../src/bench/measure/spread.ts';
-import { scenarioNames } from '../../src/bench/scenario-files.ts';
-import { clusterPaths } from '../../src/cluster/home.ts';
+import type { Spread } from '../../src/bench/measure/run-variance.ts';
+import { scenarioNames } from '../../src/bench/scenario/files.ts';
+import { clusterPaths } from '../../src/cluster/state/paths.ts';
 import { thisProcess } from '../../src/io/process.ts';
 import { makeBenchRun } from '../bench/report/run-fixture.ts';
-import { writeRunFolder } from '../bench/runs/run-folder.ts';
+import { writeRunFolder } from '../bench/run-folder/run-folder.ts';
 import { expectCliPlay } from '../support/cli-play.ts';
 import { startHere } from '../support/nodes-here.ts';
 import { TOKEN } from '../support/real-node.ts';

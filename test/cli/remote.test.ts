@@ -1,4 +1,4 @@
-/** Commands on nodes that kvctl did not start, as a play. test/cluster/remote.test.ts has the ways to find the leader. */
+/** Commands on nodes that kvctl did not start, as a play. test/cluster/inspect/cluster-ref.test.ts has the ways to find the leader. */
 import { readdirSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { startHere } from '../support/nodes-here.ts';

@@ -1,9 +1,9 @@
 /** Commands on a running cluster of this machine, as plays. Its three nodes are in this process, so they can be stopped and cannot be killed. */
 import { expect, onTestFinished, test } from 'vitest';
-import { openRunningCluster } from '../../src/bench/experiment-cluster.ts';
-import { loadState } from '../../src/cluster/state.ts';
-import { successionWithout } from '../../src/cluster/succession.ts';
-import type { WriteTrace } from '../../src/cluster/watch/trace.ts';
+import { openRunningCluster } from '../../src/bench/testbeds/cluster/open-cluster.ts';
+import { successionWithout } from '../../src/cluster/inspect/failover-warnings.ts';
+import type { WriteTrace } from '../../src/cluster/model/write-trace.ts';
+import { loadState } from '../../src/cluster/state/state-file.ts';
 import { KvClient } from '../../src/store/client/kv-client.ts';
 import type { Sample } from '../../src/store/client/sample.ts';
 import { until } from '../cluster/sandbox.ts';

@@ -2,8 +2,8 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { RunResult } from '../../src/bench/measure/result.ts';
-import { listNames } from '../../src/cluster/state.ts';
+import type { RunResult } from '../../src/bench/measure/result-schema.ts';
+import { listNames } from '../../src/cluster/state/state-file.ts';
 import { homeOfTest } from '../e2e/home-per-test.ts';
 import { rowText } from './experiment/watched.ts';
 import { runHere } from './here.ts';

@@ -2,8 +2,8 @@
 import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { imageNameOf, projectNameOf } from '../../src/cluster/compose/gradings.ts';
 import * as doctor from '../../src/cluster/doctor.ts';
+import { imageNameOf, projectNameOf } from '../../src/cluster/drivers/compose/submission-projects.ts';
 import { changeClusterState, writeClusterState } from '../cli/cluster-state.ts';
 import { Home } from '../cli/kvctl.ts';
 import { expectStory } from '../cli/story.ts';

@@ -4,11 +4,11 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { down } from '../../src/cluster/cluster.ts';
-import { clusterPaths } from '../../src/cluster/home.ts';
-import { planCluster } from '../../src/cluster/plan/cluster-plan.ts';
-import { parseSpec } from '../../src/cluster/plan/spec.ts';
-import { type ClusterState, listNames } from '../../src/cluster/state.ts';
+import { down } from '../../src/cluster/lifecycle/up-down-restart.ts';
+import { planCluster } from '../../src/cluster/spec/node-plan.ts';
+import { parseSpec } from '../../src/cluster/spec/spec.ts';
+import { clusterPaths } from '../../src/cluster/state/paths.ts';
+import { type ClusterState, listNames } from '../../src/cluster/state/state-file.ts';
 import { thisMachine } from '../../src/io/process.ts';
 
 /** Creates a state directory. At the end of the test every cluster in it is stopped. */

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import type { NodePlan } from '../../src/cluster/plan/cluster-plan.ts';
+import type { NodePlan } from '../../src/cluster/spec/node-plan.ts';
 import { EtcdEngine } from '../../src/databases/etcd/engine.ts';
 import { etcdOptions } from '../../src/databases/etcd/server.ts';
 import { untilItWorks } from '../../src/io/wait.ts';

@@ -6,9 +6,9 @@ import { type ReplicaStatus, withOldNames } from '../../src/databases/mariadb/ex
 import { clientOf } from '../../src/databases/redis/client.ts';
 import type { Prng } from '../../src/lib/prng.ts';
 import { until } from '../cluster/sandbox.ts';
-import { startMariadb } from './own-mariadb.ts';
-import { PASSWORD as POSTGRES_PASSWORD, startPostgres } from './own-postgres.ts';
-import { PASSWORD, startRedis } from './own-redis.ts';
+import { startMariadb } from './existing-mariadb.ts';
+import { PASSWORD as POSTGRES_PASSWORD, startPostgres } from './existing-postgres.ts';
+import { PASSWORD, startRedis } from './existing-redis.ts';
 
 /** A cascading replica follows the first one, which is always ordinary. */
 export type Kind = 'ordinary' | 'asynchronous' | 'down' | 'delayed' | 'cascading' | 'not applying';

@@ -6,7 +6,7 @@ import { Link } from '../../src/databases/gateway/link.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import { finished, type Home } from '../cli/kvctl.ts';
 import { freePorts } from '../cluster/sandbox.ts';
-import type { OwnPostgres } from './own-postgres.ts';
+import type { OwnPostgres } from './existing-postgres.ts';
 
 const KINDS = ['Ctrl-C', 'dead standby', 'broken connection', 'killed', 'changed setting', 'failover'] as const;
 /** Runs last longer than this, so that most are hit while they write. */

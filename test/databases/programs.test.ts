@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { examine } from '../../src/cluster/doctor.ts';
-import { containerDriver } from '../../src/cluster/engine/container-driver.ts';
-import { parseSpec } from '../../src/cluster/plan/spec.ts';
+import { containerDriver } from '../../src/cluster/drivers/database/container-driver.ts';
+import { parseSpec } from '../../src/cluster/spec/spec.ts';
 import { findProgram, versionOf } from '../../src/databases/programs.ts';
 import { makeHome } from '../cluster/sandbox.ts';
 

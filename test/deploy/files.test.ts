@@ -13,8 +13,8 @@ import type { IService } from 'kubernetes-models/v1';
 import { afterAll, describe, expect, test } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { packageRoot } from '#entry';
-import { planCluster } from '../../src/cluster/plan/cluster-plan.ts';
-import { graceSeconds, nodeIds, parseSpec } from '../../src/cluster/plan/spec.ts';
+import { planCluster } from '../../src/cluster/spec/node-plan.ts';
+import { graceSeconds, nodeIds, parseSpec } from '../../src/cluster/spec/spec.ts';
 import { type NodeConfig, parseEnvironment } from '../../src/store/node/config.ts';
 import { requireOrSkip } from '../support/require.ts';
 

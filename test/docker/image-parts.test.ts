@@ -19,7 +19,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { packageRoot } from '#entry';
-import { filesOf } from '../../src/cluster/compose/image.ts';
+import { filesOf } from '../../src/cluster/drivers/compose/image.ts';
 import { NODE } from '../cli/kvctl.ts';
 
 function makeDirectory(): string {

@@ -5,7 +5,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { createClient } from '@redis/client';
 import { expect, onTestFinished, test } from 'vitest';
-import { answerOf } from '../../src/bench/measure/answer.ts';
+import { answerOf } from '../../src/bench/measure/quorum-tradeoffs.ts';
 import { parseAddress } from '../../src/databases/address.ts';
 import { openExisting } from '../../src/databases/databases.ts';
 import type { Link } from '../../src/databases/gateway/link.ts';
@@ -13,10 +13,10 @@ import { quorumLimit } from '../../src/databases/traits.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import type { EngineName } from '../../src/store/api/store.ts';
 import { until } from '../cluster/sandbox.ts';
-import { startEtcd } from '../databases/own-etcd.ts';
-import { startMariadb } from '../databases/own-mariadb.ts';
-import { type OwnPostgres, PASSWORD, startPostgres } from '../databases/own-postgres.ts';
-import { PASSWORD as REDIS_PASSWORD, startRedis } from '../databases/own-redis.ts';
+import { startEtcd } from '../databases/existing-etcd.ts';
+import { startMariadb } from '../databases/existing-mariadb.ts';
+import { type OwnPostgres, PASSWORD, startPostgres } from '../databases/existing-postgres.ts';
+import { PASSWORD as REDIS_PASSWORD, startRedis } from '../databases/existing-redis.ts';
 import { requireEngine } from '../support/require.ts';
 
 /** How long a write is watched that cannot succeed. Nothing can end it, however slow the machine is. */

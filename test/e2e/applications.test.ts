@@ -1,6 +1,6 @@
 /** Applications connect with the variables of `kvctl env`. */
 import { expect, test } from 'vitest';
-import { loadState } from '../../src/cluster/state.ts';
+import { loadState } from '../../src/cluster/state/state-file.ts';
 import { requireEngine } from '../support/require.ts';
 import { CLIENTS, catchUp, READ_ONLY } from './application-clients.ts';
 import { home, run, start, useHome } from './engine-cluster.ts';

@@ -11,8 +11,8 @@ import { expect, test } from 'vitest';
 import { Prng } from '../../src/lib/prng.ts';
 import { runHere } from '../cli/here.ts';
 import { MEASURED } from '../cli/kvctl.ts';
+import { hasMysql } from '../databases/existing-mariadb.ts';
 import { type Fleet, type Instruction, type Kind, pick, postgresFleet, redisFleet, semiSyncFleet } from '../databases/fleets.ts';
-import { hasMysql } from '../databases/own-mariadb.ts';
 import { requireEngine, requireOrSkip } from '../support/require.ts';
 import { home, homePerTest } from './home-per-test.ts';
 

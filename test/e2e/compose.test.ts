@@ -2,12 +2,12 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeEach, describe, expect, test } from 'vitest';
-import { restart } from '../../src/cluster/cluster.ts';
-import { imageName } from '../../src/cluster/compose/image.ts';
-import { kill, pause, resume } from '../../src/cluster/faults.ts';
-import { clusterPaths } from '../../src/cluster/home.ts';
-import { loadState } from '../../src/cluster/state.ts';
-import { type ClusterStatus, clusterStatus } from '../../src/cluster/status.ts';
+import { imageName } from '../../src/cluster/drivers/compose/image.ts';
+import { kill, pause, resume } from '../../src/cluster/faults/process-faults.ts';
+import { type ClusterStatus, clusterStatus } from '../../src/cluster/inspect/status.ts';
+import { restart } from '../../src/cluster/lifecycle/up-down-restart.ts';
+import { clusterPaths } from '../../src/cluster/state/paths.ts';
+import { loadState } from '../../src/cluster/state/state-file.ts';
 import { runHere } from '../cli/here.ts';
 import { finished, Home, type Ran } from '../cli/kvctl.ts';
 import { freePorts, until } from '../cluster/sandbox.ts';

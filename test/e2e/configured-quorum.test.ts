@@ -2,7 +2,7 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { loadState } from '../../src/cluster/state.ts';
+import { loadState } from '../../src/cluster/state/state-file.ts';
 import { KvClient } from '../../src/store/client/kv-client.ts';
 import { runHere } from '../cli/here.ts';
 import { freePorts, until } from '../cluster/sandbox.ts';

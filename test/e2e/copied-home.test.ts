@@ -5,9 +5,9 @@
 import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { restart, up } from '../../src/cluster/cluster.ts';
-import { parseSpec } from '../../src/cluster/plan/spec.ts';
-import { type ClusterState, loadState } from '../../src/cluster/state.ts';
+import { restart, up } from '../../src/cluster/lifecycle/up-down-restart.ts';
+import { parseSpec } from '../../src/cluster/spec/spec.ts';
+import { type ClusterState, loadState } from '../../src/cluster/state/state-file.ts';
 import type { EngineName } from '../../src/store/api/store.ts';
 import { runHere, succeed } from '../cli/here.ts';
 import type { Home } from '../cli/kvctl.ts';

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { clusterPaths } from '../../src/cluster/home.ts';
+import { clusterPaths } from '../../src/cluster/state/paths.ts';
 import { runHere } from '../cli/here.ts';
 import { freePorts } from '../cluster/sandbox.ts';
 import { homeOfTest } from './home-per-test.ts';

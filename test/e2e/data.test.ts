@@ -2,9 +2,9 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { up } from '../../src/cluster/cluster.ts';
-import { kill, pause } from '../../src/cluster/faults.ts';
-import { parseSpec } from '../../src/cluster/plan/spec.ts';
+import { kill, pause } from '../../src/cluster/faults/process-faults.ts';
+import { up } from '../../src/cluster/lifecycle/up-down-restart.ts';
+import { parseSpec } from '../../src/cluster/spec/spec.ts';
 import { KvClient } from '../../src/store/client/kv-client.ts';
 import { runHere } from '../cli/here.ts';
 import { finished, KVCTL, NODE } from '../cli/kvctl.ts';

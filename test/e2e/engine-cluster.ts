@@ -2,10 +2,10 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { createClient } from '@redis/client';
 import { expect } from 'vitest';
-import { restart } from '../../src/cluster/cluster.ts';
-import { kill } from '../../src/cluster/faults.ts';
-import { heal, partition } from '../../src/cluster/links.ts';
-import { loadState } from '../../src/cluster/state.ts';
+import { heal, partition } from '../../src/cluster/faults/partitions.ts';
+import { kill } from '../../src/cluster/faults/process-faults.ts';
+import { restart } from '../../src/cluster/lifecycle/up-down-restart.ts';
+import { loadState } from '../../src/cluster/state/state-file.ts';
 import type { EngineName } from '../../src/store/api/store.ts';
 import { KvClient } from '../../src/store/client/kv-client.ts';
 import { succeed } from '../cli/here.ts';

@@ -5,7 +5,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import { clusterPaths } from '../../src/cluster/home.ts';
+import { clusterPaths } from '../../src/cluster/state/paths.ts';
 import { DATABASES } from '../../src/databases/databases.ts';
 import { ENGINES } from '../../src/store/api/store.ts';
 import { succeed } from '../cli/here.ts';

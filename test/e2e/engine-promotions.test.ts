@@ -2,8 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { clusterPaths } from '../../src/cluster/home.ts';
-import { lacksGateway, loadState } from '../../src/cluster/state.ts';
+import { clusterPaths } from '../../src/cluster/state/paths.ts';
+import { lacksGateway, loadState } from '../../src/cluster/state/state-file.ts';
 import { KvctlError } from '../../src/lib/errors.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import { runHere } from '../cli/here.ts';

@@ -3,10 +3,10 @@ import { chmodSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, 
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { DurabilityResult, RunResult } from '../../src/bench/measure/result.ts';
-import { down, restart } from '../../src/cluster/cluster.ts';
-import { kill } from '../../src/cluster/faults.ts';
-import { loadState } from '../../src/cluster/state.ts';
+import type { DurabilityResult, RunResult } from '../../src/bench/measure/result-schema.ts';
+import { kill } from '../../src/cluster/faults/process-faults.ts';
+import { down, restart } from '../../src/cluster/lifecycle/up-down-restart.ts';
+import { loadState } from '../../src/cluster/state/state-file.ts';
 import { findSegments } from '../../src/databases/postgres/shared-memory.ts';
 import { findProgram } from '../../src/databases/programs.ts';
 import { until } from '../cluster/sandbox.ts';

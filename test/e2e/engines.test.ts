@@ -7,9 +7,9 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { down, up } from '../../src/cluster/cluster.ts';
-import { pause, resume } from '../../src/cluster/faults.ts';
-import { lacksGateway, listNames, loadState } from '../../src/cluster/state.ts';
+import { pause, resume } from '../../src/cluster/faults/process-faults.ts';
+import { down, up } from '../../src/cluster/lifecycle/up-down-restart.ts';
+import { lacksGateway, listNames, loadState } from '../../src/cluster/state/state-file.ts';
 import { findChildren, findProcess } from '../../src/io/process.ts';
 import { KvClient } from '../../src/store/client/kv-client.ts';
 import { until } from '../cluster/sandbox.ts';

@@ -6,7 +6,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { packageRoot } from '#entry';
-import { readableStates } from '../../src/cluster/state.ts';
+import { readableStates } from '../../src/cluster/state/state-file.ts';
 import { findProcess } from '../../src/io/process.ts';
 import { finished, NODE } from '../cli/kvctl.ts';
 import { freePorts, until } from '../cluster/sandbox.ts';

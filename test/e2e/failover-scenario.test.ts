@@ -1,6 +1,6 @@
 /** `kvctl run failover`, with fewer writes than it ships with: what each quorum forbids, and that nothing is lost. */
 import { expect, test } from 'vitest';
-import type { RunResult } from '../../src/bench/measure/result.ts';
+import type { RunResult } from '../../src/bench/measure/result-schema.ts';
 import { home, homePerTest } from './home-per-test.ts';
 
 homePerTest();

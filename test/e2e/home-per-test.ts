@@ -1,7 +1,7 @@
 /** State directories for tests. In the end their clusters are stopped, and they are removed. */
 import { afterAll, afterEach, beforeEach, onTestFinished } from 'vitest';
-import { down } from '../../src/cluster/cluster.ts';
-import { listNames } from '../../src/cluster/state.ts';
+import { down } from '../../src/cluster/lifecycle/up-down-restart.ts';
+import { listNames } from '../../src/cluster/state/state-file.ts';
 import { Home } from '../cli/kvctl.ts';
 
 async function remove(own: Home): Promise<void> {

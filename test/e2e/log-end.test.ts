@@ -2,7 +2,7 @@
 import { rmSync, statSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { clusterPaths } from '../../src/cluster/home.ts';
+import { clusterPaths } from '../../src/cluster/state/paths.ts';
 import { COMMIT_MARK_FILE } from '../../src/store/node/store/commit-mark.ts';
 import { runHere } from '../cli/here.ts';
 import { freePorts } from '../cluster/sandbox.ts';

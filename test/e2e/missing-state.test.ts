@@ -1,8 +1,8 @@
 /** A running cluster whose state file was deleted. */
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { clusterPaths } from '../../src/cluster/home.ts';
-import { loadState } from '../../src/cluster/state.ts';
+import { clusterPaths } from '../../src/cluster/state/paths.ts';
+import { loadState } from '../../src/cluster/state/state-file.ts';
 import { findProcess } from '../../src/io/process.ts';
 import { runHere, succeed } from '../cli/here.ts';
 import { freePorts } from '../cluster/sandbox.ts';

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { loadState } from '../../src/cluster/state.ts';
+import { loadState } from '../../src/cluster/state/state-file.ts';
 import { isEngine } from '../../src/store/api/store.ts';
 import { runHere, succeed } from '../cli/here.ts';
 import { freePorts } from '../cluster/sandbox.ts';

@@ -5,7 +5,7 @@ import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { packageRoot } from '#entry';
-import { loadState } from '../../src/cluster/state.ts';
+import { loadState } from '../../src/cluster/state/state-file.ts';
 import { KvClient } from '../../src/store/client/kv-client.ts';
 import { runHere } from '../cli/here.ts';
 import { type Home, KVCTL } from '../cli/kvctl.ts';

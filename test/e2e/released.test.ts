@@ -3,7 +3,7 @@ import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { beforeAll, expect, test } from 'vitest';
-import { loadState } from '../../src/cluster/state.ts';
+import { loadState } from '../../src/cluster/state/state-file.ts';
 import { succeed } from '../cli/here.ts';
 import { sharedHome } from './home-per-test.ts';
 

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { packageRoot } from '#entry';
-import type { RunResult } from '../../src/bench/measure/result.ts';
+import type { RunResult } from '../../src/bench/measure/result-schema.ts';
 import { runHere } from '../cli/here.ts';
 import { home, homePerTest } from './home-per-test.ts';
 

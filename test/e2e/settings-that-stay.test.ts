@@ -1,8 +1,8 @@
 /** What belongs to the cluster and not to a node: its quorum and its network stay when another node leads or nodes start again, and what keeps it from taking writes is told. */
 import { beforeAll, expect, test } from 'vitest';
-import { clusterPaths } from '../../src/cluster/home.ts';
-import { withLock } from '../../src/cluster/lock.ts';
-import type { ClusterStatus } from '../../src/cluster/status.ts';
+import type { ClusterStatus } from '../../src/cluster/inspect/status.ts';
+import { withLock } from '../../src/cluster/state/lock.ts';
+import { clusterPaths } from '../../src/cluster/state/paths.ts';
 import { runHere, succeed } from '../cli/here.ts';
 import { freePorts } from '../cluster/sandbox.ts';
 import { sharedHome } from './home-per-test.ts';

@@ -2,8 +2,8 @@
 import { createServer, type Socket } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
-import { databasePortOf } from '../../src/cluster/plan/cluster-plan.ts';
-import { loadState } from '../../src/cluster/state.ts';
+import { databasePortOf } from '../../src/cluster/spec/node-plan.ts';
+import { loadState } from '../../src/cluster/state/state-file.ts';
 import { runHere } from '../cli/here.ts';
 import { freePorts, until } from '../cluster/sandbox.ts';
 import { expectOk } from '../support/expect-error.ts';

@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
-import type { ClusterStatus } from '../../src/cluster/status.ts';
+import type { ClusterStatus } from '../../src/cluster/inspect/status.ts';
 import { finished, Home, NODE } from '../cli/kvctl.ts';
 import { hasCommit, PACKING_MS, pack, packOfToday, unpack } from '../support/packed.ts';
 import { requireEngine, requireOrSkip } from '../support/require.ts';

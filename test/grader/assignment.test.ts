@@ -2,17 +2,17 @@
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { unknown } from '../../src/grader/check.ts';
-import { forTeacher } from '../../src/grader/for-teacher.ts';
-import { submittedFiles } from '../../src/grader/generated-files.ts';
-import type { CheckResult } from '../../src/grader/grade.ts';
-import { blockedReads } from '../../src/grader/idle-client.ts';
-import { fingerprintOf, samePrograms } from '../../src/grader/same-programs.ts';
-import { serverSourcesIn } from '../../src/grader/server-sources.ts';
-import { Subject } from '../../src/grader/subject.ts';
+import { unknown } from '../../src/grader/harness/check.ts';
+import { blockedReads } from '../../src/grader/harness/idle-client.ts';
+import { Subject } from '../../src/grader/harness/system-under-test.ts';
+import type { CheckResult } from '../../src/grader/run-checks.ts';
+import { fingerprintOf, samePrograms } from '../../src/grader/submission/duplicates.ts';
+import { submittedFiles } from '../../src/grader/submission/generated-files.ts';
+import { forTeacher } from '../../src/grader/submission/manual-review.ts';
+import { serverSourcesIn } from '../../src/grader/submission/server-sources.ts';
 import { LAB_1 } from '../../src/store/api/labs/lab-1.ts';
 import { makeBenchRun } from '../bench/report/run-fixture.ts';
-import { writeRunFolder } from '../bench/runs/run-folder.ts';
+import { writeRunFolder } from '../bench/run-folder/run-folder.ts';
 import { directoryWith } from '../labs/directory.ts';
 import { startStore } from '../labs/small-store.ts';
 

@@ -4,15 +4,15 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { test } from 'vitest';
-import { CHECKS } from '../../src/grader/all.ts';
-import { type CheckFinding, pass } from '../../src/grader/check.ts';
-import { Grader } from '../../src/grader/grade.ts';
-import type { GradedServers } from '../../src/grader/graded-servers.ts';
-import { type ProbeResult, probeServers } from '../../src/grader/probe.ts';
-import { mapConcurrently, Subject } from '../../src/grader/subject.ts';
-import { measureTiming, type Timing } from '../../src/grader/timing.ts';
-import type { Reading, Reply } from '../../src/labs/api.ts';
-import { FIRST_PACE } from '../../src/labs/pace.ts';
+import { CHECKS } from '../../src/grader/checks/all.ts';
+import { type ProbeResult, probeServers } from '../../src/grader/harness/calibrate.ts';
+import { type CheckFinding, pass } from '../../src/grader/harness/check.ts';
+import type { GradedServers } from '../../src/grader/harness/graded-servers.ts';
+import { measureTiming, type Timing } from '../../src/grader/harness/measure-timing.ts';
+import { mapConcurrently, Subject } from '../../src/grader/harness/system-under-test.ts';
+import { Grader } from '../../src/grader/run-checks.ts';
+import type { Reading, Reply } from '../../src/labs/api/client.ts';
+import { FIRST_PACE } from '../../src/labs/polling-intervals.ts';
 import type { LabNode, NodeControl } from '../../src/labs/servers.ts';
 import { KvctlError } from '../../src/lib/errors.ts';
 import type { Mapping } from '../../src/store/api/labs/dialect.ts';

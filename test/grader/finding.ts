@@ -1,5 +1,5 @@
-import { CAUSES } from '../../src/grader/causes.ts';
-import type { CheckFinding } from '../../src/grader/check.ts';
+import type { CheckFinding } from '../../src/grader/harness/check.ts';
+import { CAUSES } from '../../src/grader/harness/failure-hints.ts';
 
 /** Returns what a finding has besides its verdict and its evidence, like ` [cause: no version; follows from late-writes]`. */
 export function remarksOn({ cause, followsFrom = [], race, output, outputOf, isUnclear, isBeside, isPrevented }: CheckFinding): string {

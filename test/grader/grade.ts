@@ -1,8 +1,9 @@
 /** Runs checks of `kvctl check` against servers in a test. */
-import { type CheckResult, chosenChecks, Grader } from '../../src/grader/grade.ts';
-import type { GradedServers } from '../../src/grader/graded-servers.ts';
-import { probeServers } from '../../src/grader/probe.ts';
-import { Subject } from '../../src/grader/subject.ts';
+
+import { probeServers } from '../../src/grader/harness/calibrate.ts';
+import type { GradedServers } from '../../src/grader/harness/graded-servers.ts';
+import { Subject } from '../../src/grader/harness/system-under-test.ts';
+import { type CheckResult, chosenChecks, Grader } from '../../src/grader/run-checks.ts';
 import type { NodeControl } from '../../src/labs/servers.ts';
 
 /** Runs the checks with these ids, or all of them for null. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { compareCurves } from '../../src/grader/judge/latency-curve.ts';
-import { slopeOf } from '../../src/grader/judge/robust.ts';
+import { compareCurves } from '../../src/grader/inference/latency-curve.ts';
+import { slopeOf } from '../../src/grader/inference/robust-stats.ts';
 import { expectPlay } from '../support/play.ts';
 
 const curve = (text: string) => new Map(text.split(' ').flatMap((ms, index) => (ms === '-' ? [] : [[index + 1, Number(ms)] as const])));

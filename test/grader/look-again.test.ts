@@ -1,9 +1,9 @@
 /** What was unclear is looked at once more before a verdict is given. */
 import { expect, test } from 'vitest';
-import { type Check, pass, unknown } from '../../src/grader/check.ts';
-import { lookAgain } from '../../src/grader/examine.ts';
-import type { CheckResult } from '../../src/grader/grade.ts';
-import type { SubmittedSettings } from '../../src/labs/leader-settings.ts';
+import { lookAgain } from '../../src/grader/grade-submission.ts';
+import { type Check, pass, unknown } from '../../src/grader/harness/check.ts';
+import type { CheckResult } from '../../src/grader/run-checks.ts';
+import type { SubmittedSettings } from '../../src/labs/submission/leader-settings.ts';
 import { LAB_1 } from '../../src/store/api/labs/lab-1.ts';
 import { startStore } from '../labs/small-store.ts';
 

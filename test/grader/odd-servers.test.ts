@@ -1,6 +1,6 @@
 /** Correct servers whose HTTP API has an oddity get the grades of a correct server. What cannot be observed is not tested. */
 import { expect, test } from 'vitest';
-import { learnCalls } from '../../src/labs/calls.ts';
+import { learnCalls } from '../../src/labs/api/resolve-mapping.ts';
 import { type Answer, read, type Store, startStore, stopClock, usual } from '../labs/small-store.ts';
 import { grade } from './grade.ts';
 

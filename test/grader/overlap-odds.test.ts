@@ -3,8 +3,8 @@
  * one that handles them concurrently must not be accused, even if its processor is busy.
  */
 import { expect, test } from 'vitest';
-import { judgeOverlap, type Overlap } from '../../src/grader/judge/overlap.ts';
-import type { AnsweredWrite } from '../../src/grader/judge/timed-write.ts';
+import { judgeOverlap, type Overlap } from '../../src/grader/inference/overlap.ts';
+import type { AnsweredWrite } from '../../src/grader/inference/timed-write.ts';
 import { Prng } from '../../src/lib/prng.ts';
 
 interface Leader {

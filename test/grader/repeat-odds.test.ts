@@ -2,8 +2,8 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import { repeatRace, repeatTimes } from '../../src/grader/repeat.ts';
-import { requestRow } from '../../src/labs/exchange.ts';
+import { repeatRace, repeatTimes } from '../../src/grader/report/reproduce.ts';
+import { requestRow } from '../../src/labs/api/exchange.ts';
 import { LAB_1 } from '../../src/store/api/labs/lab-1.ts';
 import { startStore, usual } from '../labs/small-store.ts';
 

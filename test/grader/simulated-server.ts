@@ -2,7 +2,7 @@
  * Simulates a leader, its followers and the observer that polls them, and returns timed writes as `kvctl check` would measure them,
  * thousands per second. One mistake can be switched on, and processes stall as they do on a busy machine.
  */
-import type { ArrivalWindow, TimedWrite } from '../../src/grader/judge/timed-write.ts';
+import type { ArrivalWindow, TimedWrite } from '../../src/grader/inference/timed-write.ts';
 import { type Distribution, quantileOf } from '../../src/lib/distribution.ts';
 import type { Prng } from '../../src/lib/prng.ts';
 

@@ -3,9 +3,9 @@
  * correct server must never fail, and every mistake must be found on an idle machine.
  */
 import { describe, expect, test } from 'vitest';
-import { judgeDelays, judgeSending } from '../../src/grader/judge/arrival-order.ts';
-import { judgeRange } from '../../src/grader/judge/delay-range.ts';
-import { diagnoseTiming } from '../../src/grader/judge/quorum-timing.ts';
+import { judgeDelays, judgeSending } from '../../src/grader/inference/arrival-order.ts';
+import { judgeRange } from '../../src/grader/inference/delay-range.ts';
+import { diagnoseTiming } from '../../src/grader/inference/quorum-timing.ts';
 import type { Distribution } from '../../src/lib/distribution.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import { BUSY, type Machine, type Mistake, measured, QUIET, SLOW, SLOW_READS, timedWrite } from './simulated-server.ts';

@@ -29,9 +29,9 @@ export default defineConfig({
     exclude: [
       ...THOROUGH,
       'test/*/e2e/**',
-      'test/bench/runs/saved-run.test.ts',
+      'test/bench/run-folder/reader.test.ts',
       'test/pages/browser/file.test.ts',
-      'test/labs/submission-files.test.ts',
+      'test/labs/submission/files.test.ts',
     ],
     // All tests run in one thread first, with the sources that note which lines they run. StrykerJS has its own limit for the mistakes.
     testTimeout: 200_000,

@@ -4,8 +4,8 @@
  * same writes while all followers are up.
  */
 import { performance } from 'node:perf_hooks';
-import { restart } from '../../src/cluster/cluster.ts';
-import { kill } from '../../src/cluster/faults.ts';
+import { kill } from '../../src/cluster/faults/process-faults.ts';
+import { restart } from '../../src/cluster/lifecycle/up-down-restart.ts';
 import { type BenchmarkCluster, WRITE_CONNECTIONS, withCluster, writeKeys } from './cluster.ts';
 
 const KEYS = 100_000;

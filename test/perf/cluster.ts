@@ -3,9 +3,9 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client } from 'undici';
-import { down, up } from '../../src/cluster/cluster.ts';
-import { type ClusterSpecInput, parseSpec } from '../../src/cluster/plan/spec.ts';
-import type { ClusterState } from '../../src/cluster/state.ts';
+import { down, up } from '../../src/cluster/lifecycle/up-down-restart.ts';
+import { type ClusterSpecInput, parseSpec } from '../../src/cluster/spec/spec.ts';
+import type { ClusterState } from '../../src/cluster/state/state-file.ts';
 import type { NodeStatus } from '../../src/store/api/api.ts';
 import { KvClient } from '../../src/store/client/kv-client.ts';
 

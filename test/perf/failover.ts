@@ -15,7 +15,7 @@ import { performance } from 'node:perf_hooks';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { Agent, request } from 'undici';
-import type { NodePlan } from '../../src/cluster/plan/cluster-plan.ts';
+import type { NodePlan } from '../../src/cluster/spec/node-plan.ts';
 import { etcdOptions } from '../../src/databases/etcd/server.ts';
 import { KvClient } from '../../src/store/client/kv-client.ts';
 import { freePorts, until } from '../cluster/sandbox.ts';

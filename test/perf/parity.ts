@@ -3,8 +3,8 @@
  * rows (`--full`). The ratio of the medians shows how much time the checksums save.
  */
 import { performance } from 'node:perf_hooks';
-import { compareDigests, compareReplicas, type Replicas } from '../../src/cluster/parity.ts';
-import type { ParityRow } from '../../src/cluster/watch/parity-schema.ts';
+import type { ParityRow } from '../../src/cluster/model/parity-schema.ts';
+import { compareDigests, compareReplicas, type Replicas } from '../../src/cluster/parity/compare-replicas.ts';
 import { type BenchmarkCluster, median, withCluster, writeKeys } from './cluster.ts';
 
 const KEYS = 100_000;

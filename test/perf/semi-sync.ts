@@ -3,11 +3,11 @@
  * replicas 60 and 150 ms away. Then it times ten writers at both wait points, with replicas 200 ms away.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import type { BenchResult } from '../../src/bench/measure/result.ts';
-import { mean } from '../../src/bench/measure/statistics.ts';
+import type { BenchResult } from '../../src/bench/measure/result-schema.ts';
+import { mean } from '../../src/bench/stats/statistics.ts';
 import { Home } from '../cli/kvctl.ts';
-import { adminOf, startMariadb } from '../databases/own-mariadb.ts';
-import { PASSWORD } from '../databases/own-redis.ts';
+import { adminOf, startMariadb } from '../databases/existing-mariadb.ts';
+import { PASSWORD } from '../databases/existing-redis.ts';
 
 const kind = process.argv[2] === 'mysql' ? 'mysql' : 'mariadb';
 const server = await startMariadb(kind, [60, 150]);

@@ -6,7 +6,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { readRun } from '../../src/bench/runs/saved-run.ts';
+import { readRun } from '../../src/bench/run-folder/reader.ts';
 import { entriesOf, surface } from './surface.ts';
 
 const testdata = fileURLToPath(new URL('testdata', import.meta.url));

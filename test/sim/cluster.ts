@@ -4,8 +4,8 @@
  * Nothing here judges (oracle.ts) or decides what breaks when (faults.ts). Invariant: all chance comes from streams of the seed, one per concern.
  */
 
-import { newReplica } from '../../src/cluster/virtual/new-replica.ts';
-import { onGrid, Schedule } from '../../src/cluster/virtual/schedule.ts';
+import { onGrid, Schedule } from '../../src/cluster/simulation/event-queue.ts';
+import { newReplica } from '../../src/cluster/simulation/new-replica.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import type { Ms } from '../../src/lib/units.ts';
 import { Drive } from '../../src/store/core/drive.ts';

@@ -5,7 +5,7 @@
  * After the cluster's first start only the addresses count. Members and quorum are those that the nodes have stored.
  */
 
-import type { ReplicaEnvironment } from '../../src/cluster/virtual/new-replica.ts';
+import type { ReplicaEnvironment } from '../../src/cluster/simulation/new-replica.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import type { Member } from '../../src/store/core/record.ts';
 import type { World } from './world.ts';

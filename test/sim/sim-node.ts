@@ -1,6 +1,6 @@
 /** One node of a simulated cluster, and what those who watch may see of all of them. */
 
-import type { ReplicaEnvironment } from '../../src/cluster/virtual/new-replica.ts';
+import type { ReplicaEnvironment } from '../../src/cluster/simulation/new-replica.ts';
 import type { Ms } from '../../src/lib/units.ts';
 import type { Drive } from '../../src/store/core/drive.ts';
 import type { NodeId } from '../../src/store/core/message.ts';

@@ -3,7 +3,7 @@
  * All other lines are kept as they are. test/store/core/testdata/README.md explains the commands.
  */
 
-import type { CoreNode, Message } from '../../src/cluster/virtual/cluster.ts';
+import type { CoreNode, Message } from '../../src/cluster/simulation/stepped-cluster.ts';
 import { assert } from '../../src/lib/assert.ts';
 import { parseDelays } from '../../src/lib/delay-plan.ts';
 import { parseDistribution } from '../../src/lib/distribution.ts';

@@ -1,6 +1,6 @@
 /** Prints what happens in a core cluster in lines that can be read without knowing the code. */
 
-import type { CoreNode, Message } from '../../src/cluster/virtual/cluster.ts';
+import type { CoreNode, Message } from '../../src/cluster/simulation/stepped-cluster.ts';
 import type { Link } from '../../src/store/core/link.ts';
 import type { Effect, PeerAnswer, PeerRequest, WriteFailure } from '../../src/store/core/message.ts';
 import type { KvRecord, OpenedEpochs, Position } from '../../src/store/core/record.ts';

@@ -1,6 +1,6 @@
 /** Tells tests whether Docker is available on this machine, and what it holds. */
 import { spawnSync } from 'node:child_process';
-import { imageNameOf } from '../../src/cluster/compose/gradings.ts';
+import { imageNameOf } from '../../src/cluster/drivers/compose/submission-projects.ts';
 
 export interface DockerRan {
   readonly exitCode: number | null;

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { packageRoot } from '#entry';
-import { withLock } from '../../src/cluster/lock.ts';
+import { withLock } from '../../src/cluster/state/lock.ts';
 
 export const PACKING_MS = 300_000;
 

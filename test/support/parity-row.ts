@@ -1,4 +1,4 @@
-import type { ParityRow } from '../../src/cluster/watch/parity-schema.ts';
+import type { ParityRow } from '../../src/cluster/model/parity-schema.ts';
 
 /** Returns the row of a replica that equals the leader, except for what is given. */
 export function parityRow(more: Partial<ParityRow> = {}): ParityRow {

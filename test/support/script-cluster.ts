@@ -1,7 +1,13 @@
 /** The cluster of the golden scripts and of other tests of the core, which decide themselves what moves, and what goes wrong. */
 
-import { CoreCluster, type CoreClusterOptions, type CoreNode, digestOf, type Message } from '../../src/cluster/virtual/cluster.ts';
-import type { ReplicaEnvironment } from '../../src/cluster/virtual/new-replica.ts';
+import type { ReplicaEnvironment } from '../../src/cluster/simulation/new-replica.ts';
+import {
+  CoreCluster,
+  type CoreClusterOptions,
+  type CoreNode,
+  digestOf,
+  type Message,
+} from '../../src/cluster/simulation/stepped-cluster.ts';
 import { assert } from '../../src/lib/assert.ts';
 import type { Input, PeerRequest } from '../../src/store/core/message.ts';
 import { MemoryStore } from '../../src/store/node/store/memory.ts';

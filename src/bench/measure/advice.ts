@@ -5,9 +5,9 @@ import type { Advice, Topology } from '../../databases/advice/topology.ts';
 import type { MeasuredRecord } from '../../databases/traits.ts';
 import { delaysOf } from '../../lib/delay-plan.ts';
 import type { Distribution } from '../../lib/distribution.ts';
-import { expectedKth } from './order-statistic.ts';
+import { expectedKth } from '../stats/order-statistic.ts';
 import { isAlike } from './recommendation.ts';
-import type { Answer, DatabaseResult } from './result.ts';
+import type { Answer, DatabaseResult } from './result-schema.ts';
 
 /** The nodes whose latencies an answer has. */
 export interface Placement {

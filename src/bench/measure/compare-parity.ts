@@ -1,6 +1,6 @@
 /** Compares the replicas of two runs row by row. Only final comparisons count: earlier ones depend on when the replicas were read. */
-import type { ParityRow } from '../../cluster/watch/parity-schema.ts';
-import type { RunResult } from './result.ts';
+import type { ParityRow } from '../../cluster/model/parity-schema.ts';
+import type { RunResult } from './result-schema.ts';
 
 /** The followers of one run after one row. */
 export interface FollowerCounts {

@@ -5,9 +5,9 @@
  * All times are measured at the leader, from the admission of a write until it could be answered; the way to the client is not included.
  */
 
-import { answerTime, type WriteTrace } from '../../cluster/watch/trace.ts';
-import type { Counterfactual } from './result.ts';
-import { mean } from './statistics.ts';
+import { answerTime, type WriteTrace } from '../../cluster/model/write-trace.ts';
+import { mean } from '../stats/statistics.ts';
+import type { Counterfactual } from './result-schema.ts';
 
 export function counterfactual(
   measuredQuorum: number,

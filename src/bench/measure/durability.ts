@@ -10,10 +10,10 @@ import { delaysOf } from '../../lib/delay-plan.ts';
 import type { Distribution } from '../../lib/distribution.ts';
 import type { Document } from '../../lib/document.ts';
 import { normalQuantile } from '../../lib/normal.ts';
-import { type Interval, wilson } from './interval.ts';
-import { expectedKth } from './order-statistic.ts';
-import type { DurabilityResult, DurabilityRow, LossRow } from './result.ts';
-import { mean, meanInterval95 } from './statistics.ts';
+import { type Interval, wilson } from '../stats/confidence-intervals.ts';
+import { expectedKth } from '../stats/order-statistic.ts';
+import { mean, meanInterval95 } from '../stats/statistics.ts';
+import type { DurabilityResult, DurabilityRow, LossRow } from './result-schema.ts';
 
 /**
  * One line of trials.ndjson: a write was acknowledged, its leader died, a follower was promoted, and the write was there or not.

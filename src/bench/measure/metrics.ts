@@ -3,10 +3,10 @@
  * here and to the schema in result.ts.
  */
 
-import type { ParityTotals } from '../../cluster/watch/parity-schema.ts';
+import type { ParityTotals } from '../../cluster/model/parity-schema.ts';
 import { mayBeAway } from '../../lib/majority.ts';
-import type { QuorumResult } from './result.ts';
-import { LATENCY_PERCENTILES, thinFields } from './verdict.ts';
+import type { QuorumResult } from './result-schema.ts';
+import { LATENCY_PERCENTILES, thinFields } from './row-reliability.ts';
 
 export interface Metric {
   /** The member of a flat row, in CSV and NDJSON. The order of the table is that of the file, so new ones come last. */

@@ -7,7 +7,7 @@
  * known, a write must also be stored outside of the leader's zone.
  */
 import { majorityOf, survivedFailures } from '../../lib/majority.ts';
-import type { Answer } from './result.ts';
+import type { Answer } from './result-schema.ts';
 
 type Quorum = Answer['quorums'][number];
 

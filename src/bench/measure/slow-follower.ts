@@ -1,8 +1,8 @@
 /** Names the follower that makes a write quorum expensive. */
-import type { WriteTrace } from '../../cluster/watch/trace.ts';
+import type { WriteTrace } from '../../cluster/model/write-trace.ts';
 import { delaysOf } from '../../lib/delay-plan.ts';
 import { meanOf } from '../../lib/distribution.ts';
-import type { BenchCluster, QuorumResult } from './result.ts';
+import type { BenchCluster, QuorumResult } from './result-schema.ts';
 
 /** A follower is named as the slow one if its mean delay is at least this many times that of the next faster one. */
 const FAR_BEHIND = 1.5;

@@ -1,6 +1,6 @@
 /** The tables of a run's document: their rows, what other quorums would have cost, and which quorum to choose. See result.ts. */
 import { z } from 'zod';
-import { parityRowSchema, parityTotalsSchema } from '../../cluster/watch/parity-schema.ts';
+import { parityRowSchema, parityTotalsSchema } from '../../cluster/model/parity-schema.ts';
 import { adviceSchema } from '../../databases/advice/topology.ts';
 import { MEASURED_STORES } from '../../store/api/store.ts';
 

@@ -6,7 +6,7 @@
  * did not write, are not considered.
  */
 
-import type { WriteTrace } from '../../cluster/watch/trace.ts';
+import type { WriteTrace } from '../../cluster/model/write-trace.ts';
 import type { Ms } from '../../lib/units.ts';
 import { measured, type Sample, sequenceOf } from '../../store/client/sample.ts';
 

@@ -9,7 +9,7 @@
  * - Every fault ends before the run does.
  */
 
-import { type Action, describeAction, type FaultKind, TRAITS } from '../../cluster/watch/action.ts';
+import { type Action, describeAction, type FaultKind, TRAITS } from '../../cluster/model/action.ts';
 import { parseDelays } from '../../lib/delay-plan.ts';
 import { majorityOf } from '../../lib/majority.ts';
 import { Prng } from '../../lib/prng.ts';

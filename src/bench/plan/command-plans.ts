@@ -3,8 +3,8 @@
  * Plans of scenario files are made in scenario/plan-scenario.ts.
  */
 
-import { type ClusterSpec, type ClusterSpecInput, nodeIds, parseSpec, parseStore } from '../../cluster/plan/spec.ts';
-import { FAULT_KINDS, type FaultKind } from '../../cluster/watch/action.ts';
+import { FAULT_KINDS, type FaultKind } from '../../cluster/model/action.ts';
+import { type ClusterSpec, type ClusterSpecInput, nodeIds, parseSpec, parseStore } from '../../cluster/spec/spec.ts';
 import { quorumLimit, traitsOf } from '../../databases/traits.ts';
 import { delaysOf, parseDelays } from '../../lib/delay-plan.ts';
 import { Prng } from '../../lib/prng.ts';
@@ -12,9 +12,9 @@ import { fail, ok, type Result } from '../../lib/result.ts';
 import { plainTyped } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import { isEngine, type StoreName } from '../../store/api/store.ts';
-import type { ClientLoad } from '../chaos/clients.ts';
 import { expectedLoss, WAYS } from '../measure/durability.ts';
-import { expectedKth } from '../measure/order-statistic.ts';
+import { expectedKth } from '../stats/order-statistic.ts';
+import type { ClientLoad } from '../testbeds/cluster/chaos-clients.ts';
 import { maxNodesAway, planSchedule } from './chaos-schedule.ts';
 import { checkLoad, describeLoad, type LoadOptions } from './load.ts';
 import {

@@ -4,19 +4,19 @@
  * `bench` and `chaos`, scenario/plan-scenario.ts those of `run`, and run.ts carries out all of them.
  */
 
-import type { ClusterSpec } from '../../cluster/plan/spec.ts';
-import type { Action, NetworkChange } from '../../cluster/watch/action.ts';
+import type { Action, NetworkChange } from '../../cluster/model/action.ts';
+import type { ClusterSpec } from '../../cluster/spec/spec.ts';
 import { type DelayPlan, formatDelayMap, formatDelays } from '../../lib/delay-plan.ts';
 import type { Distribution } from '../../lib/distribution.ts';
 import { count } from '../../lib/text.ts';
 import { formatMs, type Ms } from '../../lib/units.ts';
 import type { Zones } from '../../lib/zones.ts';
 import type { MeasuredStore, StoreName } from '../../store/api/store.ts';
-import type { ClientLoad } from '../chaos/clients.ts';
-import type { Accepted } from '../measure/conclusion.ts';
 import type { DurabilityTrial } from '../measure/durability.ts';
-import type { Parameter, RunResult } from '../measure/result.ts';
+import type { Parameter, RunResult } from '../measure/result-schema.ts';
+import type { Accepted } from '../measure/run-verdict.ts';
 import type { Threshold } from '../measure/threshold.ts';
+import type { ClientLoad } from '../testbeds/cluster/chaos-clients.ts';
 import type { Schedule } from './chaos-schedule.ts';
 import type { LoadOptions } from './load.ts';
 

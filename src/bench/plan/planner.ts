@@ -5,10 +5,10 @@
  * itself sets, but not its faults: a step that cannot work because of an earlier fault fails when it runs.
  */
 
-import { selectNodes } from '../../cluster/plan/selector.ts';
-import { after, type Settings, settingsWith } from '../../cluster/plan/settings.ts';
-import { nodeIds } from '../../cluster/plan/spec.ts';
-import { type Action, describeAction, TRAITS } from '../../cluster/watch/action.ts';
+import { type Action, describeAction, TRAITS } from '../../cluster/model/action.ts';
+import { after, type Settings, settingsWith } from '../../cluster/spec/runtime-settings.ts';
+import { selectNodes } from '../../cluster/spec/selector.ts';
+import { nodeIds } from '../../cluster/spec/spec.ts';
 import { quorumLimit, traitsOf } from '../../databases/traits.ts';
 import { checkDelays, type DelayPlan, delaysByNode, formatDelays, parseDelays } from '../../lib/delay-plan.ts';
 import { type Distribution, meanOf, parseDistribution } from '../../lib/distribution.ts';
@@ -16,8 +16,8 @@ import { fail, ok, type Result } from '../../lib/result.ts';
 import { count } from '../../lib/text.ts';
 import { formatMs, type Ms } from '../../lib/units.ts';
 import { type MeasuredStore, OWN_STORES } from '../../store/api/store.ts';
-import { expectedKth, quantileKth } from '../measure/order-statistic.ts';
-import type { Parameter } from '../measure/result.ts';
+import type { Parameter } from '../measure/result-schema.ts';
+import { expectedKth, quantileKth } from '../stats/order-statistic.ts';
 import { durationOf, expectedLoadMs, type LoadOptions, totalWrites } from './load.ts';
 import type { ClusterChoice, ExperimentPlan, MeasureStep, RebuildStep, Step, SweepPlan, TimedAction } from './plan.ts';
 

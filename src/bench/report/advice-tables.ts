@@ -1,7 +1,7 @@
 /** The evaluated settings of a database as a table, and the lines that set the recommended one. */
 import type { Advice, Evaluation, Line } from '../../databases/advice/topology.ts';
 import { recordOf } from '../../databases/traits.ts';
-import type { Answer } from '../measure/result.ts';
+import type { Answer } from '../measure/result-schema.ts';
 import { type ColumnDefinition, type Table, tableOf } from './table.ts';
 import { toleranceColumns } from './tolerance-columns.ts';
 

@@ -4,11 +4,11 @@ import { traitsOf } from '../../databases/traits.ts';
 import { mayBeAway, survivedFailures } from '../../lib/majority.ts';
 import { list } from '../../lib/text.ts';
 import { followersOf, METRICS, type Metric, rowOfReads } from '../measure/metrics.ts';
-import type { BenchResult, Mark, QuorumResult, RunResult } from '../measure/result.ts';
+import type { BenchResult, Mark, QuorumResult, RunResult } from '../measure/result-schema.ts';
 import { comparedEngines, explainRowLocks } from './explain/engine.ts';
 import { explainDoubts, explainFailures } from './explain/load.ts';
-import { type Facts, factsOf } from './facts.ts';
 import { PARAMETERS, rowsInRunOrder, type SweptRow } from './sweep.ts';
+import { type Facts, factsOf } from './sweep-analysis.ts';
 import { type ColumnDefinition, DETAIL_RANK, DOUBT_MARK, type Table, THIN_MARK, tableOf } from './table.ts';
 import { toleranceColumns } from './tolerance-columns.ts';
 

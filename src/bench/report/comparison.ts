@@ -1,9 +1,9 @@
 /** The tables of `kvctl compare`, and the sentences that it ends with. measure/compare.ts decides what counts as a change. */
 import { capitalised, count, list } from '../../lib/text.ts';
-import { type Change, nameOfFigure } from '../measure/compare.ts';
 import type { FollowerCounts, ParityChange } from '../measure/compare-parity.ts';
+import { type Change, nameOfFigure } from '../measure/compare-runs.ts';
+import { decimalsFor, msRange, signed } from './format.ts';
 import { type ColumnDefinition, type Table, tableOf } from './table.ts';
-import { decimalsFor, msRange, signed } from './wording.ts';
 
 const COMPARISON_COLUMNS: readonly ColumnDefinition<Change>[] = [
   { heading: 'row', value: ({ row }) => row },

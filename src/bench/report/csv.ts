@@ -3,7 +3,7 @@
  * are joined by `_`. Figures are not rounded here.
  */
 import { METRICS, rowOfReads } from '../measure/metrics.ts';
-import type { BenchResult, QuorumResult, RunResult } from '../measure/result.ts';
+import type { BenchResult, QuorumResult, RunResult } from '../measure/result-schema.ts';
 import type { RawRequest } from './input.ts';
 import { PARAMETERS, rowsInRunOrder, type SweptRow } from './sweep.ts';
 

@@ -3,9 +3,8 @@
  * web page and as Markdown, so that both say the same.
  */
 import { count, list } from '../../lib/text.ts';
-import type { BenchResult, ChaosResult, RunResult, StaleReads } from '../measure/result.ts';
+import type { BenchResult, ChaosResult, RunResult, StaleReads } from '../measure/result-schema.ts';
 import { candidatesTable, linesTable } from './advice-tables.ts';
-import { settingsTable } from './answer-tables.ts';
 import { benchTable, enginesTable, readTable } from './bench-tables.ts';
 import type { Chart } from './charts/chart.ts';
 import { enginesChart } from './charts/engines.ts';
@@ -15,19 +14,20 @@ import { chartPrefix, mainChartName, sweepCharts } from './charts/sweep.ts';
 import { timeChart } from './charts/time.ts';
 import { durabilityChart, durabilityTable } from './durability.ts';
 import { equivalentsTable, equivalentsTerms } from './equivalents.ts';
-import type { Headline } from './explain/answer.ts';
+import { databaseTables, databaseTitle, explainDatabase } from './existing-database.ts';
 import { databasesOf } from './explain/engine.ts';
+import type { Headline } from './explain/recommendation.ts';
 import { explainDetails, explainLatency, explainStale, mainSweep } from './explain/run.ts';
+import { slug } from './format.ts';
 import { headlineOf } from './headline.ts';
 import { judgementDetails } from './history/html.ts';
 import { judgesTable } from './history/text.ts';
 import type { RawRequest, ReportInput } from './input.ts';
-import { checkCommand, explainLab, labTitle } from './lab.ts';
-import { exampleOfDifference } from './lab-differences.ts';
 import { latencyTables } from './latency-tables.ts';
 import { methodOf, type Terms } from './method.ts';
-import { databaseTables, databaseTitle, explainDatabase } from './own-database.ts';
 import { mismatchTable, parityStepsTable, parityTable, wasLagTemporary } from './parity-table.ts';
+import { checkCommand, explainLab, labTitle } from './program.ts';
+import { exampleOfDifference } from './program-differences.ts';
 import {
   everyFaultTable,
   expectationsTable,
@@ -41,7 +41,7 @@ import {
 import { comparedSweeps } from './situations.ts';
 import { PARAMETERS, workloadText } from './sweep.ts';
 import { DOUBT_MARK, type Table, THIN_MARK, type TitledTable } from './table.ts';
-import { slug } from './wording.ts';
+import { settingsTable } from './tradeoff-tables.ts';
 
 export interface ReportDocument {
   /** Says what was run, to a reader who did not run it. */

@@ -4,13 +4,13 @@
  */
 
 import { count } from '../../lib/text.ts';
-import type { DurabilityResult, DurabilityRow, LossRow } from '../measure/result.ts';
+import type { DurabilityResult, DurabilityRow, LossRow } from '../measure/result-schema.ts';
 import { roundUp, ticksTo } from './charts/axes.ts';
 import { type Chart, type ChartSpec, COLORS, chart, onAxis, type Panel, TEXT, UPRIGHT_TITLE } from './charts/chart.ts';
 import { intervalBars, labelsBeside, lines, namesBeside, type Point, type Series } from './charts/series.ts';
+import { ms, percent } from './format.ts';
 import { type ColumnDefinition, type Table, tableOf } from './table.ts';
 import { drawLines } from './terminal-chart.ts';
-import { ms, percent } from './wording.ts';
 
 const COLUMNS: readonly ColumnDefinition<DurabilityRow>[] = [
   { heading: 'quorum', isNumber: true, value: ({ quorum }) => `${quorum}` },

@@ -3,7 +3,7 @@ import type { Evaluation } from '../../databases/advice/topology.ts';
 import { MEASURED_RECORDS, recordOf } from '../../databases/traits.ts';
 import { MEASURED_DATABASES } from '../../store/api/store.ts';
 import { adviceOf, type Placement, topologyOf } from '../measure/advice.ts';
-import type { Answer } from '../measure/result.ts';
+import type { Answer } from '../measure/result-schema.ts';
 import { awaitedText, evaluationColumns } from './advice-tables.ts';
 import type { Terms } from './method.ts';
 import { type ColumnDefinition, type Table, tableOf } from './table.ts';

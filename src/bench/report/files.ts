@@ -10,8 +10,8 @@ import { codeSpan, markdownRows } from '../../lib/markdown.ts';
 import { markdownText } from '../../lib/text.ts';
 import { requestRows, runRows } from './csv.ts';
 import { type Block, chartsOf, type ReportDocument } from './document.ts';
+import { downloadLink, escapeHtml, figure, foldedSection, type Pictures, page, paragraph, table, titledFigure } from './html.ts';
 import type { ReportInput } from './input.ts';
-import { downloadLink, escapeHtml, figure, foldedSection, type Pictures, page, paragraph, table, titledFigure } from './page.ts';
 import { headingOf, mainColumns, type Table } from './table.ts';
 
 export const REPORT_FILE = 'report.html';

@@ -3,13 +3,13 @@
  * JSON document.
  */
 import { capitalised } from '../../lib/text.ts';
-import type { RunResult } from '../measure/result.ts';
+import type { RunResult } from '../measure/result-schema.ts';
 import { durabilitySentence } from './durability.ts';
-import { explainAnswer, type Headline } from './explain/answer.ts';
+import { databaseHeadline } from './existing-database.ts';
 import { databasesOf, engineFinding } from './explain/engine.ts';
+import { explainAnswer, type Headline } from './explain/recommendation.ts';
 import { concludeSweep, explainExpectations, explainStale, explainSteps, mainSweep } from './explain/run.ts';
-import { labHeadline } from './lab.ts';
-import { databaseHeadline } from './own-database.ts';
+import { labHeadline } from './program.ts';
 import { findingOf } from './situations.ts';
 
 export function headlineOf(result: RunResult): Headline {

@@ -4,7 +4,7 @@
  */
 
 import type { Sample } from '../../store/client/sample.ts';
-import type { RunResult } from '../measure/result.ts';
+import type { RunResult } from '../measure/result-schema.ts';
 
 export interface ReportInput {
   readonly result: RunResult;

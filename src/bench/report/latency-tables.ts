@@ -1,11 +1,11 @@
 /** Chooses the latency tables with which the result of a run begins, in the terminal and in its report. */
 import { count } from '../../lib/text.ts';
-import type { BenchResult, RunResult } from '../measure/result.ts';
-import { answerTable } from './answer-tables.ts';
+import type { BenchResult, RunResult } from '../measure/result-schema.ts';
 import { benchTable, enginesTable, rowsTable } from './bench-tables.ts';
 import { comparedSweeps, findingOf, isAboutGaps, situationsTable } from './situations.ts';
 import { amountText, paceText } from './sweep.ts';
 import type { TitledTable } from './table.ts';
+import { answerTable } from './tradeoff-tables.ts';
 
 /** Returns none if the run has no load. `hasIntervals` adds the confidence intervals to a table of quorums. */
 export function latencyTables(result: RunResult, hasIntervals: boolean): readonly TitledTable[] {

@@ -1,9 +1,9 @@
 /** Explains how the figures of a report were measured and computed. Every report has this list below its results. */
 import { traitsOf } from '../../databases/traits.ts';
 import { count } from '../../lib/text.ts';
-import type { BenchResult, RunResult } from '../measure/result.ts';
-import { labMethod } from './lab.ts';
-import { databaseMethod } from './own-database.ts';
+import type { BenchResult, RunResult } from '../measure/result-schema.ts';
+import { databaseMethod } from './existing-database.ts';
+import { labMethod } from './program.ts';
 
 /** Explanations by their terms. */
 export type Terms = Readonly<Record<string, string>>;

@@ -3,14 +3,14 @@
  * last acknowledgement, and what it still lacked in the end. The title says how exact these numbers are.
  */
 
-import type { ParityRow } from '../../cluster/watch/parity-schema.ts';
+import type { ParityRow } from '../../cluster/model/parity-schema.ts';
 import { count } from '../../lib/text.ts';
-import { INTERRUPTED } from '../measure/conclusion.ts';
 import { followersOf } from '../measure/metrics.ts';
-import type { BenchResult, ParityColumn, QuorumResult, RunResult } from '../measure/result.ts';
+import type { BenchResult, ParityColumn, QuorumResult, RunResult } from '../measure/result-schema.ts';
+import { INTERRUPTED } from '../measure/run-verdict.ts';
+import { ms } from './format.ts';
 import { PARAMETERS, rowsInRunOrder } from './sweep.ts';
 import { type ColumnDefinition, type Table, type TitledTable, tableOf } from './table.ts';
-import { ms } from './wording.ts';
 
 const IN_SYNC = '✓';
 const UNKNOWN = '?';

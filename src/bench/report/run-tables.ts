@@ -1,10 +1,19 @@
 /** The tables of scenarios and of chaos: expectations, steps, what was done to the cluster, stale reads, requests and faults. */
 
 import { formatMs } from '../../lib/units.ts';
-import type { ChaosFault, ChaosResult, ExpectationResult, Mark, RunResult, StalePoint, StaleReads, StepResult } from '../measure/result.ts';
+import type {
+  ChaosFault,
+  ChaosResult,
+  ExpectationResult,
+  Mark,
+  RunResult,
+  StalePoint,
+  StaleReads,
+  StepResult,
+} from '../measure/result-schema.ts';
 import { marksInOrder } from './charts/time-marks.ts';
+import { figure, measuredText } from './format.ts';
 import { type ColumnDefinition, type Table, tableOf } from './table.ts';
-import { figure, measuredText } from './wording.ts';
 
 export function expectationsTable({ expectations }: RunResult): Table {
   const columns: readonly ColumnDefinition<ExpectationResult>[] = [

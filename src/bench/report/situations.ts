@@ -3,14 +3,14 @@
  * the quorum share a table, with a row per situation and a column per quorum.
  */
 
-import { TRAITS } from '../../cluster/watch/action.ts';
+import { TRAITS } from '../../cluster/model/action.ts';
 import { capitalised, count, list } from '../../lib/text.ts';
-import type { BenchResult, Mark, QuorumResult, RunResult } from '../measure/result.ts';
+import type { BenchResult, Mark, QuorumResult, RunResult } from '../measure/result-schema.ts';
 import { doubtLegend } from './bench-tables.ts';
 import { explainFailover, failedNodes } from './explain/failover.ts';
-import { type Facts, factsOf, NEARLY_EQUAL } from './facts.ts';
+import { ms, msRange } from './format.ts';
+import { type Facts, factsOf, NEARLY_EQUAL } from './sweep-analysis.ts';
 import { type ColumnDefinition, DOUBT_MARK, type Table, tableOf } from './table.ts';
-import { ms, msRange } from './wording.ts';
 
 export interface Situation {
   /**

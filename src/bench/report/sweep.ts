@@ -5,8 +5,8 @@
  * The values are unique: a second row with the value 5 is named `5 (2)`.
  */
 import { count, list } from '../../lib/text.ts';
-import type { BenchResult, Parameter, QuorumResult } from '../measure/result.ts';
-import { quorums } from './wording.ts';
+import type { BenchResult, Parameter, QuorumResult } from '../measure/result-schema.ts';
+import { quorums } from './format.ts';
 
 export type SweptRow = QuorumResult & {
   /** The value as it was written in the command or the scenario. */

@@ -3,7 +3,7 @@
  *
  * All cells of a column have the same number of decimals, so that their decimal points are aligned.
  */
-import { decimalsFor } from './wording.ts';
+import { decimalsFor } from './format.ts';
 
 export interface Table {
   readonly columns: readonly TableColumn[];

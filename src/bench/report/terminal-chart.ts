@@ -7,8 +7,8 @@
  */
 import { visible } from '../../lib/text.ts';
 import { roundUp } from './charts/axes.ts';
-import type { Facts } from './facts.ts';
-import { short } from './wording.ts';
+import { short } from './format.ts';
+import type { Facts } from './sweep-analysis.ts';
 
 const MIN_WIDTH = 50;
 /** In a wider chart it is hard to see which label belongs to which point. */

@@ -3,8 +3,8 @@
  * longer than the database itself, and the writes per second would be the gateway's.
  */
 
-import { clusterPaths } from '../../cluster/home.ts';
-import { databasePortOf } from '../../cluster/plan/cluster-plan.ts';
+import { databasePortOf } from '../../cluster/spec/node-plan.ts';
+import { clusterPaths } from '../../cluster/state/paths.ts';
 import { DATABASES } from '../../databases/databases.ts';
 import { type Engine, formatSeq } from '../../databases/engine.ts';
 import { ownersIn } from '../../databases/gateway/owners.ts';
@@ -14,8 +14,8 @@ import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
 import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import { type LoadAnswer, type LoadClient, LoadConnection } from '../../store/client/load-client.ts';
-import type { ExperimentCluster } from '../experiment-cluster.ts';
-import { expectedKth } from '../measure/order-statistic.ts';
+import { expectedKth } from '../stats/order-statistic.ts';
+import type { ExperimentCluster } from '../testbeds/cluster/open-cluster.ts';
 
 export type Connect = () => LoadClient;
 

@@ -5,7 +5,6 @@
 
 import { type Command, Option } from 'commander';
 import { packageRoot } from '#entry';
-import { restoreAfterKilled } from '../../bench/experiment-cluster.ts';
 import {
   describeDurability,
   describePlan,
@@ -16,11 +15,12 @@ import {
 } from '../../bench/plan/command-plans.ts';
 import { executorOf, LAB_LOAD, type LoadOptions, MAX_CLOSED_LOOP_REQUESTS, MAX_RATE, MAX_VALUE_BYTES } from '../../bench/plan/load.ts';
 import type { ExperimentPlan } from '../../bench/plan/plan.ts';
-import { TARGETS } from '../../cluster/plan/names.ts';
-import { DEFAULT_DELAY, DEFAULT_FOLLOWERS, DEFAULT_SEED, parseSpec } from '../../cluster/plan/spec.ts';
+import { restoreAfterKilled } from '../../bench/testbeds/cluster/open-cluster.ts';
+import { TARGETS } from '../../cluster/spec/names.ts';
+import { DEFAULT_DELAY, DEFAULT_FOLLOWERS, DEFAULT_SEED, parseSpec } from '../../cluster/spec/spec.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import type { LabNode } from '../../labs/servers.ts';
-import { hasComposeFile } from '../../labs/submission-files.ts';
+import { hasComposeFile } from '../../labs/submission/files.ts';
 import { parseDelays } from '../../lib/delay-plan.ts';
 import { EXIT } from '../../lib/errors.ts';
 import { hostsIn } from '../../lib/ping.ts';
@@ -28,22 +28,22 @@ import { fail, ok, type Result } from '../../lib/result.ts';
 import { count } from '../../lib/text.ts';
 import { parseZones, type Zones } from '../../lib/zones.ts';
 import { OWN_STORES } from '../../store/api/store.ts';
-import { clusterOf } from '../chosen-node.ts';
 import type { Context } from '../context.ts';
-import { ENGINE_CHOICES, PROMOTING_ENGINES, parseEngines, storeOption, storesOf } from '../engine-option.ts';
+import { benchDatabase, type DatabaseOptions } from '../experiment/bench-database.ts';
+import { benchLab, type LabBenchOptions, programOf } from '../experiment/bench-program.ts';
 import { type ClusterChoiceOptions, chooseCluster, temporaryName } from '../experiment/choose-cluster.ts';
-import { parseRowLimit, type RowLimit, withLimits } from '../experiment/fail-on.ts';
-import { followersOf, showForecast } from '../experiment/forecast.ts';
-import { benchLab, type LabBenchOptions, programOf } from '../experiment/lab.ts';
-import { benchDatabase, type DatabaseOptions } from '../experiment/own-database.ts';
-import { afterwards } from '../experiment/plan-view.ts';
-import { runRepeatedly } from '../experiment/repeats.ts';
-import { delaysFromPing } from '../experiment/round-trips.ts';
-import { type ExperimentOptions, runExperiment } from '../experiment/run.ts';
-import { initialWarmUpOption, withInitialWarmUp } from '../experiment/warm-up-option.ts';
-import { withZones } from '../experiment/zones-option.ts';
-import { duration, examples, flagOf, formerName, integer, orUsage, parsedBy, path, repeatable, share, usage } from '../options.ts';
-import { collectPeers } from '../running-servers.ts';
+import { runRepeatedly } from '../experiment/repeat-runs.ts';
+import { type ExperimentOptions, runExperiment } from '../experiment/run-experiment.ts';
+import { ENGINE_CHOICES, PROMOTING_ENGINES, parseEngines, storeOption, storesOf } from '../options/engine.ts';
+import { collectPeers } from '../options/external-servers.ts';
+import { parseRowLimit, type RowLimit, withLimits } from '../options/fail-on.ts';
+import { duration, examples, flagOf, formerName, integer, orUsage, parsedBy, path, repeatable, share, usage } from '../options/parsers.ts';
+import { delaysFromPing } from '../options/ping.ts';
+import { initialWarmUpOption, withInitialWarmUp } from '../options/warm-up.ts';
+import { withZones } from '../options/zones.ts';
+import { clusterOf } from '../target.ts';
+import { followersOf, showForecast } from '../views/forecast.ts';
+import { afterwards } from '../views/plan.ts';
 
 interface BenchOptions extends Omit<ClusterChoiceOptions, 'followers'> {
   readonly followers?: readonly number[];

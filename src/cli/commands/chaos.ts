@@ -2,18 +2,18 @@
 import { type Command, Option } from 'commander';
 import { planChaos } from '../../bench/plan/command-plans.ts';
 import type { ExperimentPlan } from '../../bench/plan/plan.ts';
-import { TARGETS } from '../../cluster/plan/names.ts';
-import { DEFAULT_FOLLOWERS, DEFAULT_SEED } from '../../cluster/plan/spec.ts';
-import { FAULT_KINDS, type FaultKind } from '../../cluster/watch/action.ts';
+import { FAULT_KINDS, type FaultKind } from '../../cluster/model/action.ts';
+import { TARGETS } from '../../cluster/spec/names.ts';
+import { DEFAULT_FOLLOWERS, DEFAULT_SEED } from '../../cluster/spec/spec.ts';
 import { EXIT } from '../../lib/errors.ts';
 import { fail, type Result } from '../../lib/result.ts';
 import { formatMs, parseDuration } from '../../lib/units.ts';
 import type { Context } from '../context.ts';
-import { engineNamed, PROMOTING_ENGINES, storeOption } from '../engine-option.ts';
 import { temporaryName } from '../experiment/choose-cluster.ts';
-import { runExperiment } from '../experiment/run.ts';
-import { failoverOption, failoverSetting } from '../failover-option.ts';
-import { choice, duration, durationOption, examples, formerName, integer, orUsage, parsedBy, path, someOf } from '../options.ts';
+import { runExperiment } from '../experiment/run-experiment.ts';
+import { engineNamed, PROMOTING_ENGINES, storeOption } from '../options/engine.ts';
+import { failoverOption, failoverSetting } from '../options/failover.ts';
+import { choice, duration, durationOption, examples, formerName, integer, orUsage, parsedBy, path, someOf } from '../options/parsers.ts';
 
 interface ChaosCommandOptions {
   /** Duration of the faults, in ms. */

@@ -1,15 +1,15 @@
 /** `kvctl check-history FILE`: judges a history that clients of any system recorded. The judges run in a thread of their own. */
 import { basename } from 'node:path';
 import type { Command } from 'commander';
-import { judgeInThread } from '../../bench/chaos/judge-thread.ts';
+import { judgeInThread } from '../../bench/checker/judge-thread.ts';
 import { historyHtml } from '../../bench/report/history/html.ts';
-import { mustTakePage, writePage } from '../../bench/runs/overwrite.ts';
+import { mustTakePage, writePage } from '../../bench/run-folder/overwrite-guard.ts';
 import { JUDGES, type JudgeName, type Verdict } from '../../history/judgement.ts';
 import { readFileWithin, readStream, textOf } from '../../io/incoming.ts';
 import { EXIT } from '../../lib/errors.ts';
 import type { Context } from '../context.ts';
-import { showJudgement } from '../judgement-view.ts';
-import { durationOption, examples, path, someOf, usage } from '../options.ts';
+import { durationOption, examples, path, someOf, usage } from '../options/parsers.ts';
+import { showJudgement } from '../views/history-check.ts';
 
 interface CheckHistoryOptions {
   readonly only?: readonly JudgeName[];

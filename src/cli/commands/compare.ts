@@ -1,5 +1,6 @@
 /** `kvctl compare A B`: shows whether run B was better or worse than run A. With --fail-on it is a check for scripts. */
 import { type Command, Option } from 'commander';
+import { compareParity } from '../../bench/measure/compare-parity.ts';
 import {
   type ComparedRowData,
   compareRows,
@@ -8,19 +9,18 @@ import {
   parseLimit,
   rowsOfSamples,
   rowsOfTrials,
-} from '../../bench/measure/compare.ts';
-import { compareParity } from '../../bench/measure/compare-parity.ts';
+} from '../../bench/measure/compare-runs.ts';
 import { comparisonSentence, comparisonTable, parityComparisonSentence, parityComparisonTable } from '../../bench/report/comparison.ts';
 import { databasesOf } from '../../bench/report/explain/engine.ts';
 import { markdownTable } from '../../bench/report/files.ts';
-import { programsText } from '../../bench/report/lab.ts';
-import { findRun, readRun, type SavedRun } from '../../bench/runs/saved-run.ts';
+import { programsText } from '../../bench/report/program.ts';
+import { findRun, readRun, type SavedRun } from '../../bench/run-folder/reader.ts';
 import { EXIT } from '../../lib/errors.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { markdownText, visible } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { runsOf } from '../experiment/compare-programs.ts';
-import { examples, parsedBy, repeatable, usage } from '../options.ts';
+import { examples, parsedBy, repeatable, usage } from '../options/parsers.ts';
 
 interface Options {
   readonly minChange: number;

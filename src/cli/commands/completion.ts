@@ -4,7 +4,7 @@
  */
 import { Argument, type Command } from 'commander';
 import type { Context } from '../context.ts';
-import { examples } from '../options.ts';
+import { examples } from '../options/parsers.ts';
 
 type Shell = 'bash' | 'zsh' | 'fish';
 

@@ -1,8 +1,8 @@
 /** `kvctl del KEY`: deletes a key. The deletion is a write with its own version, even if the key does not exist. */
 import type { Command } from 'commander';
-import { chosenNodeOf, countdown } from '../chosen-node.ts';
 import type { Context } from '../context.ts';
-import { addWriteOptions, describeWrite, timedWrite, type WriteVerbOptions } from '../write.ts';
+import { chosenNodeOf, countdown } from '../target.ts';
+import { addWriteOptions, describeWrite, timedWrite, type WriteVerbOptions } from '../write/write-one.ts';
 
 export function describe(command: Command): void {
   addWriteOptions(command.argument('<key>', 'the key'));

@@ -3,8 +3,8 @@ import type { Command } from 'commander';
 import { type DoctorCheck, examine } from '../../cluster/doctor.ts';
 import { EXIT } from '../../lib/errors.ts';
 import type { Context } from '../context.ts';
-import { examples } from '../options.ts';
-import type { Style } from '../terminal.ts';
+import { examples } from '../options/parsers.ts';
+import type { Style } from '../output/terminal.ts';
 
 const STYLES: Readonly<Record<DoctorCheck['verdict'], Style>> = { ok: 'green', warn: 'yellow', fail: 'red' };
 

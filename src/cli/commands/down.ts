@@ -1,13 +1,13 @@
 /** `kvctl down`: stops a cluster, or all of this machine. It is not an error if nothing runs. */
 import type { Command } from 'commander';
-import { type DownOutcome, down } from '../../cluster/cluster.ts';
-import { clusterPaths } from '../../cluster/home.ts';
-import { DEFAULT_NAME, nameOption } from '../../cluster/plan/names.ts';
-import { hasState, listNames, readState } from '../../cluster/state.ts';
+import { type DownOutcome, down } from '../../cluster/lifecycle/up-down-restart.ts';
+import { DEFAULT_NAME, nameOption } from '../../cluster/spec/names.ts';
+import { clusterPaths } from '../../cluster/state/paths.ts';
+import { hasState, listNames, readState } from '../../cluster/state/state-file.ts';
 import { sameProcess } from '../../io/process.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Context } from '../context.ts';
-import { examples, usage } from '../options.ts';
+import { examples, usage } from '../options/parsers.ts';
 
 interface DownOptions {
   readonly purge?: boolean;

@@ -1,12 +1,12 @@
 /** `kvctl env`: prints the variables with which an application connects to a running cluster. */
 import type { Command } from 'commander';
-import { accessOf, prepareApplication, variablesOf } from '../../cluster/application.ts';
-import { loadState } from '../../cluster/state.ts';
+import { accessOf, prepareApplication, variablesOf } from '../../cluster/admin/application.ts';
+import { loadState } from '../../cluster/state/state-file.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { shellWord } from '../../lib/text.ts';
-import { chosenNodeOf } from '../chosen-node.ts';
 import type { Context } from '../context.ts';
-import { examples, usage } from '../options.ts';
+import { examples, usage } from '../options/parsers.ts';
+import { chosenNodeOf } from '../target.ts';
 
 interface EnvOptions {
   readonly admin?: boolean;

@@ -1,17 +1,17 @@
 /** `kvctl exec -- COMMAND`: runs a command against a temporary cluster. stdout belongs to the command. */
 import { randomBytes } from 'node:crypto';
 import type { Command } from 'commander';
-import { accessOf, prepareApplication, replicaConnections, variablesOf } from '../../cluster/application.ts';
-import { DEFAULT_WAIT_MS, removeOwn, up } from '../../cluster/cluster.ts';
-import { stateHome } from '../../cluster/home.ts';
-import { type ClusterSpec, followersNamed, parseSpec } from '../../cluster/plan/spec.ts';
-import { seldomUsedPort } from '../../cluster/ports.ts';
-import type { ClusterState, NodeAddress } from '../../cluster/state.ts';
-import { watchCluster } from '../../cluster/watchdog.ts';
+import { accessOf, prepareApplication, replicaConnections, variablesOf } from '../../cluster/admin/application.ts';
+import { seldomUsedPort } from '../../cluster/drivers/ports.ts';
+import { DEFAULT_WAIT_MS, removeOwn, up } from '../../cluster/lifecycle/up-down-restart.ts';
+import { watchCluster } from '../../cluster/lifecycle/watchdog.ts';
+import { type ClusterSpec, followersNamed, parseSpec } from '../../cluster/spec/spec.ts';
+import { stateHome } from '../../cluster/state/paths.ts';
+import type { ClusterState, NodeAddress } from '../../cluster/state/state-file.ts';
 import { KvctlError } from '../../lib/errors.ts';
-import { addClusterOptions, type ClusterOptions, specInputOf } from '../cluster-options.ts';
 import type { Context } from '../context.ts';
-import { examples, usage } from '../options.ts';
+import { addClusterOptions, type ClusterOptions, specInputOf } from '../options/cluster.ts';
+import { examples, usage } from '../options/parsers.ts';
 import { runUserCommand } from '../user-command.ts';
 
 /** As for env(1), timeout(1) and `docker run`. */

@@ -4,9 +4,9 @@
  */
 import { type Command, Option } from 'commander';
 import { shellWord } from '../../lib/text.ts';
-import { chosenNodeOf, countdown } from '../chosen-node.ts';
 import type { Context } from '../context.ts';
-import { duration, examples, writtenVersion } from '../options.ts';
+import { duration, examples, writtenVersion } from '../options/parsers.ts';
+import { chosenNodeOf, countdown } from '../target.ts';
 
 interface GetOptions {
   readonly node: string;

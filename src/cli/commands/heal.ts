@@ -3,13 +3,13 @@
  * change.
  */
 import type { Command } from 'commander';
-import { heal } from '../../cluster/links.ts';
-import { adviceFor, optionOf } from '../../cluster/remote.ts';
-import { rollbackWarnings } from '../../cluster/rollbacks.ts';
-import { clusterOf, resolveGroups } from '../chosen-node.ts';
+import { heal } from '../../cluster/faults/partitions.ts';
+import { adviceFor, optionOf } from '../../cluster/inspect/cluster-ref.ts';
+import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
 import type { Context } from '../context.ts';
-import { healResult } from '../fault-result.ts';
-import { examples } from '../options.ts';
+import { examples } from '../options/parsers.ts';
+import { clusterOf, resolveGroups } from '../target.ts';
+import { healResult } from '../views/faults.ts';
 
 export function describe(command: Command): void {
   command

@@ -1,14 +1,14 @@
 /** `kvctl kill NODES`: ends processes at once, as a crash does. Their data stays. */
 import type { Command } from 'commander';
-import { KILL_SIGNALS, type KillSignal, kill } from '../../cluster/faults.ts';
-import { nameOption } from '../../cluster/plan/names.ts';
-import { resolveNodes } from '../../cluster/resolve.ts';
-import { loadState } from '../../cluster/state.ts';
-import { successionWithout } from '../../cluster/succession.ts';
+import { KILL_SIGNALS, type KillSignal, kill } from '../../cluster/faults/process-faults.ts';
+import { successionWithout } from '../../cluster/inspect/failover-warnings.ts';
+import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
+import { nameOption } from '../../cluster/spec/names.ts';
+import { loadState } from '../../cluster/state/state-file.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import type { Context } from '../context.ts';
-import { faultResult } from '../fault-result.ts';
-import { examples, parsedBy } from '../options.ts';
+import { examples, parsedBy } from '../options/parsers.ts';
+import { faultResult } from '../views/faults.ts';
 
 interface KillOptions {
   readonly signal?: KillSignal;

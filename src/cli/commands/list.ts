@@ -2,9 +2,9 @@
 import { type Command, Option } from 'commander';
 import { shellWord } from '../../lib/text.ts';
 import type { ListAnswer, RolledBackItem } from '../../store/api/api.ts';
-import { type ChosenNode, chosenNodeOf } from '../chosen-node.ts';
 import type { Context } from '../context.ts';
-import { examples, integer, usage } from '../options.ts';
+import { examples, integer, usage } from '../options/parsers.ts';
+import { type ChosenNode, chosenNodeOf } from '../target.ts';
 
 interface ListFlags {
   readonly node: string;

@@ -1,12 +1,12 @@
 /** `kvctl logs [NODES]`: shows the logs of the nodes, merged by time. */
 import type { Command } from 'commander';
-import { driverOf } from '../../cluster/drivers.ts';
-import { type LogLine, mergeLogLines, ndjsonLogLine, renderLogLine } from '../../cluster/log-lines.ts';
-import { resolveNodes } from '../../cluster/resolve.ts';
-import { type ClusterState, loadState } from '../../cluster/state.ts';
+import { type LogLine, mergeLogLines, ndjsonLogLine, renderLogLine } from '../../cluster/drivers/log-lines.ts';
+import { driverOf } from '../../cluster/drivers/select-driver.ts';
+import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
+import { type ClusterState, loadState } from '../../cluster/state/state-file.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Context } from '../context.ts';
-import { examples, integer, usage } from '../options.ts';
+import { examples, integer, usage } from '../options/parsers.ts';
 
 interface LogsOptions {
   readonly follow?: boolean;

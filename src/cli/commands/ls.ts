@@ -1,8 +1,8 @@
 /** `kvctl ls`: lists the clusters that were started on this machine and not purged. */
 import type { Command } from 'commander';
-import { listClusters } from '../../cluster/status.ts';
+import { listClusters } from '../../cluster/inspect/status.ts';
 import type { Context } from '../context.ts';
-import { examples } from '../options.ts';
+import { examples } from '../options/parsers.ts';
 
 export function describe(command: Command): void {
   command.addHelpText('after', examples('kvctl ls', 'kvctl ls -o json'));

@@ -1,15 +1,15 @@
 /** `kvctl network`: shows or changes the simulated network, which delays and loses replication messages. */
 import type { Command } from 'commander';
-import { linkChanges } from '../../cluster/plan/settings.ts';
-import { resolveNodes } from '../../cluster/resolve.ts';
-import { changeNetwork } from '../../cluster/settings.ts';
+import { changeNetwork } from '../../cluster/admin/change-settings.ts';
+import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
+import { linkChanges } from '../../cluster/spec/runtime-settings.ts';
 import { type DelayPlan, formatDelays, parseDelays } from '../../lib/delay-plan.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { NetworkAnswer, NetworkRequest } from '../../store/api/api.ts';
-import { type ChosenNode, chosenNodeOf } from '../chosen-node.ts';
 import type { Context } from '../context.ts';
-import { warnOfKilledRun } from '../killed-run.ts';
-import { examples, integer, parsedBy, share, usage } from '../options.ts';
+import { examples, integer, parsedBy, share, usage } from '../options/parsers.ts';
+import { type ChosenNode, chosenNodeOf } from '../target.ts';
+import { warnOfKilledRun } from '../views/killed-run.ts';
 
 interface NetworkOptions {
   readonly delay?: DelayPlan;

@@ -3,23 +3,23 @@
  * fault, unless --wait asks for equal replicas.
  */
 import type { Command } from 'commander';
-import { LOG_GRACE_MS, type LogParityRow, waitForLog, withLog } from '../../cluster/log-parity.ts';
-import { compareDigests, compareReplicas } from '../../cluster/parity.ts';
-import { DEFAULT_SEED } from '../../cluster/plan/spec.ts';
-import { adviceFor, type Cluster, optionOf, storeOf } from '../../cluster/remote.ts';
-import { clusterStatus, conditionOfRow } from '../../cluster/status.ts';
-import type { ParityReason, ParityRow } from '../../cluster/watch/parity-schema.ts';
+import { adviceFor, type Cluster, optionOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
+import { clusterStatus, conditionOfRow } from '../../cluster/inspect/status.ts';
+import type { ParityReason, ParityRow } from '../../cluster/model/parity-schema.ts';
+import { compareDigests, compareReplicas } from '../../cluster/parity/compare-replicas.ts';
+import { LOG_GRACE_MS, type LogParityRow, waitForLog, withLog } from '../../cluster/parity/log-parity.ts';
+import { DEFAULT_SEED } from '../../cluster/spec/spec.ts';
 import { askUntil } from '../../io/wait.ts';
 import { EXIT } from '../../lib/errors.ts';
 import { count } from '../../lib/text.ts';
 import type { FollowerLog } from '../../store/api/api.ts';
 import { isEngine } from '../../store/api/store.ts';
-import { type ChosenNode, chosenNodeOf } from '../chosen-node.ts';
 import type { Context } from '../context.ts';
-import { type Program, type ProgramOptions, programOf } from '../experiment/lab.ts';
-import { compareProgram } from '../experiment/lab-parity.ts';
-import { duration, examples, path, usage } from '../options.ts';
-import { collectPeers } from '../running-servers.ts';
+import { type Program, type ProgramOptions, programOf } from '../experiment/bench-program.ts';
+import { compareProgram } from '../experiment/parity-program.ts';
+import { collectPeers } from '../options/external-servers.ts';
+import { duration, examples, path, usage } from '../options/parsers.ts';
+import { type ChosenNode, chosenNodeOf } from '../target.ts';
 
 interface ParityOptions extends Pick<ProgramOptions, 'follower' | 'mapping' | 'trust'> {
   /** Longest time to wait for equal replicas, in ms. */

@@ -1,13 +1,13 @@
 /** `kvctl partition A B …`: cuts the network between groups of nodes. Clients still reach all of them. */
 import type { Command } from 'commander';
-import { disconnect, partition } from '../../cluster/links.ts';
-import { optionOf } from '../../cluster/remote.ts';
-import { resolveNodes } from '../../cluster/resolve.ts';
-import { loadState } from '../../cluster/state.ts';
-import { clusterOf, resolveGroups } from '../chosen-node.ts';
+import { disconnect, partition } from '../../cluster/faults/partitions.ts';
+import { optionOf } from '../../cluster/inspect/cluster-ref.ts';
+import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
+import { loadState } from '../../cluster/state/state-file.ts';
 import type { Context } from '../context.ts';
-import { faultResult, partitionResult } from '../fault-result.ts';
-import { examples, usage } from '../options.ts';
+import { examples, usage } from '../options/parsers.ts';
+import { clusterOf, resolveGroups } from '../target.ts';
+import { faultResult, partitionResult } from '../views/faults.ts';
 
 interface PartitionOptions {
   readonly disconnect?: boolean;

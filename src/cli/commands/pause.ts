@@ -1,14 +1,14 @@
 /** `kvctl pause NODES`: stops processes with SIGSTOP. Unlike after a crash, their connections stay open. */
 import type { Command } from 'commander';
-import { pause } from '../../cluster/faults.ts';
-import { nameOption } from '../../cluster/plan/names.ts';
-import { namesGroup } from '../../cluster/plan/selector.ts';
-import { resolveNodes } from '../../cluster/resolve.ts';
-import { loadState } from '../../cluster/state.ts';
-import { successionWithout } from '../../cluster/succession.ts';
+import { pause } from '../../cluster/faults/process-faults.ts';
+import { successionWithout } from '../../cluster/inspect/failover-warnings.ts';
+import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
+import { nameOption } from '../../cluster/spec/names.ts';
+import { namesGroup } from '../../cluster/spec/selector.ts';
+import { loadState } from '../../cluster/state/state-file.ts';
 import type { Context } from '../context.ts';
-import { faultResult } from '../fault-result.ts';
-import { examples } from '../options.ts';
+import { examples } from '../options/parsers.ts';
+import { faultResult } from '../views/faults.ts';
 
 export function describe(command: Command): void {
   command

@@ -4,17 +4,17 @@
  */
 
 import { type Command, Option } from 'commander';
-import { troubleIn } from '../../cluster/advice.ts';
-import { optionOf, storeOf } from '../../cluster/remote.ts';
-import { rollbackWarnings } from '../../cluster/rollbacks.ts';
-import { promote } from '../../cluster/settings.ts';
+import { promote } from '../../cluster/admin/change-settings.ts';
+import { troubleIn } from '../../cluster/inspect/advice.ts';
+import { optionOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
+import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import { count } from '../../lib/text.ts';
 import type { PromoteAnswer } from '../../store/api/api.ts';
 import type { StoreName } from '../../store/api/store.ts';
-import { chosenNodeOf } from '../chosen-node.ts';
 import type { Context } from '../context.ts';
-import { durationOption, examples, integer, usage } from '../options.ts';
+import { durationOption, examples, integer, usage } from '../options/parsers.ts';
+import { chosenNodeOf } from '../target.ts';
 
 interface PromoteOptions {
   readonly dryRun?: boolean;

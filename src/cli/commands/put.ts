@@ -1,15 +1,15 @@
 /** `kvctl put KEY VALUE`: writes a key. With --from it writes those of a file. */
 import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
-import type { Cluster } from '../../cluster/remote.ts';
+import type { Cluster } from '../../cluster/inspect/cluster-ref.ts';
 import { digitsOf } from '../../lib/exact.ts';
 import { count, shellWord } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
-import { chosenNodeOf, clusterOf, countdown } from '../chosen-node.ts';
 import type { Context } from '../context.ts';
-import { examples, path, usage } from '../options.ts';
-import { addWriteOptions, describeWrite, timedWrite, type WriteVerbOptions } from '../write.ts';
+import { examples, path, usage } from '../options/parsers.ts';
+import { chosenNodeOf, clusterOf, countdown } from '../target.ts';
+import { addWriteOptions, describeWrite, timedWrite, type WriteVerbOptions } from '../write/write-one.ts';
 
 interface PutOptions extends WriteVerbOptions {
   readonly string?: boolean;
@@ -59,7 +59,7 @@ async function writeAll(context: Context, options: PutOptions, file: string, key
   const given = { '<key>': key !== undefined, '--string': options.string === true, '--if-version': options.ifVersion !== undefined };
   const strange = Object.entries(given).find(([, isGiven]) => isGiven)?.[0];
   if (strange !== undefined) throw usage(`--from: expected no ${strange} beside it, because the file has keys and values`);
-  const { putAll } = await import('../put-all.ts');
+  const { putAll } = await import('../write/write-many.ts');
   const written = await putAll(context, options, file);
   context.out.result({ table: () => `${count(written.keys, 'key')} written in ${formatMs(written.elapsed_ms)}`, json: written });
 }

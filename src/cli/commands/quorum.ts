@@ -1,18 +1,18 @@
 /** `kvctl quorum [K]`: sets the write quorum, or shows it with the number of followers that a promotion without losses needs. */
 
 import type { Command } from 'commander';
-import { DEFAULT_NAME } from '../../cluster/plan/names.ts';
-import { DEFAULT_BASE_PORT } from '../../cluster/plan/spec.ts';
-import { failoverMsOf, storeOf } from '../../cluster/remote.ts';
-import { changeQuorum } from '../../cluster/settings.ts';
-import { whyUseless } from '../../cluster/succession.ts';
+import { changeQuorum } from '../../cluster/admin/change-settings.ts';
+import { failoverMsOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
+import { whyUseless } from '../../cluster/inspect/failover-warnings.ts';
+import { DEFAULT_NAME } from '../../cluster/spec/names.ts';
+import { DEFAULT_BASE_PORT } from '../../cluster/spec/spec.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import { promotionOf } from '../../lib/majority.ts';
 import { quorumCurl } from '../../store/api/curl.ts';
-import { chosenNodeOf } from '../chosen-node.ts';
 import type { Context } from '../context.ts';
-import { warnOfKilledRun } from '../killed-run.ts';
-import { examples, integer } from '../options.ts';
+import { examples, integer } from '../options/parsers.ts';
+import { chosenNodeOf } from '../target.ts';
+import { warnOfKilledRun } from '../views/killed-run.ts';
 
 interface QuorumOptions {
   readonly force?: boolean;

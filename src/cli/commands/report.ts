@@ -3,14 +3,14 @@
  * `--list` it says which runs there are.
  */
 import type { Command } from 'commander';
-import { mustTakeReport } from '../../bench/runs/overwrite.ts';
-import { reportPath, writeReport } from '../../bench/runs/report.ts';
-import { openRun, RunDirectory } from '../../bench/runs/run-directory.ts';
-import { findRun, listRuns, RUNS, readRun } from '../../bench/runs/saved-run.ts';
+import { openRun, RunDirectory } from '../../bench/run-folder/layout.ts';
+import { mustTakeReport } from '../../bench/run-folder/overwrite-guard.ts';
+import { findRun, listRuns, RUNS, readRun } from '../../bench/run-folder/reader.ts';
+import { reportPath, writeReport } from '../../bench/run-folder/write-report.ts';
 import type { Context } from '../context.ts';
-import { showRun } from '../experiment/view.ts';
 import { openPage } from '../open-page.ts';
-import { examples, path, usage } from '../options.ts';
+import { examples, path, usage } from '../options/parsers.ts';
+import { showRun } from '../views/run.ts';
 
 interface ReportOptions {
   readonly out?: string;

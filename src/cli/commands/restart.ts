@@ -3,13 +3,13 @@
  * environment.
  */
 import type { Command } from 'commander';
-import { DEFAULT_WAIT_MS, restart } from '../../cluster/cluster.ts';
-import { nameOption } from '../../cluster/plan/names.ts';
-import { resolveNodes } from '../../cluster/resolve.ts';
-import { rollbackWarnings } from '../../cluster/rollbacks.ts';
-import { loadState } from '../../cluster/state.ts';
+import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
+import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
+import { DEFAULT_WAIT_MS, restart } from '../../cluster/lifecycle/up-down-restart.ts';
+import { nameOption } from '../../cluster/spec/names.ts';
+import { loadState } from '../../cluster/state/state-file.ts';
 import type { Context } from '../context.ts';
-import { duration, examples } from '../options.ts';
+import { duration, examples } from '../options/parsers.ts';
 
 interface RestartFlags {
   readonly waitTimeout?: number;

@@ -1,14 +1,14 @@
 /** `kvctl resume NODES`: continues paused processes with SIGCONT. */
 import type { Command } from 'commander';
-import { resume } from '../../cluster/faults.ts';
-import { nameOption } from '../../cluster/plan/names.ts';
-import { namesGroup } from '../../cluster/plan/selector.ts';
-import { resolveNodes } from '../../cluster/resolve.ts';
-import { rollbackWarnings } from '../../cluster/rollbacks.ts';
-import { loadState } from '../../cluster/state.ts';
+import { resume } from '../../cluster/faults/process-faults.ts';
+import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
+import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
+import { nameOption } from '../../cluster/spec/names.ts';
+import { namesGroup } from '../../cluster/spec/selector.ts';
+import { loadState } from '../../cluster/state/state-file.ts';
 import type { Context } from '../context.ts';
-import { faultResult } from '../fault-result.ts';
-import { examples } from '../options.ts';
+import { examples } from '../options/parsers.ts';
+import { faultResult } from '../views/faults.ts';
 
 export function describe(command: Command): void {
   command

@@ -1,16 +1,16 @@
 /** `kvctl run SCENARIO`: runs a scenario file and judges its expectations. */
 import { type Command, Option } from 'commander';
 import type { ExperimentPlan } from '../../bench/plan/plan.ts';
-import { planScenario } from '../../bench/plan/scenario/plan-scenario.ts';
-import { inFile, readScenario, type ScenarioFile } from '../../bench/scenario-files.ts';
-import { parseSpec } from '../../cluster/plan/spec.ts';
+import { inFile, readScenario, type ScenarioFile } from '../../bench/scenario/files.ts';
+import { planScenario } from '../../bench/scenario/plan-scenario.ts';
+import { parseSpec } from '../../cluster/spec/spec.ts';
 import { EXIT, KvctlError } from '../../lib/errors.ts';
 import type { Context } from '../context.ts';
 import { temporaryName } from '../experiment/choose-cluster.ts';
-import { afterwards, announceScenario, describeScenario, planDocument } from '../experiment/plan-view.ts';
-import { runExperiment } from '../experiment/run.ts';
-import { initialWarmUpOption, withInitialWarmUp } from '../experiment/warm-up-option.ts';
-import { duration, examples, integer, path, repeatable, usage } from '../options.ts';
+import { runExperiment } from '../experiment/run-experiment.ts';
+import { duration, examples, integer, path, repeatable, usage } from '../options/parsers.ts';
+import { initialWarmUpOption, withInitialWarmUp } from '../options/warm-up.ts';
+import { afterwards, announceScenario, describeScenario, planDocument } from '../views/plan.ts';
 
 interface RunOptions {
   readonly set: readonly string[];

@@ -2,11 +2,11 @@
 import { dirname } from 'node:path';
 import type { Command } from 'commander';
 import { formatEstimate } from '../../bench/plan/plan.ts';
-import { planScenario } from '../../bench/plan/scenario/plan-scenario.ts';
-import { readScenario, SCENARIO_SCHEMA, scenarioNames } from '../../bench/scenario-files.ts';
+import { readScenario, SCENARIO_SCHEMA, scenarioNames } from '../../bench/scenario/files.ts';
+import { planScenario } from '../../bench/scenario/plan-scenario.ts';
 import { oneLine } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
-import { examples } from '../options.ts';
+import { examples } from '../options/parsers.ts';
 
 const GROUPS = ['Begin with', 'Quorum sweeps of five lab assignments', 'Faults and anomalies'] as const;
 const ESTIMATE_WIDTH = '1 min 15 s'.length;

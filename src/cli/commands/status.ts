@@ -1,19 +1,19 @@
 /** `kvctl status`: shows the state of every node. A dead node is part of the result, not an error. */
 import type { Command } from 'commander';
-import { troubleOfStatus } from '../../cluster/advice.ts';
-import { leftByRun } from '../../cluster/interrupted-run.ts';
-import { adviceFor } from '../../cluster/remote.ts';
-import { sayRollbacks } from '../../cluster/rollbacks.ts';
-import { type ClusterStatus, clusterStatus, conditionOfRow, type NodeRow } from '../../cluster/status.ts';
-import type { SaidTrouble } from '../../cluster/watch/trouble.ts';
+import { leftByRun } from '../../cluster/admin/settings-backup.ts';
+import { troubleOfStatus } from '../../cluster/inspect/advice.ts';
+import { adviceFor } from '../../cluster/inspect/cluster-ref.ts';
+import { sayRollbacks } from '../../cluster/inspect/rollbacks.ts';
+import { type ClusterStatus, clusterStatus, conditionOfRow, type NodeRow } from '../../cluster/inspect/status.ts';
+import type { SaidTrouble } from '../../cluster/model/diagnosis.ts';
 import { pause } from '../../io/wait.ts';
 import { formatMs } from '../../lib/units.ts';
 import { damageIn } from '../../store/node/store/file-errors.ts';
-import { clusterOf } from '../chosen-node.ts';
 import type { Context } from '../context.ts';
-import { examples, usage } from '../options.ts';
-import type { CommandResult } from '../output.ts';
-import type { Style } from '../terminal.ts';
+import { examples, usage } from '../options/parsers.ts';
+import type { CommandResult } from '../output/output.ts';
+import type { Style } from '../output/terminal.ts';
+import { clusterOf } from '../target.ts';
 
 const STYLES: Readonly<Record<NodeRow['state'], Style>> = {
   running: 'green',

@@ -1,8 +1,8 @@
 /** `kvctl token`: prints the token of a cluster of this machine, for requests to /admin that other programs send. */
 import type { Command } from 'commander';
-import { loadState } from '../../cluster/state.ts';
+import { loadState } from '../../cluster/state/state-file.ts';
 import type { Context } from '../context.ts';
-import { examples } from '../options.ts';
+import { examples } from '../options/parsers.ts';
 
 export function describe(command: Command): void {
   command.addHelpText(

@@ -2,24 +2,24 @@
 
 import { existsSync } from 'node:fs';
 import { type Command, Option } from 'commander';
-import { adopt } from '../../cluster/adopt.ts';
-import { accessOf } from '../../cluster/application.ts';
-import { type UpOutcome, up } from '../../cluster/cluster.ts';
-import { driverOf } from '../../cluster/drivers.ts';
-import { clusterPaths } from '../../cluster/home.ts';
-import { isRunning } from '../../cluster/liveness.ts';
-import { maskToken, renderPlan } from '../../cluster/plan/cluster-plan.ts';
-import { nameOption } from '../../cluster/plan/names.ts';
-import { type ClusterSpec, DEFAULT_BASE_PORT, DEFAULT_DELAY, DEFAULT_FOLLOWERS } from '../../cluster/plan/spec.ts';
-import { planUp, specOf } from '../../cluster/prepare.ts';
-import { rollbackWarnings } from '../../cluster/rollbacks.ts';
-import { hasState, isStateLost, readState } from '../../cluster/state.ts';
-import { whyUseless } from '../../cluster/succession.ts';
+import { accessOf } from '../../cluster/admin/application.ts';
+import { driverOf } from '../../cluster/drivers/select-driver.ts';
+import { whyUseless } from '../../cluster/inspect/failover-warnings.ts';
+import { isRunning } from '../../cluster/inspect/liveness.ts';
+import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
+import { adopt } from '../../cluster/lifecycle/adopt.ts';
+import { planUp, specOf } from '../../cluster/lifecycle/prepare.ts';
+import { type UpOutcome, up } from '../../cluster/lifecycle/up-down-restart.ts';
+import { nameOption } from '../../cluster/spec/names.ts';
+import { maskToken, renderPlan } from '../../cluster/spec/node-plan.ts';
+import { type ClusterSpec, DEFAULT_BASE_PORT, DEFAULT_DELAY, DEFAULT_FOLLOWERS } from '../../cluster/spec/spec.ts';
+import { clusterPaths } from '../../cluster/state/paths.ts';
+import { hasState, isStateLost, readState } from '../../cluster/state/state-file.ts';
 import { quorumLimit } from '../../databases/traits.ts';
 import { formatMs } from '../../lib/units.ts';
-import { addClusterOptions, type ClusterOptions, specInputOf } from '../cluster-options.ts';
 import type { Context } from '../context.ts';
-import { examples } from '../options.ts';
+import { addClusterOptions, type ClusterOptions, specInputOf } from '../options/cluster.ts';
+import { examples } from '../options/parsers.ts';
 
 interface UpOptions extends ClusterOptions {
   readonly adopt?: boolean;
@@ -86,7 +86,7 @@ async function restore({ clusterName, out, signal }: Context): Promise<void> {
   const paths = clusterPaths(clusterName);
   const hasOnlyCopy = !existsSync(paths.stateFile) && hasState(paths);
   if (!isStateLost(paths) && !hasOnlyCopy) return;
-  const { restoreState } = await import('../../cluster/restore-state.ts');
+  const { restoreState } = await import('../../cluster/lifecycle/rebuild-state-file.ts');
   if (!(await restoreState(clusterName, { signal }))) return;
   out.warn(
     'the state file was damaged or missing, and was written again from the data of the nodes. ' +

@@ -1,20 +1,20 @@
 /** Chooses the cluster that `kvctl bench` measures: the one that runs, or one that is made for the run. */
 
-import { ClusterTestbed } from '../../bench/cluster-testbed.ts';
-import { openRunningCluster, restoreAfterKilled, viewRunningCluster } from '../../bench/experiment-cluster.ts';
 import type { ClusterChoice } from '../../bench/plan/plan.ts';
-import type { MeasureOptions } from '../../bench/runs/measure-run.ts';
-import { clusterPaths } from '../../cluster/home.ts';
-import { isRunning } from '../../cluster/liveness.ts';
-import { DEFAULT_NAME } from '../../cluster/plan/names.ts';
-import { DEFAULT_SEED, parseSpec } from '../../cluster/plan/spec.ts';
-import { type Cluster, storeOf } from '../../cluster/remote.ts';
-import { readState } from '../../cluster/state.ts';
+import type { MeasureOptions } from '../../bench/run-experiment.ts';
+import { openRunningCluster, restoreAfterKilled, viewRunningCluster } from '../../bench/testbeds/cluster/open-cluster.ts';
+import { ClusterTestbed } from '../../bench/testbeds/cluster/testbed.ts';
+import { type Cluster, storeOf } from '../../cluster/inspect/cluster-ref.ts';
+import { isRunning } from '../../cluster/inspect/liveness.ts';
+import { DEFAULT_NAME } from '../../cluster/spec/names.ts';
+import { DEFAULT_SEED, parseSpec } from '../../cluster/spec/spec.ts';
+import { clusterPaths } from '../../cluster/state/paths.ts';
+import { readState } from '../../cluster/state/state-file.ts';
 import { sameProcess } from '../../io/process.ts';
 import { KvctlError } from '../../lib/errors.ts';
-import { clusterOf } from '../chosen-node.ts';
 import type { Context } from '../context.ts';
-import { usage } from '../options.ts';
+import { usage } from '../options/parsers.ts';
+import { clusterOf } from '../target.ts';
 
 export interface ClusterChoiceOptions {
   readonly followers?: number;

@@ -5,18 +5,18 @@
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { describeLab } from '../../bench/lab/plan.ts';
 import { describePlan, planExperiment } from '../../bench/plan/command-plans.ts';
 import { LAB_LOAD } from '../../bench/plan/load.ts';
-import { RUN_FILES } from '../../bench/runs/run-directory.ts';
-import { findRun } from '../../bench/runs/saved-run.ts';
-import { DEFAULT_DELAY, DEFAULT_SEED, parseSpec } from '../../cluster/plan/spec.ts';
-import { findComposeFile } from '../../labs/submission-files.ts';
+import { RUN_FILES } from '../../bench/run-folder/layout.ts';
+import { findRun } from '../../bench/run-folder/reader.ts';
+import { describeLab } from '../../bench/testbeds/program/plan.ts';
+import { DEFAULT_DELAY, DEFAULT_SEED, parseSpec } from '../../cluster/spec/spec.ts';
+import { findComposeFile } from '../../labs/submission/files.ts';
 import type { Context } from '../context.ts';
-import { orUsage, usage } from '../options.ts';
+import { orUsage, usage } from '../options/parsers.ts';
+import { opening, planProgram } from './bench-program.ts';
 import { temporaryName } from './choose-cluster.ts';
-import { opening, planProgram } from './lab.ts';
-import { type ExperimentOptions, measureVisibly } from './run.ts';
+import { type ExperimentOptions, measureVisibly } from './run-experiment.ts';
 
 const KVCTL = 'kvctl';
 const LOAD = LAB_LOAD;

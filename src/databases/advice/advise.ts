@@ -1,5 +1,5 @@
 /** Evaluates the settings that a database allows on a topology, and chooses one. docs/choose-a-quorum.md documents the rule. */
-import type { MeasuredRecord } from '../record.ts';
+import type { MeasuredRecord } from '../descriptor.ts';
 import { evaluate, isPromotable, type Latency, LOCAL_LEVELS, type Subject } from './evaluate.ts';
 import type { Advice, Evaluation, Replica, Setting, Topology } from './topology.ts';
 

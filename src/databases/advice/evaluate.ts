@@ -5,7 +5,7 @@
  * A failover promotes the replica that has received most.
  */
 import { majorityOf, survivedFailures } from '../../lib/majority.ts';
-import type { StoreTraits } from '../record.ts';
+import type { StoreTraits } from '../descriptor.ts';
 import type { Evaluation, Replica, Setting, Topology } from './topology.ts';
 
 /** Returns the mean latency of writes that wait for the fastest `quorum` of these replicas, at a level of `synchronous_commit`. */

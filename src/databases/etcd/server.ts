@@ -1,5 +1,5 @@
 /** How the members of etcd are configured and started. */
-import { makePrivateDirectory } from '../../io/own-files.ts';
+import { makePrivateDirectory } from '../../io/private-files.ts';
 import { findProgram } from '../programs.ts';
 import type { Server, ServerNode } from '../server.ts';
 
@@ -30,7 +30,7 @@ export function etcdOptions(node: ServerNode, all: readonly ServerNode[], isFirs
     `--listen-peer-urls=${local(PEER_PORT)}`,
     `--initial-advertise-peer-urls=${local(LINK_PORT)}`,
     `--initial-cluster=${all.map(({ id, environment }) => `${id}=${local(environment['LINK_PORT'])}`).join(',')}`,
-    // It counts only for a member without data. One that lost them is taken in by the others (cluster/engine/refill.ts), which
+    // It counts only for a member without data. One that lost them is taken in by the others (cluster/drivers/database/reseed.ts), which
     // need not all be there.
     `--initial-cluster-state=${isFirst ? 'new' : 'existing'}`,
     '--strict-reconfig-check=false',

@@ -12,8 +12,8 @@ import { count } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { NodeStatus, ReplicaStatus } from '../../store/api/api.ts';
 import type { EngineName } from '../../store/api/store.ts';
-import { asKvctlError } from '../../store/node/answer.ts';
 import { CommonMetrics } from '../../store/node/metrics.ts';
+import { asKvctlError } from '../../store/node/response.ts';
 import type { RequestedWrite } from '../../store/node/routes/write.ts';
 import {
   type AcknowledgedWrite,

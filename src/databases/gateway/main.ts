@@ -1,5 +1,5 @@
 /**
- * Starts the gateway of a cluster whose data a real database keeps, and runs it until it is told to end. The driver in src/cluster/engine
+ * Starts the gateway of a cluster whose data a real database keeps, and runs it until it is told to end. The driver in src/cluster/drivers/database
  * starts it with its settings in the environment, before any process of the engine. The exit code is 98 if a port is in use.
  */
 

@@ -1,6 +1,6 @@
 /** Tells whether the ports of a database that kvctl started still belong to it. While a node is down, any program may take them. */
 import { readFileSync } from 'node:fs';
-import { isStillOpen, listeningSocketOf, type OpenSocket } from '../../store/introduction/far-end.ts';
+import { isStillOpen, listeningSocketOf, type OpenSocket } from '../../store/handshake/socket-owner.ts';
 
 export type OwnsPort = (node: number, port: number) => boolean;
 

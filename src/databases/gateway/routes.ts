@@ -26,13 +26,13 @@ import { integerParameter, parseQuery, READ_MODES, wordParameter } from '../../s
 import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import { parseWriteBody } from '../../store/api/value.ts';
 import { parseVersion } from '../../store/core/version.ts';
-import { PROOF_PATH, Prover } from '../../store/introduction/proof.ts';
-import { nativeErrorFormat, sendError } from '../../store/node/answer.ts';
+import { PROOF_PATH, Prover } from '../../store/handshake/proof.ts';
 import { authorizer, hostChecker, needsToken, proofFor } from '../../store/node/auth.ts';
 import { Bodies } from '../../store/node/body.ts';
 import { BrokenRequests } from '../../store/node/broken-requests.ts';
 import { inOrder } from '../../store/node/in-order.ts';
 import { METRICS_TYPE } from '../../store/node/metrics.ts';
+import { nativeErrorFormat, sendError } from '../../store/node/response.ts';
 import { parseBody } from '../../store/node/routes/body.ts';
 import { ignoredMembers, MAX_TIMEOUT_MS, parseWriteOptions } from '../../store/node/routes/write.ts';
 import { EPOCH_SIZE, formatSeq } from '../engine.ts';

@@ -6,7 +6,7 @@ import { execFile } from 'node:child_process';
 import { existsSync, realpathSync, renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { makePrivateDirectory, removePath, replaceFile } from '../../io/own-files.ts';
+import { makePrivateDirectory, removePath, replaceFile } from '../../io/private-files.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { applicationPassword } from '../application.ts';
 import { findProgram } from '../programs.ts';

@@ -22,7 +22,7 @@ import {
   WRITE_MS,
 } from '../existing.ts';
 import { type Arrival, LagWatch } from '../lag-watch.ts';
-import { SharedQuestion } from '../shared-question.ts';
+import { SharedQuestion } from '../single-flight.ts';
 import { APPLICATION, connectPostgres, disconnect, processOf } from './client.ts';
 import { leftoverOf, REMAINS, type Remains } from './leftover.ts';
 import { outageOf, presentQuorum, waitsFor } from './outage.ts';

@@ -17,7 +17,7 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Client } from 'pg';
 import { isAnswered } from '../../io/listening.ts';
-import { makePrivateDirectory, removePath } from '../../io/own-files.ts';
+import { makePrivateDirectory, removePath } from '../../io/private-files.ts';
 import { findProcess, readText } from '../../io/process.ts';
 import { untilItWorks } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';

@@ -1,7 +1,7 @@
 /** How the servers of Redis are configured and started. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { makePrivateDirectory } from '../../io/own-files.ts';
+import { makePrivateDirectory } from '../../io/private-files.ts';
 import { APPLICATION, applicationPassword } from '../application.ts';
 import { findProgram } from '../programs.ts';
 import type { Server, ServerNode } from '../server.ts';

@@ -1,12 +1,12 @@
-import type { LabExchange } from '../../labs/exchange.ts';
+import type { LabExchange } from '../../labs/api/exchange.ts';
 import type { LabNode } from '../../labs/servers.ts';
-import { type Check, failed, pass, unclear, unknown } from '../check.ts';
-import { blockedReads } from '../idle-client.ts';
-import { judgeOverlap } from '../judge/overlap.ts';
-import { type AnsweredWrite, isAnswered } from '../judge/timed-write.ts';
-import type { Subject } from '../subject.ts';
-import { readsMissing } from '../unreadable.ts';
-import { type WatchedWrite, watchWrite } from '../watch.ts';
+import { type Check, failed, pass, unclear, unknown } from '../harness/check.ts';
+import { blockedReads } from '../harness/idle-client.ts';
+import type { Subject } from '../harness/system-under-test.ts';
+import { readsMissing } from '../harness/unreadable-followers.ts';
+import { type WatchedWrite, watchWrite } from '../harness/watch-write.ts';
+import { judgeOverlap } from '../inference/overlap.ts';
+import { type AnsweredWrite, isAnswered } from '../inference/timed-write.ts';
 
 const SECONDS = 2;
 const KEYS = 4;

@@ -1,14 +1,14 @@
 /** The checks of when the followers receive a write: at the same time, after a delay of their own, in the stated range. */
 
-import type { LabExchange } from '../../labs/exchange.ts';
+import type { LabExchange } from '../../labs/api/exchange.ts';
 import type { LabNode } from '../../labs/servers.ts';
 import { formatDistribution, quantileOf } from '../../lib/distribution.ts';
-import { type Check, type Figures, failed, pass, unclear, unknown } from '../check.ts';
-import { judgeDelays, judgeSending } from '../judge/arrival-order.ts';
-import { judgeRange, mayBeRange } from '../judge/delay-range.ts';
-import { isComplete, middleOf } from '../judge/timed-write.ts';
-import { safeWrites } from '../timing.ts';
-import type { WatchedWrite } from '../watch.ts';
+import { type Check, type Figures, failed, pass, unclear, unknown } from '../harness/check.ts';
+import { safeWrites } from '../harness/measure-timing.ts';
+import type { WatchedWrite } from '../harness/watch-write.ts';
+import { judgeDelays, judgeSending } from '../inference/arrival-order.ts';
+import { judgeRange, mayBeRange } from '../inference/delay-range.ts';
+import { isComplete, middleOf } from '../inference/timed-write.ts';
 
 export const CONCURRENT_REPLICATION: Check = {
   id: 'concurrent-replication',

@@ -1,7 +1,7 @@
 /** The check of deletes that find nothing to delete. What becomes of a key that there was is asked in overtaking.ts. */
-import { isRouteMissing } from '../../labs/api.ts';
-import { isCrash, wordsOf } from '../../labs/exchange.ts';
-import { type Check, failed, pass, unknown } from '../check.ts';
+import { isRouteMissing } from '../../labs/api/client.ts';
+import { isCrash, wordsOf } from '../../labs/api/exchange.ts';
+import { type Check, failed, pass, unknown } from '../harness/check.ts';
 
 const NEIGHBOURS = 5;
 

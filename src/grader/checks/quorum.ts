@@ -1,14 +1,14 @@
 /** The checks of what the write quorum means: when a write succeeds, and what happens after the answer. */
 
-import type { LabExchange } from '../../labs/exchange.ts';
+import type { LabExchange } from '../../labs/api/exchange.ts';
 import { list } from '../../lib/text.ts';
-import { type Check, type CheckFinding, type Figures, failed, pass, unclear, unknown } from '../check.ts';
-import { judgeDelays, judgeSending } from '../judge/arrival-order.ts';
-import { quorumRows, type Rule } from '../judge/quorum-timing.ts';
-import { type AnsweredWrite, isAnswered, ranksAtAnswer } from '../judge/timed-write.ts';
-import type { Subject } from '../subject.ts';
-import type { Timing } from '../timing.ts';
-import type { WatchedWrite } from '../watch.ts';
+import { type Check, type CheckFinding, type Figures, failed, pass, unclear, unknown } from '../harness/check.ts';
+import type { Timing } from '../harness/measure-timing.ts';
+import type { Subject } from '../harness/system-under-test.ts';
+import type { WatchedWrite } from '../harness/watch-write.ts';
+import { judgeDelays, judgeSending } from '../inference/arrival-order.ts';
+import { quorumRows, type Rule } from '../inference/quorum-timing.ts';
+import { type AnsweredWrite, isAnswered, ranksAtAnswer } from '../inference/timed-write.ts';
 
 export const AT_QUORUM: Check = {
   id: 'at-quorum',

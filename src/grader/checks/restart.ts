@@ -1,5 +1,5 @@
-import type { LabExchange } from '../../labs/exchange.ts';
-import { type Check, doesNotApply, failed, pass, unknown } from '../check.ts';
+import type { LabExchange } from '../../labs/api/exchange.ts';
+import { type Check, doesNotApply, failed, pass, unknown } from '../harness/check.ts';
 
 const KEYS = 8;
 

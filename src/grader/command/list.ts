@@ -1,9 +1,9 @@
 /** What `kvctl check` looks for, as it is listed before the first run: in the help, in the terminal, and as a page for students. */
-import type { CommandResult, Output } from '../../cli/output.ts';
-import { ASKED_OF_FILE } from '../../labs/compose-file.ts';
-import { CHECKS } from '../all.ts';
-import { type Check, PART_TITLES } from '../check.ts';
-import { checksIn, requirementsPage } from '../requirements.ts';
+import type { CommandResult, Output } from '../../cli/output/output.ts';
+import { ASKED_OF_FILE } from '../../labs/compose/services.ts';
+import { CHECKS } from '../checks/all.ts';
+import { type Check, PART_TITLES } from '../harness/check.ts';
+import { checksIn, requirementsPage } from '../report/requirements.ts';
 
 const WIDTH = 80;
 const INDENT = 2 + Math.max(...CHECKS.map(({ id }) => id.length)) + 2;

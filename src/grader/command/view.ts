@@ -1,14 +1,14 @@
 /** The results of `kvctl check` as text, tables and documents. */
 
 import { stripVTControlCharacters } from 'node:util';
-import type { CommandResult, Output } from '../../cli/output.ts';
-import { curlOf, outcomeOf, preparationOf } from '../../labs/exchange.ts';
+import type { CommandResult, Output } from '../../cli/output/output.ts';
+import { curlOf, outcomeOf, preparationOf } from '../../labs/api/exchange.ts';
 import { markdownRows } from '../../lib/markdown.ts';
 import { markdownText, oneLine, visible } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
-import { PART_TITLES } from '../check.ts';
-import { FILES_COST_NOTHING, gradePage, NO_POINTS_LOST, remarksOf } from '../page.ts';
-import { type CheckRow, type Counts, changesText, countsText, type GradeReport } from '../report.ts';
+import { PART_TITLES } from '../harness/check.ts';
+import { type CheckRow, type Counts, changesText, countsText, type GradeReport } from '../report/document.ts';
+import { FILES_COST_NOTHING, gradePage, NO_POINTS_LOST, remarksOf } from '../report/markdown.ts';
 
 const SHOWN_REQUESTS = 3;
 const SHOWN_LINES = 10;

@@ -1,6 +1,6 @@
 /** What differs between two runs of the same writes, delays and failures: latency, and which acknowledged writes are lost. */
-import type { ClusterLine, ShownCluster } from '../../cluster/watch/line.ts';
-import { isThere } from '../../cluster/watch/trouble.ts';
+import type { ClusterLine, ShownCluster } from '../../cluster/model/dashboard-protocol.ts';
+import { isThere } from '../../cluster/model/diagnosis.ts';
 import type { Ms } from '../../lib/units.ts';
 import { costsOf } from './costs.ts';
 import { type Column, holdersAt } from './matrix.ts';

@@ -1,6 +1,6 @@
 /** Two runs side by side: the one that was seen, and the same writes, delays and failures with another quorum. */
 import type { VNode } from 'preact';
-import { isThere } from '../../cluster/watch/trouble.ts';
+import { isThere } from '../../cluster/model/diagnosis.ts';
 import { count, list } from '../../lib/text.ts';
 import { MARKS } from './cluster.ts';
 import { type Compared, type ComparedRun, compare } from './compared.ts';

@@ -3,10 +3,10 @@
  * also gets a fourth and a fifth, which show the latency of higher quorums.
  */
 
-import { expectedKth } from '../../bench/measure/order-statistic.ts';
-import type { ShownCluster, ShownWrite } from '../../cluster/watch/line.ts';
-import { answerTime } from '../../cluster/watch/trace.ts';
-import { reachedFrom } from '../../cluster/watch/trouble.ts';
+import { expectedKth } from '../../bench/stats/order-statistic.ts';
+import type { ShownCluster, ShownWrite } from '../../cluster/model/dashboard-protocol.ts';
+import { reachedFrom } from '../../cluster/model/diagnosis.ts';
+import { answerTime } from '../../cluster/model/write-trace.ts';
 import { quorumLimit, traitsOf } from '../../databases/traits.ts';
 import { type Distribution, quantileOf } from '../../lib/distribution.ts';
 import { mayBeAway, survivedFailures } from '../../lib/majority.ts';

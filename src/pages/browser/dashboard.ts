@@ -1,8 +1,8 @@
 /** Shows a running cluster: it reads the stream of `kvctl dashboard`, and sends what a user asks for to that process (line.ts). */
 
-import type { PageAction } from '../../cluster/watch/action.ts';
-import { formatAction } from '../../cluster/watch/action-text.ts';
-import type { ActionAnswer, Line } from '../../cluster/watch/line.ts';
+import type { PageAction } from '../../cluster/model/action.ts';
+import { formatAction } from '../../cluster/model/action-text.ts';
+import type { ActionAnswer, Line } from '../../cluster/model/dashboard-protocol.ts';
 import { LineSplitter } from '../../lib/line-splitter.ts';
 import type { Ms } from '../../lib/units.ts';
 import { countAgain } from './replay.ts';

@@ -1,8 +1,8 @@
 /** The sentence above the picture: what is happening, and why. It is made from the state alone, like the explanations of the reports. */
 
-import { nodesOf } from '../../cluster/watch/action.ts';
-import type { ShownCluster, ShownNode } from '../../cluster/watch/line.ts';
-import { bringBack, isThere, type Remedy, type Return, troubleOf } from '../../cluster/watch/trouble.ts';
+import { nodesOf } from '../../cluster/model/action.ts';
+import type { ShownCluster, ShownNode } from '../../cluster/model/dashboard-protocol.ts';
+import { bringBack, isThere, type Remedy, type Return, troubleOf } from '../../cluster/model/diagnosis.ts';
 import { quorumLimit, traitsOf } from '../../databases/traits.ts';
 import { meanOf } from '../../lib/distribution.ts';
 import { majorityOf } from '../../lib/majority.ts';

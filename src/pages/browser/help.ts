@@ -1,6 +1,6 @@
 /** What opens above the page: the help, the question before a promotion that may lose writes, and the reason why an action failed. */
 import type { VNode } from 'preact';
-import { isThere } from '../../cluster/watch/trouble.ts';
+import { isThere } from '../../cluster/model/diagnosis.ts';
 import { list } from '../../lib/text.ts';
 import { button, el } from './element.ts';
 import type { Controls, Shown } from './shown.ts';

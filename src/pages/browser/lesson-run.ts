@@ -1,6 +1,7 @@
 /** Brings a simulated cluster to where a step of a lesson begins. */
-import { parseRun } from '../../cluster/virtual/run-text.ts';
-import { Session } from '../../cluster/virtual/session.ts';
+
+import { Session } from '../../cluster/simulation/session.ts';
+import { parseRun } from '../../cluster/simulation/session-text.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Lesson } from '../../store/api/lesson.ts';
 import { actionsOf } from './lesson.ts';

@@ -1,7 +1,7 @@
 /** The panel of a lesson. It asks for a prediction first, then runs the step's actions on the cluster and explains the result. */
 import type { VNode } from 'preact';
-import type { PageAction } from '../../cluster/watch/action.ts';
-import { parseAction } from '../../cluster/watch/action-text.ts';
+import type { PageAction } from '../../cluster/model/action.ts';
+import { parseAction } from '../../cluster/model/action-text.ts';
 import type { LessonStep } from '../../store/api/lesson.ts';
 import { button, el } from './element.ts';
 import type { Controls, Shown } from './shown.ts';

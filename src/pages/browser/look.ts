@@ -1,8 +1,8 @@
 /** Reports a cluster that runs in the page itself, in the same form as an observer reports processes. */
 
-import type { CoreNode } from '../../cluster/virtual/cluster.ts';
-import type { TimedCluster } from '../../cluster/virtual/timed-cluster.ts';
-import type { ClusterLook, LeaderLook, NodeLook } from '../../cluster/watch/feed.ts';
+import type { ClusterLook, LeaderLook, NodeLook } from '../../cluster/model/dashboard-feed.ts';
+import type { CoreNode } from '../../cluster/simulation/stepped-cluster.ts';
+import type { TimedCluster } from '../../cluster/simulation/timed-cluster.ts';
 import type { NodeStatus, TraceAnswer } from '../../store/api/api.ts';
 import { networkOf, replicasOf, traceItem } from '../../store/api/from-core.ts';
 import { formatVersion, parseVersion, ZERO } from '../../store/core/version.ts';

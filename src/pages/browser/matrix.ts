@@ -3,8 +3,8 @@
  * the times of the acks and the states of the nodes, so it holds for any moment that the page knows.
  */
 
-import type { ShownCluster, ShownNode, ShownWrite } from '../../cluster/watch/line.ts';
-import { isThere } from '../../cluster/watch/trouble.ts';
+import type { ShownCluster, ShownNode, ShownWrite } from '../../cluster/model/dashboard-protocol.ts';
+import { isThere } from '../../cluster/model/diagnosis.ts';
 import type { Ms } from '../../lib/units.ts';
 import { delaysOf, longestDelay } from './costs.ts';
 import type { Feed } from './state.ts';

@@ -1,9 +1,9 @@
 /** A box for each node: what it is, a button that stops it or brings it back, and a menu with everything else that can be done to it. */
 import type { VNode } from 'preact';
-import { nodesOf, type PageAction, TRAITS } from '../../cluster/watch/action.ts';
-import { delayAction } from '../../cluster/watch/action-text.ts';
-import type { ShownCluster, ShownNode } from '../../cluster/watch/line.ts';
-import { bringBack, isThere } from '../../cluster/watch/trouble.ts';
+import { nodesOf, type PageAction, TRAITS } from '../../cluster/model/action.ts';
+import { delayAction } from '../../cluster/model/action-text.ts';
+import type { ShownCluster, ShownNode } from '../../cluster/model/dashboard-protocol.ts';
+import { bringBack, isThere } from '../../cluster/model/diagnosis.ts';
 import { formatDistribution } from '../../lib/distribution.ts';
 import { button, el, type Icon, icon } from './element.ts';
 import type { Controls, ShownWithCluster } from './shown.ts';

@@ -3,8 +3,8 @@
  * minute. It reads no clock and keeps nothing between two pictures.
  */
 
-import type { ClusterLine } from '../../cluster/watch/line.ts';
-import { reachedFrom } from '../../cluster/watch/trouble.ts';
+import type { ClusterLine } from '../../cluster/model/dashboard-protocol.ts';
+import { reachedFrom } from '../../cluster/model/diagnosis.ts';
 import type { Ms } from '../../lib/units.ts';
 import { predictedMs } from './costs.ts';
 import { ms } from './element.ts';

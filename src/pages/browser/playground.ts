@@ -3,11 +3,11 @@
  * installed, no request leaves the page, and time can be stopped and turned back.
  */
 
-import { formatRun, parseRun, type VirtualRun } from '../../cluster/virtual/run-text.ts';
-import { Session } from '../../cluster/virtual/session.ts';
-import { ASK_MS } from '../../cluster/virtual/timed-cluster.ts';
-import { formatAction } from '../../cluster/watch/action-text.ts';
-import type { Line } from '../../cluster/watch/line.ts';
+import { formatAction } from '../../cluster/model/action-text.ts';
+import type { Line } from '../../cluster/model/dashboard-protocol.ts';
+import { Session } from '../../cluster/simulation/session.ts';
+import { formatRun, parseRun, type VirtualRun } from '../../cluster/simulation/session-text.ts';
+import { ASK_MS } from '../../cluster/simulation/timed-cluster.ts';
 import { fail, type Result } from '../../lib/result.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Lesson } from '../../store/api/lesson.ts';

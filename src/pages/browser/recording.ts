@@ -1,5 +1,5 @@
 /** Plays the last minutes of a real cluster again, which `kvctl dashboard --save` has kept. */
-import type { Line } from '../../cluster/watch/line.ts';
+import type { Line } from '../../cluster/model/dashboard-protocol.ts';
 import { countAgain } from './replay.ts';
 import type { Way } from './start.ts';
 

@@ -2,9 +2,10 @@
  * The same run with another quorum: the same writes, delays and failures. A simulation runs again; of a real cluster, the noted acks
  * say when each write would have been acknowledged. Both return a feed, as the page has one of any run.
  */
-import { Session } from '../../cluster/virtual/session.ts';
-import type { ShownCluster, ShownWrite } from '../../cluster/watch/line.ts';
-import { answerTime } from '../../cluster/watch/trace.ts';
+
+import type { ShownCluster, ShownWrite } from '../../cluster/model/dashboard-protocol.ts';
+import { answerTime } from '../../cluster/model/write-trace.ts';
+import { Session } from '../../cluster/simulation/session.ts';
 import type { Ms } from '../../lib/units.ts';
 import { type Feed, FIRST_STATE, step } from './state.ts';
 import { WatchedSession } from './watched-session.ts';

@@ -1,7 +1,7 @@
 /** What all parts of the page are made from: the state with what follows from it, and what a user can do. */
 
-import type { PageAction } from '../../cluster/watch/action.ts';
-import type { ShownCluster } from '../../cluster/watch/line.ts';
+import type { PageAction } from '../../cluster/model/action.ts';
+import type { ShownCluster } from '../../cluster/model/dashboard-protocol.ts';
 import type { Ms } from '../../lib/units.ts';
 import { type Cost, costsOf, networkOf, scaleOf } from './costs.ts';
 import { headlineOf, type PageHeadline, silentHeadline } from './headline.ts';

@@ -3,8 +3,8 @@
  * cluster: the process of `kvctl dashboard` (dashboard.ts), a cluster in the page itself (playground.ts), or a recording.
  */
 import { render } from 'preact';
-import type { PageAction } from '../../cluster/watch/action.ts';
-import type { ActionAnswer, ShownWrite } from '../../cluster/watch/line.ts';
+import type { PageAction } from '../../cluster/model/action.ts';
+import type { ActionAnswer, ShownWrite } from '../../cluster/model/dashboard-protocol.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Lesson } from '../../store/api/lesson.ts';
 import { compare } from './compared.ts';

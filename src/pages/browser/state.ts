@@ -3,7 +3,7 @@
  * the actions of the user. start.ts sends, draws and stores what follows from them.
  */
 
-import type { PageAction } from '../../cluster/watch/action.ts';
+import type { PageAction } from '../../cluster/model/action.ts';
 import type {
   ActionAnswer,
   ClusterLine,
@@ -13,7 +13,7 @@ import type {
   ShownCluster,
   ShownNode,
   ShownWrite,
-} from '../../cluster/watch/line.ts';
+} from '../../cluster/model/dashboard-protocol.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Lesson } from '../../store/api/lesson.ts';
 

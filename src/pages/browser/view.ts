@@ -1,6 +1,6 @@
 /** The whole page as a function of what is shown. It puts the large parts, which have their own files, in reading order. */
 import type { VNode } from 'preact';
-import type { ShownCluster } from '../../cluster/watch/line.ts';
+import type { ShownCluster } from '../../cluster/model/dashboard-protocol.ts';
 import { count } from '../../lib/text.ts';
 import { hasAddress } from './address.ts';
 import { picture } from './cluster.ts';

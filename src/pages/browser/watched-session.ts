@@ -1,8 +1,8 @@
 /** A simulated run, and what an observer tells of it: the same lines as those of a real cluster. */
 
-import type { Session } from '../../cluster/virtual/session.ts';
-import { Feed } from '../../cluster/watch/feed.ts';
-import type { Line } from '../../cluster/watch/line.ts';
+import { Feed } from '../../cluster/model/dashboard-feed.ts';
+import type { Line } from '../../cluster/model/dashboard-protocol.ts';
+import type { Session } from '../../cluster/simulation/session.ts';
 import type { Ms } from '../../lib/units.ts';
 import { formatVersion } from '../../store/core/version.ts';
 import { lookAt, traceOf } from './look.ts';

@@ -1,16 +1,16 @@
 /** Carries out the actions of the page with the functions of the command line, and returns the equivalent command. */
 import { z } from 'zod';
-import { restart } from '../../cluster/cluster.ts';
-import { kill, pause, resume } from '../../cluster/faults.ts';
-import { heal, partition } from '../../cluster/links.ts';
-import { nameOption } from '../../cluster/plan/names.ts';
-import { linkChanges } from '../../cluster/plan/settings.ts';
-import { accessTo, type Cluster, optionOf } from '../../cluster/remote.ts';
-import { resolveNodes } from '../../cluster/resolve.ts';
-import { type ChangedAt, changeNetwork, changeQuorum, promote } from '../../cluster/settings.ts';
-import { nodesOf, type PageAction } from '../../cluster/watch/action.ts';
-import { delayAction, formatAction, parseAction } from '../../cluster/watch/action-text.ts';
-import type { ActionAnswer } from '../../cluster/watch/line.ts';
+import { type ChangedAt, changeNetwork, changeQuorum, promote } from '../../cluster/admin/change-settings.ts';
+import { heal, partition } from '../../cluster/faults/partitions.ts';
+import { kill, pause, resume } from '../../cluster/faults/process-faults.ts';
+import { accessTo, type Cluster, optionOf } from '../../cluster/inspect/cluster-ref.ts';
+import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
+import { restart } from '../../cluster/lifecycle/up-down-restart.ts';
+import { nodesOf, type PageAction } from '../../cluster/model/action.ts';
+import { delayAction, formatAction, parseAction } from '../../cluster/model/action-text.ts';
+import type { ActionAnswer } from '../../cluster/model/dashboard-protocol.ts';
+import { nameOption } from '../../cluster/spec/names.ts';
+import { linkChanges } from '../../cluster/spec/runtime-settings.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { fail } from '../../lib/result.ts';
 import type { Ms } from '../../lib/units.ts';

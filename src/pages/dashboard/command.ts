@@ -11,22 +11,22 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
 import type { Context } from '../../cli/context.ts';
-import { failoverOption, failoverSetting } from '../../cli/failover-option.ts';
 import { openPage } from '../../cli/open-page.ts';
-import { examples, integer, pagePort, path, usage } from '../../cli/options.ts';
-import { removeOwn, up } from '../../cluster/cluster.ts';
-import { clusterPaths, requireOwnHome, stateHome } from '../../cluster/home.ts';
-import { isRunning } from '../../cluster/liveness.ts';
-import { nameOption } from '../../cluster/plan/names.ts';
-import { type ClusterSpecInput, parseSpec } from '../../cluster/plan/spec.ts';
-import { portTaken } from '../../cluster/ports.ts';
-import { type Cluster, discover, failoverMsOf } from '../../cluster/remote.ts';
-import { readState } from '../../cluster/state.ts';
-import { Feed } from '../../cluster/watch/feed.ts';
-import type { Line } from '../../cluster/watch/line.ts';
+import { failoverOption, failoverSetting } from '../../cli/options/failover.ts';
+import { examples, integer, pagePort, path, usage } from '../../cli/options/parsers.ts';
+import { portTaken } from '../../cluster/drivers/ports.ts';
+import { type Cluster, discover, failoverMsOf } from '../../cluster/inspect/cluster-ref.ts';
+import { isRunning } from '../../cluster/inspect/liveness.ts';
+import { removeOwn, up } from '../../cluster/lifecycle/up-down-restart.ts';
+import { Feed } from '../../cluster/model/dashboard-feed.ts';
+import type { Line } from '../../cluster/model/dashboard-protocol.ts';
+import { nameOption } from '../../cluster/spec/names.ts';
+import { type ClusterSpecInput, parseSpec } from '../../cluster/spec/spec.ts';
+import { clusterPaths, requireOwnHome, stateHome } from '../../cluster/state/paths.ts';
+import { readState } from '../../cluster/state/state-file.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import { nodeEntry } from '../../io/installation.ts';
-import { replaceFile } from '../../io/own-files.ts';
+import { replaceFile } from '../../io/private-files.ts';
 import { formatDelays } from '../../lib/delay-plan.ts';
 import type { Lesson } from '../../store/api/lesson.ts';
 import { PLAYGROUND_FILE } from '../playground-file.ts';
@@ -133,7 +133,7 @@ async function record(
   file: string,
 ): Promise<{ readonly add: (lines: readonly Line[]) => void; readonly save: (out: Context['out']) => Promise<void> }> {
   // Most dashboards need none of this.
-  const { mustTakePage, writePage } = await import('../../bench/runs/overwrite.ts');
+  const { mustTakePage, writePage } = await import('../../bench/run-folder/overwrite-guard.ts');
   const { Recording } = await import('./recording.ts');
   mustTakePage('--save', file, PLAYGROUND_FILE);
   const recording = new Recording();

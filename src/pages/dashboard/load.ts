@@ -3,8 +3,8 @@
  * acknowledged, and asks each new leader for them.
  */
 
-import { type Acknowledged, lostAmong } from '../../cluster/watch/feed.ts';
-import type { RefusedWrite } from '../../cluster/watch/line.ts';
+import { type Acknowledged, lostAmong } from '../../cluster/model/dashboard-feed.ts';
+import type { RefusedWrite } from '../../cluster/model/dashboard-protocol.ts';
 import { pause } from '../../io/wait.ts';
 import type { Ms } from '../../lib/units.ts';
 import { type LoadAnswer, LoadConnection, MAX_OPEN_LOOP_REQUESTS } from '../../store/client/load-client.ts';

@@ -6,12 +6,12 @@
  * Processes are also observed from outside, because a killed or paused node cannot answer.
  */
 
-import { candidacyOf, failuresOf, type InspectedNode, inspectNodes } from '../../cluster/inspect.ts';
-import { leaderOf, whyNobodyTakesOver } from '../../cluster/leadership.ts';
-import { accessTo, type Cluster, failoverMsOf, storeOf } from '../../cluster/remote.ts';
-import type { ClusterLook, Feed, NodeLook } from '../../cluster/watch/feed.ts';
-import type { Line } from '../../cluster/watch/line.ts';
-import type { Candidacy } from '../../cluster/watch/trouble.ts';
+import { accessTo, type Cluster, failoverMsOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
+import { leaderOf, whyNobodyTakesOver } from '../../cluster/inspect/find-leader.ts';
+import { candidacyOf, failuresOf, type InspectedNode, inspectNodes } from '../../cluster/inspect/node-reports.ts';
+import type { ClusterLook, Feed, NodeLook } from '../../cluster/model/dashboard-feed.ts';
+import type { Line } from '../../cluster/model/dashboard-protocol.ts';
+import type { Candidacy } from '../../cluster/model/diagnosis.ts';
 import { pause } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';

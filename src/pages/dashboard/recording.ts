@@ -3,7 +3,7 @@
  * last state.
  */
 
-import type { Line, RefusedWrite, ShownWrite } from '../../cluster/watch/line.ts';
+import type { Line, RefusedWrite, ShownWrite } from '../../cluster/model/dashboard-protocol.ts';
 import type { Ms } from '../../lib/units.ts';
 
 const KEPT_MS: Ms = 5 * 60_000;

@@ -20,7 +20,7 @@ import { PassThrough } from 'node:stream';
 import Router from '@koa/router';
 import Koa, { type Context } from 'koa';
 import bodyParser from 'koa-bodyparser';
-import type { ActionAnswer, Line } from '../../cluster/watch/line.ts';
+import type { ActionAnswer, Line } from '../../cluster/model/dashboard-protocol.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
 import { nowMs } from './observer.ts';

@@ -3,7 +3,7 @@ export interface Lesson {
   /** By which a link names it. */
   readonly name: string;
   readonly title: string;
-  /** The cluster that it begins with, as the first line of a run (src/cluster/virtual/run-text.ts). */
+  /** The cluster that it begins with, as the first line of a run (src/cluster/simulation/session-text.ts). */
   readonly cluster: string;
   readonly steps: readonly LessonStep[];
 }
@@ -14,7 +14,7 @@ export interface LessonStep {
   readonly answers: readonly string[];
   /** Number of the right answer; the first one is 1. */
   readonly right: number;
-  /** Commands as src/cluster/watch/action-text.ts reads them. A node `leader` is the one that leads when the step begins. */
+  /** Commands as src/cluster/model/action-text.ts reads them. A node `leader` is the one that leads when the step begins. */
   readonly do: readonly string[];
   readonly look: string;
 }

@@ -48,10 +48,10 @@ import {
 } from '../api/api.ts';
 import { DIALECT_HEADER, NATIVE } from '../api/dialect-header.ts';
 import { keyPath } from '../api/key.ts';
-import { type Call, errorOf, failureOf, parseAnswer } from './answer.ts';
 import { textOf } from './body.ts';
 import type { ReceivedDump } from './dump.ts';
-import { type Access, expectedAt, IntroducedAgent } from './introduced-agent.ts';
+import { type Access, expectedAt, IntroducedAgent } from './handshake-agent.ts';
+import { type Call, errorOf, failureOf, parseAnswer } from './response.ts';
 
 export interface KvClientOptions extends Access {
   /**

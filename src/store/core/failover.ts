@@ -4,14 +4,14 @@
  */
 import type { Ms } from '../../lib/units.ts';
 import type { Candidate, Wish } from './candidate.ts';
+import { type FailoverStatus, LeaderWatch } from './election-timer.ts';
 import type { Follower } from './follower.ts';
 import type { Leader } from './leader.ts';
-import { type FailoverStatus, LeaderWatch } from './leader-watch.ts';
 import type { LeaderContact, LeaderHeader, LookRequest, PromoteResult } from './message.ts';
 import type { Operations } from './operations.ts';
 import type { SerialRequest } from './promise.ts';
 import { purposeOf } from './responders.ts';
-import { canBeFollowed, isOfLeader, isOfNewCandidate } from './signs.ts';
+import { canBeFollowed, isOfLeader, isOfNewCandidate } from './sender-role.ts';
 
 interface FailoverParts {
   readonly timeoutMs: Ms;

@@ -14,10 +14,10 @@ import { assert, unreachable } from '../../lib/assert.ts';
 import { majorityOf } from '../../lib/majority.ts';
 import type { Ms } from '../../lib/units.ts';
 import { Candidate, type Wish } from './candidate.ts';
+import { withFailover } from './election-timer.ts';
 import { Failover } from './failover.ts';
 import { Follower } from './follower.ts';
 import { Leader, type LeaderSettings } from './leader.ts';
-import { withFailover } from './leader-watch.ts';
 import type {
   Effect,
   Host,
@@ -38,7 +38,7 @@ import { Operations, Unreadable } from './operations.ts';
 import type { StoredState } from './promise.ts';
 import type { KvRecord, Member } from './record.ts';
 import { type NodeAddress, refusalOf, refusalWhileDraining } from './refusal.ts';
-import { isOfNewerLeader, showsOpenEpoch } from './signs.ts';
+import { isOfNewerLeader, showsOpenEpoch } from './sender-role.ts';
 import type { Phase, Status } from './status.ts';
 import type { TraceRow } from './trace.ts';
 import { isNewer, maxVersion, type Version } from './version.ts';

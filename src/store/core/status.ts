@@ -1,6 +1,6 @@
 /** What a node tells of itself, and of its followers while it leads. The numbers and times are those of one moment. */
 import type { Ms } from '../../lib/units.ts';
-import type { FailoverStatus } from './leader-watch.ts';
+import type { FailoverStatus } from './election-timer.ts';
 import type { Link } from './link.ts';
 import type { NodeId } from './message.ts';
 import type { Member } from './record.ts';

@@ -9,7 +9,7 @@ import { KvctlError } from '../../lib/errors.ts';
 import { quorumCurl, tokenExpression } from '../api/curl.ts';
 import { parseQuery } from '../api/query.ts';
 import type { Member } from '../core/record.ts';
-import { NO_TOKEN, type Prover } from '../introduction/proof.ts';
+import { NO_TOKEN, type Prover } from '../handshake/proof.ts';
 import { createHash, timingSafeEqual } from './builtin.ts';
 import type { NodeConfig } from './config.ts';
 
@@ -26,7 +26,7 @@ export function needsToken(path: string): boolean {
 
 /**
  * Returns a function that throws `unauthorized` if a request has neither the token nor what callers derive from it
- * (store/introduction/proof.ts). Without a token, every request is allowed.
+ * (store/handshake/proof.ts). Without a token, every request is allowed.
  * @param cluster the name of the cluster if `kvctl up` started it, for the advice in the error
  */
 export function authorizer(token: string | null, prover: Prover | null = null, cluster: string | null = null): Authorize {

@@ -8,7 +8,7 @@
 import type { ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { KvctlError } from '../../lib/errors.ts';
-import { type ErrorFormat, send } from './answer.ts';
+import { type ErrorFormat, send } from './response.ts';
 
 /**
  * How long a client has to read the error, in ms. A connection that is closed with unread data is reset, and the error may then be lost.

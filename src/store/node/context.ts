@@ -4,11 +4,11 @@ import type { ServerResponse } from 'node:http';
 import type { Log } from '../../io/log.ts';
 import type { KvctlError } from '../../lib/errors.ts';
 import type { CheckReceiver } from './addressed.ts';
-import { asKvctlError, type ErrorFormat, sendError } from './answer.ts';
 import type { Authorize } from './auth.ts';
 import type { Bodies } from './body.ts';
 import type { NodeConfig } from './config.ts';
 import type { Metrics } from './metrics.ts';
+import { asKvctlError, type ErrorFormat, sendError } from './response.ts';
 import type { Runtime } from './runtime.ts';
 import type { Streams } from './streams.ts';
 

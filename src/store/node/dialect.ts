@@ -18,10 +18,10 @@ import { type Bindings, type Piece, piecesOf, renderPieces, type Texts } from '.
 import { storedText } from '../api/value.ts';
 import type { WriteSuccess } from '../core/message.ts';
 import type { Version } from '../core/version.ts';
-import { type ErrorFormat, send } from './answer.ts';
 import { fail, type NodeContext } from './context.ts';
 import { dumpText, type FollowerDump, findFollowers } from './dialect-dump.ts';
-import { maxBodyBytes, type RouteHandler } from './hot.ts';
+import { maxBodyBytes, type RouteHandler } from './fast-path.ts';
+import { type ErrorFormat, send } from './response.ts';
 import { mustBeQuorum } from './routes/admin.ts';
 import { healthOf } from './routes/status.ts';
 import { serverTiming, writeError } from './routes/write.ts';

@@ -3,17 +3,17 @@
  * there is none. Nothing is repeated here, because the core decides when to send something again.
  *
  * Invariant: with a token, no request is written to a connection before the program there has shown that it knows the token
- * (store/introduction).
+ * (store/handshake).
  */
 import type { Socket } from 'node:net';
 // Only these parts are imported. undici's main module also loads fetch, WebSocket and caches, which take 9 MB in each node.
 import buildConnector from 'undici/lib/core/connect.js';
 import Pool from 'undici/lib/dispatcher/pool.js';
 import { encodeRequest, FROM_HEADER, INTERNAL_PATHS, MAX_ROWS_BYTES, STREAM_PROTOCOL, TO_HEADER } from '../api/internal.ts';
-import { decodeAnswer } from '../api/internal-answers.ts';
+import { decodeAnswer } from '../api/internal-responses.ts';
 import type { NodeId, PeerAnswer, PeerRequest } from '../core/message.ts';
 import type { Member } from '../core/record.ts';
-import { IntroducedConnections, NewProcessError } from '../introduction/introduced-connections.ts';
+import { IntroducedConnections, NewProcessError } from '../handshake/connections.ts';
 import { ReplicationStream } from './replication-stream.ts';
 
 export interface PeersOptions {

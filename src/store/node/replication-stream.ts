@@ -11,7 +11,7 @@ import type { Socket } from 'node:net';
 import { Numbered } from '../../lib/numbered.ts';
 import type { Ms } from '../../lib/units.ts';
 import { encodeRequest } from '../api/internal.ts';
-import { decodeStreamAnswer } from '../api/internal-answers.ts';
+import { decodeStreamAnswer } from '../api/internal-responses.ts';
 import type { PeerAnswer, ReplicateRequest } from '../core/message.ts';
 import { Bodies } from './body.ts';
 

@@ -8,7 +8,7 @@ import { setPriority } from 'node:os';
 import { join } from 'node:path';
 import { describe, type ExpectStatic, test } from 'vitest';
 import { packageRoot } from '#entry';
-import type { QuorumResult } from '../../../src/bench/measure/result.ts';
+import type { QuorumResult } from '../../../src/bench/measure/result-schema.ts';
 import { finished, Home, NODE, type Ran } from '../../cli/kvctl.ts';
 import { DockerStandIn } from '../../support/docker-stand-in.ts';
 

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { compareParity } from '../../../src/bench/measure/compare-parity.ts';
-import type { RunResult } from '../../../src/bench/measure/result.ts';
+import type { RunResult } from '../../../src/bench/measure/result-schema.ts';
 import { parityComparisonSentence, parityComparisonTable } from '../../../src/bench/report/comparison.ts';
-import type { ParityRow } from '../../../src/cluster/watch/parity-schema.ts';
+import type { ParityRow } from '../../../src/cluster/model/parity-schema.ts';
 import { parityRow } from '../../support/parity-row.ts';
 
 /** Returns a run whose followers lag at each last acknowledgement, and end in these states at quorums 1, 2, … */

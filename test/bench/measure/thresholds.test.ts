@@ -4,6 +4,8 @@
  */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import type { QuorumResult, StalePoint } from '../../../src/bench/measure/result-schema.ts';
+import { judge, type Lookup, parseThreshold, type Vocabulary } from '../../../src/bench/measure/threshold.ts';
 import {
   PARITY_FIGURES,
   parityFigures,
@@ -13,10 +15,8 @@ import {
   staleFigures,
   WAIT_FIGURES,
   waitFigures,
-} from '../../../src/bench/measure/figures.ts';
-import type { QuorumResult, StalePoint } from '../../../src/bench/measure/result.ts';
-import { judge, type Lookup, parseThreshold, type Vocabulary } from '../../../src/bench/measure/threshold.ts';
-import type { ParityRow } from '../../../src/cluster/watch/parity-schema.ts';
+} from '../../../src/bench/measure/threshold-metrics.ts';
+import type { ParityRow } from '../../../src/cluster/model/parity-schema.ts';
 import { parityRow } from '../../support/parity-row.ts';
 import { expand, expectPlay } from '../../support/play.ts';
 import { makeBench } from '../report/bench-fixture.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { parityFromTrace } from '../../../src/bench/measure/trace-parity.ts';
-import type { WriteTrace } from '../../../src/cluster/watch/trace.ts';
+import type { WriteTrace } from '../../../src/cluster/model/write-trace.ts';
 import type { Sample } from '../../../src/store/client/sample.ts';
 
 /** A write with absolute times: its admission, its acknowledgement to the client, and those of n2 and n3. */

@@ -1,6 +1,6 @@
 /** Generates random runs, and holds every general sentence of their reports against their raw data. audit.ts has the checks. */
 import { expect, test } from 'vitest';
-import type { Mark, QuorumResult } from '../../../src/bench/measure/result.ts';
+import type { Mark, QuorumResult } from '../../../src/bench/measure/result-schema.ts';
 import { chartsOf, documentOf } from '../../../src/bench/report/document.ts';
 import { Prng } from '../../../src/lib/prng.ts';
 import { audit, CLAIM_NAMES, type Experiment, type SeenLoad } from './audit.ts';

@@ -1,17 +1,17 @@
 // Benchmarks for tests of the report. A small simulation of clients, delays and acks produces samples and traces, and the room measure/
 // summarises them as it does for real runs. `override` changes single figures for cases that are hard to simulate.
 
-import { withAnswer } from '../../../src/bench/measure/answer-run.ts';
+import { withAnswer } from '../../../src/bench/measure/add-tradeoffs.ts';
 import { counterfactual } from '../../../src/bench/measure/counterfactual.ts';
-import { cdfKth } from '../../../src/bench/measure/order-statistic.ts';
-import type { BenchResult, Parameter, ParityColumn, QuorumResult } from '../../../src/bench/measure/result.ts';
-import { summariseQuorum } from '../../../src/bench/measure/summary.ts';
-import { overlappingQuorums } from '../../../src/bench/measure/verdict.ts';
+import type { BenchResult, Parameter, ParityColumn, QuorumResult } from '../../../src/bench/measure/result-schema.ts';
+import { overlappingQuorums } from '../../../src/bench/measure/row-reliability.ts';
+import { summariseQuorum } from '../../../src/bench/measure/summarize-row.ts';
 import type { LatencyDistribution } from '../../../src/bench/report/input.ts';
-import type { RowSample } from '../../../src/bench/runs/saved-run.ts';
-import { parityTotals } from '../../../src/cluster/watch/comparison.ts';
-import type { ParityRow } from '../../../src/cluster/watch/parity-schema.ts';
-import type { WriteTrace } from '../../../src/cluster/watch/trace.ts';
+import type { RowSample } from '../../../src/bench/run-folder/reader.ts';
+import { cdfKth } from '../../../src/bench/stats/order-statistic.ts';
+import type { ParityRow } from '../../../src/cluster/model/parity-schema.ts';
+import { parityTotals } from '../../../src/cluster/model/replica-diff.ts';
+import type { WriteTrace } from '../../../src/cluster/model/write-trace.ts';
 import { formatDelayMap, parseDelays } from '../../../src/lib/delay-plan.ts';
 import { type Distribution, quantileOf } from '../../../src/lib/distribution.ts';
 import { Prng } from '../../../src/lib/prng.ts';

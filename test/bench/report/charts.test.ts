@@ -1,12 +1,12 @@
 /** What holds for all charts. testdata/charts.txt has what one of each kind draws. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { Mark } from '../../../src/bench/measure/result.ts';
+import type { Mark } from '../../../src/bench/measure/result-schema.ts';
 import { roundUp, spreadLabels } from '../../../src/bench/report/charts/axes.ts';
 import { staleReadsChart } from '../../../src/bench/report/charts/stale-reads.ts';
 import { thinOut, timeChart } from '../../../src/bench/report/charts/time.ts';
 import { lanesOf, type Span } from '../../../src/bench/report/charts/time-marks.ts';
-import { factsOf } from '../../../src/bench/report/facts.ts';
+import { factsOf } from '../../../src/bench/report/sweep-analysis.ts';
 import { terminalChart } from '../../../src/bench/report/terminal-chart.ts';
 import { makeBench } from './bench-fixture.ts';
 import { CHARTS, chartsOfLab } from './chart-cases.ts';

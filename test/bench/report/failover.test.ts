@@ -3,11 +3,11 @@
  * the quorums of `stuck`. At those of `open` the load ends first, and at those of `alone` only the first node fails.
  */
 import { expect, test } from 'vitest';
-import type { Mark, QuorumResult } from '../../../src/bench/measure/result.ts';
+import type { Mark, QuorumResult } from '../../../src/bench/measure/result-schema.ts';
 import { benchTable } from '../../../src/bench/report/bench-tables.ts';
 import { explainFailover } from '../../../src/bench/report/explain/failover.ts';
-import { factsOf } from '../../../src/bench/report/facts.ts';
 import { headlineOf } from '../../../src/bench/report/headline.ts';
+import { factsOf } from '../../../src/bench/report/sweep-analysis.ts';
 import { expectPlay, wordsOf } from '../../support/play.ts';
 import { makeRun, quorumSweep } from './run-fixture.ts';
 

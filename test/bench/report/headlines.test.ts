@@ -3,10 +3,10 @@
  * plays/headlines.txt has those of benchmarks.
  */
 import { expect, test } from 'vitest';
-import { answerOf, type QuorumCost } from '../../../src/bench/measure/answer.ts';
-import type { RunResult } from '../../../src/bench/measure/result.ts';
+import { answerOf, type QuorumCost } from '../../../src/bench/measure/quorum-tradeoffs.ts';
+import type { RunResult } from '../../../src/bench/measure/result-schema.ts';
 import { documentOf } from '../../../src/bench/report/document.ts';
-import { explainAnswer } from '../../../src/bench/report/explain/answer.ts';
+import { explainAnswer } from '../../../src/bench/report/explain/recommendation.ts';
 import { reportHtml, reportMarkdown } from '../../../src/bench/report/files.ts';
 import { headlineOf, withHeadline } from '../../../src/bench/report/headline.ts';
 import type { StoreName } from '../../../src/store/api/store.ts';

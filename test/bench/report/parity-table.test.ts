@@ -1,11 +1,11 @@
 /** The cells of the parity table for each state of a follower. test/e2e/parity-table.test.ts checks its numbers on real nodes. */
 import { expect, test } from 'vitest';
-import type { QuorumResult, RunResult } from '../../../src/bench/measure/result.ts';
+import type { QuorumResult, RunResult } from '../../../src/bench/measure/result-schema.ts';
 import { mismatchTable, parityStepsTable, parityTable, repeatedParityTable } from '../../../src/bench/report/parity-table.ts';
-import { parityText } from '../../../src/cli/experiment/parity-view.ts';
-import { Output } from '../../../src/cli/output.ts';
-import { parityTotals } from '../../../src/cluster/watch/comparison.ts';
-import type { ParityRow } from '../../../src/cluster/watch/parity-schema.ts';
+import { Output } from '../../../src/cli/output/output.ts';
+import { parityText } from '../../../src/cli/views/parity.ts';
+import type { ParityRow } from '../../../src/cluster/model/parity-schema.ts';
+import { parityTotals } from '../../../src/cluster/model/replica-diff.ts';
 import { lookOf, makeBenchRun, stepOf } from './run-fixture.ts';
 
 type State = ParityRow['status'] | Partial<ParityRow>;

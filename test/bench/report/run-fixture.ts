@@ -1,12 +1,12 @@
 // Scenario runs for tests of the report. Their sweeps come from the bench fixture, one after the other on one time axis.
 
-import type { ExpectationResult, Mark, ParityColumn, RunResult, StaleReads, StepResult } from '../../../src/bench/measure/result.ts';
-import { type StaleRead, stalePoints } from '../../../src/bench/measure/stale.ts';
+import type { ExpectationResult, Mark, ParityColumn, RunResult, StaleReads, StepResult } from '../../../src/bench/measure/result-schema.ts';
+import { type StaleRead, stalePoints } from '../../../src/bench/measure/stale-reads.ts';
 import type { ReportInput } from '../../../src/bench/report/input.ts';
-import { rawInput } from '../../../src/bench/runs/report.ts';
-import type { RowSample } from '../../../src/bench/runs/saved-run.ts';
-import type { ParityRow } from '../../../src/cluster/watch/parity-schema.ts';
-import type { WriteTrace } from '../../../src/cluster/watch/trace.ts';
+import type { RowSample } from '../../../src/bench/run-folder/reader.ts';
+import { rawInput } from '../../../src/bench/run-folder/write-report.ts';
+import type { ParityRow } from '../../../src/cluster/model/parity-schema.ts';
+import type { WriteTrace } from '../../../src/cluster/model/write-trace.ts';
 import { parseDistribution, quantileOf } from '../../../src/lib/distribution.ts';
 import { Prng } from '../../../src/lib/prng.ts';
 import { parityRow } from '../../support/parity-row.ts';

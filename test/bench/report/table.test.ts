@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import type { Mark } from '../../../src/bench/measure/result.ts';
+import type { Mark } from '../../../src/bench/measure/result-schema.ts';
 import { benchTable } from '../../../src/bench/report/bench-tables.ts';
 import { sweepCharts } from '../../../src/bench/report/charts/sweep.ts';
-import { factsOf } from '../../../src/bench/report/facts.ts';
+import { factsOf } from '../../../src/bench/report/sweep-analysis.ts';
 import { fitTable, headingOf, type Table } from '../../../src/bench/report/table.ts';
 import { terminalChart } from '../../../src/bench/report/terminal-chart.ts';
 import { makeBench, makeSweep } from './bench-fixture.ts';

@@ -8,9 +8,9 @@ import { parse } from 'yaml';
 import { z } from 'zod';
 import { packageRoot } from '#entry';
 import packageJson from '../../../package.json' with { type: 'json' };
-import { loadScenario } from '../../../src/bench/plan/scenario/loader.ts';
-import { planScenario } from '../../../src/bench/plan/scenario/plan-scenario.ts';
-import { scenarioSchema } from '../../../src/bench/plan/scenario/schema.ts';
+import { loadScenario } from '../../../src/bench/scenario/loader.ts';
+import { planScenario } from '../../../src/bench/scenario/plan-scenario.ts';
+import { scenarioSchema } from '../../../src/bench/scenario/schema.ts';
 import { expectGolden } from '../../support/golden.ts';
 
 const SCENARIOS = join(packageRoot, 'scenarios');

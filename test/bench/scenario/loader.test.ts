@@ -1,6 +1,6 @@
 /** Whole files that are odd. plays/mistakes.txt has single lines. */
 import { expect, test } from 'vitest';
-import { loadScenario } from '../../../src/bench/plan/scenario/loader.ts';
+import { loadScenario } from '../../../src/bench/scenario/loader.ts';
 
 const SMALLEST = 'name: t\nwhy: w\nsteps:\n  - load: {}\n';
 

@@ -8,9 +8,9 @@
 import { test } from 'vitest';
 import { describeLoad, LAB_LOAD } from '../../../src/bench/plan/load.ts';
 import type { ExperimentPlan, Step } from '../../../src/bench/plan/plan.ts';
-import { loadScenario } from '../../../src/bench/plan/scenario/loader.ts';
-import { planScenario } from '../../../src/bench/plan/scenario/plan-scenario.ts';
-import { describeAction } from '../../../src/cluster/watch/action.ts';
+import { loadScenario } from '../../../src/bench/scenario/loader.ts';
+import { planScenario } from '../../../src/bench/scenario/plan-scenario.ts';
+import { describeAction } from '../../../src/cluster/model/action.ts';
 import { expectPlay } from '../../support/play.ts';
 
 const PLAYS = 'test/bench/scenario/plays';

@@ -3,12 +3,12 @@ import { mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Command } from 'commander';
 import { onTestFinished, vi } from 'vitest';
-import type { QuorumResult, RunResult } from '../../../src/bench/measure/result.ts';
+import type { QuorumResult, RunResult } from '../../../src/bench/measure/result-schema.ts';
 import * as bench from '../../../src/cli/commands/bench.ts';
 import type { Context } from '../../../src/cli/context.ts';
-import { type ExperimentOptions, runExperiment } from '../../../src/cli/experiment/run.ts';
-import { Output } from '../../../src/cli/output.ts';
-import type { ShownStep } from '../../../src/cli/progress.ts';
+import { type ExperimentOptions, runExperiment } from '../../../src/cli/experiment/run-experiment.ts';
+import { Output } from '../../../src/cli/output/output.ts';
+import type { ShownStep } from '../../../src/cli/output/progress.ts';
 import { recorder } from '../../support/recorder.ts';
 import type { Home } from '../kvctl.ts';
 

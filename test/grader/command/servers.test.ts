@@ -1,7 +1,7 @@
 /** The options of `kvctl check` that describe running servers. */
 import { Command } from 'commander';
 import { expect, test } from 'vitest';
-import { parsePeers, runningServers } from '../../../src/cli/running-servers.ts';
+import { parsePeers, runningServers } from '../../../src/cli/options/external-servers.ts';
 import { describe } from '../../../src/grader/command/check.ts';
 import { Home } from '../../cli/kvctl.ts';
 import { placesOfStores } from '../../labs/small-store.ts';

@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { packageRoot } from '#entry';
-import type { GradeReport } from '../../../src/grader/report.ts';
+import type { GradeReport } from '../../../src/grader/report/document.ts';
 import { finished, Home } from '../../cli/kvctl.ts';
 import { until } from '../../cluster/sandbox.ts';
 import { DockerStandIn } from '../../support/docker-stand-in.ts';

@@ -3,8 +3,8 @@
  * test:grade` runs all checks, and other runs those that take seconds.
  */
 import { test } from 'vitest';
-import type { GradedServers } from '../../../src/grader/graded-servers.ts';
-import { recogniseApi } from '../../../src/labs/recognise-api.ts';
+import type { GradedServers } from '../../../src/grader/harness/graded-servers.ts';
+import { recogniseApi } from '../../../src/labs/api/recognise-api.ts';
 import type { LabNode, NodeControl } from '../../../src/labs/servers.ts';
 import { formatDistribution } from '../../../src/lib/distribution.ts';
 import { DIALECTS } from '../../../src/store/api/labs/all.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { expectedKth } from '../../../src/bench/measure/order-statistic.ts';
+import { expectedKth } from '../../../src/bench/stats/order-statistic.ts';
 import { costsOf, scaleOf } from '../../../src/pages/browser/costs.ts';
 import { shownOf } from '../../../src/pages/browser/shown.ts';
 import type { PageEvent } from '../../../src/pages/browser/state.ts';

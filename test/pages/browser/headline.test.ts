@@ -4,7 +4,7 @@
  */
 import { test } from 'vitest';
 import { parse } from 'yaml';
-import type { Candidacy } from '../../../src/cluster/watch/trouble.ts';
+import type { Candidacy } from '../../../src/cluster/model/diagnosis.ts';
 import { parseDistribution } from '../../../src/lib/distribution.ts';
 import { shownOf } from '../../../src/pages/browser/shown.ts';
 import type { PageEvent, Source } from '../../../src/pages/browser/state.ts';

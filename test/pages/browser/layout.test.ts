@@ -4,7 +4,7 @@
  */
 import type { BrowserContextOptions, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { Line } from '../../../src/cluster/watch/line.ts';
+import type { Line } from '../../../src/cluster/model/dashboard-protocol.ts';
 import { DashboardServer } from '../../../src/pages/dashboard/server.ts';
 import { freePorts } from '../../cluster/sandbox.ts';
 import { useBrowser } from '../e2e/browser.ts';

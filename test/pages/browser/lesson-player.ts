@@ -1,7 +1,7 @@
 /** Plays a lesson as the page does, on a cluster whose time is virtual: the page's own state, and the sentences and figures that follow from it. */
 
-import { Session } from '../../../src/cluster/virtual/session.ts';
-import type { ActionOutcome, TimedCluster } from '../../../src/cluster/virtual/timed-cluster.ts';
+import { Session } from '../../../src/cluster/simulation/session.ts';
+import type { ActionOutcome, TimedCluster } from '../../../src/cluster/simulation/timed-cluster.ts';
 import type { Ms } from '../../../src/lib/units.ts';
 import { actionsOf } from '../../../src/pages/browser/lesson.ts';
 import { type Shown, shownOf } from '../../../src/pages/browser/shown.ts';

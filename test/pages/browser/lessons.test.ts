@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { packageRoot } from '#entry';
-import type { CoreNode } from '../../../src/cluster/virtual/cluster.ts';
+import type { CoreNode } from '../../../src/cluster/simulation/stepped-cluster.ts';
 import { lackedBy } from '../../../src/pages/browser/matrix.ts';
 import { allLessons, parseLesson, readLesson } from '../../../src/pages/lesson-files.ts';
 import { formatVersion, isNewer } from '../../../src/store/core/version.ts';

@@ -1,7 +1,7 @@
 /** Lines of the stream as a cluster of a leader and five followers would cause them. All times are in ms. */
 
-import type { ClusterLine, ShownCluster, ShownNode, ShownWrite } from '../../../src/cluster/watch/line.ts';
-import type { NodeCondition } from '../../../src/cluster/watch/trouble.ts';
+import type { ClusterLine, ShownCluster, ShownNode, ShownWrite } from '../../../src/cluster/model/dashboard-protocol.ts';
+import type { NodeCondition } from '../../../src/cluster/model/diagnosis.ts';
 import { FIRST_STATE, type PageEvent, type State, step } from '../../../src/pages/browser/state.ts';
 
 export const NODES = ['n1', 'n2', 'n3', 'n4', 'n5', 'n6'] as const;

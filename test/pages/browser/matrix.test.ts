@@ -1,6 +1,6 @@
 // Which node has which write, at any moment: the squares of the page.
 import { expect, test } from 'vitest';
-import type { NodeCondition } from '../../../src/cluster/watch/trouble.ts';
+import type { NodeCondition } from '../../../src/cluster/model/diagnosis.ts';
 import { columnsOf, lackedBy } from '../../../src/pages/browser/matrix.ts';
 import type { PageEvent } from '../../../src/pages/browser/state.ts';
 import { after, clusterLine, makeCluster, makeWrite, writesLine } from './lines.ts';

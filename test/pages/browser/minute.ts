@@ -1,5 +1,5 @@
 /** A minute of a real cluster. testdata/minute.json is what `GET /stream` gave to a page that was opened at its end, with times that begin at 0. */
-import type { Line } from '../../../src/cluster/watch/line.ts';
+import type { Line } from '../../../src/cluster/model/dashboard-protocol.ts';
 import { FIRST_STATE, type State, step } from '../../../src/pages/browser/state.ts';
 import minute from './testdata/minute.json' with { type: 'json' };
 

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { compare } from '../../../src/pages/browser/compared.ts';
 import { countAgain, type Replaying, simulateAgain, withQuorum } from '../../../src/pages/browser/replay.ts';
 import type { Feed } from '../../../src/pages/browser/state.ts';
-import { readRun } from '../../cluster/virtual/random-run.ts';
+import { readRun } from '../../cluster/simulation/random-run.ts';
 
 const UNTIL_MS = 9_200;
 const runOf = (seed: number) =>

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ActionAnswer } from '../../../src/cluster/watch/line.ts';
+import type { ActionAnswer } from '../../../src/cluster/model/dashboard-protocol.ts';
 import { shownFeed, step } from '../../../src/pages/browser/state.ts';
 import { after, clusterLine, makeWrite, writesLine } from './lines.ts';
 

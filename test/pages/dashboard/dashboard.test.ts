@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { down, up } from '../../../src/cluster/cluster.ts';
-import { parseSpec } from '../../../src/cluster/plan/spec.ts';
-import type { ActionAnswer, Line, ShownCluster } from '../../../src/cluster/watch/line.ts';
+import { down, up } from '../../../src/cluster/lifecycle/up-down-restart.ts';
+import type { ActionAnswer, Line, ShownCluster } from '../../../src/cluster/model/dashboard-protocol.ts';
+import { parseSpec } from '../../../src/cluster/spec/spec.ts';
 import { formatDistribution } from '../../../src/lib/distribution.ts';
 import { LineSplitter } from '../../../src/lib/line-splitter.ts';
 import { Recording } from '../../../src/pages/dashboard/recording.ts';

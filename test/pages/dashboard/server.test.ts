@@ -1,6 +1,6 @@
 /** Who may see a cluster by the dashboard, and who may break it: a request for each way in that a stranger could try. */
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import type { Line } from '../../../src/cluster/watch/line.ts';
+import type { Line } from '../../../src/cluster/model/dashboard-protocol.ts';
 import { DashboardServer } from '../../../src/pages/dashboard/server.ts';
 import { freePorts } from '../../cluster/sandbox.ts';
 import { type Call, call, JSON_BODY } from '../../support/raw-http.ts';

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { listNames, loadState } from '../../../src/cluster/state.ts';
+import { listNames, loadState } from '../../../src/cluster/state/state-file.ts';
 import { runHere } from '../../cli/here.ts';
 import { freePorts, until } from '../../cluster/sandbox.ts';
 import { homeOfTest } from '../../e2e/home-per-test.ts';

@@ -5,14 +5,14 @@ import { pathToFileURL } from 'node:url';
 import type { Page } from 'playwright-core';
 import { expect, test } from 'vitest';
 import { packageRoot } from '#entry';
-import { Session } from '../../../src/cluster/virtual/session.ts';
+import { Session } from '../../../src/cluster/simulation/session.ts';
 import { columnsOf } from '../../../src/pages/browser/matrix.ts';
 import { FIRST_STATE, step } from '../../../src/pages/browser/state.ts';
 import { WatchedSession } from '../../../src/pages/browser/watched-session.ts';
 import { Recording } from '../../../src/pages/dashboard/recording.ts';
 import { PLAYGROUND_FILE } from '../../../src/pages/playground-file.ts';
 import { Home } from '../../cli/kvctl.ts';
-import { randomRun, readRun } from '../../cluster/virtual/random-run.ts';
+import { randomRun, readRun } from '../../cluster/simulation/random-run.ts';
 import { clusterLine, makeWrite } from '../browser/lines.ts';
 import { button, FILE, says, useBrowser } from './browser.ts';
 

@@ -15,7 +15,7 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import autocannon from 'autocannon';
 import { chromium } from 'playwright-core';
-import type { Line } from '../../../src/cluster/watch/line.ts';
+import type { Line } from '../../../src/cluster/model/dashboard-protocol.ts';
 import { LineSplitter } from '../../../src/lib/line-splitter.ts';
 import { median, WRITE_CONNECTIONS, withCluster } from '../../perf/cluster.ts';
 

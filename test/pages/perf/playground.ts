@@ -10,9 +10,9 @@ import { parseArgs } from 'node:util';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { chromium } from 'playwright-core';
-import { parseRun } from '../../../src/cluster/virtual/run-text.ts';
-import { Session } from '../../../src/cluster/virtual/session.ts';
-import { Feed } from '../../../src/cluster/watch/feed.ts';
+import { Feed } from '../../../src/cluster/model/dashboard-feed.ts';
+import { Session } from '../../../src/cluster/simulation/session.ts';
+import { parseRun } from '../../../src/cluster/simulation/session-text.ts';
 import { lookAt, traceOf } from '../../../src/pages/browser/look.ts';
 import { PLAYGROUND_FILE } from '../../../src/pages/playground-file.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { onGrid, Schedule } from '../../../src/cluster/virtual/schedule.ts';
+import { onGrid, Schedule } from '../../../src/cluster/simulation/event-queue.ts';
 
 test('events happen by their time, and those of one time in the order in which they were asked for', () => {
   const schedule = new Schedule();

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { KvctlError } from '../../../src/lib/errors.ts';
 import { decodeFence, decodeInstall, decodeLook, decodeReplicate, decodeRows, encodeRequest } from '../../../src/store/api/internal.ts';
-import { decodeAnswer, encodeAnswer } from '../../../src/store/api/internal-answers.ts';
+import { decodeAnswer, encodeAnswer } from '../../../src/store/api/internal-responses.ts';
 import type {
   FenceRequest,
   InstallAnswer,

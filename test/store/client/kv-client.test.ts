@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { KvctlError } from '../../../src/lib/errors.ts';
-import { isRefusedConnection } from '../../../src/store/client/answer.ts';
 import { KvClient } from '../../../src/store/client/kv-client.ts';
+import { isRefusedConnection } from '../../../src/store/client/response.ts';
 import { until } from '../../cluster/sandbox.ts';
 import { allOf } from '../../support/all-of.ts';
 import { failureOf } from '../../support/failure-of.ts';

@@ -1,7 +1,7 @@
 /** An HTTP server whose responses are written by the test, for responses that a real node never sends. */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { PROOF_PATH, Prover } from '../../../src/store/introduction/proof.ts';
+import { PROOF_PATH, Prover } from '../../../src/store/handshake/proof.ts';
 
 export interface SeenRequest {
   readonly method: string;

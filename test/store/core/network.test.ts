@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { PROMPT } from '../../../src/cluster/virtual/new-replica.ts';
+import { PROMPT } from '../../../src/cluster/simulation/new-replica.ts';
 import { quantileOf } from '../../../src/lib/distribution.ts';
 import { Prng } from '../../../src/lib/prng.ts';
 import { type LinkSetting, Network } from '../../../src/store/core/network.ts';

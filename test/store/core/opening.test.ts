@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { LIMITS } from '../../../src/cluster/virtual/cluster.ts';
+import { LIMITS } from '../../../src/cluster/simulation/stepped-cluster.ts';
 import { Follower } from '../../../src/store/core/follower.ts';
 import type { PeerRequest } from '../../../src/store/core/message.ts';
 import { Opening } from '../../../src/store/core/opening.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { LIMITS } from '../../../src/cluster/virtual/cluster.ts';
-import { PROMPT } from '../../../src/cluster/virtual/new-replica.ts';
+import { PROMPT } from '../../../src/cluster/simulation/new-replica.ts';
+import { LIMITS } from '../../../src/cluster/simulation/stepped-cluster.ts';
 import { Link } from '../../../src/store/core/link.ts';
 import type { ReplicateAnswer } from '../../../src/store/core/message.ts';
 import { Network } from '../../../src/store/core/network.ts';

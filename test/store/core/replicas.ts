@@ -1,7 +1,7 @@
 /** Replicas for tests that look at one message or one effect. Whole situations are in testdata. */
 
-import { LIMITS } from '../../../src/cluster/virtual/cluster.ts';
-import { PROMPT } from '../../../src/cluster/virtual/new-replica.ts';
+import { PROMPT } from '../../../src/cluster/simulation/new-replica.ts';
+import { LIMITS } from '../../../src/cluster/simulation/stepped-cluster.ts';
 import type { Effect, Host, NodePosition, PeerRequest, ReplicateRequest } from '../../../src/store/core/message.ts';
 import { EMPTY_POSITION, type HardState, type Position } from '../../../src/store/core/record.ts';
 import { Replica } from '../../../src/store/core/replica.ts';

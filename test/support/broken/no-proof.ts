@@ -1,6 +1,6 @@
 // A node as released before `GET /proof`. It knows only the token itself.
 import Router from '@koa/router';
-import { PROOF_PATH } from '../../../src/store/introduction/proof.ts';
+import { PROOF_PATH } from '../../../src/store/handshake/proof.ts';
 
 const { get } = Router.prototype;
 Router.prototype.get = function (this: Router, ...args: Parameters<typeof get>) {

@@ -1,8 +1,8 @@
 /** Bar charts of throughput, of the state of the replicas at the last answer, and of how long no write succeeded. */
 import { followersOf } from '../../measure/metrics.ts';
-import { type Facts, NEARLY_EQUAL } from '../facts.ts';
+import { figure, ms } from '../format.ts';
 import { PARAMETERS, type SweptRow, workloadText } from '../sweep.ts';
-import { figure, ms } from '../wording.ts';
+import { type Facts, NEARLY_EQUAL } from '../sweep-analysis.ts';
 import { barWidth, fromZeroWithFigures, sweptBands } from './axes.ts';
 import { type ChartSpec, COLOR, COLORS, type Panel, TEXT, UPRIGHT_TITLE } from './chart.ts';
 

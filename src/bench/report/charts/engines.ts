@@ -1,10 +1,10 @@
 /** The chart of a run that measured the same quorums on different databases: a line for each, and what the delays alone take. */
 import { list } from '../../../lib/text.ts';
-import type { RunResult } from '../../measure/result.ts';
+import type { RunResult } from '../../measure/result-schema.ts';
 import { comparedEngines, engineFinding } from '../explain/engine.ts';
-import { factsOf } from '../facts.ts';
+import { ms } from '../format.ts';
 import { workloadText } from '../sweep.ts';
-import { ms } from '../wording.ts';
+import { factsOf } from '../sweep-analysis.ts';
 import { fromZero, sweptAxis } from './axes.ts';
 import { type Chart, COLORS, chart, LINE_COLORS } from './chart.ts';
 import { endLabels, lines, type Series } from './series.ts';

@@ -4,10 +4,10 @@
  */
 import { percentile } from '../../../lib/quantile.ts';
 import { count } from '../../../lib/text.ts';
-import type { Facts } from '../facts.ts';
+import { figure, ms, short } from '../format.ts';
 import type { LatencyDistribution } from '../input.ts';
 import { PARAMETERS, type SweptRow, workloadText } from '../sweep.ts';
-import { figure, ms, short } from '../wording.ts';
+import type { Facts } from '../sweep-analysis.ts';
 import { roundUp } from './axes.ts';
 import { type ChartSpec, COLOR, COLORS, onAxis, type Panel, quorumShade, TEXT, UPRIGHT_TITLE } from './chart.ts';
 

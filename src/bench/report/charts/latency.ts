@@ -2,9 +2,9 @@
 import { capitalised } from '../../../lib/text.ts';
 import { halfInterval } from '../../measure/metrics.ts';
 import { sayStep } from '../explain/latency.ts';
-import type { Facts, MeasuredRow } from '../facts.ts';
+import { ms, short } from '../format.ts';
 import { PARAMETERS, workloadText } from '../sweep.ts';
-import { ms, short } from '../wording.ts';
+import type { Facts, MeasuredRow } from '../sweep-analysis.ts';
 import { fromZero, sweptAxis } from './axes.ts';
 import { type ChartSpec, COLORS, type Panel, TEXT } from './chart.ts';
 import { endLabels, intervalBars, lines, pointLabels, type Series } from './series.ts';

@@ -1,5 +1,5 @@
 /** Lines with their names and figures: the layers that the line charts share. */
-import { figure } from '../wording.ts';
+import { figure } from '../format.ts';
 import { spreadLabels } from './axes.ts';
 import { type ChartSpec, COLORS, TEXT } from './chart.ts';
 

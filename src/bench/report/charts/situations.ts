@@ -1,8 +1,8 @@
 /** The chart of a scenario that swept the quorum in several situations: a line for each, and a cross where every write failed. */
-import type { BenchResult, RunResult } from '../../measure/result.ts';
-import { factsOf } from '../facts.ts';
+import type { BenchResult, RunResult } from '../../measure/result-schema.ts';
+import { ms } from '../format.ts';
 import { comparedSweeps, isAboutGaps, situationName } from '../situations.ts';
-import { ms } from '../wording.ts';
+import { factsOf } from '../sweep-analysis.ts';
 import { fromZero, sweptAxis } from './axes.ts';
 import { type Chart, COLOR, chart, LINE_COLORS, TEXT } from './chart.ts';
 import { endLabels, lines, type Series } from './series.ts';

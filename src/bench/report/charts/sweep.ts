@@ -1,9 +1,9 @@
 /** The charts of a sweep: an overview, and each of its panels as a chart of its own. */
-import type { BenchResult, RunResult } from '../../measure/result.ts';
-import { factsOf } from '../facts.ts';
+import type { BenchResult, RunResult } from '../../measure/result-schema.ts';
+import { slug } from '../format.ts';
 import type { LatencyDistribution } from '../input.ts';
 import { PARAMETERS, workloadText } from '../sweep.ts';
-import { slug } from '../wording.ts';
+import { factsOf } from '../sweep-analysis.ts';
 import { gaps, parityAtLastAck, throughput } from './bars.ts';
 import { type Chart, chart, overviewOf } from './chart.ts';
 import { latencyVsQuorum } from './latency.ts';

@@ -3,10 +3,10 @@
  * the marks have the numbers of the table beside the chart.
  */
 
-import { type MarkKind, TRAITS } from '../../../cluster/watch/action.ts';
-import type { Mark, RunResult } from '../../measure/result.ts';
+import { type MarkKind, TRAITS } from '../../../cluster/model/action.ts';
+import type { Mark, RunResult } from '../../measure/result-schema.ts';
+import { short } from '../format.ts';
 import { nameRows, rowsInRunOrder } from '../sweep.ts';
-import { short } from '../wording.ts';
 import { type ChartSpec, COLOR, COLORS, onAxis, TEXT, widthOf } from './chart.ts';
 
 export interface TimeScale {

@@ -4,11 +4,11 @@
  * A failed request has no latency. It is shown as a cross in a row above the others.
  */
 
-import { TRAITS } from '../../../cluster/watch/action.ts';
+import { TRAITS } from '../../../cluster/model/action.ts';
 import { count } from '../../../lib/text.ts';
-import type { Mark, RunResult } from '../../measure/result.ts';
+import type { Mark, RunResult } from '../../measure/result-schema.ts';
+import { ms } from '../format.ts';
 import type { RawRequest as TimePoint } from '../input.ts';
-import { ms } from '../wording.ts';
 import { roundUp, ticksTo } from './axes.ts';
 import { type Chart, type ChartSpec, COLORS, onAxis, stackViews, TEXT, UPRIGHT_TITLE } from './chart.ts';
 import { markStrip, type TimeScale } from './time-marks.ts';

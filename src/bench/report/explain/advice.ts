@@ -2,8 +2,8 @@
 import { isConnected } from '../../../databases/advice/evaluate.ts';
 import type { Advice, Evaluation, Replica, Topology } from '../../../databases/advice/topology.ts';
 import { count, list } from '../../../lib/text.ts';
-import type { Answer } from '../../measure/result.ts';
-import { ms } from '../wording.ts';
+import type { Answer } from '../../measure/result-schema.ts';
+import { ms } from '../format.ts';
 
 /** Returns the first sentence and the others. `basis` says what an estimate leaves out. */
 export function explainChoice(answer: Answer, chosen: Evaluation, basis: string): readonly string[] {

@@ -3,9 +3,9 @@
 import { recordOf, traitsOf } from '../../../databases/traits.ts';
 import { list } from '../../../lib/text.ts';
 import { STORES } from '../../../store/api/store.ts';
-import type { BenchResult, RunResult } from '../../measure/result.ts';
-import type { Facts } from '../facts.ts';
-import { ms, msRange } from '../wording.ts';
+import type { BenchResult, RunResult } from '../../measure/result-schema.ts';
+import { ms, msRange } from '../format.ts';
+import type { Facts } from '../sweep-analysis.ts';
 
 /** A smaller share of the model is not mentioned. */
 const NOTABLE_WAIT = 0.05;

@@ -5,14 +5,14 @@
  * followers, including itself, and from a majority of all nodes if these elect it. Then each write needs k other followers.
  */
 
-import { TRAITS } from '../../../cluster/watch/action.ts';
+import { TRAITS } from '../../../cluster/model/action.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 import { majorityOf } from '../../../lib/majority.ts';
 import { capitalised, count, list } from '../../../lib/text.ts';
-import type { Mark } from '../../measure/result.ts';
-import type { Facts } from '../facts.ts';
+import type { Mark } from '../../measure/result-schema.ts';
+import { msRange } from '../format.ts';
 import type { SweptRow } from '../sweep.ts';
-import { msRange } from '../wording.ts';
+import type { Facts } from '../sweep-analysis.ts';
 
 /** Marks of these kinds make a node unreachable for all nodes and clients. */
 const SILENCING = Object.entries(TRAITS).flatMap(([kind, { isSilent }]) => (isSilent ? kind : []));

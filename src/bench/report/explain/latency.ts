@@ -1,7 +1,7 @@
 /** Sentences about latency: the conclusion of a sweep, and why the latency rises with the quorum. */
 import { capitalised, count, list } from '../../../lib/text.ts';
-import { type Facts, type MeasuredRow, NEARLY_EQUAL, type SweepStep } from '../facts.ts';
-import { ms, msRange } from '../wording.ts';
+import { ms, msRange } from '../format.ts';
+import { type Facts, type MeasuredRow, NEARLY_EQUAL, type SweepStep } from '../sweep-analysis.ts';
 
 /** Returns how the latency changes, and then what limits that statement: failed writes, exceptions, and rows that were left out. */
 export function explainConclusion(facts: Facts): readonly [string, ...string[]] {

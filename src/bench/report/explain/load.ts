@@ -1,8 +1,8 @@
 /** Sentences about the load: why writes failed, which rows cannot be trusted, and what limits the throughput. */
 import { capitalised, count } from '../../../lib/text.ts';
-import type { Facts } from '../facts.ts';
+import { figure, ms } from '../format.ts';
 import { concurrencyOf } from '../sweep.ts';
-import { figure, ms } from '../wording.ts';
+import type { Facts } from '../sweep-analysis.ts';
 
 const WHY_WRITES_FAIL: Readonly<Record<string, string>> = {
   quorum_not_met: 'too few followers had them in time, or the leader’s own disk did not',

@@ -4,9 +4,9 @@
  */
 import { quorumLimit } from '../../../databases/traits.ts';
 import { list } from '../../../lib/text.ts';
-import type { Facts } from '../facts.ts';
+import { figure, ms, msRange, quorums } from '../format.ts';
 import { lossOf } from '../sweep.ts';
-import { figure, ms, msRange, quorums } from '../wording.ts';
+import type { Facts } from '../sweep-analysis.ts';
 
 /**
  * Says why the means are not those of the model. The latency of a write is its floor plus its overhead, and the mean floor differs

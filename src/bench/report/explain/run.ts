@@ -3,10 +3,10 @@
  * files of this directory.
  */
 import { count, list } from '../../../lib/text.ts';
-import type { BenchResult, RunResult, StaleReads } from '../../measure/result.ts';
+import type { BenchResult, RunResult, StaleReads } from '../../measure/result-schema.ts';
 import { staleFinding } from '../charts/stale-reads.ts';
-import { type Facts, factsOf } from '../facts.ts';
-import { ms, percent } from '../wording.ts';
+import { ms, percent } from '../format.ts';
+import { type Facts, factsOf } from '../sweep-analysis.ts';
 import { explainSurprises } from './engine.ts';
 import { explainFailover } from './failover.ts';
 import { explainConclusion, explainQuorumZero, explainReplication, explainRise } from './latency.ts';

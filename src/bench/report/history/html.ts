@@ -7,7 +7,7 @@
  */
 import type { Judgement, ShownOperation, ShownOperations, ShownOrder, ShownViolation } from '../../../history/judgement.ts';
 import { capitalised, visible } from '../../../lib/text.ts';
-import { escapeHtml, figure, page, paragraph, section, table } from '../page.ts';
+import { escapeHtml, figure, page, paragraph, section, table } from '../html.ts';
 import { type ColumnDefinition, type Table, tableOf } from '../table.ts';
 import { findingText, wrongRead } from './finding.ts';
 import { conclusionText, judgesTable, missingOrders, momentText, orderText, orderTitle, processText, violationTitle } from './text.ts';

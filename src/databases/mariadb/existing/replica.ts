@@ -7,10 +7,10 @@ import { pause } from '../../../io/wait.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { within } from '../../engine.ts';
 import { WRITE_MS } from '../../existing.ts';
-import { SharedQuestion } from '../../shared-question.ts';
+import { SharedQuestion } from '../../single-flight.ts';
 import type { Connection } from '../connection.ts';
 import { type Dialect, type Mark, type ReplicaStatus, withOldNames } from './dialect.ts';
-import { Line } from './line.ts';
+import { Line } from './reconnecting-client.ts';
 
 export interface Arrival {
   /** By `performance.now()`. */

@@ -9,8 +9,8 @@ import { within } from '../../engine.ts';
 import { NAME, WRITE_MS } from '../../existing.ts';
 import { type Connection, isRejected } from '../connection.ts';
 import type { Dialect } from './dialect.ts';
-import { Line } from './line.ts';
 import type { Login } from './login.ts';
+import { Line } from './reconnecting-client.ts';
 
 const OWN_NAME = new RegExp(`^${NAME}_[0-9a-f]{8}$`);
 /** Longer than any run, in s. */

@@ -4,8 +4,8 @@ import type { LoadAnswer, LoadClient } from '../../../store/client/load-client.t
 import { type Refusal, timed } from '../../existing.ts';
 import { type Connection, hasErrno, isRejected } from '../connection.ts';
 import type { Dialect, Mark } from './dialect.ts';
-import { LateError, Line } from './line.ts';
 import type { Login } from './login.ts';
+import { LateError, Line } from './reconnecting-client.ts';
 import type { ScratchTable } from './scratch-table.ts';
 import { countersOf, waitBetween } from './semi-sync.ts';
 

@@ -3,11 +3,11 @@ import type { ServerResponse } from 'node:http';
 import type Router from '@koa/router';
 import type { RouterContext } from '@koa/router';
 import { decodeFence, decodeInstall, decodeLook, decodeRows, FROM_HEADER, INTERNAL_PATHS, MAX_ROWS_BYTES } from '../../api/internal.ts';
-import { encodeAnswer, errorOf } from '../../api/internal-answers.ts';
+import { encodeAnswer, errorOf } from '../../api/internal-responses.ts';
 import type { PeerAnswer, PeerRequest } from '../../core/message.ts';
 import { withAddress } from '../addressed.ts';
-import { send, sendError } from '../answer.ts';
 import type { NodeContext } from '../context.ts';
+import { send, sendError } from '../response.ts';
 
 export function answerPeer(response: ServerResponse, answer: PeerAnswer): void {
   if (answer.t === 'refused') sendError(response, errorOf(answer));

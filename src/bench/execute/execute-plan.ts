@@ -1,0 +1,173 @@
+/**
+ * Carries out a plan: runs its steps one after the other on a testbed, and closes it.
+ *
+ * The raw data of a step are handed out before the next step begins, so that a run that ends early loses nothing that was measured.
+ * However the steps end, also by Ctrl-C or an error, the testbed is closed and the results so far are returned.
+ */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { WriteTrace } from '../../cluster/model/write-trace.ts';
+import { KvctlError } from '../../lib/errors.ts';
+import type { Ms } from '../../lib/units.ts';
+import type { Sample } from '../../store/client/sample.ts';
+import type { DurabilityTrial } from '../measure/durability.ts';
+import type { RunResult } from '../measure/result-schema.ts';
+import { INTERRUPTED } from '../measure/run-verdict.ts';
+import type { StaleRead } from '../measure/stale-reads.ts';
+import type { ExperimentPlan, Step } from '../plan/plan.ts';
+import { Recorder } from './recorder.ts';
+
+/** What the steps run on: clusters of kvctl (cluster-testbed.ts), or an existing database (database/testbed.ts). */
+export interface Testbed {
+  /** True if it may be closed while a step still uses it. */
+  readonly isDisposable: boolean;
+  /** Does everything that is not measured, before the first step. */
+  prepare(run: Run): Promise<void>;
+  /** Carries out a step. Returns null if it was interrupted. */
+  carryOut(step: Step, run: Run): Promise<StepOutcome | null>;
+  /** Returns true for a step that sends no request, and therefore takes place after Ctrl-C, too. */
+  isComputed?(step: Step): boolean;
+  /** Adds results that only this kind of testbed has. */
+  complete?(result: RunResult): RunResult;
+  /**
+   * Removes what was made for the run, and restores what was changed. Returns a message for each thing for
+   * which that failed. May be called again. `hasFailed` is true if an error ended the steps.
+   */
+  close(hasFailed: boolean): Promise<readonly string[]>;
+}
+
+/** A sentence about what a step found, and whether the plan expected that. */
+export interface StepOutcome {
+  readonly isMet: boolean;
+  readonly detail: string;
+}
+
+/** What every step needs of its run: the plan, one clock, and the places to which results go. */
+export interface Run {
+  readonly plan: ExperimentPlan;
+  readonly recorder: Recorder;
+  readonly signal: AbortSignal;
+  /** The run's directory, for the files that steps write themselves. */
+  readonly folder: string;
+  /** Returns the time since the first step began, from a monotonic clock. */
+  nowMs(): Ms;
+  progress(doing: StepProgress): void;
+  /** Shows a message at once, if it might make the user stop the run. */
+  warn(text: string): void;
+  /** Writes raw data to the run's directory. */
+  keep(data: StepData): Promise<void>;
+  /** Writes the logs of a cluster to the run's directory. */
+  keepLogs(cluster: string): Promise<void>;
+}
+
+/** Raw data of one step, or a part of them. */
+export interface StepData {
+  /** The name of the row or of the step. */
+  readonly row: string;
+  readonly samples?: readonly Sample[];
+  readonly trace?: readonly WriteTrace[];
+  readonly staleReads?: readonly StaleRead[];
+  readonly trials?: readonly DurabilityTrial[];
+}
+
+/** What a step is doing at the moment, to be shown to people. */
+export type StepProgress =
+  /** `done` requests have ended. `dropped` ones of an open loop were due but could not be sent. */
+  | { readonly phase: Sample['phase']; readonly done: number; readonly dropped?: number }
+  | { readonly phase: 'settling' | 'waiting' | 'acting'; readonly text: string };
+
+export type ExperimentEvent =
+  /** The testbed is ready, and the first step begins. */
+  | { readonly kind: 'ready' }
+  /** `step` is null before the first step. */
+  | { readonly kind: 'progress'; readonly step: string | null; readonly doing: StepProgress }
+  | { readonly kind: 'warning'; readonly text: string }
+  /** `text` says what the step found. */
+  | { readonly kind: 'finished'; readonly step: Step; readonly text: string; readonly result: RunResult };
+
+export interface ExecuteOptions extends Pick<Run, 'signal' | 'folder'>, Partial<Pick<Run, 'keepLogs'>> {
+  readonly onEvent?: (event: ExperimentEvent) => void;
+  /** Called with the raw data of a step, and the results so far, before the next step begins. */
+  readonly keep?: (data: StepData, resultSoFar: RunResult) => Promise<void>;
+}
+
+export interface Outcome {
+  readonly result: RunResult;
+  readonly isInterrupted: boolean;
+  /** The error that ended the steps early; null if they were completed or interrupted by the user. */
+  readonly error: KvctlError | null;
+  /** Messages for people besides the results, for example that a setting could not be restored. */
+  readonly remarks: readonly string[];
+}
+
+/** How long a step may take to end after Ctrl-C. It could wait for a node that is paused. */
+const STEP_GRACE_MS = 3_000;
+
+export async function execute(plan: ExperimentPlan, testbed: Testbed, options: ExecuteOptions): Promise<Outcome> {
+  const { signal, folder, onEvent, keep, keepLogs } = options;
+  const recorder = new Recorder(plan);
+  let originMs = performance.now();
+  let present: string | null = null;
+  /** The time at which the last step ended; null before. */
+  let endedMs: Ms | null = null;
+  const nowMs = () => performance.now() - originMs;
+  const result = (ending?: Pick<Outcome, 'isInterrupted' | 'error'>) => {
+    const found = recorder.result(endedMs ?? nowMs(), ending);
+    return testbed.complete?.(found) ?? found;
+  };
+  const run: Run = {
+    plan,
+    recorder,
+    signal,
+    folder,
+    nowMs,
+    progress: (doing) => onEvent?.({ kind: 'progress', step: present, doing }),
+    warn: (text) => onEvent?.({ kind: 'warning', text }),
+    keep: async (data) => keep?.(data, result()),
+    keepLogs: async (cluster) => keepLogs?.(cluster),
+  };
+  const take = async (step: Step): Promise<void> => {
+    present = step.step;
+    const beganMs = nowMs();
+    const end = (status: 'done' | 'failed', detail: string) => recorder.ended(step, { status, beganMs, endedMs: nowMs(), detail });
+    try {
+      const outcome = await testbed.carryOut(step, run);
+      const isCut = outcome === null || signal.aborted;
+      end(outcome?.isMet && !isCut ? 'done' : 'failed', isCut ? INTERRUPTED : outcome.detail);
+      if (!isCut) onEvent?.({ kind: 'finished', step, text: outcome.detail, result: result() });
+    } catch (error) {
+      end('failed', error instanceof Error ? error.message : String(error));
+      throw error;
+    }
+  };
+  const takeAll = async (): Promise<void> => {
+    await testbed.prepare(run);
+    onEvent?.({ kind: 'ready' });
+    originMs = performance.now();
+    try {
+      for (const step of plan.steps) if (!signal.aborted || testbed.isComputed?.(step)) await take(step);
+    } finally {
+      endedMs = nowMs();
+    }
+  };
+  const steps = takeAll().then(() => null, toError);
+  // A cluster that goes on running can be restored only when no step uses it any more. The run's own cluster can be removed under a step
+  // that hangs.
+  const early = await (testbed.isDisposable ? Promise.race([steps, overdue(signal, STEP_GRACE_MS)]) : steps);
+  const failures = [...(await testbed.close(early !== null && !signal.aborted))];
+  // A step that was overdue ends when its cluster is removed. If it has opened another cluster meanwhile, that one is closed here.
+  const error = await steps;
+  failures.push(...(await testbed.close(false)));
+  const ending = { isInterrupted: signal.aborted, error: signal.aborted ? null : error };
+  return { result: result(ending), ...ending, remarks: failures };
+}
+
+/** Resolves when the signal has been aborted for `graceMs`. */
+async function overdue(signal: AbortSignal, graceMs: Ms): Promise<null> {
+  if (!signal.aborted) await new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }));
+  await delay(graceMs, undefined, { ref: false });
+  return null;
+}
+
+function toError(thrown: unknown): KvctlError {
+  return thrown instanceof KvctlError ? thrown : new KvctlError('internal', `unexpected error: ${String(thrown)}`, {}, thrown);
+}

@@ -1,0 +1,338 @@
+/**
+ * Collects the results of all steps, judges each by the expectations of the plan, and makes the document of the run. The document is
+ * complete at any time, so that a run may end early.
+ */
+
+import { type MarkKind, TRAITS } from '../../cluster/model/action.ts';
+import type { ParityRow } from '../../cluster/model/parity-schema.ts';
+import type { WriteTrace } from '../../cluster/model/write-trace.ts';
+import type { Pair } from '../../cluster/spec/runtime-settings.ts';
+import type { Ms } from '../../lib/units.ts';
+import { counterfactual } from '../measure/counterfactual.ts';
+import { type DurabilityTrial, durabilityOf } from '../measure/durability.ts';
+import type {
+  BenchCluster,
+  BenchResult,
+  ChaosResult,
+  Counterfactual,
+  DurabilityResult,
+  ExpectationResult,
+  Mark,
+  ParityColumn,
+  QuorumResult,
+  RunResult,
+  StaleReads,
+  StepResult,
+  Workload,
+} from '../measure/result-schema.ts';
+import { LOAD_WAS_INTERRUPTED, overlappingQuorums } from '../measure/row-reliability.ts';
+import { conclude, type Ending, INTERRUPTED, isAboutLatency } from '../measure/run-verdict.ts';
+import { judge, type Lookup, type Threshold } from '../measure/threshold.ts';
+import { parityFigures, type RowEvidence, rowFigures, staleFigures } from '../measure/threshold-metrics.ts';
+import { durationOf, isOpenLoop, type LoadOptions, totalWrites } from '../plan/load.ts';
+import { type DurabilityStep, type ExperimentPlan, type MeasureStep, rowsOf, type Step } from '../plan/plan.ts';
+
+/** The cluster as it was when a row was measured. */
+export interface ClusterFacts extends BenchCluster {
+  readonly leaderUrl: string;
+}
+
+/** The results of one row, from which its figures are computed. */
+export interface RowFinding extends RowEvidence {
+  readonly cluster: ClusterFacts;
+  readonly trace: readonly WriteTrace[];
+  /** When the replicas were compared: right after the last ack, and when the followers had caught up. */
+  readonly lookedMs: { readonly atLastAck: Ms; readonly settled: Ms };
+}
+
+interface SweepFindings {
+  cluster: ClusterFacts | null;
+  readonly rows: QuorumResult[];
+  readonly counterfactuals: Counterfactual[];
+  parity: readonly ParityRow[];
+}
+
+/** For a run that ended before its cluster was known. */
+const NO_CLUSTER: ClusterFacts = {
+  name: '',
+  followers: 0,
+  store: 'sqlite',
+  delay: '0',
+  loss: 0,
+  nodes: [],
+  leader: '',
+  leaderUrl: '',
+};
+
+interface StepEnd {
+  readonly status: 'done' | 'failed';
+  readonly beganMs: Ms;
+  readonly endedMs: Ms;
+  readonly detail: string;
+}
+
+export class Recorder {
+  readonly marks = new Marks();
+  readonly #plan: ExperimentPlan;
+  readonly #sweeps: readonly SweepFindings[];
+  readonly #steps: StepResult[] = [];
+  readonly #parity: ParityColumn[] = [];
+  readonly #stale: StaleReads[] = [];
+  readonly #expectations: ExpectationResult[] = [];
+  /** Subjects and thresholds of the plan that had figures. */
+  readonly #judged = new Set<string>();
+  readonly #trials: DurabilityTrial[] = [];
+  #chaos: ChaosResult | null = null;
+  /** Null if the testbed has no warm-up. */
+  #warmUpWrites: number | null = null;
+  /** The cluster before the first step. */
+  cluster: ClusterFacts;
+
+  constructor(plan: ExperimentPlan, cluster: ClusterFacts = NO_CLUSTER) {
+    this.#plan = plan;
+    this.cluster = cluster;
+    this.#sweeps = plan.sweeps.map(() => ({ cluster: null, rows: [], counterfactuals: [], parity: [] }));
+  }
+
+  /**
+   * Records a load. If its settings changed, the table gets `parts` instead of the whole: one row for each part.
+   * Expectations about latencies are then judged for each part, and all others for the whole load.
+   */
+  row(step: MeasureStep, finding: RowFinding, parts: readonly RowEvidence[] = []): void {
+    const sweep = this.#sweeps[step.sweep] as SweepFindings;
+    const { row, cluster } = finding;
+    sweep.cluster ??= cluster;
+    sweep.rows.push(...(parts.length === 0 ? [row] : parts.map((part) => part.row)));
+    const loop = isOpenLoop(step.load) ? 'open' : 'closed';
+    sweep.counterfactuals.push(counterfactual(row.quorum, finding.trace, cluster.followers, loop));
+    sweep.parity = mergeParity(sweep.parity, finding.settled);
+    const look = (moment: ParityColumn['moment'], at_ms: Ms, rows: readonly ParityRow[]) =>
+      this.#parity.push({ step: step.step, moment, at_ms, rows: [...rows] });
+    look('last ack', finding.lookedMs.atLastAck, finding.atLastAck);
+    look('settled', finding.lookedMs.settled, finding.settled);
+    this.#judge(step.step, rowFigures(finding), ({ text }) => parts.length === 0 || !isAboutLatency(text));
+    for (const part of parts) {
+      this.#judge(step.step, rowFigures(part), ({ text }) => isAboutLatency(text), part.row.row);
+      this.#judge(part.row.row, rowFigures(part));
+    }
+  }
+
+  warmedUp(writes: number): void {
+    this.#warmUpWrites = (this.#warmUpWrites ?? 0) + writes;
+  }
+
+  /** Replaces the rows of a step's table, for verdicts that depend on all of them. */
+  revise(step: MeasureStep, revised: (sweep: BenchResult) => readonly QuorumResult[]): void {
+    const { rows } = this.#sweeps[step.sweep] as SweepFindings;
+    rows.splice(0, rows.length, ...revised(this.#sweepResult(step.sweep)));
+  }
+
+  parity(step: string, atMs: Ms, rows: readonly ParityRow[]): void {
+    this.#parity.push({ step, moment: 'looked', at_ms: atMs, rows: [...rows] });
+    this.#judge(step, parityFigures(rows));
+  }
+
+  stale(found: StaleReads): void {
+    this.#stale.push(found);
+    for (const point of found.points) this.#judge(point.row, staleFigures(point));
+  }
+
+  trial(made: DurabilityTrial): void {
+    this.#trials.push(made);
+  }
+
+  chaos(found: ChaosResult): void {
+    this.#chaos = found;
+  }
+
+  /** Records the result of an expectation that belongs to the step itself, and not to the `expect` section of a scenario. */
+  expected(step: string, threshold: string, got: number | string | null, isMet: boolean): void {
+    this.#expectations.push({ step, threshold, got, is_met: isMet });
+  }
+
+  ended({ step, kind, title }: Step, { status, beganMs, endedMs, detail }: StepEnd): void {
+    this.#steps.push({ step, kind, title, status, began_ms: beganMs, ended_ms: endedMs, detail });
+  }
+
+  /** Returns the document of the run, as of `nowMs`. Expectations about something that was not measured count as not met. */
+  result(nowMs: Ms, ending: Ending = { isInterrupted: true, error: null }): RunResult {
+    const begun = new Set(this.#steps.map(({ step }) => step));
+    const skipped = this.#plan.steps.filter(({ step }) => !begun.has(step));
+    const unjudged = this.#plan.expectations.filter(({ subject, threshold }) => !this.#judged.has(`${subject}\n${threshold.text}`));
+    const { kind, name, why, shows, cluster, seed, accepted } = this.#plan;
+    const found = {
+      schema_version: 1,
+      kind,
+      scenario: name,
+      why,
+      ...(shows === undefined ? {} : { shows }),
+      target: cluster.kind === 'own' ? cluster.spec.target : 'running',
+      seed,
+      ...(this.#warmUpWrites === null ? {} : { initial_warmup_writes: this.#warmUpWrites }),
+      sweeps: this.#sweeps.map((_, index) => this.#sweepResult(index)),
+      stale_reads: [...this.#stale],
+      durability: this.#durability(),
+      chaos: this.#chaos,
+      steps: [
+        ...this.#steps,
+        ...skipped.map(
+          ({ step, kind, title }): StepResult => ({ step, kind, title, status: 'skipped', began_ms: null, ended_ms: null, detail: '' }),
+        ),
+      ],
+      marks: this.marks.list(nowMs),
+      parity: [...this.#parity],
+      expectations: [
+        ...this.#expectations,
+        ...unjudged.map(({ subject, threshold }) => ({ step: subject, threshold: threshold.text, got: null, is_met: false })),
+      ],
+    } as const;
+    return { ...found, ...conclude(found, ending, accepted) };
+  }
+
+  #durability(): DurabilityResult | null {
+    const step = this.#plan.steps.find((each): each is DurabilityStep => each.kind === 'durability');
+    if (step === undefined) return null;
+    const { followers, store } = this.cluster;
+    return durabilityOf(this.#trials, step.trials.length / 2, { followers, store, delay: step.delay });
+  }
+
+  #sweepResult(index: number): BenchResult {
+    const { name, parameter, values, load } = this.#plan.sweeps[index] as ExperimentPlan['sweeps'][number];
+    const { rows, parity, counterfactuals, cluster } = this.#sweeps[index] as SweepFindings;
+    const { leaderUrl, ...facts } = cluster ?? this.cluster;
+    const placed = (id: string) => (this.#plan.zones === undefined ? {} : { zone: this.#plan.zones[id] });
+    return {
+      schema_version: 1,
+      name,
+      // How many parts a load has is known when it is over.
+      sweep: { parameter, values: parameter === 'from' ? rows.map(({ row }) => row.slice(row.lastIndexOf('=') + 1)) : values },
+      leader_url: leaderUrl,
+      seed: this.#plan.seed,
+      workload: workloadOf(load),
+      cluster: { ...facts, nodes: facts.nodes.map((node) => ({ ...node, ...placed(node.id) })) },
+      results: rows.map((row) => this.#withInterruption(row)),
+      parity,
+      overlaps: parameter === 'quorum' ? overlappingQuorums(rows) : [],
+      counterfactual: [...counterfactuals],
+      plot: null,
+    };
+  }
+
+  /** The first writes to end are the fast ones, so the mean of a load that was cut short is too low. */
+  #withInterruption(row: QuorumResult): QuorumResult {
+    const step = rowsOf(this.#plan).find((each) => each.step === row.row);
+    const isInterrupted = this.#steps.some((each) => each.step === row.row && each.detail === INTERRUPTED);
+    if (step === undefined || !isInterrupted) return row;
+    const isComplete =
+      row.requests >= (totalWrites(step.load) ?? Number.POSITIVE_INFINITY) ||
+      row.ended_ms - row.began_ms >= (durationOf(step.load) ?? Number.POSITIVE_INFINITY);
+    return isComplete ? row : { ...row, verdict: 'inconclusive', reasons: [LOAD_WAS_INTERRUPTED, ...row.reasons] };
+  }
+
+  /** Judges the expectations of a subject. `name` is what the results call it. */
+  #judge(subject: string, lookup: Lookup, isMeant: (threshold: Threshold) => boolean = () => true, name = subject): void {
+    for (const { subject: own, threshold } of this.#plan.expectations) {
+      if (own !== subject || !isMeant(threshold)) continue;
+      const { got, isMet } = judge(threshold, lookup);
+      this.#judged.add(`${subject}\n${threshold.text}`);
+      this.#expectations.push({ step: name, threshold: threshold.text, got, is_met: isMet });
+    }
+  }
+}
+
+function workloadOf(load: LoadOptions): Workload {
+  return {
+    executor: load.executor,
+    writes: load.writes,
+    concurrency: load.concurrency,
+    keys: load.keys,
+    value_bytes: load.valueBytes,
+    read_share: load.readShare,
+    rate: load.rate,
+    duration_ms: load.durationMs,
+    warmup: load.warmup,
+    loop: isOpenLoop(load) ? 'open' : 'closed',
+  };
+}
+
+/** Returns the latest rows, but keeps each earlier mismatch: it remains an error, even if a later write has covered it. */
+function mergeParity(earlier: readonly ParityRow[], latest: readonly ParityRow[]): readonly ParityRow[] {
+  const wrong = earlier.filter(({ status }) => status === 'mismatch');
+  return [...wrong, ...latest.filter(({ node }) => !wrong.some((old) => old.node === node))];
+}
+
+const CUTS: readonly MarkKind[] = ['partition', 'one-way'];
+
+/** An action on nodes, and the links that it cut or healed. */
+interface MarkedAction {
+  readonly kind: MarkKind;
+  readonly text: string;
+  readonly nodes: readonly string[];
+  readonly pairs?: readonly Pair[];
+}
+
+interface Fault {
+  readonly kind: MarkKind;
+  readonly text: string;
+  readonly node: string;
+  readonly atMs: Ms;
+  /** The nodes from which a partition still separates this one; empty for other faults. */
+  readonly partners: Set<string>;
+  untilMs: Ms | null;
+}
+
+/**
+ * The actions and faults of a run with their times, for the charts over time. A fault lasts until an
+ * action undoes it at the same node, and a partition until the node has all its links back.
+ */
+export class Marks {
+  readonly #faults: Fault[] = [];
+  readonly #moments: Mark[] = [];
+
+  /** Records when an action took effect. */
+  add(action: MarkedAction, atMs: Ms): void {
+    const { kind, text, nodes, pairs = [] } = action;
+    for (const fault of this.#faults) if (fault.untilMs === null && mend(fault, action)) fault.untilMs = atMs;
+    if (TRAITS[kind].endedBy.length === 0) {
+      this.#moments.push({ kind, text, nodes: [...nodes], at_ms: atMs, until_ms: null });
+      return;
+    }
+    for (const node of nodes) {
+      // A node that is down cannot go down again, but a partition can be extended by another one.
+      const isKnown =
+        !CUTS.includes(kind) && this.#faults.some((fault) => fault.node === node && fault.kind === kind && fault.untilMs === null);
+      if (!isKnown) this.#faults.push({ kind, text, node, atMs, partners: partnersOf(node, pairs), untilMs: null });
+    }
+  }
+
+  /** Ends all faults, because the cluster was removed. */
+  endAll(atMs: Ms): void {
+    for (const fault of this.#faults) fault.untilMs ??= atMs;
+  }
+
+  /**
+   * Returns all marks in the order in which they began. Faults that still last end at `nowMs`. Nodes whose faults began and ended
+   * together share a mark.
+   */
+  list(nowMs: Ms): Mark[] {
+    const shades = new Map<string, Mark>();
+    for (const { kind, text, node, atMs, untilMs } of this.#faults) {
+      const key = `${kind} ${text} ${atMs} ${untilMs}`;
+      const nodes = [...(shades.get(key)?.nodes ?? []), node];
+      shades.set(key, { kind, text, nodes, at_ms: atMs, until_ms: untilMs ?? nowMs });
+    }
+    return [...shades.values(), ...this.#moments].sort((a, b) => a.at_ms - b.at_ms);
+  }
+}
+
+/** Applies an action to a fault, and returns whether the fault has ended by it. */
+function mend(fault: Fault, { kind, nodes, pairs = [] }: MarkedAction): boolean {
+  if (!TRAITS[fault.kind].endedBy.includes(kind)) return false;
+  if (!CUTS.includes(fault.kind)) return nodes.includes(fault.node);
+  for (const partner of partnersOf(fault.node, pairs)) fault.partners.delete(partner);
+  return fault.partners.size === 0;
+}
+
+function partnersOf(node: string, pairs: readonly Pair[]): Set<string> {
+  return new Set(pairs.filter((pair) => pair.includes(node)).map(([a, b]) => (a === node ? b : a)));
+}

@@ -1,0 +1,232 @@
+/**
+ * Compares two runs row by row: which changes of latency, failures and lost writes are more than noise.
+ *
+ * Two runs of one seed draw the same random delays. Where the data confirm this, each write is compared with the same write of
+ * the other run, so the noise of the delays cancels out, and a change of 1 ms is visible under delays of hundreds. The method is
+ * called common random numbers (A. M. Law, Simulation Modeling and Analysis, 5th ed., section 11.2).
+ */
+import { Prng } from '../../lib/prng.ts';
+import { fail, ok, type Result } from '../../lib/result.ts';
+import { latencyOf, measured, type Sample, sequenceOf } from '../../store/client/sample.ts';
+import { bootstrap, type Interval, newcombe, type Trials } from '../stats/confidence-intervals.ts';
+import { mean, summarise } from '../stats/statistics.ts';
+import type { DurabilityTrial } from './durability.ts';
+
+const SHARES = ['failed', 'lost_alone', 'lost_safely'] as const;
+/** The figures of latency, each with the smallest number of successful writes for which its interval can be trusted. */
+const LATENCIES = [
+  { figure: 'mean', field: 'mean', minWrites: 20 },
+  { figure: 'p(50)', field: 'median', minWrites: 20 },
+  { figure: 'p(95)', field: 'p95', minWrites: 20 },
+  { figure: 'p(99)', field: 'p99', minWrites: 100 },
+] as const;
+/** How people name a figure that has another name in files. */
+const FIGURE_NAMES: Readonly<Record<string, string>> = { lost_alone: 'lost_unsafely' };
+
+export const nameOfFigure = (figure: string): string => FIGURE_NAMES[figure] ?? figure;
+
+type Figure = (typeof SHARES)[number] | (typeof LATENCIES)[number]['figure'];
+
+/** How one figure of one row differs between run a and run b. Of every figure, less is better. */
+export interface Change {
+  readonly row: string;
+  readonly figure: Figure;
+  /** Latencies are in milliseconds, shares from 0 to 1. */
+  readonly unit: 'ms' | 'share';
+  /** Null if the run has nothing to compute it from, for example because no write succeeded. */
+  readonly a: number | null;
+  readonly b: number | null;
+  /** b minus a. */
+  readonly change: number | null;
+  /** Ends of the 95 % interval of the change; null if there are too few writes for one. */
+  readonly ci95_low: number | null;
+  readonly ci95_high: number | null;
+  readonly verdict: 'better' | 'worse' | 'same' | 'inconclusive';
+  /** True if one of the runs says itself that its latencies cannot be trusted; then no change of them counts. */
+  readonly is_doubted: boolean;
+  /** The run whose latencies are unreliable; null unless `is_doubted`. */
+  readonly doubted_run: 'a' | 'b' | 'both' | null;
+  /** True if write i met the same random numbers in both runs, so that their writes were compared pair by pair. */
+  readonly is_paired: boolean;
+}
+
+export interface ComparedRowData {
+  /** For example `quorum=3`; rows of the same name are compared. */
+  readonly row: string;
+  /** The successful writes in the order in which the leader took them, with the simulated delay that each had to wait for. */
+  readonly writes: readonly { readonly latencyMs: number; readonly delayMs: number | null }[];
+  readonly shares: Readonly<Partial<Record<Figure, Trials>>>;
+  /** True if the run itself calls the latencies of this row inconclusive. */
+  readonly isDoubted: boolean;
+}
+
+/** Returns the rows of a run from its requests by row. `doubted` names the inconclusive ones. */
+export function rowsOfSamples(samples: ReadonlyMap<string, readonly Sample[]>, doubted: readonly string[] = []): ComparedRowData[] {
+  return [...samples].map(([row, requests]) => {
+    const writes = measured(requests, 'put');
+    const successes = writes.filter((sample) => sample.ok).sort((x, y) => sequenceOf(x) - sequenceOf(y));
+    return {
+      row,
+      writes: successes.map((sample) => ({ latencyMs: latencyOf(sample), delayMs: sample.floorMs })),
+      shares: { failed: { hits: writes.length - successes.length, trials: writes.length } },
+      isDoubted: doubted.includes(row),
+    };
+  });
+}
+
+/** Returns the rows of a run of `bench --durability`. A promotion that was refused lost nothing and proves nothing, so it is left out. */
+export function rowsOfTrials(trials: readonly DurabilityTrial[]): ComparedRowData[] {
+  return [...Map.groupBy(trials, ({ quorum }) => `quorum=${quorum}`)].map(([row, made]) => {
+    const lossesOf = (way: DurabilityTrial['way']): Trials => {
+      const promotions = made.filter((trial) => trial.way === way && trial.fate !== 'refused');
+      return { hits: promotions.filter(({ fate }) => fate === 'lost').length, trials: promotions.length };
+    };
+    return { row, writes: [], isDoubted: false, shares: { lost_alone: lossesOf('alone'), lost_safely: lossesOf('safe') } };
+  });
+}
+
+/**
+ * Returns the changes of the rows that both runs have, in the order of a. `minChange` is the smallest change that counts, from 0 to 1:
+ * 0.01 is 1 % of a latency, and one percentage point of a share.
+ */
+export function compareRows(a: readonly ComparedRowData[], b: readonly ComparedRowData[], minChange: number): Change[] {
+  return a.flatMap((before) => {
+    const after = b.find(({ row }) => row === before.row);
+    if (after === undefined) return [];
+    return [...compareLatencies(before, after), ...compareShares(before, after)].map(({ ci95, ...difference }) => {
+      const { a, b } = difference;
+      const change = a === null || b === null ? null : b - a;
+      const isDoubted = difference.unit === 'ms' && (before.isDoubted || after.isDoubted);
+      const verdict = isDoubted ? 'inconclusive' : verdictOf(ci95, sizeOf(minChange, difference));
+      const ends = { ci95_low: ci95?.[0] ?? null, ci95_high: ci95?.[1] ?? null };
+      return {
+        row: before.row,
+        ...difference,
+        change,
+        ...ends,
+        verdict,
+        is_doubted: isDoubted,
+        doubted_run: isDoubted ? doubtedRun(before, after) : null,
+      };
+    });
+  });
+}
+
+function doubtedRun(a: ComparedRowData, b: ComparedRowData): Change['doubted_run'] {
+  if (!a.isDoubted) return 'b';
+  return b.isDoubted ? 'both' : 'a';
+}
+
+type PairedDifference = Pick<Change, 'figure' | 'unit' | 'a' | 'b' | 'is_paired'> & { readonly ci95: Interval | null };
+
+function compareLatencies(a: ComparedRowData, b: ComparedRowData): PairedDifference[] {
+  const [before, after] = [a, b].map(({ writes }) => writes.map(({ latencyMs }) => latencyMs)) as [number[], number[]];
+  const [from, to] = [summarise(before), summarise(after)];
+  if (from === null && to === null) return [];
+  const isPaired = drewAlike(a, b);
+  const writes = Math.min(before.length, after.length);
+  // The seed is fixed, so that the same two runs always compare alike.
+  const intervals = writes === 0 ? [] : bootstrap(before, after, { percentiles: [50, 95, 99], isPaired, prng: new Prng(1) });
+  return LATENCIES.map(({ figure, field, minWrites }, i) => ({
+    figure,
+    unit: 'ms',
+    a: from?.[field] ?? null,
+    b: to?.[field] ?? null,
+    is_paired: isPaired,
+    ci95: writes < minWrites ? null : (intervals[i] ?? null),
+  }));
+}
+
+/** Delays of one seed are at least this similar if one run has other delays than the other; those of two seeds are not. */
+const MIN_CORRELATION = 0.9;
+
+/**
+ * Returns true if write i met the same random numbers in both runs: the delays are equal, or rise and fall together. With
+ * simulated loss, the delays are unknown. Writes that wait for no delay (quorum 0, existing databases) have drawn none.
+ */
+function drewAlike({ writes: a }: ComparedRowData, { writes: b }: ComparedRowData): boolean {
+  if (a.length !== b.length || a.length === 0) return false;
+  const pairs = a.map(({ delayMs }, i) => [delayMs, b[i]?.delayMs ?? null] as const);
+  const known = pairs.flatMap(([x, y]) => (x === null || y === null ? [] : [[x, y] as const]));
+  if (known.length < pairs.length || known.every(([x]) => x === 0)) return false;
+  return known.every(([x, y]) => x === y) || correlation(known) >= MIN_CORRELATION;
+}
+
+/** Returns Pearson's coefficient; 0 if one of the two does not vary. */
+function correlation(pairs: readonly (readonly [number, number])[]): number {
+  const [meanX, meanY] = [mean(pairs.map(([x]) => x)), mean(pairs.map(([, y]) => y))];
+  const sum = (of: (x: number, y: number) => number) => pairs.reduce((total, [x, y]) => total + of(x - meanX, y - meanY), 0);
+  const spread = Math.sqrt(sum((x) => x * x) * sum((_, y) => y * y));
+  return spread === 0 ? 0 : sum((x, y) => x * y) / spread;
+}
+
+function compareShares(a: ComparedRowData, b: ComparedRowData): PairedDifference[] {
+  return SHARES.flatMap((figure) => {
+    const [before, after] = [a.shares[figure], b.shares[figure]];
+    if (before === undefined || after === undefined || before.trials + after.trials === 0) return [];
+    const [from, to] = [before, after].map(({ hits, trials }) => (trials === 0 ? null : hits / trials)) as [number | null, number | null];
+    const ci95 = from === null || to === null ? null : intervalOfShares(before, after);
+    return [{ figure, unit: 'share', a: from, b: to, is_paired: false, ci95 }];
+  });
+}
+
+/** None in both runs, or all, counts as no change, however few trials there were. */
+function intervalOfShares(before: Trials, after: Trials): readonly [number, number] {
+  const areSame = [before, after].every(({ hits }) => hits === 0) || [before, after].every(({ hits, trials }) => hits === trials);
+  return areSame ? [0, 0] : newcombe(before, after);
+}
+
+/** Returns a change of `part` (0.1 for 10 %) in the unit of the figure: 10 % of the latency in a, but ten percentage points of a share. */
+function sizeOf(part: number, { unit, a }: Pick<Change, 'unit' | 'a'>): number {
+  return unit === 'share' ? part : part * (a ?? 0);
+}
+
+/** A change counts only if the whole interval lies beyond the smallest change that matters. */
+function verdictOf(ci95: Interval | null, least: number): Change['verdict'] {
+  if (ci95 === null) return 'inconclusive';
+  const [low, high] = ci95;
+  if (low > least) return 'worse';
+  if (high < -least) return 'better';
+  return low >= -least && high <= least ? 'same' : 'inconclusive';
+}
+
+/** A limit of --fail-on: by how much a figure may grow. */
+export interface Limit {
+  readonly text: string;
+  readonly figure: string;
+  /** The name of a row or the end of it; null for every row. */
+  readonly row: string | null;
+  readonly size: number;
+  readonly unit: '%' | 'ms';
+}
+
+/** Reads `p(95)>10%`, `mean>20ms` or `failed{quorum=3}>5%`. */
+export function parseLimit(text: string): Result<Limit> {
+  const [, given = '', row = null, size, unit] = /^\s*([^\s{>]+)\s*(?:\{(.+)\})?\s*>\s*(\d+(?:\.\d+)?)\s*(%|ms)\s*$/.exec(text) ?? [];
+  const figure = SHARES.find((name) => nameOfFigure(name) === given) ?? given;
+  const isShare = SHARES.some((name) => name === figure);
+  const isKnown = isShare || LATENCIES.some((each) => each.figure === figure);
+  if (isKnown && !(isShare && unit === 'ms')) return ok({ text, figure, row, size: Number(size), unit: unit as Limit['unit'] });
+  const names = [...LATENCIES.map((each) => each.figure), ...SHARES.map(nameOfFigure)].join(', ');
+  return fail(`expected a limit like p(95)>10% or mean{quorum=3}>20ms, of one of ${names} (shares in % only), got ${JSON.stringify(text)}`);
+}
+
+export interface LimitResult {
+  readonly limit: string;
+  readonly row: string;
+  /** `failed` if the whole interval of the change is beyond the limit, or b has no such figure; `undecided` if the limit lies within it. */
+  readonly verdict: 'ok' | 'failed' | 'undecided';
+}
+
+export function judgeLimit({ text, figure, row, size, unit }: Limit, changes: readonly Change[]): LimitResult[] {
+  const concerned = changes.filter((change) => change.figure === figure && (row === null || ` ${change.row}`.endsWith(` ${row}`)));
+  return concerned.map((change) => {
+    const most = unit === 'ms' ? size : sizeOf(size / 100, change);
+    const { a, b, ci95_low: low, ci95_high: high, is_doubted: isDoubted } = change;
+    // A run in which nothing succeeded must not pass.
+    const hasFailed = (a !== null && b === null) || (low !== null && low > most && !isDoubted);
+    if (hasFailed) return { limit: text, row: change.row, verdict: 'failed' };
+    const isKept = high !== null && high <= most && !isDoubted;
+    return { limit: text, row: change.row, verdict: isKept ? 'ok' : 'undecided' };
+  });
+}

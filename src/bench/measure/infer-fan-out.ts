@@ -1,0 +1,209 @@
+/**
+ * Recognises how a leader sends writes to its followers. Each usual way predicts a curve of latency by quorum from the simulated delays. A
+ * way is recognised only if its curve fits clearly better than the others, and the single writes do not contradict it.
+ */
+import { type Distribution, meanOf } from '../../lib/distribution.ts';
+import { expectedKth } from '../stats/order-statistic.ts';
+import { mean, meanInterval95 } from '../stats/statistics.ts';
+import type { LabResult } from './result-schema.ts';
+
+/**
+ * What a write waits for.
+ * - `quorum`: as many followers as the quorum says, and all receive it at once
+ * - `one fewer`: the same with one follower fewer, because the leader counts itself
+ * - `all`: all followers, whatever the quorum is
+ * - `none`: no follower
+ * - `one first`: a certain follower, and then the rest of the quorum, for which the others receive it at once
+ * - `in turn`: the quorum, and a follower receives the write only when the one before has acknowledged it
+ * - `all in turn`: the same for all followers, whatever the quorum is
+ */
+export type Way = 'quorum' | 'one fewer' | 'all' | 'none' | 'one first' | 'in turn' | 'all in turn';
+
+export interface Sending {
+  readonly way: Way;
+  /** True if the leader handles one write at a time. */
+  readonly isQueued: boolean;
+}
+
+export interface MeasuredMean {
+  readonly quorum: number;
+  readonly meanMs: number;
+  /** True if the machine was busy before this load. */
+  readonly isBusy: boolean;
+}
+
+export type SingleWrites = NonNullable<LabResult['single_writes']>;
+
+export interface SendingEvidence {
+  readonly means: readonly MeasuredMean[];
+  /** Those of all followers; none if they are unknown. */
+  readonly delays: readonly Distribution[];
+  /** The number of concurrent writes of the loads. */
+  readonly inFlight: number;
+  /** Null in runs of older versions, and in runs that ended before these writes. */
+  readonly single: SingleWrites | null;
+}
+
+const WAYS: readonly Way[] = ['quorum', 'one fewer', 'all', 'none', 'one first', 'in turn', 'all in turn'];
+
+/** With fewer rows, several ways fit if the program itself takes some time. */
+export const LEAST_ROWS = 3;
+
+/** Distances are fractions of the mean delay, or of half the predicted wait if that is longer. */
+interface Tolerance {
+  /** A way fits if its misfit is at most this. */
+  readonly misfit: number;
+  /** What a write may take in addition to the delays. Much of it makes a way less likely. */
+  readonly cost: number;
+}
+
+const IDLE: Tolerance = { misfit: 0.25, cost: 0.3 };
+const BUSY: Tolerance = { misfit: 0.55, cost: 0.7 };
+const COST_WEIGHT = 0.5;
+/** By how much the misfit of all other ways must be larger. */
+const CLEARLY = 0.1;
+/** A single write is clearly faster if it takes at most this fraction of the time, and less by this fraction of the mean delay. */
+const ALONE = { fraction: 2 / 3, savedDelays: 0.3 };
+/** With fewer acknowledged single writes, they count as not made. */
+const LEAST_SINGLE = 5;
+
+/** Returns null if the latencies fit no way, or several. */
+export function sendingOf(evidence: SendingEvidence): Sending | null {
+  const { means, single } = evidence;
+  // Without single writes nothing would contradict a curve that a busy machine has produced.
+  const mayBeDisturbed = acknowledgedOf(single).length > 0 && means.some(({ isBusy }) => isBusy);
+  const best = mayBeDisturbed ? (bestFit(evidence, BUSY) ?? fitWithoutOneRow(evidence)) : bestFit(evidence, IDLE);
+  return best !== null && isConsistent(best, evidence) ? best : null;
+}
+
+/** Returns the mean latency that a way predicts. */
+export function curveOf({ way, isQueued }: Sending, { delays, inFlight }: SendingEvidence, quorum: number): number {
+  return (isQueued ? inFlight : 1) * waitOf(way, delays, quorum);
+}
+
+export function meanDelayOf({ delays }: Pick<SendingEvidence, 'delays'>): number {
+  return mean(delays.map(meanOf));
+}
+
+/** The mean latency of one quorum with a single client, and under load. */
+export interface Queueing {
+  readonly quorum: number;
+  readonly aloneMs: number;
+  readonly loadedMs: number;
+  readonly isBusy: boolean;
+}
+
+/** Returns null unless single writes were clearly faster than those of the load. */
+export function queueingOf(evidence: SendingEvidence): Queueing | null {
+  const { single, means } = evidence;
+  const latencies = acknowledgedOf(single).map(({ latency_ms: ms }) => ms);
+  const row = means.find(({ quorum }) => quorum === single?.quorum);
+  const [, atMostMs] = meanInterval95(latencies) ?? [];
+  if (row === undefined || atMostMs === undefined) return null;
+  const isFaster = atMostMs <= ALONE.fraction * row.meanMs && row.meanMs - atMostMs >= ALONE.savedDelays * meanDelayOf(evidence);
+  return isFaster ? { quorum: row.quorum, aloneMs: mean(latencies), loadedMs: row.meanMs, isBusy: row.isBusy } : null;
+}
+
+/** Returns for each acknowledged single write the followers that had it; writes with a follower that could not be read are left out. */
+export function holdersOf(single: SingleWrites | null): (readonly string[])[] {
+  const holders = acknowledgedOf(single).flatMap(({ stored_on: nodes }) => (nodes === null ? [] : [nodes]));
+  return holders.length < LEAST_SINGLE ? [] : holders;
+}
+
+/** Returns the followers that had every write of `holdersOf`. */
+export function constantHoldersOf(single: SingleWrites | null): string[] {
+  const holders = holdersOf(single);
+  return (holders[0] ?? []).filter((node) => holders.every((nodes) => nodes.includes(node)));
+}
+
+function acknowledgedOf(single: SingleWrites | null): SingleWrites['writes'] {
+  const acknowledged = single?.writes.filter(({ ok }) => ok) ?? [];
+  return acknowledged.length < LEAST_SINGLE ? [] : acknowledged;
+}
+
+function bestFit(evidence: SendingEvidence, tolerance: Tolerance): Sending | null {
+  const { means, delays, inFlight } = evidence;
+  const scaleMs = meanDelayOf(evidence);
+  if (means.length < LEAST_ROWS || !(scaleMs > 0)) return null;
+  const fitOf = (way: Way, isQueued: boolean) => {
+    const distances = means.map(({ quorum, meanMs }) => {
+      const waitMs = waitOf(way, delays, quorum);
+      return (meanMs / (isQueued ? inFlight : 1) - waitMs) / Math.max(scaleMs, waitMs / 2);
+    });
+    return { sending: { way, isQueued }, misfit: misfitOf(distances, tolerance) };
+  };
+  // A leader that waits for no follower needs almost no time, even for one write after the other.
+  const queued = WAYS.filter((way) => inFlight > 1 && way !== 'none');
+  const fits = [...WAYS.map((way) => fitOf(way, false)), ...queued.map((way) => fitOf(way, true))];
+  const [best, next] = fits.sort((a, b) => a.misfit - b.misfit);
+  if (best === undefined || next === undefined) return null;
+  return best.misfit <= tolerance.misfit && next.misfit > best.misfit + CLEARLY ? best.sending : null;
+}
+
+/** A busy machine can slow down a single load by any amount. Returns the way that fits the other rows, if there is exactly one. */
+function fitWithoutOneRow(evidence: SendingEvidence): Sending | null {
+  const found = evidence.means.flatMap((row) => {
+    const sending = row.isBusy ? bestFit({ ...evidence, means: evidence.means.filter((other) => other !== row) }, IDLE) : null;
+    return sending !== null && row.meanMs > curveOf(sending, evidence, row.quorum) ? [sending] : [];
+  });
+  const [first = null] = found;
+  return found.every(({ way, isQueued }) => way === first?.way && isQueued === first.isQueued) ? first : null;
+}
+
+/** Returns false if the single writes contradict a way. Followers are read after the acknowledgement, so more of them may have a write. */
+function isConsistent({ way, isQueued }: Sending, evidence: SendingEvidence): boolean {
+  const { single, delays } = evidence;
+  const queueing = queueingOf(evidence);
+  const wouldShowQueue = single !== null && acknowledgedOf(single).length > 0 && waitOf(way, delays, single.quorum) > 0;
+  if (isQueued && wouldShowQueue && queueing === null) return false;
+  // On a busy machine, a load is slower than single writes whatever the leader does.
+  if (!isQueued && queueing?.isBusy === false) return false;
+  const holders = holdersOf(single);
+  // The curve of `one first` is close to that of a slow leader that waits for its quorum.
+  if (single === null || holders.length === 0) return way !== 'one first';
+  const fewest = Math.min(...holders.map(({ length }) => length));
+  const always = constantHoldersOf(single).length;
+  switch (way) {
+    case 'quorum':
+      return fewest >= single.quorum;
+    case 'one fewer':
+      return fewest === single.quorum - 1;
+    case 'none':
+      return fewest < single.quorum;
+    case 'all':
+    case 'all in turn':
+      return fewest === delays.length;
+    case 'one first':
+      return single.quorum === 1 && always >= 1 && fewest < delays.length;
+    case 'in turn':
+      return always >= single.quorum;
+  }
+}
+
+/** Returns the mean time that a write waits for its followers. */
+function waitOf(way: Way, delays: readonly Distribution[], quorum: number): number {
+  const meanMs = meanDelayOf({ delays });
+  switch (way) {
+    case 'quorum':
+      return expectedKth(delays, quorum);
+    case 'one fewer':
+      return expectedKth(delays, Math.max(0, quorum - 1));
+    case 'all':
+      return expectedKth(delays, delays.length);
+    case 'none':
+      return 0;
+    case 'one first':
+      return meanMs + expectedKth(delays.slice(1), Math.max(0, quorum - 1));
+    case 'in turn':
+      return quorum * meanMs;
+    case 'all in turn':
+      return delays.length * meanMs;
+  }
+}
+
+/** Returns the largest distance that is left when the same cost is taken from all rows, and more for a large cost. */
+function misfitOf(distances: readonly number[], tolerance: Tolerance): number {
+  const middle = (Math.min(...distances) + Math.max(...distances)) / 2;
+  const cost = Math.min(tolerance.cost, Math.max(0, middle));
+  return Math.max(...distances.map((distance) => Math.abs(distance - cost))) + COST_WEIGHT * cost;
+}

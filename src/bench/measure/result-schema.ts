@@ -1,0 +1,124 @@
+/**
+ * The document of a run: `summary.json` in its folder, from which every report is made. All kinds of runs have the same document,
+ * and each fills the parts that it measured.
+ *
+ * The types follow from these schemas, which also check folders that are read again. A figure that does not exist is null, never
+ * NaN. Names ending in `_ms` are in ms; `at_ms`, `began_ms` and `ended_ms` count from the beginning of the first step. Percentile
+ * p of n values is the ceil(p n / 100)-th smallest.
+ */
+import { z } from 'zod';
+import { parityRowSchema } from '../../cluster/model/parity-schema.ts';
+import type { Document } from '../../lib/document.ts';
+import { chaosSchema, databaseSchema, durabilitySchema, labSchema, staleReadsSchema } from './kind-schemas.ts';
+import { type answerSchema, sweepSchema } from './sweep-schema.ts';
+
+const number = z.number();
+const maybe = z.number().nullable();
+
+export const runSchema = z.object({
+  schema_version: z.literal(1),
+  kind: z.enum(['bench', 'run', 'durability', 'chaos']),
+  /** Name of the scenario; of anything else its kind. */
+  scenario: z.string(),
+  /** What the scenario is for; may be empty. */
+  why: z.string(),
+  /** What the scenario says that it has shown if all expectations are met. */
+  shows: z.string().optional(),
+  /**
+   * - `violation`: acknowledged data was lost or is wrong
+   * - `interrupted`: by the user
+   * - `failed`: an error ended the run, or writes of a benchmark failed
+   * - `threshold`: an expectation is not met
+   * - `inconclusive`: a figure or an answer is not reliable
+   */
+  verdict: z.enum(['ok', 'violation', 'interrupted', 'failed', 'threshold', 'inconclusive']),
+  reason: z.string(),
+  target: z.string(),
+  seed: number,
+  /** Unmeasured writes of the initial warm-up, of all clusters or loads together. Absent in runs of older versions, and for users' programs. */
+  initial_warmup_writes: number.optional(),
+  /** What every report of the run begins with. Absent in runs of older versions, and while the run lasts. */
+  answer: z.object({ sentence: z.string(), reason: z.string() }).optional(),
+  /** In the order in which they ran. */
+  sweeps: z.array(sweepSchema),
+  stale_reads: z.array(staleReadsSchema),
+  /** Null but for a durability run. */
+  durability: durabilitySchema.nullable(),
+  /** Null but for chaos. */
+  chaos: chaosSchema.nullable(),
+  /** Absent but for `bench --database`. */
+  database: databaseSchema.optional(),
+  /** Absent but for a benchmark of the user's own program. */
+  lab: labSchema.optional(),
+  /** Every step in order, those that a failure or Ctrl-C kept from running too. */
+  steps: z.array(
+    z.object({
+      /** Unique in the run: the name given in the file, else made of kind and place, like `kill-2`. */
+      step: z.string(),
+      kind: z.string(),
+      title: z.string(),
+      /** `failed`: it did not come to its end, or found something else than it expected; `detail` says what. `skipped`: it never began. */
+      status: z.enum(['done', 'failed', 'skipped']),
+      began_ms: maybe,
+      ended_ms: maybe,
+      detail: z.string(),
+    }),
+  ),
+  marks: z.array(
+    z.object({
+      /** `quorum`, `network`, `kill`, `pause`, `resume`, `restart`, `partition`, `heal`, … */
+      kind: z.string(),
+      /** Short, for a label: `kill n6`, `quorum 3 → 5`. */
+      text: z.string(),
+      nodes: z.array(z.string()),
+      /** When it had taken effect. */
+      at_ms: number,
+      /** When it was undone (a kill by a restart, for example), or the end of the run; null for what has no duration. */
+      until_ms: maybe,
+    }),
+  ),
+  /** Every comparison of the replicas, with a row per node that does not lead. */
+  parity: z.array(
+    z.object({
+      /** The row (`quorum=3`) or step that compared. */
+      step: z.string(),
+      moment: z.enum(['last ack', 'settled', 'looked']),
+      at_ms: number,
+      rows: z.array(parityRowSchema),
+    }),
+  ),
+  expectations: z.array(
+    z.object({
+      /** The row or step that it speaks of. */
+      step: z.string(),
+      /** As it was written: `p(95)<900`. */
+      threshold: z.string(),
+      /** The figure or word that was compared; null: there was none, and the expectation is not met. */
+      got: z.union([number, z.string(), z.null()]),
+      is_met: z.boolean(),
+    }),
+  ),
+});
+
+export type RunResult = Document<z.infer<typeof runSchema>>;
+export type BenchResult = RunResult['sweeps'][number];
+export type Parameter = BenchResult['sweep']['parameter'];
+export type QuorumResult = BenchResult['results'][number];
+export type ReadResult = NonNullable<QuorumResult['reads']>;
+export type Workload = BenchResult['workload'];
+export type BenchCluster = BenchResult['cluster'];
+export type Answer = Document<z.infer<typeof answerSchema>>;
+export type Counterfactual = BenchResult['counterfactual'][number];
+export type StaleReads = RunResult['stale_reads'][number];
+export type StalePoint = StaleReads['points'][number];
+export type StepResult = RunResult['steps'][number];
+export type Mark = RunResult['marks'][number];
+export type ParityColumn = RunResult['parity'][number];
+export type ExpectationResult = RunResult['expectations'][number];
+export type DurabilityResult = NonNullable<RunResult['durability']>;
+export type DatabaseResult = NonNullable<RunResult['database']>;
+export type LabResult = NonNullable<RunResult['lab']>;
+export type DurabilityRow = DurabilityResult['results'][number];
+export type LossRow = DurabilityRow['alone'];
+export type ChaosResult = NonNullable<RunResult['chaos']>;
+export type ChaosFault = ChaosResult['faults'][number];

@@ -1,0 +1,106 @@
+/**
+ * Decides which figures of a benchmark can be trusted. A mean that cannot makes its row `inconclusive`, with the reasons; a percentile of
+ * too few values is marked in its cell; and neighbouring quorums whose means cannot be distinguished are listed.
+ */
+import { percentileRank } from '../../lib/quantile.ts';
+import type { QuorumResult, ReadResult } from './result-schema.ts';
+
+/**
+ * Smallest ratio of the time that a write waits for its quorum to the time that software and machine need for a request. Below it, more
+ * than a sixth of the mean latency comes from the machine.
+ */
+const MIN_WAIT_PER_COST = 5;
+/** Largest share of busy time. Above it requests queue for the event loop, and latency depends on the load more than on the quorum. */
+const MAX_BUSY = 0.8;
+/** From this share of the machine on, other programs are named as what makes requests slow. */
+export const MANY_OTHERS = 0.2;
+/** A busy machine delays the load generator by some ms, or some hundred; longer standstills have another cause. */
+const STANDSTILL_MS = 1_000;
+/** Largest share of failed writes. The writes that wait longest fail first, so with more the mean of the others is too low. */
+const MAX_FAILED = 0.01;
+
+export const OTHERS_ARE_BUSY =
+  'other programs used more than 20 % of the processors, which may have slowed the writes: run it again on an idle machine';
+
+export const LOAD_WAS_INTERRUPTED = 'the load was interrupted, so its slowest writes may be missing';
+
+/** Also found where writes fail as planned, which says nothing about results other than latencies. */
+export const MEAN_LACKS_FAILED = 'more than one write in a hundred failed, and the time that they waited is not in the mean';
+
+type JudgedRow = Pick<
+  QuorumResult,
+  | 'quorum'
+  | 'requests'
+  | 'successes'
+  | 'fails'
+  | 'dropped'
+  | 'model_ms'
+  | 'overhead_ms'
+  | 'row_locks_ms'
+  | 'generator_busy'
+  | 'leader_busy'
+  | 'others_busy'
+  | 'still_ms'
+>;
+
+/**
+ * Returns `inconclusive` exactly if there are reasons. Each says what is wrong and what to change, without figures, so that rows
+ * with the same fault have the same reason. `changes` are reasons from outside the row.
+ */
+export function judgeRow(row: JudgedRow, changes: readonly string[] = []): Pick<QuorumResult, 'verdict' | 'reasons'> {
+  // That every write fails is a clear result. Whether it should be so is a question of the scenario (conclusion.ts).
+  if (row.requests > 0 && row.successes === 0) return { verdict: changes.length === 0 ? 'ok' : 'inconclusive', reasons: [...changes] };
+  const { quorum, requests, successes, fails, dropped, model_ms, overhead_ms, row_locks_ms = 0, generator_busy, leader_busy } = row;
+  // Waiting for a lock does not count as a cost of the machine: it grows with the delays. Quorum 0 waits for no follower.
+  const costMs = overhead_ms === null || quorum === 0 ? 0 : overhead_ms.mean - row_locks_ms;
+  const isSlow = model_ms !== null && model_ms < MIN_WAIT_PER_COST * costMs;
+  const [isGeneratorBusy, isLeaderBusy] = [generator_busy > MAX_BUSY, (leader_busy ?? 0) > MAX_BUSY];
+  const isStill = (row.still_ms ?? 0) > STANDSTILL_MS;
+  // What slows everything explains the rest, and is what can be changed.
+  const isDisturbed = (row.others_busy ?? 0) > MANY_OTHERS;
+  const isOwn = !isStill && !isDisturbed;
+  const doubts: readonly (readonly [isFound: boolean, reason: string])[] = [
+    [requests === 0, 'no write was made, so write latency was not measured'],
+    [successes > 0 && fails > MAX_FAILED * requests, MEAN_LACKS_FAILED],
+    [dropped > 0, 'the cluster does not keep up with the rate: requests were never sent, because too many waited for their answers'],
+    [isStill, 'the load generator did not run for more than a second, as when the machine sleeps: run it again'],
+    [!isStill && isDisturbed && (isSlow || isGeneratorBusy || isLeaderBusy), OTHERS_ARE_BUSY],
+    [isOwn && isSlow, 'the overhead of a write is more than a fifth of the simulated wait for followers: use longer delays'],
+    [isOwn && isGeneratorBusy, 'the load generator was busy more than 80 % of the time, so it may have measured itself: reduce the load'],
+    [isOwn && isLeaderBusy, 'the leader was busy more than 80 % of the time, so writes may have queued: reduce the load'],
+  ];
+  const reasons = [...changes, ...doubts.flatMap(([isFound, reason]) => (isFound ? [reason] : []))];
+  return { verdict: reasons.length === 0 ? 'ok' : 'inconclusive', reasons };
+}
+
+/** The percentiles of the latencies of writes and of reads, by their members in a row. */
+export const LATENCY_PERCENTILES = {
+  median_latency_ms: 50,
+  p95_latency_ms: 95,
+  p99_latency_ms: 99,
+  p999_latency_ms: 99.9,
+} as const satisfies Readonly<Record<Exclude<keyof ReadResult & `${string}_latency_ms`, 'avg_latency_ms'>, number>>;
+
+/** Returns true if less than one of the `n` values is expected above this percentile, so that it is practically the maximum. */
+export function isThinPercentile(percentile: number, n: number): boolean {
+  return n > 0 && percentileRank(n, percentile) === n;
+}
+
+/** Returns the fields whose percentile rests on too few of the `n` values. */
+export function thinFields(percentiles: Readonly<Record<string, number>>, n = 0): string[] {
+  return Object.keys(percentiles).filter((field) => isThinPercentile(percentiles[field] as number, n));
+}
+
+/**
+ * Returns the pairs of neighbouring quorums whose confidence intervals of the mean overlap. This is cautious: all rows draw the same
+ * delays, so a comparison write by write would find more differences.
+ */
+export function overlappingQuorums(rows: readonly Pick<QuorumResult, 'quorum' | 'ci95_ms'>[]): (readonly [number, number])[] {
+  const known = rows.flatMap(({ quorum, ci95_ms }) => (ci95_ms === null ? [] : [{ quorum, ci95_ms }]));
+  known.sort((a, b) => a.quorum - b.quorum);
+  return known.flatMap((row, i) => {
+    const next = known[i + 1];
+    if (next === undefined || row.ci95_ms[1] < next.ci95_ms[0] || next.ci95_ms[1] < row.ci95_ms[0]) return [];
+    return [[row.quorum, next.quorum] as const];
+  });
+}

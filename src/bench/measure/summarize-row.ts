@@ -1,0 +1,207 @@
+/**
+ * Computes one row of a benchmark's table from the requests of one quorum and the leader's trace of them.
+ *
+ * The floor of a write with quorum k is the k-th smallest of the delays that were drawn for it: no system could have answered it sooner.
+ * Its overhead is the latency minus the floor: what the software and the machine took.
+ */
+
+import type { ParityTotals } from '../../cluster/model/parity-schema.ts';
+import { replicationTimes, type WriteTrace } from '../../cluster/model/write-trace.ts';
+import type { Distribution } from '../../lib/distribution.ts';
+import { percentile } from '../../lib/quantile.ts';
+import type { Ms } from '../../lib/units.ts';
+import { latencyOf, measured, type Sample } from '../../store/client/sample.ts';
+import { expectedKth } from '../stats/order-statistic.ts';
+import { lockWait } from '../stats/row-locks.ts';
+import { type LatencySummary, mean, summarise } from '../stats/statistics.ts';
+import { mayBeAwayIn } from './metrics.ts';
+import type { QuorumResult, ReadResult } from './result-schema.ts';
+import { judgeRow, LATENCY_PERCENTILES, thinFields } from './row-reliability.ts';
+import { awaitedFollower } from './slow-follower.ts';
+import { longestGap } from './write-outage.ts';
+
+interface QuorumRun {
+  readonly row: string;
+  readonly quorum: number;
+  /** The same as `distributions`, in the notation of --delay. */
+  readonly delay: string;
+  /** Beginning of the load, counted from the beginning of the run. */
+  readonly beganMs: Ms;
+  /** All requests, including those of the warm-up, which are not counted. */
+  readonly samples: readonly Sample[];
+  /** Trace of all writes, including those of the warm-up, read when the followers had caught up: it has late acks as well. */
+  readonly trace: readonly WriteTrace[];
+  /** Distribution of the delay of each follower that was up when the load began. */
+  readonly distributions: readonly Distribution[];
+  readonly followersUp: readonly string[];
+  /** False if quorum, network or followers were changed during the load, so that no single model fits the row. */
+  readonly isSteady: boolean;
+  /** Each reason names a change by another user during the load, which makes the row unreliable. */
+  readonly changes?: readonly string[];
+  /** True if messages were lost or a disk was slowed: the model has one network delay per follower, and neither of these. */
+  readonly isBeyondModel: boolean;
+  readonly parityAtLastAck: ParityTotals;
+  readonly parityMethod?: QuorumResult['parity_method'];
+  /** Time from the last answer until all replicas were equal; null if that took too long. */
+  readonly settleMs: Ms | null;
+  /** Share of the time in which the event loop of the load generator was busy, 0 to 1. */
+  readonly generatorBusy: number;
+  /** The same for the leader; null if it could not be asked. */
+  readonly leaderBusy: number | null;
+  /** Share of this machine's processors that other programs took; null if it is not known. */
+  readonly othersBusy: number | null;
+  /** The longest time in which the load generator did not run at all. */
+  readonly stillMs: Ms;
+  /** Time from the first intended start to the last answer, without the warm-up. */
+  readonly elapsedMs: Ms;
+  /** Time during which an open loop sent requests; null for a closed loop. */
+  readonly offeredMs: Ms | null;
+  /** Number of writes in flight on a database that locks rows; absent without locks, and where that number changes. */
+  readonly lockedInFlight?: number;
+  /** Who led during the load, in order, and how many acknowledged writes were gone afterwards; absent where that was not looked at. */
+  readonly leaders?: readonly string[] | undefined;
+  readonly lost?: number | undefined;
+  /** Number of requests of an open loop that were due but never sent, because too many waited for their answers. */
+  readonly dropped: number;
+}
+
+export function summariseQuorum(run: QuorumRun): QuorumResult {
+  const writes = measured(run.samples, 'put');
+  const answered = writes.filter((sample) => sample.ok).sort((a, b) => a.startMs - b.startMs);
+  const latency = summarise(answered.map(latencyOf));
+  const floors = floorsOf(run, answered);
+  const hasOverhead = run.isSteady && !run.isBeyondModel;
+  const overhead = hasOverhead ? summarise(floors.map(({ sample, floorMs }) => latencyOf(sample) - floorMs)) : null;
+  const replication = replicationTimes(withoutWarmUp(run.trace, run.samples));
+  const replicated = summarise(replication.ackedMs);
+  const gap = longestGap(writes);
+  const failures = writes.filter((sample) => !sample.ok);
+  const codes = Map.groupBy(failures, ({ error }) => error ?? 'unknown');
+  const figures = {
+    quorum: run.quorum,
+    ...counts(writes),
+    dropped: run.dropped,
+    model_ms: modelOf(run),
+    overhead_ms: overhead === null ? null : { mean: overhead.mean, p99: overhead.p99 },
+    ...rowLocksOf(run, writes, floors),
+    generator_busy: run.generatorBusy,
+    leader_busy: run.leaderBusy,
+    others_busy: run.othersBusy,
+    still_ms: run.stillMs,
+    errors: Object.fromEntries([...codes].map(([code, failed]) => [code, failed.length])),
+  };
+  return {
+    row: run.row,
+    delay: run.delay,
+    began_ms: run.beganMs,
+    ended_ms: run.beganMs + run.elapsedMs,
+    ...figures,
+    ...judgeRow(figures, run.changes),
+    ...latencyFields(latency),
+    ci95_ms: latency?.ci95 ?? null,
+    max_latency_ms: latency?.max ?? null,
+    writes_per_s: rateOf(run, answered),
+    gap: gap === null ? null : { ...gap, at_ms: run.beganMs + gap.at_ms },
+    ...(run.leaders === undefined ? {} : { leaders: run.leaders }),
+    ...(run.lost === undefined ? {} : { lost: run.lost }),
+    floor_ms: floors.length === 0 ? null : mean(floors.map(({ floorMs }) => floorMs)),
+    replication_ms:
+      replicated === null ? null : { mean: replicated.mean, median: replicated.median, p95: replicated.p95, p99: replicated.p99 },
+    ...(run.trace.length === 0 ? {} : { waited_for: awaitedFollower(withoutWarmUp(run.trace, run.samples), run.quorum) }),
+    parity_at_last_ack: run.parityAtLastAck,
+    ...(run.parityMethod === undefined ? {} : { parity_method: run.parityMethod }),
+    may_be_away: mayBeAwayIn({ quorum: run.quorum, parity_at_last_ack: run.parityAtLastAck }),
+    settle_ms: run.settleMs,
+    thin: [
+      ...thinFields(LATENCY_PERCENTILES, latency?.n),
+      ...thinFields({ 'overhead_ms.p99': 99 }, overhead?.n),
+      ...thinFields({ 'replication_ms.median': 50, 'replication_ms.p95': 95, 'replication_ms.p99': 99 }, replicated?.n),
+    ],
+    replication_samples: replication.ackedMs.length,
+    replication_unacked: replication.unacked,
+    reads: summariseReads(run.samples),
+  };
+}
+
+/**
+ * Returns the successful writes per second. In an open loop the wait for the last answers is not counted, because it would make the rate
+ * of a short load too low: the time ends with the last request or, if the cluster fell behind, when the last write would have been answered
+ * without its simulated delay.
+ */
+function rateOf({ elapsedMs, offeredMs }: QuorumRun, answered: readonly Sample[]): number {
+  const servedMs = () => answered.reduce((last, { endMs, floorMs }) => Math.max(last, endMs - (floorMs ?? 0)), 0);
+  const periodMs = offeredMs === null ? elapsedMs : Math.max(offeredMs, servedMs());
+  return periodMs > 0 ? (answered.length / periodMs) * 1000 : 0;
+}
+
+function summariseReads(samples: readonly Sample[]): ReadResult | null {
+  const reads = measured(samples, 'get');
+  if (reads.length === 0) return null;
+  return { ...counts(reads), ...latencyFields(summarise(reads.filter((sample) => sample.ok).map(latencyOf))) };
+}
+
+function counts(samples: readonly Sample[]): Pick<QuorumResult, 'requests' | 'successes' | 'fails'> {
+  const successes = samples.filter((sample) => sample.ok).length;
+  return { requests: samples.length, successes, fails: samples.length - successes };
+}
+
+function latencyFields(latency: LatencySummary | null): Record<keyof typeof LATENCY_PERCENTILES | 'avg_latency_ms', number | null> {
+  return {
+    avg_latency_ms: latency?.mean ?? null,
+    median_latency_ms: latency?.median ?? null,
+    p95_latency_ms: latency?.p95 ?? null,
+    p99_latency_ms: latency?.p99 ?? null,
+    p999_latency_ms: latency?.p999 ?? null,
+  };
+}
+
+/** A write that met no other one took the delays and its own cost: the fastest tenth of the writes tells how much that is. */
+function rowLocksOf(run: QuorumRun, writes: readonly Sample[], floors: readonly Floor[]): Pick<QuorumResult, 'row_locks_ms'> {
+  const modelMs = modelOf(run);
+  if (run.lockedInFlight === undefined || modelMs === null || floors.length === 0) return {};
+  const overheads = floors.map(({ sample, floorMs }) => latencyOf(sample) - floorMs).sort((a, b) => a - b);
+  const keys = writes.toSorted((a, b) => a.startMs - b.startMs).map(({ key }) => key);
+  return { row_locks_ms: lockWait({ keys, inFlight: run.lockedInFlight, writeMs: modelMs + percentile(overheads, 10) }) };
+}
+
+function modelOf({ quorum, distributions, isBeyondModel, isSteady }: QuorumRun): Ms | null {
+  return isBeyondModel || !isSteady || quorum > distributions.length ? null : expectedKth(distributions, quorum);
+}
+
+interface Floor {
+  readonly sample: Sample;
+  readonly floorMs: Ms;
+}
+
+function floorsOf(run: QuorumRun, answered: readonly Sample[]): Floor[] {
+  return withFloors(answered, run).flatMap((sample) => (sample.floorMs === null ? [] : [{ sample, floorMs: sample.floorMs }]));
+}
+
+/**
+ * Returns the requests with their floors. The leader's floor counts all followers. If some were down, it is computed again from
+ * the trace, over those that could acknowledge the write.
+ */
+export function withFloors(
+  samples: readonly Sample[],
+  { trace, followersUp, isSteady }: Pick<QuorumRun, 'trace' | 'followersUp' | 'isSteady'>,
+): readonly Sample[] {
+  const [first] = trace;
+  const someAreDown = first !== undefined && Object.keys(first.followers).some((id) => !followersUp.includes(id));
+  if (!someAreDown || !isSteady) return samples;
+  const traced = new Map(trace.map((write) => [write.version, write]));
+  return samples.map((sample) => {
+    const write = sample.ok && sample.op === 'put' ? traced.get(sample.version ?? '') : undefined;
+    return write === undefined ? sample : { ...sample, floorMs: floorAmong(write, followersUp) };
+  });
+}
+
+function floorAmong({ need, followers }: WriteTrace, ids: readonly string[]): Ms | null {
+  const delays = ids.flatMap((id) => followers[id]?.delayMs ?? []).sort((a, b) => a - b);
+  return need === 0 ? 0 : (delays[need - 1] ?? null);
+}
+
+/** Writes of the warm-up are recognised by their version. One that failed has no version in the samples, and stays in the trace. */
+function withoutWarmUp(trace: readonly WriteTrace[], samples: readonly Sample[]): readonly WriteTrace[] {
+  const warmUp = new Set(samples.filter((sample) => sample.phase === 'warmup').map((sample) => sample.version));
+  return trace.filter((write) => !warmUp.has(write.version));
+}

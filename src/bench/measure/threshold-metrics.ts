@@ -1,0 +1,125 @@
+/**
+ * Defines the figures that the thresholds of a scenario may name. There is one vocabulary for each thing that can have thresholds: a
+ * measured row, a point of a stale-reads step, a parity check, and a step that waits.
+ */
+
+import type { ParityRow } from '../../cluster/model/parity-schema.ts';
+import { parityTotals } from '../../cluster/model/replica-diff.ts';
+import { percentile } from '../../lib/quantile.ts';
+import { METRICS } from './metrics.ts';
+import type { QuorumResult, StalePoint } from './result-schema.ts';
+import type { AtLeast, Lookup, Vocabulary } from './threshold.ts';
+
+const STATUSES = ['match', 'lag', 'mismatch', 'unreachable', 'unknown'] as const;
+
+/** The data from which the figures of a measured row are taken. */
+export interface RowEvidence {
+  readonly row: QuorumResult;
+  /** Latencies in ms of the successful writes after the warm-up, in any order. Any percentile can be computed from them. */
+  readonly latencies: readonly number[];
+  /** How long each failed write took until its response, in ms. */
+  readonly failures?: readonly number[];
+  /** The replicas when the last write was acknowledged, and after they had time to catch up. */
+  readonly atLastAck: readonly ParityRow[];
+  readonly settled: readonly ParityRow[];
+}
+
+type RowFigures = Readonly<Record<string, (evidence: RowEvidence) => number | string | AtLeast | null>>;
+
+const ROW_NUMBERS: RowFigures = {
+  ...Object.fromEntries(
+    METRICS.flatMap(({ names = [], needsWrites, value }) =>
+      names.map((name) => [name, ({ row }: RowEvidence) => (needsWrites && row.requests === 0 ? null : value(row))]),
+    ),
+  ),
+  failed_max: ({ failures = [] }) => (failures.length === 0 ? null : failures.reduce((a, b) => Math.max(a, b))),
+  min: ({ latencies }) => (latencies.length === 0 ? null : latencies.reduce((a, b) => Math.min(a, b))),
+  gap: ({ row: { gap = null } }) => (gap === null || gap.is_over ? (gap?.ms ?? null) : { atLeast: gap.ms }),
+  level: ({ row, atLastAck }) => (atLastAck.length === 0 ? null : row.parity_at_last_ack.match),
+  reads: ({ row }) => row.reads?.requests ?? 0,
+  reads_failed: ({ row }) => row.reads?.fails ?? null,
+  reads_mean: ({ row }) => row.reads?.avg_latency_ms ?? null,
+  reads_p95: ({ row }) => row.reads?.p95_latency_ms ?? null,
+};
+const ROW_WORDS: RowFigures = {
+  parity: ({ settled }) => worstOf(settled),
+  parity_at_last_ack: ({ atLastAck }) => worstOf(atLastAck),
+  verdict: ({ row }) => row.verdict,
+};
+
+/**
+ * Figures of a measured row, in ms unless noted. Latencies are those of successful writes.
+ * - `rate`: acknowledged writes per second
+ * - `gap`: longest time without a successful write
+ * - `failed_max`: longest time until a failed write got its response
+ * - `lost`: number of acknowledged writes that were gone after faults
+ */
+export const ROW_FIGURES: Vocabulary = {
+  numbers: Object.keys(ROW_NUMBERS),
+  functions: ['p'],
+  words: { parity: STATUSES, parity_at_last_ack: STATUSES, verdict: ['ok', 'inconclusive'] },
+};
+
+export function rowFigures(evidence: RowEvidence): Lookup {
+  const sorted = Float64Array.from(evidence.latencies).sort();
+  return (name, argument) => {
+    if (name === 'p') return sorted.length === 0 ? null : percentile(sorted, argument as number);
+    return (ROW_NUMBERS[name] ?? ROW_WORDS[name])?.(evidence) ?? null;
+  };
+}
+
+/** `distance` is between the measured and the predicted share of stale reads. Scenarios may also call it `gap`. */
+export const STALE_FIGURES: Vocabulary = { numbers: ['reads', 'stale', 'share', 'model', 'distance', 'gap'], functions: [], words: {} };
+
+/** Figures of a parity check: how many replicas have each status, and as `parity` the worst status of all. */
+export const PARITY_FIGURES: Vocabulary = {
+  numbers: [...STATUSES, 'missing', 'stale'],
+  functions: [],
+  words: { parity: STATUSES },
+};
+
+export function staleFigures({ reads, stale, share, model }: StalePoint): Lookup {
+  const distance = share === null || model === null ? null : Math.abs(share - model);
+  const values: Readonly<Record<string, number | null>> = {
+    reads,
+    stale: reads === 0 ? null : stale,
+    share,
+    model,
+    distance,
+    gap: distance,
+  };
+  return (name) => values[name] ?? null;
+}
+
+export function parityFigures(rows: readonly ParityRow[]): Lookup {
+  const { missing, stale, unknown = 0, ...statuses } = parityTotals(rows);
+  // If no replica was compared, the number of missing and stale keys is unknown, not 0.
+  const lacks = rows.every(({ status }) => status === 'unreachable' || status === 'unknown') ? {} : { missing, stale };
+  const totals: Readonly<Record<string, number>> = rows.length === 0 ? {} : { ...statuses, unknown, ...lacks };
+  return (name) => (name === 'parity' ? worstOf(rows) : (totals[name] ?? null));
+}
+
+/** Returns the worst status of all replicas: mismatch, then unreachable, unknown, lag, match. Returns null without replicas. */
+export function worstOf(rows: readonly ParityRow[]): ParityRow['status'] | null {
+  const worstFirst = ['mismatch', 'unreachable', 'unknown', 'lag', 'match'] as const;
+  return worstFirst.find((status) => rows.some((row) => row.status === status)) ?? null;
+}
+
+/**
+ * Figures that a step can wait for, as the leader reports them for the followers that the step names: `lag_records` and `lag_ms` of the
+ * follower that is furthest behind, and how many of them are `up` and `streaming`.
+ */
+export const WAIT_FIGURES: Vocabulary = {
+  numbers: ['lag_records', 'lag_ms', 'up', 'streaming', 'waiting_writes'],
+  functions: [],
+  words: { leader: ['open', 'looking', 'fencing', 'installing', 'deposed', 'none'] },
+};
+
+export type WaitFigures = Readonly<Record<'lag_records' | 'lag_ms' | 'up' | 'streaming' | 'waiting_writes', number | null>> & {
+  readonly leader: string;
+};
+
+export function waitFigures(figures: WaitFigures): Lookup {
+  const values: Readonly<Record<string, number | string | null>> = figures;
+  return (name) => values[name] ?? null;
+}

@@ -1,0 +1,75 @@
+/** Texts for figures, lists and counts that tables, charts and sentences share. */
+import { list } from '../../lib/text.ts';
+import { formatMs } from '../../lib/units.ts';
+import type { ExpectationResult } from '../measure/result-schema.ts';
+
+/** Formats a number with three significant digits and no unit. */
+export function figure(value: number): string {
+  return value === 0 ? '0' : value.toFixed(decimalsFor(Math.abs(value)));
+}
+
+/** Returns how many decimals show three significant digits of a number. A column uses those of its largest number. */
+export function decimalsFor(largest: number): number {
+  if (largest >= 99.95) return 0;
+  if (largest >= 9.995) return 1;
+  return largest >= 0.9995 ? 2 : 3;
+}
+
+/** Formats a duration, like `18 ms`. A negative value that rounds to zero has no sign. */
+export function ms(value: number): string {
+  return formatMs(Math.abs(value) < 0.0005 ? 0 : value);
+}
+
+/** Formats a difference with its sign and no unit. Smaller ones than 10 have a decimal. */
+export function signed(difference: number): string {
+  const text = Math.abs(difference).toFixed(Math.abs(difference) < 9.95 ? 1 : 0);
+  return Number(text) === 0 ? '0' : `${difference < 0 ? '−' : '+'}${text}`;
+}
+
+/** Returns `quorum 3` or `quorums 1 to 3 and 5`. Three or more successive quorums become a range. */
+export function quorums(values: readonly number[]): string {
+  const sorted = [...new Set(values)].sort((a, b) => a - b);
+  const runs: number[][] = [];
+  for (const value of sorted) {
+    const run = runs.at(-1);
+    if (run !== undefined && run.at(-1) === value - 1) run.push(value);
+    else runs.push([value]);
+  }
+  const texts = runs.flatMap((run) => (run.length < 3 ? run.map(String) : [`${run[0]} to ${run.at(-1)}`]));
+  return `${sorted.length === 1 ? 'quorum' : 'quorums'} ${list(texts)}`;
+}
+
+export function percent(share: number): string {
+  const value = share * 100;
+  return `${value >= 9.95 || Number.isInteger(value) ? value.toFixed(0) : value.toFixed(1)} %`;
+}
+
+/** Returns a range like `1.70 to 1.94 ms`, or one figure if both ends look the same. */
+export function msRange(values: readonly number[]): string {
+  const [low, high] = [ms(Math.min(...values)), ms(Math.max(...values))];
+  if (low === high) return high;
+  const [lowUnit, highUnit] = [low, high].map((text) => text.slice(text.indexOf(' ')));
+  return `${lowUnit === highUnit ? low.slice(0, low.indexOf(' ')) : low} to ${high}`;
+}
+
+/** Cuts a text to at most `most` characters, of which the last is an ellipsis. */
+export function short(text: string, most: number): string {
+  return text.length <= most ? text : `${text.slice(0, most - 1)}…`;
+}
+
+/** Turns a text into a part of a file name, with lower-case letters, digits and hyphens. The result is never empty. */
+export function slug(text: string): string {
+  return (
+    text
+      .toLowerCase()
+      .replaceAll(/[^a-z0-9]+/g, '-')
+      .replaceAll(/^-+|-+$/g, '') || 'unnamed'
+  );
+}
+
+/** Uses as many digits as `describeGot`, so that 899.96 does not look like the 900 that it missed. */
+export function measuredText(got: ExpectationResult['got']): string {
+  if (got === null) return 'nothing';
+  if (typeof got === 'string') return got;
+  return `${Number(got.toPrecision(6))}`;
+}

@@ -1,0 +1,125 @@
+/**
+ * Explains why followers of the user's own program stay different from its leader. A cause is named only if an experiment observed it
+ * (lab/cause-experiment.ts). Otherwise the possible causes are listed.
+ */
+import { capitalised, visible } from '../../lib/text.ts';
+import type { LabResult, QuorumResult } from '../measure/result-schema.ts';
+import { ms } from './format.ts';
+import { type ColumnDefinition, type Table, tableOf } from './table.ts';
+
+type LabDifference = LabResult['differences'][number];
+type Experiment = NonNullable<LabResult['experiments']>[number];
+type Findings = Pick<LabResult, 'differences' | 'experiments'>;
+
+interface Loads {
+  readonly followers: number;
+  /** None if the latency was not measured. */
+  readonly rows: readonly QuorumResult[];
+}
+
+/** Returns nothing if no follower stayed different. */
+export function explainDifferences({ differences, experiments = [] }: Findings, loads: Loads): string[] {
+  if (differences.length === 0) return [];
+  const complete = experiments.filter(({ is_complete: isComplete }) => isComplete);
+  const failures = differences.some(({ writes }) => writes.some(({ ok }) => !ok)) ? [FAILED_WRITE] : [];
+  if (complete.length === 0)
+    return [
+      'The cause of the differences between the replicas is unknown.',
+      possible(['a write does not reach a follower', ...ORDER, ...failures]),
+    ];
+  const wasValueRead = differences.some(({ follower }) => follower !== null);
+  return complete.flatMap((experiment, index) => {
+    const isKnown = complete.slice(0, index).some(({ reordered }) => reordered.found > 0);
+    const found = [...missingWrites(experiment, loads, wasValueRead), ...reorderedWrites(experiment, !isKnown)];
+    return found.length > 0 ? found : nothingFound(experiment, failures);
+  });
+}
+
+const FAILED_WRITE = 'a write that failed was stored on only some nodes';
+const ORDER = ['a follower applies two writes of a key in another order than the leader', 'a follower ignores the later write of a key'];
+
+/** Returns true if the experiment found acknowledged writes that a follower does not have. */
+export function foundMissing({ missing_spaced: spaced, missing_concurrent: concurrent }: Experiment): boolean {
+  return spaced.found + concurrent.found > 0;
+}
+
+/** `wasValueRead` is true if a follower that differs has returned a value, so that kvctl reads it correctly. */
+function missingWrites(experiment: Experiment, { followers, rows }: Loads, wasValueRead: boolean): string[] {
+  if (!foundMissing(experiment)) return [];
+  const { quorum, missing_spaced: spaced, missing_concurrent: concurrent, waited_ms: waitedMs } = experiment;
+  const [found, keys] = [spaced.found + concurrent.found, spaced.keys + concurrent.keys];
+  const finding = at(
+    quorum,
+    `followers miss acknowledged writes: ${found} of ${keys} keys that were written only once ${found === 1 ? 'was' : 'were'} still ` +
+      `missing on a follower after ${ms(waitedMs)}.`,
+  );
+  const isOrderExcluded = spaced.found > 0 && experiment.are_delays_known;
+  const full = rows.find((row) => row.quorum === followers);
+  if (isOrderExcluded && full !== undefined && full.quorum !== quorum && full.fails === 0 && full.successes > 0 && full.settle_ms !== null)
+    return [
+      finding,
+      `This fits a leader that stops sending a write when its quorum is reached, because the followers were in sync after quorum ${full.quorum}.`,
+    ];
+  const causes = [
+    ...(quorum === followers ? [] : ['the leader stops sending a write when its quorum is reached']),
+    'the leader does not repeat a message that failed',
+    isOrderExcluded ? 'a follower discards the write' : 'a follower discards a write, for example if it arrives after a later one',
+    ...(found === keys && !wasValueRead ? ['a follower has another read than kvctl uses (see --mapping)'] : []),
+  ];
+  return [finding, possible(causes)];
+}
+
+function reorderedWrites({ quorum, reordered: { found, keys } }: Experiment, hasAdvice: boolean): string[] {
+  if (found === 0) return [];
+  const finding = at(
+    quorum,
+    `followers apply writes in another order than the leader: for ${found} of ${keys} keys that were written twice, a follower had the ` +
+      'leader’s final value and then replaced it.',
+  );
+  return [finding, ...(hasAdvice ? ['If the leader numbers its writes, a follower can ignore an older one.'] : [])];
+}
+
+function nothingFound({ quorum, missing_spaced: spaced, missing_concurrent: concurrent }: Experiment, more: readonly string[]): string[] {
+  const keys = spaced.keys + concurrent.keys;
+  const seen = keys === 0 ? '' : `: none of ${keys} keys that were written only once was missing on a follower`;
+  return [
+    at(quorum, `the cause of the differences is unknown${seen}.`),
+    possible([...ORDER, 'a few writes do not reach a follower', ...more]),
+  ];
+}
+
+function possible(causes: readonly string[]): string {
+  return `Possible causes: ${causes.join('; ')}.`;
+}
+
+function at(quorum: number | null, sentence: string): string {
+  return quorum === null ? capitalised(sentence) : `At quorum ${quorum}, ${sentence}`;
+}
+
+export interface DifferenceExample {
+  readonly sentence: string;
+  /** The last writes of the key. */
+  readonly table: Table;
+}
+
+/** Describes the first key that stayed different on a follower; null if there is none. */
+export function exampleOfDifference({ differences: [first] }: Pick<LabResult, 'differences'>): DifferenceExample | null {
+  if (first === undefined) return null;
+  const { row, node, key, leader, follower, writes } = first;
+  const has = (value: string | null): string => (value === null ? 'does not have it' : `has "${shown(value)}"`);
+  const when = row === '' ? '' : ` after ${row.replace('=', ' ')}`;
+  const sentence = `Example${when}, key ${visible(key)}: the leader ${has(leader)}, and ${visible(node)} ${has(follower)}.`;
+  return { sentence, table: tableOf(WRITE_COLUMNS, writes) };
+}
+
+/** Values of a load are padded to their size. */
+function shown(value: string): string {
+  return visible(value.replace(/^-+(?=.)/, ''));
+}
+
+const WRITE_COLUMNS: readonly ColumnDefinition<LabDifference['writes'][number]>[] = [
+  { heading: 'value', value: ({ value }) => shown(value) },
+  { heading: 'sent after', unit: 'ms', isNumber: true, value: ({ sent_ms: sent }) => sent },
+  { heading: 'response after', unit: 'ms', isNumber: true, value: ({ answered_ms: answered }) => answered },
+  { heading: 'result', value: ({ ok }) => (ok ? 'acknowledged' : 'failed') },
+];

@@ -1,0 +1,128 @@
+/** Explains the latencies of the user's own program: by the way of sending that fits them, or with a list of possible causes. */
+import { capitalised, count, list, visible } from '../../lib/text.ts';
+import { constantHoldersOf, holdersOf, LEAST_ROWS, queueingOf, type Sending, type Way } from '../measure/infer-fan-out.ts';
+import { farFromModel, isBusy, type LabCurve, LEAST_WRITES } from '../measure/program-curve.ts';
+import type { QuorumResult } from '../measure/result-schema.ts';
+import { expectedKth } from '../stats/order-statistic.ts';
+import { ms, msRange, quorums } from './format.ts';
+
+const NEARLY_SAME = 0.1;
+const QUEUE = 'writes wait for a lock or a free thread';
+const BUSY = 'this machine was busy';
+
+const WAYS: Readonly<Record<Way, (followers: number) => string>> = {
+  quorum: () => 'waits for as many followers as its quorum says',
+  'one fewer': () => 'counts itself, and waits for one follower fewer than its quorum says',
+  all: (followers) => `waits for all ${followers} followers, whatever its quorum is`,
+  none: () => 'responds before a follower has stored the write',
+  'one first': () => 'waits for one follower before it sends the write to the others',
+  'in turn': () => 'sends a write to one follower after the other',
+  'all in turn': (followers) => `sends a write to one follower after the other, and waits for all ${followers}`,
+};
+
+/** Returns a phrase like `a leader that waits for all 5 followers`; null if no way fits. */
+export function leaderThatFits({ sending, delays }: LabCurve): string | null {
+  if (sending === null) return null;
+  return `a leader that ${sending.isQueued ? 'handles one write at a time, and ' : ''}${WAYS[sending.way](delays.length)}`;
+}
+
+/** Says how long a write takes. `rows` have a mean, and there is at least one. */
+export function latencySentence(rows: readonly QuorumResult[], curve: LabCurve): string {
+  const sorted = rows.toSorted((a, b) => a.quorum - b.quorum);
+  const means = sorted.map(({ avg_latency_ms: meanMs }) => meanMs ?? 0);
+  const way = curve.sending?.way;
+  const [least, most] = [Math.min(...means), Math.max(...means)];
+  const isFlat = way === 'all' || way === 'all in turn' || way === 'none' || least >= (1 - NEARLY_SAME) * most;
+  const rises = !isFlat && means[0] === least && means.at(-1) === most;
+  const at = (index: number): string => `${ms(means.at(index) ?? 0)} at quorum ${sorted.at(index)?.quorum}`;
+  const takes = rises ? `${at(0)} and ${at(-1)}` : `${msRange(means)} at ${quorumsOf(sorted)}`;
+  const leader = leaderThatFits(curve);
+  return `A write takes ${takes}${leader === null ? '' : `: this fits ${leader}`}.`;
+}
+
+/** Returns what the single writes showed, and then what another way of sending would change, or what may cause the latencies. */
+export function explainLatency(curve: LabCurve): string[] {
+  const { sending } = curve;
+  return [...queueing(curve), ...earlyAcks(curve), ...(sending === null ? possibleCauses(curve) : adviceOn(curve, sending))];
+}
+
+function queueing(curve: LabCurve): string[] {
+  const found = queueingOf(curve);
+  if (found === null) return [];
+  const { quorum, aloneMs, loadedMs } = found;
+  const finding = `At quorum ${quorum}, a write takes ${ms(aloneMs)} alone and ${ms(loadedMs)} under the load.`;
+  // Without a way that fits, the possible causes follow anyway.
+  return curve.sending?.isQueued === false ? [finding, `Possible causes: ${QUEUE}; ${BUSY}.`] : [finding];
+}
+
+function earlyAcks({ single }: LabCurve): string[] {
+  const holders = holdersOf(single);
+  const early = holders.filter(({ length }) => length < (single?.quorum ?? 0)).length;
+  if (single === null || early === 0) return [];
+  const where = single.quorum === 1 ? 'no follower' : `fewer than ${single.quorum} followers`;
+  const writes = `${early} of ${holders.length} single writes ${early === 1 ? 'was' : 'were'}`;
+  return [`At quorum ${single.quorum}, ${writes} on ${where} right after the acknowledgement.`];
+}
+
+function adviceOn(curve: LabCurve, { way }: Sending): string[] {
+  const { delays, means } = curve;
+  const lowest = Math.min(...means.map(({ quorum }) => quorum));
+  const wouldTake = `quorum ${lowest} would take about ${ms(expectedKth(delays, lowest))}`;
+  switch (way) {
+    case 'quorum':
+    case 'one fewer':
+      return [];
+    case 'none':
+      return ['If the leader fails then, an acknowledged write can be lost.'];
+    case 'all':
+      return [`If it responded after ${count(lowest, 'acknowledgement')}, ${wouldTake}.`];
+    case 'one first':
+      return [...constantHolders(curve), `If the leader sent a write to all followers at once, ${wouldTake}.`];
+    case 'in turn':
+      return [`If it sent a write to all followers at once, ${wouldTake}.`];
+    case 'all in turn':
+      return [`If it sent a write to all followers at once and responded at the quorum, ${wouldTake}.`];
+  }
+}
+
+/** Names the followers that had every single write. They are evidence only if the quorum leaves the leader a choice. */
+function constantHolders({ single, delays }: LabCurve): string[] {
+  const always = constantHoldersOf(single);
+  if (single === null || always.length < single.quorum || single.quorum >= delays.length) return [];
+  const names = always.length === delays.length ? `all ${always.length} followers` : list(always.map(visible));
+  return [`At quorum ${single.quorum}, ${names} had each of ${holdersOf(single).length} single writes right after its acknowledgement.`];
+}
+
+function possibleCauses(curve: LabCurve): string[] {
+  const [above, below] = [farFromModel(curve, 'above'), farFromModel(curve, 'below')];
+  const slower = [
+    'the leader waits for more followers than its quorum',
+    'it does not send to all followers at once',
+    QUEUE,
+    'the program itself is slow',
+    ...(above.some(isBusy) ? [BUSY] : []),
+  ];
+  const faster = ['the leader responds before its quorum is reached', 'its delays are shorter than kvctl assumes'];
+  return [
+    ...(above.length === 0 ? [] : [...constantHolders(curve), distanceText(curve, above, 'more', slower)]),
+    ...(below.length === 0 ? [] : [distanceText(curve, below, 'less', faster)]),
+    ...(above.length + below.length === 0 ? [whyNoWay(curve)] : []),
+  ];
+}
+
+function distanceText({ delays }: LabCurve, rows: readonly QuorumResult[], side: 'more' | 'less', causes: readonly string[]): string {
+  const distances = rows.map(({ quorum, avg_latency_ms: meanMs }) => Math.abs((meanMs ?? 0) - expectedKth(delays, quorum)));
+  const distance = `at ${quorumsOf(rows)}, a write takes ${msRange(distances)} ${side} than the delays predict`;
+  return `${capitalised(distance)}. Possible causes: ${causes.join('; ')}.`;
+}
+
+function whyNoWay({ delays, rows }: LabCurve): string {
+  const unknown = 'How the leader sends is unknown';
+  if (delays.length === 0) return `${unknown}, because the delays are unknown: give them with --delay.`;
+  if (rows.length >= LEAST_ROWS) return `${unknown}: the run does not single out one of the usual ways.`;
+  return `${unknown}: that needs reliable means of ${LEAST_ROWS} quorums, with at least ${LEAST_WRITES} writes each.`;
+}
+
+function quorumsOf(rows: readonly QuorumResult[]): string {
+  return quorums(rows.map(({ quorum }) => quorum));
+}

@@ -1,0 +1,126 @@
+/**
+ * The parts of a report that only the user's own program has: its headline, its settings and the method. lab-latency.ts and
+ * lab-differences.ts explain what was measured.
+ */
+import { capitalised, count, list, shellWord, visible } from '../../lib/text.ts';
+import { labCurveOf } from '../measure/program-curve.ts';
+import type { BenchResult, LabResult, RunResult } from '../measure/result-schema.ts';
+import type { Headline } from './explain/recommendation.ts';
+import { quorums } from './format.ts';
+import { explainDifferences } from './program-differences.ts';
+import { explainLatency, latencySentence, leaderThatFits } from './program-latency.ts';
+
+/** Closed connections are mentioned from this fraction of the messages of the last load on. */
+const MOST_CLOSED = 0.5;
+
+/** Says how long writes take, what that shows about the leader, and why followers stayed different. */
+export function labHeadline(lab: LabResult, sweep: BenchResult): Headline {
+  const rows = sweep.results.filter(({ avg_latency_ms: meanMs }) => meanMs !== null);
+  const [missing, differences] = [notMeasured(sweep), differencesText(lab, sweep)];
+  if (rows.length === 0) {
+    const [text = '', ...others] = sweep.results.some(({ requests }) => requests > 0) ? ['No write succeeded.', ...missing] : missing;
+    return { text: text === '' ? 'No write was measured.' : text, reason: [...others, ...differences].join(' ') };
+  }
+  const curve = labCurveOf(lab, sweep);
+  return { text: latencySentence(rows, curve), reason: [...explainLatency(curve), ...differences, ...missing].join(' ') };
+}
+
+function differencesText(lab: LabResult, { cluster: { followers }, results: rows }: BenchResult): string[] {
+  return explainDifferences(lab, { followers, rows });
+}
+
+/** Names the quorums without a row of figures, with the reason. */
+function notMeasured({ results }: BenchResult): string[] {
+  const rows = results.filter(({ not_set: why }) => why !== undefined);
+  const byReason = Map.groupBy(rows, ({ not_set: why = '' }) => why.split('\n')[0] as string);
+  return [...byReason].map(([why, own]) => {
+    const names = quorums(own.map(({ quorum }) => quorum));
+    return `${capitalised(names)} ${own.length === 1 ? 'was' : 'were'} not measured: ${visible(why)}.`;
+  });
+}
+
+/** Returns the command that tests whether the program is correct; null for servers that were running, and for runs of older versions. */
+export function checkCommand({ check_args: args }: LabResult): string | null {
+  return args === undefined ? null : ['kvctl', 'check', ...args.map((arg) => shellWord(visible(arg)))].join(' ');
+}
+
+/** Returns how the program was set up, which other writes it got, and what else was observed. */
+export function explainLab({ lab, sweeps: [sweep] }: RunResult): readonly string[] {
+  if (lab === undefined) return [];
+  if (sweep === undefined) return lab.remarks.map(visible);
+  const setup = [...settingsText(lab, sweep), ...lab.remarks.map(visible), ...unmeasuredText(lab)];
+  return [...(setup.length === 0 ? [] : [setup.join(' ')]), ...connectionsText(lab, sweep)];
+}
+
+function settingsText({ set_with: setWith, has_known_delays: isKnown }: LabResult, { results, cluster }: BenchResult): string[] {
+  const measured = results.filter(({ not_set: why }) => why === undefined).map(({ quorum }) => quorum);
+  if (setWith === undefined || measured.length === 0) return [];
+  const quorum = setWith.quorum === null ? 'according to --quorums' : `set with ${visible(setWith.quorum)}`;
+  const source = setWith.delays.length === 0 ? 'not set by kvctl' : `set with ${list(setWith.delays.map(visible))}`;
+  const delays = isKnown ? `delays of ${cluster.delay} ms (${source})` : 'unknown delays';
+  return [`The program ran with ${quorums(measured)} (${quorum}) and ${delays}.`];
+}
+
+function unmeasuredText({ warm_up_writes: warmUp, single_writes: single, experiments = [] }: LabResult): string[] {
+  if (warmUp === undefined) return [];
+  const experimental = experiments.reduce((sum, { writes }) => sum + writes, 0);
+  const parts = [
+    'a few probes',
+    ...(warmUp === 0 ? [] : [`${warmUp} for the warm-up`]),
+    ...(single === undefined ? [] : [`${single.writes.length} single ones to see how the leader sends`]),
+    ...(experimental === 0 ? [] : [`${experimental} to find the cause of the differences`]),
+  ];
+  return [`Writes besides the measured ones: ${list(parts)}.`];
+}
+
+function connectionsText({ connections }: LabResult, { cluster: { followers } }: BenchResult): string[] {
+  if (connections === undefined || connections.writes === 0 || connections.closed < MOST_CLOSED * connections.writes * followers) return [];
+  const closed = `${count(connections.closed, 'connection')} between the leader and its followers`;
+  return [`${closed} ended in the last minute of the loads. Reusing connections is faster.`];
+}
+
+export function labTitle({ name, has_known_delays: isKnown }: LabResult, { cluster: { followers, delay } }: BenchResult): string {
+  const delays = isKnown ? `, delay ${delay} ms` : '';
+  return `Write quorum and latency of ${visible(name)}: ${count(followers, 'follower')}${delays}`;
+}
+
+export function labMethod(lab: LabResult): Readonly<Record<string, string>> {
+  const { is_submission: isSubmission, has_known_delays: isKnown, api } = lab;
+  const model = {
+    Model:
+      'mean of the k-th smallest of N delays, one per follower. It holds for a leader that sends a write to all followers at once ' +
+      'and responds after k acknowledgements.',
+    'How the leader sends':
+      'named only if the curve of one usual way fits the mean latencies clearly best' +
+      (lab.single_writes === undefined ? '.' : ', and single writes that were read at the followers do not contradict it.'),
+  };
+  return {
+    Requests: visible(api),
+    Program: isSubmission
+      ? 'kvctl built and started the containers of its Compose file. Its files were not changed.'
+      : 'kvctl did not start the servers.',
+    Latency:
+      'time from the client’s request to its response, for successful writes only. Each request opens a new connection, as curl does.',
+    '95 % interval': '95 % confidence interval of the mean, from ten batches with Student’s t.',
+    ...(isKnown ? model : {}),
+    Parity:
+      'the keys of a load are read at the leader and at each follower through their HTTP API: after the last response, and again ' +
+      'until the followers are in sync or stop changing, for at most two minutes.',
+  };
+}
+
+/** Returns one paragraph for each of two compared runs that measured the user's own program. */
+export function programsText(a: RunResult, b: RunResult): string[] {
+  return Object.entries({ a, b }).flatMap(([run, { lab, sweeps }]) => {
+    const [sweep] = sweeps;
+    if (lab === undefined || sweep === undefined) return [];
+    const curve = labCurveOf(lab, sweep);
+    const leader = leaderThatFits(curve);
+    const sentences = [
+      ...(leader === null ? explainLatency(curve) : [`The latencies fit ${leader}.`]),
+      ...differencesText(lab, sweep),
+      ...connectionsText(lab, sweep),
+    ];
+    return [`Run ${run}, ${visible(lab.name)}: ${sentences.join(' ')}`];
+  });
+}

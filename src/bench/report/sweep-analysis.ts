@@ -1,0 +1,178 @@
+/**
+ * What the figures of a sweep show. Charts, headings and sentences all take their conclusions from here, so that the title of a chart never
+ * contradicts the text beside it.
+ *
+ * A rise or a fall is claimed only if it is larger than the noise of the two means that are compared.
+ */
+import { followersOf, halfInterval } from '../measure/metrics.ts';
+import type { BenchResult, QuorumResult } from '../measure/result-schema.ts';
+import { followerIds, observedSlowFollower } from '../measure/slow-follower.ts';
+import { ms } from './format.ts';
+import { nameRows, rowsInAxisOrder, type SweptRow } from './sweep.ts';
+
+/** A row in which at least one write succeeded. */
+export type MeasuredRow = SweptRow & { readonly avg_latency_ms: number };
+
+/**
+ * How the mean latency changes from the first compared row to the last.
+ *
+ * In a sweep of the quorum, `flat` means that the mean does not change although this run is precise enough to show the change that the
+ * delays predict, or that the delays predict none; `undecided` means that the noise is too large to tell. In a sweep of anything else,
+ * `flat` is any change within the noise.
+ */
+export type Trend = 'none' | 'single' | 'rising' | 'flat' | 'falling' | 'undecided';
+
+export interface Facts {
+  readonly result: BenchResult;
+  /** False for a sweep of anything else than the write quorum, to which explanations of the quorum do not apply. */
+  readonly isQuorumSweep: boolean;
+  /** Number of followers; the largest one if the sweep changes it. */
+  readonly followers: number;
+  /** All rows in the order of the axis, including those in which every write failed. */
+  readonly rows: readonly SweptRow[];
+  readonly measured: readonly MeasuredRow[];
+  /**
+   * The rows on which trend, change and conclusion are based. In a sweep of the quorum these are the rows whose mean can be trusted, if
+   * there are at least two of them; otherwise all measured rows.
+   */
+  readonly compared: readonly MeasuredRow[];
+  /** True if the mean of a compared row cannot be trusted. Then nothing is explained by these rows. */
+  readonly isDoubtful: boolean;
+  /**
+   * The two rows whose difference is the change: the first and the last on the axis, or those with the lowest and the highest mean if the
+   * values of the sweep have no order. Null with fewer than two rows.
+   */
+  readonly ends: readonly [from: MeasuredRow, to: MeasuredRow] | null;
+  /** Names rows as a sentence does, like `quorums 1 to 3` or `delay 0-10 and 0-100 ms`. */
+  readonly name: (rows: readonly SweptRow[]) => string;
+  readonly trend: Trend;
+  /**
+   * Two neighbouring rows of `compared` that contradict the trend the most; if there is no trend, those with the largest notable
+   * change. Null if there are none, and for values without an order.
+   */
+  readonly exception: readonly [from: MeasuredRow, to: MeasuredRow] | null;
+  /** Mean latency of the second of `ends` minus that of the first; 0 without ends. */
+  readonly changeMs: number;
+  /** Half width of the 95 % interval of `changeMs`; Infinity if one of the two means has no interval, and without ends. */
+  readonly noiseMs: number;
+  /** The change that the model predicts; null where the model does not apply, as with simulated loss. */
+  readonly expectedChangeMs: number | null;
+  /** True if the delays alone make higher quorums slower; false also where this is not known. */
+  readonly expectsRise: boolean;
+  /** The quorum that costs most compared to the one before it; null if all steps cost about the same, and where there are none. */
+  readonly largestStep: SweepStep | null;
+}
+
+export interface SweepStep {
+  readonly from: number;
+  readonly to: number;
+  readonly changeMs: number;
+  /** The one follower that the higher quorum has to wait for besides, by the delays; null if it is another one for each write. */
+  readonly waitsFor: string | null;
+}
+
+/** A smaller share of the predicted change counts as flat, even if it is significant, as 2 ms are with 10,000 writes. */
+const MIN_SHARE_OF_EXPECTED = 0.1;
+/** Predicted means that differ by less than this share count as equal, as with constant delays. */
+const SAME_MODEL = 0.01;
+/** Steps are alike if the ratio of their expected costs is at most this. */
+const ALIKE_STEPS = 1.5;
+/** Measured figures that differ by at most this share count as equal. */
+export const NEARLY_EQUAL = 0.1;
+
+export function factsOf(result: BenchResult): Facts {
+  const { parameter } = result.sweep;
+  const isQuorumSweep = parameter === 'quorum';
+  const rows = rowsInAxisOrder(result);
+  const measured = rows.filter((row): row is MeasuredRow => row.avg_latency_ms !== null);
+  const trusted = measured.filter((row) => row.verdict === 'ok');
+  const compared = isQuorumSweep && trusted.length >= 2 ? trusted : measured;
+  const ends = endsOf(compared);
+  const changeMs = ends === null ? 0 : ends[1].avg_latency_ms - ends[0].avg_latency_ms;
+  const noiseMs = ends === null ? Number.POSITIVE_INFINITY : noiseOf(...ends);
+  const expectedChangeMs = ends === null ? null : expectedChange(...ends);
+  const expectsRise = expectedChangeMs !== null && expectedChangeMs > SAME_MODEL * (ends?.[1].model_ms ?? 0);
+  const change = { compared, changeMs, noiseMs, expectedChangeMs, expectsRise };
+  const trend = isQuorumSweep ? quorumTrend(change) : trendAcross(change);
+  return {
+    result,
+    isQuorumSweep,
+    followers: Math.max(result.cluster.followers, ...rows.map(followersOf)),
+    rows,
+    measured,
+    compared,
+    isDoubtful: compared.some((row) => row.verdict !== 'ok'),
+    ends,
+    name: (named) => nameRows(parameter, named),
+    trend,
+    exception: exceptionTo(trend, compared),
+    changeMs,
+    noiseMs,
+    expectedChangeMs,
+    expectsRise,
+    largestStep: isQuorumSweep && trend === 'rising' ? largestStepOf(compared, result.cluster) : null,
+  };
+}
+
+type FactChange = Pick<Facts, 'compared' | 'changeMs' | 'noiseMs' | 'expectedChangeMs' | 'expectsRise'>;
+
+function quorumTrend({ compared, changeMs: change, noiseMs: noise, expectedChangeMs: expected, expectsRise }: FactChange): Trend {
+  if (compared.length < 2) return compared.length === 0 ? 'none' : 'single';
+  if (change < -noise) return 'falling';
+  if (change > noise) return expectsRise && expected !== null && change < MIN_SHARE_OF_EXPECTED * expected ? 'flat' : 'rising';
+  if (expected === null || noise === Number.POSITIVE_INFINITY) return 'undecided';
+  return !expectsRise || expected > change + noise ? 'flat' : 'undecided';
+}
+
+function trendAcross({ compared, changeMs, noiseMs }: FactChange): Trend {
+  if (compared.length < 2) return compared.length === 0 ? 'none' : 'single';
+  if (Math.abs(changeMs) > noiseMs) return changeMs > 0 ? 'rising' : 'falling';
+  return noiseMs === Number.POSITIVE_INFINITY ? 'undecided' : 'flat';
+}
+
+function exceptionTo(trend: Trend, rows: readonly MeasuredRow[]): Facts['exception'] {
+  if (rows.some((row) => typeof row.x !== 'number')) return null;
+  const changeOf = ([from, to]: readonly [MeasuredRow, MeasuredRow]) => to.avg_latency_ms - from.avg_latency_ms;
+  const pairs = rows.slice(1).map((to, i) => [rows[i] as MeasuredRow, to] as const);
+  const against = pairs.filter((pair) => {
+    // Values that are printed as the same number are not reported as an exception.
+    if (ms(pair[0].avg_latency_ms) === ms(pair[1].avg_latency_ms)) return false;
+    if (trend === 'rising') return changeOf(pair) < 0;
+    if (trend === 'falling') return changeOf(pair) > 0;
+    return trend === 'flat' && Math.abs(changeOf(pair)) > Math.max(noiseOf(...pair), NEARLY_EQUAL * pair[0].avg_latency_ms);
+  });
+  return against.reduce<Facts['exception']>(
+    (most, pair) => (most === null || Math.abs(changeOf(pair)) > Math.abs(changeOf(most)) ? pair : most),
+    null,
+  );
+}
+
+function largestStepOf(rows: readonly MeasuredRow[], cluster: BenchResult['cluster']): SweepStep | null {
+  const pairs = rows.slice(1).map((to, i) => [rows[i] as MeasuredRow, to] as const);
+  const costs = pairs.map(
+    ([from, to]) => (expectedChange(from, to) ?? to.avg_latency_ms - from.avg_latency_ms) / (to.quorum - from.quorum),
+  );
+  if (pairs.length < 2 || Math.max(...costs) <= ALIKE_STEPS * Math.min(...costs)) return null;
+  const changeOf = ([from, to]: (typeof pairs)[number]) => to.avg_latency_ms - from.avg_latency_ms;
+  const [from, to] = pairs.reduce((best, next) => (changeOf(next) > changeOf(best) ? next : best));
+  const changeMs = to.avg_latency_ms - from.avg_latency_ms;
+  return changeMs <= noiseOf(from, to)
+    ? null
+    : { from: from.quorum, to: to.quorum, changeMs, waitsFor: observedSlowFollower(to, followerIds(cluster)) };
+}
+
+/** Treats the two means as independent. This overestimates the noise, because both rows drew the same delays. */
+function noiseOf(first: QuorumResult, last: QuorumResult): number {
+  return Math.hypot(halfInterval(first) ?? Number.POSITIVE_INFINITY, halfInterval(last) ?? Number.POSITIVE_INFINITY);
+}
+
+function endsOf(rows: readonly MeasuredRow[]): Facts['ends'] {
+  const hasOrder = rows.every((row) => typeof row.x === 'number');
+  const ordered = hasOrder ? rows : rows.toSorted((a, b) => a.avg_latency_ms - b.avg_latency_ms);
+  const [first, last] = [ordered[0], ordered.at(-1)];
+  return first === undefined || last === undefined || first === last ? null : [first, last];
+}
+
+function expectedChange(first: MeasuredRow, last: MeasuredRow): number | null {
+  return first.model_ms === null || last.model_ms === null ? null : last.model_ms - first.model_ms;
+}

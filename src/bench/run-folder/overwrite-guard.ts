@@ -1,0 +1,142 @@
+/**
+ * What kvctl writes over when it is told where to write: its own pages and reports. Files of the user stay as they are, whatever was typed.
+ */
+import {
+  accessSync,
+  closeSync,
+  constants,
+  fstatSync,
+  lstatSync,
+  openSync,
+  readdirSync,
+  readSync,
+  realpathSync,
+  type Stats,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { dirname, join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { replaceWhole } from '../../io/draft.ts';
+import { attempt, fileError } from '../../io/file-error.ts';
+import { until } from '../../io/wait.ts';
+import { KvctlError } from '../../lib/errors.ts';
+import { REPORT_FILE } from '../report/files.ts';
+import { PAGE_BEGIN } from '../report/html.ts';
+
+const STDIN = 0;
+const READER_POLL_MS = 50;
+/** See src/pages/build.ts. */
+const PLAYGROUND_BEGIN = '<!doctype html>\n<!-- kvctl playground -->';
+
+/**
+ * Checks whether a page can be written, before the work for it begins. Throws `usage` if it would replace anything but another
+ * page, and `io` if it cannot be written.
+ * @param option the option that names the file
+ * @param input the file that is read, `-` for stdin
+ */
+export function mustTakePage(option: string, file: string, input: string): void {
+  const found = statOf(file);
+  const expected = `expected to write ${option} ${file}`;
+  if (found === null) return attempt(expected, () => accessSync(dirname(file), constants.W_OK));
+  if (found.isDirectory()) throw new KvctlError('usage', `${option}: expected a file, got the directory ${file}: name a file in it`);
+  if (!found.isFile()) return;
+  const source = input === '-' ? fstatSync(STDIN) : statOf(input);
+  if (source !== null && source.dev === found.dev && source.ino === found.ino)
+    throw new KvctlError('usage', `${option}: expected another file than the one that is read, got ${file}, which the page would replace`);
+  const isReplaceable = attempt(expected, () => {
+    closeSync(openSync(file, 'r+'));
+    return found.size === 0 || isOwnPage(file);
+  });
+  if (!isReplaceable)
+    throw new KvctlError(
+      'usage',
+      `${option}: expected a new file or a page that kvctl wrote, got ${file}, which holds something else: choose another name`,
+    );
+}
+
+/** Writes a page. An old one stays until the new one is complete. Throws `io`, and an AbortError while a named pipe has no reader. */
+export async function writePage(option: string, file: string, text: string, signal?: AbortSignal): Promise<void> {
+  const expected = `expected to write ${option} ${file}`;
+  const found = attempt(expected, () => statOf(file));
+  if (found?.isFIFO()) return writePipe(expected, file, text, signal);
+  attempt(expected, () => {
+    // A terminal cannot be replaced.
+    if (found !== null && !found.isFile()) writeFileSync(file, text);
+    else replaceWhole(found === null || isForeignLink(file) ? file : realpathSync(file), text);
+  });
+}
+
+/** In a shared directory, another user could make a link that chooses which file of this user is replaced. */
+function isForeignLink(file: string): boolean {
+  const found = lstatSync(file);
+  return found.isSymbolicLink() && found.uid !== process.getuid?.();
+}
+
+/** Without O_NONBLOCK, opening a pipe blocks this process, and its signal handlers, until another program reads it. */
+async function writePipe(expected: string, pipe: string, text: string, signal: AbortSignal | undefined): Promise<void> {
+  const openForReader = () => {
+    try {
+      return openSync(pipe, constants.O_WRONLY | constants.O_NONBLOCK);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === 'ENXIO') return null;
+      throw fileError(expected, error);
+    }
+  };
+  const fd = await until(openForReader, { withinMs: Number.POSITIVE_INFINITY, everyMs: READER_POLL_MS, signal });
+  const { Socket } = await import('node:net');
+  await pipeline([text], new Socket({ fd: fd as number, readable: false }), { signal }).catch((error: unknown) => {
+    throw signal?.aborted ? error : fileError(expected, error);
+  });
+}
+
+/** The files of a report and of its run that an unrelated directory may hold, too, by directory. */
+const REPORT_FILES: readonly (readonly [directory: string, names: RegExp])[] = [
+  ['.', /^(report\.html|summary\.(csv|md)|requests\.csv)$/],
+  ['charts', /\.(svg|png|vl\.json)$/],
+  ['logs', /^n\d+\.log$/],
+];
+
+/** How the tables begin that kvctl writes beside its page. */
+const TABLE_BEGINS: Readonly<Record<string, RegExp>> = {
+  'summary.md': /^# [^\n]*\n\n/,
+  'summary.csv': /^(?:\w+,){5}/,
+  'requests.csv': /^row,\w+,/,
+};
+
+/** Throws `io` if a report in this directory would replace files that kvctl did not write. A report of kvctl may be drawn again. */
+export function mustTakeReport(directory: string): void {
+  const page = join(directory, REPORT_FILE);
+  const hasOwnPage = statOf(page)?.isFile() === true && isOwnPage(page);
+  const isOwn = (path: string, name: string): boolean =>
+    hasOwnPage && (name === REPORT_FILE || (TABLE_BEGINS[name]?.test(beginOf(join(path, name), 1_000)) ?? true));
+  for (const [part, names] of REPORT_FILES) {
+    const path = join(directory, part);
+    const [found] = statOf(path)?.isDirectory() ? readdirSync(path).filter((name) => names.test(name) && !isOwn(path, name)) : [];
+    if (found === undefined) continue;
+    throw new KvctlError(
+      'io',
+      `expected a directory for the report, got ${directory}, whose ${join(part, found)} it would replace: choose another with --out DIR`,
+    );
+  }
+}
+
+function isOwnPage(file: string): boolean {
+  return [PAGE_BEGIN, PLAYGROUND_BEGIN].some((begin) => beginOf(file, begin.length) === begin);
+}
+
+function beginOf(file: string, bytes: number): string {
+  // Reading a named pipe would wait for a program that writes to it.
+  if (statOf(file)?.isFile() !== true) return '';
+  const descriptor = openSync(file, 'r');
+  try {
+    const begin = Buffer.alloc(bytes);
+    return begin.toString('utf8', 0, readSync(descriptor, begin));
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
+function statOf(file: string): Stats | null {
+  return statSync(file, { throwIfNoEntry: false }) ?? null;
+}

@@ -1,0 +1,239 @@
+/**
+ * Reads the directory of a run again, for `kvctl report` and `kvctl compare`.
+ *
+ * All files are checked, because they may come from another version, be copied incompletely, or be edited by hand. What is wrong causes
+ * an `io` error that names the file and the place, and says what to do. A run that was killed can still be read; then `remarks` says what
+ * is missing.
+ */
+import { constants } from 'node:fs';
+import { open, readdir, realpath, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { z } from 'zod';
+import { fileError } from '../../io/file-error.ts';
+import { readFileWithin } from '../../io/incoming.ts';
+import { decodeText } from '../../lib/decode.ts';
+import { KvctlError } from '../../lib/errors.ts';
+import { LineSplitter } from '../../lib/line-splitter.ts';
+import { parseJson } from '../../lib/text.ts';
+import { sampleSchema } from '../../store/client/sample.ts';
+import { withAnswers } from '../measure/add-tradeoffs.ts';
+import { type DurabilityTrial, trialSchema } from '../measure/durability.ts';
+import { runSchema } from '../measure/result-schema.ts';
+import { withHeadline } from '../report/headline.ts';
+import type { ReportInput } from '../report/input.ts';
+import { RUN_FILES, RUN_FORMAT } from './layout.ts';
+
+/** The saved results and raw data of a run. */
+export interface SavedRun extends Pick<ReportInput, 'environment' | 'startedAt' | 'command' | 'result'> {
+  /** The absolute path, in which links such as `runs/latest` are resolved. */
+  readonly dir: string;
+  /** The requests by the name of their row or step; empty if the file is missing. */
+  readonly samples: ReadonlyMap<string, readonly RowSample[]>;
+  /** The trials of a durability run, in the order in which they were made. */
+  readonly trials: readonly DurabilityTrial[];
+  /** Messages for people about incomplete data. */
+  readonly remarks: readonly string[];
+}
+
+/** Where runs are kept, below the current directory. */
+export const RUNS = 'runs';
+const LATEST = join(RUNS, 'latest');
+const MAX_DOCUMENT_BYTES = 256 * 2 ** 20;
+/** About four million requests. Many more do not fit into the memory of Node.js. */
+const MAX_RECORDS_BYTES = 2 ** 30;
+const MAX_LINE_BYTES = 2 ** 20;
+
+/**
+ * Returns the absolute path of the run that the user means: `text` is a directory, or a name below `runs/`; undefined means the last run.
+ */
+export async function findRun(text: string | undefined): Promise<string> {
+  const candidates = text === undefined ? [LATEST] : [text, join(RUNS, text)];
+  for (const candidate of candidates) {
+    const found = await stat(candidate).catch(() => null);
+    if (found?.isDirectory()) return realpath(candidate);
+    if (found !== null) throw broken(candidate, `expected the directory of a run, got the file ${candidate}: name its directory`);
+  }
+  if (text === undefined) {
+    throw broken(
+      LATEST,
+      `expected the last run at ${LATEST}, got none: \`kvctl bench\` and \`kvctl run\` keep theirs there, or name a folder`,
+    );
+  }
+  throw broken(
+    text,
+    `expected the directory of a run, or a name below ${RUNS}/, got ${JSON.stringify(text)}: \`kvctl report --list\` lists them`,
+  );
+}
+
+/** Reads the whole run into memory. A million requests take some hundred MB. */
+export async function readRun(dir: string): Promise<SavedRun> {
+  // This file comes first because it contains the format of all others.
+  const { ending, started_at: startedAt, command } = await readDocument(dir, RUN_FILES.outcome, outcomeSchema);
+  const remarks = ending === 'running' ? ['this run has not ended, or was killed: what it had measured by then is shown'] : [];
+  const environment = await readDocument(dir, RUN_FILES.environment, environmentSchema);
+  const summary = await readJson(dir, RUN_FILES.summary);
+  if (summary === null) throw broken(dir, `expected a run with results in ${dir}, got one that ended before anything was measured`);
+  const checked = checkDocument(dir, RUN_FILES.summary, summary, runSchema);
+  const samples = Map.groupBy(await readRecords(dir, RUN_FILES.samples, rowSampleSchema, remarks), ({ row }) => row);
+  // A run of an older version, or one that was killed, has none of its own.
+  const result = withHeadline(withAnswers(checked, samples));
+  const trials = await readRecords(dir, RUN_FILES.trials, trialSchema, remarks);
+  if (result.sweeps.length > 0 && samples.size === 0) {
+    remarks.push(`${RUN_FILES.samples} has no requests, so that nothing is known of single ones`);
+  }
+  return { dir, environment, startedAt, command, result, samples, trials, remarks };
+}
+
+/** Reads a JSON file that every run has. */
+async function readDocument<T>(dir: string, file: string, schema: z.ZodType<T>): Promise<T> {
+  const value = await readJson(dir, file);
+  if (value === null) throw broken(dir, `expected the directory of a run, got ${dir}, which has no ${file}`);
+  return checkDocument(dir, file, value, schema);
+}
+
+/** Returns null if the file does not exist. */
+async function readJson(dir: string, file: string): Promise<object | null> {
+  const path = join(dir, file);
+  const bytes = await readFileWithin(path, MAX_DOCUMENT_BYTES, `to read ${path}`).catch((error: unknown) => {
+    if (error instanceof KvctlError && error.detail['code'] === 'ENOENT') return null;
+    throw error instanceof KvctlError && error.code === 'usage' ? broken(path, error.message, error) : error;
+  });
+  if (bytes === null) return null;
+  const text = decodeText(bytes);
+  if (!text.ok) throw broken(path, `expected text in UTF-8 in ${path}, got ${text.message}`);
+  const value = parseJson(text.value);
+  if (typeof value === 'object' && value !== null) return value;
+  throw broken(path, `expected a JSON document in ${path}, got ${text.value === '' ? 'an empty file' : 'other text'}`);
+}
+
+function checkDocument<T>(dir: string, file: string, value: unknown, schema: z.ZodType<T>): T {
+  const parsed = schema.safeParse(value);
+  if (parsed.success) return parsed.data;
+  const path = join(dir, file);
+  throw broken(
+    path,
+    `expected ${path} as this kvctl writes it, got something else (${firstIssue(parsed.error)}): ` +
+      'run it again, or open its report.html, which needs no kvctl',
+  );
+}
+
+/** Returns the path of the first mistake and what is wrong there. */
+function firstIssue({ issues: [issue] }: z.ZodError): string {
+  if (issue === undefined) return 'something is wrong';
+  const where = issue.path.map((part) => (typeof part === 'number' ? `[${part}]` : `.${String(part)}`)).join('');
+  return `${where.replace(/^\./, '') || 'the whole'}: ${issue.message}`;
+}
+
+/**
+ * Returns the records of an NDJSON file, none if it is missing. An incomplete last line means that the writer was killed, which
+ * adds a remark. Any other invalid line causes an error.
+ */
+async function readRecords<T>(dir: string, file: string, schema: z.ZodType<T>, remarks: string[]): Promise<T[]> {
+  const path = join(dir, file);
+  const records: T[] = [];
+  let number = 0;
+  let torn: number | null = null;
+  // O_NONBLOCK, because opening a named pipe would wait for a program that writes to it.
+  const handle = await open(path, constants.O_RDONLY | constants.O_NONBLOCK).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ENOENT') return null;
+    throw fileError(`expected to read ${path}`, error, '', { path });
+  });
+  if (handle === null) return records;
+  const requireWithin = (size: number, maxBytes: number, what: string): void => {
+    if (size > maxBytes) throw broken(path, `${path}: expected ${what} of at most ${maxBytes / 2 ** 20} MiB, got more`);
+  };
+  const take = (line: string): void => {
+    number += 1;
+    if (line.trim() === '') return;
+    if (torn !== null) throw broken(path, `expected one JSON document per line in ${path}, got something else in line ${torn}`);
+    const value = parseJson(line);
+    if (value === undefined) torn = number;
+    else records.push(checkDocument(dir, `${file}, line ${number},`, value, schema));
+  };
+  const lines = new LineSplitter({ isStrict: true });
+  try {
+    requireWithin((await handle.stat()).size, MAX_RECORDS_BYTES, 'a file');
+    for await (const piece of handle.createReadStream({ autoClose: false })) {
+      for (const line of lines.push(piece as Buffer)) take(line);
+      requireWithin(lines.pending, MAX_LINE_BYTES, 'lines');
+    }
+    take(endOf(lines));
+  } catch (error) {
+    if (!isNoText(error)) throw error;
+    throw broken(path, `expected text in UTF-8 in ${path}, got bytes that are none after line ${number}`, error);
+  } finally {
+    await handle.close();
+  }
+  if (torn !== null) remarks.push(`the last line of ${file} is torn and left out: the run died while it was written`);
+  return records;
+}
+
+/** Returns the text after the last line feed. The writer may have died within a character; the text is then one that is not JSON either. */
+function endOf(lines: LineSplitter): string {
+  try {
+    return lines.end();
+  } catch (error) {
+    if (isNoText(error)) return '\ufffd';
+    throw error;
+  }
+}
+
+function isNoText(error: unknown): boolean {
+  return (error as NodeJS.ErrnoException).code === 'ERR_ENCODING_INVALID_ENCODED_DATA';
+}
+
+export function broken(path: string, message: string, cause?: unknown): KvctlError {
+  return new KvctlError('io', message, { path }, cause);
+}
+
+/** A line of samples.ndjson. `row` names the row that the request belongs to. */
+const rowSampleSchema = sampleSchema.extend({ row: z.string() });
+export type RowSample = z.infer<typeof rowSampleSchema>;
+
+const outcomeSchema = z.object({
+  format: z.literal(RUN_FORMAT, { error: ({ input }) => `expected ${RUN_FORMAT}, got ${JSON.stringify(input) ?? 'none'}` }),
+  /** `running` until the run has ended, and forever if it was killed. */
+  ending: z.enum(['running', 'complete', 'interrupted', 'failed']),
+  started_at: z.string(),
+  command: z.string(),
+});
+
+const environmentSchema = z.record(z.string(), z.string());
+
+/** A run of a directory, by its `outcome.json`, which is enough to tell them apart. */
+export interface ListedRun {
+  /** The name of its directory, which `report` and `compare` take. */
+  readonly run: string;
+  /** In ISO 8601; null if the run's files cannot be read. */
+  readonly started_at: string | null;
+  /** `complete`, `interrupted` or `failed`; `running` also of a run that was killed; `unreadable`. */
+  readonly ending: string;
+  /** Null until the run has ended. */
+  readonly exit_code: number | null;
+  /** The command line that repeats the run. */
+  readonly command: string | null;
+}
+
+const listedSchema = z.object({ started_at: z.string(), ending: z.string(), exit_code: z.number().nullish(), command: z.string() });
+
+/** Returns the runs of the directory, the newest first; none if there is no such directory. Other directories in it are left out. */
+export async function listRuns(root: string): Promise<ListedRun[]> {
+  const entries = await readdir(root, { withFileTypes: true }).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ENOENT') return [];
+    throw fileError(`expected to list the runs in ${root}`, error);
+  });
+  const runs = await Promise.all(entries.filter((entry) => entry.isDirectory()).map(({ name }) => listedRun(root, name)));
+  return runs.filter((run) => run !== null).sort((a, b) => (b.started_at ?? '').localeCompare(a.started_at ?? ''));
+}
+
+async function listedRun(root: string, run: string): Promise<ListedRun | null> {
+  const unreadable = { run, started_at: null, ending: 'unreadable', exit_code: null, command: null };
+  try {
+    const outcome = await readJson(join(root, run), RUN_FILES.outcome);
+    if (outcome === null) return null;
+    const { success, data } = listedSchema.safeParse(outcome);
+    return success ? { run, ...data, exit_code: data.exit_code ?? null } : unreadable;
+  } catch {
+    return unreadable;
+  }
+}

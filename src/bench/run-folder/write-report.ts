@@ -1,0 +1,125 @@
+/**
+ * Draws the report of a run and writes it into the run folder, for a run that has just ended and for one that is read again. The room
+ * report/ makes texts and chart specifications, render/ turns these into SVG and PNG.
+ */
+import { join } from 'node:path';
+import { listDelays } from '../../lib/delay-plan.ts';
+import { latencyOf, measured, type Sample } from '../../store/client/sample.ts';
+import { followersOf } from '../measure/metrics.ts';
+import type { QuorumResult, RunResult } from '../measure/result-schema.ts';
+import type { Chart } from '../report/charts/chart.ts';
+import { chartPrefix, mainChartName } from '../report/charts/sweep.ts';
+import { chartsOf, documentOf } from '../report/document.ts';
+import { DURABILITY_CHART } from '../report/durability.ts';
+import { REPORT_FILE, reportFiles } from '../report/files.ts';
+import type { Pictures } from '../report/html.ts';
+import type { LatencyDistribution, RawRequest, ReportInput } from '../report/input.ts';
+import { cdfKth } from '../stats/order-statistic.ts';
+import type { RunDirectory } from './layout.ts';
+
+type Samples = ReadonlyMap<string, readonly Sample[]>;
+
+interface WrittenReport {
+  /** The result with the paths of its charts added. */
+  readonly result: RunResult;
+  /** Which charts could not be drawn, and why. */
+  readonly failures: readonly string[];
+}
+
+/**
+ * Writes the report. Throws `io`.
+ * @param isWide true if the tables in the Markdown are to have all their columns
+ */
+export async function writeReport(
+  run: RunDirectory,
+  about: Omit<ReportInput, 'requests' | 'distributions'>,
+  samples: Samples,
+  isWide: boolean,
+): Promise<WrittenReport> {
+  const input = { ...about, ...rawInput(about.result, samples) };
+  const document = documentOf(input);
+  const { pictures, extension, failures } = await paint(run, chartsOf(document));
+  const pathOf = (name: string) => (pictures.has(name) ? join(run.dir, 'charts', `${name}.${extension}`) : null);
+  const { sweeps, durability } = about.result;
+  const result: RunResult = {
+    ...about.result,
+    sweeps: sweeps.map((sweep) => ({ ...sweep, plot: pathOf(chartPrefix(about.result, sweep) + mainChartName(sweep)) })),
+    durability: durability === null ? null : { ...durability, plot: pathOf(DURABILITY_CHART) },
+  };
+  for (const { file, text } of reportFiles(document, { ...input, result }, pictures, isWide)) await run.write(file, text);
+  return { result, failures };
+}
+
+export function reportPath(folder: string): string {
+  return join(folder, REPORT_FILE);
+}
+
+/** Draws all charts. A chart that cannot be drawn does not end the run, because its figures are still useful. */
+async function paint(
+  run: RunDirectory,
+  charts: readonly Chart[],
+): Promise<{ readonly pictures: Pictures; readonly extension: 'png' | 'svg'; readonly failures: readonly string[] }> {
+  // This import takes half a second. It is therefore done after the measurement.
+  const { canRenderPng, renderPng, renderSvg } = await import('../report/render/chart.ts');
+  const hasPng = await canRenderPng();
+  const failures = hasPng
+    ? []
+    : ['the pictures are SVG, not PNG: @resvg/resvg-js lacks its part for this machine, which npm installs with --include=optional'];
+  // The pictures of an overview are those of its panels.
+  const drawn = new Set<string>();
+  // SVGs are drawn one after the other. Meanwhile, the PNGs of earlier ones are made on other threads.
+  const painted = await Promise.all(
+    charts.map(async ({ name, spec, onPage = [], large }) => {
+      try {
+        const svg = await renderSvg(spec);
+        await (hasPng ? run.write(`charts/${name}.png`, await renderPng(svg)) : run.write(`charts/${name}.svg`, svg));
+        const small = [...onPage, ...(large === undefined ? [] : [large])].filter((picture) => !drawn.has(picture.name));
+        for (const picture of small) drawn.add(picture.name);
+        return [[name, svg] as const, ...(await Promise.all(small.map(async (each) => [each.name, await renderSvg(each.spec)] as const)))];
+      } catch (error) {
+        failures.push(`could not paint ${name}: ${error instanceof Error ? error.message : String(error)}`);
+        return [];
+      }
+    }),
+  );
+  return { pictures: new Map(painted.flat()), extension: hasPng ? 'png' : 'svg', failures };
+}
+
+/**
+ * Returns requests and latencies for the charts. Requests of rows that were interrupted are left out, because it is not known when the row
+ * began.
+ */
+export function rawInput(result: RunResult, samples: Samples): Pick<ReportInput, 'requests' | 'distributions'> {
+  const rows = result.sweeps.flatMap(({ results }) => results);
+  const requests = rows.flatMap(({ row, began_ms: beganMs }) => requestsOf(row, beganMs, samples.get(row) ?? []));
+  const ofChaos = result.chaos === null ? [] : requestsOf('chaos', result.chaos.began_ms, samples.get('chaos') ?? []);
+  return {
+    requests: [...requests, ...ofChaos],
+    distributions: new Map(
+      result.sweeps.map((sweep) => [sweep.name, sweep.results.map((row) => distributionOf(row, samples.get(row.row) ?? []))]),
+    ),
+  };
+}
+
+function requestsOf(row: string, beganMs: number, samples: readonly Sample[]): RawRequest[] {
+  return samples
+    .filter((sample) => sample.phase === 'load')
+    .map((sample) => {
+      const { quorum, op, key, ok, status, error, version } = sample;
+      return { row, quorum, op, key, at_ms: beganMs + sample.intendedMs, latency_ms: latencyOf(sample), ok, status, error, version };
+    });
+}
+
+function distributionOf(row: QuorumResult, samples: readonly Sample[]): LatencyDistribution {
+  const latencies = measured(samples, 'put')
+    .filter((sample) => sample.ok)
+    .map(latencyOf);
+  return { row: row.row, latencies, modelCdf: modelCdfOf(row) };
+}
+
+/** Returns the distribution whose mean is the row's `model_ms`. */
+function modelCdfOf(row: QuorumResult): LatencyDistribution['modelCdf'] {
+  if (row.model_ms === null) return null;
+  const delays = listDelays(row.delay, followersOf(row));
+  return row.quorum > delays.length ? null : (ms) => cdfKth(delays, row.quorum, ms);
+}

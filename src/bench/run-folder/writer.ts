@@ -1,0 +1,120 @@
+/**
+ * Writes the run folder: created before the run, extended after each step, and completed with the outcome. run-directory.ts
+ * describes its files.
+ */
+
+import { driverOf } from '../../cluster/drivers/select-driver.ts';
+import { loadState } from '../../cluster/state/state-file.ts';
+import { environmentOf } from '../../io/installation.ts';
+import { type Distribution, formatDistribution } from '../../lib/distribution.ts';
+import type { StepData } from '../execute/execute-plan.ts';
+import type { RunResult } from '../measure/result-schema.ts';
+import { hasFindings } from '../measure/run-verdict.ts';
+import type { ExperimentPlan } from '../plan/plan.ts';
+import type { ReportInput } from '../report/input.ts';
+import { openRun, RUN_FILES, RUN_FORMAT, type RunDirectory } from './layout.ts';
+import { mustTakeReport } from './overwrite-guard.ts';
+
+export interface RunFolder extends Pick<ReportInput, 'startedAt' | 'environment' | 'command'> {
+  readonly run: RunDirectory;
+  /** Writes the result and the outcome, and lets `runs/latest` point to this folder, unless nothing was measured. */
+  finish(
+    result: RunResult,
+    isInterrupted: boolean,
+    more: { readonly exit_code: number; readonly error: object | null; readonly remarks: readonly string[] },
+  ): Promise<void>;
+  /** Writes why the run ended before it had a result. */
+  fail(error: unknown, isInterrupted: boolean): Promise<void>;
+}
+
+type RunEnding = 'running' | 'complete' | 'interrupted' | 'failed';
+
+/**
+ * Creates the folder. Throws `io` if this is not possible.
+ * @param out the directory that the user named; undefined for a new one below `runs/`
+ */
+export async function openFolder(plan: ExperimentPlan, out: string | undefined, command: string): Promise<RunFolder> {
+  const now = new Date();
+  const startedAt = now.toISOString();
+  if (out !== undefined) mustTakeReport(out);
+  const run = await openRun({ root: 'runs', out: out ?? null, name: plan.name, now });
+  const environment = environmentOf();
+  const writeOutcome = (ending: RunEnding, more: object = {}) =>
+    run.writeJson(RUN_FILES.outcome, { format: RUN_FORMAT, ending, command, started_at: startedAt, error: null, ...more });
+  await run.writeJson(RUN_FILES.spec, plain(plan));
+  await run.writeJson(RUN_FILES.environment, environment);
+  // If the run is killed, the file keeps saying this.
+  await writeOutcome('running');
+  return {
+    run,
+    startedAt,
+    environment,
+    command,
+    finish: async (result, isInterrupted, more) => {
+      await run.writeJson(RUN_FILES.summary, result);
+      const ending = more.error === null ? 'complete' : 'failed';
+      await writeOutcome(isInterrupted ? 'interrupted' : ending, { ended_at: new Date().toISOString(), ...more });
+      if (hasFindings(result)) await run.finish();
+    },
+    fail: async (error, isInterrupted) => {
+      const message = error instanceof Error ? error.message : String(error);
+      await writeOutcome(isInterrupted ? 'interrupted' : 'failed', { ended_at: new Date().toISOString(), error: { message } });
+    },
+  };
+}
+
+/** Appends the raw data of a step and writes the result so far, so that nothing is lost if the run is killed. */
+export async function keepStep(run: RunDirectory, data: StepData, resultSoFar: RunResult): Promise<void> {
+  const { row, samples = [], trace = [], staleReads = [], trials = [] } = data;
+  if (samples.length > 0) await run.appendRows(RUN_FILES.samples, withRow(row, samples));
+  if (trace.length > 0) await run.appendRows(RUN_FILES.trace, withRow(row, trace));
+  if (staleReads.length > 0) await run.appendRows(RUN_FILES.staleReads, withRow(row, staleReads));
+  if (trials.length > 0) await run.appendRows(RUN_FILES.trials, trials);
+  await run.writeJson(RUN_FILES.summary, resultSoFar);
+}
+
+/** This is a generator, so that a million samples are not copied in memory. */
+function* withRow(row: string, items: readonly object[]): Generator<object> {
+  for (const item of items) yield { row, ...item };
+}
+
+/**
+ * How much of each node's log is kept: the last lines, and of these at most this many bytes. A node with a problem may repeat the same
+ * message without end.
+ */
+const LOG = { lines: 20_000, bytes: 2 * 1024 * 1024 };
+
+/** Copies the nodes' logs into the run folder, because they are removed with the cluster. Throws KvctlError. */
+export async function keepNodeLogs(name: string, run: RunDirectory): Promise<void> {
+  const state = loadState(name);
+  const ids = state.nodes.map(({ id }) => id);
+  const { tails } = await (await driverOf(state)).logs(state, ids, LOG.lines);
+  for (const [index, id] of ids.entries()) {
+    const lines = (tails[index] ?? []).map(({ text }) => text);
+    await run.write(`logs/${id}.log`, lastWhole(lines, LOG.bytes));
+  }
+}
+
+/** Returns as many whole lines from the end as fit into `most` bytes. */
+export function lastWhole(lines: readonly string[], most: number): string {
+  let bytes = 0;
+  let first = lines.length;
+  while (first > 0) {
+    bytes += Buffer.byteLength(lines[first - 1] ?? '') + 1;
+    if (bytes > most) break;
+    first -= 1;
+  }
+  return lines
+    .slice(first)
+    .map((line) => `${line}\n`)
+    .join('');
+}
+
+/** Converts maps of delays by node into plain objects, because JSON cannot represent maps. */
+function plain(spec: object): object {
+  return JSON.parse(JSON.stringify(spec, (_name, value: unknown) => (value instanceof Map ? textsOf(value) : value))) as object;
+}
+
+function textsOf(delays: ReadonlyMap<string, Distribution>): Readonly<Record<string, string>> {
+  return Object.fromEntries([...delays].map(([id, delay]) => [id, formatDistribution(delay)]));
+}

@@ -1,0 +1,147 @@
+/** Parses the text of a scenario file and checks it. Every mistake is reported with its path, its line and what was expected. */
+import type { z } from 'zod';
+import { expectedBy, formatPath, type Path, type YamlSource } from '../../io/yaml.ts';
+import { fail, ok, type Result } from '../../lib/result.ts';
+import { withUsualSpelling } from './normalize.ts';
+import { readSource } from './overrides.ts';
+import { ACTION_KINDS, type Scenario, STEP_KINDS, STEPS, SWEEP_PARAMETERS, scenarioSchema } from './schema.ts';
+
+export interface LoadedScenario {
+  readonly scenario: Scenario;
+  /** Returns a place in the file for error messages, for example `steps.2.kill (line 31)`. */
+  where(path: Path): string;
+}
+
+/** The largest number of mistakes that are reported at once. */
+const MAX_MISTAKES = 20;
+
+/**
+ * Parses and checks a scenario file. `overrides` are texts like `path=value` from `--set`. The message of a failure has one line for each
+ * mistake.
+ */
+export function loadScenario(text: string, overrides: readonly string[] = []): Result<LoadedScenario> {
+  const source = readSource(text, overrides);
+  if (!source.ok) return source;
+  const where = (path: Path) => `${formatPath(path)} (${source.value.placeOf(path)})`;
+  const parsed = scenarioSchema.safeParse(withUsualSpelling(withoutExtensions(source.value.data)));
+  const mistakes = [...(parsed.error?.issues ?? []).flatMap((issue) => explain(issue, source.value, [])), ...lostSelectors(source.value)];
+  if (parsed.success && mistakes.length === 0) return ok({ scenario: parsed.data, where });
+  const told = mistakes.slice(0, MAX_MISTAKES).map(({ path, message }) => `${where(path)}: ${message}`);
+  const more = mistakes.length > MAX_MISTAKES ? [`and ${mistakes.length - MAX_MISTAKES} more mistakes`] : [];
+  return fail([...new Set(told), ...more].join('\n'));
+}
+
+/** Leaves out fields like `x-load` at the top, which hold what is used elsewhere by an alias, as in Compose files. */
+function withoutExtensions(data: unknown): unknown {
+  if (typeof data !== 'object' || data === null || Array.isArray(data)) return data;
+  return Object.fromEntries(Object.entries(data).filter(([name]) => !name.startsWith('x-')));
+}
+
+interface Mistake {
+  readonly path: Path;
+  readonly message: string;
+}
+
+type Issue = z.core.$ZodIssue;
+type UnionIssue = Extract<Issue, { code: 'invalid_union' }>;
+
+function explain(issue: Issue, source: YamlSource, base: Path): Mistake[] {
+  const path = [...base, ...(issue.path as (string | number)[])];
+  const got = valueAt(source.data, path);
+  if (issue.code === 'unrecognized_keys') {
+    // The step is a sweep with a mistake in it. Because a sweep has the member `load`, too, zod reports it as a load with an unknown
+    // member.
+    const isSweep = isStep(path) && issue.keys.includes('sweep');
+    if (isSweep) return (STEPS.sweep.safeParse(got).error?.issues ?? []).flatMap((inner) => explain(inner, source, path));
+    return issue.keys.map((key) => ({
+      path: [...path, key],
+      message: `expected no field of this name, got ${JSON.stringify(key)}${hintFor(key, got)}`,
+    }));
+  }
+  if (issue.code === 'invalid_union') return explainUnion(issue, source, path, got);
+  // YAML ends an item of a list at the comma of `mean<0,5`.
+  const hint = path[0] === 'expect' && typeof got === 'number' ? '; a fraction is written with a point, as in mean<0.5' : '';
+  return [{ path, message: `expected ${expectedBy(issue)}, got ${show(got)}${hint}` }];
+}
+
+/** The fields of k6 and Docker Compose that have another name here. */
+const OTHER_NAMES: Readonly<Record<string, string>> = {
+  vus: 'concurrency',
+  iterations: 'writes',
+  thresholds: 'expect',
+  replicas: 'followers',
+};
+
+/** Explains frequent mistakes. One is that YAML ends a text at a comma within { }, as in `{ delay: 0-1000,n2=5 }`. */
+function hintFor(key: string, holder: unknown): string {
+  if (Object.hasOwn(OTHER_NAMES, key)) return `; kvctl calls it ${OTHER_NAMES[key]}`;
+  const isRest = /^[\w.-]+=/.test(key) || (/^\d/.test(key) && valueAt(holder, [key]) === null);
+  return isRest ? '; a text with a comma needs quotes within { }, and a list is written [1, 3, 5]' : '';
+}
+
+/**
+ * Explains why a value has none of the forms that are allowed at its place. The form that was meant is the one that a member names, or
+ * otherwise the one that fits best.
+ */
+function explainUnion(issue: UnionIssue, source: YamlSource, path: Path, got: unknown): Mistake[] {
+  const members = decidingMembers(path);
+  if (members !== null) {
+    const found = typeof got === 'object' && got !== null ? members.filter((member) => Object.hasOwn(got, member)) : [];
+    // A sweep has the member `load`, too.
+    const meant = found.length === 2 && found.includes('sweep') && found.includes('load') ? 'sweep' : found[0];
+    if (meant === undefined || (found.length > 1 && meant !== 'sweep')) {
+      const [one, given] = found.length === 0 ? ['one', show(got)] : ['exactly one', found.join(' and ')];
+      return [{ path, message: `expected ${one} of ${members.join(', ')}, got ${given}` }];
+    }
+    // The forms in the schema have the same order as these members.
+    return (issue.errors[members.indexOf(meant)] ?? []).flatMap((inner) => explain(inner, source, path));
+  }
+  const best = issue.errors.toSorted((a, b) => misfit(a) - misfit(b))[0] ?? [];
+  if (misfit(best) >= NO_FIT) return [{ path, message: `expected ${expectedBy(issue)}, got ${show(got)}` }];
+  return best.flatMap((inner) => explain(inner, source, path));
+}
+
+/** Returns the members of which exactly one must be present and decides what the others may be; null if there are none at this place. */
+function decidingMembers(path: Path): readonly string[] | null {
+  if (isStep(path)) return STEP_KINDS;
+  if (path[0] !== 'steps') return null;
+  if (path.length === 3 && path[2] === 'sweep') return SWEEP_PARAMETERS;
+  return path.length === 4 && path[2] === 'during' ? ACTION_KINDS : null;
+}
+
+function isStep(path: Path): boolean {
+  return path.length === 2 && path[0] === 'steps';
+}
+
+const NO_FIT = 1000;
+
+/**
+ * Returns how badly a value fits a form. A value of another type does not fit at all, and an unknown or missing member is worse than a
+ * mistake within a member.
+ */
+function misfit(branch: readonly Issue[]): number {
+  return branch.reduce((sum, { path, code }) => {
+    if (path.length === 0 && (code === 'invalid_type' || code === 'invalid_value')) return sum + NO_FIT;
+    return sum + (code === 'unrecognized_keys' || code === 'invalid_type' ? 10 : 1);
+  }, 0);
+}
+
+/** Finds an expectation named `__proto__`. zod drops this name silently, and an expectation that is never judged would seem to be met. */
+function lostSelectors({ data }: YamlSource): Mistake[] {
+  const expect = valueAt(data, ['expect']);
+  const isLost = typeof expect === 'object' && expect !== null && Object.hasOwn(expect, '__proto__');
+  return isLost ? [{ path: ['expect', '__proto__'], message: 'expected a selector, got "__proto__"' }] : [];
+}
+
+function valueAt(data: unknown, path: Path): unknown {
+  return path.reduce<unknown>(
+    (place, member) => (typeof place === 'object' && place !== null ? (place as Record<string | number, unknown>)[member] : undefined),
+    data,
+  );
+}
+
+function show(value: unknown): string {
+  if (value === undefined) return 'nothing';
+  const text = typeof value === 'number' ? `${value}` : JSON.stringify(value);
+  return text.length > 60 ? `${text.slice(0, 60)}…` : text;
+}

@@ -1,0 +1,139 @@
+/** The text of a scenario file with what `--set` changes in it, and the names of its steps. */
+import { type Document, isCollection, isScalar, isSeq, type Node, visit } from 'yaml';
+import { formatPath, parseYaml, readYaml, type YamlSource } from '../../io/yaml.ts';
+import { fail, ok, type Result } from '../../lib/result.ts';
+import { STEP_KINDS } from './schema.ts';
+
+/** Parses the text and applies `overrides`, texts like `path=value`, one after the other. Fails with a message that names the line. */
+export function readSource(text: string, overrides: readonly string[]): Result<YamlSource> {
+  return readYaml(text, (document) => {
+    // What a field like `x-load` holds is there for its aliases, so it is changed before each of them gets a copy of its own.
+    const shared = overrides.filter((override) => override.trimStart().startsWith('x-'));
+    const others = overrides.filter((override) => !shared.includes(override));
+    const changed = applyOverrides(document, shared);
+    if (!changed.ok || overrides.length === 0) return changed;
+    copyAliases(document);
+    return applyOverrides(document, others);
+  });
+}
+
+/** Replaces each alias by a copy of what it stands for, so that `--set` changes only one of them. */
+function copyAliases(document: Document): void {
+  visit(document, {
+    Alias: (_key, alias) => {
+      const copy = alias.resolve(document)?.clone() as Node | undefined;
+      if (isCollection(copy) || isScalar(copy)) delete copy.anchor;
+      return copy;
+    },
+  });
+}
+
+function applyOverrides(document: Document, overrides: readonly string[]): Result<null> {
+  for (const override of overrides) {
+    const changed = applyOverride(document, override);
+    if (!changed.ok) return changed;
+  }
+  return ok(null);
+}
+
+/**
+ * Applies a text like `cluster.followers=3` or `steps.sweep.load.writes=20`. The value is YAML. An item of `steps` is named by its index
+ * or its name.
+ */
+function applyOverride(document: Document, text: string): Result<null> {
+  const expected = (why: string) =>
+    fail(`--set: expected a path and a value like steps.0.load.writes=20, got ${JSON.stringify(text)} (${why})`);
+  const [members, valueText] = splitOverride(document.toJS(), text);
+  if (members.some((member) => member === '')) return expected('no path');
+  const value = parseYaml(valueText);
+  if (!value.ok) return expected('no YAML value');
+  const [top = ''] = members;
+  if (top.startsWith('x-') && !document.has(top)) return expected(`no ${top} in the file`);
+  const path: (string | number)[] = [];
+  for (const member of members) {
+    const holder = document.getIn(path, true);
+    if (holder !== undefined && !isCollection(holder)) return expected(`nothing is below ${formatPath(path)}`);
+    const place = isSeq(holder) ? indexIn(holder.toJS(document) as unknown[], member) : member;
+    if (place === null) return expected(`no ${member} among ${formatPath(path)}`);
+    path.push(place);
+  }
+  const node = document.createNode(value.value.toJS());
+  const before = document.getIn(path, true);
+  if ((isCollection(before) || isScalar(before)) && before.anchor !== undefined) node.anchor = before.anchor;
+  document.setIn(path, node);
+  return hasLostAlias(document) ? expected('an alias stands for a part of what this replaces') : ok(null);
+}
+
+function hasLostAlias(document: Document): boolean {
+  let isLost = false;
+  visit(document, {
+    Alias: (_key, alias) => {
+      isLost ||= alias.resolve(document) === undefined;
+    },
+  });
+  return isLost;
+}
+
+/**
+ * Splits the text into the members of its path and the value. Names of rows contain `=`, as in `expect.quorum=5=[med>200]`, so the split
+ * is at the first `=` after an existing path, or else at the first of all.
+ */
+function splitOverride(data: unknown, text: string): [members: string[], valueText: string] {
+  const cuts = [...text.matchAll(/=/g)].map(({ index }) => index);
+  const membersUntil = (cut: number) => text.slice(0, cut).trim().split('.');
+  const cut = cuts.find((at) => isThere(data, membersUntil(at))) ?? cuts[0];
+  return cut === undefined ? [[''], ''] : [membersUntil(cut), text.slice(cut + 1)];
+}
+
+function isThere(data: unknown, members: readonly string[]): boolean {
+  let place = data;
+  for (const member of members) {
+    if (typeof place !== 'object' || place === null) return false;
+    const key = Array.isArray(place) ? indexIn(place, member) : member;
+    if (key === null || !Object.hasOwn(place, key)) return false;
+    place = (place as Record<string | number, unknown>)[key];
+  }
+  return true;
+}
+
+/** Returns the index of the item that `member` names by its index or, for a step, by its name. Returns null if there is none. */
+function indexIn(items: readonly unknown[], member: string): number | null {
+  const index = /^\d+$/.test(member) ? Number(member) : stepNames(items).indexOf(member);
+  return index >= 0 && index < items.length ? index : null;
+}
+
+/**
+ * Returns the names of the steps, in their order; null for an entry that is not a step. A step without a name gets one that occurs nowhere
+ * else in the file.
+ */
+export function stepNames(steps: readonly unknown[]): (string | null)[] {
+  const given = steps.map(givenName);
+  const taken = new Set(given.filter((name) => name !== null));
+  return steps.map((step, index) => {
+    const kind = kindOf(step);
+    return given[index] ?? (kind === null ? null : freeName(kind, taken));
+  });
+}
+
+/** Returns `kill`, or `kill-2` if that name is taken, and so on. Adds the name to `taken`. */
+export function freeName(kind: string, taken: Set<string>): string {
+  let name = kind;
+  for (let number = 2; taken.has(name); number++) name = `${kind}-${number}`;
+  taken.add(name);
+  return name;
+}
+
+function givenName(step: unknown): string | null {
+  const name = isObject(step) ? step['name'] : null;
+  return typeof name === 'string' ? name : null;
+}
+
+/** Returns the kind of a step, or null if it has none. A sweep has the member `load`, too. */
+function kindOf(step: unknown): string | null {
+  if (!isObject(step)) return null;
+  return Object.hasOwn(step, 'sweep') ? 'sweep' : (STEP_KINDS.find((kind) => Object.hasOwn(step, kind)) ?? null);
+}
+
+function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null;
+}

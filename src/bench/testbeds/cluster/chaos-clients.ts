@@ -1,0 +1,253 @@
+/**
+ * Clients that send requests while faults happen, and record each request and its result in a history. Each client has one request at a
+ * time, on one of a few keys. Every value is written only once, so that a read shows which write it saw.
+ *
+ * A request that certainly had no effect ends as `fail`: the node said so, or refused the connection. Any other failure ends as `info`,
+ * which means that the request may take effect at any later time. The client then goes on under a new process id, as in Jepsen, because a
+ * process has one operation at a time.
+ *
+ * Reads at followers may be stale. They are recorded in a history of their own, which local-reads.ts judges by other rules.
+ */
+import { closeSync, openSync, writeSync } from 'node:fs';
+import type { NodeAddress } from '../../../cluster/state/state-file.ts';
+import { formatEvent, type HistoryAction, type HistoryEvent } from '../../../history/event.ts';
+import { pause } from '../../../io/wait.ts';
+import { KvctlError } from '../../../lib/errors.ts';
+import { Prng } from '../../../lib/prng.ts';
+import { KvClient, type ReadOptions } from '../../../store/client/kv-client.ts';
+import { isRefusedConnection } from '../../../store/client/response.ts';
+
+export interface ClientLoad {
+  readonly clients: number;
+  readonly keys: number;
+  /** The largest number of requests per second of all clients together. */
+  readonly rate: number;
+  readonly seed: number;
+}
+
+export const OPERATIONS = ['write', 'delete', 'read', 'linearizable read', 'local read'] as const;
+export type OperationName = (typeof OPERATIONS)[number];
+
+/** One request of a client and its result. Times count from the beginning of the load. */
+export interface RequestOutcome {
+  readonly operation: OperationName;
+  readonly key: string;
+  readonly atMs: number;
+  readonly latencyMs: number;
+  readonly outcome: Completion['type'];
+  readonly error: string | null;
+}
+
+interface ClientsOptions extends ClientLoad {
+  readonly leader: () => NodeAddress;
+  readonly nodes: readonly NodeAddress[];
+  readonly isLinearizable: boolean;
+  readonly history: HistoryFile;
+  /** The history of the reads at followers. */
+  readonly localHistory: HistoryFile;
+  /** Returns the time since the load began, in ms. */
+  readonly nowMs: () => number;
+  readonly signal: AbortSignal;
+}
+
+/** Shares of all requests, from 0 to 1. The rest are reads at the leader. */
+const WRITES = 0.45;
+const LOCAL_READS = 0.1;
+/** Share of the reads at the leader that are linearizable: the leader asks a majority whether it still leads. */
+const LINEARIZABLE_READS = 0.3;
+/** Share of deletes among the writes to the last key. No other key is deleted, because one of the judges cannot judge deleted keys. */
+const DELETES = 0.25;
+/** Timeout of a request. It is longer than most faults and shorter than the quorum timeout of the nodes. */
+const GIVE_UP_MS = 3_000;
+/**
+ * Pause after a request that failed. A write with unknown result stays possible for the rest of the history, and a history with too many
+ * of them cannot be judged.
+ */
+const AFTER_FAILURE_MS = 150;
+
+export class Clients {
+  readonly outcomes: RequestOutcome[] = [];
+  readonly #options: ClientsOptions;
+  readonly #client = new KvClient({ timeoutMs: GIVE_UP_MS });
+  readonly #chance: Prng;
+  readonly #keys: Prng;
+  #isStopping = false;
+  #nextSlotMs = 0;
+  #count = 0;
+  #work: Promise<unknown> | null = null;
+
+  constructor(options: ClientsOptions) {
+    this.#options = options;
+    const prng = new Prng(options.seed).fork('clients');
+    this.#chance = prng.fork('operations');
+    this.#keys = prng.fork('keys');
+  }
+
+  begin(): void {
+    this.#work = Promise.all(Array.from({ length: this.#options.clients }, (_, index) => this.#run(index)));
+    // A full disk ends a client early. end() throws its error; until then it must not end the process.
+    this.#work.catch(() => undefined);
+  }
+
+  /** Stops the clients, and returns when their last requests have ended. */
+  async end(): Promise<void> {
+    this.#isStopping = true;
+    await this.#work;
+  }
+
+  /** Reads every key at each of the nodes after all faults are over. By then followers must have the same data as the leader. */
+  async readFinally(nodes: readonly NodeAddress[]): Promise<void> {
+    const { keys, history } = this.#options;
+    const leader = this.#options.leader();
+    for (const node of nodes) {
+      for (let index = 0; index < keys; index++) {
+        const invocation: Invocation = { process: `final-${node.id}`, f: 'read', key: `key${index}` };
+        await this.#record(history, invocation, () => this.#read(node, invocation.key, node.id === leader.id ? 'committed' : 'local'));
+      }
+    }
+  }
+
+  async close(): Promise<void> {
+    await this.#client.close();
+  }
+
+  async #run(index: number): Promise<void> {
+    const { clients, signal } = this.#options;
+    let process = index;
+    while (await this.#mayGoOn()) {
+      const type = await this.#request(process);
+      if (type === 'info') process += clients;
+      if (type !== 'ok') await pause(AFTER_FAILURE_MS, signal);
+    }
+  }
+
+  /**
+   * Waits until the rate allows another request. Returns false if the clients are to stop. Time without sending is not made up
+   * for later.
+   */
+  async #mayGoOn(): Promise<boolean> {
+    const { rate, nowMs, signal } = this.#options;
+    const slotMs = Math.max(nowMs(), this.#nextSlotMs);
+    this.#nextSlotMs = slotMs + 1000 / rate;
+    await pause(Math.max(0, slotMs - nowMs()), signal);
+    return !this.#isStopping && !signal.aborted;
+  }
+
+  async #request(process: number): Promise<Completion['type']> {
+    const { keys, nodes, isLinearizable, history, localHistory, nowMs } = this.#options;
+    const leader = this.#options.leader();
+    const followers = nodes.filter(({ id }) => id !== leader.id);
+    const number = this.#count++;
+    const key = `key${this.#keys.fork(`${number}`).int(keys)}`;
+    const chance = this.#chance.fork(`${number}`);
+    const draw = chance.next();
+    const atMs = nowMs();
+    const send = async (operation: OperationName, f: HistoryAction, call: () => Promise<Completion>, value?: string) => {
+      const file = operation === 'local read' ? localHistory : history;
+      const completion = await this.#record(file, { process, f, key, value }, call);
+      const error = completion.type === 'ok' ? null : completion.error;
+      this.outcomes.push({ operation, key, atMs, latencyMs: nowMs() - atMs, outcome: completion.type, error });
+      return completion.type;
+    };
+    if (draw < LOCAL_READS) {
+      const node = followers[chance.int(followers.length)] as NodeAddress;
+      return send('local read', 'read', () => this.#read(node, key, 'local'));
+    }
+    if (draw >= LOCAL_READS + WRITES) {
+      const read = isLinearizable && chance.next() < LINEARIZABLE_READS ? 'linearizable' : 'committed';
+      return send(read === 'committed' ? 'read' : 'linearizable read', 'read', () => this.#read(leader, key, read));
+    }
+    const isDelete = keys > 1 && key === `key${keys - 1}` && chance.next() < DELETES;
+    if (isDelete) return send('delete', 'delete', () => this.#delete(key));
+    const value = `v${number}`;
+    return send('write', 'write', () => this.#write(key, value), value);
+  }
+
+  async #record(history: HistoryFile, invocation: Invocation, call: () => Promise<Completion>): Promise<Completion> {
+    history.invoke(invocation);
+    const completion = await call().catch(completionOf);
+    history.complete(invocation, completion);
+    return completion;
+  }
+
+  async #write(key: string, value: string): Promise<Completion> {
+    const { version, node } = await this.#client.put(this.#options.leader().url, key, JSON.stringify(value));
+    return { type: 'ok', version, node };
+  }
+
+  async #delete(key: string): Promise<Completion> {
+    const { version, node } = await this.#client.del(this.#options.leader().url, key);
+    return { type: 'ok', version, node };
+  }
+
+  async #read({ id, url }: NodeAddress, key: string, read: NonNullable<ReadOptions['read']>): Promise<Completion> {
+    try {
+      const { value, version, node } = await this.#client.get(url, key, { read });
+      return { type: 'ok', value, version, node };
+    } catch (error) {
+      if (error instanceof KvctlError && error.code === 'key_not_found') return { type: 'ok', value: null, node: id };
+      throw error;
+    }
+  }
+}
+
+function completionOf(error: unknown): Completion {
+  if (!(error instanceof KvctlError)) throw error;
+  return { type: error.definite || isRefusedConnection(error) ? 'fail' : 'info', error: error.code };
+}
+
+/** The beginning of an operation. Its completion repeats `process`, `f` and `key`. */
+interface Invocation extends Pick<HistoryEvent, 'process' | 'f' | 'key'> {
+  /** The written value; undefined for other operations. */
+  readonly value?: string | undefined;
+}
+
+type Completion =
+  | { readonly type: 'ok'; readonly value?: unknown; readonly version?: string; readonly node: string }
+  | { readonly type: 'fail' | 'info'; readonly error: string };
+
+/**
+ * Writes a history: one line before each request, and one after its response. Every line is written at once, so a crash loses at
+ * most the last one.
+ */
+export class HistoryFile {
+  readonly #file: number;
+  readonly #clock: () => number;
+  #index = 0;
+
+  /** `clock` returns the time in ns. Throws the errors of the file system. */
+  constructor(path: string, clock: () => number) {
+    this.#file = openSync(path, 'a');
+    this.#clock = clock;
+  }
+
+  invoke(invocation: Invocation): void {
+    this.#append(formatEvent({ index: this.#index, time: this.#clock(), type: 'invoke', ...invocation }));
+  }
+
+  complete({ process, f, key }: Invocation, completion: Completion): void {
+    this.#append(formatEvent({ index: this.#index, time: this.#clock(), process, f, key, ...completion }));
+  }
+
+  /** Records an action on the cluster. It is shown with the history but not judged. */
+  mark(kind: string, text: string): void {
+    this.#append(
+      `${JSON.stringify({ index: this.#index, time: this.#clock(), process: 'nemesis', type: 'info', f: kind, value: text })}\n`,
+    );
+  }
+
+  close(): void {
+    closeSync(this.#file);
+  }
+
+  #append(line: string): void {
+    writeSync(this.#file, line);
+    this.#index += 1;
+  }
+}
+
+/** Returns a monotonic clock that counts nanoseconds from now. It is exact for a hundred days. */
+export function startClock(): () => number {
+  const origin = process.hrtime.bigint();
+  return () => Number(process.hrtime.bigint() - origin);
+}

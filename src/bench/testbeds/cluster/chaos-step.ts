@@ -1,0 +1,180 @@
+/**
+ * Runs a chaos test: clients record all their requests while faults happen. Then all faults are undone, and once the replicas are equal,
+ * every key is read on every node. At the end the recorded history is judged.
+ */
+
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describeAction } from '../../../cluster/model/action.ts';
+import { type SettleResult, waitForParity } from '../../../cluster/parity/compare-replicas.ts';
+import { traitsOf } from '../../../databases/traits.ts';
+import { judgeLocalReads } from '../../../history/local-reads.ts';
+import { KvctlError } from '../../../lib/errors.ts';
+import type { Ms } from '../../../lib/units.ts';
+import type { Sample } from '../../../store/client/sample.ts';
+import { judgeInThread } from '../../checker/judge-thread.ts';
+import type { ChaosResult } from '../../measure/result-schema.ts';
+import type { ChaosStep } from '../../plan/plan.ts';
+import { RUN_FILES } from '../../run-folder/layout.ts';
+import { Clients, HistoryFile, OPERATIONS, type OperationName, type RequestOutcome, startClock } from './chaos-clients.ts';
+import { Nemesis } from './nemesis.ts';
+import type { StepContext } from './step-context.ts';
+
+/** How long the replicas may take to become equal after the last fault was undone. */
+const SETTLE_MS = 20_000;
+
+/** Returns a sentence about the results, or null if the run was interrupted. Results are recorded also if an error ends the step. */
+export async function runChaosStep(context: StepContext, step: ChaosStep): Promise<string | null> {
+  const { cluster, plan, recorder, signal } = context;
+  if (plan.cluster.kind !== 'own') throw new Error('chaos has a cluster of its own');
+  const { followers, quorum, delay } = plan.cluster.spec;
+  const files = { history: join(context.folder, RUN_FILES.history), local: join(context.folder, RUN_FILES.localReads) };
+  const clock = startClock();
+  const beganMs = context.nowMs();
+  const nowMs = () => clock() / 1e6;
+  const [history, localHistory] = [new HistoryFile(files.history, clock), new HistoryFile(files.local, clock)];
+  const clients = new Clients({
+    ...step.load,
+    leader: () => cluster.leader,
+    nodes: cluster.nodes,
+    isLinearizable: !traitsOf(cluster.store).hasGateway,
+    history,
+    localHistory,
+    nowMs,
+    signal,
+  });
+  const watching = new AbortController();
+  if (step.hasFailover) watchTakeovers(context, history, watching.signal);
+  const nemesis = nemesisOf(context, step, history, nowMs);
+  let settling: SettleResult | null = null;
+  let error: unknown = null;
+  try {
+    settling = await disturb(context, step, clients, nemesis);
+    if (settling !== null && !signal.aborted) await clients.readFinally(settling.settleMs === null ? [cluster.leader] : cluster.nodes);
+  } catch (thrown) {
+    if (!(thrown instanceof KvctlError) && !signal.aborted) throw thrown;
+    error = thrown;
+  } finally {
+    watching.abort();
+    await clients.close();
+    history.close();
+    localHistory.close();
+  }
+  await context.keep({ row: step.step, samples: clients.outcomes.flatMap(sampleOf) });
+  const faults = nemesis.faults.toSorted((a, b) => a.planned_ms - b.planned_ms);
+  const judged = await judgeUnlessAborted(context, files, step.judgeTimeoutMs);
+  recorder.chaos({
+    for_ms: step.forMs,
+    followers,
+    write_quorum: quorum,
+    delay,
+    clients: step.load.clients,
+    keys: step.load.keys,
+    rate: step.load.rate,
+    began_ms: beganMs,
+    operations: OPERATIONS.map((name) => operationOf(name, clients.outcomes)),
+    faults,
+    promotes_alone: step.promotesAlone,
+    settle_ms: settling?.settleMs ?? null,
+    local_reads: judged?.local ?? null,
+    judgement: judged?.judgement ?? null,
+  });
+  if (signal.aborted) return null;
+  if (error !== null) throw error;
+  expectParity(context, step, settling);
+  return `${faults.filter((fault) => fault.took_effect).length} of ${faults.length} faults took effect`;
+}
+
+function expectParity({ recorder }: StepContext, { step }: ChaosStep, settling: SettleResult | null): void {
+  const late = (settling?.rows ?? []).filter(({ status }) => status !== 'match').map(({ node, status }) => `${node} ${status}`);
+  recorder.expected(step, 'parity==match', late.join(', ') || 'match', late.length === 0);
+}
+
+/** Notes each takeover in the history and in the report, until aborted. */
+function watchTakeovers({ injector, recorder, nowMs }: StepContext, history: HistoryFile, watching: AbortSignal): void {
+  injector.watchLeader(watching, ({ id }) => {
+    history.mark('takeover', id);
+    recorder.marks.add({ kind: 'takeover', text: `${id} took over`, nodes: [id] }, nowMs());
+  });
+}
+
+/** Returns what injects the faults of the schedule, and notes each in the history and in the report. */
+function nemesisOf(context: StepContext, step: ChaosStep, history: HistoryFile, nowMs: () => Ms): Nemesis {
+  const { cluster, injector, recorder, signal } = context;
+  return new Nemesis({
+    cluster,
+    injector,
+    schedule: step.schedule,
+    plannedLeader: step.hasFailover ? cluster.leader.id : null,
+    nowMs,
+    signal,
+    onAction: (action, { nodes, pairs }) => {
+      const text = describeAction(action);
+      history.mark(action.kind, text.slice(action.kind.length + 1));
+      recorder.marks.add({ kind: action.kind, text, nodes, pairs }, context.nowMs());
+      context.progress({ phase: 'acting', text });
+    },
+  });
+}
+
+/**
+ * Injects the faults while the clients work, then undoes them and compares the
+ * replicas. Returns null if the run was interrupted before that.
+ */
+async function disturb(context: StepContext, step: ChaosStep, clients: Clients, nemesis: Nemesis): Promise<SettleResult | null> {
+  const { cluster, injector, recorder, signal } = context;
+  context.progress({ phase: 'acting', text: 'clients begin' });
+  clients.begin();
+  try {
+    await nemesis.run(step.forMs);
+  } finally {
+    await clients.end();
+  }
+  if (signal.aborted) return null;
+  context.progress({ phase: 'acting', text: 'mending everything' });
+  await injector.mendAll();
+  context.progress({ phase: 'settling', text: 'comparing the replicas' });
+  const settling = await waitForParity(cluster, SETTLE_MS, signal);
+  recorder.parity(step.step, context.nowMs(), settling.rows);
+  return settling;
+}
+
+interface Files {
+  readonly history: string;
+  readonly local: string;
+}
+
+async function judgeUnlessAborted(context: StepContext, files: Files, timeoutMs: number) {
+  if (context.signal.aborted) return null;
+  return judge(context, files, timeoutMs).catch((thrown: unknown) => {
+    if (context.signal.aborted) return null;
+    throw thrown;
+  });
+}
+
+async function judge(context: StepContext, files: Files, timeoutMs: number) {
+  context.progress({ phase: 'acting', text: 'judging the history' });
+  const answer = await judgeInThread({ bytes: readFileSync(files.history), only: null, timeoutMs }, context.signal);
+  const lines = (file: string) => readFileSync(file, 'utf8').split('\n');
+  const local = judgeLocalReads(lines(files.history), lines(files.local));
+  if (answer.kind === 'judged' && local.ok) return { judgement: answer.judgement, local: local.value };
+  const messages = [answer, local].flatMap((found) => ('message' in found ? found.message : []));
+  throw new Error(`kvctl recorded an invalid history: ${messages[0]}`);
+}
+
+function operationOf(operation: OperationName, outcomes: readonly RequestOutcome[]): ChaosResult['operations'][number] {
+  const own = outcomes.filter((each) => each.operation === operation);
+  const count = (outcome: RequestOutcome['outcome']) => own.filter((each) => each.outcome === outcome).length;
+  const codes = own.flatMap(({ error }) => error ?? []);
+  const errors = Object.fromEntries([...new Set(codes)].map((code) => [code, codes.filter((each) => each === code).length]));
+  return { operation, ok: count('ok'), fail: count('fail'), info: count('info'), errors };
+}
+
+/** Converts a request for the charts. Reads at followers are left out, because faults of the leader do not affect them. */
+function sampleOf({ operation, key, atMs, latencyMs, outcome, error }: RequestOutcome, index: number): Sample[] {
+  if (operation === 'local read') return [];
+  const [op, ok] = [operation.endsWith('read') ? ('get' as const) : ('put' as const), outcome === 'ok'];
+  const time = { intendedMs: atMs, startMs: atMs, endMs: atMs + latencyMs };
+  const unknown = { version: null, acks: null, storeMs: null, quorumMs: null, floorMs: null };
+  return [{ quorum: 0, index, phase: 'load', op, key, ...time, ok, status: 0, error, ...unknown }];
+}

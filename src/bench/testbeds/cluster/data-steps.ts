@@ -1,0 +1,128 @@
+/**
+ * The steps of a scenario that ask the cluster something and compare the response with what the scenario expects: `put`, `get` and `del`,
+ * `wait`, and `parity`. The results of the comparisons go to the recorder.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { tryCompareReplicas, waitForParity } from '../../../cluster/parity/compare-replicas.ts';
+import { idsOf } from '../../../cluster/spec/selector.ts';
+import type { NodeAddress } from '../../../cluster/state/state-file.ts';
+import { askUntil, pause } from '../../../io/wait.ts';
+import { KvctlError } from '../../../lib/errors.ts';
+import { KvClient } from '../../../store/client/kv-client.ts';
+import type { StepOutcome } from '../../execute/execute-plan.ts';
+import { judge } from '../../measure/threshold.ts';
+import { type WaitFigures, waitFigures } from '../../measure/threshold-metrics.ts';
+import type { DataExpectation, DataStep, ParityStep, WaitStep } from '../../plan/plan.ts';
+import type { StepContext } from './step-context.ts';
+
+const POLL_MS = 20;
+/** Timeout of a read. Only a node that is paused takes that long. */
+const READ_MS = 5_000;
+
+/** Sends the request, a `get` repeatedly until it returns what is expected or its time is over. */
+export async function runDataStep(context: StepContext, step: DataStep): Promise<StepOutcome> {
+  const node = nodeOf(context, step.node);
+  const client = step.kind === 'get' ? new KvClient({ timeoutMs: READ_MS }) : context.cluster.client;
+  const fits = (answer: DataAnswer) => meets(answer, step.expect) || context.signal.aborted;
+  const answer = await askUntil(() => ask(client, step, node), fits, { withinMs: step.withinMs, everyMs: POLL_MS });
+  const [isMet, got] = [meets(answer, step.expect), describeAnswer(answer)];
+  context.recorder.expected(step.step, describeExpectation(step.expect), got, isMet);
+  return { isMet, detail: got };
+}
+
+/** Returns the expectation in the form of a threshold, for example `value==1` or `error==quorum_not_met`. */
+export function describeExpectation(expect: DataExpectation): string {
+  if (expect.kind === 'ok') return 'answer==ok';
+  return expect.kind === 'value' ? `value==${expect.valueText}` : `error==${expect.code}`;
+}
+
+type DataAnswer = { readonly ok: true; readonly valueText: string | null } | { readonly ok: false; readonly code: string };
+
+async function ask(client: KvClient, step: DataStep, { url }: NodeAddress): Promise<DataAnswer> {
+  const options = { quorum: step.quorum ?? undefined, timeoutMs: step.timeoutMs ?? undefined };
+  try {
+    if (step.kind === 'put') await client.put(url, step.key, step.valueText ?? 'null', options);
+    else if (step.kind === 'del') await client.del(url, step.key, options);
+    else {
+      const answer = await client.get(url, step.key, { read: step.read ?? undefined, timeoutMs: step.timeoutMs ?? undefined });
+      return { ok: true, valueText: JSON.stringify(answer.value) };
+    }
+    return { ok: true, valueText: null };
+  } catch (error) {
+    if (error instanceof KvctlError) return { ok: false, code: error.code };
+    throw error;
+  }
+}
+
+function meets(answer: DataAnswer, expect: DataExpectation): boolean {
+  if (expect.kind === 'error') return !answer.ok && answer.code === expect.code;
+  return answer.ok && (expect.kind === 'ok' || isSameValue(answer.valueText, expect.valueText));
+}
+
+/** Compares two JSON texts. The order of an object's members does not matter. */
+function isSameValue(got: string | null, wanted: string): boolean {
+  return got !== null && isDeepStrictEqual(JSON.parse(got), JSON.parse(wanted));
+}
+
+function describeAnswer(answer: DataAnswer): string {
+  if (!answer.ok) return answer.code;
+  return answer.valueText ?? 'ok';
+}
+
+function nodeOf({ cluster }: StepContext, selector: string): NodeAddress {
+  const ids = idsOf(cluster, selector);
+  const node = cluster.nodes.find(({ id }) => id === ids[0]);
+  if (ids.length === 1 && node !== undefined) return node;
+  throw new KvctlError('usage', `node: expected one node, got ${JSON.stringify(selector)}, which is ${ids.join(', ') || 'none'}`);
+}
+
+/** Timeout of a status request. A leader that is paused accepts the connection but never answers. */
+const ANSWER_MS = 1_000;
+/** The figures of a leader that does not answer. */
+const NOTHING: WaitFigures = { lag_records: null, lag_ms: null, up: null, streaming: null, waiting_writes: null, leader: 'none' };
+
+export async function runWaitStep(context: StepContext, step: WaitStep): Promise<StepOutcome> {
+  const { signal, recorder } = context;
+  const { until: threshold, withinMs } = step;
+  if (threshold === null) {
+    await pause(withinMs, signal);
+    return { isMet: true, detail: '' };
+  }
+  const beganMs = performance.now();
+  const client = new KvClient({ timeoutMs: ANSWER_MS });
+  const judged = async () => judge(threshold, waitFigures(await look(context, client, step.nodes)));
+  const { got, isMet } = await askUntil(judged, (seen) => seen.isMet || signal.aborted, { withinMs, everyMs: POLL_MS });
+  const tookMs = Math.round(performance.now() - beganMs);
+  recorder.expected(step.step, threshold.text, got, isMet);
+  return { isMet, detail: isMet ? `after ${tookMs} ms` : `still ${got ?? 'unknown'} after ${tookMs} ms` };
+}
+
+async function look({ cluster, injector }: StepContext, client: KvClient, selector: string): Promise<WaitFigures> {
+  await injector.noticeLeader();
+  const status = await client.status(cluster.leader.url).catch(() => null);
+  if (status === null) return NOTHING;
+  const ids = idsOf(cluster, selector);
+  const replicas = status.replicas.filter(({ node }) => ids.includes(node));
+  return {
+    lag_records: replicas.length === 0 ? null : Math.max(...replicas.map((replica) => replica.lag_records ?? Number.NaN)),
+    lag_ms: replicas.length === 0 ? null : Math.max(...replicas.map((replica) => replica.lag_ms)),
+    up: replicas.filter((replica) => replica.is_up).length,
+    streaming: replicas.filter((replica) => replica.is_up && replica.link === 'stream').length,
+    waiting_writes: status.waiting_writes,
+    leader: status.role === 'leader' ? status.phase : 'none',
+  };
+}
+
+/** Compares all replicas with the leader, once or until they are equal. */
+export async function runParityStep(context: StepContext, { step, withinMs }: ParityStep): Promise<StepOutcome> {
+  const { cluster, signal, recorder, injector } = context;
+  context.progress({ phase: 'settling', text: 'comparing the replicas' });
+  const rows =
+    withinMs === null
+      ? await tryCompareReplicas(cluster.client, cluster)
+      : (await waitForParity(cluster, withinMs, signal, injector.unavailable)).rows;
+  recorder.parity(step, context.nowMs(), rows);
+  const unequal = rows.filter(({ status }) => status !== 'match').map(({ node, status }) => `${node} ${status}`);
+  if (withinMs !== null) recorder.expected(step, 'parity==match', unequal.join(', ') || 'match', unequal.length === 0);
+  return { isMet: withinMs === null || unequal.length === 0, detail: unequal.join(', ') || 'all replicas match' };
+}

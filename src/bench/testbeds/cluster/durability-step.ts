@@ -1,0 +1,207 @@
+/**
+ * Runs the trials of one quorum, which show how often an acknowledged write is lost with its leader.
+ *
+ * The leader, n1, starts with a failpoint: it exits right after it has passed the response to a certain write to its socket,
+ * before it can send anything else. A follower is then promoted and asked for that write. n1 restarts as a follower, rolls back
+ * what the new leader does not have, and is promoted for the next trial. The primary of a real database has no failpoints, and is
+ * killed when the response arrives.
+ *
+ * A trial counts only if the write was acknowledged and n1 ended by itself. Anything else ends the run with an error.
+ */
+
+import { driverOf, observeNodes } from '../../../cluster/drivers/select-driver.ts';
+import { type NodeEnvironments, restart } from '../../../cluster/lifecycle/up-down-restart.ts';
+import type { NodeAddress } from '../../../cluster/state/state-file.ts';
+import { loadState } from '../../../cluster/state/state-file.ts';
+import { traitsOf } from '../../../databases/traits.ts';
+import { until } from '../../../io/wait.ts';
+import { delaysOf } from '../../../lib/delay-plan.ts';
+import { formatDistribution } from '../../../lib/distribution.ts';
+import { KvctlError } from '../../../lib/errors.ts';
+import type { NodeStatus, PromoteAnswer, WriteAnswer } from '../../../store/api/api.ts';
+import type { DurabilityTrial } from '../../measure/durability.ts';
+import type { DurabilityStep, PlannedTrial } from '../../plan/plan.ts';
+import type { StepContext } from './step-context.ts';
+
+/** Writes that warm up the restarted leader and tell the followers its quorum. The leader ends after the write that follows them. */
+const WARM_UP_WRITES = 20;
+const FAILPOINT: NodeEnvironments = { n1: { FAILPOINT: `after-reply:${WARM_UP_WRITES + 1}` } };
+/** How long to wait at most for any single condition, such as all links streaming or n1 having ended. */
+const PATIENCE_MS = 20_000;
+const POLL_MS = 5;
+
+/** Returns a sentence about the lost writes, or null if the run was interrupted. */
+export async function runDurabilityStep(context: StepContext, step: DurabilityStep): Promise<string | null> {
+  const { recorder, signal } = context;
+  const lost = { alone: 0, safe: 0 };
+  if (!traitsOf(context.cluster.store).hasGateway) await start(context, []);
+  for (const [i, planned] of step.trials.entries()) {
+    if (signal.aborted) return null;
+    const tally = i === 0 ? '' : `${i} of ${step.trials.length} trials done; `;
+    const trial = await new Trial(context, step, planned, (text) => context.progress({ phase: 'acting', text: `${tally}${text}` })).run();
+    if (signal.aborted) return null;
+    if (trial.fate === 'lost') lost[trial.way] += 1;
+    recorder.trial(trial);
+    await context.keep({ row: step.step, trials: [trial] });
+  }
+  const each = step.trials.length / 2;
+  return `lost unsafely ${lost.alone} of ${each}, safely ${lost.safe} of ${each}`;
+}
+
+/** Starts n1 again, with its failpoint, and nodes of a database that need a new copy of the data. */
+function start({ cluster, signal }: StepContext, others: readonly string[]): Promise<unknown> {
+  const { name, entry, waitTimeoutMs, nodes } = cluster;
+  const [first] = nodes as [NodeAddress, ...NodeAddress[]];
+  const ids = [...new Set([first.id, ...others])];
+  return restart(name, ids, { force: true, signal, entry, waitTimeoutMs, environment: FAILPOINT });
+}
+
+class Trial {
+  readonly #context: StepContext;
+  readonly #step: DurabilityStep;
+  readonly #planned: PlannedTrial;
+  readonly #tell: (text: string) => void;
+  /** The node n1, which leads at the beginning and at the end of each trial. */
+  readonly #leader: NodeAddress;
+  readonly #followers: readonly NodeAddress[];
+  readonly #promoted: NodeAddress;
+  readonly #key: string;
+
+  constructor(context: StepContext, step: DurabilityStep, planned: PlannedTrial, tell: (text: string) => void) {
+    this.#context = context;
+    this.#step = step;
+    this.#planned = planned;
+    this.#tell = tell;
+    const [leader, ...followers] = context.cluster.nodes as [NodeAddress, ...NodeAddress[]];
+    this.#leader = leader;
+    this.#followers = followers;
+    this.#promoted = followers.find(({ id }) => id === planned.promoted) as NodeAddress;
+    this.#key = `quorum-${planned.quorum}-${planned.way}-${planned.trial}`;
+  }
+
+  async run(): Promise<DurabilityTrial> {
+    const { way, promoted } = this.#planned;
+    await this.#prepare();
+    const { answer, latencyMs } = await this.#writeAndDie();
+    const heldBy = await this.#holders();
+    this.#tell(`promoting ${promoted} ${way === 'safe' ? 'safely' : 'alone'}`);
+    const beganMs = performance.now();
+    const promotion = await this.#promote();
+    const promoteMs = performance.now() - beganMs;
+    if (way === 'alone' && promotion === null) throw unexpected(`${promoted} to lead by force`, 'it refused');
+    const fate = promotion === null ? 'refused' : await this.#fateOfWrite();
+    const isBack = await this.#restore(promotion);
+    return {
+      ...this.#planned,
+      key: this.#key,
+      version: answer.version,
+      latency_ms: latencyMs,
+      held_by: heldBy,
+      fate,
+      is_back: isBack,
+      recovered: promotion?.recovered ?? null,
+      promote_ms: promoteMs,
+    };
+  }
+
+  /**
+   * Restarts n1 and makes it the leader again. If the promotion was refused, n1 still is the leader; then this returns whether it has the
+   * write, otherwise null.
+   */
+  async #restore(promotion: PromoteAnswer | null): Promise<boolean | null> {
+    this.#tell('starting n1 again');
+    await start(this.#context, promotion?.missing ?? []);
+    if (promotion === null) return this.#isAt(this.#leader, 'committed');
+    this.#tell('promoting n1 back');
+    const { client, name, waitTimeoutMs } = this.#context.cluster;
+    const { missing } = await client.promote(this.#leader.url, { quorum: this.#step.quorum });
+    if (missing.length > 0) await restart(name, missing, { signal: this.#context.signal, waitTimeoutMs });
+    return null;
+  }
+
+  /** Waits until all nodes have the same data and know the quorum, and then sets the delays and the seed of this trial. */
+  async #prepare(): Promise<void> {
+    const { client } = this.#context.cluster;
+    const { quorum, seed, trial, way } = this.#planned;
+    this.#tell(`trial ${trial + 1} ${way}: getting ready`);
+    await client.setQuorum(this.#leader.url, quorum);
+    await this.#until('n1 to lead with all links streaming', async () => isReady(await client.status(this.#leader.url), quorum));
+    for (let i = 0; i < WARM_UP_WRITES; i++) await client.put(this.#leader.url, 'warm-up', `${i}`);
+    await this.#until(`every node to be in sync and to have quorum ${quorum}`, () => this.#isLevel());
+    const ids = this.#followers.map(({ id }) => id);
+    const delays = delaysOf(this.#step.delay, ids);
+    const network = delays.map((distribution, i) => [ids[i] as string, { delay: formatDistribution(distribution) }] as const);
+    await client.setNetwork(this.#leader.url, { seed, nodes: Object.fromEntries(network) });
+  }
+
+  async #isLevel(): Promise<boolean> {
+    const { client, nodes } = this.#context.cluster;
+    const all = await Promise.all(nodes.map(({ url }) => client.status(url)));
+    const head = all.find(({ node }) => node === this.#leader.id)?.head;
+    return all.every(({ watermark, k_min }) => watermark === head && k_min === this.#planned.quorum);
+  }
+
+  async #writeAndDie(): Promise<{ readonly answer: WriteAnswer; readonly latencyMs: number }> {
+    const { client, name, store } = this.#context.cluster;
+    const state = loadState(name);
+    const living = (await observeNodes(state)).filter(({ node }) => node.id === this.#leader.id);
+    this.#tell('writing');
+    const beganMs = performance.now();
+    const answer = await client.put(this.#leader.url, this.#key, JSON.stringify(this.#key));
+    const latencyMs = performance.now() - beganMs;
+    if (traitsOf(store).hasGateway) await (await driverOf(state)).kill(living, 'SIGKILL');
+    await this.#until('n1 to die at its answer', async () => {
+      const observed = await observeNodes(loadState(name));
+      return observed.find(({ node }) => node.id === this.#leader.id)?.state === 'stopped';
+    });
+    return { answer, latencyMs };
+  }
+
+  async #holders(): Promise<string[]> {
+    const held = await Promise.all(this.#followers.map((node) => this.#isAt(node, 'local')));
+    return this.#followers.filter((_, i) => held[i]).map(({ id }) => id);
+  }
+
+  async #fateOfWrite(): Promise<'kept' | 'lost'> {
+    return (await this.#isAt(this.#promoted, 'committed')) ? 'kept' : 'lost';
+  }
+
+  async #isAt({ url }: NodeAddress, read: 'local' | 'committed'): Promise<boolean> {
+    try {
+      const { value } = await this.#context.cluster.client.get(url, this.#key, { read });
+      if (value === this.#key) return true;
+      throw unexpected(`${JSON.stringify(this.#key)} at ${url} to be what was written`, JSON.stringify(value));
+    } catch (error) {
+      if (error instanceof KvctlError && error.code === 'key_not_found') return false;
+      throw error;
+    }
+  }
+
+  /** Promotes the follower. Returns null if the node refused, because an acknowledged write could have been lost. */
+  async #promote(): Promise<PromoteAnswer | null> {
+    const { quorum, way } = this.#planned;
+    const alone = way === 'alone' ? ({ force: true, gather: 'none' } as const) : {};
+    try {
+      return await this.#context.cluster.client.promote(this.#promoted.url, { quorum, ...alone });
+    } catch (error) {
+      if (error instanceof KvctlError && error.code === 'not_lossless') return null;
+      throw error;
+    }
+  }
+
+  /** Waits until the condition holds. A call that throws counts as false. Throws `not_ready` when the time is over. */
+  async #until(what: string, isSo: () => Promise<boolean>): Promise<void> {
+    const patience = { withinMs: PATIENCE_MS, everyMs: POLL_MS, signal: this.#context.signal };
+    const held = await until(() => isSo().catch(() => false), patience);
+    if (held === null) throw new KvctlError('not_ready', `expected ${what} within ${PATIENCE_MS / 1000} s`);
+  }
+}
+
+function isReady({ role, phase, write_quorum: current, replicas }: NodeStatus, quorum: number): boolean {
+  const isStreaming = replicas.every(({ link, is_up: isUp }) => link === 'stream' && isUp);
+  return role === 'leader' && phase === 'open' && current === quorum && isStreaming;
+}
+
+function unexpected(expected: string, got: string): KvctlError {
+  return new KvctlError('internal', `expected ${expected}, got ${got}`);
+}

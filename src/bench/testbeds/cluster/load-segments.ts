@@ -1,0 +1,49 @@
+/**
+ * Splits a load during which the write quorum or the simulated network changed, because one mean would describe none of the
+ * settings. Each part gets a row, which begins when a change took effect.
+ */
+
+import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
+import type { Ms } from '../../../lib/units.ts';
+import type { Sample } from '../../../store/client/sample.ts';
+
+/** The settings `found` are in force from `fromMs` on, counted from the beginning of the load. */
+export interface TimedChange<Settings> {
+  readonly fromMs: Ms;
+  readonly found: Settings;
+}
+
+export interface Part<Settings> extends TimedChange<Settings> {
+  readonly toMs: Ms;
+  /** Their times count from the beginning of the part. */
+  readonly samples: readonly Sample[];
+  readonly trace: readonly WriteTrace[];
+}
+
+/** Returns no parts if nothing changed during the load. A write belongs to the part in which it was due. */
+export function partsOf<Settings>(
+  initial: Settings,
+  changes: readonly TimedChange<Settings>[],
+  load: { readonly samples: readonly Sample[]; readonly trace: readonly WriteTrace[]; readonly elapsedMs: Ms },
+): readonly Part<Settings>[] {
+  const last = load.samples.reduce((latest, { phase, intendedMs }) => (phase === 'load' ? Math.max(latest, intendedMs) : latest), 0);
+  const effective = changes.filter(({ fromMs }) => fromMs <= last);
+  if (effective.length === 0) return [];
+  const starts = [{ fromMs: 0, found: initial }, ...effective];
+  const partOf = ({ phase, intendedMs }: Sample) => (phase === 'warmup' ? 0 : starts.findLastIndex(({ fromMs }) => intendedMs >= fromMs));
+  const grouped = Map.groupBy(load.samples, partOf);
+  const versions = new Map(load.samples.map((sample) => [sample.version, partOf(sample)]));
+  return starts.map(({ fromMs, found }, i) => ({
+    fromMs,
+    found,
+    toMs: starts[i + 1]?.fromMs ?? load.elapsedMs,
+    samples: (grouped.get(i) ?? []).map((sample) => shifted(sample, fromMs)),
+    // The trace has failed writes, too, which have no version among the samples.
+    trace: load.trace.filter(({ version }) => versions.get(version) === i),
+  }));
+}
+
+function shifted(sample: Sample, byMs: Ms): Sample {
+  const { intendedMs, startMs, endMs } = sample;
+  return { ...sample, intendedMs: intendedMs - byMs, startMs: startMs - byMs, endMs: endMs - byMs };
+}

@@ -1,0 +1,62 @@
+/**
+ * Reports what else slowed a load on this machine: the processor time of other programs, and the CPU limit of a container. In a
+ * container with a limit, the other programs belong to others and are left out.
+ */
+import { cpus } from 'node:os';
+import { type CpuQuota, readCpuQuota } from '../../../io/cpu-quota.ts';
+import type { Ms } from '../../../lib/units.ts';
+import { KvClient } from '../../../store/client/kv-client.ts';
+import type { ExperimentCluster } from './open-cluster.ts';
+
+export interface MachineTimes {
+  readonly atMs: Ms;
+  /** Working time of all processors since the start of the machine. */
+  readonly busyMs: Ms;
+  /** Working time of the load generator, and of each node that answered. */
+  readonly ownMs: ReadonlyMap<string, Ms>;
+  /** The CPU limit of the container in which this process and the nodes run; null without one. */
+  readonly quota: CpuQuota | null;
+}
+
+/** The system counts working time in steps of some ms, so that a shorter look says little. */
+const SHORTEST_LOOK_MS = 500;
+/** A node that is paused or dead takes no time, so it is not waited for. */
+const ANSWER_MS = 500;
+/** From this fraction of the time on, waiting for the CPU limit makes latencies unreliable. */
+const MANY_THROTTLED = 0.05;
+const GENERATOR = 'load generator';
+
+/** Returns null if the nodes are elsewhere. */
+export async function lookAtMachine({ nodes, isHere }: Pick<ExperimentCluster, 'nodes' | 'isHere'>): Promise<MachineTimes | null> {
+  if (!isHere) return null;
+  const client = new KvClient({ timeoutMs: ANSWER_MS });
+  const ask = async ({ id, url }: ExperimentCluster['nodes'][number]) => {
+    const loop = (await client.status(url).catch(() => null))?.loop;
+    return loop === undefined ? [] : [[id, loop.cpu_user_ms + loop.cpu_system_ms] as const];
+  };
+  const loops = (await Promise.all(nodes.map(ask))).flat();
+  const { user, system } = process.cpuUsage();
+  const busyMs = cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys + times.irq, 0);
+  const quota = readCpuQuota();
+  return { atMs: performance.now(), busyMs, quota, ownMs: new Map([[GENERATOR, (user + system) / 1000], ...loops]) };
+}
+
+/** Returns the share of the machine's processors, from 0 to 1; null if that is not known, as when a node died or was started meanwhile. */
+export function othersBetween(before: MachineTimes | null, after: MachineTimes | null): number | null {
+  if (before === null || after === null || after.quota !== null) return null;
+  const lookMs = after.atMs - before.atMs;
+  const own = [...after.ownMs].map(([id, ms]) => ms - (before.ownMs.get(id) ?? Number.POSITIVE_INFINITY));
+  if (lookMs < SHORTEST_LOOK_MS || before.ownMs.size !== after.ownMs.size || own.some((ms) => ms < 0)) return null;
+  const ownMs = own.reduce((sum, ms) => sum + ms, 0);
+  return Math.min(1, Math.max(0, (after.busyMs - before.busyMs - ownMs) / (lookMs * cpus().length)));
+}
+
+/** Returns a reason if the container often used up its CPU limit, so that all processes in it had to wait. */
+export function throttlingBetween(before: MachineTimes | null, after: MachineTimes | null): string[] {
+  if (!before?.quota || !after?.quota) return [];
+  const periods = after.quota.periods - before.quota.periods;
+  const fraction = (after.quota.throttled - before.quota.throttled) / periods;
+  if (!(fraction > MANY_THROTTLED)) return [];
+  const limit = Number(after.quota.processors.toPrecision(2));
+  return [`this container may use ${limit} of a CPU core, and often had to wait for more: raise its CPU limit, or use longer delays`];
+}

@@ -1,0 +1,161 @@
+/**
+ * Carries out a schedule of faults on a real cluster and records what became of each. Jepsen calls the process that does this the
+ * nemesis.
+ *
+ * A restarted node can need longer than planned, so faults may meet that the schedule had kept apart. A fault then waits, and is left out
+ * in the end, so that never more nodes are away than the schedule allows.
+ */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { FaultInjector, InjectedCluster, Performed } from '../../../cluster/faults/injector.ts';
+import { type Action, describeAction, TRAITS } from '../../../cluster/model/action.ts';
+import { until } from '../../../io/wait.ts';
+import { KvctlError } from '../../../lib/errors.ts';
+import type { ChaosFault } from '../../measure/result-schema.ts';
+import { type Episode, type Fault, meantFor, type Schedule } from '../../plan/chaos-schedule.ts';
+
+interface NemesisOptions {
+  readonly cluster: InjectedCluster;
+  readonly injector: FaultInjector;
+  readonly schedule: Schedule;
+  /** The node that leads by the schedule, if another one may have taken over by itself meanwhile; null: the schedule knows who leads. */
+  readonly plannedLeader: string | null;
+  /** Returns the time since the load began, in ms. */
+  readonly nowMs: () => number;
+  readonly signal: AbortSignal;
+  /** Called for each action after it has taken effect. */
+  readonly onAction: (action: Action, performed: Performed) => void;
+}
+
+/** How long a fault waits for what prevents it, before it is left out. */
+const PATIENCE_MS = 2_000;
+const POLL_MS = 20;
+
+export class Nemesis {
+  readonly #options: NemesisOptions;
+  /** The results of all faults, in the order in which these ended. */
+  readonly faults: ChaosFault[] = [];
+  /**
+   * Nodes, links like `n2 n3`, and kinds that allow one fault at a time. A fault holds them until it is undone completely. A node
+   * that is cut off is held, too: it runs, but does not count for a majority.
+   */
+  readonly #held = new Set<string>();
+
+  constructor(options: NemesisOptions) {
+    this.#options = options;
+  }
+
+  /** Returns when every fault has ended, but not before `forMs`. Throws if a node did not come back. */
+  async run(forMs: number): Promise<void> {
+    const played = await Promise.allSettled(this.#options.schedule.episodes.map((episode) => this.#play(episode)));
+    if (this.#options.signal.aborted) return;
+    const broken = played.find((each) => each.status === 'rejected');
+    if (broken !== undefined) throw broken.reason;
+    await this.#sleepUntil(forMs).catch(() => undefined);
+  }
+
+  async #play(episode: Episode): Promise<void> {
+    const { atMs, forMs } = episode;
+    await this.#sleepUntil(atMs);
+    const leader = this.#options.cluster.leader.id;
+    const fault = meantFor(episode.fault, this.#options.plannedLeader ?? leader, leader);
+    const { victims } = fault;
+    const keep = (beganMs: number | null, endedMs: number | null, effect: string, tookEffect: boolean) =>
+      this.faults.push({
+        kind: fault.kind,
+        text: fault.text,
+        nodes: victims,
+        of_leader: victims.includes(leader),
+        planned_ms: atMs,
+        began_ms: beganMs,
+        ended_ms: endedMs,
+        took_effect: tookEffect,
+        effect,
+      });
+    const obstacle = await this.#untilPossible(fault, atMs + PATIENCE_MS);
+    if (obstacle !== null) {
+      keep(null, null, obstacle, false);
+      return;
+    }
+    const held = [...victims, ...linksOf(fault), ...(TRAITS[fault.kind].isSingle ? [fault.kind] : [])];
+    for (const name of held) this.#held.add(name);
+    let effect: Performed | null = null;
+    let beganMs: number | null = null;
+    try {
+      const begun = await this.#perform(fault.begin);
+      if (begun.isSeen) effect = begun;
+      beganMs = this.#options.nowMs();
+      await this.#sleepUntil(beganMs + forMs);
+      // Its node may have been told late, or have written nothing before.
+      if (effect === null && (await this.#options.injector.shows(fault.begin))) effect = { ...begun, detail: describeAction(fault.begin) };
+      const ended = fault.end === null ? null : await this.#perform(fault.end);
+      if (ended?.isSeen && TRAITS[fault.begin.kind].isSeenLate) effect = ended;
+      const { leftBehind } = this.#options.injector;
+      if (leftBehind.length > 0) await this.#perform({ kind: 'restart', nodes: leftBehind.join() });
+      keep(beganMs, this.#options.nowMs(), effect?.detail ?? 'no effect was seen', effect !== null);
+    } catch (error) {
+      const message = error instanceof Error ? error.message : String(error);
+      const why = this.#options.signal.aborted ? 'interrupted' : message;
+      keep(beganMs, null, effect?.detail ?? why, effect !== null);
+      throw error;
+    } finally {
+      for (const name of held) this.#held.delete(name);
+    }
+  }
+
+  /**
+   * Carries out an action. Ignores a node that does not answer: a new leader gets the setting anyway, and so does a node that
+   * restarts.
+   */
+  async #perform(action: Action): Promise<Performed> {
+    const { injector, onAction } = this.#options;
+    try {
+      const performed = await injector.perform(action);
+      onAction(action, performed);
+      return performed;
+    } catch (error) {
+      if (!TRAITS[action.kind].isTold || !(error instanceof KvctlError)) throw error;
+      return { detail: error.message, nodes: [], pairs: [], isSeen: false };
+    }
+  }
+
+  /** Waits until the fault is possible and returns null, or returns at the deadline what prevents it. */
+  async #untilPossible(fault: Fault, deadlineMs: number): Promise<string | null> {
+    const { nowMs, signal } = this.#options;
+    let obstacle: string | null = null;
+    const isPossible = () => {
+      obstacle = this.#obstacleTo(fault);
+      return obstacle === null;
+    };
+    await until(isPossible, { withinMs: deadlineMs - nowMs(), everyMs: POLL_MS, signal });
+    return obstacle;
+  }
+
+  /** Returns why the fault cannot begin now, or null if it can. Never more nodes are away than the schedule allows. */
+  #obstacleTo(fault: Fault): string | null {
+    const { cluster, injector, schedule } = this.#options;
+    const { begin, victims } = fault;
+    const { needs } = TRAITS[begin.kind];
+    const away = cluster.nodes.map(({ id }) => id).filter((id) => this.#held.has(id) || injector.isUnavailable(id));
+    const busy = victims.find((id) => away.includes(id));
+    if (busy !== undefined) return `left out: ${busy} was not back yet`;
+    if (victims.length > 0 && away.length + victims.length > schedule.maxAway) return 'left out: a majority would not be left';
+    if (needs === 'its node' && 'nodes' in begin && away.includes(begin.nodes)) return `left out: ${begin.nodes} was away`;
+    // Whichever of the two ended first would also mend the links of the other.
+    const taken = linksOf(fault).find((link) => this.#held.has(link));
+    if (taken !== undefined) return `left out: the link between ${taken.replace(' ', ' and ')} was cut already`;
+    if (this.#held.has(begin.kind)) return `left out: another fault of the kind ${begin.kind} was in force`;
+    return needs === 'leader' && injector.isUnavailable(cluster.leader.id) ? 'left out: the leader was away' : null;
+  }
+
+  async #sleepUntil(atMs: number): Promise<void> {
+    const { nowMs, signal } = this.#options;
+    await delay(Math.max(0, atMs - nowMs()), undefined, { signal });
+  }
+}
+
+/** Returns the links that the fault cuts, in one direction or both, each with its nodes in the order of their names. */
+function linksOf({ end }: Fault): string[] {
+  if (end?.kind !== 'heal') return [];
+  const [some = [], others = []] = end.groups.map((group) => group.split(','));
+  return some.flatMap((node) => others.map((other) => [node, other].sort().join(' ')));
+}

@@ -1,0 +1,281 @@
+/**
+ * Opens the cluster on which an experiment runs, and restores it afterwards. A cluster that was started for the experiment is removed
+ * with its data; one that was running before gets back its quorum, its delays and its seed.
+ *
+ * The caller that opens a cluster must close it, however the experiment ends.
+ * If opening fails, everything that was started is removed first.
+ */
+
+import { setMeasuredQuorum, settingsInForce } from '../../../cluster/admin/change-settings.ts';
+import { forgetRun, noteRun, type SettingsBefore, settingsBeforeKilled } from '../../../cluster/admin/settings-backup.ts';
+import { seldomUsedPort } from '../../../cluster/drivers/ports.ts';
+import { observeNodes } from '../../../cluster/drivers/select-driver.ts';
+import type { InjectedCluster } from '../../../cluster/faults/injector.ts';
+import { accessTo, type Cluster, failoverMsOf, optionOf, storeOf } from '../../../cluster/inspect/cluster-ref.ts';
+import { notChanged, waysBack } from '../../../cluster/inspect/liveness.ts';
+import { lookForLeader, requireLeader } from '../../../cluster/inspect/resolve-nodes.ts';
+import { removeOwn, up, type WaitOptions } from '../../../cluster/lifecycle/up-down-restart.ts';
+import { linksFrom } from '../../../cluster/spec/runtime-settings.ts';
+import type { ClusterSpec } from '../../../cluster/spec/spec.ts';
+import type { ClusterState, NodeAddress } from '../../../cluster/state/state-file.ts';
+import { traitsOf } from '../../../databases/traits.ts';
+import { type Distribution, parseDistribution } from '../../../lib/distribution.ts';
+import { KvctlError } from '../../../lib/errors.ts';
+import { majorityOf } from '../../../lib/majority.ts';
+import type { NetworkAnswer, NetworkRequest } from '../../../store/api/api.ts';
+import type { StoreName } from '../../../store/api/store.ts';
+import { KvClient } from '../../../store/client/kv-client.ts';
+import type { ClusterView } from '../../plan/plan.ts';
+import { newPrefix, removeOwnKeys } from './benchmark-keys.ts';
+
+/** How long a node may take to report its settings, in ms. */
+const ANSWER_MS = 5_000;
+
+export interface ExperimentCluster extends InjectedCluster {
+  readonly store: StoreName;
+  readonly client: KvClient;
+  /** True if these are kvctl's own nodes, as processes of this machine. */
+  readonly isHere: boolean;
+  /**
+   * True if another node may lead at any time, because others use the cluster, too, or because its nodes replace a leader by themselves.
+   */
+  readonly mayChangeLeader: boolean;
+  readonly followers: readonly NodeAddress[];
+  /** The beginning of the names of all keys that a load writes. */
+  readonly keyPrefix: string;
+  /**
+   * Throws `node_failed`, with what to type, if a quorum that is raised now could not
+   * be put back. Always fulfilled by a cluster that the experiment removes.
+   */
+  requireRestorable(): Promise<void>;
+  /**
+   * Removes the cluster, or restores the settings that still have the values of `set`. Never throws, but returns
+   * a message for each setting that it could not restore, and for each that another client changed.
+   */
+  close(set: RunSettings | null): Promise<string[]>;
+}
+
+/** The quorum, the delays and losses, and the seed of a cluster. */
+export interface RunSettings {
+  readonly quorum: number;
+  readonly network: NetworkAnswer;
+}
+
+export interface OpenOptions extends Pick<WaitOptions, 'entry' | 'waitTimeoutMs' | 'onStep'> {
+  readonly signal: AbortSignal;
+}
+
+/** Starts a cluster for the experiment. Throws what `up` throws; then nothing is left except the logs that the error names. */
+export async function openOwnCluster(spec: ClusterSpec, options: OpenOptions): Promise<ExperimentCluster> {
+  let state: ClusterState;
+  try {
+    ({ state } = await up(spec, { ...options, isOwned: true, firstPort: seldomUsedPort() }));
+  } catch (error) {
+    // The logs of a start that the user interrupted are not needed.
+    if (options.signal.aborted) await removeOwn(spec.name);
+    throw error;
+  }
+  const { entry, waitTimeoutMs } = options;
+  const nodes = state.nodes.map(({ id, url }) => ({ id, url }));
+  const access = accessTo(state);
+  return withFollowers({
+    name: spec.name,
+    access,
+    store: spec.store,
+    isHere: spec.target === 'local' && !traitsOf(spec.store).hasGateway,
+    mayChangeLeader: failoverMsOf(state) > 0,
+    entry,
+    waitTimeoutMs,
+    client: new KvClient(access),
+    nodes,
+    leader: nodes[0] as NodeAddress,
+    keyPrefix: '',
+    requireRestorable: async () => undefined,
+    close: () => removeOwn(spec.name),
+  });
+}
+
+/** Opens a cluster that is already running, and notes its settings before anything changes them. Throws like viewRunningCluster. */
+export async function openRunningCluster(cluster: Cluster): Promise<ExperimentCluster> {
+  const access = accessTo(cluster);
+  const client = new KvClient(access);
+  const first = await findLeader(cluster);
+  const before: SettingsBefore = {
+    leader: first,
+    seed: (await client.network(first.url)).seed,
+    // If all followers are paused, none of them reports its link to the leader.
+    ...(await settingsInForce({ ...cluster, leader: first }, new KvClient({ ...access, timeoutMs: ANSWER_MS }))),
+  };
+  await noteRun(cluster, before);
+  const opened: ExperimentCluster = withFollowers({
+    name: cluster.name,
+    access,
+    store: storeOf(cluster),
+    isHere: cluster.target === 'local' && !traitsOf(storeOf(cluster)).hasGateway,
+    isFar: cluster.target === 'remote',
+    mayChangeLeader: true,
+    client,
+    nodes: cluster.nodes.map(({ id, url }) => ({ id, url })),
+    leader: first,
+    keyPrefix: newPrefix(),
+    requireRestorable: () => requireMajority(cluster, client, opened.leader, before.quorum),
+    close: async (set) => {
+      // Without settings of its own, the run has changed nothing.
+      if (set === null) await forgetRun(cluster);
+      const leader = await findLeader(cluster).catch(() => opened.leader);
+      // Before the seed is restored, because the delays that follow depend on the number of writes since then.
+      const remaining = await removeOwnKeys({ client, leader, store: opened.store }, opened.keyPrefix);
+      const failures = set === null ? remaining : [...remaining, ...(await restore({ cluster, client, leader }, before, set))];
+      await client.close();
+      return failures;
+    },
+  });
+  return opened;
+}
+
+/**
+ * Restores what a killed run left on the cluster. Returns null if there was none, else a message for
+ * each setting that could not be restored. Throws `not_ready` if no leader accepts writes.
+ */
+export async function restoreAfterKilled(cluster: Cluster): Promise<string[] | null> {
+  const before = settingsBeforeKilled(cluster);
+  if (before === null) return null;
+  const client = new KvClient(accessTo(cluster));
+  try {
+    const leader = await findLeader(cluster);
+    return [
+      ...(await restore({ cluster, client, leader }, before, null)),
+      ...(await removeOwnKeys({ client, leader, store: storeOf(cluster) })),
+    ];
+  } finally {
+    await client.close();
+  }
+}
+
+/** A lower quorum is in force only when a majority of the nodes has written it down. Databases need no majority for that. */
+async function requireMajority(cluster: Cluster, client: KvClient, leader: NodeAddress, quorum: number): Promise<void> {
+  if (traitsOf(storeOf(cluster)).hasGateway) return;
+  const { replicas } = await client.replicaStatus(leader.url);
+  const there = 1 + replicas.filter(({ is_up }) => is_up).length;
+  const majority = majorityOf(cluster.nodes.length);
+  if (there >= majority) return;
+  const back = cluster.target === 'remote' ? [] : waysBack(cluster.name, await observeNodes(cluster));
+  // Where too few followers are left for that quorum, its writes would fail.
+  const ways = [...back, ...(quorum < there ? [`measure only the quorum that it has, with \`--quorums ${quorum}\``] : [])];
+  const found = `expected ${majority} of ${cluster.nodes.length} nodes to answer, but only ${there} answered`;
+  const reason = 'with fewer than that a quorum that was raised cannot be lowered again';
+  throw new KvctlError('node_failed', `${found}, and ${reason}: ${ways.join(', or ')}`);
+}
+
+/** Adds `followers`, which changes whenever another node becomes the leader. */
+function withFollowers(parts: Omit<ExperimentCluster, 'followers'>): ExperimentCluster {
+  return {
+    ...parts,
+    get followers() {
+      return this.nodes.filter(({ id }) => id !== this.leader.id);
+    },
+  };
+}
+
+/**
+ * Returns what a plan needs to know about a running cluster. Throws `not_ready` if no leader accepts writes, and for a cluster elsewhere
+ * whatever requireLeader throws.
+ */
+export async function viewRunningCluster(cluster: Cluster): Promise<ClusterView> {
+  const client = new KvClient(accessTo(cluster));
+  const leader = await findLeader(cluster);
+  const network = await client.network(leader.url);
+  const nodes = cluster.nodes.map(({ id, url }) => ({ id, url }));
+  const links = nodes.filter(({ id }) => id !== leader.id).map(({ id }) => ({ id, link: network.nodes[id] }));
+  return {
+    name: cluster.name,
+    store: storeOf(cluster),
+    seed: network.seed,
+    nodes,
+    leader: leader.id,
+    delays: new Map(links.map(({ id, link }) => [id, distributionOf(link?.delay ?? '0')])),
+    loss: Math.max(0, ...links.map(({ link }) => link?.loss ?? 0)),
+  };
+}
+
+async function findLeader(cluster: Cluster): Promise<NodeAddress> {
+  const found = await lookForLeader(cluster);
+  const { leader } = found;
+  const node = cluster.nodes.find(({ id }) => id === leader?.node);
+  if (leader?.phase === 'open' && node !== undefined) return { id: node.id, url: node.url };
+  if (cluster.target === 'remote') await requireLeader(cluster, found);
+  const what = leader === null ? 'there is no leader' : `its leader ${leader.node} is ${leader.phase}`;
+  const status = `\`kvctl status${optionOf(cluster)}\` shows why`;
+  const advice = cluster.target === 'remote' ? status : `${status}, \`kvctl down${optionOf(cluster)}\` lets bench use a temporary cluster`;
+  throw new KvctlError('not_ready', `cluster "${cluster.name}" runs, but ${what}: expected an open leader; ${advice}`);
+}
+
+export function distributionOf(text: string): Distribution {
+  const parsed = parseDistribution(text);
+  if (parsed.ok) return parsed.value;
+  throw new KvctlError('unreachable', `expected the leader to name a delay: ${parsed.message}`);
+}
+
+/** A cluster, and where its settings are changed. */
+interface LedCluster {
+  readonly cluster: Cluster;
+  readonly client: KvClient;
+  readonly leader: NodeAddress;
+}
+
+/**
+ * An administrator may change a setting during the run. That value stays.
+ * @param set what the run has set last; null if that is not known, and everything is to be restored
+ */
+async function restore({ cluster, client, leader }: LedCluster, before: SettingsBefore, set: RunSettings | null): Promise<string[]> {
+  const failures: string[] = [];
+  let isWhole = true;
+  const attempt = async (what: string, work: () => Promise<unknown>, remedy = '') => {
+    try {
+      await work();
+    } catch (error) {
+      isWhole = false;
+      failures.push(`could not restore ${what} (${error instanceof Error ? error.message : String(error)})${remedy}`);
+    }
+  };
+  const restoreQuorum = async () => {
+    const { write_quorum: now } = await client.quorum(leader.url);
+    if (now === before.quorum) return;
+    if (set !== null && now !== set.quorum) failures.push(`another client set quorum ${now} during the run, so it stays`);
+    else await setMeasuredQuorum(client, leader.url, before.quorum).catch((error: unknown) => notChanged(error, cluster, before.quorum));
+  };
+  // A node that is promoted after the leader died keeps the quorum of the experiment.
+  const remedy = `; once a node leads, type \`kvctl quorum${optionOf(cluster)} ${before.quorum}\``;
+  await attempt(`quorum ${before.quorum}`, restoreQuorum, remedy);
+  const restoreNetwork = async () => {
+    const now = await client.network(leader.url);
+    // A new leader has a link to the old one, which that did not report.
+    const own = Object.entries(now.nodes).filter(([id, link]) => isSameLink(link, set?.network.nodes[id] ?? link));
+    const links = own.flatMap(([id]) => {
+      const link = before.links.get(id);
+      return link === undefined ? [] : [[id, link] as const];
+    });
+    const seed = set === null || now.seed === set.network.seed ? { seed: before.seed } : {};
+    await client.setNetwork(leader.url, { ...seed, nodes: Object.fromEntries(links) });
+    if (own.length < Object.keys(now.nodes).length) failures.push('another client changed delays during the run, so they stay');
+  };
+  await attempt(`the network of seed ${before.seed}`, restoreNetwork);
+  // It may lead again.
+  const { seed, leader: first } = before;
+  if (leader.id !== first.id) await client.setNetwork(first.url, { seed, nodes: linksFrom(before, first.id) }).catch(() => undefined);
+  // Otherwise other commands report what is left.
+  if (isWhole) await forgetRun(cluster);
+  return failures;
+}
+
+type Link = NetworkAnswer['nodes'][string];
+
+function isSameLink(a: Link, b: Link): boolean {
+  return a.delay === b.delay && a.loss === b.loss;
+}
+
+/** Partitions are left out: an experiment on a running cluster makes none, so any change of them was made by another user. */
+export function settingsOf(network: NetworkAnswer): NetworkRequest {
+  const nodes = Object.entries(network.nodes).map(([id, { delay, loss }]) => [id, { delay, loss }] as const);
+  return { seed: network.seed, nodes: Object.fromEntries(nodes) };
+}

@@ -1,0 +1,115 @@
+/**
+ * The parity of one measured row: the state of the followers when its last write was acknowledged, and after they had time to catch
+ * up.
+ *
+ * The replicas are read at both moments, because only their data show an unreachable node or a wrong value. The first reading is
+ * always late, so the leader's trace replaces its counts where it covers the load.
+ */
+
+import type { ParityRow, ParityTotals } from '../../../cluster/model/parity-schema.ts';
+import { parityTotals } from '../../../cluster/model/replica-diff.ts';
+import { tryCompareReplicas, waitForParity } from '../../../cluster/parity/compare-replicas.ts';
+import { type Distribution, quantileOf } from '../../../lib/distribution.ts';
+import type { Ms } from '../../../lib/units.ts';
+import type { QuorumResult } from '../../measure/result-schema.ts';
+import type { LackedKey, TraceParity } from '../../measure/trace-parity.ts';
+import type { StepContext } from './step-context.ts';
+import type { TimedLoad } from './timed-load.ts';
+
+/** How long a follower may take to catch up in addition to its simulated delay. */
+const SETTLE_MS = 10_000;
+/** The number of differing keys that a row names, and the number for which it gives the versions. */
+const MAX_KEYS = 5;
+const MAX_REASONS = 20;
+
+/** One comparison of the replicas, with its times on the clock of the run. */
+export interface Reading {
+  readonly rows: readonly ParityRow[];
+  readonly beganMs: Ms;
+  readonly endedMs: Ms;
+}
+
+export interface FinalReading extends Pick<Reading, 'rows' | 'endedMs'> {
+  /** When all followers were first seen in sync; null if they were not. */
+  readonly inSyncMs: Ms | null;
+}
+
+export interface RowParity {
+  readonly atLastAck: readonly ParityRow[];
+  readonly settled: readonly ParityRow[];
+  readonly lookedMs: { readonly atLastAck: Ms; readonly settled: Ms };
+  readonly totals: ParityTotals;
+  readonly settleMs: Ms | null;
+  readonly method: NonNullable<QuorumResult['parity_method']>;
+}
+
+/** Returns how long to wait at most for the replicas to become equal. */
+export function settleTimeoutMs(delays: ReadonlyMap<string, Distribution>): Ms {
+  return SETTLE_MS + Math.max(0, ...[...delays.values()].map((distribution) => quantileOf(distribution, 0.9999)));
+}
+
+export async function readReplicas({ cluster, nowMs }: StepContext): Promise<Reading> {
+  const beganMs = nowMs();
+  const rows = await tryCompareReplicas(cluster.client, cluster);
+  return { rows, beganMs, endedMs: nowMs() };
+}
+
+export async function readWhenInSync(context: StepContext, delays: ReadonlyMap<string, Distribution>): Promise<FinalReading> {
+  const { cluster, injector, signal, nowMs } = context;
+  const beganMs = nowMs();
+  const { rows, settleMs } = await waitForParity(cluster, settleTimeoutMs(delays), signal, injector.unavailable);
+  return { rows, endedMs: nowMs(), inSyncMs: settleMs === null ? null : beganMs + settleMs };
+}
+
+interface Evidence {
+  readonly load: TimedLoad;
+  readonly first: Reading;
+  readonly final: FinalReading;
+  /** Null if the trace does not cover the load. */
+  readonly traced: TraceParity | null;
+}
+
+export function rowParity({ cluster, writtenKeys }: StepContext, { load, first, final, traced }: Evidence): RowParity {
+  const acknowledged = load.samples.filter(({ op, ok }) => op === 'put' && ok);
+  const lastResponseMs = load.beganMs + load.elapsedMs;
+  const lastAckMs = acknowledged.length === 0 ? lastResponseMs : load.beganMs + (acknowledged.at(-1)?.endMs ?? 0);
+  const atLastAck = traced === null ? first.rows : first.rows.map((row) => tracedRow(row, traced, writtenKeys));
+  const totals = parityTotals(atLastAck);
+  const observedMs = final.inSyncMs === null ? null : Math.max(0, final.inSyncMs - lastResponseMs);
+  return {
+    atLastAck,
+    settled: final.rows,
+    lookedMs: { atLastAck: traced === null ? first.beganMs : lastAckMs, settled: final.endedMs },
+    // If the leader did not respond, there is only its row, and all followers count as unreachable.
+    totals: { ...totals, unreachable: cluster.followers.length - totals.match - totals.lag - totals.mismatch - (totals.unknown ?? 0) },
+    settleMs: observedMs === null ? null : (traced?.inSyncAfterMs ?? observedMs),
+    method: {
+      source: traced === null ? 'read' : 'trace',
+      read_after_ms: traced === null ? first.endedMs - lastAckMs : null,
+      waited_ms: final.endedMs - lastAckMs,
+      ...(traced !== null && traced.inSyncAfterMs === null && observedMs !== null && { is_settle_bound: true }),
+    },
+  };
+}
+
+/** Returns the row with the counts of the trace. A reading that found more than lag stays as it is. */
+function tracedRow(read: ParityRow, { lacked, keys }: TraceParity, earlierKeys: ReadonlySet<string>): ParityRow {
+  const own = lacked.get(read.node);
+  if (own === undefined || (read.status !== 'match' && read.status !== 'lag')) return read;
+  const isMissing = ({ key, followerVersion }: LackedKey): boolean => followerVersion === null && !earlierKeys.has(key);
+  const missing = own.filter(isMissing).length;
+  return {
+    ...read,
+    status: own.length === 0 ? 'match' : 'lag',
+    missing,
+    stale: own.length - missing,
+    extra: 0,
+    corrupt: 0,
+    keys: own.slice(0, MAX_KEYS).map(({ key }) => key),
+    reasons: own
+      .slice(0, MAX_REASONS)
+      .map(({ key, version, followerVersion }) => ({ key, reason: 'lag', leader: version, replica: followerVersion })),
+    compared_by: 'trace',
+    compared_keys: keys,
+  };
+}

@@ -1,0 +1,68 @@
+/** The settings that are in force while a row is measured, and what another user changes meanwhile. */
+import { isDeepStrictEqual } from 'node:util';
+import { traitsOf } from '../../../databases/traits.ts';
+import { formatDelayMap, formatDelays } from '../../../lib/delay-plan.ts';
+import type { Distribution } from '../../../lib/distribution.ts';
+import type { NetworkAnswer } from '../../../store/api/api.ts';
+import type { ClusterFacts } from '../../execute/recorder.ts';
+import { distributionOf, type ExperimentCluster, settingsOf } from './open-cluster.ts';
+
+/** The settings in force, according to the leader. */
+export interface Conditions {
+  readonly quorum: number;
+  readonly facts: ClusterFacts;
+  /** The simulated delays of all followers, by node id. */
+  readonly delays: ReadonlyMap<string, Distribution>;
+  readonly up: ReadonlyMap<string, Distribution>;
+}
+
+/**
+ * Asks the leader for the settings in force. `down` names nodes that are known to be dead or paused, which the leader may not have
+ * noticed yet.
+ */
+export async function readConditions(cluster: ExperimentCluster, down: ReadonlySet<string> = new Set()): Promise<Conditions> {
+  const { client, leader } = cluster;
+  const [engine, network, { write_quorum: quorum }, { replicas }] = await Promise.all([
+    traitsOf(cluster.store).hasGateway ? client.status(leader.url).then((status) => status.engine) : undefined,
+    client.network(leader.url),
+    client.quorum(leader.url),
+    client.replicaStatus(leader.url),
+  ]);
+  const links = Object.entries(network.nodes);
+  const delays = new Map(links.map(([id, { delay: text }]) => [id, distributionOf(text)]));
+  const isUp = (id: string) =>
+    replicas.some((replica) => replica.node === id && replica.is_up) && !network.nodes[id]?.is_partitioned && !down.has(id);
+  const up = new Map([...delays].filter(([id]) => isUp(id)));
+  const losses = links.filter(([id]) => up.has(id)).map(([, { loss }]) => loss);
+  const facts: ClusterFacts = {
+    name: cluster.name,
+    followers: cluster.followers.length,
+    store: cluster.store,
+    ...(engine === undefined ? {} : { engine }),
+    delay: formatDelayMap(delays),
+    loss: Math.max(0, ...losses),
+    nodes: cluster.nodes,
+    leader: leader.id,
+    leaderUrl: leader.url,
+  };
+  return { quorum, facts, delays, up };
+}
+
+/** Returns what another user has changed since these settings were in force. */
+export async function changesSince(cluster: ExperimentCluster, { quorum, up }: Conditions, network: NetworkAnswer): Promise<string[]> {
+  const [{ quorum: now, up: upNow }, networkNow] = await Promise.all([readConditions(cluster), cluster.client.network(cluster.leader.url)]);
+  const returned = [...upNow.keys()].filter((id) => !up.has(id));
+  const gone = [...up.keys()].filter((id) => !upNow.has(id));
+  return [
+    ...(now === quorum ? [] : [`the write quorum was changed meanwhile, from ${quorum} to ${now}`]),
+    ...(isDeepStrictEqual(settingsOf(networkNow), settingsOf(network)) ? [] : ['the simulated network was changed meanwhile']),
+    ...(returned.length === 0 ? [] : [`${returned.join(', ')} came back meanwhile`]),
+    ...(gone.length === 0 ? [] : [`${gone.join(', ')} went away meanwhile`]),
+  ];
+}
+
+/** Returns the members of a row's result that say under which settings it was measured. */
+export function settingsFor({ quorum, up, delays }: Conditions) {
+  const delay = up.size === delays.size ? formatDelayMap(up) : formatDelays({ all: null, perNode: up });
+  return { quorum, delay, distributions: [...up.values()] };
+}

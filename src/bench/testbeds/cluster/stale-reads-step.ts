@@ -1,0 +1,116 @@
+/**
+ * Measures stale reads: writes keys at the leader, and reads each at a follower at fixed times after the write was acknowledged. Several
+ * writers work at the same time, each with its own keys, so that no later write of a key hides an earlier one.
+ */
+
+import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
+import { waitForParity } from '../../../cluster/parity/compare-replicas.ts';
+import { idsOf } from '../../../cluster/spec/selector.ts';
+import { traitsOf } from '../../../databases/traits.ts';
+import { sleepUntil } from '../../../io/clock.ts';
+import { formatDelayMap } from '../../../lib/delay-plan.ts';
+import { type Distribution, quantileOf } from '../../../lib/distribution.ts';
+import { LoadConnection } from '../../../store/client/load-client.ts';
+import { isNewer, parseVersion, ZERO } from '../../../store/core/version.ts';
+import { type StaleRead, stalePoints } from '../../measure/stale-reads.ts';
+import type { StaleStep } from '../../plan/plan.ts';
+import { traceSince } from './measure-step.ts';
+import { settleTimeoutMs } from './row-parity.ts';
+import { readConditions } from './settings-in-force.ts';
+import type { StepContext } from './step-context.ts';
+
+/** Number of writers. More of them would put so much load on the cluster that it changes the results. */
+const WRITERS = 8;
+const GIVE_UP_MS = 10_000;
+
+/** Returns a sentence about the results, or null if the run was interrupted. */
+export async function runStaleStep(context: StepContext, step: StaleStep): Promise<string | null> {
+  const { cluster, injector, plan, signal } = context;
+  const found = await readConditions(cluster, injector.unavailable);
+  const quorum = step.quorum ?? found.quorum;
+  const isOfDatabase = traitsOf(cluster.store).hasGateway;
+  // PostgreSQL has one quorum for all writes.
+  if (isOfDatabase && quorum !== found.quorum) await injector.setQuorum(quorum);
+  await cluster.client.setNetwork(cluster.leader.url, { seed: plan.seed });
+  const before = await cluster.client.status(cluster.leader.url);
+  const reads: StaleRead[] = [];
+  let next = 0;
+  const writer = async (place: number) => {
+    const client = staleClient(context, step, place, quorum);
+    const cutOff = () => void client.close();
+    signal.addEventListener('abort', cutOff);
+    try {
+      while (next < step.writes && !signal.aborted) {
+        reads.push(...(await client.writeAndRead(next++)));
+        context.progress({ phase: 'load', done: reads.length });
+      }
+    } finally {
+      signal.removeEventListener('abort', cutOff);
+      await client.close();
+    }
+  };
+  await Promise.all(Array.from({ length: writersOf(step) }, (_, place) => writer(place)));
+  await waitForParity(cluster, settleTimeoutMs(found.delays), signal, injector.unavailable);
+  if (isOfDatabase && quorum !== found.quorum) await injector.setQuorum(found.quorum);
+  const trace = isOfDatabase
+    ? reads.map(({ version }) => constantTrace(version, quorum, found.up))
+    : await traceSince(cluster, before.head);
+  await context.keep({ row: step.step, trace, staleReads: reads });
+  if (signal.aborted) return null;
+  const points = stalePoints(step.step, reads, trace, found.facts.loss > 0);
+  const { facts } = found;
+  context.recorder.stale({ name: step.step, quorum, followers: facts.followers, delay: formatDelayMap(found.delays), points });
+  const [first] = points;
+  const made = reads.filter((read) => read.isStale !== null).length;
+  return `${made} reads; right after the answer ${first?.share == null ? 'none' : `${(first.share * 100).toFixed(0)} %`} were stale`;
+}
+
+/** A database tells nothing about a single write, but each of its followers has one delay for all of them. */
+function constantTrace(version: string, need: number, up: ReadonlyMap<string, Distribution>): WriteTrace {
+  const followers = [...up].map(([id, delay]) => [id, { delayMs: quantileOf(delay, 0.5), sentMs: null, ackedMs: 0 }] as const);
+  return { version, need, storedMs: null, followers: Object.fromEntries(followers) };
+}
+
+/** One writer, with a connection to the leader, and to each follower one per read time, because the reads of a write overlap. */
+function staleClient({ cluster, signal }: StepContext, step: StaleStep, place: number, quorum: number) {
+  // There are never more writers than keys, so every writer has a key.
+  const own = Array.from({ length: step.keys }, (_, index) => index).filter((index) => index % writersOf(step) === place);
+  const ids = idsOf(cluster, step.nodes).filter((id) => id !== cluster.leader.id);
+  const leader = new LoadConnection(cluster.leader.url, GIVE_UP_MS);
+  const followers = cluster.followers
+    .filter(({ id }) => ids.includes(id))
+    .map(({ id, url }) => ({ id, connections: step.afterMs.map(() => new LoadConnection(url, GIVE_UP_MS)) }));
+  let made = 0;
+  return {
+    /**
+     * Makes write number `index` of the step and returns its reads, all at one follower, which `index` determines. Returns none if the
+     * write failed.
+     */
+    writeAndRead: async (index: number): Promise<StaleRead[]> => {
+      const key = `stale${own[made++ % own.length]}`;
+      const written = await leader.put(key, `${index}`, quorum);
+      const follower = followers[index % followers.length];
+      if (!written.ok || written.version === null || follower === undefined) return [];
+      const { version, endMs } = written;
+      const reads = step.afterMs.map(async (afterMs, at): Promise<StaleRead> => {
+        await sleepUntil(endMs + afterMs, signal);
+        const read = await (follower.connections[at] as LoadConnection).send('GET', `/kv/${key}?read=local`, null);
+        const isStale = read.ok && !signal.aborted ? isOlder(read.version, version) : null;
+        return { version, follower: follower.id, afterMs, sentMs: read.startMs - endMs, isStale };
+      });
+      return Promise.all(reads);
+    },
+    close: async (): Promise<void> => {
+      await Promise.all([leader, ...followers.flatMap(({ connections }) => connections)].map((connection) => connection.close()));
+    },
+  };
+}
+
+function writersOf({ keys, writes }: StaleStep): number {
+  return Math.min(WRITERS, keys, writes);
+}
+
+/** Returns whether version `seen` is older than `written`. Null means that the follower did not have the key. */
+function isOlder(seen: string | null, written: string): boolean {
+  return isNewer(parseVersion(written) ?? ZERO, parseVersion(seen ?? '') ?? ZERO);
+}

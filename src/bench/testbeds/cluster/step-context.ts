@@ -1,0 +1,49 @@
+/** What a step on a cluster needs: its run, and the present cluster with its faults. */
+
+import type { FaultInjector, Performed } from '../../../cluster/faults/injector.ts';
+import { type Action, describeAction } from '../../../cluster/model/action.ts';
+import { traitsOf } from '../../../databases/traits.ts';
+import { askUntil } from '../../../io/wait.ts';
+import { KvctlError } from '../../../lib/errors.ts';
+import { promotionOf } from '../../../lib/majority.ts';
+import type { StoreName } from '../../../store/api/store.ts';
+import type { Sample } from '../../../store/client/sample.ts';
+import type { Run } from '../../execute/execute-plan.ts';
+import type { ExperimentCluster } from './open-cluster.ts';
+
+export interface StepContext extends Run {
+  readonly cluster: ExperimentCluster;
+  readonly injector: FaultInjector;
+  /** The keys that earlier loads of this run have written to this cluster. */
+  readonly writtenKeys: ReadonlySet<string>;
+  /** Adds the keys of the acknowledged writes to `writtenKeys`. */
+  noteWrites(samples: readonly Sample[]): void;
+}
+
+/** How long a promotion is tried again that is refused. */
+const PROMOTE_MS = 10_000;
+const POLL_MS = 100;
+
+/** Says which of the two conditions of a safe promotion is not met. */
+export function whyRefused(nodes: number, store: StoreName, down: number, quorum: number): string {
+  const needsMajority = traitsOf(store).successor !== 'any';
+  const { majority, lossless_promotion_needs: needed } = promotionOf(quorum, nodes - 1, needsMajority);
+  if (needsMajority && nodes - down < majority) return `it needs a majority, ${majority} of ${nodes} nodes, and ${nodes - down} are up`;
+  if (needed === null) return 'at quorum 0 only the old leader is guaranteed to have the acknowledged writes';
+  return `at quorum ${quorum} it needs responses from ${needed} of ${nodes - 1} followers, or acknowledged writes could be lost`;
+}
+
+/** Carries out an action on the cluster, and records when it took effect. Returns a description of the effect for people. */
+export async function perform({ cluster, injector, recorder, signal, nowMs }: StepContext, action: Action): Promise<string> {
+  // A node that has just come back may be refused at first.
+  const hasWorked = ({ nodes }: Performed) => action.kind !== 'promote' || nodes.includes(cluster.leader.id) || signal.aborted;
+  const performed = await askUntil(() => injector.perform(action), hasWorked, { withinMs: PROMOTE_MS, everyMs: POLL_MS });
+  if (!hasWorked(performed)) {
+    const why = whyRefused(cluster.nodes.length, cluster.store, injector.unavailable.size, injector.quorum);
+    throw new KvctlError('not_ready', `expected ${describeAction(action)} to work, but it was refused for ${PROMOTE_MS / 1000} s: ${why}`);
+  }
+  const { detail, nodes, pairs } = performed;
+  const text = action.kind === 'quorum' ? detail : describeAction(action);
+  recorder.marks.add({ kind: action.kind, text, nodes, pairs }, nowMs());
+  return detail;
+}

@@ -1,0 +1,133 @@
+/**
+ * Carries out the steps of a plan on a cluster of kvctl: one that is made for
+ * the run and removed, or one that runs and gets its settings back.
+ */
+
+import { FaultInjector } from '../../../cluster/faults/injector.ts';
+import type { NetworkAnswer } from '../../../store/api/api.ts';
+import type { Sample } from '../../../store/client/sample.ts';
+import type { Run, StepOutcome, Testbed } from '../../execute/execute-plan.ts';
+import { type ExperimentPlan, type RebuildStep, rowsOf, type Step } from '../../plan/plan.ts';
+import { runChaosStep } from './chaos-step.ts';
+import { runDataStep, runParityStep, runWaitStep } from './data-steps.ts';
+import { runDurabilityStep } from './durability-step.ts';
+import { measureRow } from './measure-step.ts';
+import type { ExperimentCluster } from './open-cluster.ts';
+import { readConditions } from './settings-in-force.ts';
+import { runStaleStep } from './stale-reads-step.ts';
+import { perform, type StepContext } from './step-context.ts';
+import { warmUpCluster } from './warm-up.ts';
+
+/** Opens the cluster of the plan, or for a step of the kind `cluster` the one that replaces it. */
+export type OpenCluster = (instead: RebuildStep | null) => Promise<ExperimentCluster>;
+
+export class ClusterTestbed implements Testbed {
+  readonly isDisposable: boolean;
+  readonly #openCluster: OpenCluster;
+  #cluster: ExperimentCluster | null;
+  #injector: FaultInjector | null = null;
+  /** The network as this run set it; null before. */
+  #network: NetworkAnswer | null = null;
+  #run: Run | null = null;
+  /** What could not be removed of clusters that were replaced. */
+  readonly #failures: string[] = [];
+  readonly #writtenKeys = new Set<string>();
+
+  static async open(plan: ExperimentPlan, openCluster: OpenCluster): Promise<ClusterTestbed> {
+    return new ClusterTestbed(plan, await openCluster(null), openCluster);
+  }
+
+  private constructor(plan: ExperimentPlan, cluster: ExperimentCluster, openCluster: OpenCluster) {
+    this.isDisposable = plan.cluster.kind === 'own';
+    this.#cluster = cluster;
+    this.#openCluster = openCluster;
+  }
+
+  async prepare(run: Run): Promise<void> {
+    this.#run = run;
+    const { plan, signal, recorder } = run;
+    const cluster = this.#cluster as ExperimentCluster;
+    this.#injector = await FaultInjector.begin(cluster, signal);
+    if (plan.delay !== null) await this.#injector.setNetwork({ nodes: 'followers', delay: plan.delay, loss: null });
+    this.#network = { ...(await cluster.client.network(cluster.leader.url)), seed: plan.seed };
+    recorder.cluster = (await readConditions(cluster)).facts;
+    const { quorum } = this.#injector;
+    if (rowsOf(plan).some(({ set }) => set.quorum !== null && set.quorum !== quorum)) await cluster.requireRestorable();
+    await this.#warmUp(cluster, run);
+  }
+
+  async carryOut(step: Step, run: Run): Promise<StepOutcome | null> {
+    if (step.kind === 'cluster') return this.#rebuild(step, run);
+    const injector = this.#injector as FaultInjector;
+    const context: StepContext = {
+      ...run,
+      cluster: this.#cluster as ExperimentCluster,
+      injector,
+      writtenKeys: this.#writtenKeys,
+      noteWrites: (samples) => this.#noteWrites(samples),
+    };
+    await injector.noticeLeader();
+    switch (step.kind) {
+      case 'measure':
+        return done(await measureRow(context, step));
+      case 'stale-reads':
+        return done(await runStaleStep(context, step));
+      case 'durability':
+        return done(await runDurabilityStep(context, step));
+      case 'chaos':
+        return done(await runChaosStep(context, step));
+      case 'parity':
+        return runParityStep(context, step);
+      case 'put':
+      case 'get':
+      case 'del':
+        return runDataStep(context, step);
+      case 'wait':
+        run.progress({ phase: 'waiting', text: step.title });
+        return runWaitStep(context, step);
+      default:
+        run.progress({ phase: 'acting', text: step.title });
+        return done(await perform(context, step.action));
+    }
+  }
+
+  async close(hasFailed: boolean): Promise<readonly string[]> {
+    const cluster = this.#cluster;
+    const failures = this.#failures.splice(0);
+    if (cluster !== null && this.isDisposable && (hasFailed || this.#run?.plan.kind === 'chaos')) {
+      const keeping = this.#run?.keepLogs(cluster.name);
+      await keeping?.catch((error: Error) => failures.push(`could not keep the logs of the nodes: ${error.message}`));
+    }
+    this.#cluster = null;
+    const set = this.#network === null || this.#injector === null ? null : { quorum: this.#injector.quorum, network: this.#network };
+    failures.push(...((await cluster?.close(set)) ?? []));
+    await this.#injector?.close();
+    this.#injector = null;
+    return failures;
+  }
+
+  async #rebuild(step: RebuildStep, run: Run): Promise<StepOutcome> {
+    this.#failures.push(...(await this.close(false)));
+    run.recorder.marks.endAll(run.nowMs());
+    const cluster = await this.#openCluster(step);
+    this.#cluster = cluster;
+    this.#injector = await FaultInjector.begin(cluster, run.signal);
+    await this.#warmUp(cluster, run);
+    return { isMet: true, detail: step.title };
+  }
+
+  async #warmUp(cluster: ExperimentCluster, run: Run): Promise<void> {
+    const samples = await warmUpCluster(cluster, run);
+    run.recorder.warmedUp(samples.length);
+    this.#writtenKeys.clear();
+    this.#noteWrites(samples);
+  }
+
+  #noteWrites(samples: readonly Sample[]): void {
+    for (const { op, ok, key } of samples) if (op === 'put' && ok) this.#writtenKeys.add(key);
+  }
+}
+
+function done(detail: string | null): StepOutcome | null {
+  return detail === null ? null : { isMet: true, detail };
+}

@@ -1,0 +1,123 @@
+/** Sends the load of a row, and carries out the planned actions meanwhile. */
+import { idsOf } from '../../../cluster/spec/selector.ts';
+import { pause } from '../../../io/wait.ts';
+import type { Ms } from '../../../lib/units.ts';
+import { MAX_OPEN_LOOP_REQUESTS } from '../../../store/client/load-client.ts';
+import type { Sample } from '../../../store/client/sample.ts';
+import { connectionsOf, durationOf, isOpenLoop, type LoadOptions, totalWrites } from '../../plan/load.ts';
+import { changesSettings, type MeasureStep } from '../../plan/plan.ts';
+import { quantileKth } from '../../stats/order-statistic.ts';
+import type { Connect } from '../../workload/connect.ts';
+import { type LoadOutcome, runLoad } from '../../workload/load-generator.ts';
+import type { TimedChange } from './load-segments.ts';
+import { type Conditions, readConditions } from './settings-in-force.ts';
+import { perform, type StepContext } from './step-context.ts';
+
+/** Estimated time that a request takes in addition to the delays, from which the number of connections follows. */
+const COST_MS = 2;
+
+export interface TimedLoad extends LoadOutcome {
+  readonly beganMs: Ms;
+  /** The settings after each change of the quorum or the network. */
+  readonly settings: readonly TimedChange<Conditions>[];
+  /** Resolves when all actions have ended, also those that come after the end of the load. Rejects with the first failure. */
+  readonly actions: Promise<void>;
+}
+
+/** Returns the planned requests per second, or how they change; null for clients that wait for each answer. */
+function openRateOf(load: LoadOptions): number | LoadOptions | null {
+  if (!isOpenLoop(load)) return null;
+  return load.stages.length > 0 ? load : load.rate;
+}
+
+export async function warmUp(context: StepContext, step: MeasureStep, quorum: number, target: Connect): Promise<readonly Sample[]> {
+  const { load } = step;
+  if (load.warmup === 0) return [];
+  const { warmup: writes, concurrency: connections, keys, valueBytes } = load;
+  const { keyPrefix } = context.cluster;
+  const spec = { quorum, phase: 'warmup', writes, connections, keyPrefix, keys, valueBytes, seed: context.plan.seed } as const;
+  const onSample = (done: number) => context.progress({ phase: 'warmup', done });
+  return (await runLoad(spec, target, { signal: context.signal, onSample })).samples;
+}
+
+/** Sends the load and carries out the planned actions at their times. An action that fails ends the load. */
+export async function loadWith(context: StepContext, step: MeasureStep, { quorum, up }: Conditions, target: Connect): Promise<TimedLoad> {
+  const { load } = step;
+  const failure = new AbortController();
+  const signal = AbortSignal.any([context.signal, failure.signal]);
+  let actions: Promise<void> = Promise.resolve();
+  let beganMs = 0;
+  const settings: TimedChange<Conditions>[] = [];
+  const onChange = async () => {
+    const fromMs = context.nowMs() - beganMs;
+    const found = await readConditions(context.cluster, context.injector.unavailable).catch(() => null);
+    if (found !== null) settings.push({ fromMs, found });
+  };
+  const onBegin = () => {
+    beganMs = context.nowMs();
+    actions = carryOut(context, step, signal, { onChange, onFailure: () => failure.abort() });
+    // The caller awaits this promise only after the load, so a failure before that must not count as unhandled.
+    actions.catch(() => undefined);
+  };
+  const spec = {
+    quorum,
+    phase: 'load',
+    writes: totalWrites(load),
+    durationMs: durationOf(load),
+    rate: openRateOf(load),
+    connections: connectionsOf(load, COST_MS + quantileKth([...up.values()], Math.min(quorum, up.size), 0.95)),
+    inFlight: load.executor === 'ramping-vus' ? load : null,
+    isShareFixed: load.executor === 'per-vu-iterations',
+    keyPrefix: context.cluster.keyPrefix,
+    keys: load.keys,
+    valueBytes: load.valueBytes,
+    readShare: load.readShare,
+    seed: context.plan.seed,
+  } as const;
+  let isWarned = false;
+  const onSample = (done: number, dropped: number) => {
+    if (dropped > 0 && !isWarned) {
+      isWarned = true;
+      context.warn(
+        `${step.label}: ${MAX_OPEN_LOOP_REQUESTS} requests wait for their answers, so others that are due are not sent; lower the rate`,
+      );
+    }
+    context.progress({ phase: 'load', done, dropped });
+  };
+  const outcome = await runLoad(spec, target, { signal, onBegin, onSample });
+  return { ...outcome, beganMs, settings, actions };
+}
+
+/**
+ * Carries out each action at its time, whether or not the one before has taken effect; only what is done to the
+ * same node comes one after the other: it can lead only once it runs again. Returns when all have ended.
+ */
+async function carryOut(
+  context: StepContext,
+  { during, isSplit }: MeasureStep,
+  signal: AbortSignal,
+  { onChange, onFailure }: { readonly onChange: () => Promise<void>; readonly onFailure: () => void },
+): Promise<void> {
+  const originMs = performance.now();
+  const busy = new Map<string, Promise<unknown>>();
+  const endings = await Promise.allSettled(
+    during.map(async ({ atMs, action }) => {
+      await pause(Math.max(0, originMs + atMs - performance.now()), signal);
+      if (signal.aborted) return;
+      const nodes = 'nodes' in action ? idsOf(context.cluster, action.nodes) : [];
+      const before = nodes.map((id) => busy.get(id));
+      const done = Promise.allSettled(before).then(async () => {
+        if (signal.aborted) return;
+        await perform(context, action);
+        if (isSplit && changesSettings(action)) await onChange();
+      });
+      for (const id of nodes) busy.set(id, done);
+      await done.catch((error: unknown) => {
+        onFailure();
+        throw error;
+      });
+    }),
+  );
+  const failed = endings.find((ending) => ending.status === 'rejected');
+  if (failed !== undefined && !context.signal.aborted) throw failed.reason;
+}

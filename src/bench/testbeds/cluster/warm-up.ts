@@ -1,0 +1,87 @@
+/** Sends the initial warm-up of a cluster, as plan/warm-up.ts has planned it. */
+
+import { waitForParity } from '../../../cluster/parity/compare-replicas.ts';
+import type { ReplicaStatus } from '../../../store/api/api.ts';
+import type { Sample } from '../../../store/client/sample.ts';
+import type { Run } from '../../execute/execute-plan.ts';
+import { LAB_LOAD } from '../../plan/load.ts';
+import { rowsOf } from '../../plan/plan.ts';
+import { warmUpOf } from '../../plan/warm-up.ts';
+import { connectorOf } from '../../workload/connect.ts';
+import { type LoadSpec, runLoad } from '../../workload/load-generator.ts';
+import { type ExperimentCluster, settingsOf } from './open-cluster.ts';
+import { settleTimeoutMs } from './row-parity.ts';
+import { readConditions } from './settings-in-force.ts';
+
+/**
+ * V8 discards optimised code when it meets a new case. So the warm-up has all cases of a row: new connections, new settings, writes with
+ * and without a delay, and writes that wait for all followers or for the cluster's quorum. The delays are short, so that this takes
+ * little time.
+ */
+const ROUNDS = [
+  { delay: '0-3', waitsForAll: true },
+  { delay: '0', waitsForAll: false },
+  { delay: '0-3', waitsForAll: false },
+  { delay: '0', waitsForAll: false },
+  { delay: '0', waitsForAll: false },
+];
+/** V8 optimises a function after a number of calls, and a node handles all writes of a batch in one call. So few in flight are better. */
+const CONNECTIONS = 10;
+/** With the delays of the cluster each write takes longer, so more of them are in flight. */
+const CONNECTIONS_WITH_DELAYS = 32;
+/** A follower that has been silent for this long is not waited for. Heartbeats come twice a second. */
+const SILENT_MS = 1_200;
+
+type SendWrites = (load: Required<Pick<LoadSpec, 'writes' | 'connections' | 'requestQuorum'>>) => Promise<void>;
+
+/** Returns the requests that were made, when all followers have their writes and the delays are as before. */
+export async function warmUpCluster(cluster: ExperimentCluster, run: Run): Promise<readonly Sample[]> {
+  const { plan, signal } = run;
+  const { writes, keepsDelays } = warmUpOf(plan, cluster.store);
+  if (writes === 0) return [];
+  run.progress({ phase: 'warmup', done: 0 });
+  const { concurrency, keys, valueBytes } = rowsOf(plan)[0]?.load ?? LAB_LOAD;
+  const { client, leader, keyPrefix } = cluster;
+  const { delays, quorum } = await readConditions(cluster);
+  const before = settingsOf(await client.network(leader.url));
+  const connect = await connectorOf(cluster, { quorum, delays: [] });
+  let samples: readonly Sample[] = [];
+  const onSample = (done: number): void => run.progress({ phase: 'warmup', done: samples.length + done });
+  const send: SendWrites = async (load) => {
+    const spec = { phase: 'warmup', keyPrefix, keys, valueBytes, seed: plan.seed, quorum: load.requestQuorum ?? quorum, ...load } as const;
+    const sent = await runLoad(spec, connect, { signal, onSample });
+    samples = samples.concat(sent.samples);
+  };
+  try {
+    if (keepsDelays) await send({ writes, connections: Math.max(concurrency, CONNECTIONS_WITH_DELAYS), requestQuorum: 0 });
+    else await sendRounds(cluster, { writes, quorum, signal }, send);
+    await waitForParity(cluster, settleTimeoutMs(delays), signal);
+  } finally {
+    if (!keepsDelays) await client.setNetwork(leader.url, before);
+  }
+  return samples;
+}
+
+interface Rounds {
+  /** Of all rounds together. */
+  readonly writes: number;
+  /** The quorum of the cluster. */
+  readonly quorum: number;
+  readonly signal: AbortSignal;
+}
+
+/** Leaves the network with the delay of the last round. */
+async function sendRounds({ client, leader }: ExperimentCluster, { writes, quorum, signal }: Rounds, send: SendWrites): Promise<void> {
+  const responding = (await client.replicaStatus(leader.url)).replicas.filter(isResponding).length;
+  for (const [index, { delay, waitsForAll }] of ROUNDS.entries()) {
+    const share = Math.floor(writes / ROUNDS.length) + (index < writes % ROUNDS.length ? 1 : 0);
+    if (share === 0 || signal.aborted) return;
+    await client.setNetwork(leader.url, { nodes: { '*': { delay, loss: 0 } } });
+    // No write may wait for a follower that is silent.
+    await send({ writes: share, connections: CONNECTIONS, requestQuorum: waitsForAll || responding < quorum ? responding : null });
+  }
+}
+
+function isResponding({ is_up: isUp, silent_ms: silentMs }: ReplicaStatus): boolean {
+  return isUp && (silentMs ?? SILENT_MS) < SILENT_MS;
+}

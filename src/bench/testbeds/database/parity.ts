@@ -1,0 +1,76 @@
+/**
+ * The parity of a row on an existing database. kvctl does not read the data of its replicas, so all it has are the replication
+ * positions that the server reports. Replication is an ordered stream: a replica that has a write has all earlier ones.
+ */
+
+import type { ParityRow, ParityTotals } from '../../../cluster/model/parity-schema.ts';
+import { parityTotals } from '../../../cluster/model/replica-diff.ts';
+import type { ExistingReplica, Lags } from '../../../databases/existing.ts';
+import type { Ms } from '../../../lib/units.ts';
+import { type NotedWrite, waitFor } from '../../measure/forecast-from-lag.ts';
+import type { QuorumResult } from '../../measure/result-schema.ts';
+
+export interface DatabaseParity {
+  readonly atLastAck: readonly ParityRow[];
+  readonly settled: readonly ParityRow[];
+  readonly totals: ParityTotals;
+  readonly settleMs: Ms | null;
+  readonly method: QuorumResult['parity_method'];
+}
+
+/** Returns the parity after single writes, from the time that each replica took to store the last one. */
+export function parityOfLastWrite(replicas: readonly ExistingReplica[], writes: readonly NotedWrite[], quorum: number): DatabaseParity {
+  const last = writes.findLast((write) => write.sample.ok && waitFor(write, quorum) !== null);
+  const ackMs = last === undefined ? null : waitFor(last, quorum);
+  const lags = replicas.map(({ id }) => last?.lags.get(id) ?? null);
+  const rowsAt = (atMs: Ms | null): ParityRow[] =>
+    replicas.map((replica, index) => {
+      const lagMs = lags[index] ?? null;
+      if (atMs === null || lagMs === null) return positionRow(replica, 'unknown');
+      return positionRow(replica, lagMs <= atMs ? 'match' : 'lag');
+    });
+  const known = lags.filter((lagMs) => lagMs !== null);
+  const slowestMs = Math.max(ackMs ?? 0, ...known);
+  const atLastAck = rowsAt(ackMs);
+  return {
+    atLastAck,
+    settled: rowsAt(slowestMs),
+    totals: parityTotals(atLastAck),
+    settleMs: ackMs === null || known.length < lags.length ? null : slowestMs - ackMs,
+    method: { source: 'trace', read_after_ms: null, waited_ms: slowestMs - (ackMs ?? 0) },
+  };
+}
+
+interface EndOfLoad {
+  /** The number of replicas for which each acknowledged write waited. */
+  readonly quorum: number;
+  /** The number of replicas that had all writes at the last acknowledgement, if the server reported it. */
+  readonly acks: number | null;
+  /** Which replicas had all writes in the end; undefined if the server does not report it. */
+  readonly lags: Lags | undefined;
+  /** Time from the last acknowledgement until `lags` were known. */
+  readonly waitedMs: Ms;
+}
+
+/** Returns the parity after a load. The quorum gives the number of replicas that were in sync, but not which ones they were. */
+export function parityAfterLoad(replicas: readonly ExistingReplica[], { quorum, acks, lags, waitedMs }: EndOfLoad): DatabaseParity {
+  const match = Math.min(acks ?? quorum, replicas.length);
+  const others = replicas.length - match;
+  const settled = replicas.map((replica) => positionRow(replica, others === 0 || lags?.get(replica.id) != null ? 'match' : 'unknown'));
+  const isInSync = settled.every(({ status }) => status === 'match');
+  const rest = acks === null && others > 0 ? { unknown: others } : { lag: others };
+  const settleMs = others === 0 ? 0 : waitedMs;
+  return {
+    atLastAck: replicas.map((replica) => positionRow(replica, others === 0 ? 'match' : 'unknown')),
+    settled,
+    totals: { ...parityTotals([]), match, ...rest },
+    settleMs: isInSync ? settleMs : null,
+    method: { source: 'read', read_after_ms: 0, waited_ms: waitedMs },
+  };
+}
+
+function positionRow({ id, name }: ExistingReplica, status: 'match' | 'lag' | 'unknown'): ParityRow {
+  const counts = { missing: 0, stale: 0, extra: 0, corrupt: 0, keys: [], reasons: [], altered: [] };
+  const why = status === 'unknown' ? { why: 'the server did not report its position' } : {};
+  return { url: name, node: id, status, ...why, ...counts, compared_by: 'position' };
+}

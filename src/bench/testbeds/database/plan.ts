@@ -1,0 +1,148 @@
+/** Plans what is measured on an existing database, from what was read on it. */
+import type { FoundDatabase } from '../../../databases/existing.ts';
+import { levelNameOf } from '../../../databases/traits.ts';
+import { count, visible } from '../../../lib/text.ts';
+import type { Ms } from '../../../lib/units.ts';
+import { describeLoad, expectedLoadMs, type LoadOptions } from '../../plan/load.ts';
+import { describeThresholds, type ExperimentPlan, formatEstimate, type MeasureStep } from '../../plan/plan.ts';
+import { DEFAULT_WARM_UP_WRITES } from '../../plan/warm-up.ts';
+
+/**
+ * How a row is measured.
+ * - `noted`: one write at a time, with the time until each replica has stored it
+ * - `forecast`: computed from the writes of the first row
+ * - `observed`: a write ends when the server reports enough replicas
+ * - `waited`: the server itself waits
+ * - `level`: commits with the server's own settings, for example at a level of PostgreSQL's `synchronous_commit`
+ */
+export type MeasuringWay = 'noted' | 'forecast' | 'observed' | 'waited' | 'level';
+
+export interface DatabaseStep extends MeasureStep {
+  readonly way: MeasuringWay;
+}
+
+export interface DatabasePlan extends ExperimentPlan {
+  readonly steps: readonly DatabaseStep[];
+  /** Each load has new connections, so these writes come before each one. */
+  readonly initialWarmUp: number;
+}
+
+interface DatabasePlanOptions {
+  readonly found: FoundDatabase;
+  readonly rows: readonly { readonly quorum: number; readonly way: MeasuringWay }[];
+  /** Levels of `synchronous_commit` to measure as well. */
+  readonly levels: readonly string[];
+  readonly load: LoadOptions;
+  readonly seed: number;
+  readonly initialWarmUp?: number | undefined;
+}
+
+/** The duration of a write that estimates assume. */
+const WRITE_MS: Ms = 20;
+const EDGES = ['preparing the database', 'leaving the database as it was'] as const;
+/** The sweep of the steps that are not rows of the table of quorums. */
+const NO_SWEEP = -1;
+
+export function planDatabase({ found, rows, levels, load, seed, initialWarmUp }: DatabasePlanOptions): DatabasePlan {
+  const expectedMs = expectedLoadMs(load, WRITE_MS);
+  const common = { kind: 'measure', load, set: { quorum: null, network: null }, during: [], modelMs: 0 } as const;
+  const ofRows = rows.map(({ quorum, way }): DatabaseStep => {
+    const [step, label] = [`quorum=${quorum}`, `quorum ${quorum}`];
+    const title = way === 'forecast' ? `${label}, computed from the same writes` : label;
+    return { ...common, step, title, label, way, sweep: 0, value: `${quorum}`, quorum, expectedMs: way === 'forecast' ? 0 : expectedMs };
+  });
+  const ofLevels = levels.map((level): DatabaseStep => {
+    const step = `${levelNameOf(found.engine)}=${level}`;
+    return { ...common, step, title: step, label: step, way: 'level', sweep: NO_SWEEP, value: level, quorum: 0, expectedMs };
+  });
+  const steps = [...ofRows, ...ofLevels];
+  const { address: name, engine: store, replicas } = found;
+  const nodes = [{ id: 'n1', url: name }, ...replicas.map((replica) => ({ id: replica.id, url: replica.name }))];
+  return {
+    kind: 'bench',
+    name: 'bench',
+    why: '',
+    cluster: { kind: 'running', view: { name, store, seed, nodes, leader: 'n1', delays: new Map(), loss: 0, edges: EDGES } },
+    seed,
+    delay: null,
+    initialWarmUp: initialWarmUp ?? DEFAULT_WARM_UP_WRITES.existingDatabase,
+    sweeps: [{ name: 'bench', parameter: 'quorum', store, values: rows.map(({ quorum }) => `${quorum}`), load }],
+    steps,
+    expectations: [],
+    accepted: { failures: false, inconclusive: false },
+    expectedMs: steps.reduce((sum, step) => sum + step.expectedMs, 0),
+  };
+}
+
+/** The largest share of the free space that a run may use. */
+export const MAX_SPACE = 0.1;
+/** What a key and its metadata take at most, in bytes, and how much more than its own size the server needs for a value. */
+const KEY_BYTES = 200;
+const VALUE_FACTOR = 2;
+
+/** Returns why the writes of the plan would take too much of the server's free space; null if they would not. */
+export function spaceProblem({ space }: Pick<FoundDatabase, 'space'>, { steps, initialWarmUp }: DatabasePlan): string | null {
+  if (space === null) return null;
+  const bytes = steps.reduce((sum, { load }) => {
+    const measured = load.writes ?? ((load.rate ?? 0) * (load.durationMs ?? 0)) / 1_000;
+    const written = measured === 0 ? 0 : measured + initialWarmUp + load.warmup;
+    return sum + (space.keepsHistory ? written : Math.min(load.keys, written || load.keys)) * (VALUE_FACTOR * load.valueBytes + KEY_BYTES);
+  }, 0);
+  if (bytes <= MAX_SPACE * space.freeBytes) return null;
+  const [needed, free] = [bytes, space.freeBytes].map((size) => `${(size / 2 ** 20).toFixed(1)} MiB`);
+  return (
+    `the writes of this run take up to ${needed}, which is more than a tenth of the free space of the server (${free}): ` +
+    'write less with --writes or --value-bytes'
+  );
+}
+
+/** The number of single writes that are followed to each replica before a load of several at a time. */
+export const NOTED_WRITES = 50;
+
+/** Returns true if the step begins with `NOTED_WRITES` single writes, provided that the server reports when replicas have them. */
+export function hasNotedWrites({ way, quorum }: DatabaseStep): boolean {
+  return quorum === 0 && (way === 'observed' || way === 'waited');
+}
+
+function describeUnmeasured({ initialWarmUp: writes, steps }: DatabasePlan): string[] {
+  return [
+    writes === 0 ? 'none' : `${count(writes, 'unmeasured write')} before each load (--initial-warmup 0 turns it off)`,
+    ...(steps.some(hasNotedWrites) ? [`up to ${NOTED_WRITES} single writes before quorum 0, to measure the lag of each replica`] : []),
+  ];
+}
+
+/** Returns what was found and what the run would do, one line each. */
+export function describeDatabase(
+  { version, address, replicas, hidesReplicas, settings, limits, makes, outage, unverified, risk, topology }: FoundDatabase,
+  plan: DatabasePlan,
+): string[] {
+  const [first] = plan.steps;
+  const refusal = outage ?? unverified;
+  const unmeasured = (topology?.replicas ?? []).slice(replicas.length).map(({ id, name, condition }) => ({ id, name, state: condition }));
+  const all = [...replicas, ...unmeasured];
+  const labelled = (label: string, lines: readonly string[]) =>
+    lines.map((line, i) => `${(i === 0 ? label : '').padEnd(10)}${visible(line)}`);
+  return [
+    ...[refusal === undefined ? null : `${refusal} A run would write nothing.`, risk].filter((alarm) => alarm !== null).map(visible),
+    `database  ${version} at ${address}`,
+    ...labelled(
+      'replicas',
+      all.length === 0
+        ? [hidesReplicas ? 'not visible to this user' : 'none']
+        : all.map(({ id, name, state }) => `${id} ${name}: ${state}`),
+    ),
+    ...labelled(
+      'settings',
+      Object.entries(settings).map(([name, value]) => `${name} = ${value}`),
+    ),
+    ...labelled('warm-up', describeUnmeasured(plan)),
+    ...(first === undefined ? [] : [`load      per row ${describeLoad(first.load)}`]),
+    `makes     ${makes}`,
+    'changes   no setting',
+    ...labelled('remarks', limits),
+    ...labelled('advice', topology?.obstacle === undefined || hidesReplicas ? [] : [`none, because ${topology.obstacle}`]),
+    ...(plan.expectations.length === 0 ? [] : [`expects   ${describeThresholds(plan)}`]),
+    `expected  about ${formatEstimate(plan.expectedMs)} for ${count(plan.steps.length, 'row')}, ` +
+      'and longer the further away the replicas are',
+  ];
+}

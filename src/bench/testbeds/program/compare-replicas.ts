@@ -1,0 +1,132 @@
+/**
+ * Compares the followers of the user's own program with its leader, through its HTTP API: the keys of one load, value by value. Every
+ * value of a load is different, so a follower's value tells which write it is from.
+ */
+import type { ParityReason, ParityRow } from '../../../cluster/model/parity-schema.ts';
+import { Api, type Reading } from '../../../labs/api/client.ts';
+import type { Lab } from '../../../labs/lab.ts';
+import type { LabNode } from '../../../labs/servers.ts';
+import type { LabResult } from '../../measure/result-schema.ts';
+import type { LabWrite } from './writes.ts';
+
+export interface ComparedReplicas {
+  readonly rows: readonly ParityRow[];
+  /** Those of all followers that could be read. */
+  readonly differences: readonly (Difference & { readonly node: string })[];
+  /** The first of them, with the writes of its key; null if there is none. */
+  readonly example: Omit<LabResult['differences'][number], 'row'> | null;
+}
+
+type Difference = Pick<ParityReason, 'key' | 'leader' | 'replica'> & {
+  readonly kind: 'missing' | 'stale' | 'extra' | 'corrupt';
+  /** The values of both sides as text; null: none. */
+  readonly values: readonly [leader: string | null, follower: string | null];
+};
+
+/** The most keys, reasons and writes that a result lists. */
+const MOST_KEYS = 5;
+const MOST_REASONS = 20;
+const MOST_WRITES = 8;
+
+/** Compares all followers. `isSettled` is true if what they lack now will not arrive any more. */
+export async function compareFollowers(
+  { servers }: Pick<Lab, 'servers'>,
+  writes: readonly LabWrite[],
+  isSettled: boolean,
+  signal: AbortSignal,
+): Promise<ComparedReplicas> {
+  const api = new Api(servers, signal);
+  const byKey = Map.groupBy(writes, ({ key }) => key);
+  const keys = [...byKey.keys()];
+  const [ofLeader = [], ...ofFollowers] = await Promise.all([servers.leader, ...servers.followers].map((node) => readAll(api, node, keys)));
+  const leaderRow = rowOf(servers.leader, ofLeader, [], isSettled);
+  if (leaderRow.compared_by === null) return { rows: [leaderRow], differences: [], example: null };
+  const found = servers.followers.map((node, index) => {
+    const readings = ofFollowers[index] ?? [];
+    const differences = keys.flatMap((key, place) =>
+      differenceAt(byKey.get(key) ?? [], ofLeader[place] as Reading, readings[place] as Reading),
+    );
+    return { node, row: rowOf(node, readings, differences, isSettled), differences };
+  });
+  const differences = found
+    .filter(({ row }) => row.compared_by !== null)
+    .flatMap(({ node, differences: own }) => own.map((difference) => ({ node: node.name, ...difference })));
+  const [first] = differences;
+  const example = first === undefined ? null : historyOf(first.node, first, byKey.get(first.key) ?? []);
+  return { rows: found.map(({ row }) => row), differences, example };
+}
+
+async function readAll(api: Api, node: LabNode, keys: readonly string[]): Promise<Reading[]> {
+  const readings: Reading[] = [];
+  for (const key of keys) readings.push(await api.read(node, key));
+  return readings;
+}
+
+function differenceAt(writes: readonly LabWrite[], ofLeader: Reading, ofFollower: Reading): Difference[] {
+  const values = [textOf(ofLeader), textOf(ofFollower)] as const;
+  const [atLeader, atFollower] = values;
+  if (atLeader === atFollower) return [];
+  const key = writes[0]?.key ?? '';
+  const versionOf = (value: string | null) => writes.find((write) => write.value === value)?.version ?? null;
+  return [{ key, leader: versionOf(atLeader), replica: versionOf(atFollower), kind: kindOf(writes, atLeader, atFollower), values }];
+}
+
+function kindOf(writes: readonly LabWrite[], atLeader: string | null, atFollower: string | null): Difference['kind'] {
+  if (atFollower === null) return 'missing';
+  if (atLeader === null) return 'extra';
+  return writes.some(({ value }) => value === atFollower) ? 'stale' : 'corrupt';
+}
+
+/** Some servers keep values as text, whatever type they were written with. */
+export function textOf({ value }: Reading): string | null {
+  if (value === undefined || value === null) return null;
+  return typeof value === 'string' ? value : JSON.stringify(value);
+}
+
+const REASONS = { missing: 'lost-update', stale: 'lost-update', extra: 'phantom', corrupt: 'corruption' } as const;
+
+function rowOf(node: LabNode, readings: readonly Reading[], differences: readonly Difference[], isSettled: boolean): ParityRow {
+  const counted = (kind: Difference['kind']) => differences.filter((each) => each.kind === kind).length;
+  const reasons = differences.slice(0, MOST_REASONS).map(({ key, leader, replica, kind }) => {
+    const reason = isSettled || kind === 'corrupt' ? REASONS[kind] : ('lag' as const);
+    return { key, leader, replica, reason };
+  });
+  const common = {
+    url: node.url,
+    node: node.name,
+    missing: counted('missing'),
+    stale: counted('stale'),
+    extra: counted('extra'),
+    corrupt: counted('corrupt'),
+    keys: reasons.slice(0, MOST_KEYS).map(({ key }) => key),
+    reasons,
+    compared_by: 'rows' as const,
+    altered: [],
+  };
+  const silent = readings.filter(({ outcome }) => outcome === 'unanswered');
+  if (silent.length > 0) return { ...common, status: 'unreachable', compared_by: null };
+  const refused = readings.find(({ outcome }) => outcome === 'failed');
+  if (refused !== undefined) return { ...common, status: 'unknown', why: `it answers reads with ${refused.status}`, compared_by: null };
+  const compared = { ...common, compared_keys: readings.length };
+  if (differences.length === 0) return { ...compared, status: 'match' };
+  return { ...compared, status: isSettled ? 'mismatch' : 'lag' };
+}
+
+function historyOf(node: string, { key, values: [leader, follower] }: Difference, writes: readonly LabWrite[]) {
+  const inOrder = writes.toSorted((a, b) => a.sentMs - b.sentMs);
+  // The follower's value can be a much older one.
+  const last = inOrder.filter(({ value }, index) => value === follower || index >= inOrder.length - MOST_WRITES);
+  const originMs = last[0]?.sentMs ?? 0;
+  return {
+    node,
+    key,
+    leader,
+    follower,
+    writes: last.map(({ value, sentMs, answeredMs, ok }) => ({
+      value,
+      sent_ms: sentMs - originMs,
+      answered_ms: answeredMs - originMs,
+      ok,
+    })),
+  };
+}

@@ -1,0 +1,66 @@
+/** Sends a measured load to the user's own program. */
+import type { Lab } from '../../../labs/lab.ts';
+import type { Distribution } from '../../../lib/distribution.ts';
+import type { StepProgress } from '../../execute/execute-plan.ts';
+import { connectionsOf, durationOf, isOpenLoop, type LoadOptions, totalWrites } from '../../plan/load.ts';
+import { type LoadOutcome, runLoad } from '../../workload/load-generator.ts';
+import { LabConnection } from './connection.ts';
+import { freshPrefix, type LabWrite } from './writes.ts';
+
+/** Writes before each load that are not measured, because the leader has just been started. */
+export const WARM_UP_WRITES = 20;
+/** Estimated time that a request takes in addition to the delays. */
+const COST_MS = 10;
+
+interface LabLoadOptions {
+  readonly quorum: number;
+  readonly load: LoadOptions;
+  readonly seed: number;
+  readonly signal: AbortSignal;
+  readonly progress: (doing: StepProgress) => void;
+}
+
+export interface SentLoad extends LoadOutcome {
+  /** All writes, including those of the warm-up, in the order of their responses. */
+  readonly writes: readonly LabWrite[];
+}
+
+/** Warms the program up, and sends the load. Its keys have names that no other load uses. */
+export async function sendLoad(lab: Lab, { quorum, load, seed, signal, progress }: LabLoadOptions): Promise<SentLoad> {
+  const prefix = freshPrefix();
+  const nameOf = (key: string) => `${prefix}${key}`;
+  const writes: LabWrite[] = [];
+  let stored = 0;
+  const connect = () => {
+    const connection = new LabConnection(lab.servers, nameOf);
+    const put = async (key: string, valueText: string) => {
+      const answer = await connection.put(key, valueText);
+      if (answer.ok) stored += 1;
+      // These servers have no versions that a client sees.
+      const version = answer.ok ? `1.${stored}` : null;
+      const { startMs: sentMs, endMs: answeredMs, ok } = answer;
+      writes.push({ key: nameOf(key), value: String(JSON.parse(valueText)), version, sentMs, answeredMs, ok });
+      return { ...answer, version };
+    };
+    return { open: () => connection.open(), put, get: (key: string) => connection.get(key), close: () => connection.close() };
+  };
+  const common = { quorum, keys: load.keys, valueBytes: load.valueBytes, seed };
+  const warmUp = { ...common, phase: 'warmup', writes: WARM_UP_WRITES + load.warmup, connections: load.concurrency } as const;
+  const early = await runLoad(warmUp, connect, { signal, onSample: (done) => progress({ phase: 'warmup', done }) });
+  const spec = {
+    ...common,
+    phase: 'load',
+    writes: totalWrites(load),
+    durationMs: durationOf(load),
+    rate: isOpenLoop(load) ? load.rate : null,
+    readShare: load.readShare,
+    connections: connectionsOf(load, COST_MS),
+  } as const;
+  const onSample = (done: number, dropped: number) => progress({ phase: 'load', done, dropped });
+  const outcome = await runLoad(spec, connect, { signal, onSample });
+  return { ...outcome, samples: [...early.samples, ...outcome.samples], writes };
+}
+
+export function delaysOf({ delay, servers }: Pick<Lab, 'delay' | 'servers'>): readonly Distribution[] {
+  return delay === null ? [] : servers.followers.map(() => delay);
+}

@@ -1,0 +1,105 @@
+/** Plans the benchmark of the user's own program, as far as that is known before it runs. */
+import type { DelayRange } from '../../../labs/submission/file-settings.ts';
+import { formatDistribution } from '../../../lib/distribution.ts';
+import { count, list, visible } from '../../../lib/text.ts';
+import { LEAST_ROWS } from '../../measure/infer-fan-out.ts';
+import { describeLoad, expectedLoadMs, type LoadOptions } from '../../plan/load.ts';
+import { describeThresholds, type ExperimentPlan, formatEstimate, type MeasureStep } from '../../plan/plan.ts';
+import { quorums as quorumsText } from '../../report/format.ts';
+import { expectedKth } from '../../stats/order-statistic.ts';
+import { EXPERIMENT_WRITES } from './cause-experiment.ts';
+import { WARM_UP_WRITES } from './load.ts';
+import { SINGLE_WRITES } from './single-writes.ts';
+
+export interface LabPlan extends ExperimentPlan {
+  readonly steps: readonly MeasureStep[];
+}
+
+export interface LabPlanOptions {
+  /** The directory of a submission, or the address of the leader. */
+  readonly name: string;
+  readonly isSubmission: boolean;
+  readonly leader: string;
+  readonly followers: readonly string[];
+  readonly quorums: readonly number[];
+  readonly load: LoadOptions;
+  readonly seed: number;
+  /** The expected delay of each follower; null if it is found out only when the program runs. */
+  readonly delay: DelayRange | null;
+}
+
+/** The duration of a write in addition to the delays that estimates assume, in ms. */
+const WRITE_MS = 20;
+/** How long a leader takes to start with another quorum, and how long its replicas are compared. */
+const ROW_MS = 5_000;
+/** How long the build and the start of a submission take, if its images are known. */
+const START_MS = 20_000;
+
+export function planLab({ name, isSubmission, leader, followers, quorums, load, seed, delay }: LabPlanOptions): LabPlan {
+  const delays = followers.map(() => delay ?? NO_DELAY);
+  const singleAt = hasSingleWrites({ quorums, delay }) ? quorums.find((quorum) => quorum > 0) : undefined;
+  const steps = quorums.map((quorum): MeasureStep => {
+    const modelMs = expectedKth(delays, quorum);
+    const writesInTurn = Math.ceil((WARM_UP_WRITES + load.warmup) / load.concurrency) + (quorum === singleAt ? SINGLE_WRITES : 0);
+    const unmeasuredMs = writesInTurn * (WRITE_MS + modelMs) + expectedKth(delays, delays.length) - modelMs;
+    return {
+      kind: 'measure',
+      step: `quorum=${quorum}`,
+      title: `quorum ${quorum}`,
+      label: `quorum ${quorum}`,
+      sweep: 0,
+      value: `${quorum}`,
+      quorum,
+      load,
+      set: { quorum, network: null },
+      during: [],
+      isSplit: false,
+      modelMs,
+      expectedMs: ROW_MS + unmeasuredMs + expectedLoadMs(load, WRITE_MS + modelMs),
+    };
+  });
+  const edges = isSubmission
+    ? ([`building and starting ${visible(name)}`, 'removing its containers'] as const)
+    : (['looking at the servers', 'leaving the servers as they are'] as const);
+  return {
+    kind: 'bench',
+    name: 'bench',
+    why: '',
+    cluster: {
+      kind: 'running',
+      view: { name, store: 'lab', seed, nodes: [], leader, delays: new Map(), loss: 0, edges },
+    },
+    seed,
+    delay: null,
+    sweeps: [{ name: 'bench', parameter: 'quorum', store: 'lab', values: quorums.map(String), load }],
+    steps,
+    expectations: [],
+    accepted: { failures: false, inconclusive: false },
+    expectedMs: (isSubmission ? START_MS : 0) + steps.reduce((sum, { expectedMs }) => sum + expectedMs, 0),
+  };
+}
+
+function hasSingleWrites({ quorums, delay }: Pick<LabPlanOptions, 'quorums' | 'delay'>): boolean {
+  return delay !== null && quorums.length >= LEAST_ROWS;
+}
+
+const NO_DELAY: DelayRange = { kind: 'constant', value: 0 };
+
+/** Returns what was found and what the run does, one line each. */
+export function describeLab(options: LabPlanOptions, plan: LabPlan): string[] {
+  const { name, leader, followers, quorums, load, delay } = options;
+  const unmeasured = [
+    `${WARM_UP_WRITES + load.warmup} warm-up writes per quorum`,
+    ...(hasSingleWrites(options) ? [`${SINGLE_WRITES} single writes`] : []),
+    'a few probes',
+  ];
+  return [
+    `program   ${visible(name)}: leader ${visible(leader)}, ${count(followers.length, 'follower')} (${visible(followers.join(', '))})`,
+    `measures  ${quorumsText(quorums)}`,
+    `delays    ${delay === null ? 'those of the program' : `${formatDistribution(delay)} ms to each follower`}`,
+    `load      per quorum ${describeLoad(load)}`,
+    `besides   ${list(unmeasured)}; up to ${2 * EXPERIMENT_WRITES} more if followers stay different`,
+    ...(plan.expectations.length === 0 ? [] : [`expects   ${describeThresholds(plan)}`]),
+    `expected  about ${formatEstimate(plan.expectedMs)} with a correct leader on an idle machine${options.isSubmission ? ', plus the first build' : ''}`,
+  ];
+}

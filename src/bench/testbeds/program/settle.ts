@@ -1,0 +1,87 @@
+/** Compares the followers of the user's own program with its leader after a load, until they are in sync or stop changing. */
+import type { ParityRow } from '../../../cluster/model/parity-schema.ts';
+import { askUntil } from '../../../io/wait.ts';
+import type { Lab } from '../../../labs/lab.ts';
+import type { Ms } from '../../../lib/units.ts';
+import type { QuorumResult } from '../../measure/result-schema.ts';
+import { type ComparedReplicas, compareFollowers } from './compare-replicas.ts';
+import type { LabWrite } from './writes.ts';
+
+/** If no follower changes for this long plus twice the longest delay, its differences count as permanent. */
+const QUIET_MS = 5_000;
+/** How long it may take until nothing changes any more. A queue of a follower can hold hundreds of writes. */
+const SETTLE_MS = 120_000;
+const POLL_MS = 100;
+const SLOW_POLL_MS = 1_000;
+
+/** `differences` and `example` are empty unless the followers stopped changing. */
+export interface SettledReplicas extends Pick<ComparedReplicas, 'differences' | 'example'> {
+  readonly atLastAck: readonly ParityRow[];
+  readonly settled: readonly ParityRow[];
+  /** Time from the last acknowledgement to the end of the first reading that found all followers in sync; null if none did. */
+  readonly settleMs: Ms | null;
+  /** When the replicas were read; null if they were not. */
+  readonly method: NonNullable<QuorumResult['parity_method']> | null;
+}
+
+const NOT_COMPARED: SettledReplicas = { atLastAck: [], settled: [], settleMs: null, method: null, differences: [], example: null };
+
+/** `writes` are in the order of their responses. Compares nothing if it is interrupted before the end of the first reading. */
+export async function settle(
+  lab: Pick<Lab, 'servers' | 'longestDelayMs'>,
+  writes: readonly LabWrite[],
+  signal: AbortSignal,
+): Promise<SettledReplicas> {
+  const lastAckMs = lastAckOf(writes);
+  const readings: Reading[] = [];
+  const read = async (isSettled: boolean): Promise<Reading> => {
+    const replicas = await compareFollowers(lab, writes, isSettled, signal);
+    const afterMs = performance.now() - lastAckMs;
+    const state = JSON.stringify([replicas.differences, replicas.rows.map(({ compared_by: by }) => by)]);
+    const before = readings.at(-1);
+    const reading = { ...replicas, afterMs, state, sinceMs: before?.state === state ? before.sinceMs : afterMs };
+    // Only the first and the last reading are needed.
+    readings[Math.min(1, readings.length)] = reading;
+    return reading;
+  };
+  const isStill = ({ afterMs, sinceMs }: Reading): boolean => afterMs - sinceMs > QUIET_MS + 2 * lab.longestDelayMs;
+  const patience = { withinMs: SETTLE_MS, everyMs: POLL_MS, slowingToMs: SLOW_POLL_MS, signal };
+  try {
+    const isOver = (reading: Reading): boolean => areInSync(reading) || isStill(reading);
+    const found = await askUntil(() => read(false), isOver, patience);
+    // A follower that still changes is late, and not wrong.
+    if (!areInSync(found) && isStill(found)) await read(true);
+  } catch (error) {
+    if (!signal.aborted) throw error;
+  }
+  const [first, last = first] = readings;
+  if (first === undefined || last === undefined) return NOT_COMPARED;
+  const isPermanent = last.rows.some(({ status }) => status === 'mismatch');
+  return {
+    atLastAck: first.rows,
+    settled: last.rows,
+    settleMs: areInSync(last) ? last.afterMs : null,
+    method: { source: 'read', read_after_ms: first.afterMs, waited_ms: last.afterMs },
+    differences: isPermanent ? last.differences : [],
+    example: isPermanent ? last.example : null,
+  };
+}
+
+/** Its times count from the last acknowledgement. */
+interface Reading extends ComparedReplicas {
+  readonly afterMs: Ms;
+  /** Equal for readings that found the same. */
+  readonly state: string;
+  /** When this state was first read. */
+  readonly sinceMs: Ms;
+}
+
+/** Returns the time of the last acknowledgement, or of the last response if no write was acknowledged. */
+function lastAckOf(writes: readonly LabWrite[]): Ms {
+  const last = writes.findLast(({ ok }) => ok) ?? writes.at(-1);
+  return last?.answeredMs ?? performance.now();
+}
+
+function areInSync({ rows }: ComparedReplicas): boolean {
+  return rows.every(({ status }) => status === 'match');
+}

@@ -1,0 +1,227 @@
+/** Carries out the steps of a plan on the user's own program: sets each quorum, sends the load, and compares the replicas. */
+import { parityTotals } from '../../../cluster/model/replica-diff.ts';
+import { pause } from '../../../io/wait.ts';
+import { describeMapping } from '../../../labs/api/recognise-api.ts';
+import type { Lab } from '../../../labs/lab.ts';
+import { formatDistribution } from '../../../lib/distribution.ts';
+import { KvctlError } from '../../../lib/errors.ts';
+import { latencyOf, measured } from '../../../store/client/sample.ts';
+import type { Run, StepOutcome, Testbed } from '../../execute/execute-plan.ts';
+import type { ClusterFacts } from '../../execute/recorder.ts';
+import { LEAST_ROWS, type SingleWrites } from '../../measure/infer-fan-out.ts';
+import { judgedByCurve } from '../../measure/program-curve.ts';
+import type { BenchResult, LabResult, QuorumResult, RunResult } from '../../measure/result-schema.ts';
+import { summariseQuorum } from '../../measure/summarize-row.ts';
+import type { MeasureStep, Step } from '../../plan/plan.ts';
+import { foundMissing } from '../../report/program-differences.ts';
+import { lookAtMachine, othersBetween } from '../cluster/machine-load.ts';
+import { type CauseExperiment, findCause } from './cause-experiment.ts';
+import { delaysOf, sendLoad } from './load.ts';
+import { settle } from './settle.ts';
+import { writeSingly } from './single-writes.ts';
+
+/** How long to look what else keeps the machine busy, before each load. */
+const QUIET_MS = 600;
+
+export interface LabTestbedOptions {
+  readonly name: string;
+  readonly isSubmission: boolean;
+  /** The arguments of `kvctl check` for this program; null for servers that were already running. */
+  readonly checkArgs: readonly string[] | null;
+  readonly seed: number;
+}
+
+export class LabTestbed implements Testbed {
+  readonly isDisposable = true;
+  readonly #options: LabTestbedOptions;
+  readonly #lab: Lab;
+  readonly #differences: LabResult['differences'][number][] = [];
+  readonly #experiments: CauseExperiment[] = [];
+  #single: SingleWrites | undefined;
+  #warmUpWrites = 0;
+  #connections: LabResult['connections'];
+  #isOpen = true;
+
+  constructor(options: LabTestbedOptions, lab: Lab) {
+    this.#options = options;
+    this.#lab = lab;
+  }
+
+  async prepare({ recorder }: Run): Promise<void> {
+    recorder.cluster = this.#facts();
+  }
+
+  async carryOut(step: Step, run: Run): Promise<StepOutcome | null> {
+    if (step.kind !== 'measure') throw new Error('expected a plan that only measures');
+    const { quorum } = step;
+    run.progress({ phase: 'acting', text: `setting quorum ${quorum}` });
+    const set = await this.#lab.setQuorum(quorum);
+    if (run.signal.aborted) return null;
+    const row = set.ok ? await this.#measure(step, run) : this.#notSet(step, run, set.message);
+    if (row === null) return null;
+    if (row.successes > 0) await this.#investigate(step, run);
+    run.recorder.revise(step, (sweep: BenchResult) => judgedByCurve(this.#findings(), sweep));
+    return { isMet: true, detail: row.not_set ?? `${row.successes} of ${row.requests} writes acknowledged` };
+  }
+
+  complete(result: RunResult): RunResult {
+    return { ...result, lab: this.#findings() };
+  }
+
+  async close(): Promise<readonly string[]> {
+    if (!this.#isOpen) return [];
+    this.#isOpen = false;
+    try {
+      await this.#lab.close();
+      return [];
+    } catch (error) {
+      if (error instanceof KvctlError) return [`its containers may still be there: ${error.message}`];
+      throw error;
+    }
+  }
+
+  #findings(): LabResult {
+    const { servers, delay, setWith, remarks } = this.#lab;
+    const { name, isSubmission, checkArgs } = this.#options;
+    return {
+      name,
+      is_submission: isSubmission,
+      api: describeMapping(servers.mapping),
+      has_known_delays: delay !== null,
+      ...(checkArgs === null ? {} : { check_args: checkArgs }),
+      set_with: setWith,
+      warm_up_writes: this.#warmUpWrites,
+      ...(this.#single === undefined ? {} : { single_writes: this.#single }),
+      ...(this.#experiments.length === 0 ? {} : { experiments: [...this.#experiments] }),
+      remarks: [...remarks],
+      ...(this.#connections === undefined ? {} : { connections: this.#connections }),
+      differences: [...this.#differences],
+    };
+  }
+
+  /** Makes the writes that explain a row. They come after its load and its comparison, so that they change neither. */
+  async #investigate({ step, quorum }: MeasureStep, { plan, signal, progress }: Run): Promise<void> {
+    try {
+      if (this.#single === undefined && quorum > 0 && this.#lab.delay !== null && plan.steps.length >= LEAST_ROWS) {
+        progress({ phase: 'acting', text: 'making single writes' });
+        this.#single = await writeSingly(this.#lab, quorum, signal);
+      }
+      if (this.#differences.at(-1)?.row === step && this.#needsExperiment(quorum)) {
+        progress({ phase: 'acting', text: 'looking for the cause of the differences' });
+        this.#experiments.push(await findCause(this.#lab, quorum, signal));
+      }
+    } catch (error) {
+      if (!signal.aborted) throw error;
+    }
+  }
+
+  /** One experiment is enough, except that missing writes usually depend on whether the quorum includes all followers. */
+  #needsExperiment(quorum: number): boolean {
+    const { length: followers } = this.#lab.servers.followers;
+    const [first, second] = this.#experiments;
+    if (first === undefined) return true;
+    return second === undefined && (first.quorum === followers || (quorum === followers && foundMissing(first)));
+  }
+
+  async #measure(step: MeasureStep, run: Run): Promise<QuorumResult | null> {
+    const { quorum } = step;
+    const others = await othersInQuiet(run.signal);
+    const beganMs = run.nowMs();
+    const options = { quorum, load: step.load, seed: this.#options.seed, signal: run.signal, progress: run.progress };
+    const { writes, ...outcome } = await sendLoad(this.#lab, options);
+    this.#warmUpWrites += outcome.samples.filter(({ phase }) => phase === 'warmup').length;
+    const acknowledged = measured(outcome.samples, 'put').filter(({ ok }) => ok);
+    if (run.signal.aborted && acknowledged.length === 0) return null;
+    const atLastAck = run.nowMs();
+    run.progress({ phase: 'settling', text: 'waiting until the replicas are in sync' });
+    const { example, method, differences: _, ...replicas } = await settle(this.#lab, writes, run.signal);
+    const lookedMs = { atLastAck, settled: run.nowMs() };
+    if (example !== null) this.#differences.push({ row: step.step, ...example });
+    await this.#countConnections(acknowledged.length);
+    const facts = this.#facts();
+    const summary = summariseQuorum({
+      ...outcome,
+      row: step.step,
+      quorum,
+      beganMs,
+      trace: [],
+      delay: facts.delay,
+      distributions: delaysOf(this.#lab),
+      followersUp: this.#lab.servers.followers.map(({ name }) => name),
+      isSteady: true,
+      isBeyondModel: false,
+      parityAtLastAck: parityTotals(replicas.atLastAck),
+      settleMs: replicas.settleMs,
+      generatorBusy: outcome.busy,
+      leaderBusy: null,
+      othersBusy: others,
+    });
+    const latencies = acknowledged.map(latencyOf);
+    const row: QuorumResult = { ...summary, ...(method === null ? {} : { parity_method: method }) };
+    run.recorder.row(step, { row, cluster: facts, trace: [], latencies, ...replicas, lookedMs });
+    await run.keep({ row: step.step, samples: outcome.samples });
+    return row;
+  }
+
+  /** Records that the program does not take this quorum. */
+  #notSet(step: MeasureStep, run: Run, why: string): QuorumResult {
+    const facts = this.#facts();
+    const { followers } = this.#lab.servers;
+    const summary = summariseQuorum({
+      ...NO_LOAD,
+      row: step.step,
+      quorum: step.quorum,
+      beganMs: run.nowMs(),
+      delay: facts.delay,
+      distributions: [],
+      followersUp: followers.map(({ name }) => name),
+      parityAtLastAck: parityTotals([]),
+    });
+    const row: QuorumResult = { ...summary, verdict: 'ok', reasons: [], not_set: why };
+    const lookedMs = { atLastAck: run.nowMs(), settled: run.nowMs() };
+    run.recorder.row(step, { row, cluster: facts, trace: [], latencies: [], atLastAck: [], settled: [], lookedMs });
+    return row;
+  }
+
+  async #countConnections(writes: number): Promise<void> {
+    const closed = await this.#lab.closedConnections().catch(() => null);
+    if (closed !== null) this.#connections = { closed, writes };
+  }
+
+  #facts(): ClusterFacts {
+    const { servers, delay } = this.#lab;
+    const { leader, followers } = servers;
+    return {
+      name: this.#options.name,
+      followers: followers.length,
+      store: 'lab',
+      delay: delay === null ? '0' : formatDistribution(delay),
+      loss: 0,
+      nodes: [leader, ...followers].map(({ name: id, url }) => ({ id, url })),
+      leader: leader.name,
+      leaderUrl: leader.url,
+    };
+  }
+}
+
+const NO_LOAD = {
+  samples: [],
+  trace: [],
+  isSteady: true,
+  isBeyondModel: true,
+  settleMs: null,
+  generatorBusy: 0,
+  leaderBusy: null,
+  othersBusy: null,
+  stillMs: 0,
+  elapsedMs: 0,
+  offeredMs: null,
+  dropped: 0,
+} as const;
+
+/** Returns the share of the machine's processors that are busy while no load is sent; null if that is not known. */
+async function othersInQuiet(signal: AbortSignal): Promise<number | null> {
+  const before = await lookAtMachine({ nodes: [], isHere: true });
+  await pause(QUIET_MS, signal);
+  return othersBetween(before, await lookAtMachine({ nodes: [], isHere: true }));
+}

@@ -1,0 +1,116 @@
+/** `kvctl bench --database`: reads what an existing database is like, reports what a run would do there, and plans it. */
+
+import { checkLoad, type LoadOptions } from '../../bench/plan/load.ts';
+import { describeDatabase, planDatabase, spaceProblem } from '../../bench/testbeds/database/plan.ts';
+import { DatabaseTestbed } from '../../bench/testbeds/database/testbed.ts';
+import { type Address, parseAddress } from '../../databases/address.ts';
+import { openExisting } from '../../databases/databases.ts';
+import { type FoundDatabase, type OwnDatabase, requireWritable } from '../../databases/existing.ts';
+import { quorumLimit, type StoreTraits, traitsOf } from '../../databases/traits.ts';
+import { EXIT, KvctlError } from '../../lib/errors.ts';
+import { list } from '../../lib/text.ts';
+import type { Zones } from '../../lib/zones.ts';
+import { MEASURED_DATABASES } from '../../store/api/store.ts';
+import type { Context } from '../context.ts';
+import { type RowLimit, withLimits } from '../options/fail-on.ts';
+import { orUsage, usage } from '../options/parsers.ts';
+import { withZones } from '../options/zones.ts';
+import { afterwards } from '../views/plan.ts';
+import { runRepeatedly } from './repeat-runs.ts';
+import { type ExperimentOptions, runExperiment } from './run-experiment.ts';
+
+export interface DatabaseOptions extends Pick<ExperimentOptions, 'out' | 'openReport'> {
+  /** The address as it was typed. */
+  readonly database: string;
+  readonly quorums: readonly number[] | null;
+  readonly load: LoadOptions;
+  readonly seed: number;
+  /** True if each quorum is measured with separate writes. Despite the name of the option, no setting is changed. */
+  readonly hasSeparateLoads: boolean;
+  readonly runs: number;
+  readonly failOn: readonly RowLimit[];
+  readonly zones: Zones | undefined;
+  readonly initialWarmUp: number | undefined;
+  /** True for `--dry-run`: only reads. */
+  readonly isForecast: boolean;
+}
+
+/** Returns the exit code. Throws `usage`, `unreachable` and `not_ready`. */
+export async function benchDatabase(context: Context, options: DatabaseOptions): Promise<number> {
+  const { load, seed, runs, isForecast, out, openReport } = options;
+  const address = orUsage(parseAddress(options.database), '--database: ');
+  orUsage(checkLoad(load, (field) => `--${field.replace('_', '-')}`));
+  const { found, levels } = await look(address);
+  if (!isForecast) requireWritable(found);
+  const planned = planDatabase({ found, load, seed, rows: rowsOf(found, options), levels, initialWarmUp: options.initialWarmUp });
+  const limited = withLimits(planned, options.failOn);
+  const unmeasured = (found.topology?.replicas ?? []).slice(found.replicas.length).map((replica) => ({ ...replica, isOptional: true }));
+  // Zones of hidden replicas cannot be checked. The output names what hides them, and has no setting.
+  const zones = found.hidesReplicas ? undefined : options.zones;
+  const plan = withZones(limited, zones, [{ id: 'n1' }, ...found.replicas, ...unmeasured]);
+  const description = [...describeDatabase(found, plan), ...afterwards({ out, openReport })];
+  const problem = spaceProblem(found, plan);
+  if (isForecast) {
+    const lines = problem === null ? description : [...description, `problem   ${problem}`];
+    context.out.result({ table: () => lines.join('\n'), json: { ...found, expected_ms: plan.expectedMs } });
+    return EXIT.ok;
+  }
+  if (problem !== null) throw new KvctlError('not_ready', problem);
+  const experiment: ExperimentOptions = {
+    plan,
+    description,
+    out,
+    openReport,
+    open: async ({ seed: own }) => new DatabaseTestbed({ ...plan, seed: own }, await openExisting(address)),
+  };
+  return runs === 1 ? runExperiment(context, experiment) : runRepeatedly(context, experiment, runs);
+}
+
+async function look(address: Address): Promise<Pick<OwnDatabase, 'found' | 'levels'>> {
+  const database = await openExisting(address);
+  await database.close();
+  return database;
+}
+
+type DatabaseRow = Parameters<typeof planDatabase>[0]['rows'][number];
+
+/** The databases in which all writes wait for the same number of replicas, which is a setting. */
+const SETTABLE = MEASURED_DATABASES.map(traitsOf).flatMap(({ title, ...traits }) => (hasOneSetting(traits) ? title : []));
+
+function hasOneSetting({ onlyQuorum, hasQuorumPerWrite }: Pick<StoreTraits, 'onlyQuorum' | 'hasQuorumPerWrite'>): boolean {
+  return onlyQuorum === null && !hasQuorumPerWrite;
+}
+
+function rowsOf(found: FoundDatabase, { quorums: wanted, hasSeparateLoads, load }: DatabaseOptions): readonly DatabaseRow[] {
+  const { replicas, engine, alwaysWaits = false } = found;
+  const traits = traitsOf(engine);
+  const { title, onlyQuorum, hasQuorumPerWrite } = traits;
+  if (hasSeparateLoads && !hasOneSetting(traits))
+    throw usage(`--separate-loads: expected only for ${list(SETTABLE)}, because each write to ${title} waits for its quorum anyway`);
+  if (hasSeparateLoads && alwaysWaits)
+    throw usage(`--separate-loads: every commit of this ${title} waits for replicas, so no load can have quorum 0: leave the option away`);
+  if (onlyQuorum !== null) {
+    const majority = onlyQuorum(replicas.length);
+    if (wanted !== null && `${wanted}` !== `${majority}`)
+      throw usage(`--quorums: expected ${majority}, because ${title} always waits for a majority, got ${wanted}`);
+    return [{ quorum: majority, way: 'waited' }];
+  }
+  const { most, why } = quorumLimit(engine, replicas.length);
+  const quorums = wanted ?? Array.from({ length: most + 1 }, (_, quorum) => quorum);
+  const highest = Math.max(...quorums);
+  const reason = most === replicas.length ? ', the number of connected replicas' : ` ${why}`;
+  if (highest > most) throw usage(`--quorums: expected at most ${most}${reason}, got ${highest}`);
+  const isOneByOne = load.concurrency === 1 && load.rate === null && load.readShare === 0;
+  const way = hasQuorumPerWrite ? 'waited' : wayWithoutQuorum(hasSeparateLoads, isOneByOne, load);
+  // All rows of a table have the same load.
+  const first = isOneByOne || way === 'forecast' ? 'noted' : way;
+  return [{ quorum: 0, way: first }, ...quorums.filter((quorum) => quorum > 0).map((quorum): DatabaseRow => ({ quorum, way }))];
+}
+
+/** Returns how the quorums of a server are measured that has one setting for all writes. Throws `usage`. */
+function wayWithoutQuorum(hasSeparateLoads: boolean, isOneByOne: boolean, { rate, readShare }: LoadOptions): DatabaseRow['way'] {
+  if (hasSeparateLoads) return isOneByOne ? 'noted' : 'observed';
+  if (rate === null && readShare === 0) return 'forecast';
+  const name = rate === null ? '--read-share' : '--rate';
+  throw usage(`${name}: expected only with --separate-loads, which measures each quorum with a load of its own`);
+}

@@ -1,0 +1,178 @@
+/**
+ * `kvctl bench DIRECTORY` and `kvctl bench --leader URL --follower URL`: measures the user's own program, like a submission of the
+ * course's lab.
+ */
+import { basename, resolve } from 'node:path';
+import { checkLoad, type LoadOptions } from '../../bench/plan/load.ts';
+import type { MeasureOptions } from '../../bench/run-experiment.ts';
+import { describeLab, type LabPlan, type LabPlanOptions, planLab } from '../../bench/testbeds/program/plan.ts';
+import { LabTestbed } from '../../bench/testbeds/program/testbed.ts';
+import type { RemoteAddress } from '../../cluster/inspect/cluster-ref.ts';
+import { ASSIGNED_DELAY, type Lab, type LabOptions, openLab, readLab, startLab } from '../../labs/lab.ts';
+import type { LabNode } from '../../labs/servers.ts';
+import type { DelayRange, FileSettings } from '../../labs/submission/file-settings.ts';
+import { parseDistribution } from '../../lib/distribution.ts';
+import { EXIT } from '../../lib/errors.ts';
+import { count } from '../../lib/text.ts';
+import type { Context } from '../context.ts';
+import { runningServers } from '../options/external-servers.ts';
+import { type RowLimit, withLimits } from '../options/fail-on.ts';
+import { flagOf, orUsage, usage } from '../options/parsers.ts';
+import { afterwards } from '../views/plan.ts';
+import { runRepeatedly } from './repeat-runs.ts';
+import { type ExperimentOptions, runExperiment } from './run-experiment.ts';
+
+/** The options that describe the program. */
+export interface ProgramOptions {
+  readonly mapping?: string;
+  readonly trust?: boolean;
+  readonly follower?: readonly LabNode[];
+  readonly quorumCmd?: string;
+  /** The same as a single one of `quorums`. */
+  readonly quorum?: number;
+  readonly quorums: readonly number[] | null;
+  /** As in `--delay`. */
+  readonly delay: string | null;
+}
+
+export interface LabBenchOptions extends ProgramOptions, Pick<ExperimentOptions, 'out' | 'openReport'> {
+  readonly load: LoadOptions;
+  readonly seed: number;
+  readonly runs: number;
+  readonly failOn: readonly RowLimit[];
+  /** True for `--dry-run`: only reads the Compose file. */
+  readonly isForecast: boolean;
+}
+
+/** After this time a request counts as unanswered, in ms. */
+const TIMEOUT_MS = 30_000;
+
+/** A directory with a Compose file, or servers that already run. */
+export type Program = { readonly root: string } | { readonly remote: RemoteAddress };
+
+/** Returns the program to measure instead of a cluster of kvctl; null if none is named. Throws `usage`. */
+export function programOf({ remote }: Context, options: Partial<ProgramOptions>, directory: string | undefined): Program | null {
+  const { follower, quorumCmd } = options;
+  if (directory !== undefined) {
+    if (remote !== null) throw usage(`expected --leader URL or a directory, got both: ${directory}`);
+    const strange = follower === undefined ? quorumCmd && '--quorum-cmd' : '--follower';
+    if (strange) throw usage(`${strange}: expected only with --leader URL, because the Compose file names the servers`);
+    return { root: directory };
+  }
+  if (follower !== undefined && remote !== null) return { remote };
+  const lonely = (['follower', 'quorumCmd', 'quorum', 'mapping', 'trust'] as const).find((name) => options[name] !== undefined);
+  if (lonely === undefined) return null;
+  const place = lonely === 'follower' ? '--leader URL' : 'a directory, or --leader URL --follower URL';
+  throw usage(`${flagOf(lonely)}: expected only with ${place}, for a program of your own`);
+}
+
+/** Returns the exit code. Throws `usage`, `node_failed` and `no_engine`. */
+export async function benchLab(context: Context, program: Program, options: LabBenchOptions): Promise<number> {
+  const { runs, isForecast, failOn, out, openReport } = options;
+  const planned = await planProgram(context, program, options);
+  const { about } = planned;
+  const limited = withLimits(planned.plan, failOn);
+  const description = [...describeLab(about, limited), ...afterwards({ out, openReport })];
+  if (isForecast) {
+    context.out.result({ table: () => description.join('\n'), json: { ...about, expected_ms: limited.expectedMs } });
+    return EXIT.ok;
+  }
+  const experiment: ExperimentOptions = { plan: limited, description, out, openReport, open: opening(planned) };
+  return runs === 1 ? runExperiment(context, experiment) : runRepeatedly(context, experiment, runs);
+}
+
+type StartOptions = Pick<LabOptions, 'signal' | 'onStep' | 'keepsSettings'>;
+
+export interface PlannedProgram {
+  readonly about: LabPlanOptions;
+  readonly plan: LabPlan;
+  /** Null for servers that already run, like `checkArgs`. */
+  readonly file: FileSettings | null;
+  /** The arguments of `kvctl check` for this program. */
+  readonly checkArgs: readonly string[] | null;
+  /** Starts the program, or looks at the servers that run. */
+  readonly start: (other: StartOptions) => Promise<Lab>;
+}
+
+/** Returns how a run opens the program. */
+export function opening({ about, checkArgs, start }: PlannedProgram): NonNullable<MeasureOptions['open']> {
+  return async ({ seed }, { signal = new AbortController().signal, onStep = () => undefined }) =>
+    new LabTestbed({ ...about, checkArgs, seed }, await start({ signal, onStep }));
+}
+
+/** Reads what the program is like without starting anything of it, and plans its rows. */
+export async function planProgram(
+  { signal }: Context,
+  program: Program,
+  options: ProgramOptions & Pick<LabBenchOptions, 'load' | 'seed'>,
+): Promise<PlannedProgram> {
+  const { load, seed, mapping, trust: isTrusted = false } = options;
+  orUsage(checkLoad(load, (field) => `--${field.replace('_', '-')}`));
+  const delay = delayRange(options.delay);
+  const labOptions = (other: StartOptions): LabOptions => ({
+    ...(mapping === undefined ? {} : { mapping }),
+    timeout: TIMEOUT_MS,
+    delay,
+    ...other,
+  });
+  const planned = (about: LabPlanOptions, open: (lab: LabOptions) => Promise<Lab>): PlannedProgram => ({
+    about,
+    plan: planLab(about),
+    file: null,
+    checkArgs: null,
+    start: (other) => open(labOptions(other)),
+  });
+  if ('remote' in program) {
+    const servers = runningServers(options.follower === undefined ? {} : { follower: options.follower }, program.remote);
+    const followers = servers.followers.map(({ name }) => name);
+    const quorums = quorumsOfRunning(options, followers.length);
+    const about = { name: program.remote.url, isSubmission: false, leader: servers.leader.name, followers, quorums, load, seed, delay };
+    const known = { quorum: options.quorumCmd === undefined ? (quorums[0] ?? null) : null, command: options.quorumCmd ?? null };
+    return planned(about, (lab) => openLab(servers, known, lab));
+  }
+  const read = (ending: AbortSignal) => readLab(program.root, { isTrusted, signal: ending });
+  const { plan: found, fileSettings: file } = await read(signal);
+  const { leader, followers, unlisted } = found.nodes;
+  const names = (followers.length > 0 ? followers : unlisted).map(({ name }) => name);
+  if (found.settings.quorum === null && options.quorums?.length !== 1)
+    throw usage(
+      'expected an environment variable of the leader for its write quorum, found none in the Compose file and the sources: ' +
+        'if the quorum is fixed, say which one it is, for example --quorums 3',
+    );
+  const quorums = chosenQuorums(options.quorums, names.length);
+  const name = basename(resolve(program.root));
+  const expected = delay ?? (found.settings.delay === null ? null : ASSIGNED_DELAY);
+  const about = { name, isSubmission: true, leader: leader.name, followers: names, quorums, load, seed, delay: expected };
+  const path = program.root.startsWith('-') ? `./${program.root}` : program.root;
+  const checkArgs = [path, ...(mapping === undefined ? [] : ['--mapping', mapping]), ...(isTrusted ? ['--trust'] : [])];
+  return { ...planned(about, async (lab) => startLab(program.root, await read(lab.signal), lab)), file, checkArgs };
+}
+
+function chosenQuorums(wanted: readonly number[] | null, followers: number): readonly number[] {
+  const quorums = wanted ?? Array.from({ length: followers }, (_, index) => index + 1);
+  const most = Math.max(...quorums);
+  if (most > followers) throw usage(`--quorums: expected at most ${followers}, the number of followers, got ${most}`);
+  return quorums;
+}
+
+/** Returns the rows for servers that already run. Without a command that sets the quorum, there is only the one that they have. */
+function quorumsOfRunning({ quorums, quorumCmd }: ProgramOptions, followers: number): readonly number[] {
+  if (quorumCmd !== undefined && !quorumCmd.includes('{quorum}'))
+    throw usage(`--quorum-cmd: expected {quorum} in it, like 'WRITE_QUORUM={quorum} docker compose up -d leader', got ${quorumCmd}`);
+  if (quorumCmd === undefined && quorums?.length !== 1) {
+    const got = quorums === null ? 'none' : count(quorums.length, 'quorum');
+    throw usage(
+      `--quorums: expected the one write quorum that the servers were started with, got ${got}; for several, add a command that sets it: ` +
+        "--quorum-cmd 'WRITE_QUORUM={quorum} docker compose up -d leader'",
+    );
+  }
+  return chosenQuorums(quorums, followers);
+}
+
+/** The programs of the lab take the least and the greatest delay. */
+function delayRange(text: string | null): DelayRange | null {
+  if (text === null) return null;
+  const delay = orUsage(parseDistribution(text), '--delay: ');
+  if (delay.kind === 'uniform' || delay.kind === 'constant') return delay;
+  throw usage(`--delay: expected a range like 0-200, because these programs take the least and the greatest delay, got ${text}`);
+}

@@ -1,0 +1,66 @@
+/** Runs a plan for `bench`, `run` and `chaos`, shows its progress, and prints the result. */
+
+import { describeUnmet, unmetOf } from '../../bench/measure/run-verdict.ts';
+import { type MeasuredRun, type MeasureOptions, measureRun } from '../../bench/run-experiment.ts';
+import { reportPath } from '../../bench/run-folder/write-report.ts';
+import { withoutPassword } from '../../databases/address.ts';
+import { EXIT } from '../../lib/errors.ts';
+import { shellWord } from '../../lib/text.ts';
+import type { Context } from '../context.ts';
+import { openPage } from '../open-page.ts';
+import { commandName } from '../output/terminal.ts';
+import { showRun } from '../views/run.ts';
+import { showExperiment } from '../views/run-progress.ts';
+
+export interface ExperimentOptions extends MeasureOptions {
+  readonly openReport?: boolean | undefined;
+  /** The words after `kvctl` that repeat this run alone; by default those of this process. */
+  readonly args?: readonly string[];
+}
+
+/** Returns the exit code. Throws the errors of starting a cluster, and `io` if the results cannot be stored. */
+export async function runExperiment(context: Context, options: ExperimentOptions): Promise<number> {
+  const { out } = context;
+  const { error, exitCode, ...view } = await measureVisibly(context, options);
+  // An empty line separates the result from the list of steps.
+  if (out.format === 'table') out.note('');
+  out.result(showRun(out, view));
+  // The result lists the expectations, so the warning is only for a result that is redirected or in another format.
+  const isListed = out.format === 'table' && out.isTty;
+  if (exitCode !== EXIT.interrupted && !isListed)
+    for (const expectation of unmetOf(view.result)) out.warn(`threshold failed: ${describeUnmet(expectation)}`);
+  if (error !== null) out.failure(error);
+  if (options.openReport && view.hasReport) await openPage(context, reportPath(view.folder));
+  return exitCode;
+}
+
+/** Carries out the plan and shows its progress, but prints no result. Throws like runExperiment. */
+export function measureVisibly({ out, signal }: Context, options: ExperimentOptions): Promise<MeasuredRun> {
+  return measureRun(options, {
+    out,
+    show: (plan, start) => showExperiment(out, plan, start),
+    command: commandOf(options.args ?? process.argv.slice(2), options.plan.seed),
+    isWide: out.isWide,
+    signal,
+  });
+}
+
+function commandOf(args: readonly string[], seed: number): string {
+  // The directory of --out has this run in it, and is refused the next time. Of several runs each has a seed of its own.
+  const others = without(args, '--out', '--runs', '--seed', '--database');
+  // An address may have a password.
+  const database = lastValueOf(args, '--database');
+  const address = database === undefined ? [] : ['--database', withoutPassword(database)];
+  return [commandName(), ...[...others, ...address, '--seed', `${seed}`].map(shellWord)].join(' ');
+}
+
+/** Returns the last value that an option was given, which is the one that holds. */
+function lastValueOf(args: readonly string[], name: string): string | undefined {
+  const index = args.findLastIndex((arg) => arg === name || arg.startsWith(`${name}=`));
+  return args[index] === name ? args[index + 1] : args[index]?.slice(name.length + 1);
+}
+
+function without(args: readonly string[], ...names: readonly string[]): readonly string[] {
+  const isOne = (arg = '') => names.includes(arg);
+  return args.filter((arg, index) => !isOne(arg.replace(/=.*$/s, '')) && !isOne(args[index - 1]));
+}

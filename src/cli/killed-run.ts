@@ -1,9 +1,0 @@
-/** Reports a run that was killed and has left its settings, for commands that show them. */
-import { leftByRun } from '../cluster/interrupted-run.ts';
-import type { Cluster } from '../cluster/remote.ts';
-import type { Context } from './context.ts';
-
-export async function warnOfKilledRun({ out }: Context, cluster: Cluster): Promise<void> {
-  const left = await leftByRun(cluster);
-  if (left !== null) out.warn(`${left.finding}: ${left.advice}`);
-}

@@ -1,0 +1,356 @@
+/**
+ * Prints what a verb has to say: its result on stdout, in the format of -o, and everything else on stderr. Verbs never write to either
+ * directly, so that scripts can rely on both.
+ */
+import CliTable from 'cli-table3';
+import { fitTable, headingLines, type Table as ReportTable, splitTable } from '../../bench/report/table.ts';
+import type { ProgressText } from '../../io/progress.ts';
+import { type CsvRow, cellText, columnsOf, toCsv } from '../../lib/csv.ts';
+import type { KvctlError } from '../../lib/errors.ts';
+import { markdownRows } from '../../lib/markdown.ts';
+import { ASCII, displayWidth, markdownText } from '../../lib/text.ts';
+import type { Format } from '../options/parsers.ts';
+import { type ProgressStyle, runSteps, type ShownStep } from './progress.ts';
+import { type ColorMode, colorCodesOf, type Paint, painter, printText, sanitize, visibleCell, wantsColor } from './terminal.ts';
+
+export interface OutputOptions {
+  readonly format: Format;
+  readonly color: ColorMode;
+  readonly isQuiet: boolean;
+  /** True if tables, also those in Markdown, are to have all their columns. */
+  readonly isWide?: boolean;
+  /** The options that chose the cluster, as in `TextOptions`. */
+  readonly cluster?: string;
+}
+
+/** The result of a verb in all formats. Only the requested one is computed. */
+export interface CommandResult {
+  /** Returns the text for people. It may contain tables of `out.table` and colours of `out.paint`. */
+  readonly table: () => string;
+  /** The document of -o json, with names in snake_case. `schema_version` is added to it. */
+  readonly json: object;
+  /** The rows of ndjson, csv and md: flat objects with names in snake_case. By default the document is the only row. */
+  readonly rows?: readonly object[];
+  /** Returns the Markdown; by default a table of `rows`. */
+  readonly md?: () => string;
+  /**
+   * `data`: the text is a stored value or a script, so it must not be changed. `value`: in addition, a pipe gets it with its
+   * control characters.
+   */
+  readonly content?: 'data' | 'value';
+  /** True if the CSV is mainly opened in spreadsheets, which must not compute it; see `toCsv`. */
+  readonly isForSpreadsheets?: boolean;
+}
+
+/** A result whose items arrive page by page. */
+export interface PagedResult<Item extends object> {
+  readonly pages: AsyncIterable<readonly Item[]>;
+  readonly columns: readonly PrintedColumn[];
+  readonly cells: (item: Item) => readonly Cell[];
+  readonly rest: () => object;
+}
+
+const WIDTH_OF_A_FILE = 120;
+
+/** How many lines at the end are always shown of a result that is too long for the window. */
+const LAST_LINES = 6;
+
+/** Part of every JSON document. It is raised by changes that existing readers would not understand. */
+const SCHEMA_VERSION = 1;
+
+export class Output {
+  readonly format: Format;
+  readonly isQuiet: boolean;
+  /** True if tables are to have all their columns. */
+  readonly isWide: boolean;
+  /** Colours text for stdout. */
+  readonly paint: Paint;
+  readonly isTty: boolean;
+  readonly #paintNote: Paint;
+  readonly #progress: ProgressStyle;
+  readonly #cluster: string;
+  readonly #stdout: NodeJS.WriteStream;
+  readonly #stderr: NodeJS.WriteStream;
+  #hasResult = false;
+
+  constructor(options: OutputOptions, process: Pick<NodeJS.Process, 'stdout' | 'stderr' | 'env'>) {
+    const { stdout, stderr, env } = process;
+    this.format = options.format;
+    this.isQuiet = options.isQuiet;
+    this.isWide = options.isWide ?? false;
+    this.isTty = stdout.isTTY === true;
+    this.paint = painter(wantsColor(options.color, this.isTty, env));
+    this.#paintNote = painter(wantsColor(options.color, stderr.isTTY === true, env));
+    // Some CI systems have terminals of width 0, on which nothing can be drawn. With ACCESSIBLE=1, screen readers get each line once.
+    const isStill = env['TERM'] === 'dumb' || (env['CI'] ?? '') !== '' || !['', '0', 'false'].includes(env['ACCESSIBLE'] ?? '');
+    const isLive = stderr.isTTY === true && stderr.columns > 0 && !isStill;
+    const mode = isLive ? 'live' : 'plain';
+    this.#progress = { mode: options.isQuiet ? 'silent' : mode, paint: this.#paintNote, stderr };
+    this.#cluster = options.cluster ?? '';
+    this.#stdout = stdout;
+    this.#stderr = stderr;
+  }
+
+  /** Width for tables and charts, in characters. If stdout is a pipe, this is the width of the terminal at stderr. */
+  get width(): number {
+    return this.#stdout.columns || this.#stderr.columns || WIDTH_OF_A_FILE;
+  }
+
+  /** Prints the result. A verb calls this once, even if its exit code is not 0. */
+  result(result: CommandResult): void {
+    this.#hasResult = true;
+    const text = this.#render(result);
+    // A file gets CSV with the very text that was stored; JSON and Markdown have no control characters.
+    const stored = this.format === 'csv' ? 'value' : 'data';
+    const content = this.format === 'table' ? result.content : stored;
+    if (content === undefined) printText(this.#stdout, text, { cluster: this.#cluster });
+    else this.#stdout.write(content === 'value' && !this.isTty ? text : sanitize(text));
+  }
+
+  /**
+   * Prints a result of any size while its items arrive. As JSON it is a document with the member `items`, and with what `rest`
+   * returns after the last one. The columns of a table never get narrower from page to page.
+   */
+  async pages<Item extends object>({ pages, columns, cells, rest }: PagedResult<Item>): Promise<void> {
+    const write = (text: string) => {
+      // Until then, an error is printed as the result.
+      this.#hasResult = true;
+      return new Promise<void>((resolve) => void this.#stdout.write(text, () => resolve()));
+    };
+    const content = this.format === 'csv' && !this.isTty ? (text: string) => text : sanitize;
+    let count = 0;
+    let widths: readonly number[] = [];
+    const textOf = (items: readonly Item[]): string => {
+      const rows = items as readonly CsvRow[];
+      const isFirst = count === 0;
+      switch (this.format) {
+        case 'json':
+          return rows.map((row, i) => `${isFirst && i === 0 ? '' : ','}\n${indented(JSON.stringify(row, null, 2), 4)}`).join('');
+        case 'ndjson':
+          return toNdjson(rows);
+        case 'csv':
+          return linesFrom(toCsv(rows), isFirst ? 0 : 1);
+        case 'md':
+          return linesFrom(withLineFeed(toMarkdown(rows)), isFirst ? 0 : 2);
+        case 'table': {
+          const table = layTable(columns, items.map(cells), this.paint, widths);
+          widths = table.widths;
+          return linesFrom(withLineFeed(table.text), isFirst ? 0 : 1);
+        }
+      }
+    };
+    const head = this.format === 'json' ? `{\n  "schema_version": ${SCHEMA_VERSION},\n  "items": [` : '';
+    for await (const items of pages) {
+      // A page may have only keys that are not committed yet.
+      if (items.length === 0) continue;
+      await write(`${count === 0 ? head : ''}${content(textOf(items))}`);
+      count += items.length;
+    }
+    if (this.format !== 'json') return count === 0 ? write(content(textOf([]))) : undefined;
+    await write(`${count === 0 ? head : '\n  '}],\n${JSON.stringify(rest(), null, 2).slice(2)}\n`);
+  }
+
+  /** Prints a result that is refreshed: on a terminal in place of the one before, and cut to its height; else below it. */
+  frame(result: CommandResult): void {
+    const isDrawn = this.isTty && this.format === 'table' && this.#stdout.rows > 0;
+    if (!isDrawn) return this.result(result);
+    this.#stdout.write(this.#hasResult ? '\u001b[H\u001b[J' : '\u001b[2J\u001b[H');
+    const lines = result.table().split('\n');
+    const hidden = lines.length - (this.#stdout.rows - 2);
+    // What is wrong stands at the end, so lines in the middle are left out.
+    const shown = hidden <= 0 ? lines : lines.toSpliced(-LAST_LINES - hidden, hidden, `… ${hidden} lines more; a higher window shows them`);
+    this.result({ ...result, table: () => shown.join('\n') });
+  }
+
+  /** Prints one line of a result without end, as of `logs --follow`. */
+  line(text: string): void {
+    this.#hasResult = true;
+    if (this.format === 'table') printText(this.#stdout, `${text}\n`, { cluster: this.#cluster });
+    else this.#stdout.write(sanitize(`${text}\n`));
+  }
+
+  /** Prints a remark on stderr, unless --quiet is given. */
+  note(text: string): void {
+    if (!this.isQuiet) this.#say(text);
+  }
+
+  /** Prints a warning on stderr, even with --quiet. Its further lines are indented, so that they cannot pass for another warning. */
+  warn(text: string): void {
+    this.#say(`${this.#paintNote('yellow', 'warning:')} ${text.replace(/\n(?=\S)/g, '\n  ')}`);
+  }
+
+  /** Prints the error that ended the verb. If JSON was asked for and no result was printed, stdout gets the error as a document. */
+  failure(error: KvctlError): void {
+    if (!this.#hasResult && (this.format === 'json' || this.format === 'ndjson')) {
+      const json = error.toBody();
+      this.result({ table: () => '', json });
+    }
+    this.#say(`${this.#paintNote('red', 'kvctl:')} ${error.message}`);
+  }
+
+  /** Returns a table as text, for Result.table. A column whose heading begins with `>` is aligned to the right. */
+  table(columns: readonly PrintedColumn[], rows: readonly (readonly Cell[])[]): string {
+    return layTable(columns, rows, this.paint).text;
+  }
+
+  /**
+   * Returns a table of a report as text. If the terminal is too narrow, its least important columns are left out, or with --wide the table
+   * is split.
+   */
+  reportTable(table: ReportTable): string {
+    return this.isWide ? this.wholeReportTable(table) : this.#layOut(fitTable(table, this.width + GAP, GAP));
+  }
+
+  /**
+   * Returns a table of a report with all its columns. If the terminal is too narrow, it is split into parts below each other, which all
+   * begin with the first column.
+   */
+  wholeReportTable(table: ReportTable): string {
+    return splitTable(table, this.width + GAP, GAP)
+      .map((part) => this.#layOut(part))
+      .join('\n');
+  }
+
+  /** Runs steps one after the other and shows their progress. */
+  steps(steps: readonly ShownStep[]): Promise<void> {
+    return runSteps(steps, this.#progress);
+  }
+
+  /** Runs one step and returns its result. The step is marked as failed if it throws, or if `isSuccess` rejects the result. */
+  async step<T>(title: string, work: (progress: ProgressText) => Promise<T>, isSuccess: (value: T) => boolean = () => true): Promise<T> {
+    let outcome: { value: T } | undefined;
+    const run = async (progress: ProgressText) => {
+      outcome = { value: await work(progress) };
+      if (!isSuccess(outcome.value)) throw new Error(title);
+    };
+    await this.steps([{ title, run }]).catch((error: unknown) => {
+      if (outcome === undefined) throw error;
+    });
+    return (outcome as unknown as { value: T }).value;
+  }
+
+  /** The lines of a heading end in the same row, directly above the values. */
+  #layOut({ columns, rows, notes }: ReportTable): string {
+    const lines = columns.map(headingLines);
+    const height = Math.max(1, ...lines.map(({ length }) => length));
+    const [top = [], ...others] = Array.from({ length: height }, (_, line) => lines.map((own) => own[line - height + own.length] ?? ''));
+    const headings = top.map((text, index) => `${columns[index]?.isNumber ? '>' : ''}${text}`);
+    const lower = others.map((row) => row.map((text) => this.paint('bold', text)));
+    return [this.table(headings, [...lower, ...rows]), ...notes].join('\n');
+  }
+
+  #say(text: string): void {
+    printText(this.#stderr, `${text}\n`, { cluster: this.#cluster });
+  }
+
+  #render(result: CommandResult): string {
+    const document: CsvRow = { schema_version: SCHEMA_VERSION, ...result.json };
+    const rows = (result.rows ?? [document]) as readonly CsvRow[];
+    switch (this.format) {
+      case 'table':
+        return withLineFeed(result.table());
+      case 'json':
+        return `${JSON.stringify(document, null, 2)}\n`;
+      case 'ndjson':
+        return toNdjson(rows);
+      case 'csv':
+        return toCsv(rows, { isForSpreadsheets: result.isForSpreadsheets ?? false });
+      case 'md':
+        return withLineFeed(result.md?.() ?? toMarkdown(rows));
+    }
+  }
+}
+
+function withLineFeed(text: string): string {
+  return text === '' || text.endsWith('\n') ? text : `${text}\n`;
+}
+
+/** A heading. If it begins with `>`, the column is aligned to the right. */
+export type PrintedColumn = string;
+export type Cell = string | number | boolean | null | undefined;
+
+const GAP = 2;
+
+const BORDERS = ['top', 'bottom', 'mid', 'left', 'right'].flatMap((side) => [side, `${side}-left`, `${side}-mid`, `${side}-right`]);
+const WITHOUT_LINES = { ...Object.fromEntries(BORDERS.map((border) => [border, ''])), middle: ' '.repeat(GAP) };
+
+/** Number of rows that are laid out at a time, because the time that cli-table3 takes grows with their square. */
+const CHUNK = 200;
+
+/**
+ * Replaces each colour code while cli-table3 lays out the table, because it would change the codes. The character has no width and is in no
+ * cell.
+ */
+const CODE = '\u0001';
+/**
+ * Stands for each column of a cell with other characters than those of ASCII, because cli-table3 counts the columns of many scripts wrongly,
+ * and would cut their texts.
+ */
+const COLUMN = '\ue000';
+
+/**
+ * Returns the table without a line feed at its end, and the widths of its columns, which are at least `least`. Cells may contain
+ * colours of `paint`; null is shown as `-`.
+ */
+function layTable(
+  columns: readonly PrintedColumn[],
+  rows: readonly (readonly Cell[])[],
+  paint: Paint,
+  least: readonly number[] = [],
+): { readonly text: string; readonly widths: readonly number[] } {
+  const head = columns.map((column) => paint('bold', visibleCell(column.replace(/^>/, ''))));
+  const cells = [head, ...rows.map((row) => row.map(tableCell))];
+  const isPlain = (cell: string) => ASCII.test(cell);
+  const codes = cells.flat().filter(isPlain).flatMap(colorCodesOf);
+  const others = cells.flat().filter((cell) => !isPlain(cell));
+  const stand = (cell: string) =>
+    isPlain(cell) ? colorCodesOf(cell).reduce((text, code) => text.replace(code, CODE), cell) : COLUMN.repeat(displayWidth(cell));
+  const colWidths = columns.map((_, column) =>
+    cells.reduce((most, row) => Math.max(most, displayWidth(row[column] ?? '')), least[column] ?? 0),
+  );
+  const colAligns = columns.map((column) => (column.startsWith('>') ? 'right' : 'left'));
+  const lines: string[] = [];
+  for (let from = 0; from < cells.length; from += CHUNK) {
+    const style = { head: [], border: [], 'padding-left': 0, 'padding-right': 0 };
+    const table = new CliTable({ chars: WITHOUT_LINES, colWidths, colAligns, style });
+    table.push(...cells.slice(from, from + CHUNK).map((row) => row.map(stand)));
+    lines.push(...table.toString().split('\n'));
+  }
+  const text = lines.map((line) => line.trimEnd()).join('\n');
+  const colored = text.replaceAll(CODE, () => codes.shift() ?? '');
+  return { text: colored.replaceAll(new RegExp(`${COLUMN}+`, 'g'), () => others.shift() ?? ''), widths: colWidths };
+}
+
+/** Returns the text without its first lines. */
+function linesFrom(text: string, first: number): string {
+  let at = 0;
+  for (let i = 0; i < first; i += 1) at = text.indexOf('\n', at) + 1;
+  return text.slice(at);
+}
+
+function indented(text: string, by: number): string {
+  return text.replaceAll(/^/gm, ' '.repeat(by));
+}
+
+function tableCell(cell: Cell): string {
+  return cell === null || cell === undefined ? '-' : visibleCell(String(cell));
+}
+
+/**
+ * Returns a Markdown table, with numbers aligned to the right. Its columns are the members of the rows, in the order in which they first
+ * appear. Stored values stay text.
+ */
+export function toMarkdown(rows: readonly CsvRow[]): string {
+  const columns = columnsOf(rows);
+  const isNumber = (column: number) => rows.length > 0 && rows.every((row) => typeof row[columns[column] ?? ''] === 'number');
+  const cells = rows.map((row) => columns.map((column) => markdownCell(cellText(row[column]))));
+  return markdownRows(columns.map(markdownCell), cells, isNumber);
+}
+
+export function toNdjson(rows: readonly CsvRow[]): string {
+  return rows.map((row) => `${JSON.stringify(row)}\n`).join('');
+}
+
+function markdownCell(text: string): string {
+  return text.split(/\r?\n/).map(markdownText).join('<br>');
+}

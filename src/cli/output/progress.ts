@@ -1,0 +1,77 @@
+/** Shows progress on stderr: a list that changes on a terminal, one line per step elsewhere, and nothing with --quiet. */
+import type { ListrTask } from 'listr2';
+import type { ProgressText } from '../../io/progress.ts';
+import { type Paint, sanitize } from './terminal.ts';
+
+export interface ShownStep {
+  readonly title: string;
+  readonly run: (progress: ProgressText) => Promise<void>;
+}
+
+export type ProgressMode = 'live' | 'plain' | 'silent';
+
+export interface ProgressStyle {
+  readonly mode: ProgressMode;
+  readonly paint: Paint;
+  readonly stderr: NodeJS.WriteStream;
+}
+
+/** Runs the steps one after the other. If one throws, the error is passed on and the others do not run. */
+export async function runSteps(steps: readonly ShownStep[], style: ProgressStyle): Promise<void> {
+  if (style.mode === 'live') return runLive(steps, style);
+  for (const step of steps) {
+    if (style.mode === 'plain') style.stderr.write(sanitize(`${step.title}\n`));
+    await step.run({ detail() {}, title() {} });
+  }
+}
+
+async function runLive(steps: readonly ShownStep[], { paint, stderr }: ProgressStyle): Promise<void> {
+  const { DefaultRenderer, LISTR_DEFAULT_RENDERER_STYLE, Listr, ListrLogger, ProcessOutput } = await import('listr2');
+  /** listr2 looks at stdout to decide whether it can draw, but here it draws on stderr. */
+  class StderrRenderer extends DefaultRenderer {
+    static override nonTTY = true;
+  }
+  const tasks = steps.map(
+    (step): ListrTask => ({
+      title: sanitize(step.title),
+      task: (_context, task) => {
+        const detail = (text: string) => {
+          task.output = sanitize(text);
+        };
+        const title = (text: string) => {
+          task.title = sanitize(text);
+        };
+        return step.run({ detail, title });
+      },
+    }),
+  );
+  // The streams are exchanged on purpose: listr2 draws on the first one, and holds back what others write until it has finished.
+  const processOutput = new ProcessOutput(stderr, process.stdout, { leaveEmptyLine: false });
+  const color = Object.fromEntries(
+    Object.entries(LISTR_DEFAULT_RENDERER_STYLE.color ?? {}).map(([level]) => [level, levelPaint(level, paint)]),
+  );
+  const list = new Listr(tasks, {
+    renderer: StderrRenderer,
+    rendererOptions: { logger: new ListrLogger({ processOutput }), color, showErrorMessage: false, formatOutput: 'wrap' },
+    // interrupts.ts handles Ctrl-C. listr2 would exit with code 127.
+    registerSignalListeners: false,
+  });
+  process.once('exit', showCursor);
+  try {
+    await list.run();
+  } finally {
+    process.removeListener('exit', showCursor);
+  }
+}
+
+function levelPaint(level: string, paint: Paint): (text?: string) => string {
+  const hasFailed = level.startsWith('FAILED') || level === 'CANCELLED';
+  const other = hasFailed ? 'red' : 'yellow';
+  const style = level === 'COMPLETED' ? 'green' : other;
+  return (text = '') => sanitize(paint(style, text));
+}
+
+/** listr2 hides the cursor, and cannot show it again if kvctl exits at once. */
+function showCursor(): void {
+  process.stderr.write('\u001b[?25h');
+}

@@ -1,0 +1,112 @@
+/**
+ * Suggests corrections for unknown words. Most are names from similar tools, or were changed by a text program. Others are
+ * corrected by their spelling, but never to a command or option that deletes data or stops nodes.
+ */
+import type { Command, CommanderError } from 'commander';
+import { VERB_LIST, type VerbTraits } from './command-list.ts';
+
+/** What Docker Compose, Redis and others call what a verb does, and verbs in full. */
+const OTHER_NAMES = new Map(
+  Object.entries({
+    start: 'up, or restart for single nodes',
+    stop: 'down, or kill for single nodes',
+    ps: 'status',
+    info: 'status',
+    nodes: 'status',
+    unpause: 'resume',
+    set: 'put',
+    rm: 'del',
+    delete: 'del',
+    keys: 'list',
+    scan: 'list',
+    benchmark: 'bench',
+    destroy: 'down --purge, which deletes the data',
+    delay: 'network --delay',
+    latency: 'network --delay',
+    loss: 'network --loss',
+    disconnect: 'partition',
+    reconnect: 'heal',
+    import: 'put --from',
+    load: 'put --from to write many keys, or bench to measure',
+    export: 'list -o ndjson',
+    dump: 'list -o ndjson',
+    watch: 'status --watch, or dashboard',
+    version: '--version',
+  }),
+);
+
+/** The same for options, if necessary with their verb. A guess counts only where the verb has the option. */
+const OPTIONS = new Map(
+  Object.entries({
+    '--vus': '--concurrency',
+    '--clients': '--concurrency',
+    '--connections': '--concurrency',
+    '--threads': '--concurrency',
+    '--parallel': '--concurrency',
+    '-c': '--concurrency',
+    '--time': '--duration',
+    '--latency': '--delay',
+    '--threshold': '--fail-on',
+    '-p': '--port',
+    'down --volumes': '--purge',
+    'down -v': '--purge',
+    '--iterations': '--writes',
+    '--requests': '--writes',
+    '--tail': '--lines',
+    '--nodes': '--followers, which leaves out the leader',
+    '--replicas': '--followers, which leaves out the leader',
+    '--json': '-o json',
+    '-v': '--version',
+  }),
+);
+
+/** Docker Compose needs this option to return. */
+const DETACH = ['-d', '--detach'];
+
+const LONG_DASH = /^-*[\u2010-\u2015\u2212][-\u2010-\u2015\u2212]*/;
+/** Spaces at which no line is broken. They come from pages, slides and text programs, and no shell splits words at them. */
+const FIXED_SPACE = /[\u00a0\u2007\u202f]/;
+
+const DELETES = '--purge';
+const BY_SPELLING = / \(Did you mean (?:one of )?(.*)\?\)$/;
+
+/** Returns what to type instead, in words that follow the message; null without a guess. */
+export function guessOf({ code, message }: CommanderError, command: Command): string | null {
+  if (FIXED_SPACE.test(message)) return 'it contains a non-breaking space (copied from a document). Replace it with a normal space';
+  const dashed = command.args.find((arg) => LONG_DASH.test(arg));
+  if (dashed !== undefined) {
+    const dash = /^[^\w]*\w$/u.test(dashed) ? '-' : '--';
+    return `${dashed} begins with the long dash of a text program: type ${dashed.replace(LONG_DASH, dash)}`;
+  }
+  if (code === 'commander.unknownCommand') return asQuestion(verbOf(`${command.args[0]}`.toLowerCase(), command));
+  if (code === 'commander.unknownOption') {
+    const flag = /'([^'=]+)/.exec(message)?.[1] ?? '';
+    if (command.name() === 'up' && DETACH.includes(flag)) return 'leave it out: `up` returns when the cluster is ready';
+    return asQuestion(optionOf(flag, command));
+  }
+  if (code === 'commander.excessArguments' && command.name() === 'put') return 'a value with spaces needs quotes around it';
+  return null;
+}
+
+/** Returns commander's message without its guesses by spelling that could do harm. */
+export function withoutHarmfulGuess(message: string): string {
+  const verbs = new Map<string, VerbTraits>(Object.entries(VERB_LIST));
+  const names = BY_SPELLING.exec(message)?.[1]?.split(', ') ?? [];
+  const harmless = names.filter((name) => name !== DELETES && !verbs.get(name)?.isDestructive);
+  return message.replace(BY_SPELLING, harmless.length === 0 ? '' : ` (Did you mean ${harmless.join(' or ')}?)`);
+}
+
+function verbOf(word: string, command: Command): string | undefined {
+  return command.commands.some((verb) => verb.name() === word) ? word : OTHER_NAMES.get(word);
+}
+
+function optionOf(flag: string, command: Command): string | undefined {
+  const meant = OPTIONS.get(`${command.name()} ${flag}`) ?? OPTIONS.get(flag);
+  const [name] = meant?.split(/[ ,]/) ?? [];
+  const known = [...command.options, ...(command.parent?.options ?? [])];
+  return known.some(({ short, long }) => name === short || name === long) ? meant : undefined;
+}
+
+function asQuestion(meant: string | undefined): string | null {
+  return meant === undefined ? null : `Did you mean ${meant}?`;
+}

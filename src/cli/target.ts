@@ -1,0 +1,124 @@
+/**
+ * Finds the cluster and the nodes that a verb works on. A cluster of this machine is read from its state file, one elsewhere from the node
+ * that --leader names. Who leads is asked each time, because it may have changed.
+ */
+
+import { observeNodes } from '../cluster/drivers/select-driver.ts';
+import { accessTo, type Cluster, discover, failoverMsOf, reach } from '../cluster/inspect/cluster-ref.ts';
+import { type Leadership, whyNobodyTakesOver } from '../cluster/inspect/find-leader.ts';
+import { lookForLeader, requireLeader, resolveNodes } from '../cluster/inspect/resolve-nodes.ts';
+import { loadState, type ObservedNode } from '../cluster/state/state-file.ts';
+import { askUntil } from '../io/wait.ts';
+import { KvctlError } from '../lib/errors.ts';
+import { KvClient } from '../store/client/kv-client.ts';
+import type { Context } from './context.ts';
+import { usage } from './options/parsers.ts';
+
+const POLL_MS = 100;
+/** Minimum time for nodes to answer, however little is left. */
+const LEAST_MS = 200;
+/** On a busy machine, a node may need this long from its decision to lead until it accepts writes. */
+const TAKEOVER_MS = 3_000;
+
+export interface ChosenNode {
+  readonly cluster: Cluster;
+  readonly client: KvClient;
+  readonly node: Cluster['nodes'][number];
+}
+
+interface Wanted {
+  /** Selects one node; by default the leader. */
+  readonly selector?: string | undefined;
+  /**
+   * Returns the time left to find the node and then for a call, in ms. By default, another node gets as long as it may need to
+   * take over, and a call has KvClient's own limit.
+   */
+  readonly left?: () => number | undefined;
+  /** Returns the command line that reads the same from this node, for a verb that can read from any. */
+  readonly readFrom?: (id: string) => string;
+}
+
+/** Returns the cluster. Throws `no_cluster`, and for a cluster elsewhere the errors of `discover`. */
+export async function clusterOf({ clusterName, remote }: Context): Promise<Cluster> {
+  return remote === null ? loadState(clusterName) : discover(remote);
+}
+
+/**
+ * Returns the cluster, one of its nodes, and a client for it. Throws `no_cluster`; `node_failed` if there is no leader or the
+ * node does not run; `usage` if the selector does not mean exactly one node; `unreachable` for a node elsewhere.
+ */
+export async function chosenNodeOf(context: Context, { selector = 'leader', left, readFrom }: Wanted = {}): Promise<ChosenNode> {
+  const cluster = await clusterOf(context);
+  const leader = async () => [await requireLeader(cluster, await awaitLeader(context, cluster, left?.()))];
+  const ids = await (selector === 'leader' ? leader() : resolveNodes(cluster, selector)).catch(async (error: unknown) => {
+    throw readFrom === undefined ? error : await withFollower(error, cluster, readFrom);
+  });
+  const node = cluster.nodes.find(({ id }) => id === ids[0]);
+  if (ids.length !== 1 || node === undefined) {
+    throw usage(`--node: expected one node, got ${JSON.stringify(selector)}, which is ${ids.join(', ') || 'none'}`);
+  }
+  if (selector === 'leader') {
+    // It has just answered, so it can be reached.
+    if (cluster.target === 'remote' && node.id !== cluster.entry)
+      context.out.note(`${cluster.entry} at ${cluster.name} does not lead: asking ${node.id} at ${node.url}`);
+  } else if (cluster.target === 'remote') {
+    if (node.id !== cluster.entry) await reach(cluster, node.id);
+  } else {
+    const isAway = (item: ObservedNode) => item.node.id === node.id && item.state !== 'elsewhere';
+    const { requireRunning } = await import('../cluster/inspect/liveness.ts');
+    requireRunning(cluster.name, (await observeNodes(cluster)).filter(isAway));
+  }
+  const timeoutMs = left?.();
+  const client = new KvClient({ ...accessTo(cluster), ...(timeoutMs === undefined ? {} : { timeoutMs }) });
+  return { cluster, client, node };
+}
+
+/** Returns the leader. If another node may be about to take over, waits until one takes writes, or all have reported that they cannot. */
+export async function awaitLeader(context: Context, cluster: Cluster, patienceMs = patienceWith(cluster)): Promise<Leadership> {
+  const endMs = performance.now() + patienceMs;
+  const look = (latest: Cluster) => lookForLeader(latest, Math.max(LEAST_MS, endMs - performance.now()));
+  const isOver = async ({ leader, answers }: Leadership) =>
+    leader?.phase === 'open' || whyNobodyTakesOver(answers, await runningIn(cluster)) !== null;
+  const first = await look(cluster);
+  if (failoverMsOf(cluster) === 0 || (await isOver(first))) return first;
+  context.out.note('no leader: waiting for the failover');
+  const again = async () => {
+    // Nodes may have been started again meanwhile.
+    const found = await look(cluster.target === 'remote' ? cluster : loadState(cluster.name));
+    return { found, isOver: await isOver(found) };
+  };
+  const patience = { withinMs: endMs - performance.now(), everyMs: POLL_MS, signal: context.signal };
+  return (await askUntil(again, (seen) => seen.isOver, patience)).found;
+}
+
+/** Returns the nodes that run; null for a cluster elsewhere, whose processes are not seen from here. */
+async function runningIn(cluster: Cluster): Promise<string[] | null> {
+  if (cluster.target === 'remote') return null;
+  return (await observeNodes(cluster)).flatMap(({ node, state }) => (state === 'running' ? [node.id] : []));
+}
+
+/** Returns how much time is left of this one, which begins now: at least 1 ms, and undefined if there is no limit. */
+export function countdown(ms: number | undefined): () => number | undefined {
+  if (ms === undefined) return () => undefined;
+  const endMs = performance.now() + ms;
+  return () => Math.max(1, Math.ceil(endMs - performance.now()));
+}
+
+/** Returns how long a leader's replacement may take: twice the timeout until a node looks around, and a moment to take over. */
+export function patienceWith(cluster: Cluster): number {
+  return 2 * failoverMsOf(cluster) + TAKEOVER_MS;
+}
+
+/** Without a leader nothing can be written, but any node that runs can be read: adds the command for that to the error. */
+async function withFollower(error: unknown, cluster: Cluster, readFrom: (id: string) => string): Promise<unknown> {
+  if (!(error instanceof KvctlError) || error.code !== 'node_failed' || cluster.target === 'remote') return error;
+  const running = (await observeNodes(cluster)).find(({ state }) => state === 'running');
+  if (running === undefined) return error;
+  const advice = `followers can still be read: \`${readFrom(running.node.id)}\``;
+  return new KvctlError(error.code, `${error.message}; ${advice}`, error.detail, error);
+}
+
+/** Returns one group of ids per selector. Throws the errors of resolveNodes. */
+export function resolveGroups(cluster: Cluster, selectors: readonly string[]): Promise<string[][]> {
+  return Promise.all(selectors.map((selector) => resolveNodes(cluster, selector)));
+}

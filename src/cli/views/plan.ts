@@ -1,0 +1,79 @@
+/** Describes the plan of a scenario, for people and for programs. */
+import { describeLoad } from '../../bench/plan/load.ts';
+import { describeCluster, type ExperimentPlan, formatEstimate, type Step } from '../../bench/plan/plan.ts';
+import { describeWarmUp, warmUpOf } from '../../bench/plan/warm-up.ts';
+import type { LoadedScenario } from '../../bench/scenario/loader.ts';
+import { describeAction } from '../../cluster/model/action.ts';
+import { oneLine } from '../../lib/text.ts';
+import { formatMs } from '../../lib/units.ts';
+import type { ExperimentOptions } from '../experiment/run-experiment.ts';
+
+/** Returns the plan in words, and what the file expects in the file's own. */
+export function describeScenario(plan: ExperimentPlan, { expect = {} }: LoadedScenario['scenario']): string[] {
+  const rules = Object.entries(expect).map(([selector, thresholds]) => `${selector}: ${thresholds.join(', ')}`);
+  return [
+    ...labelled('scenario', plan.why === '' ? [plan.name] : [plan.name, oneLine(plan.why)]),
+    `cluster   ${describeCluster(plan)}`,
+    describeWarmUp(plan),
+    ...labelled('steps', plan.steps.flatMap(describeStep)),
+    ...labelled('expects', rules),
+    `expected  about ${formatEstimate(plan.expectedMs)}`,
+  ];
+}
+
+/** Returns what the options say of how a run begins and ends, one line each. */
+export function afterwards({
+  waitTimeout,
+  out,
+  report = true,
+  openReport = false,
+}: Pick<ExperimentOptions, 'waitTimeout' | 'out' | 'report' | 'openReport'>): string[] {
+  return [
+    ...(waitTimeout === undefined ? [] : [`nodes     ready within ${formatMs(waitTimeout)}`]),
+    ...(out === undefined ? [] : [`kept      in ${out}`]),
+    ...(report ? [] : ['report    none']),
+    ...(openReport ? ['then      the report is opened in the browser'] : []),
+  ];
+}
+
+/** Returns what is printed before a run. The steps are left out, because the progress lists them. */
+export function announceScenario(plan: ExperimentPlan): string[] {
+  return [
+    `cluster   ${describeCluster(plan)}`,
+    describeWarmUp(plan),
+    `expected  about ${formatEstimate(plan.expectedMs)}, ` +
+      `${plan.steps.length === 1 ? 'one step' : `${plan.steps.length} steps`} (--dry-run prints the whole plan)`,
+  ];
+}
+
+export function planDocument(plan: ExperimentPlan) {
+  return {
+    scenario: plan.name,
+    why: plan.why,
+    cluster: plan.cluster.kind === 'own' ? plan.cluster.spec : plan.cluster.view.name,
+    seed: plan.seed,
+    initial_warmup_writes: warmUpOf(plan).writes,
+    steps: plan.steps.map((step) => ({
+      step: step.step,
+      kind: step.kind,
+      title: step.title,
+      expected_ms: Math.round(step.expectedMs),
+      model_ms: step.kind === 'measure' ? step.modelMs : null,
+    })),
+    expectations: plan.expectations.map(({ subject, threshold }) => ({ step: subject, threshold: threshold.text })),
+    expected_ms: Math.round(plan.expectedMs),
+  };
+}
+
+/** The load is only described at the first row of a sweep. */
+function describeStep(step: Step, index: number, steps: readonly Step[]): string[] {
+  if (step.kind !== 'measure') return [`${step.step}: ${step.title}`];
+  const isFirst = steps.findIndex((each) => each.kind === 'measure' && each.sweep === step.sweep) === index;
+  const model = ` (the delays alone cost ${formatMs(step.modelMs)}, by the model)`;
+  const during = step.during.map(({ atMs, action }) => `  at ${formatMs(atMs)}: ${describeAction(action)}`);
+  return [`${step.step}${model}`, ...(isFirst ? [`  ${describeLoad(step.load)}`] : []), ...during];
+}
+
+function labelled(label: string, lines: readonly string[]): string[] {
+  return lines.map((line, index) => `${index === 0 ? label.padEnd(10) : ' '.repeat(10)}${line}`);
+}

@@ -1,0 +1,147 @@
+/**
+ * Shows the progress of a run: starting the cluster, each step of the plan, and removing the cluster.
+ *
+ * The run does not depend on what is shown. The steps shown here only wait for its events, so that drawing can neither delay a measurement
+ * nor prevent the cluster from being removed.
+ */
+
+import type { ExperimentEvent, Outcome, StepProgress } from '../../bench/execute/execute-plan.ts';
+import type { QuorumResult, RunResult } from '../../bench/measure/result-schema.ts';
+import type { ExperimentPlan, Step as PlannedStep } from '../../bench/plan/plan.ts';
+import { warmUpOf } from '../../bench/plan/warm-up.ts';
+import type { ExperimentHooks } from '../../bench/run-experiment.ts';
+import type { ProgressText } from '../../io/progress.ts';
+import { count } from '../../lib/text.ts';
+import { formatMs } from '../../lib/units.ts';
+import type { Output } from '../output/output.ts';
+import type { ShownStep } from '../output/progress.ts';
+
+/** Smallest time between two redraws. More of them would take time from the load generator. */
+const REDRAW_MS = 100;
+/** The expected duration is not shown for shorter steps. */
+const MIN_TOLD_MS = 1_000;
+
+/** Starts the run, shows its progress, and returns its outcome. Throws the errors of `start`. */
+export async function showExperiment(
+  out: Output,
+  plan: ExperimentPlan,
+  start: (hooks: ExperimentHooks) => Promise<Outcome>,
+): Promise<Outcome> {
+  const board = new ProgressBoard(out);
+  const outcome = start(board.hooks());
+  const steps = stepsOf(plan, board, outcome);
+  // The outcome contains the error. Here the list only stops.
+  await out.steps(steps).catch(() => undefined);
+  return outcome;
+}
+
+function stepsOf(plan: ExperimentPlan, board: ProgressBoard, outcome: Promise<Outcome>): ShownStep[] {
+  const [opening, closing] = edgesOf(plan);
+  return [
+    { title: opening, run: (progress) => board.follow(OPENING, progress, outcome) },
+    ...warmUpTitles(plan).map((title) => ({ title, run: (progress: ProgressText) => board.follow(WARM_UP, progress, outcome) })),
+    ...plan.steps.map((step) => ({
+      title: titleOf(step),
+      run: (progress: ProgressText) => board.follow(step.step, progress, outcome),
+    })),
+    { title: closing, run: async () => void (await outcome) },
+  ];
+}
+
+/** Existing databases and users' programs, which name their own `edges`, have no warm-up before the first step. */
+function warmUpTitles(plan: ExperimentPlan): string[] {
+  const { writes } = warmUpOf(plan);
+  const isExternal = plan.cluster.kind === 'running' && plan.cluster.view.edges !== undefined;
+  return writes === 0 || isExternal ? [] : [`warm-up: ${count(writes, 'write')}`];
+}
+
+/** Returns what happens before the first step, and after the last one. */
+function edgesOf({ cluster }: ExperimentPlan): readonly [opening: string, closing: string] {
+  if (cluster.kind === 'own') return [`starting ${cluster.spec.followers + 1} nodes`, 'removing the temporary cluster'];
+  return cluster.view.edges ?? ['reading quorum and network of the cluster', 'restoring its settings, and deleting the keys of the run'];
+}
+
+function titleOf(step: PlannedStep): string {
+  const about =
+    step.expectedMs < MIN_TOLD_MS && step.kind !== 'measure' ? '' : `, about ${formatMs(Math.ceil(step.expectedMs / 100) * 100)}`;
+  return `${step.title}${about}`;
+}
+
+/** The phases before the first step. Steps are identified by their names. */
+const OPENING = Symbol('opening');
+const WARM_UP = Symbol('warm-up');
+type Phase = string | typeof OPENING | typeof WARM_UP;
+
+class ProgressBoard {
+  readonly #finished = new Map<Phase, PromiseWithResolvers<string | null>>();
+  #current: { name: Phase; progress: ProgressText } | null = null;
+  #drawnMs = 0;
+  readonly #out: Output;
+
+  constructor(out: Output) {
+    this.#out = out;
+  }
+
+  hooks(): ExperimentHooks {
+    return {
+      onEvent: (event) => this.#onEvent(event),
+      onClusterStep: (text) => this.#detail(OPENING, text),
+    };
+  }
+
+  /** Waits until the step has finished. Throws if the run ends before that. */
+  async follow(name: Phase, progress: ProgressText, outcome: Promise<Outcome>): Promise<void> {
+    this.#current = { name, progress };
+    const cut = outcome.then(() => {
+      throw new Error('the experiment ended early');
+    });
+    // Both may have happened already. A finished step must win, so it comes first.
+    const title = await Promise.race([this.#ended(name).promise, cut]);
+    if (title !== null) progress.title(title);
+  }
+
+  #onEvent(event: ExperimentEvent): void {
+    if (event.kind === 'ready') {
+      this.#ended(OPENING).resolve(null);
+      return this.#ended(WARM_UP).resolve(null);
+    }
+    if (event.kind === 'finished') return this.#ended(event.step.step).resolve(endingOf(event.step, event.text, event.result));
+    if (event.kind === 'warning') return this.#out.warn(event.text);
+    const isWarmUp = event.step === null && event.doing.phase === 'warmup';
+    if (isWarmUp) this.#ended(OPENING).resolve(null);
+    const nowMs = performance.now();
+    const isCount = 'done' in event.doing;
+    if (isCount && nowMs - this.#drawnMs < REDRAW_MS) return;
+    this.#drawnMs = nowMs;
+    this.#detail(event.step ?? (isWarmUp ? WARM_UP : OPENING), describeDoing(event.doing));
+  }
+
+  #detail(name: Phase, text: string): void {
+    if (this.#current?.name === name) this.#current.progress.detail(text);
+  }
+
+  #ended(name: Phase): PromiseWithResolvers<string | null> {
+    const known = this.#finished.get(name) ?? Promise.withResolvers<string | null>();
+    this.#finished.set(name, known);
+    return known;
+  }
+}
+
+function describeDoing(doing: StepProgress): string {
+  if ('text' in doing) return doing.text;
+  if (doing.phase === 'warmup') return `${doing.done} warm-up writes done`;
+  return `${doing.done} requests done${doing.dropped ? `, ${doing.dropped} not sent: lower the rate` : ''}`;
+}
+
+function endingOf(step: PlannedStep, text: string, result: RunResult): string {
+  const row = step.kind === 'measure' ? result.sweeps[step.sweep]?.results.find((each) => each.row === step.step) : undefined;
+  if (step.kind === 'measure' && row !== undefined) return summaryOf(step.label, row);
+  return text === '' || text === step.title ? step.title : `${step.title}: ${text}`;
+}
+
+function summaryOf(label: string, row: QuorumResult): string {
+  if (row.avg_latency_ms === null) return `${label}: no write succeeded`;
+  const failed = row.fails === 0 ? '' : `, ${row.fails} failed`;
+  const model = row.model_ms === null ? '' : ` (model ${formatMs(row.model_ms)})`;
+  return `${label}: mean ${formatMs(row.avg_latency_ms)}${model}, ${row.writes_per_s.toFixed(1)} writes/s${failed}`;
+}

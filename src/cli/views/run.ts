@@ -1,0 +1,243 @@
+/** The results of runs as the command line prints them. */
+
+import { join } from 'node:path';
+import type { Placement } from '../../bench/measure/advice.ts';
+import type { Answer, ChaosResult, DurabilityResult, RunResult, StaleReads } from '../../bench/measure/result-schema.ts';
+import { hasFindings } from '../../bench/measure/run-verdict.ts';
+import { candidatesTable, linesText } from '../../bench/report/advice-tables.ts';
+import { benchTable, enginesTable, readTable, rowsTable } from '../../bench/report/bench-tables.ts';
+import { runRecords, runRows } from '../../bench/report/csv.ts';
+import { sweepTitle } from '../../bench/report/document.ts';
+import { durabilityTable, durabilityTerminalChart } from '../../bench/report/durability.ts';
+import { equivalentsTable } from '../../bench/report/equivalents.ts';
+import { databaseTables, explainDatabase } from '../../bench/report/existing-database.ts';
+import { explainSteps } from '../../bench/report/explain/run.ts';
+import { markdownTable } from '../../bench/report/files.ts';
+import { findingsOf } from '../../bench/report/headline.ts';
+import { hasQuorumTable, latencyTables } from '../../bench/report/latency-tables.ts';
+import { mismatchTable, parityStepsTable, parityTable } from '../../bench/report/parity-table.ts';
+import { checkCommand, explainLab } from '../../bench/report/program.ts';
+import { exampleOfDifference } from '../../bench/report/program-differences.ts';
+import {
+  expectationsTable,
+  faultsTable,
+  localReadsText,
+  operationsTable,
+  staleMatrix,
+  staleTable,
+  stepsTable,
+} from '../../bench/report/run-tables.ts';
+import { comparedSweeps } from '../../bench/report/situations.ts';
+import { factsOf } from '../../bench/report/sweep-analysis.ts';
+import type { TitledTable } from '../../bench/report/table.ts';
+import { terminalChart } from '../../bench/report/terminal-chart.ts';
+import { settingsTable } from '../../bench/report/tradeoff-tables.ts';
+import { RUN_FILES } from '../../bench/run-folder/layout.ts';
+import { reportPath } from '../../bench/run-folder/write-report.ts';
+import { markdownText } from '../../lib/text.ts';
+import { formatMs } from '../../lib/units.ts';
+import type { CommandResult, Output } from '../output/output.ts';
+import { showJudgement } from './history-check.ts';
+import { parityText } from './parity.ts';
+import { expectationsText, verdictText } from './verdict.ts';
+
+export interface RunView {
+  readonly result: RunResult;
+  /** Absolute path of the run folder. */
+  readonly folder: string;
+  /** False if there was nothing to draw, or if --no-report was given. */
+  readonly hasReport: boolean;
+}
+
+export function showRun(out: Output, view: RunView): CommandResult {
+  const { result } = view;
+  return {
+    table: () => forPeople(out, view),
+    json: partOf(result),
+    rows: result.kind === 'run' && out.format === 'ndjson' ? runRecords(result) : runRows(result),
+    md: () => forMarkdown(out, result),
+  };
+}
+
+/** Returns the part of the result that belongs to the verb. `summary.json` in the run folder has everything. */
+function partOf(result: RunResult): object {
+  const { kind, verdict, reason: why, seed, target, sweeps, durability, chaos, parity, database, lab } = result;
+  switch (kind) {
+    case 'run':
+      return result;
+    case 'bench':
+      return {
+        ...sweeps[0],
+        answer: { ...result.answer, ...sweeps[0]?.answer },
+        verdict,
+        why,
+        comparisons: parity,
+        ...(result.initial_warmup_writes === undefined ? {} : { initial_warmup_writes: result.initial_warmup_writes }),
+        ...(database === undefined ? {} : { database }),
+        ...(lab === undefined ? {} : { lab }),
+      };
+    case 'durability':
+      return { verdict, why, seed, ...durability };
+    case 'chaos':
+      return { verdict, why, seed, target, ...chaos, parity: parity.at(-1)?.rows ?? null };
+  }
+}
+
+/** The tables come first and the conclusion last, where it stays visible. */
+function forPeople(out: Output, view: RunView): string {
+  const { result } = view;
+  const { durability, chaos, database } = result;
+  const conclusion = conclusionText(out, result);
+  // An outage of an existing database matters more than any table, and its settings refer to the recommendation.
+  const isConclusionFirst = database !== undefined || durability !== null;
+  const parts = [
+    ...(isConclusionFirst ? [...conclusion, ...settingsOfRun(out, result)] : []),
+    ...(chaos === null ? [] : chaosText(out, result, chaos)),
+    ...(durability === null ? [] : durabilityText(out, durability)),
+    ...(chaos === null && durability === null ? measurementText(out, result) : []),
+    ...databaseText(out, result),
+    ...(isConclusionFirst ? [] : conclusion),
+    ...labText(out, result),
+    ...(isConclusionFirst ? [] : settingsOfRun(out, result)),
+    ...verdictText(out, result),
+    filesText(view),
+  ];
+  return parts.join('\n\n');
+}
+
+function conclusionText(out: Output, result: RunResult): string[] {
+  const found = findingsOf(result);
+  const lines = [
+    ...(found === null ? [] : [out.paint('bold', found.text), found.reason]),
+    ...(result.kind === 'run' ? explainSteps(result) : []),
+  ].filter((line) => line !== '');
+  return lines.length === 0 ? [] : [lines.join('\n')];
+}
+
+function filesText({ result, folder, hasReport }: RunView): string {
+  const history = result.chaos === null ? [] : [`history   ${join(folder, RUN_FILES.history)}`];
+  if (hasReport) return [...history, `report    ${reportPath(folder)}`, `pictures  ${join(folder, 'charts')}`].join('\n');
+  const advice = hasFindings(result) ? `: \`kvctl report ${folder}\` draws its report` : '';
+  return [...history, `run       ${folder}${advice}`].join('\n');
+}
+
+function measurementText(out: Output, result: RunResult): string[] {
+  const titled = ({ title, table }: TitledTable): string => `${out.paint('bold', title)}\n${out.reportTable(table)}`;
+  const latencies = latencyTables(result, out.isWide);
+  const hasValues = latencies.length > 0 || result.stale_reads.length > 0;
+  const isDone = result.steps.every((step) => step.status === 'done');
+  const hasSteps = result.kind === 'run' && !(isDone && hasValues);
+  const mismatch = result.lab === undefined ? mismatchTable(result) : null;
+  return [
+    ...(hasSteps ? [titled({ title: 'Steps', table: stepsTable(result) })] : []),
+    ...latencies.map(titled),
+    ...(out.isWide ? detailText(out, result) : []),
+    ...readTables(result).map(titled),
+    ...staleTables(result.stale_reads).map(titled),
+    ...[parityTable(result), parityStepsTable(result)].flatMap((each) => (each === null ? [] : [parityText(out, each)])),
+    ...(mismatch === null ? [] : [titled(mismatch)]),
+    ...expectationsText(out, result),
+  ];
+}
+
+/** Returns the chart, and all values of the sweeps that the latency tables only summarise. */
+function detailText(out: Output, result: RunResult): string[] {
+  const measured = result.sweeps.filter(({ results }) => results.length > 0);
+  const isCompared = enginesTable(result) !== null || comparedSweeps(result).length > 0;
+  if (isCompared) return [out.reportTable(rowsTable(measured, result.marks))];
+  return measured.flatMap((sweep) => [
+    ...(result.kind === 'bench' ? [terminalChart(factsOf(sweep), out.width)] : []),
+    ...(hasQuorumTable(result, sweep) ? [out.reportTable(benchTable(sweep, result.marks))] : []),
+  ]);
+}
+
+function readTables({ sweeps }: RunResult): TitledTable[] {
+  return sweeps.flatMap((sweep) => {
+    const table = readTable(sweep);
+    return table === null ? [] : [{ title: sweeps.length === 1 ? 'Reads' : `Reads of ${sweep.name}`, table }];
+  });
+}
+
+function staleTables(all: readonly StaleReads[]): TitledTable[] {
+  return all.length === 0 ? [] : [{ title: 'Stale reads: reads at followers that missed an acknowledged write', table: staleMatrix(all) }];
+}
+
+function databaseText(out: Output, result: RunResult): string[] {
+  if (result.database === undefined) return [];
+  const sentences = explainDatabase(result);
+  return [...databaseTables(result).map(([, table]) => out.reportTable(table)), ...(sentences.length === 0 ? [] : [sentences.join('\n')])];
+}
+
+function labText(out: Output, result: RunResult): string[] {
+  if (result.lab === undefined) return [];
+  const example = exampleOfDifference(result.lab);
+  const command = checkCommand(result.lab);
+  return [
+    ...(example === null ? [] : [example.sentence, out.reportTable(example.table)]),
+    ...explainLab(result),
+    ...(command === null ? [] : [`\`${command}\` tests whether the program is correct.`]),
+  ];
+}
+
+/** A database gets its settings. For kvctl's own store, those of databases are in the report, and shown with `--wide`. */
+function settingsOfRun(out: Output, { kind, sweeps: [sweep] }: RunResult): string[] {
+  return kind === 'bench' && sweep?.answer !== undefined ? settingsText(out, sweep.answer, sweep.cluster, out.isWide) : [];
+}
+
+/** Returns how to configure the recommended quorum. `hasEquivalents` adds other databases to a result of kvctl's own store. */
+export function settingsText(out: Output, answer: Answer, placement: Placement, hasEquivalents: boolean): string[] {
+  const equivalents = equivalentsTable(answer, placement);
+  if (equivalents === null) {
+    const candidates = candidatesTable(answer);
+    return [candidates === null ? null : out.reportTable(candidates), linesText(answer)].filter((text) => text !== null);
+  }
+  return [
+    ...(hasEquivalents ? [out.wholeReportTable(equivalents)] : []),
+    ...(out.isWide ? [out.reportTable(settingsTable(answer, true))] : []),
+  ];
+}
+
+function durabilityText(out: Output, durability: DurabilityResult): string[] {
+  if (durability.results.length === 0) return ['no trial was made'];
+  return [durabilityTerminalChart(durability, out.width), out.reportTable(durabilityTable(durability))];
+}
+
+function chaosText(out: Output, { parity, marks }: RunResult, chaos: ChaosResult): string[] {
+  const successors = marks.filter(({ kind }) => kind === 'takeover').flatMap(({ nodes }) => nodes);
+  const { faults, judgement, local_reads: local, settle_ms: settleMs } = chaos;
+  const idle = faults.filter((fault) => !fault.took_effect);
+  const replicas = parity.at(-1)?.rows.map(({ node, status }) => `${node} ${status}`) ?? [];
+  return [
+    out.reportTable(operationsTable(chaos)),
+    out.reportTable(faultsTable(chaos)),
+    ...(idle.length === 0 ? [] : [idle.map(({ text, planned_ms: at, effect }) => `${formatMs(at)}: ${text}: ${effect}`).join('\n')]),
+    ...(successors.length === 0 ? [] : [`took over by themselves: ${successors.join(', ')}`]),
+    ...(replicas.length === 0
+      ? []
+      : [`replicas: ${replicas.join(', ')}${settleMs === null ? '' : ` (equal ${formatMs(settleMs)} after healing)`}`]),
+    ...(local === null ? [] : [localReadsText(local)]),
+    ...(judgement === null ? [] : [showJudgement(out, judgement).table()]),
+  ];
+}
+
+function forMarkdown({ isWide }: Output, result: RunResult): string {
+  const { kind, sweeps, durability, chaos, marks } = result;
+  const [only] = sweeps;
+  const parity = [parityTable(result), parityStepsTable(result)].flatMap((each) =>
+    each === null ? [] : [`### ${markdownText(each.title)}`, markdownTable(each.table, isWide)],
+  );
+  if (kind === 'bench' && only !== undefined) return [markdownTable(benchTable(only), isWide), ...parity].join('\n\n');
+  if (durability !== null) return markdownTable(durabilityTable(durability), isWide);
+  if (chaos !== null) return [operationsTable(chaos), faultsTable(chaos)].map((table) => markdownTable(table, isWide)).join('\n\n');
+  const means = enginesTable(result);
+  return [
+    ...(means === null ? [] : [markdownTable(means, isWide)]),
+    ...sweeps
+      .filter((sweep) => sweep.results.length > 0)
+      .flatMap((sweep) => [`### ${markdownText(sweepTitle(sweep))}`, markdownTable(benchTable(sweep, marks), isWide)]),
+    ...result.stale_reads.flatMap((reads) => [`### ${markdownText(reads.name)}`, markdownTable(staleTable(reads), isWide)]),
+    ...parity,
+    ...(result.expectations.length === 0 ? [] : ['### Expectations', markdownTable(expectationsTable(result), isWide)]),
+    ...(result.steps.length === 0 ? [] : ['### Steps', markdownTable(stepsTable(result), isWide)]),
+  ].join('\n\n');
+}

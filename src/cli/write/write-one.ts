@@ -1,0 +1,110 @@
+/** What `put` and `del` share: their options, the call itself, and the text about its outcome. */
+import type { Command } from 'commander';
+import { failoverMsOf, optionOf } from '../../cluster/inspect/cluster-ref.ts';
+import { requireLeader } from '../../cluster/inspect/resolve-nodes.ts';
+import { pause } from '../../io/wait.ts';
+import { KvctlError } from '../../lib/errors.ts';
+import { shellWord } from '../../lib/text.ts';
+import { formatMs } from '../../lib/units.ts';
+import type { WriteAnswer } from '../../store/api/api.ts';
+import { NO_VERSION } from '../../store/api/key.ts';
+import { isRefusedConnection } from '../../store/client/response.ts';
+import type { Context } from '../context.ts';
+import { duration, integer, writtenVersion } from '../options/parsers.ts';
+import { awaitLeader, type ChosenNode, patienceWith } from '../target.ts';
+
+/** The pause before a write is made again at the next leader, in ms. */
+export const RETRY_MS = 100;
+
+const OLDER_NODE =
+  'expected a leader that can compare versions, but it runs an older kvctl, which has written nothing: ' +
+  '`kvctl restart all`, where its cluster runs, starts the nodes with this one';
+
+export interface WriteVerbOptions {
+  readonly quorum?: number;
+  /** How long to wait for the quorum, in ms. */
+  readonly timeout?: number;
+  readonly ifVersion?: string;
+}
+
+export function addWriteOptions(command: Command): Command {
+  return command
+    .option('--quorum <k>', "follower acks that this write needs, instead of the cluster's", integer(0))
+    .option('--timeout <duration>', 'timeout, for example 500ms or 2s: to find the leader, and for the quorum', duration)
+    .option(
+      '--if-version <version>',
+      `only if the key still has this version, for example 1.42; ${NO_VERSION}: only if it has no value`,
+      writtenVersion(NO_VERSION),
+    );
+}
+
+/** The node's answer with the time from the call to the parsed answer, as a benchmark measures it. */
+export type TimedPut = WriteAnswer & { readonly latency_ms: number };
+
+/**
+ * Makes one write at the leader. If another node takes over meanwhile, the write is made there, unless it may have happened
+ * already. After an error or Ctrl-C this may be unknown. The message then names the command that shows it, because a retry might
+ * replace another client's newer value.
+ */
+export async function timedWrite(
+  context: Context,
+  chosen: ChosenNode,
+  { key, quorum, left }: { readonly key: string; readonly quorum: number | undefined; readonly left: () => number | undefined },
+  write: (at: ChosenNode) => Promise<WriteAnswer>,
+): Promise<TimedPut> {
+  const { cluster } = chosen;
+  const doubt = 'the write may or may not happen, so read the key before you write again\n';
+  const option = optionOf(cluster);
+  const read = `kvctl get${option} ${key.startsWith('-') ? '-- ' : ''}${shellWord(key)}`;
+  const look = `\`kvctl status${option}\` shows who is away, \`${read}\` what the key holds`;
+  context.setInterruptMessage(`interrupted: ${doubt}${look}`);
+  let startMs = performance.now();
+  const endMs = startMs + (left() ?? patienceWith(cluster));
+  const attempt = async (at: ChosenNode): Promise<WriteAnswer> => {
+    startMs = performance.now();
+    return write(at).catch(async (error: unknown) => {
+      if (failoverMsOf(cluster) === 0 || !isWithoutLeader(error) || performance.now() >= endMs) throw error;
+      await pause(RETRY_MS, context.signal);
+      const found = await awaitLeader(context, cluster, endMs - performance.now());
+      const id = await requireLeader(cluster, found).catch((cause: unknown) => {
+        // Nothing was written, and the first error says so.
+        throw cause instanceof KvctlError
+          ? new KvctlError(error.code, `${error.message}; ${cause.message}`, error.detail, error.cause)
+          : cause;
+      });
+      const node = cluster.nodes.find((item) => item.id === id);
+      if (node === undefined || found.leader?.phase !== 'open') throw error;
+      return attempt({ ...at, node });
+    });
+  };
+  try {
+    const answer = await attempt(chosen);
+    return { ...answer, latency_ms: Number((performance.now() - startMs).toFixed(3)) };
+  } catch (error) {
+    if (!(error instanceof KvctlError)) throw error;
+    if (error.code === 'version_differs')
+      throw new KvctlError(error.code, `${error.message}\n\`${read} -o json\` shows value and version`, error.detail, error);
+    // It refuses what it does not know.
+    if (error.code === 'bad_request' && error.message.endsWith('got "if_version"'))
+      throw new KvctlError(error.code, OLDER_NODE, error.detail, error);
+    if (error.definite || isRefusedConnection(error)) throw error;
+    // The node's own message says this already.
+    const isSaid = error.code === 'quorum_not_met';
+    const trouble = isSaid ? await (await import('../../cluster/inspect/advice.ts')).troubleIn(cluster, quorum) : null;
+    const advice = trouble === null ? look : `${trouble.finding}: ${trouble.advice}\n\`${read}\` shows what the key holds`;
+    throw new KvctlError(error.code, `${error.message}\n${isSaid ? '' : doubt}${advice}`, error.detail, error);
+  }
+}
+
+/** Returns true if the node did not lead any more, or not yet, so that the write certainly did not happen. */
+export function isWithoutLeader(error: unknown): error is KvctlError {
+  if (!(error instanceof KvctlError)) return false;
+  return ['not_leader', 'not_open', 'draining'].includes(error.code) || isRefusedConnection(error);
+}
+
+/** Returns a text like `in 512 ms, version 1.7, on n1 and 4 followers (3 needed)`. */
+export function describeWrite({ latency_ms, version, node, follower_acks, required, risk }: TimedPut): string {
+  const followers = follower_acks === 1 ? '1 follower' : `${follower_acks} followers`;
+  const written = `in ${formatMs(latency_ms)}, version ${version}, on ${node} and ${followers} (${required} needed)`;
+  return risk === undefined ? written : `${written}\n${risk}`;
+}

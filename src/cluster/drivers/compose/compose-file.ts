@@ -1,0 +1,47 @@
+/**
+ * Writes the compose file of a cluster, as JSON, which is also YAML. The docker-compose.yml of the package is the same cluster
+ * for use without kvctl; a test compares the two.
+ *
+ * It works with Compose 2 and docker-compose 1.29. So it has no `version`, about which 2 complains, and uses `mem_limit` and
+ * `cpus` instead of `deploy`.
+ */
+import { type ClusterPlan, CONTAINER_PORT, type NodePlan } from '../../spec/node-plan.ts';
+import { graceSeconds } from '../../spec/spec.ts';
+
+/** The name of the image that `docker compose up` builds in the package. The images that kvctl builds also have a version. */
+export const IMAGE = 'kvctl-node';
+
+/** Returns the file of a cluster of kvctl's own nodes, whose image exists already. */
+export function renderClusterFile(plan: ClusterPlan, image: string): string {
+  return renderFile(plan, ({ id, port, data_dir, environment }) => ({
+    image,
+    environment: { ...environment, CLUSTER_TOKEN: null },
+    ports: [`127.0.0.1:${port}:${CONTAINER_PORT}`],
+    ...(data_dir === null ? {} : { volumes: [`${id}:/data`] }),
+    mem_limit: '1g',
+    cpus: '1',
+    pids_limit: 100,
+    // A node needs its port and its volume, and nothing else of the system.
+    read_only: true,
+    tmpfs: ['/tmp'],
+    cap_drop: ['ALL'],
+    security_opt: ['no-new-privileges:true'],
+    stop_grace_period: `${graceSeconds(environment)}s`,
+  }));
+}
+
+/** It must hold no secret: Compose passes on from its environment what is null in that of a service, as CLUSTER_TOKEN is. */
+export function renderFile({ name, nodes }: ClusterPlan, serviceOf: (node: NodePlan) => object): string {
+  const shared = {
+    // A killed node stays down, so that its absence can be observed.
+    restart: 'no',
+    logging: { driver: 'json-file', options: { 'max-size': '10m', 'max-file': '2' } },
+  };
+  const file = {
+    services: Object.fromEntries(nodes.map((node) => [node.id, { ...shared, ...serviceOf(node) }])),
+    volumes: Object.fromEntries(nodes.flatMap(({ id, data_dir }) => (data_dir === null ? [] : [[id, {}]]))),
+  };
+  // Compose replaces variables, too, and takes $$ for a dollar sign.
+  const text = JSON.stringify(file, null, 2).replaceAll('$', '$$$$');
+  return `# Cluster "${name}", written by kvctl at each start of nodes: changes are lost.\n${text}\n`;
+}

@@ -1,0 +1,88 @@
+/**
+ * Inspects and changes the containers, volumes and network of a Compose project. They are found by labels, which both versions of
+ * Compose set; the names differ between the versions.
+ */
+import { closeSync } from 'node:fs';
+import { openForAppending } from '../../../io/private-files.ts';
+import type { ClusterState, NodeState, ObservedNode, ProcessState } from '../../state/state-file.ts';
+import { docker } from './docker.ts';
+
+/** Time limit of listing and inspecting, in ms, which is slow while Docker is busy. */
+const ASK_MS = 15_000;
+/** Time limit of a call that changes a group of containers, in ms. */
+export const CHANGE_MS = 60_000;
+const LOGS_MS = 60_000;
+
+export const PROJECT_LABEL = 'com.docker.compose.project';
+export const VOLUME_LABEL = 'com.docker.compose.volume';
+const SERVICE_LABEL = 'com.docker.compose.service';
+/** Leaves out containers that were made by `compose run`. */
+const OF_SERVICE = 'com.docker.compose.oneoff=False';
+
+/** Maps Docker's states to ours. All others mean that the container has ended or not begun. */
+const STATES: Readonly<Record<string, ProcessState>> = { running: 'running', restarting: 'running', paused: 'paused' };
+
+/** Returns the state of each node, by one call for all containers of the project. */
+export async function observeContainers(state: ClusterState): Promise<ObservedNode[]> {
+  const labels = [`${PROJECT_LABEL}=${projectOf(state)}`, OF_SERVICE];
+  const filters = labels.flatMap((label) => ['--filter', `label=${label}`]);
+  const format = `{{.Label "${SERVICE_LABEL}"}}\t{{.ID}}\t{{.State}}\t{{.Networks}}`;
+  const text = await docker(['ps', '--all', '--no-trunc', ...filters, '--format', format], { timeoutMs: ASK_MS });
+  const found = new Map(text.split('\n').map((line) => [line.split('\t')[0], line.split('\t')]));
+  return state.nodes.map((node) => {
+    const [, id, word = '', networks = ''] = found.get(node.id) ?? [];
+    const container = id === undefined ? null : { id, isConnected: networks !== '' };
+    return { node, state: STATES[word] ?? 'stopped', identity: null, container };
+  });
+}
+
+export async function hasVolumes(state: ClusterState): Promise<boolean> {
+  return (await volumesOf(state)).length > 0;
+}
+
+export function volumesOf(state: ClusterState): Promise<string[]> {
+  return listOf(['volume', 'ls'], projectOf(state));
+}
+
+export async function isProjectKnown(project: string): Promise<boolean> {
+  const found = await Promise.all([listOf(['ps', '--all'], project), listOf(['volume', 'ls'], project)]);
+  return found.flat().length > 0;
+}
+
+async function listOf(command: readonly string[], project: string): Promise<string[]> {
+  const names = await docker([...command, '--quiet', '--filter', `label=${PROJECT_LABEL}=${project}`], { timeoutMs: ASK_MS });
+  return names.split('\n').filter(Boolean);
+}
+
+/** Returns how a container ended, or null while it runs. */
+export async function exitOf(id: string): Promise<{ exitCode: number } | null> {
+  const text = await docker(['inspect', '--format', '{{.State.Status}} {{.State.ExitCode}}', id], { timeoutMs: ASK_MS });
+  const [status, exitCode] = text.split(' ');
+  return status === 'exited' || status === 'dead' ? { exitCode: Number(exitCode) } : null;
+}
+
+/** Takes containers off their network, or puts them back under the names by which the other nodes know them. */
+export async function setConnected(state: ClusterState, observed: readonly ObservedNode[], isConnected: boolean): Promise<void> {
+  const network = `${projectOf(state)}_default`;
+  for (const { node, container } of observed) {
+    if (container === null || container.isConnected === isConnected) continue;
+    const args = isConnected ? ['connect', '--alias', node.id] : ['disconnect'];
+    await docker(['network', ...args, network, container.id], { timeoutMs: CHANGE_MS });
+  }
+}
+
+/** Appends a container's log to the node's log file, because Docker deletes it with the container. */
+export async function keepLog(node: NodeState, id: string): Promise<void> {
+  const file = openForAppending(node.log);
+  try {
+    await docker(['logs', id], { timeoutMs: LOGS_MS, into: file });
+  } finally {
+    closeSync(file);
+  }
+}
+
+/** Returns the name of the Compose project. The state must have target compose. */
+export function projectOf({ project, name }: ClusterState): string {
+  if (project === undefined) throw new Error(`the state of cluster "${name}" has target compose and no project`);
+  return project;
+}

@@ -1,0 +1,243 @@
+/**
+ * Runs the command lines of Docker and Compose, without a shell, with a time limit, and with errors that say what to do.
+ *
+ * Compose is `docker compose` (version 2) or, where that is missing, `docker-compose` (1.29 and newer). A command that
+ * must not be interrupted runs in a process group of its own, so that Ctrl-C in the terminal reaches only kvctl.
+ * Otherwise half of a `compose up` would go on inside Docker.
+ */
+import { existsSync } from 'node:fs';
+import { basename, delimiter, join } from 'node:path';
+import { KvctlError } from '../../../lib/errors.ts';
+
+export interface CommandOptions {
+  /** Time limit in ms, after which the command is ended and an error is thrown; 0 for none. */
+  readonly timeoutMs: number;
+  /** Ends the command when it aborts, or when this process ends. Without a signal the command always runs to its end. */
+  readonly signal?: AbortSignal | undefined;
+  /** Variables that the command gets in addition to those of this process. */
+  readonly environment?: Readonly<Record<string, string>> | undefined;
+  /**
+   * Which variables of this process the command inherits, by default all. A Compose file can copy each of them into its
+   * containers, so Compose gets `none` while it resolves the file of another author. `docker` are those that name the engine.
+   */
+  readonly inherits?: 'all' | 'docker' | 'none';
+  /** Called with each line of stdout and stderr as it comes. */
+  readonly onLine?: ((line: string) => void) | undefined;
+  /** What the command reads from its standard input; by default nothing. */
+  readonly input?: string | Uint8Array | undefined;
+  /** An open file descriptor that receives stdout and stderr; the result is then empty. */
+  readonly into?: number | undefined;
+}
+
+/** Time limit of a question to Docker or Compose, in ms. docker-compose 1.29 takes half a second even on an idle machine. */
+const ASK_MS = 15_000;
+/** Matches the messages of Docker 20 to 28 and of both versions of Compose. FORBIDDEN is tested first. */
+const FORBIDDEN = /permission denied .*docker (?:daemon|api)|PermissionError/is;
+const SILENT =
+  /cannot connect to the docker daemon|failed to connect to the docker api|error during connect|couldn't connect to docker daemon|error while fetching server api version/i;
+/** The engine refuses Docker or Compose because one of them is too old for the other. Tested before the other two. */
+const ANOTHER_VERSION = /client version \S+ is too (?:old|new)[^"\n]*/i;
+/** Commands of Docker whose next word says what to do. */
+const GROUPS = new Set(['buildx', 'container', 'image', 'network', 'system', 'volume']);
+/** How many lines of a failed command's output an error shows. */
+const LAST_LINES = 20;
+export const LOCAL = 'the local target needs no Docker: leave --target away';
+
+/**
+ * Returns the stdout of `docker ARGS` without its last line feed. Throws `no_engine`,
+ * `interrupted`, or `node_failed` with Docker's message.
+ */
+export function docker(args: readonly string[], options: CommandOptions): Promise<string> {
+  return run(['docker', ...args], options);
+}
+
+export interface ComposeProject {
+  readonly project: string;
+  /** The compose file, absolute. */
+  readonly file: string;
+}
+
+/** The same for a Compose command on one project. */
+export async function compose({ project, file }: ComposeProject, args: readonly string[], options: CommandOptions): Promise<string> {
+  const { command } = await findCompose();
+  const program = options.inherits === 'none' ? await withoutVariables(command) : command;
+  return run([...program, '--project-name', project, '--file', file, ...args], options);
+}
+
+/**
+ * Returns a Compose command that needs no variables: its absolute path, and a plugin as a separate program, because `docker`
+ * finds its plugins by HOME and DOCKER_CONFIG.
+ */
+async function withoutVariables([program = '', ...plugin]: readonly string[]): Promise<readonly string[]> {
+  if (plugin.length > 0) {
+    const format = '{{range .ClientInfo.Plugins}}{{if eq .Name "compose"}}{{.Path}}{{end}}{{end}}';
+    const { stdout } = await outcomeOf([program, 'info', '--format', format], { timeoutMs: ASK_MS });
+    if (stdout !== '') return [stdout];
+  }
+  const places = (process.env['PATH'] ?? '').split(delimiter).map((directory) => join(directory, program));
+  return [places.find((place) => existsSync(place)) ?? program, ...plugin];
+}
+
+/**
+ * The same for a compose file of our own, which names no other file. Compose gets its text, because it may see other files than
+ * this process: a snap sees no hidden directory, and none in /tmp.
+ */
+export async function composeText(project: string, text: string, args: readonly string[], options: CommandOptions): Promise<string> {
+  const { command } = await findCompose();
+  return run([...command, '--project-name', project, '--file', '-', ...args], { ...options, input: text });
+}
+
+export interface ComposeFound {
+  readonly command: readonly string[];
+  readonly version: string;
+}
+
+/** By the PATH with which it was found. */
+const found = new Map<string | undefined, Promise<ComposeFound>>();
+
+/** Returns the Compose command of this machine. Throws `no_engine`, which says what was tried. */
+export function findCompose(): Promise<ComposeFound> {
+  const path = process.env['PATH'];
+  const known = found.get(path);
+  if (known !== undefined) return known;
+  const search = searchCompose();
+  found.set(path, search);
+  // It may be installed while this process runs.
+  search.catch(() => found.delete(path));
+  return search;
+}
+
+async function searchCompose(): Promise<ComposeFound> {
+  const candidates = [['docker', 'compose'], ['docker-compose']];
+  for (const command of candidates) {
+    const { stdout, exitCode } = await outcomeOf([...command, 'version', '--short'], { timeoutMs: ASK_MS });
+    if (exitCode === 0) return { command, version: stdout.replace(/^v/, '') };
+  }
+  if ((await outcomeOf(['docker', '--version'], { timeoutMs: ASK_MS })).isMissing) throw noDocker();
+  throw new KvctlError(
+    'no_engine',
+    'expected Docker Compose, but neither `docker compose` nor `docker-compose` works: ' +
+      `install the Compose plugin of Docker, or ${LOCAL}`,
+    { looked_for: candidates.map((words) => words.join(' ')) },
+  );
+}
+
+/** Returns the version of the Docker engine. Throws `no_engine` if it does not answer. */
+export function dockerVersion(): Promise<string> {
+  return docker(['version', '--format', '{{.Server.Version}}'], { timeoutMs: ASK_MS });
+}
+
+/** Throws `no_engine` if Compose cannot talk to this engine, for example because it is too old for it. */
+export async function requireFittingCompose(): Promise<void> {
+  await composeText('kvctl-doctor', 'services: { none: { image: none } }', ['ps', '--quiet'], { timeoutMs: ASK_MS });
+}
+
+/** Returns what Docker tells of itself, by a template of `docker info`. Throws `no_engine` if it does not answer. */
+export function dockerInfo(format: string): Promise<string> {
+  return docker(['info', '--format', format], { timeoutMs: ASK_MS });
+}
+
+async function run(command: readonly string[], options: CommandOptions): Promise<string> {
+  const { exitCode, isMissing, isCanceled, timedOut, stdout, words } = await outcomeOf(command, options);
+  if (exitCode === 0) return stdout;
+  const shown = nameOf(command);
+  if (isMissing) throw command[0] === 'docker' ? noDocker() : new KvctlError('no_engine', `expected ${command[0]} on the PATH, it is gone`);
+  if (isCanceled) throw new KvctlError('interrupted', `interrupted while running \`${shown}\``);
+  if (timedOut) {
+    throw new KvctlError(
+      'no_engine',
+      `expected \`${shown}\` to end within ${options.timeoutMs / 1000} s, it did not: see whether \`docker version\` answers`,
+    );
+  }
+  throw (
+    dockerError(words) ?? new KvctlError('node_failed', `expected \`${shown}\` to work, got:\n${lastLines(words)}`, { exit_code: exitCode })
+  );
+}
+
+interface DockerOutcome {
+  readonly exitCode: number | null;
+  readonly isMissing: boolean;
+  readonly isCanceled: boolean;
+  readonly timedOut: boolean;
+  readonly stdout: string;
+  /** The whole output, stdout and stderr. */
+  readonly words: string;
+}
+
+async function outcomeOf([file = '', ...args]: readonly string[], options: CommandOptions): Promise<DockerOutcome> {
+  const { execa } = await import('execa');
+  const { timeoutMs, signal, environment = {}, inherits = 'all', onLine, input, into } = options;
+  const output = into === undefined ? 'pipe' : (into as 3);
+  const child = execa(file, args, {
+    stdio: [input === undefined ? 'ignore' : 'pipe', output, output],
+    // With a compose file from here, a file .env of the current directory would count.
+    ...(input === undefined ? {} : { input, cwd: '/' }),
+    all: true,
+    reject: false,
+    timeout: timeoutMs,
+    detached: signal === undefined,
+    buffer: timeoutMs > 0,
+    env: { ...inherited(process.env, inherits), ...environment },
+    extendEnv: false,
+    ...(signal === undefined ? {} : { cancelSignal: signal }),
+  });
+  if (onLine !== undefined) for await (const line of child.iterable({ from: 'all' })) onLine(`${line}`);
+  const { exitCode, code, isCanceled, timedOut, stdout, all } = await child;
+  return {
+    exitCode: exitCode ?? null,
+    isMissing: code === 'ENOENT',
+    isCanceled,
+    timedOut,
+    stdout: `${stdout ?? ''}`,
+    words: `${all ?? ''}`,
+  };
+}
+
+const DOCKER_VARIABLES = /^(PATH|HOME|TMPDIR|XDG_RUNTIME_DIR|DOCKER_(HOST|CONTEXT|CONFIG|CERT_PATH|TLS_VERIFY|BUILDKIT))$/;
+
+/** The PATH of a container whose image sets none. A Compose file that extends ${PATH} gets this one. */
+const PLAIN_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
+
+/** Returns the variables that a command inherits: never COMPOSE_*, which could select another file, project or profile. */
+function inherited(environment: NodeJS.ProcessEnv, which: 'all' | 'docker' | 'none'): Record<string, string> {
+  if (which === 'none') return { PATH: PLAIN_PATH };
+  const isKept = (name: string) => (which === 'docker' ? DOCKER_VARIABLES.test(name) : !name.startsWith('COMPOSE_'));
+  const kept = Object.entries(environment).filter(([name]) => isKept(name));
+  return Object.fromEntries(kept.flatMap(([name, value]) => (value === undefined ? [] : [[name, value]])));
+}
+
+function noDocker(): KvctlError {
+  return new KvctlError(
+    'no_engine',
+    `expected \`docker\`, with \`docker compose\` or \`docker-compose\`, on the PATH, found no docker: install Docker, or ${LOCAL}`,
+    { looked_for: ['docker', 'docker compose', 'docker-compose'] },
+  );
+}
+
+/** Returns the error if the output says that Docker cannot be reached or used, and null if it is about something else. */
+export function dockerError(words: string): KvctlError | null {
+  const refusal = (advice: string) => new KvctlError('no_engine', `expected the Docker engine to answer, but ${advice}`, {}, words);
+  const [refused] = ANOTHER_VERSION.exec(words) ?? [];
+  if (refused !== undefined) return refusal(`it says "${refused.trim()}": install versions of Docker and Compose that fit each other`);
+  if (FORBIDDEN.test(words))
+    return refusal(`its socket is closed to this user: add the user to the group docker (and log in again), or ${LOCAL}`);
+  if (SILENT.test(words)) return refusal(`it does not run: start it (Docker Desktop, or \`sudo systemctl start docker\`), or ${LOCAL}`);
+  return null;
+}
+
+/** Returns the command's name for messages, for example `docker network connect`: without options, ids and names. */
+function nameOf([program = '', ...args]: readonly string[]): string {
+  const isOption = (word: string | undefined) => word !== undefined && /^-./.test(word);
+  const words = args.filter((word, index) => !isOption(word) && !isOption(args[index - 1]));
+  const isGroup = GROUPS.has(words[0] ?? '') || (words[0] === 'compose' && basename(program) === 'docker');
+  return [basename(program), ...words.slice(0, isGroup ? 2 : 1)].join(' ');
+}
+
+function lastLines(text: string): string {
+  return text
+    .trim()
+    .split('\n')
+    .slice(-LAST_LINES)
+    .map((line) => `  ${line}`)
+    .join('\n');
+}

@@ -1,0 +1,214 @@
+/**
+ * The driver for clusters of containers. Each node's data is a volume, and Docker keeps its log while the container exists.
+ *
+ * Compose only creates and removes containers. Stopping, killing and pausing use Docker itself, because the versions of Compose differ in
+ * what they print. A killed node's container is kept until `down`; volumes are removed only with `purge`.
+ */
+
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { applicationPassword } from '../../../databases/application.ts';
+import { DATABASES } from '../../../databases/databases.ts';
+import { traitsOf } from '../../../databases/traits.ts';
+import { removePath, replaceFile } from '../../../io/private-files.ts';
+import { isThisMachine } from '../../../io/process.ts';
+import { KvctlError } from '../../../lib/errors.ts';
+import type { StoreName } from '../../../store/api/store.ts';
+import { type ClusterPlan, planOf } from '../../spec/node-plan.ts';
+import type { ClusterPaths } from '../../state/paths.ts';
+import type { ClusterState, ObservedNode } from '../../state/state-file.ts';
+import { renderEngineFile } from '../database/compose-file.ts';
+import type { Driver, DriverOptions, NodeExit, StartedNode, StartOptions } from '../driver.ts';
+import { renderClusterFile } from './compose-file.ts';
+import {
+  CHANGE_MS,
+  exitOf,
+  hasVolumes,
+  keepLog,
+  observeContainers,
+  PROJECT_LABEL,
+  projectOf,
+  setConnected,
+  VOLUME_LABEL,
+  volumesOf,
+} from './containers.ts';
+import { composeText, docker, dockerVersion, findCompose } from './docker.ts';
+import { ensureImage, imageName, pullImage } from './image.ts';
+import { viewLogs } from './logs.ts';
+
+/** Time limit of creating or removing all containers, in ms, enough for 32 on a slow machine. */
+const UP_MS = 5 * 60_000;
+/** How long a killed node may take to end, in ms. */
+const GRACE_MS = 10_000;
+/** How often to check whether a started node has ended, in ms. Each check starts a process. */
+const EXIT_POLL_MS = 1_000;
+
+export const composeDriver: Driver = {
+  prepare: async ({ store }, options) => {
+    await dockerVersion();
+    await findCompose();
+    await imageOf(store, options);
+  },
+  observe,
+  hasData: async (state) => state.spec.store !== 'memory' && (await hasVolumes(state)),
+  start,
+  stop: async (living, graceMs) => {
+    if (living.length === 0) return;
+    // Docker resumes a paused container when it sends SIGTERM.
+    const seconds = Math.ceil(graceMs / 1000);
+    await docker(['stop', '-t', `${seconds}`, ...containersOf(living)], { timeoutMs: graceMs + CHANGE_MS });
+  },
+  kill,
+  setPaused: async (living, isPaused) => {
+    const ids = containersOf(living.filter(({ state }) => (state === 'paused') !== isPaused));
+    if (ids.length > 0) await docker([isPaused ? 'pause' : 'unpause', ...ids], { timeoutMs: CHANGE_MS });
+  },
+  setConnected,
+  adopt: copyVolumes,
+  // Containers get their ports at each start.
+  move: async () => {},
+  removeData,
+  release,
+  logs: viewLogs,
+};
+
+/**
+ * Returns the state of each node. Each machine has its own Docker: if neither containers
+ * nor volumes are found here, the nodes are elsewhere.
+ */
+async function observe(state: ClusterState): Promise<ObservedNode[]> {
+  const observed = await observeContainers(state);
+  const isHere = isThisMachine(state.machine) || state.spec.store === 'memory' || observed.some(({ container }) => container !== null);
+  return isHere || (await hasVolumes(state)) ? observed : observed.map((item) => ({ ...item, state: 'elsewhere' }));
+}
+
+async function start({ state, paths, nodes, signal, onStep }: StartOptions): Promise<StartedNode[]> {
+  // An existing container keeps its image; a new one gets the image of the present sources.
+  const image = await imageOf(state.spec.store, { signal, onStep });
+  if (signal?.aborted) throw new KvctlError('interrupted', 'interrupted before the nodes were started');
+  const text = writeFile(state, paths, image);
+  const wanted = nodes.map(({ id }) => id);
+  const isWanted = ({ node }: ObservedNode) => wanted.includes(node.id);
+  // A restarted node is connected again. This must happen before it starts, because its port is published together with the network.
+  await setConnected(state, (await observeContainers(state)).filter(isWanted), true);
+  onStep?.(`starting the containers ${wanted.join(', ')}`);
+  await composeText(projectOf(state), text, ['up', '--detach', '--no-build', '--no-recreate', '--no-deps', ...wanted], {
+    timeoutMs: UP_MS,
+    environment: secretsOf(state),
+  });
+  const started = (await observeContainers(state)).filter(isWanted);
+  return started.map(({ node, container }) => ({ id: node.id, exit: watch(container?.id ?? null) }));
+}
+
+/** Returns a function that tells how the container ended. It asks Docker at most once a second. */
+function watch(id: string | null): () => Promise<NodeExit | null> {
+  let nextMs = performance.now() + EXIT_POLL_MS;
+  return async () => {
+    if (id === null) return { exitCode: null, signal: null };
+    if (performance.now() < nextMs) return null;
+    nextMs = performance.now() + EXIT_POLL_MS;
+    const end = await exitOf(id);
+    return end === null ? null : { ...end, signal: null };
+  };
+}
+
+async function kill(living: readonly ObservedNode[], signal: NodeJS.Signals): Promise<void> {
+  const ids = containersOf(living);
+  if (ids.length === 0) return;
+  try {
+    await docker(['kill', '--signal', signal, ...ids], { timeoutMs: CHANGE_MS });
+    await docker(['wait', ...ids], { timeoutMs: GRACE_MS });
+  } catch (error) {
+    // Docker reports an error for a container that ended by itself meanwhile; here that is a success.
+    const ends = await Promise.all(ids.map(exitOf));
+    const left = living.filter((_, index) => ends[index] === null).map(({ node }) => node.id);
+    if (left.length === 0) return;
+    const [are, them] = left.length === 1 ? ['it is', 'it'] : ['they are', 'them'];
+    const message = `expected ${left.join(', ')} to end on ${signal}, but ${are} still there: leave -s away to kill ${them} for certain`;
+    throw new KvctlError('node_failed', message, { nodes: left }, error);
+  }
+}
+
+/** Docker's volumes are not in the copied directory. Throws `node_failed` while the original runs, because its files change then. */
+async function copyVolumes({ data_root: project, nodes }: ClusterPlan, original: ClusterState): Promise<void> {
+  const existing = await volumesOf(original);
+  const running = (await observeContainers(original)).flatMap(({ node, state }) => (state === 'stopped' ? [] : node.id));
+  if (existing.length > 0 && running.length > 0) {
+    const message =
+      `cannot copy the volumes of ${projectOf(original)} while ${running.join(', ')} of the original cluster run: ` +
+      'stop it with `kvctl down` in its own KVCTL_HOME';
+    throw new KvctlError('node_failed', message, { nodes: running });
+  }
+  const image = await ensureImage({});
+  const copies = nodes.flatMap(({ id, data_dir: target }) => {
+    const source = `${projectOf(original)}_${id}`;
+    return target !== null && existing.includes(source) ? [{ id, source, target }] : [];
+  });
+  try {
+    for (const { id, source, target } of copies) {
+      await docker(['volume', 'create', '--label', `${PROJECT_LABEL}=${project}`, '--label', `${VOLUME_LABEL}=${id}`, target], {
+        timeoutMs: CHANGE_MS,
+      });
+      const mounts = [`--volume=${source}:/from:ro`, `--volume=${target}:/to`];
+      await docker(['run', '--rm', '--network=none', '--user=0', ...mounts, '--entrypoint=cp', image, '-a', '/from/.', '/to'], {
+        timeoutMs: UP_MS,
+      });
+    }
+  } catch (error) {
+    await docker(['volume', 'rm', '--force', ...copies.map(({ target }) => target)], { timeoutMs: CHANGE_MS });
+    throw error;
+  }
+}
+
+/** Removes volumes, and first their containers, because Docker demands that order. Compose creates both again. */
+async function removeData(state: ClusterState, ids: readonly string[]): Promise<void> {
+  const observed = (await observeContainers(state)).filter(({ node }) => ids.includes(node.id));
+  await keepLogs(observed);
+  const containers = containersOf(observed);
+  if (containers.length > 0) await docker(['rm', ...containers], { timeoutMs: CHANGE_MS });
+  const volumes = observed.flatMap(({ node }) => node.data_dir ?? []);
+  if (volumes.length > 0) await docker(['volume', 'rm', '--force', ...volumes], { timeoutMs: CHANGE_MS });
+}
+
+/** Copies the logs, unless the disk is full, then removes the containers and the network, and with `purge` the volumes. */
+async function release(state: ClusterState, paths: ClusterPaths, purge: boolean): Promise<void> {
+  await keepLogs(await observeContainers(state)).catch(() => {});
+  const file = fileOf(paths);
+  const text = existsSync(file) ? readFileSync(file, 'utf8') : writeFile(state, paths, imageName());
+  await composeText(projectOf(state), text, ['down', '--remove-orphans', ...(purge ? ['--volumes'] : [])], {
+    timeoutMs: UP_MS,
+    environment: secretsOf(state),
+  });
+  if (purge) removePath(file);
+}
+
+function secretsOf({ token }: ClusterState): Record<string, string> {
+  return { CLUSTER_TOKEN: token, APPLICATION_PASSWORD: applicationPassword(token) };
+}
+
+async function keepLogs(observed: readonly ObservedNode[]): Promise<void> {
+  await Promise.all(observed.map(({ node, container }) => (container === null ? null : keepLog(node, container.id))));
+}
+
+/** Returns the name of the image that the nodes run, once this machine has it. */
+function imageOf(store: StoreName, options: DriverOptions): Promise<string> {
+  const { engine } = traitsOf(store);
+  return engine === null ? ensureImage(options) : pullImage(DATABASES[engine].server.image, options);
+}
+
+/** Writes the Compose file, so that users can read it, and returns its text. */
+function writeFile(state: ClusterState, paths: ClusterPaths, image: string): string {
+  const plan = planOf(state, paths);
+  const { engine } = traitsOf(state.spec.store);
+  const text = engine === null ? renderClusterFile(plan, image) : renderEngineFile(plan, engine, state.born_at === null);
+  replaceFile(fileOf(paths), text);
+  return text;
+}
+
+function fileOf({ directory }: ClusterPaths): string {
+  return join(directory, 'docker-compose.yml');
+}
+
+function containersOf(observed: readonly ObservedNode[]): string[] {
+  return observed.flatMap(({ container }) => container?.id ?? []);
+}

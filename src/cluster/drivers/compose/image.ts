@@ -1,0 +1,116 @@
+/**
+ * Names and builds the image of a node.
+ *
+ * Invariant: images of equal names have equal contents. The name holds a hash of everything that the Dockerfile copies, so an image is
+ * built again only when the sources change, and a container never runs other code than the kvctl that started it.
+ */
+import { createHash } from 'node:crypto';
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { join, relative, sep } from 'node:path';
+import { packageRoot } from '#entry';
+import type { DriverOptions } from '../driver.ts';
+import { IMAGE } from './compose-file.ts';
+import { docker } from './docker.ts';
+
+/** What the image of a checkout is made of, and that of an installed package, which has no sources of a node. */
+const PARTS = ['Dockerfile', 'package.json', 'docker', 'bin/programs.mjs', 'scripts/build.mjs'];
+const CHECKOUT = [
+  'package-lock.json',
+  'src/store/api',
+  'src/store/core',
+  'src/store/handshake',
+  'src/io/alarm.ts',
+  'src/io/clock.ts',
+  'src/io/file-lock.ts',
+  'src/io/log.ts',
+  'src/lib',
+  'src/store/node',
+];
+const PROGRAMS = ['node-main.js', 'sqlite-worker.js', 'LICENSES.txt'];
+const ASK_MS = 15_000;
+/** Time limit of a build, in ms, enough to download the base image and some 80 packages over a slow line. */
+const BUILD_MS = 15 * 60_000;
+const NPM_MS = 10_000;
+
+/** Returns a name like `kvctl-node:0.1.0-1a2b3c4d5e6f`. `root` is a checkout or an installed package. */
+export function imageName(root: string = packageRoot): string {
+  const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string };
+  const hash = createHash('sha256');
+  for (const file of filesOf(root)) {
+    const content = readFileSync(join(root, file));
+    hash.update(`\0${file}\0${content.length}\0`).update(content);
+  }
+  return `${IMAGE}:${version}-${hash.digest('hex').slice(0, 12)}`;
+}
+
+/**
+ * Builds the image if it does not exist, and returns its name. Throws `no_engine`, `interrupted`,
+ * or `node_failed` with the end of the build's output.
+ */
+export async function ensureImage({ signal, onStep }: DriverOptions, root: string = packageRoot): Promise<string> {
+  const name = imageName(root);
+  if ((await docker(['images', '--quiet', name], { timeoutMs: ASK_MS, signal })) !== '') return name;
+  onStep?.(`building the image ${name}`);
+  // The image also gets shorter names, so that the user's own compose files and manifests find the newest one.
+  const tags = [name, name.replace(/-[0-9a-f]+$/, ''), IMAGE].flatMap((tag) => ['--tag', tag]);
+  const args = ['build', ...tags, ...(await registryArgument()), '-'];
+  const input = await archiveOf(root);
+  await docker(args, { timeoutMs: BUILD_MS, signal, input, onLine: (line) => onStep?.(`building the image: ${line.trim()}`) });
+  return name;
+}
+
+/** Returns the files of the image as a tar archive, because Docker may see other files than this process. */
+async function archiveOf(root: string): Promise<Uint8Array> {
+  const { execa } = await import('execa');
+  // On macOS tar would add a file of attributes to each.
+  const env = { COPYFILE_DISABLE: '1' };
+  const { stdout } = await execa('tar', ['-cf', '-', '-C', root, ...filesOf(root)], { encoding: 'buffer', stdin: 'ignore', env });
+  return stdout;
+}
+
+/** Downloads an image from its registry if this machine does not have it. Returns its name. */
+export async function pullImage(name: string, { signal, onStep }: DriverOptions): Promise<string> {
+  if ((await docker(['images', '--quiet', name], { timeoutMs: ASK_MS, signal })) !== '') return name;
+  onStep?.(`downloading the image ${name}`);
+  await docker(['pull', name], {
+    timeoutMs: BUILD_MS,
+    signal,
+    onLine: (line) => onStep?.(`downloading the image ${name}: ${line.trim()}`),
+  });
+  return name;
+}
+
+/**
+ * Makes npm inside the build use the same registry as outside, but without user and password,
+ * because build arguments stay in the image's history.
+ */
+async function registryArgument(): Promise<string[]> {
+  const { execa } = await import('execa');
+  const { stdout } = await execa('npm', ['config', 'get', 'registry'], {
+    reject: false,
+    timeout: NPM_MS,
+    stdin: 'ignore',
+  });
+  if (!URL.canParse(stdout ?? '')) return [];
+  const url = new URL(stdout ?? '');
+  url.username = '';
+  url.password = '';
+  return ['--build-arg', `NPM_CONFIG_REGISTRY=${url.href}`];
+}
+
+/** Returns all files of which the image is made, relative to the root. */
+export function filesOf(root: string): string[] {
+  if (existsSync(join(root, 'src', 'store', 'node'))) return [...PARTS, ...CHECKOUT].flatMap((part) => filesIn(root, part));
+  const { directory } = JSON.parse(readFileSync(join(root, 'dist', 'build.json'), 'utf8')) as { directory: string };
+  return [...PARTS.flatMap((part) => filesIn(root, part)), 'dist/build.json', ...PROGRAMS.map((file) => `dist/${directory}/${file}`)];
+}
+
+/** Returns every file below a directory, sorted, or the file itself. */
+function filesIn(root: string, part: string): string[] {
+  if (!statSync(join(root, part)).isDirectory()) return [part];
+  const entries = readdirSync(join(root, part), { recursive: true, withFileTypes: true });
+  return entries
+    .filter((entry) => entry.isFile())
+    .map((entry) => relative(root, join(entry.parentPath, entry.name)).split(sep).join('/'))
+    .sort();
+}

@@ -1,0 +1,91 @@
+/**
+ * Reads the log of a node in a container: first what was kept of removed containers, then what Docker has of the present one.
+ *
+ * Docker puts a time with nanoseconds before every line, as a text that sorts by time. With it, following starts after the last line
+ * shown, continues when a container is started again, and shows no line twice.
+ */
+
+import { pause } from '../../../io/wait.ts';
+import { KvctlError } from '../../../lib/errors.ts';
+import type { ClusterState, NodeState, ObservedNode } from '../../state/state-file.ts';
+import type { LogView } from '../driver.ts';
+import { tailLog } from '../log-files.ts';
+import { type LogLine, parseLogLine } from '../log-lines.ts';
+import { observeContainers } from './containers.ts';
+import { docker } from './docker.ts';
+
+interface Dated {
+  /** RFC 3339 with nine digits for the fraction of a second. */
+  readonly at: string;
+  readonly line: LogLine;
+}
+
+/** How far the log of a node has been shown. */
+interface LogPosition {
+  readonly node: NodeState;
+  /** The time of the last line, as in `Dated`. */
+  readonly after: string;
+}
+
+const LOGS_MS = 30_000;
+/** How often to look for the new container of a node that is started again, in ms. */
+const AGAIN_MS = 1_000;
+
+export async function viewLogs(state: ClusterState, ids: readonly string[], count: number): Promise<LogView> {
+  const observed = (await observeContainers(state)).filter(({ node }) => ids.includes(node.id));
+  const now = new Date().toISOString();
+  const tails = await Promise.all(observed.map((item) => tailOf(item, count)));
+  return {
+    tails: tails.map(({ lines }) => lines),
+    follow: async (onLines, signal) => {
+      await Promise.all(observed.map(({ node }, index) => follow(state, { node, after: tails[index]?.last ?? now }, onLines, signal)));
+    },
+  };
+}
+
+async function tailOf({ node, container }: ObservedNode, count: number): Promise<{ lines: LogLine[]; last: string | null }> {
+  const kept = tailLog(node, count).lines;
+  if (container === null) return { lines: kept, last: null };
+  // At least one line is needed to know its time.
+  const tail = `${Math.max(1, count)}`;
+  const dated: Dated[] = [];
+  const onLine = (text: string) => dated.push(...parseDated(node.id, text));
+  await docker(['logs', '--timestamps', '--tail', tail, container.id], { timeoutMs: LOGS_MS, onLine });
+  dated.sort((a, b) => Number(a.at > b.at) - Number(a.at < b.at));
+  const lines = [...kept, ...dated.map(({ line }) => line)];
+  return { lines: count === 0 ? [] : lines.slice(-count), last: dated.at(-1)?.at ?? null };
+}
+
+/** Passes on new lines until aborted. */
+async function follow(
+  state: ClusterState,
+  { node, after }: LogPosition,
+  onLines: (lines: LogLine[]) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  let last = after;
+  while (!signal.aborted) {
+    const since = last;
+    const onLine = (text: string) => {
+      // Lines of stdout and stderr may arrive out of order.
+      const fresh = parseDated(node.id, text).filter(({ at }) => at > since);
+      for (const { at } of fresh) if (at > last) last = at;
+      if (fresh.length > 0) onLines(fresh.map(({ line }) => line));
+    };
+    const id = (await observeContainers(state)).find((item) => item.node.id === node.id)?.container?.id;
+    try {
+      const command = ['logs', '--follow', '--timestamps', '--since', since];
+      if (id !== undefined) await docker([...command, id], { timeoutMs: 0, signal, onLine });
+    } catch (error) {
+      // The container was removed meanwhile; there may soon be another one.
+      if (!signal.aborted && !(error instanceof KvctlError && error.code === 'node_failed')) throw error;
+    }
+    await pause(AGAIN_MS, signal);
+  }
+}
+
+/** Returns nothing for a line that Docker itself printed. */
+function parseDated(node: string, text: string): Dated[] {
+  const [, at, line] = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d[.]\d{9}Z) (.*)$/s.exec(text) ?? [];
+  return at === undefined || line === undefined ? [] : [{ at, line: parseLogLine(node, line) }];
+}

@@ -1,0 +1,97 @@
+/**
+ * Names the Compose projects in which `kvctl check` runs submissions, and removes them.
+ *
+ * Invariant: a project belongs to the process in its name. It is abandoned only if that process had this state directory, ran on
+ * this machine, and has ended. Other processes that share the engine (of other users, machines and containers) may be invisible
+ * from here, so their projects stay.
+ */
+import { createHash, randomBytes } from 'node:crypto';
+import { join } from 'node:path';
+import { replaceFile } from '../../../io/private-files.ts';
+import { findProcess, readText, thisMachine } from '../../../io/process.ts';
+import { KvctlError } from '../../../lib/errors.ts';
+import { realPath, stateHome } from '../../state/paths.ts';
+import { PROJECT_LABEL } from './containers.ts';
+import { docker } from './docker.ts';
+
+const NAME = /^kvctl-check-[0-9a-f]{8}-([0-9a-f]{8})-(\d+)-([0-9a-f]{8})$/;
+const LIST_MS = 60_000;
+const REMOVE_MS = 5 * 60_000;
+/** How to list and to remove what a project has in Docker. A network or a volume cannot be removed while a container uses it. */
+const KINDS = [
+  { list: ['ps', '--all'], remove: ['rm', '--force', '--volumes'] },
+  { list: ['network', 'ls'], remove: ['network', 'rm'] },
+  { list: ['volume', 'ls'], remove: ['volume', 'rm', '--force'] },
+] as const;
+
+/**
+ * Returns the name of the images that are built for this directory. It is the same each time, so that the next check builds only
+ * what changed. Without the secret, a submission could compute the name of another one's image, and be graded with its program.
+ */
+export function imageNameOf(root: string, home = stateHome()): string {
+  return `kvctl-check-${digest(secretOf(home), realPath(root))}`;
+}
+
+/** Returns the name of the project in which this process grades the submission that has these images. */
+export function projectNameOf(imageName: string, home = stateHome()): string {
+  return [imageName, ownerDigest(secretOf(home)), process.pid, startDigest(process.pid)].join('-');
+}
+
+/** Returns the projects whose `kvctl check` was killed. Throws the errors of `docker`. */
+export async function abandonedProjects(home = stateHome()): Promise<readonly string[]> {
+  const secret = readText(secretFile(home));
+  // No submission was ever graded with this state directory.
+  if (secret === '') return [];
+  const format = ['--filter', `label=${PROJECT_LABEL}`, '--format', `{{.Label "${PROJECT_LABEL}"}}`];
+  const lists = await Promise.all(KINDS.map(({ list }) => docker([...list, ...format], { timeoutMs: LIST_MS })));
+  return [...new Set(lists.flatMap((text) => text.split('\n')))].filter((name) => {
+    const [, owner, pid, start] = NAME.exec(name) ?? [];
+    return owner === ownerDigest(secret) && startDigest(Number(pid)) !== start;
+  });
+}
+
+/** Removes the containers, networks and volumes of a project. Returns true if nothing is left. Throws the errors of `docker`. */
+export async function removeProject(project: string): Promise<boolean> {
+  const filter = ['--quiet', '--filter', `label=${PROJECT_LABEL}=${project}`];
+  const listAll = () => Promise.all(KINDS.map(({ list }) => docker([...list, ...filter], { timeoutMs: LIST_MS })));
+  const found = await listAll();
+  for (const [index, { remove }] of KINDS.entries()) {
+    const ids = found[index]?.split('\n').filter(Boolean) ?? [];
+    if (ids.length > 0) await docker([...remove, ...ids], { timeoutMs: REMOVE_MS });
+  }
+  return (await listAll()).every((ids) => ids === '');
+}
+
+/** Returns the secret of this state directory, and makes it if there is none. */
+function secretOf(home: string): string {
+  const known = readText(secretFile(home));
+  if (known !== '') return known;
+  const secret = randomBytes(16).toString('hex');
+  try {
+    replaceFile(secretFile(home), secret);
+  } catch (error) {
+    // Without a file the next check builds the images again.
+    if (!(error instanceof KvctlError)) throw error;
+  }
+  return secret;
+}
+
+function secretFile(home: string): string {
+  return join(home, 'check-secret');
+}
+
+/** Identifies the state directory and the machine. A Mac has another name in another network, and a number that stays. */
+function ownerDigest(secret: string): string {
+  const { host, id } = thisMachine();
+  return digest(secret, process.platform === 'darwin' && id !== '' ? '' : host, id);
+}
+
+/** Pids are reused, so the start time belongs to the name. Returns an empty text if there is no such process. */
+function startDigest(pid: number): string {
+  const found = findProcess(pid);
+  return found === null ? '' : digest(found.start_time);
+}
+
+function digest(...texts: readonly string[]): string {
+  return createHash('sha256').update(texts.join('\0')).digest('hex').slice(0, 8);
+}

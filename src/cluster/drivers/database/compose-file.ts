@@ -1,0 +1,28 @@
+/**
+ * The Compose file of a cluster with a real database: an official image for each node, configured as for processes.
+ *
+ * The containers have the network of this machine. So the servers listen on loopback only, and find each other at the same ports
+ * as processes do: at the links of the gateway, which is not a container.
+ */
+import { DATABASES } from '../../../databases/databases.ts';
+import type { EngineName } from '../../../store/api/store.ts';
+import type { ClusterPlan } from '../../spec/node-plan.ts';
+import { renderFile } from '../compose/compose-file.ts';
+
+const DATA = '/data';
+
+/** @param isFirst whether the cluster has no data yet */
+export function renderEngineFile(plan: ClusterPlan, engine: EngineName, isFirst: boolean): string {
+  const token = { CLUSTER_TOKEN: '$CLUSTER_TOKEN' };
+  const nodes = plan.nodes.map((node) => ({ ...node, data_dir: DATA, environment: { ...node.environment, ...token } }));
+  return renderFile({ ...plan, nodes }, (node) => {
+    const { directory, environment, ...service } = DATABASES[engine].server.serviceOf(node, nodes, isFirst);
+    return {
+      image: DATABASES[engine].server.image,
+      network_mode: 'host',
+      volumes: [`${node.id}:${directory}`],
+      environment: { CLUSTER_TOKEN: null, APPLICATION_PASSWORD: null, ...environment },
+      ...service,
+    };
+  });
+}

@@ -1,0 +1,94 @@
+/**
+ * The driver for clusters whose data a real database keeps in containers (containers.ts). The gateway in front of them is a process of this
+ * machine, as it is for a database in processes.
+ */
+
+import { DATABASES } from '../../../databases/databases.ts';
+import { traitsOf } from '../../../databases/traits.ts';
+import { makePrivateDirectory } from '../../../io/private-files.ts';
+import { until } from '../../../io/wait.ts';
+import { KvctlError } from '../../../lib/errors.ts';
+import { isAtLeast } from '../../../lib/program-version.ts';
+import type { EngineName } from '../../../store/api/store.ts';
+import { KvClient } from '../../../store/client/kv-client.ts';
+import { planOf } from '../../spec/node-plan.ts';
+import { volumesOf } from '../compose/containers.ts';
+import { dockerInfo } from '../compose/docker.ts';
+import { composeDriver } from '../compose/driver.ts';
+import type { Driver, StartedNode, StartOptions } from '../driver.ts';
+import { endGateway, startGateway, untilListening } from './process-driver.ts';
+import { primaryOf, requireRefill, startRefilled } from './reseed.ts';
+
+/** After this time the others are started without the primary, in ms. The code that waits for all nodes then reports what is missing. */
+const PRIMARY_MS = 30_000;
+const POLL_MS = 50;
+/** By Docker's release notes, containers of a rootless engine can listen in the network of this machine from this version on. */
+const ROOTLESS_VERSION = '29.5';
+
+export function containerDriver(engine: EngineName): Driver {
+  return {
+    ...composeDriver,
+    prepare: async (spec, options) => {
+      await requireHostNetwork();
+      await composeDriver.prepare(spec, options);
+    },
+    requireRefill,
+    start,
+    stop: (living, graceMs) => composeDriver.stop(living, Math.min(graceMs, DATABASES[engine].server.end.graceMs)),
+    setConnected: async ({ name }, nodes) => {
+      const ids = nodes.map(({ node }) => node.id).join(', ');
+      throw new KvctlError(
+        'usage',
+        `--disconnect: expected containers with a network of their own, but those of "${name}" have that of this machine: ` +
+          `leave the option away, and ${ids} will be cut off by the gateway`,
+      );
+    },
+    release: async (state, paths, purge) => {
+      await endGateway(state);
+      await composeDriver.release(state, paths, purge);
+    },
+  };
+}
+
+/**
+ * Throws `no_engine` for a rootless Docker before version 29.5. What it gives to containers as the network of this machine is
+ * another one, so the gateway and the database would wait for each other.
+ */
+async function requireHostNetwork(): Promise<void> {
+  const [version = '', options = ''] = (await dockerInfo('{{.ServerVersion}} {{.SecurityOptions}}')).split(/ (.*)/s);
+  if (!options.includes('name=rootless') || isAtLeast(version, ROOTLESS_VERSION)) return;
+  const message =
+    'expected a Docker whose containers can have the network of this machine, ' +
+    `but Docker ${version} is rootless, and theirs is another: leave --target away, or use a Docker that is not rootless`;
+  throw new KvctlError('no_engine', message);
+}
+
+async function start(options: StartOptions): Promise<readonly StartedNode[]> {
+  const { state, paths, onStarted } = options;
+  // The gateway notes there who leads.
+  makePrivateDirectory(paths.dataRoot);
+  const volumes = await volumesOf(state);
+  const filled = state.nodes.flatMap(({ id, data_dir }) => (volumes.includes(data_dir as string) ? id : []));
+  if (filled.length === 0) await endGateway(state);
+  await untilListening(await startGateway(state, planOf(state, paths).nodes, paths, onStarted), state, paths);
+  return startRefilled(options, filled, startContainers);
+}
+
+async function startContainers(options: StartOptions): Promise<readonly StartedNode[]> {
+  const { state, paths, nodes } = options;
+  if (nodes.length === 0) return [];
+  const primary = nodes.find(({ id }) => id === primaryOf(state, paths).id);
+  if (!traitsOf(state.spec.store).copiesOldLeader || primary === undefined) return composeDriver.start(options);
+  // A standby begins with a copy of the primary, which must run.
+  const [first] = await composeDriver.start({ ...options, nodes: [primary] });
+  await untilOpen(primary.url, first as StartedNode);
+  const others = nodes.filter((node) => node !== primary);
+  return [first as StartedNode, ...(others.length === 0 ? [] : await composeDriver.start({ ...options, nodes: others }))];
+}
+
+/** Returns when the primary takes writes, or has ended, or is late. */
+async function untilOpen(url: string, { exit }: StartedNode): Promise<void> {
+  const client = new KvClient({ timeoutMs: 1_000 });
+  const isOver = async () => (await exit()) !== null || (await client.status(url).catch(() => null))?.phase === 'open';
+  await until(isOver, { withinMs: PRIMARY_MS, everyMs: POLL_MS });
+}

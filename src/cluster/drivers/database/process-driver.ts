@@ -1,0 +1,174 @@
+/**
+ * The driver for clusters whose data a real database keeps: N+1 processes of the engine, and a gateway in front of them that speaks kvctl's
+ * API (src/databases/gateway). The processes are those of a local cluster in every respect but two: they are started by other commands, and
+ * PostgreSQL's have children, which share the fate of their parent.
+ */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { resolveEntry } from '#entry';
+import { DATABASES } from '../../../databases/databases.ts';
+import { EXEC_VARIABLE } from '../../../databases/exec.ts';
+import { ownersIn } from '../../../databases/gateway/owners.ts';
+import { findProgram } from '../../../databases/programs.ts';
+import { isAnswered } from '../../../io/listening.ts';
+import { findChildren, sameProcess, signalProcess } from '../../../io/process.ts';
+import { until } from '../../../io/wait.ts';
+import { KvctlError, NODE_EXIT_PORT_TAKEN } from '../../../lib/errors.ts';
+import type { EngineName } from '../../../store/api/store.ts';
+import { planOf, rolePortsOf } from '../../spec/node-plan.ts';
+import { type ClusterState, GATEWAY, type ObservedNode } from '../../state/state-file.ts';
+import type { Driver, StartedNode, StartOptions } from '../driver.ts';
+import { tailLog } from '../log-files.ts';
+import { identitiesOf, localDriver } from '../process/driver.ts';
+import { endProcesses, spawnNode, untilGone } from '../process/spawn.ts';
+import { primaryOf, requireRefill, startRefilled, termFileOf } from './reseed.ts';
+
+/** How long the gateway may take to listen, in ms. It loads its modules first. */
+const GATEWAY_MS = 20_000;
+const GATEWAY_GRACE_MS = 2_000;
+/** How long the processes that a server has started may outlive it, in ms. */
+const CHILDREN_MS = 1_000;
+const POLL_MS = 10;
+const LAST_LINES = 10;
+
+export function engineDriver(engine: EngineName): Driver {
+  return {
+    ...localDriver,
+    requireRefill,
+    start,
+    stop: async (living, graceMs) => {
+      const { end } = DATABASES[engine].server;
+      const children = identitiesOf(childrenOf(living));
+      // A frozen one cannot do what its parent tells it.
+      for (const identity of children) signalProcess(identity, 'SIGCONT');
+      await endProcesses(identitiesOf(living), Math.min(graceMs, end.graceMs), end.signal);
+      // They end with their parent, unless that had to be killed.
+      await endProcesses(await untilGone(children, CHILDREN_MS), 0);
+    },
+    kill: (living, signal) => localDriver.kill(signal === 'SIGKILL' ? [...living, ...childrenOf(living)] : living, signal),
+    setPaused: async (living, isPaused) => {
+      // The parents first: a frozen one starts no more children. Some of these may end meanwhile, which is not an error.
+      await localDriver.setPaused(living, isPaused);
+      for (const identity of identitiesOf(childrenOf(living))) signalProcess(identity, isPaused ? 'SIGSTOP' : 'SIGCONT');
+    },
+    adopt: async ({ nodes }) => {
+      for (const node of nodes) await DATABASES[engine].server.adopt?.(node);
+    },
+    move: async ({ nodes }, before) => {
+      const ids = nodes.map(({ id }) => id);
+      removeRemains(engine, before, ids);
+      for (const node of nodes) await DATABASES[engine].server.adopt?.(node);
+    },
+    removeData: async (state, ids) => {
+      removeRemains(engine, state, ids);
+      await localDriver.removeData(state, ids);
+    },
+    release: async (state, _paths, isPurged) => {
+      await endGateway(state);
+      const ids = state.nodes.map(({ id }) => id);
+      if (isPurged) removeRemains(engine, state, ids);
+    },
+  };
+}
+
+function removeRemains(engine: EngineName, { nodes }: ClusterState, ids: readonly string[]): void {
+  for (const { id, data_dir } of nodes) if (ids.includes(id) && data_dir !== null) DATABASES[engine].server.removeRemains?.(data_dir);
+}
+
+export async function endGateway({ gateway }: ClusterState): Promise<void> {
+  if (gateway !== undefined) await endProcesses([gateway], GATEWAY_GRACE_MS);
+}
+
+async function start(options: StartOptions): Promise<readonly StartedNode[]> {
+  const { state, paths, onStarted } = options;
+  const engine = state.spec.store as EngineName;
+  findProgram(engine);
+  const { prepare, commandOf, dataIn } = DATABASES[engine].server;
+  const all = planOf(state, paths).nodes;
+  const filled = all.filter(({ data_dir }) => existsSync(join(data_dir as string, dataIn))).map(({ id }) => id);
+  // What a gateway knows of a database, as its tables and passwords, went with the data.
+  if (filled.length === 0) await endGateway(state);
+  const gateway = await startGateway(state, all, paths, onStarted);
+  return startRefilled(options, filled, async ({ state, nodes }) => {
+    const primary = primaryOf(state, paths);
+    const owns = ownersIn(paths.stateFile);
+    await prepare(nodes, primary, () =>
+      owns(
+        all.findIndex(({ id }) => id === primary.id),
+        Number(primary.environment['PORT']),
+      ),
+    );
+    await untilListening(gateway, state, paths);
+    const commands = nodes.map((node) => ({
+      ...node,
+      data_dir: null,
+      environment: { [EXEC_VARIABLE]: JSON.stringify(commandOf(node, all, state.born_at === null)) },
+    }));
+    return localDriver.start({ ...options, nodes: commands, entry: resolveEntry('cluster/engine/exec') });
+  });
+}
+
+/** Returns null if the gateway runs already. */
+export async function startGateway(
+  { spec, token, created_at, gateway, nodes }: ClusterState,
+  all: StartOptions['nodes'],
+  paths: StartOptions['paths'],
+  onStarted: StartOptions['onStarted'],
+): Promise<StartedNode | null> {
+  if (gateway !== undefined && sameProcess(gateway) !== null) return null;
+  const { stateFile, directory, logRoot } = paths;
+  const portsOf = (name: string) => all.map(({ environment }) => environment[name]).join(',');
+  const rolePorts = rolePortsOf({ nodes });
+  const environment = {
+    ENGINE: spec.store,
+    NODES: all.map(({ id, url }) => `${id}=${url}`).join(','),
+    ENGINE_PORTS: portsOf('PORT'),
+    LINK_PORTS: portsOf('LINK_PORT'),
+    PEER_PORTS: portsOf('PEER_PORT'),
+    ROLE_PORTS: `${rolePorts.leader},${rolePorts.replica}`,
+    WRITE_QUORUM: `${spec.quorum}`,
+    DELAY: spec.delay,
+    SEED: `${spec.seed}`,
+    LINEAGE: `${spec.store} ${created_at}`,
+    CLUSTER_TOKEN: token,
+    MANAGED_CLUSTER: spec.name,
+    STATE_FILE: stateFile,
+    TERM_FILE: termFileOf(paths),
+  };
+  const command = {
+    id: GATEWAY,
+    environment,
+    log: `${logRoot}/${GATEWAY}.log`,
+    data_dir: null,
+    cwd: directory,
+    entry: resolveEntry('databases/gateway/main'),
+  };
+  return spawnNode(command, (identity) => onStarted(GATEWAY, identity));
+}
+
+/** Throws `port_taken` or `not_ready`, with the end of the gateway's log. */
+export async function untilListening(
+  gateway: StartedNode | null,
+  { nodes }: ClusterState,
+  { logRoot }: StartOptions['paths'],
+): Promise<void> {
+  if (gateway === null) return;
+  const log = `${logRoot}/${GATEWAY}.log`;
+  const isListening = async () => (await Promise.all(nodes.map(({ port }) => isAnswered(port)))).every(Boolean);
+  const seen = await until(async () => (await gateway.exit()) ?? ((await isListening()) && 'listening'), {
+    withinMs: GATEWAY_MS,
+    everyMs: POLL_MS,
+  });
+  if (seen === 'listening') return;
+  const words = tailLog({ id: GATEWAY, log }, LAST_LINES).lines.map(({ text }) => text);
+  const code = seen?.exitCode === NODE_EXIT_PORT_TAKEN ? 'port_taken' : 'not_ready';
+  throw new KvctlError(code, `expected the gateway of the cluster to listen; the end of its log, ${log}:\n${words.join('\n')}`, { log });
+}
+
+/** Returns an entry for every process that a server of these nodes has started. */
+function childrenOf(observed: readonly ObservedNode[]): ObservedNode[] {
+  return observed.flatMap((item) => {
+    const children = item.identity === null ? [] : findChildren(item.identity.pid);
+    return children.map(({ pid, start_time }) => ({ ...item, identity: { pid, start_time } }));
+  });
+}

@@ -1,0 +1,150 @@
+/**
+ * Starts nodes of a database that have no data although their cluster has some, because it was purged or lost. A replica of
+ * PostgreSQL or Redis gets a copy from the primary. A member of etcd first has to be taken in as a new one by a majority of all
+ * members. A primary without data cannot be filled: the replicas of Redis would give up what they have, and those of PostgreSQL
+ * never follow the new database.
+ */
+
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { EtcdEngine } from '../../../databases/etcd/engine.ts';
+import { ownersIn } from '../../../databases/gateway/owners.ts';
+import { traitsOf } from '../../../databases/traits.ts';
+import { until, untilItWorks } from '../../../io/wait.ts';
+import { KvctlError } from '../../../lib/errors.ts';
+import { majorityOf } from '../../../lib/majority.ts';
+import { nameOption } from '../../spec/names.ts';
+import type { NodePlan } from '../../spec/node-plan.ts';
+import { planOf } from '../../spec/node-plan.ts';
+import type { ClusterPaths } from '../../state/paths.ts';
+import type { ClusterState } from '../../state/state-file.ts';
+import type { StartedNode, StartOptions } from '../driver.ts';
+
+/** How long a member may take to tell whether a majority answers it, in ms. It has to ask the leader, through the simulated delays. */
+const ANSWER_MS = 5_000;
+/** How long members that have just been started may take to elect a leader, in ms. */
+const ELECTION_MS = 25_000;
+const POLL_MS = 100;
+
+/** The gateway notes there who leads (`Term` in src/databases/gateway/promotion.ts). It goes with the data. */
+export function termFileOf({ dataRoot }: ClusterPaths): string {
+  return join(dataRoot, 'term.json');
+}
+
+/** Returns the node that takes the writes; n1 does as long as no other one was promoted. */
+export function primaryOf(state: ClusterState, paths: ClusterPaths): NodePlan {
+  const file = termFileOf(paths);
+  const index = existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as { primary: number }).primary : 0;
+  return planOf(state, paths).nodes[index] as NodePlan;
+}
+
+/** Throws `node_failed`, with what to type, unless these nodes can be filled again once their data are removed. Changes nothing. */
+export async function requireRefill(state: ClusterState, paths: ClusterPaths, ids: readonly string[]): Promise<void> {
+  // Without any data the cluster begins again.
+  if (ids.length === state.nodes.length) return;
+  if (traitsOf(state.spec.store).successor === 'elected') await findMajority(state, paths, ids, 0);
+  else requireOtherPrimary(state, paths, ids);
+}
+
+/**
+ * Starts nodes of which some may have lost their data, by the `start` of a driver. Throws `node_failed` if no other node can send
+ * them their data.
+ * @param filled ids of the nodes of the cluster that have data
+ */
+export async function startRefilled(
+  options: StartOptions,
+  filled: readonly string[],
+  start: (options: StartOptions) => Promise<readonly StartedNode[]>,
+): Promise<readonly StartedNode[]> {
+  const { state, paths, nodes } = options;
+  // The first start needs all nodes at once, and one that was interrupted is continued.
+  if (state.born_at === null || filled.length === 0) return start({ ...options, state: { ...state, born_at: null } });
+  const emptied = nodes.filter(({ id }) => !filled.includes(id));
+  const ids = emptied.map(({ id }) => id);
+  if (traitsOf(state.spec.store).successor !== 'elected' || emptied.length === 0) {
+    requireOtherPrimary(state, paths, ids);
+    return start(options);
+  }
+  const others = nodes.filter((node) => !emptied.includes(node));
+  const started = others.length === 0 ? [] : await start({ ...options, nodes: others });
+  const { etcd, asked } = await findMajority(state, paths, ids, ELECTION_MS);
+  await renew(state, ids, () => etcd.renew(indexesOf(state, ids), asked));
+  return [...started, ...(await start({ ...options, nodes: emptied }))];
+}
+
+/**
+ * Members may refuse changes while they elect a leader. Those that an older kvctl has started refuse until all have been
+ * connected for 5 s.
+ */
+async function renew({ name }: ClusterState, ids: readonly string[], work: () => Promise<void>): Promise<void> {
+  await untilItWorks(work, { withinMs: ELECTION_MS, everyMs: POLL_MS }).catch((cause: Error) => {
+    const message =
+      `expected the members of etcd to take ${ids.join(', ')} in again, but they answer: ` +
+      `${cause.message}; \`kvctl restart${nameOption(name)} ${ids.join(',')}\` tries again`;
+    throw new KvctlError('node_failed', message, { nodes: ids }, cause);
+  });
+}
+
+function requireOtherPrimary(state: ClusterState, paths: ClusterPaths, ids: readonly string[]): void {
+  const { id } = primaryOf(state, paths);
+  if (!ids.includes(id)) return;
+  const others = state.nodes.flatMap((node) => (ids.includes(node.id) ? [] : node.id));
+  const option = nameOption(state.name);
+  const start = `if that does not run, \`kvctl restart${option} ${others.join(',')}\` starts it`;
+  const message =
+    `expected a primary that gives ${id} a copy of its data, but ${id} is the primary: ` +
+    `make another node lead first, with \`kvctl promote${option} ${others[0]}\` (${start})`;
+  throw new KvctlError('node_failed', message, { node: id });
+}
+
+/**
+ * Returns one of the members besides these that a majority answers. They have to be a majority of all members by themselves, because etcd
+ * decides together whom it forgets and takes in.
+ */
+async function findMajority(
+  state: ClusterState,
+  paths: ClusterPaths,
+  ids: readonly string[],
+  patienceMs: number,
+): Promise<{ readonly etcd: EtcdEngine; readonly asked: number }> {
+  const { EtcdEngine } = await import('../../../databases/etcd/engine.ts');
+  const { nodes } = planOf(state, paths);
+  const portsOf = (name: string) => nodes.map(({ environment }) => Number(environment[name]));
+  const owns = ownersIn(paths.stateFile);
+  const isOwn = (node: number) => owns(node, portsOf('PORT')[node] as number);
+  const etcd = new EtcdEngine({ ports: portsOf('PORT'), linkPorts: portsOf('LINK_PORT'), password: state.token, primary: 0, isOwn });
+  const majority = majorityOf(nodes.length);
+  const others = state.nodes.flatMap(({ id }, index) => (ids.includes(id) ? [] : index));
+  let silent: readonly number[] = others;
+  const findOne = async () => {
+    const answers = await Promise.all(others.map((node) => etcd.hasMajority(node, ANSWER_MS)));
+    silent = others.filter((_, index) => !answers[index]);
+    return others.length - silent.length >= majority && (others.find((_, index) => answers[index]) ?? null);
+  };
+  const asked = await until(findOne, { withinMs: patienceMs, everyMs: POLL_MS });
+  if (asked === null) throw tooFew(state, ids, majority, silent);
+  return { etcd, asked };
+}
+
+function tooFew({ name, nodes }: ClusterState, ids: readonly string[], majority: number, silent: readonly number[]): KvctlError {
+  const away = silent.map((node) => nodes[node]?.id).join(',');
+  const option = nameOption(name);
+  const others = nodes.length - ids.length;
+  const [why, advice] =
+    others >= majority
+      ? [`${away} does not answer`, `start it first, with \`kvctl restart${option} ${away}\``]
+      : [
+          `this leaves only ${others}`,
+          others === 1 && nodes.length === 2
+            ? `recreate a cluster of two with \`kvctl down --purge${option}\` and \`kvctl up${option}\``
+            : 'name fewer nodes at a time',
+        ];
+  const message =
+    `expected ${majority} of ${nodes.length} members of etcd besides ${ids.join(', ')}, ` +
+    `to take it in again without its data, but ${why}: ${advice}`;
+  return new KvctlError('node_failed', message, { nodes: ids });
+}
+
+function indexesOf({ nodes }: ClusterState, ids: readonly string[]): number[] {
+  return nodes.flatMap(({ id }, index) => (ids.includes(id) ? index : []));
+}

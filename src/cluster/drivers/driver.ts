@@ -1,0 +1,112 @@
+/**
+ * The interface between starting and stopping a cluster and the place where its nodes run: processes of this machine
+ * (local-driver.ts), containers (compose/driver.ts), or a real database, in processes (engine/driver.ts) or containers
+ * (engine/container-driver.ts). drivers.ts chooses between them. HTTP requests to the nodes are not part of it, because they are the same
+ * everywhere.
+ *
+ * Invariant: a driver touches only what belongs to the cluster whose state it is given. Callers that change something hold the
+ * cluster's lock. Every method may throw KvctlError.
+ */
+
+import type { ProcessIdentity } from '../../io/process.ts';
+import type { ClusterPlan, NodePlan } from '../spec/node-plan.ts';
+import type { ClusterSpec } from '../spec/spec.ts';
+import type { ClusterPaths } from '../state/paths.ts';
+import type { ClusterState, ObservedNode } from '../state/state-file.ts';
+import type { LogLine } from './log-lines.ts';
+
+export interface DriverOptions {
+  readonly signal?: AbortSignal | undefined;
+  /** Receives progress messages, one sentence each. */
+  readonly onStep?: ((text: string) => void) | undefined;
+}
+
+export interface StartOptions extends DriverOptions {
+  readonly state: ClusterState;
+  readonly paths: ClusterPaths;
+  /** The nodes to start. None of them runs, and their ports are free. */
+  readonly nodes: readonly NodePlan[];
+  /** The program that each node runs. Defaults to the node of this package. Only for clusters of processes. */
+  readonly entry?: string | undefined;
+  /** Called with each process before it does anything. If this throws, the process ends. */
+  readonly onStarted: (id: string, identity: ProcessIdentity) => void;
+}
+
+export interface StartedNode {
+  readonly id: string;
+  /** Returns how the node ended, or null while it runs. A node that ended by itself has failed, because kvctl did not stop it. */
+  exit(): Promise<NodeExit | null>;
+}
+
+export interface NodeExit {
+  readonly exitCode: number | null;
+  readonly signal: string | null;
+}
+
+/** The log lines that the nodes have written, and a way to receive those that they write from now on. */
+export interface LogView {
+  /** The last lines of each node, oldest first, in the order of the nodes. */
+  readonly tails: readonly (readonly LogLine[])[];
+  /** Passes on the lines written after the tails, as whole lines, until aborted. */
+  follow(onLines: (lines: LogLine[]) => void, signal: AbortSignal): Promise<void>;
+}
+
+export interface Driver {
+  /** Does what takes long and must happen before any node starts: finds Docker, builds or downloads the image. Touches no cluster. */
+  prepare(spec: ClusterSpec, options: DriverOptions): Promise<void>;
+
+  /** Compares the state file with what is running. It looks once and neither signals nor asks the nodes. */
+  observe(state: ClusterState): Promise<ObservedNode[]>;
+
+  /** Returns true if there is data that the next start would continue with. */
+  hasData(state: ClusterState, paths: ClusterPaths): Promise<boolean>;
+
+  /** Starts the nodes. Returns when they are started, which is before they are ready. */
+  start(options: StartOptions): Promise<readonly StartedNode[]>;
+
+  /** Sends SIGTERM to all nodes, paused ones too, and SIGKILL to those that are still there after `graceMs`. Returns when all are gone. */
+  stop(living: readonly ObservedNode[], graceMs: number): Promise<void>;
+
+  /** Sends the signal and returns when all nodes are gone. Throws `node_failed` for a node that survives it. */
+  kill(living: readonly ObservedNode[], signal: NodeJS.Signals): Promise<void>;
+
+  /** Pauses or resumes the nodes. Returns when all are paused, or run again. */
+  setPaused(living: readonly ObservedNode[], isPaused: boolean): Promise<void>;
+
+  /** Takes the nodes off their network or puts them back. Off the network, a node reaches no other node, and clients cannot reach it. */
+  setConnected(state: ClusterState, nodes: readonly ObservedNode[], isConnected: boolean): Promise<void>;
+
+  /**
+   * Throws `node_failed` if no other node could send these nodes their data after `removeData`. Without this method, the protocol
+   * of the nodes decides.
+   */
+  requireRefill?(state: ClusterState, paths: ClusterPaths, ids: readonly string[]): Promise<void>;
+
+  /**
+   * Prepares the data of a copied cluster, so that its nodes can start at the ports of the plan. The original stays as it is.
+   *
+   * @param original the state with the ports and the Docker volumes of the original
+   */
+  adopt(plan: ClusterPlan, original: ClusterState): Promise<void>;
+
+  /** Prepares the data of a stopped cluster, so that its nodes can start at the ports of the plan. It can be repeated. */
+  move(plan: ClusterPlan, before: ClusterState): Promise<void>;
+
+  /**
+   * Returns which of these stopped nodes refuse to start because their data were changed on disk. Nodes whose data cannot be read
+   * are left out, because they have nothing to accept. Drivers without this method cannot tell.
+   */
+  changedData?(state: ClusterState, ids: readonly string[]): Promise<readonly string[]>;
+
+  /** Lets a node that does not run start with the data that are left. Returns the keys that are known to be damaged. */
+  acceptData?(state: ClusterState, id: string): Promise<readonly string[]>;
+
+  /** Removes the data of nodes that do not run, so that they start again empty. */
+  removeData(state: ClusterState, ids: readonly string[]): Promise<void>;
+
+  /** Removes everything but the files in the cluster's directory and, unless `purge` is set, the data. No node runs any more. */
+  release(state: ClusterState, paths: ClusterPaths, purge: boolean): Promise<void>;
+
+  /** Returns the last `count` lines of each node's log. */
+  logs(state: ClusterState, ids: readonly string[], count: number): Promise<LogView>;
+}

@@ -1,0 +1,105 @@
+/**
+ * Reads the nodes' log files: their last lines, and what is appended afterwards. New lines are found by polling the file sizes, because
+ * file watching misses appends on some file systems.
+ */
+import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+import { pause } from '../../io/wait.ts';
+import type { NodeState } from '../state/state-file.ts';
+import { type LogLine, parseLogLine } from './log-lines.ts';
+
+export type LogSource = Pick<NodeState, 'id' | 'log'>;
+
+const POLL_MS = 100;
+const CHUNK_BYTES = 64 * 1024;
+
+/** Returns the last `count` lines, oldest first, and the size of the file that they end at. A missing file has no lines. */
+export function tailLog(source: LogSource, count: number): { lines: LogLine[]; size: number } {
+  const file = openLog(source.log);
+  if (file === null) return { lines: [], size: 0 };
+  try {
+    const size = fstatSync(file).size;
+    let start = size;
+    const pieces: Buffer[] = [];
+    let newlines = 0;
+    // Read until there is one newline more than lines wanted, because the last line ends with a newline, too.
+    while (start > 0 && newlines <= count) {
+      const length = Math.min(CHUNK_BYTES, start);
+      start -= length;
+      const piece = readAt(file, start, length);
+      newlines += countNewlines(piece);
+      pieces.unshift(piece);
+    }
+    const lines = splitLines(Buffer.concat(pieces).toString('utf8'));
+    const wanted = count === 0 ? [] : lines.slice(-count);
+    return { lines: wanted.map((text) => parseLogLine(source.id, text)), size };
+  } finally {
+    closeSync(file);
+  }
+}
+
+/** Returns why a node could not start, the last line of its log; null if it was stopped, or its log is not here. */
+export function refusalIn(source: LogSource): string | null {
+  return /^kvctl node: (.+)$/.exec(tailLog(source, 1).lines[0]?.text ?? '')?.[1] ?? null;
+}
+
+/**
+ * Passes on whole lines that are appended after `fromSize` (bytes by node id), until aborted. A file that shrank is read from its start.
+ */
+export async function followLogs(
+  sources: readonly LogSource[],
+  fromSize: ReadonlyMap<string, number>,
+  onLines: (lines: LogLine[]) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  const positions = sources.map((source) => ({ source, size: fromSize.get(source.id) ?? 0, rest: Buffer.alloc(0) }));
+  while (!signal.aborted) {
+    for (const position of positions) {
+      const lines = readAppended(position);
+      if (lines.length > 0) onLines(lines);
+    }
+    await pause(POLL_MS, signal);
+  }
+}
+
+function readAppended(position: { source: LogSource; size: number; rest: Buffer }): LogLine[] {
+  const file = openLog(position.source.log);
+  if (file === null) return [];
+  try {
+    const { size } = fstatSync(file);
+    if (size < position.size) position.size = 0;
+    if (size === position.size) return [];
+    const text = Buffer.concat([position.rest, readAt(file, position.size, size - position.size)]);
+    position.size = size;
+    // Keep the incomplete last line as bytes: it may end in the middle of a character.
+    const end = text.lastIndexOf(0x0a) + 1;
+    position.rest = Buffer.from(text.subarray(end));
+    return splitLines(text.subarray(0, end).toString('utf8')).map((line) => parseLogLine(position.source.id, line));
+  } finally {
+    closeSync(file);
+  }
+}
+
+function openLog(path: string): number | null {
+  try {
+    return openSync(path, 'r');
+  } catch {
+    return null;
+  }
+}
+
+function readAt(file: number, position: number, length: number): Buffer {
+  const buffer = Buffer.alloc(length);
+  return buffer.subarray(0, readSync(file, buffer, 0, length, position));
+}
+
+function countNewlines(buffer: Buffer): number {
+  let count = 0;
+  for (const byte of buffer) if (byte === 0x0a) count += 1;
+  return count;
+}
+
+function splitLines(text: string): string[] {
+  const lines = text.split('\n');
+  if (lines.at(-1) === '') lines.pop();
+  return lines;
+}

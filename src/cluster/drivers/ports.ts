@@ -1,0 +1,141 @@
+/**
+ * Tells whether a port is free and who uses it, and chooses a block of ports for a new cluster.
+ *
+ * A port is free if nothing answers there and this process could listen on it. Both are tested, because macOS lets a program listen on
+ * 127.0.0.1 while another listens on all addresses, and because a port may be in use by a socket that does not listen.
+ */
+import { spawnSync } from 'node:child_process';
+import { readdirSync, readlinkSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { isAnswered } from '../../io/listening.ts';
+import { readText } from '../../io/process.ts';
+import { KvctlError } from '../../lib/errors.ts';
+import { DEFAULT_BASE_PORT } from '../spec/spec.ts';
+
+const HOST = '127.0.0.1';
+const LAST_PORT = 65_535;
+
+export async function isPortFree(port: number): Promise<boolean> {
+  return !(await isAnswered(port)) && (await canListen(port));
+}
+
+/** Returns those of `count` consecutive ports that are in use. */
+export async function busyPorts(basePort: number, count: number): Promise<number[]> {
+  const ports = Array.from({ length: count }, (_, index) => basePort + index);
+  const free = await Promise.all(ports.map(isPortFree));
+  return ports.filter((_, index) => free[index] === false);
+}
+
+export interface PortOptions {
+  /** The number of consecutive ports, one per node. */
+  readonly count: number;
+  /** The port that the user asked for; null for any free block. */
+  readonly port: number | null;
+  /** Ports of other clusters, running or not, with a description of the node that has each. Their data refers to these addresses. */
+  readonly reserved: ReadonlyMap<number, string>;
+  /** Where to look first if the user asked for none. Defaults to the first port of `kvctl up`. */
+  readonly firstPort?: number | undefined;
+  /** How many free blocks to pass over, so that commands that choose at the same moment choose different ones. Defaults to 0. */
+  readonly skip?: number | undefined;
+}
+
+/**
+ * Returns a `firstPort` that few others use, below those that Linux gives to outgoing connections. The port of a dead node is
+ * free for every program, and the node cannot start again while another program has it.
+ */
+export function seldomUsedPort(): number {
+  return 10_000 + Math.floor(Math.random() * 19_000);
+}
+
+/**
+ * Returns the first port of a free block. The caller holds the lock on ports until the choice is in a state file. Throws `port_taken`,
+ * naming the owner, if the requested block is not free, or if no block is.
+ */
+export async function choosePorts(options: PortOptions): Promise<number> {
+  if (options.port !== null) {
+    const [taken] = await busyPorts(options.port, options.count);
+    if (taken !== undefined) throw portTaken(taken, 'stop that, or choose other ports with --port', options.reserved.get(taken));
+    return options.port;
+  }
+  let skip = options.skip ?? 0;
+  const from = options.firstPort ?? DEFAULT_BASE_PORT;
+  for (let base = from; base + options.count - 1 <= LAST_PORT; base += options.count) {
+    const isReserved = Array.from({ length: options.count }).some((_, index) => options.reserved.has(base + index));
+    if (isReserved || (await busyPorts(base, options.count)).length > 0) continue;
+    if (skip === 0) return base;
+    skip -= 1;
+  }
+  throw new KvctlError('port_taken', `expected ${options.count} free ports in a row from ${from} up, found none: give some with --port`);
+}
+
+/**
+ * Returns the error for a port in use, naming its owner as far as this user can know it. `ours`
+ * describes the kvctl node that was given this port, if any.
+ */
+export function portTaken(port: number, advice: string, ours?: string): KvctlError {
+  const owner = ownerOf(port);
+  const who = [ours, owner === null ? undefined : `${owner.command} (pid ${owner.pid})`].filter((part) => part !== undefined).join(', ');
+  const got = who === '' ? 'another process has it, one of another user probably' : `${who} has it`;
+  return new KvctlError('port_taken', `expected port ${port} to be free, but ${got}: ${advice}`, {
+    port,
+    pid: owner?.pid ?? null,
+  });
+}
+
+interface PortOwner {
+  readonly pid: number;
+  readonly command: string;
+}
+
+/** Returns the process that listens on a port, or null if this user cannot see it. */
+export function ownerOf(port: number): PortOwner | null {
+  return process.platform === 'linux' ? ownerByProc(port) : ownerByLsof(port);
+}
+
+/** Reads proc(5): /proc/net/tcp lists sockets by inode (address in field 1, state 0A for LISTEN in field 3, inode in field 9). */
+function ownerByProc(port: number): PortOwner | null {
+  const hexPort = port.toString(16).toUpperCase().padStart(4, '0');
+  const inodes = new Set<string>();
+  for (const file of ['/proc/net/tcp', '/proc/net/tcp6']) {
+    for (const line of readText(file).split('\n').slice(1)) {
+      const fields = line.trim().split(/\s+/);
+      if (fields[1]?.endsWith(`:${hexPort}`) && fields[3] === '0A' && fields[9] !== undefined) inodes.add(`socket:[${fields[9]}]`);
+    }
+  }
+  if (inodes.size === 0) return null;
+  const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
+  const pid = pids.find((candidate) => openFiles(candidate).some((target) => inodes.has(target)));
+  if (pid === undefined) return null;
+  const command = readText(`/proc/${pid}/cmdline`).split('\0').join(' ').trim() || readText(`/proc/${pid}/comm`).trim();
+  return { pid: Number(pid), command: command.slice(0, 100) };
+}
+
+function openFiles(pid: string): string[] {
+  try {
+    return readdirSync(`/proc/${pid}/fd`).map((fd) => {
+      try {
+        return readlinkSync(`/proc/${pid}/fd/${fd}`);
+      } catch {
+        return '';
+      }
+    });
+  } catch {
+    return [];
+  }
+}
+
+/** lsof's `-Fpc` prints one field per line, `p<pid>` before `c<command>`. */
+function ownerByLsof(port: number): PortOwner | null {
+  const { stdout } = spawnSync('lsof', ['-nP', `-iTCP:${port}`, '-sTCP:LISTEN', '-Fpc'], { encoding: 'utf8' });
+  const pid = /^p(\d+)$/m.exec(stdout ?? '')?.[1];
+  const command = /^c(.+)$/m.exec(stdout ?? '')?.[1];
+  return pid === undefined ? null : { pid: Number(pid), command: command ?? 'a process' };
+}
+
+function canListen(port: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const server = createServer();
+    server.once('error', () => resolve(false));
+    server.listen({ host: HOST, port, exclusive: true }, () => server.close(() => resolve(true)));
+  });
+}

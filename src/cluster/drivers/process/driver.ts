@@ -1,0 +1,117 @@
+/**
+ * The driver for clusters of processes on this machine. Each node's data is a directory, and its log is a file.
+ */
+import { existsSync, readdirSync } from 'node:fs';
+import { removePath } from '../../../io/private-files.ts';
+import { findProcess, type ProcessIdentity, signalProcess } from '../../../io/process.ts';
+import { until } from '../../../io/wait.ts';
+import { KvctlError } from '../../../lib/errors.ts';
+import { HardStateFile } from '../../../store/node/store/hard-state.ts';
+import type { ClusterPlan } from '../../spec/node-plan.ts';
+import { type ObservedNode, observe } from '../../state/state-file.ts';
+import type { Driver, StartedNode, StartOptions } from '../driver.ts';
+import { followLogs, tailLog } from '../log-files.ts';
+import { endProcesses, KILL_MS, spawnNode, untilGone } from './spawn.ts';
+
+/** How long a killed node may take to end, in ms. Before it ends it answers the requests it has accepted. */
+const GRACE_MS = 10_000;
+const POLL_MS = 5;
+/** How long pausing a process may take, in ms. It usually happens at once, unless the process is inside a system call. */
+const PAUSE_MS = 2_000;
+
+export const localDriver: Driver = {
+  prepare: async () => {},
+  observe: async (state) => observe(state),
+  hasData: async (_state, { dataRoot }) => existsSync(dataRoot) && readdirSync(dataRoot).length > 0,
+  start,
+  stop: (living, graceMs) => endProcesses(identitiesOf(living), graceMs),
+  kill,
+  setPaused,
+  setConnected: async ({ name }, nodes) => {
+    const ids = nodes.map(({ node }) => node.id).join(', ');
+    throw new KvctlError(
+      'usage',
+      `--disconnect: expected a cluster of containers (\`kvctl up --target compose\`), but "${name}" runs as processes, ` +
+        `which share one network: leave the option away, and ${ids} will be cut off by the nodes' own tables`,
+    );
+  },
+  changedData: async ({ nodes }, ids) => {
+    const { hasChanges } = await import('../../../store/node/store/check.ts');
+    return nodes.flatMap(({ id, data_dir }) => (ids.includes(id) && data_dir !== null && hasChanges(data_dir) ? [id] : []));
+  },
+  acceptData: async ({ nodes }, wanted) => {
+    const { acceptChanges } = await import('../../../store/node/store/check.ts');
+    return nodes.flatMap(({ id, data_dir }) => (id === wanted && data_dir !== null ? acceptChanges(data_dir) : []));
+  },
+  removeData: async ({ nodes }, ids) => {
+    for (const { id, data_dir } of nodes) if (ids.includes(id) && data_dir !== null) removePath(data_dir);
+  },
+  adopt: changeMembers,
+  move: changeMembers,
+  release: async () => {},
+  logs: async ({ nodes }, ids, count) => {
+    const sources = nodes.filter(({ id }) => ids.includes(id));
+    const tails = sources.map((source) => tailLog(source, count));
+    const sizes = new Map(sources.map(({ id }, index) => [id, tails[index]?.size ?? 0]));
+    return {
+      tails: tails.map(({ lines }) => lines),
+      follow: (onLines, signal) => followLogs(sources, sizes, onLines, signal),
+    };
+  },
+};
+
+async function start({ nodes, paths, entry, signal, onStarted }: StartOptions): Promise<StartedNode[]> {
+  const started: StartedNode[] = [];
+  for (const node of nodes) {
+    if (signal?.aborted) throw new KvctlError('interrupted', 'interrupted while starting the nodes');
+    started.push(await spawnNode({ ...node, cwd: paths.directory, entry }, (identity) => onStarted(node.id, identity)));
+  }
+  return started;
+}
+
+/** Each node keeps the addresses of all nodes with its promises. */
+async function changeMembers({ nodes }: ClusterPlan): Promise<void> {
+  const members = nodes.map(({ id, url }) => ({ id, url }));
+  for (const { data_dir } of nodes) {
+    const file = data_dir === null ? null : new HardStateFile(data_dir);
+    const state = (await file?.load()) ?? null;
+    if (state !== null) await file?.save({ ...state, members });
+  }
+}
+
+async function kill(observed: readonly ObservedNode[], signal: NodeJS.Signals): Promise<void> {
+  const living = identitiesOf(observed);
+  for (const identity of living) signalProcess(identity, signal);
+  const [left] = await untilGone(living, signal === 'SIGKILL' ? KILL_MS : GRACE_MS);
+  if (left === undefined) return;
+  const node = observed.find(({ identity }) => identity?.pid === left.pid);
+  const why = node?.state === 'paused' ? 'it is paused: `kvctl resume` it, or leave -s away' : 'leave -s away to kill it for certain';
+  throw new KvctlError('node_failed', `expected ${node?.node.id} (pid ${left.pid}) to end on ${signal}, but it is still there: ${why}`, {
+    pid: left.pid,
+  });
+}
+
+/** Pauses the processes by SIGSTOP or resumes them by SIGCONT. A paused process keeps its connections and does nothing. */
+async function setPaused(living: readonly ObservedNode[], isPaused: boolean): Promise<void> {
+  for (const identity of identitiesOf(living)) signalProcess(identity, isPaused ? 'SIGSTOP' : 'SIGCONT');
+  for (const { node, identity } of living) {
+    if (identity === null || (await becomes(identity, isPaused))) continue;
+    throw new KvctlError(
+      'node_failed',
+      `expected ${node.id} (pid ${identity.pid}) to be ${isPaused ? 'paused' : 'running'}, but it is not: look at it with \`ps\``,
+      { node: node.id },
+    );
+  }
+}
+
+async function becomes(identity: ProcessIdentity, isPaused: boolean): Promise<boolean> {
+  const look = () => {
+    const found = findProcess(identity.pid);
+    return found?.start_time === identity.start_time ? found.isPaused === isPaused && 'so' : 'gone';
+  };
+  return (await until(look, { withinMs: PAUSE_MS, everyMs: POLL_MS })) === 'so';
+}
+
+export function identitiesOf(observed: readonly ObservedNode[]): ProcessIdentity[] {
+  return observed.flatMap(({ identity }) => identity ?? []);
+}

@@ -1,0 +1,123 @@
+/**
+ * Starts the process of a node so that it is independent of the command that started it, and ends such processes.
+ *
+ * A node leads its own session, reads no stdin and writes stdout and stderr to its log file. So `kvctl up | cat` ends, closing the
+ * terminal does not stop the node, and Ctrl-C reaches only kvctl. launcher.ts closes all other files that kvctl itself inherited.
+ *
+ * A node does not inherit the environment of the shell. A stray PORT, DELAY or NODE_OPTIONS would make a cluster that the next command
+ * could not start again, and a process that runs for days should not hold the shell's secrets.
+ */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { closeSync } from 'node:fs';
+import type { Duplex } from 'node:stream';
+import { compileCache, resolveEntry } from '#entry';
+import { makePrivateDirectory, openForAppending } from '../../../io/private-files.ts';
+import { findProcess, findProcesses, type ProcessIdentity, signalProcess } from '../../../io/process.ts';
+import { until } from '../../../io/wait.ts';
+import { KvctlError } from '../../../lib/errors.ts';
+import type { NodePlan } from '../../spec/node-plan.ts';
+import type { NodeExit, StartedNode, StartOptions } from '../driver.ts';
+
+interface NodeCommand extends Pick<NodePlan, 'id' | 'environment' | 'log' | 'data_dir'>, Pick<StartOptions, 'entry'> {
+  /**
+   * The working directory. It is writable, for heap snapshots, and none of the user's, so
+   * that a node never blocks removing or unmounting one.
+   */
+  readonly cwd: string;
+}
+
+/** The variables that are passed on from the shell, because every program needs them. */
+const INHERITED = ['PATH', 'HOME', 'TZ', 'LANG', 'LC_ALL', 'TMPDIR'];
+const NODE_FLAGS = ['--disable-warning=ExperimentalWarning'];
+const POLL_MS = 10;
+
+/**
+ * Starts one node, and lets it begin once `note` has recorded its process; if `note` fails, the process ends by itself (launcher.ts).
+ * Throws `io`, `node_failed`, and whatever `note` throws.
+ */
+export async function spawnNode(command: NodeCommand, note: (identity: ProcessIdentity) => void): Promise<StartedNode> {
+  if (command.data_dir !== null) makePrivateDirectory(command.data_dir);
+  const log = openForAppending(command.log);
+  let end: NodeExit | null = null;
+  try {
+    const program = command.entry ?? resolveEntry('node/main');
+    const child = spawn(process.execPath, [...NODE_FLAGS, resolveEntry('cluster/launcher'), program], {
+      detached: true,
+      stdio: ['ignore', log, log, 'pipe'],
+      cwd: command.cwd,
+      env: nodeEnvironment(command.environment),
+    });
+    child.unref();
+    child.once('exit', (exitCode, signal) => {
+      end = { exitCode, signal };
+    });
+    await once(child, 'spawn').catch((cause: Error) => {
+      throw new KvctlError('node_failed', `expected ${command.id} to start with ${process.execPath}, got ${cause.message}`, {}, cause);
+    });
+    const pid = child.pid as number;
+    const pipe = child.stdio[3] as Duplex;
+    // The process may have been killed already.
+    pipe.on('error', () => {});
+    try {
+      // A process that has ended already stays a zombie until Node has reported its end, so its start time can usually still be read.
+      note({ pid, start_time: findProcess(pid)?.start_time ?? 'ended at once' });
+      pipe.write('.');
+    } finally {
+      pipe.end(() => pipe.destroy());
+    }
+    return { id: command.id, exit: async () => end };
+  } finally {
+    closeSync(log);
+  }
+}
+
+/**
+ * Sends SIGTERM, or another signal, to all processes, and SIGKILL to those that are left after `graceMs`. Returns when all are
+ * gone. A paused process also gets SIGCONT, so that it can act on the signal. Throws `node_failed` for a process that not even
+ * SIGKILL ends, usually because it waits for a disk.
+ */
+export async function endProcesses(
+  identities: readonly ProcessIdentity[],
+  graceMs: number,
+  signal: NodeJS.Signals = 'SIGTERM',
+): Promise<void> {
+  for (const identity of identities) {
+    signalProcess(identity, signal);
+    signalProcess(identity, 'SIGCONT');
+  }
+  const stubborn = await untilGone(identities, graceMs);
+  for (const identity of stubborn) signalProcess(identity, 'SIGKILL');
+  const [left] = await untilGone(stubborn, KILL_MS);
+  if (left === undefined) return;
+  throw new KvctlError(
+    'node_failed',
+    `expected pid ${left.pid} to end on SIGKILL within ${KILL_MS / 1000} s, but it is still there: it hangs in the kernel`,
+    { pid: left.pid },
+  );
+}
+
+/**
+ * How long to wait for a process after SIGKILL, in ms. It ends when its current system call
+ * does, and a sync to a slow disk may take seconds.
+ */
+export const KILL_MS = 5_000;
+
+/** Waits until all processes are gone, for at most `timeoutMs`. Returns those that are still there. */
+export async function untilGone(identities: readonly ProcessIdentity[], timeoutMs: number): Promise<ProcessIdentity[]> {
+  let left: ProcessIdentity[] = [];
+  const areGone = () => {
+    const found = findProcesses(identities.map(({ pid }) => pid));
+    left = identities.filter(({ pid, start_time }) => found.get(pid)?.start_time === start_time);
+    return left.length === 0;
+  };
+  await until(areGone, { withinMs: timeoutMs, everyMs: POLL_MS });
+  return left;
+}
+
+/** Returns the environment of a node: its own variables, the few that are inherited, and the compile cache if kvctl uses one. */
+function nodeEnvironment(own: Readonly<Record<string, string>>, parent: NodeJS.ProcessEnv = process.env): Record<string, string> {
+  const inherited = INHERITED.flatMap((name) => (parent[name] === undefined ? [] : [[name, parent[name]] as const]));
+  const cache = compileCache(parent);
+  return { ...Object.fromEntries(inherited), ...(cache === null ? {} : { NODE_COMPILE_CACHE: cache }), ...own };
+}

@@ -1,0 +1,22 @@
+/**
+ * Chooses the driver for a cluster, and inspects its nodes. Drivers are loaded on demand, because each command inspects nodes and
+ * should start quickly: for processes, the state file and the system are enough.
+ */
+import { traitsOf } from '../../databases/traits.ts';
+import type { ClusterSpec } from '../spec/spec.ts';
+import { type ClusterState, type ObservedNode, observe } from '../state/state-file.ts';
+import type { Driver } from './driver.ts';
+
+export async function driverOf(cluster: ClusterSpec | ClusterState): Promise<Driver> {
+  const { target, store } = 'spec' in cluster ? cluster.spec : cluster;
+  const { engine } = traitsOf(store);
+  if (engine !== null) {
+    if (target === 'compose') return (await import('./database/container-driver.ts')).containerDriver(engine);
+    return (await import('./database/process-driver.ts')).engineDriver(engine);
+  }
+  return target === 'compose' ? (await import('./compose/driver.ts')).composeDriver : (await import('./process/driver.ts')).localDriver;
+}
+
+export async function observeNodes(state: ClusterState): Promise<ObservedNode[]> {
+  return state.target === 'local' ? observe(state) : (await driverOf(state)).observe(state);
+}

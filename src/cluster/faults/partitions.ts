@@ -1,0 +1,180 @@
+/**
+ * Cuts and opens the connections between nodes, in any cluster: nodes are told whose messages to drop, or containers are taken off their
+ * network. Repeating it is not an error.
+ *
+ * A partition is set at both nodes of a pair if both can be reached. One would be enough, because a node drops messages in both
+ * directions, but set at both it survives the restart of either. The same holds for partitions in one direction.
+ */
+
+import { KvctlError } from '../../lib/errors.ts';
+import { KvClient } from '../../store/client/kv-client.ts';
+import { recorded } from '../admin/change-settings.ts';
+import { accessTo, adviceFor, type Cluster, REMOTE_ANSWER_MS, type RemoteCluster, reach } from '../inspect/cluster-ref.ts';
+import { requireRunning } from '../inspect/liveness.ts';
+import type { ClusterOptions } from '../lifecycle/up-down-restart.ts';
+import { nameOption } from '../spec/names.ts';
+import { type CutChange, cutsAt, type Pair, pairsOf, type Settings, withCuts } from '../spec/runtime-settings.ts';
+import { type ClusterPaths, clusterPaths } from '../state/paths.ts';
+import { type ClusterState, type ObservedNode, writeState } from '../state/state-file.ts';
+import { type FaultOutcome, onNodes, stoppedOf } from './process-faults.ts';
+
+export type NetworkConnection = 'connected' | 'disconnected';
+
+export interface PartitionOutcome {
+  /** Nodes that can no longer talk to each other, or after `heal` can again. */
+  readonly pairs: readonly Pair[];
+  /** Nodes that could not be told because they are paused, off the network or out of reach. Their partners were told. */
+  readonly unreached: readonly string[];
+  /** Nodes that `heal` put back on the network. */
+  readonly reconnected: readonly string[];
+}
+
+/**
+ * Time limit of a call to a node of this machine, in ms. The first administrative
+ * call loads code, which takes a busy machine a second or two.
+ */
+const CALL_MS = 5_000;
+
+/**
+ * Takes nodes off their network, as if a cable were pulled: clients cannot reach them either. Throws `usage` if the nodes are processes.
+ */
+export function disconnect(name: string, ids: readonly string[], options: ClusterOptions = {}): Promise<FaultOutcome<NetworkConnection>[]> {
+  return onNodes(name, ids, { ...options, doing: 'kvctl partition' }, async ({ driver, state, observed }) => {
+    requireRunning(name, stoppedOf(observed));
+    await driver.setConnected(state, observed, false);
+    return observed.map((item) => ({ node: item.node.id, before: connectionOf(item), after: 'disconnected' }));
+  });
+}
+
+/**
+ * Cuts the connection between every two nodes of different groups. A single group is cut off from all other nodes. Nodes in no
+ * group keep their connections. Throws `usage` for a node in two groups; `node_failed` if a named node does not run; and for a
+ * cluster elsewhere `unreachable`, before anything is changed, if neither node of a pair can be reached.
+ */
+export function partition(
+  cluster: Cluster,
+  groups: readonly (readonly string[])[],
+  options: ClusterOptions & { readonly change?: Exclude<CutChange, 'open'> } = {},
+): Promise<PartitionOutcome> {
+  return setLinks(cluster, groups, options.change ?? 'cut', options);
+}
+
+/**
+ * Undoes `partition` for the same groups, or for all pairs if there are none. Nodes that
+ * `disconnect` took off the network are put back first.
+ */
+export async function heal(
+  cluster: Cluster,
+  groups: readonly (readonly string[])[],
+  options: ClusterOptions = {},
+): Promise<PartitionOutcome> {
+  const ids = groups.length === 0 ? cluster.nodes.map(({ id }) => id) : groups.flat();
+  const reconnected = cluster.target === 'remote' ? [] : await reconnect(cluster.name, ids, options);
+  return { ...(await setLinks(cluster, groups, 'open', options)), reconnected };
+}
+
+/** Puts nodes back on their network. Returns those that were off it. */
+function reconnect(name: string, ids: readonly string[], options: ClusterOptions): Promise<string[]> {
+  return onNodes(name, ids, { ...options, doing: 'kvctl heal' }, async ({ driver, state, observed }) => {
+    const disconnected = observed.filter((item) => item.state !== 'stopped' && connectionOf(item) === 'disconnected');
+    if (disconnected.length > 0) await driver.setConnected(state, disconnected, true);
+    return disconnected.map(({ node }) => node.id);
+  });
+}
+
+function connectionOf({ container }: ObservedNode): NetworkConnection {
+  return container?.isConnected === false ? 'disconnected' : 'connected';
+}
+
+async function setLinks(
+  cluster: Cluster,
+  groups: readonly (readonly string[])[],
+  change: CutChange,
+  options: ClusterOptions,
+): Promise<PartitionOutcome> {
+  const ids = cluster.nodes.map(({ id }) => id);
+  const pairs = pairsOf(ids, groups);
+  const affected = ids.filter((id) => pairs.some((pair) => pair.includes(id)));
+  const links = withCuts({ cut: new Map() }, change, pairs);
+  if (cluster.target === 'remote') {
+    const unreached = await unreachedOf(cluster, affected, pairs, change);
+    await tell(cluster, without(affected, unreached), links, REMOTE_ANSWER_MS);
+    return { pairs, unreached, reconnected: [] };
+  }
+  const doing = change === 'open' ? 'kvctl heal' : 'kvctl partition';
+  return onNodes(cluster.name, ids, { ...options, doing }, async ({ state, observed }) => {
+    const away = awayFrom(state, observed, groups.flat());
+    await tell(state, without(affected, away), links, CALL_MS);
+    noteCuts(clusterPaths(cluster.name, options.home), state, pairs, change);
+    // A node that is started again is told which of its links are cut, but one that was paused still has its old ones.
+    const stopped = stoppedOf(observed).map(({ node }) => node.id);
+    return { pairs, unreached: away.filter((id) => affected.includes(id) && !stopped.includes(id)), reconnected: [] };
+  });
+}
+
+/**
+ * Notes which links are cut, for nodes that are started again. On a full disk
+ * they begin without cuts, but for those that their partners keep.
+ */
+function noteCuts(paths: ClusterPaths, state: ClusterState, pairs: readonly Pair[], change: CutChange): void {
+  const { cut: _, ...others } = state;
+  // `kvctl partition` replaces what was cut between these nodes before.
+  const cut = [...withCuts(withCuts(recorded(state), 'open', pairs), change, pairs).cut].flatMap(([way, isCut]) => (isCut ? [way] : []));
+  try {
+    writeState(paths, cut.length === 0 ? others : { ...others, cut });
+  } catch {}
+}
+
+function without(ids: readonly string[], away: readonly string[]): string[] {
+  return ids.filter((id) => !away.includes(id));
+}
+
+/** Tells the nodes with these ids which of their links are cut. */
+async function tell(cluster: Cluster, ids: readonly string[], links: Pick<Settings, 'cut'>, timeoutMs: number): Promise<void> {
+  const client = new KvClient({ ...accessTo(cluster), timeoutMs });
+  const told = cluster.nodes.filter(({ id }) => ids.includes(id));
+  await Promise.all(told.map(({ id, url }) => client.setNetwork(url, { nodes: cutsAt(links, id) })));
+}
+
+/** Returns the nodes of this machine that cannot receive a request. Throws `node_failed` if one of the named is among them. */
+function awayFrom({ name }: ClusterState, observed: readonly ObservedNode[], named: readonly string[]): string[] {
+  const wanted = observed.filter(({ node }) => named.includes(node.id));
+  requireRunning(name, wanted);
+  const away = observed.filter((item) => item.state !== 'running' || connectionOf(item) === 'disconnected').map(({ node }) => node.id);
+  const disconnected = named.filter((id) => away.includes(id));
+  if (disconnected.length > 0) throw offNetwork(name, disconnected);
+  return away;
+}
+
+/** Returns the nodes elsewhere that do not answer. Throws `unreachable` if both nodes of a pair are among them. */
+async function unreachedOf(
+  cluster: RemoteCluster,
+  affected: readonly string[],
+  pairs: readonly Pair[],
+  change: CutChange,
+): Promise<string[]> {
+  const reached = await Promise.all(affected.map((id) => isReached(cluster, id)));
+  const unreached = affected.filter((_, index) => !reached[index]);
+  const unreachablePair = pairs.find((pair) => pair.every((id) => unreached.includes(id)));
+  if (unreachablePair === undefined) return unreached;
+  const purpose = `whose link is to be ${change === 'open' ? 'mended' : 'cut'}`;
+  const what = `expected to reach ${unreachablePair.join(' or ')}, ${purpose}, but neither answers`;
+  throw new KvctlError('unreachable', `${what}: ${adviceFor(unreachablePair)}`, { nodes: unreachablePair });
+}
+
+/** Returns whether the node answers. Throws other errors, for example if another node answers at its address. */
+async function isReached(cluster: RemoteCluster, id: string): Promise<boolean> {
+  try {
+    await reach(cluster, id);
+    return true;
+  } catch (error) {
+    if (error instanceof KvctlError && error.code === 'unreachable') return false;
+    throw error;
+  }
+}
+
+function offNetwork(name: string, ids: readonly string[]): KvctlError {
+  const what = `expected ${ids.join(', ')} to be on the network, to change their connections, but it was taken off`;
+  const remedy = `put it back with \`kvctl heal${nameOption(name)} ${ids.join(',')}\``;
+  return new KvctlError('node_failed', `${what}: ${remedy}`, { nodes: ids });
+}

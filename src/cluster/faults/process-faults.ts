@@ -1,0 +1,98 @@
+/** Kills and pauses nodes on purpose. links.ts cuts the network between them. Repeating a fault is not an error. */
+
+import { tellMissed } from '../admin/change-settings.ts';
+import type { Driver } from '../drivers/driver.ts';
+import { driverOf } from '../drivers/select-driver.ts';
+import { requireRunning } from '../inspect/liveness.ts';
+import { observeForChange } from '../inspect/preconditions.ts';
+import type { ClusterOptions } from '../lifecycle/up-down-restart.ts';
+import { withLock } from '../state/lock.ts';
+import { clusterPaths } from '../state/paths.ts';
+import { type ClusterState, loadState, type ObservedNode, type ProcessState } from '../state/state-file.ts';
+
+/** The state of one node before and after a fault. Both are equal if there was nothing to do. */
+export interface FaultOutcome<State extends string = ProcessState> {
+  readonly node: string;
+  readonly before: State;
+  readonly after: State;
+}
+
+export interface PauseOptions extends ClusterOptions {
+  /** True to leave out nodes that do not run, unless there are no others. */
+  readonly leavesStopped?: boolean;
+}
+
+/** The signals that `kill -s` accepts. Each is meant to end a process. */
+export const KILL_SIGNALS = ['SIGKILL', 'SIGTERM', 'SIGINT', 'SIGQUIT', 'SIGABRT', 'SIGHUP'] as const;
+export type KillSignal = (typeof KILL_SIGNALS)[number];
+
+/** Kills the nodes and returns when they are gone. Throws `node_failed` for a node that survives the signal. */
+export function kill(
+  name: string,
+  ids: readonly string[],
+  signal: KillSignal = 'SIGKILL',
+  options: ClusterOptions = {},
+): Promise<FaultOutcome[]> {
+  return onNodes(name, ids, { ...options, doing: 'kvctl kill' }, async ({ driver, observed }) => {
+    const living = observed.filter(({ state }) => state !== 'stopped');
+    await driver.kill(living, signal);
+    return observed.map(({ node, state }) => ({ node: node.id, before: state, after: 'stopped' }));
+  });
+}
+
+/**
+ * Pauses the nodes (SIGSTOP, or Docker's pause): they keep their connections and do nothing.
+ * Returns when they have stopped. Throws `node_failed` for a node that does not run.
+ */
+export function pause(name: string, ids: readonly string[], options: PauseOptions = {}): Promise<FaultOutcome[]> {
+  return setPaused(name, ids, true, options);
+}
+
+export function resume(name: string, ids: readonly string[], options: PauseOptions = {}): Promise<FaultOutcome[]> {
+  return setPaused(name, ids, false, options);
+}
+
+function setPaused(name: string, ids: readonly string[], isPaused: boolean, options: PauseOptions): Promise<FaultOutcome[]> {
+  const verb = isPaused ? 'pause' : 'resume';
+  return onNodes(name, ids, { ...options, doing: `kvctl ${verb}` }, async ({ driver, state: cluster, observed }) => {
+    const living = observed.filter(({ state }) => state !== 'stopped');
+    if (!options.leavesStopped || living.length === 0) requireRunning(name, stoppedOf(observed));
+    await driver.setPaused(living, isPaused);
+    if (!isPaused) {
+      const missed = living.flatMap(({ node, state }) => (state === 'paused' ? [node.id] : []));
+      await tellMissed(cluster, missed);
+    }
+    const after = isPaused ? 'paused' : 'running';
+    return observed.map(({ node, state }) => ({ node: node.id, before: state, after: state === 'stopped' ? state : after }));
+  });
+}
+
+interface AffectedNodes {
+  readonly driver: Driver;
+  readonly state: ClusterState;
+  /** Only the nodes that were asked for. */
+  readonly observed: readonly ObservedNode[];
+}
+
+/**
+ * Runs the work on the selected nodes while holding the cluster's lock, because a `restart` at the same time would undo half of it.
+ * `doing` is what another command says of the lock.
+ */
+export function onNodes<T>(
+  name: string,
+  ids: readonly string[],
+  options: ClusterOptions & { readonly doing: string },
+  work: (nodes: AffectedNodes) => Promise<T>,
+): Promise<T> {
+  loadState(name, options.home);
+  const { lock } = clusterPaths(name, options.home);
+  return withLock(lock, options, async () => {
+    const state = loadState(name, options.home);
+    const observed = await observeForChange(state);
+    return work({ driver: await driverOf(state), state, observed: observed.filter(({ node }) => ids.includes(node.id)) });
+  });
+}
+
+export function stoppedOf(observed: readonly ObservedNode[]): ObservedNode[] {
+  return observed.filter(({ state }) => state === 'stopped');
+}

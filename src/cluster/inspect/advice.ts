@@ -1,0 +1,106 @@
+/**
+ * Finds out what helps if a cluster has no leader, or too few nodes are there for a write. trouble.ts decides that, from what is seen here.
+ */
+import { KvClient } from '../../store/client/kv-client.ts';
+import {
+  type Candidacy,
+  type CommandsFor,
+  type SaidTrouble,
+  type SeenCluster,
+  type SeenDamage,
+  sayTrouble,
+  sayWays,
+  troubleOf,
+} from '../model/diagnosis.ts';
+import type { ClusterState } from '../state/state-file.ts';
+import { accessTo, type Cluster, optionOf, storeOf } from './cluster-ref.ts';
+import { candidacyOf } from './node-reports.ts';
+import { type ClusterStatus, clusterStatus, conditionOfRow, type NodeRow } from './status.ts';
+
+/** How long a node may ask the others before it says whether it could lead, in ms. Those that are silent until then count as missing. */
+const LOOK_MS = 700;
+/** Time that the client waits longer than the node, in ms, so that the node's own answer arrives. */
+const GRACE_MS = 1_000;
+
+/** Returns why no write can succeed now, and what helps; null if writes can. `quorum` is that of the write, by default the cluster's. */
+export async function troubleIn(cluster: Cluster, quorum?: number): Promise<SaidTrouble | null> {
+  return troubleOfStatus(cluster, await clusterStatus(cluster), quorum);
+}
+
+/** The same for a status that was just asked for. */
+export async function troubleOfStatus(cluster: Cluster, status: ClusterStatus, quorum?: number): Promise<SaidTrouble | null> {
+  const { nodes } = status;
+  // `kvctl up`, or kvctl on another machine, helps here, and nothing else.
+  if (nodes.some(({ state }) => state === 'elsewhere') || nodes.every(({ state }) => state === 'stopped')) return null;
+  const seen = await seenCluster(cluster, status);
+  const asked = { ...seen, quorum: quorum ?? seen.quorum };
+  const trouble = troubleOf(asked);
+  return trouble === null ? null : sayTrouble(asked, trouble, commandsFor(cluster));
+}
+
+/** Returns what to type if no node leads. */
+export async function adviceOnLeader(cluster: Cluster): Promise<string> {
+  const seen = await seenCluster(cluster, await clusterStatus(cluster));
+  return sayWays(troubleOf({ ...seen, leader: null })?.ways ?? [], commandsFor(cluster));
+}
+
+/**
+ * Returns what to type instead of accepting the changed data of these stopped nodes; null if nothing else keeps every acknowledged
+ * write.
+ */
+export async function adviceOnDamage(cluster: Cluster, changed: readonly string[]): Promise<string | null> {
+  const seen = await seenCluster(cluster, await clusterStatus(cluster), changed);
+  const purge = { kind: 'purge', nodes: changed.join(), isForced: false } as const;
+  const ways = seen.leader === null ? (troubleOf(seen)?.ways ?? []) : [[purge]];
+  return ways.flat().some(({ kind }) => kind === 'accept') ? null : sayWays(ways, commandsFor(cluster));
+}
+
+/** @param isChanged true if its rows are known to be changed, although it may not have tried to start */
+async function damageOf({ waiting_for: reason, data_dir }: NodeRow, epoch: number, isChanged: boolean): Promise<SeenDamage | null> {
+  if (reason === null && !isChanged) return null;
+  const { damageIn } = await import('../../store/node/store/file-errors.ts');
+  const found = isChanged ? { isAcceptable: true } : damageIn(reason ?? '');
+  if (found === null) return null;
+  const { HardStateFile } = await import('../../store/node/store/hard-state.ts');
+  const hard = data_dir === null ? null : await new HardStateFile(data_dir).load().catch(() => null);
+  return { isAcceptable: found.isAcceptable, isAhead: (hard?.promisedEpoch ?? 0) > epoch };
+}
+
+function commandsFor(cluster: Cluster): CommandsFor {
+  return { option: optionOf(cluster), hasProcesses: cluster.target !== 'remote' };
+}
+
+/** @param changed stopped nodes whose rows are known to be changed */
+async function seenCluster(cluster: Cluster, status: ClusterStatus, changed: readonly string[] = []): Promise<SeenCluster> {
+  const { leader, last_leader, epoch, write_quorum: quorum, k_min: kMin, failover, nodes } = status;
+  const damages = await Promise.all(nodes.map((row) => damageOf(row, epoch ?? 0, changed.includes(row.node))));
+  const leading = nodes.find(({ node, state, phase }) => node === leader && state !== 'failed' && phase === 'open') ?? null;
+  const candidacies = leading === null ? await askCandidates(cluster, nodes) : new Map<string, Candidacy>();
+  return {
+    nodes: nodes.map((row, index) => ({
+      id: row.node,
+      condition: conditionOfRow(row),
+      candidacy: candidacies.get(row.node) ?? null,
+      isBlank: row.is_blank ?? false,
+      isOutdated: row.is_outdated ?? false,
+      ...(damages[index] && { damage: damages[index] }),
+    })),
+    leader: leading?.node ?? null,
+    lastLeader: last_leader ?? (cluster.target === 'remote' ? null : (cluster.nodes.find(isNotedLeader)?.id ?? null)),
+    quorum: quorum ?? (cluster.target === 'remote' ? 0 : cluster.spec.quorum),
+    ...(kMin !== null && { kMin }),
+    store: storeOf(cluster),
+    hasSuccessor: failover !== null && failover.waiting_for === null,
+  };
+}
+
+/** The state file notes who led after the last command that changed it. */
+function isNotedLeader({ role }: ClusterState['nodes'][number]): boolean {
+  return role === 'leader';
+}
+
+async function askCandidates(cluster: Cluster, nodes: readonly NodeRow[]): Promise<Map<string, Candidacy>> {
+  const client = new KvClient({ ...accessTo(cluster), timeoutMs: LOOK_MS + GRACE_MS });
+  const running = nodes.filter(({ state }) => state === 'running');
+  return new Map(await Promise.all(running.map(async ({ node, url }) => [node, await candidacyOf(client, url, LOOK_MS)] as const)));
+}

@@ -1,0 +1,130 @@
+/**
+ * A cluster that kvctl did not start, known by the address of one node and by what that node says about the others. kvctl can send
+ * requests to such nodes, but has no access to their processes, files and logs.
+ *
+ * The addresses that nodes use among themselves (names of containers or pods) may not work from here. So the node that
+ * was named by the user keeps the address it was reached at. Another one is asked at the address that the user gave for it (`nodeUrls`),
+ * else at the one that the nodes know for clients (PUBLIC_URLS), else at the one that they use. An error names any that cannot be reached.
+ */
+
+import { traitsOf } from '../../databases/traits.ts';
+import { KvctlError } from '../../lib/errors.ts';
+import type { NodeStatus } from '../../store/api/api.ts';
+import type { StoreName } from '../../store/api/store.ts';
+import type { Access } from '../../store/client/handshake-agent.ts';
+import { KvClient } from '../../store/client/kv-client.ts';
+import { nameOption } from '../spec/names.ts';
+import type { ClusterState, NodeAddress } from '../state/state-file.ts';
+import { isNodeOf } from './find-leader.ts';
+
+/** The options with which the user names a remote cluster. */
+export interface RemoteAddress {
+  /** URL of any node, preferably the leader. */
+  readonly url: string;
+  /** The cluster's token. Without it (null) administrative calls only work if the cluster has none. */
+  readonly token: string | null;
+  /** By node id, the URL at which a node is reached from here. */
+  readonly nodeUrls: ReadonlyMap<string, string>;
+}
+
+export interface RemoteCluster {
+  /** The URL that the user gave, because a remote cluster has no name here. */
+  readonly name: string;
+  readonly target: 'remote';
+  readonly token: string | null;
+  readonly store: StoreName;
+  /** With the addresses at which they are reached from here. Their logs are not on this machine. */
+  readonly nodes: readonly (NodeAddress & { readonly log: null })[];
+  /** The id of the node at the URL that the user gave. */
+  readonly entry: string;
+  /** Identifies the cluster; null before its first start is complete. */
+  readonly lineage: string | null;
+  /** See `failoverMsOf`. */
+  readonly failoverMs: number;
+}
+
+/** A cluster that kvctl started or a remote one, for commands that only send requests to nodes. */
+export type Cluster = ClusterState | RemoteCluster;
+
+/** How long a remote node may take to answer, in ms. It may be far away, or behind a slow tunnel. */
+export const REMOTE_ANSWER_MS = 3_000;
+
+/** Asks the node at the URL for the other nodes. Throws `unreachable`, and `usage` if `nodeUrls` names an unknown node. */
+export async function discover({ url, token, nodeUrls }: RemoteAddress): Promise<RemoteCluster> {
+  const answer = await ask(url).catch((error: unknown) => {
+    throw unreachable(
+      error,
+      (reason) => `--leader: expected a node at ${url}, got ${reason}: is the address right, and the way to it open?`,
+    );
+  });
+  const ids = answer.members.map(({ id }) => id);
+  const unknownId = [...nodeUrls.keys()].find((id) => !ids.includes(id));
+  if (unknownId !== undefined)
+    throw new KvctlError('usage', `--node-url: expected nodes among ${ids.join(', ')}, got ${JSON.stringify(unknownId)}`);
+  const urlOf = (member: NodeStatus['members'][number]) =>
+    member.id === answer.node ? url : (nodeUrls.get(member.id) ?? member.public_url ?? member.url);
+  return {
+    name: url,
+    target: 'remote',
+    token,
+    store: answer.store,
+    nodes: answer.members.map((member) => ({ id: member.id, url: urlOf(member), log: null })),
+    entry: answer.node,
+    lineage: answer.lineage,
+    failoverMs: answer.failover?.timeout_ms ?? 0,
+  };
+}
+
+/** Returns the status of that node. Throws `unreachable`, and `usage` if another node answers at its address. */
+export async function reach(cluster: RemoteCluster, id: string): Promise<NodeStatus> {
+  const { url } = cluster.nodes.find((node) => node.id === id) as NodeAddress;
+  const answer = await ask(url).catch((error: unknown) => {
+    throw unreachable(error, (reason) => `expected to reach ${id} at ${url}, got ${reason}: ${adviceFor([id])}`);
+  });
+  if (isNodeOf(cluster.lineage, id, answer)) return answer;
+  const found = answer.node === id ? `${id} of another cluster (lineage ${answer.lineage}, not ${cluster.lineage})` : answer.node;
+  throw new KvctlError('usage', `expected ${id} at ${url}, got ${found}: ${adviceFor([id])}`);
+}
+
+/** Returns the advice for nodes that are not reached at the addresses known for them. */
+export function adviceFor(ids: readonly string[]): string {
+  return `say where ${ids.length === 1 ? 'it is' : 'they are'} reached from here by --node-url ${ids.map((id) => `${id}=URL`).join(',')}`;
+}
+
+/**
+ * Returns the option that selects the cluster, for commands shown in messages: ` -n lab`, `
+ * --leader http://…`, or nothing for the default cluster.
+ */
+export function optionOf(cluster: Cluster): string {
+  return cluster.target === 'remote' ? ` --leader ${cluster.name}` : nameOption(cluster.name);
+}
+
+/** Returns what a client needs to recognise the nodes of the cluster. */
+export function accessTo(cluster: Cluster): Access {
+  const { token } = cluster;
+  // The names of nodes elsewhere are known only from what answers there.
+  if (cluster.target === 'remote') return { token };
+  const { gateway, spec, target } = cluster;
+  const isOfDatabase = traitsOf(spec.store).hasGateway;
+  const nodes = cluster.nodes.map(({ id, url }) => ({ id, url, pid: isOfDatabase ? gateway?.pid : undefined }));
+  return { token, nodes, areContainers: target === 'compose' && !isOfDatabase };
+}
+
+export function storeOf(cluster: Cluster): StoreName {
+  return cluster.target === 'remote' ? cluster.store : cluster.spec.store;
+}
+
+/** Returns how long a leader may be silent before another node takes over by itself; 0 if only an operator changes the leader. */
+export function failoverMsOf(cluster: Cluster): number {
+  return cluster.target === 'remote' ? cluster.failoverMs : Number(cluster.spec.settings['FAILOVER_MS'] ?? 0);
+}
+
+function ask(url: string): Promise<NodeStatus> {
+  return new KvClient({ timeoutMs: REMOTE_ANSWER_MS }).status(url);
+}
+
+/** Adds the address and advice to a network error. Other errors are returned as they are, because they explain themselves. */
+function unreachable(error: unknown, sentence: (reason: string) => string): unknown {
+  if (!(error instanceof KvctlError) || typeof error.detail['reason'] !== 'string') return error;
+  return new KvctlError('unreachable', sentence(error.detail['reason']), error.detail, error);
+}

@@ -1,0 +1,141 @@
+/**
+ * Finds the leader of a cluster, for every kind of cluster. It is the only place that decides this.
+ *
+ * An epoch is open only once a majority of all nodes has reached it. So a node that takes writes certainly leads if a majority
+ * knows no newer epoch. All nodes are asked at once, and the result is returned as soon as it is certain, so a hanging node
+ * causes no delay.
+ */
+
+import { traitsOf } from '../../databases/traits.ts';
+import { majorityOf, promotionOf } from '../../lib/majority.ts';
+import type { Ms } from '../../lib/units.ts';
+import type { NodeStatus } from '../../store/api/api.ts';
+import { KvClient } from '../../store/client/kv-client.ts';
+import type { NodeAddress } from '../state/state-file.ts';
+
+export interface Asking {
+  readonly timeoutMs: Ms;
+  /** Identifies the cluster where another one may be reached at the same addresses; null if that is not known. */
+  readonly lineage?: string | null | undefined;
+  /**
+   * True if some nodes may be unreachable from here. Then the leader's recent knowledge of them counts, too. A caller that can
+   * ask all nodes does not rely on it, because the leader may have been cut off a moment ago.
+   */
+  readonly isFar?: boolean | undefined;
+}
+
+export interface Leadership {
+  readonly leader: NodeStatus | null;
+  /** The nodes that had answered when the leader was certain. Without a leader, all nodes that answer. */
+  readonly answers: readonly NodeStatus[];
+}
+
+/** A leader speaks to its followers at least twice a second. */
+const HEARD_MS: Ms = 1_200;
+
+export async function findLeader(nodes: readonly NodeAddress[], asking: Asking): Promise<Leadership> {
+  const answers = await askNodes(nodes, asking, (some) => certainLeader(some, asking.isFar) !== null);
+  return { leader: leaderOf(answers), answers };
+}
+
+/** Returns the status of each node that answers, or as soon as they are enough, of those that have. */
+export async function askNodes(
+  nodes: readonly NodeAddress[],
+  { timeoutMs, lineage = null }: Asking,
+  areEnough: (answers: readonly NodeStatus[]) => boolean = () => false,
+): Promise<NodeStatus[]> {
+  const client = new KvClient({ timeoutMs });
+  const answers: NodeStatus[] = [];
+  const enough = Promise.withResolvers<void>();
+  const ask = async ({ id, url }: NodeAddress): Promise<void> => {
+    const answer = await client.status(url).catch(() => null);
+    // Another program may listen at that address, or a node of another cluster.
+    if (answer === null || !isNodeOf(lineage, id, answer)) return;
+    answers.push(answer);
+    if (areEnough(answers)) enough.resolve();
+  };
+  await Promise.race([Promise.all(nodes.map(ask)), enough.promise]);
+  await client.close();
+  return [...answers];
+}
+
+/** Returns true if the answer came from that node of this cluster, and not from another one that has the same address here. */
+export function isNodeOf(lineage: string | null, id: string, answer: NodeStatus): boolean {
+  return answer.node === id && (answer.lineage === null || lineage === null || answer.lineage === lineage);
+}
+
+/**
+ * Returns the leader according to these answers: the node that takes writes in the newest epoch, unless it was replaced.
+ * Otherwise returns the node that is about to lead; null if there is none.
+ */
+export function leaderOf<Answer extends NodeStatus>(answers: readonly Answer[]): Answer | null {
+  const open = answers.filter((answer) => answer.phase === 'open' && !isReplaced(answer, answers));
+  const able = open.length > 0 ? open : answers.filter(({ role, phase }) => role === 'leader' && phase !== 'open');
+  return newestOf(able);
+}
+
+/** Returns the node that leads whatever the others will say; null if that is not certain yet. */
+export function certainLeader(answers: readonly NodeStatus[], isFar = false): NodeStatus | null {
+  return newestOf(answers.filter((answer) => isObeyed(answer, answers, isFar)));
+}
+
+/** Returns the answer with the newest epoch, and of several the last one; null if there is none. */
+export function newestOf<Answer extends NodeStatus>(answers: readonly Answer[]): Answer | null {
+  return answers.reduce<Answer | null>((best, next) => (best === null || next.epoch >= best.epoch ? next : best), null);
+}
+
+/**
+ * Returns true for a leader that was cut off and does not know its successor. A candidate that is stuck in a newer epoch, which
+ * no other node knows, replaces no leader.
+ */
+export function isReplaced(leader: NodeStatus, answers: readonly NodeStatus[]): boolean {
+  if (leader.phase !== 'open') return false;
+  const newer = answers.filter(({ epoch }) => epoch > leader.epoch);
+  return newer.some(({ phase }) => phase === 'open') || (newer.some(isFollowing) && !isObeyed(leader, answers));
+}
+
+function isFollowing({ node, leader }: NodeStatus): boolean {
+  return leader !== null && leader !== node;
+}
+
+/** Returns true if the node takes writes, and a majority knows no newer epoch. A node that has lost its data may have forgotten one. */
+function isObeyed({ phase, epoch, members, replicas, store }: NodeStatus, answers: readonly NodeStatus[], isFar = false): boolean {
+  if (phase !== 'open') return false;
+  // One process speaks for all nodes of a database.
+  if (traitsOf(store).hasGateway) return true;
+  const obeying = new Set(answers.filter((answer) => answer.epoch <= epoch && !answer.is_blank).map(({ node }) => node));
+  if (isFar) for (const { node, is_up, silent_ms } of replicas) if (is_up && (silent_ms ?? HEARD_MS) < HEARD_MS) obeying.add(node);
+  return obeying.size >= majorityOf(members.length);
+}
+
+/**
+ * Returns why none of the nodes takes over by itself; null as long as one may. They say so themselves, once they have looked around.
+ * @param running the nodes that run, if that is known: then the caller does not wait until they have looked for a leader
+ */
+export function whyNobodyTakesOver(answers: readonly NodeStatus[], running: readonly string[] | null = null): string | null {
+  // A blank node never takes over, and so does not say why.
+  const able = answers.flatMap(({ failover, is_blank }) => (failover && !is_blank ? [failover] : []));
+  const said = able.every(({ waiting_for }) => waiting_for !== null) ? (able[0]?.waiting_for ?? null) : null;
+  if (said !== null || running === null) return said;
+  if (running.length === 0) return 'no node runs';
+  const last = newestOf(answers);
+  if (last === null) return null;
+  // The last leader knows what it has acknowledged. Without it, each write has to be on one of the others.
+  if (last.leader === null || !running.includes(last.leader)) {
+    const quorum = Math.min(...answers.map(({ k_min }) => k_min ?? Number.POSITIVE_INFINITY));
+    return whyTooFew(running.length, quorum, last.members.length - 1);
+  }
+  const majority = majorityOf(last.members.length);
+  return running.length >= majority ? null : `that needs ${majority} of ${last.members.length} nodes, and ${running.length} run`;
+}
+
+/**
+ * Returns why this many followers cannot replace a leader that is gone without losing anything; null if they can.
+ * @param quorum the smallest one that an acknowledged write may have had
+ */
+export function whyTooFew(left: number, quorum: number, followers: number): string | null {
+  const { lossless_promotion_needs: needed } = promotionOf(quorum, followers);
+  if (needed === null) return followers === 1 ? 'one follower alone is not a majority' : `all ${followers} followers together are too few`;
+  if (left >= needed) return null;
+  return `that needs ${needed} of ${followers} followers, and ${left} ${left === 1 ? 'is' : 'are'} left`;
+}

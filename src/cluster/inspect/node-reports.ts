@@ -1,0 +1,86 @@
+/**
+ * Finds out what the nodes of a cluster are doing, for `status`, `doctor`, every advice and the dashboard. Nothing here changes a
+ * node. A command asks each node once for everything. The dashboard asks several times a second, and only for what it needs.
+ */
+
+import { askUntil } from '../../io/wait.ts';
+import { KvctlError } from '../../lib/errors.ts';
+import type { Ms } from '../../lib/units.ts';
+import type { KvClient } from '../../store/client/kv-client.ts';
+import { observeNodes } from '../drivers/select-driver.ts';
+import type { Candidacy } from '../model/diagnosis.ts';
+import type { NodeAddress, ProcessState } from '../state/state-file.ts';
+import type { Cluster } from './cluster-ref.ts';
+
+/** A node of any cluster, as it is seen without asking it. */
+export interface InspectedNode extends NodeAddress {
+  /** A node of a remote cluster counts as running until it does not answer. */
+  readonly process: ProcessState;
+  /** Null if the node does not run on this machine, or runs in a container. */
+  readonly pid: number | null;
+  /** True if its container was taken off the network. */
+  readonly isDisconnected: boolean;
+  readonly data_dir: string | null;
+  /** Null if it is not on this machine. */
+  readonly log: string | null;
+}
+
+export async function inspectNodes(cluster: Cluster): Promise<readonly InspectedNode[]> {
+  if (cluster.target === 'remote')
+    return cluster.nodes.map((node) => ({ ...node, process: 'running', pid: null, isDisconnected: false, data_dir: null }));
+  const observed = await observeNodes(cluster);
+  return observed.map(({ node: { id, url, data_dir, log }, state, identity, container }) => {
+    return { id, url, process: state, pid: identity?.pid ?? null, isDisconnected: container?.isConnected === false, data_dir, log };
+  });
+}
+
+/** Returns why each of these nodes has failed, by its id: only a restart helps it. Nodes that are well, or do not answer, are left out. */
+export async function failuresOf(client: Pick<KvClient, 'health'>, nodes: readonly NodeAddress[]): Promise<ReadonlyMap<string, string>> {
+  const ask = async ({ id, url }: NodeAddress) => {
+    const failure = await client.health(url).then(() => null, failureIn);
+    return failure === null ? [] : [[id, failure] as const];
+  };
+  return new Map((await Promise.all(nodes.map(ask))).flat());
+}
+
+/** Returns why nodes that are stopped could not start, by their ids. Those that were stopped, or have no log here, are left out. */
+export async function refusalsOf(nodes: readonly InspectedNode[]): Promise<ReadonlyMap<string, string>> {
+  const stopped = nodes.filter(({ process }) => process === 'stopped');
+  if (stopped.length === 0) return new Map();
+  const { refusalIn } = await import('../drivers/log-files.ts');
+  return new Map(
+    stopped.flatMap(({ id, log }) => {
+      const refusal = log === null ? null : refusalIn({ id, log });
+      return refusal === null ? [] : [[id, refusal] as const];
+    }),
+  );
+}
+
+function failureIn(error: unknown): string | null {
+  if (!(error instanceof KvctlError)) return null;
+  if (error.code !== 'unreachable') return error.message;
+  return error.detail['status'] === 500 ? 'it handles no more requests' : null;
+}
+
+/** The shortest pause before a node is asked again whose answer another question has interrupted, and how long this goes on. */
+const AGAIN_MS: Ms = 50;
+const PATIENCE_MS: Ms = 700;
+
+/** Lets a node find out whether it could lead, which changes nothing. Nodes that do not answer it within `timeoutMs` count as missing. */
+export async function candidacyOf(client: Pick<KvClient, 'promote'>, url: string, timeoutMs: Ms): Promise<Candidacy> {
+  const look = (isForced: boolean) => () =>
+    client.promote(url, { dry_run: true, timeout_ms: timeoutMs, ...(isForced && { force: true }) }).then(
+      () => null,
+      (error: KvctlError) => error,
+    );
+  // Another client's question ends this one before the others have answered. The pause is random, so that concurrent commands do
+  // not keep interrupting each other.
+  const hasLooked = (refusal: KvctlError | null) => refusal?.code !== 'not_open' || refusal.detail['missing'] !== undefined;
+  const ask = (isForced: boolean) =>
+    askUntil(look(isForced), hasLooked, { withinMs: PATIENCE_MS, everyMs: AGAIN_MS * (1 + Math.random()) });
+  const refusal = await ask(false);
+  if (refusal === null) return { kind: 'safe' };
+  // Force does not help a node that has not reached the newest epoch.
+  const isForcible = refusal.code === 'not_lossless' && (await ask(true)) === null;
+  return { kind: isForcible ? 'unsafe' : 'impossible', why: refusal.message };
+}

@@ -1,0 +1,45 @@
+/**
+ * Finds the nodes that have rolled back writes which may have been acknowledged. A node reports them until an operator has listed
+ * them. See docs/protocol.md, "Rollbacks".
+ */
+import { traitsOf } from '../../databases/traits.ts';
+import { askUntil } from '../../io/wait.ts';
+import { count } from '../../lib/text.ts';
+import type { Ms } from '../../lib/units.ts';
+import type { NodeStatus } from '../../store/api/api.ts';
+import { type Cluster, optionOf, REMOTE_ANSWER_MS, storeOf } from './cluster-ref.ts';
+import { askNodes, leaderOf } from './find-leader.ts';
+import { inspectNodes } from './node-reports.ts';
+
+const ANSWER_MS: Ms = 800;
+/** How long a command waits for nodes to join their leader. A leader calls a node that was away at least once a second. */
+const JOIN_MS: Ms = 3_000;
+const POLL_MS: Ms = 25;
+
+/** Returns the warning about a node's `unseen_rollbacks`. */
+export function sayRollbacks(cluster: Cluster, node: string, unseen: number): string {
+  const command = `kvctl list${optionOf(cluster)} --rolled-back --node ${node}`;
+  return `${node} rolled back ${count(unseen, 'write')} that may have been acknowledged; \`${command}\` shows ${unseen === 1 ? 'it' : 'them'}`;
+}
+
+/** Returns a warning for each node, after a command that may have made nodes join a newer leader. It waits a moment until they have. */
+export async function rollbackWarnings(cluster: Cluster, signal?: AbortSignal): Promise<string[]> {
+  if (traitsOf(storeOf(cluster)).hasGateway) return [];
+  const running = (await inspectNodes(cluster)).filter(({ process }) => process === 'running');
+  const asking = cluster.target === 'remote' ? { timeoutMs: REMOTE_ANSWER_MS, lineage: cluster.lineage } : { timeoutMs: ANSWER_MS };
+  const answers = await askUntil(() => askNodes(running, asking), haveJoined, { withinMs: JOIN_MS, everyMs: POLL_MS, signal });
+  return running.flatMap(({ id }) => {
+    const unseen = answers.find(({ node }) => node === id)?.unseen_rollbacks ?? 0;
+    return unseen === 0 ? [] : [sayRollbacks(cluster, id, unseen)];
+  });
+}
+
+/** Returns true unless a node that the leader can reach may still have to roll back. */
+function haveJoined(answers: readonly NodeStatus[]): boolean {
+  const leader = leaderOf(answers);
+  if (leader === null || leader.phase === 'looking') return true;
+  return answers.every(({ node, watermark, cut_from: cutFrom }) => {
+    const isCut = leader.cut_from?.includes(node) || cutFrom?.includes(leader.node);
+    return isCut || watermark.startsWith(`${leader.epoch}.`);
+  });
+}

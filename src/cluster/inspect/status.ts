@@ -1,0 +1,248 @@
+/**
+ * Inspects clusters without changing them. It takes no lock, sends no signal, and waits at most a second for any local node.
+ */
+
+import { traitsOf } from '../../databases/traits.ts';
+import type { NetworkAnswer, NodeStatus } from '../../store/api/api.ts';
+import { KvClient } from '../../store/client/kv-client.ts';
+import { observeNodes } from '../drivers/select-driver.ts';
+import { conditionOf, type NodeCondition } from '../model/diagnosis.ts';
+import { clusterPaths, stateHome } from '../state/paths.ts';
+import { type ClusterState, listNames, type ObservedNode, type ProcessState, readableStates, readCopy } from '../state/state-file.ts';
+import { accessTo, type Cluster, failoverMsOf, REMOTE_ANSWER_MS } from './cluster-ref.ts';
+import { askNodes, isReplaced, leaderOf, newestOf, whyNobodyTakesOver } from './find-leader.ts';
+import { failuresOf, type InspectedNode, inspectNodes, refusalsOf } from './node-reports.ts';
+
+/** The document that `kvctl status` prints. Fields that only a node could tell are null if it does not answer. */
+export interface ClusterStatus {
+  readonly name: string;
+  readonly target: string;
+  /** The machine that last started nodes; null for a cluster that kvctl did not start. */
+  readonly host: string | null;
+  /** The node that answers as leader, and if several do, the one of the highest epoch. */
+  readonly leader: string | null;
+  /** The leader, or the node that led last as far as those that answer know. */
+  readonly last_leader: string | null;
+  readonly epoch: number | null;
+  readonly write_quorum: number | null;
+  /** The smallest quorum of a write that some node may lack, as far as those that answer know. */
+  readonly k_min: number | null;
+  /**
+   * How long a leader may be silent before another node takes over by itself, and for how long its followers have missed it, with the
+   * reason why none of them took over. Null if only an operator changes the leader.
+   */
+  readonly failover: NonNullable<NodeStatus['failover']> | null;
+  readonly nodes: readonly NodeRow[];
+}
+
+export interface NodeRow extends Pick<InspectedNode, 'url' | 'pid' | 'data_dir' | 'log'> {
+  readonly node: string;
+  readonly role: 'leader' | 'follower' | null;
+  /**
+   * unreachable: it runs but does not answer. failed: it runs and answers, but takes nothing more until it is started again. elsewhere: it
+   * was started by another machine that shares the state directory.
+   */
+  readonly state: ProcessState | 'unreachable' | 'failed';
+  /** How far a leader has come in opening its epoch: looking, fencing, installing or open. A follower is following or deposed. */
+  readonly phase: NodeStatus['phase'] | null;
+  /** True for a leader that has a successor and does not know it, because it was cut off. */
+  readonly is_replaced: boolean;
+  /** The state of the leader's link to this node; `down` while requests fail. */
+  readonly link: 'probe' | 'install' | 'catch-up' | 'stream' | 'down' | null;
+  readonly epoch: number | null;
+  readonly head: string | null;
+  readonly watermark: string | null;
+  /** How many writes the node lacks, as the leader knows, also of nodes that are away; 0 for the leader itself. */
+  readonly lag_records: number | null;
+  /** Present if a database lacks a part of the log, and `lag_records` is unknown. */
+  readonly is_behind?: true;
+  readonly lag_ms: number | null;
+  /** Nodes with which it does not exchange messages because of a partition; null if it does not tell. */
+  readonly cut_from: readonly string[] | null;
+  /** Why the node is not ready yet, has failed, or could not start. */
+  readonly waiting_for: string | null;
+  /** True if the node lost its data and has not been filled again; null if it does not tell. */
+  readonly is_blank: boolean | null;
+  /** True if the node lost the end of its log or has an older copy of its data, and no leader has called it since. */
+  readonly is_outdated: boolean | null;
+  /** Number of rolled-back writes that may have been acknowledged, and were not listed yet. */
+  readonly unseen_rollbacks: number | null;
+}
+
+/** How long a local node may take to answer, in ms, so that `status` prints within a second even if a node hangs. */
+const ANSWER_MS = 800;
+const OFF_NETWORK = 'it was taken off the network (`kvctl heal` puts it back)';
+
+/** Returns the status of all nodes. Never throws because nodes are dead, paused or silent. */
+export async function clusterStatus(cluster: Cluster): Promise<ClusterStatus> {
+  const inspected = await inspectNodes(cluster);
+  const running = inspected.filter(({ process }) => process === 'running');
+  const client = new KvClient({ ...accessTo(cluster), timeoutMs: ANSWER_MS });
+  const [answers, refusals] = await Promise.all([
+    askNodes(running, cluster.target === 'remote' ? { timeoutMs: REMOTE_ANSWER_MS, lineage: cluster.lineage } : { timeoutMs: ANSWER_MS }),
+    refusalsOf(inspected),
+  ]);
+  const answerOf = ({ id }: InspectedNode) => answers.find(({ node }) => node === id) ?? null;
+  const said = await Promise.all(inspected.map(async (item) => ({ item, ...(await completeAnswer(client, item, answerOf(item))) })));
+  const leader = leaderOf(answers);
+  const newest = newestOf(answers);
+  const kMins = answers.flatMap(({ k_min: kMin }) => kMin ?? []);
+  return {
+    name: cluster.name,
+    target: cluster.target,
+    host: cluster.target === 'remote' ? null : cluster.machine.host,
+    leader: leader?.node ?? null,
+    last_leader: leader?.node ?? newest?.leader ?? null,
+    epoch: newest?.epoch ?? null,
+    write_quorum: leader?.write_quorum ?? null,
+    k_min: kMins.length === 0 ? null : Math.min(...kMins),
+    failover: failoverOf(cluster, leader, answers, running),
+    nodes: said.map(({ item, answer, failure, cutFrom }) => {
+      const isOld = answer !== null && isReplaced(answer, answers);
+      const row = rowOf(item, { answer, failure: refusals.get(item.id) ?? failure, cutFrom }, leader);
+      return { ...row, is_replaced: isOld, is_outdated: answer?.is_outdated ?? null, unseen_rollbacks: answer?.unseen_rollbacks ?? null };
+    }),
+  };
+}
+
+/** Adds the failure and the partitions of a node to its status. Only databases and the nodes of an older kvctl need more requests for them. */
+async function completeAnswer(client: KvClient, node: InspectedNode, answer: NodeStatus | null): Promise<NodeAnswers> {
+  if (answer === null) return { answer, failure: null, cutFrom: null };
+  if (answer.cut_from !== undefined) return { answer, failure: answer.failure ?? null, cutFrom: answer.cut_from };
+  // A database may be down for many reasons. Its own state tells that already.
+  const checked = traitsOf(answer.store).hasGateway ? [] : [node];
+  const [failures, cutFrom] = await Promise.all([failuresOf(client, checked), client.network(node.url).then(cutsIn, () => null)]);
+  return { answer, failure: failures.get(node.id) ?? null, cutFrom };
+}
+
+function cutsIn({ nodes }: NetworkAnswer): string[] {
+  return Object.keys(nodes).filter((id) => nodes[id]?.is_partitioned || nodes[id]?.one_way);
+}
+
+/** Returns the ids of the nodes that run, but take nothing more until they are started again. */
+export async function failedNodes(state: ClusterState, observed: readonly ObservedNode[]): Promise<string[]> {
+  const running = observed.flatMap((item) => (item.state === 'running' ? item.node : []));
+  return traitsOf(state.spec.store).hasGateway ? [] : [...(await failuresOf(new KvClient({ timeoutMs: ANSWER_MS }), running)).keys()];
+}
+
+/** One line of `kvctl ls`. */
+export interface ClusterRow {
+  readonly name: string;
+  readonly target: string;
+  /**
+   * degraded: some nodes do not run. elsewhere: another machine started them. copy: the files of a cluster in another directory.
+   * unreadable: the state file is broken. unknown: Docker does not answer.
+   */
+  readonly state: 'running' | 'degraded' | 'stopped' | 'elsewhere' | 'copy' | 'unreadable' | 'unknown';
+  readonly nodes: number;
+  readonly running: number;
+  readonly paused: number;
+  readonly first_port: number | null;
+  readonly last_port: number | null;
+  readonly store: string | null;
+  readonly created_at: string | null;
+}
+
+/** Returns all clusters that were started and not purged, by name. Sends no request to any node. */
+export async function listClusters(home = stateHome()): Promise<ClusterRow[]> {
+  const rows = await Promise.all(readableStates(home).map(clusterRow));
+  return listNames(home).map((name) => rows.find((row) => row.name === name) ?? unreadable(name, home));
+}
+
+async function clusterRow(state: ClusterState): Promise<ClusterRow> {
+  const observed = await observeNodes(state).catch(() => null);
+  const count = (wanted: string) => observed?.filter((item) => item.state === wanted).length ?? 0;
+  const [running, paused, all] = [count('running'), count('paused'), state.nodes.length];
+  const conditionOf = (): ClusterRow['state'] => {
+    if (observed === null) return 'unknown';
+    if (running === all) return 'running';
+    if (count('elsewhere') > 0) return 'elsewhere';
+    return running + paused === 0 ? 'stopped' : 'degraded';
+  };
+  return {
+    name: state.name,
+    target: state.target,
+    state: conditionOf(),
+    nodes: all,
+    running,
+    paused,
+    first_port: state.nodes[0]?.port ?? null,
+    last_port: state.nodes.at(-1)?.port ?? null,
+    store: state.spec.store,
+    created_at: state.created_at,
+  };
+}
+
+function unreadable(name: string, home: string): ClusterRow {
+  const counts = { nodes: 0, running: 0, paused: 0, first_port: null, last_port: null };
+  const state = readCopy(clusterPaths(name, home)) !== null ? 'copy' : 'unreadable';
+  return { name, target: 'local', state, ...counts, store: null, created_at: null };
+}
+
+/** What one node misses while others lead or follow is said of its link already. */
+function failoverOf(
+  cluster: Cluster,
+  leader: NodeStatus | null,
+  answers: readonly NodeStatus[],
+  running: readonly { readonly id: string }[],
+): ClusterStatus['failover'] {
+  const timeoutMs = failoverMsOf(cluster);
+  if (timeoutMs === 0) return null;
+  if (leader?.phase === 'open') return { timeout_ms: timeoutMs, missing_ms: null, waiting_for: null };
+  const missing = answers.flatMap(({ failover }) => (failover?.missing_ms == null ? [] : [failover]));
+  const longest = missing.reduce<number | null>((most, { missing_ms }) => Math.max(most ?? 0, missing_ms ?? 0), null);
+  const seen = cluster.target === 'remote' ? null : running.map(({ id }) => id);
+  return { timeout_ms: timeoutMs, missing_ms: longest, waiting_for: whyNobodyTakesOver(answers, seen) };
+}
+
+/** What a node says of itself. What it did not answer is null. */
+interface NodeAnswers {
+  readonly answer: NodeStatus | null;
+  readonly failure: string | null;
+  readonly cutFrom: readonly string[] | null;
+}
+
+function rowOf(
+  { id, url, process: state, pid, isDisconnected, data_dir, log }: InspectedNode,
+  { answer, failure, cutFrom }: NodeAnswers,
+  leader: NodeStatus | null,
+): Omit<NodeRow, 'is_replaced' | 'is_outdated' | 'unseen_rollbacks'> {
+  const isLeader = answer !== null && answer.node === leader?.node && !answer.is_outdated;
+  const link = leader?.replicas.find((replica) => replica.node === id);
+  return {
+    node: id,
+    role: answer?.role ?? null,
+    url,
+    pid,
+    state: stateOf(state, answer, failure),
+    phase: answer?.phase ?? null,
+    link: link?.is_up === false ? 'down' : (link?.link ?? null),
+    epoch: answer?.epoch ?? null,
+    head: answer?.head ?? null,
+    watermark: answer?.watermark ?? null,
+    lag_records: isLeader ? 0 : (link?.lag_records ?? null),
+    ...(link?.is_behind && { is_behind: true }),
+    lag_ms: isLeader ? 0 : (link?.lag_ms ?? null),
+    cut_from: cutFrom,
+    waiting_for: isDisconnected ? OFF_NETWORK : (failure ?? answer?.waiting_for ?? null),
+    data_dir: data_dir ?? answer?.data_dir ?? null,
+    log,
+    is_blank: answer?.is_blank ?? null,
+  };
+}
+
+function stateOf(state: ProcessState, answer: NodeStatus | null, failure: string | null): NodeRow['state'] {
+  if (state !== 'running') return state;
+  if (answer === null) return 'unreachable';
+  return failure === null ? state : 'failed';
+}
+
+/** Returns the condition of a node, and says the same as the dashboard. */
+export function conditionOfRow({ state, link }: NodeRow): NodeCondition {
+  return conditionOf({
+    process: state === 'paused' || state === 'stopped' ? state : 'running',
+    isCut: state === 'running' && link === 'down',
+    isAnswering: state === 'running' || (state === 'unreachable' && link === 'stream'),
+    isStreaming: link === null || link === 'stream',
+  });
+}

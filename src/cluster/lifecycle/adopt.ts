@@ -1,0 +1,67 @@
+/**
+ * Turns a copied directory of a cluster into a separate cluster, with its own ports, token and name in Docker. The original stays
+ * as it is. state.ts recognises copies.
+ *
+ * Members of etcd store each other's addresses, and no option changes them. So a copy of etcd has the ports of the original, and
+ * only one of the two can run.
+ */
+
+import { randomBytes } from 'node:crypto';
+import { dirname } from 'node:path';
+import { traitsOf } from '../../databases/traits.ts';
+import { thisMachine } from '../../io/process.ts';
+import type { DriverOptions } from '../drivers/driver.ts';
+import { busyPorts, choosePorts, portTaken } from '../drivers/ports.ts';
+import { driverOf } from '../drivers/select-driver.ts';
+import { planCluster } from '../spec/node-plan.ts';
+import { DEFAULT_BASE_PORT, portCount } from '../spec/spec.ts';
+import { withLock } from '../state/lock.ts';
+import { clusterPaths } from '../state/paths.ts';
+import { type ClusterState, inodeOf, readCopy, writeState } from '../state/state-file.ts';
+import { freeProject, reservedPorts, stoppedNodes } from './prepare.ts';
+
+export interface AdoptOptions extends DriverOptions {
+  readonly home?: string | undefined;
+  /** The port of n1; by default the first of a free block that no cluster beside the original has. */
+  readonly port?: number | undefined;
+}
+
+/** Changes nothing unless the cluster is a copy. Throws `port_taken`, and what the driver throws. */
+export async function adopt(name: string, { home, port, signal, onStep }: AdoptOptions = {}): Promise<void> {
+  const paths = clusterPaths(name, home);
+  const lock = { doing: 'kvctl up', signal, onStep };
+  await withLock(paths.lock, lock, () =>
+    withLock(paths.portsLock, lock, async () => {
+      const found = readCopy(paths);
+      if (found === null) return;
+      const { project: _, owner: _owner, gateway: _gateway, ...copied } = found.state;
+      const reserved = new Map([...reservedPorts(null, dirname(dirname(found.original))), ...reservedPorts(name, paths.home)]);
+      const choose = () => choosePorts({ count: portCount(copied.spec), port: port ?? null, reserved });
+      const spec = { ...copied.spec, port: traitsOf(copied.spec.store).storesPorts ? await keepPorts(copied) : await choose() };
+      // The data of a database hold its password.
+      const token = traitsOf(spec.store).hasGateway ? copied.token : randomBytes(24).toString('hex');
+      const project = spec.target === 'compose' ? await freeProject(paths) : paths.project;
+      const plan = planCluster(spec, spec.port, { ...paths, project }, token);
+      await (await driverOf(spec)).adopt(plan, found.state);
+      const adopted: ClusterState = {
+        ...copied,
+        ...(spec.target === 'compose' ? { project } : {}),
+        token,
+        spec,
+        machine: thisMachine(),
+        inode: inodeOf(paths.directory),
+        data_root: plan.data_root,
+        nodes: stoppedNodes(plan),
+      };
+      writeState(paths, adopted);
+    }),
+  );
+}
+
+/** Throws `port_taken` while the original runs. */
+async function keepPorts({ nodes, spec }: Pick<ClusterState, 'nodes' | 'spec'>): Promise<number> {
+  const first = nodes[0]?.port ?? DEFAULT_BASE_PORT;
+  const [taken] = await busyPorts(first, portCount(spec));
+  if (taken !== undefined) throw portTaken(taken, 'a copy of etcd needs the ports of the original, so stop the original first');
+  return first;
+}

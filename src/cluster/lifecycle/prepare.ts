@@ -1,0 +1,185 @@
+/**
+ * Prepares the start of a cluster: finds out whether there is data to continue with, chooses the ports, and writes the state file.
+ *
+ * Invariant: data that may hold acknowledged writes is never removed here. The nodes of a cluster are fixed at its first start
+ * (docs/protocol.md, "Opening an epoch"), so existing data fixes the number of nodes and the store. Quorum, delay, seed and settings
+ * may change with each start, and so may the ports, except those of etcd, whose members store each other's addresses.
+ */
+import { randomBytes } from 'node:crypto';
+import { existsSync, readdirSync } from 'node:fs';
+import { traitsOf } from '../../databases/traits.ts';
+import { makePrivateDirectory, removePath } from '../../io/private-files.ts';
+import { thisMachine, thisProcess } from '../../io/process.ts';
+import { KvctlError } from '../../lib/errors.ts';
+import type { DriverOptions } from '../drivers/driver.ts';
+import { choosePorts, type PortOptions } from '../drivers/ports.ts';
+import { driverOf } from '../drivers/select-driver.ts';
+import { hasLiving } from '../inspect/liveness.ts';
+import { observeForChange } from '../inspect/preconditions.ts';
+import { nameOption } from '../spec/names.ts';
+import { type ClusterPlan, planCluster, planOf } from '../spec/node-plan.ts';
+import { type ClusterSpec, type ClusterSpecInput, DEFAULT_BASE_PORT, differences, parseSpec, portCount } from '../spec/spec.ts';
+import { withLock } from '../state/lock.ts';
+import { type ClusterPaths, clusterPaths, stateHome } from '../state/paths.ts';
+import { type ClusterState, inodeOf, readableStates, readState, removeState, writeState } from '../state/state-file.ts';
+
+/**
+ * Completes the requested options to a full spec. What is left out is taken from the existing cluster of that name, so
+ * that `up` continues with it; but quorum and delay are only kept if the number of followers is the same. Throws
+ * `usage`, and `io` for a state file that cannot be read.
+ */
+export function specOf(input: ClusterSpecInput & { readonly name: string }, home = stateHome()): ClusterSpec {
+  const existing = readState(clusterPaths(input.name, home))?.spec;
+  if (existing === undefined) return parseSpec(input);
+  const { quorum, delay, ...others } = existing;
+  const kept = (input.followers ?? existing.followers) === existing.followers ? { quorum, delay, ...others } : others;
+  return parseSpec({ ...kept, ...input, settings: { ...existing.settings, ...input.settings } });
+}
+
+/** Returns what `up` would start, with the ports that are free now. Changes nothing, and throws what `up` would throw. */
+export async function planUp(spec: ClusterSpec, home = stateHome()): Promise<ClusterPlan> {
+  const paths = clusterPaths(spec.name, home);
+  const running = readState(paths);
+  if (running !== null && hasLiving(await observeForChange(running))) {
+    requireSame(running, spec);
+    return planOf(running, paths);
+  }
+  const kept = await reusableState(spec, paths);
+  return planCluster(spec, await basePortOf(spec, kept, paths), withProject(paths, kept), '');
+}
+
+/** Throws `cluster_differs`, naming each difference, unless the running cluster is the one that was asked for. */
+export function requireSame(running: ClusterState, spec: ClusterSpec): void {
+  const { asked } = running;
+  const isAsked = asked !== undefined && asked.delay === spec.delay && asked.seed === spec.seed;
+  const found = differences({ ...running.spec, ...(isAsked ? asked : {}) }, running.nodes[0]?.port ?? null, spec);
+  if (found.length === 0) return;
+  const what = `cluster "${spec.name}" runs already, but not as asked`;
+  const option = nameOption(spec.name);
+  const advice =
+    `leave these options out, change quorum and delay while it runs (\`kvctl quorum${option}\`, ` +
+    `\`kvctl network${option}\`), stop it first with \`kvctl down${option}\``;
+  throw differs(spec.name, what, found, advice);
+}
+
+/**
+ * Returns the state of a stopped cluster whose data is to be used again, or null if there is none. Throws `cluster_differs` if that data
+ * belongs to a cluster of another size, store or target, or to an etcd with other ports.
+ */
+export async function reusableState(spec: ClusterSpec, paths: ClusterPaths): Promise<ClusterState | null> {
+  const existing = readState(paths);
+  const advice = `remove that data with \`kvctl down --purge${nameOption(spec.name)}\``;
+  if (existing === null) {
+    if (!hasFiles(paths)) return null;
+    const keep = `keep it with \`mv ${paths.directory} ${paths.directory}-old\`, ${advice}`;
+    throw differs(spec.name, `there is data of a cluster "${spec.name}" in ${paths.dataRoot}, but no state file`, [], keep);
+  }
+  if (!(await (await driverOf(existing)).hasData(existing, paths))) return null;
+  const { followers, store, target } = spec;
+  const port = traitsOf(existing.spec.store).storesPorts ? spec.port : null;
+  const asked: ClusterSpec = { ...existing.spec, followers, store, port, target };
+  const found = differences(existing.spec, existing.nodes[0]?.port ?? null, asked);
+  if (found.length === 0) return existing;
+  throw differs(
+    spec.name,
+    `the data of cluster "${spec.name}" belongs to another set of nodes`,
+    found,
+    `leave these options out, ${advice}`,
+  );
+}
+
+type PortChoice = Pick<PortOptions, 'firstPort' | 'skip'>;
+
+/** Chooses the ports and writes the new state file while holding the lock on ports, so that no other cluster can choose the same ones. */
+export async function reserve(
+  spec: ClusterSpec,
+  kept: ClusterState | null,
+  paths: ClusterPaths,
+  options: DriverOptions & PortChoice & { readonly isOwned?: boolean | undefined },
+): Promise<ClusterState> {
+  makePrivateDirectory(paths.directory);
+  return withLock(paths.portsLock, { doing: 'kvctl up', signal: options.signal }, async () => {
+    const basePort = await basePortOf(spec, kept, paths, options);
+    if (spec.port === null && kept === null && options.firstPort === undefined && basePort !== DEFAULT_BASE_PORT) {
+      options.onStep?.(`ports from ${DEFAULT_BASE_PORT} are taken: using ${basePort} and up`);
+    }
+    const token = kept?.token ?? randomBytes(24).toString('hex');
+    const project = kept?.project ?? (spec.target === 'compose' ? await freeProject(paths) : paths.project);
+    const plan = planCluster(spec, basePort, { ...paths, project }, token);
+    if (kept !== null && kept.nodes[0]?.port !== basePort) await (await driverOf(spec)).move(plan, kept);
+    const state: ClusterState = {
+      schema_version: 1,
+      name: spec.name,
+      target: spec.target,
+      ...(spec.target === 'compose' ? { project } : {}),
+      token,
+      ...(options.isOwned ? { owner: thisProcess() } : {}),
+      machine: thisMachine(),
+      spec,
+      ...(kept?.loss === undefined ? {} : { loss: kept.loss }),
+      // The nodes have stored the quorum that a killed run left.
+      ...(kept?.run === undefined ? {} : { run: kept.run }),
+      inode: inodeOf(paths.directory),
+      data_root: plan.data_root,
+      nodes: stoppedNodes(plan),
+      created_at: kept?.created_at ?? new Date().toISOString(),
+      born_at: kept?.born_at ?? null,
+    };
+    writeState(paths, state);
+    return state;
+  });
+}
+
+/** Returns a project name that Docker does not know: a state directory that was moved away keeps the name that its cluster got here. */
+export async function freeProject({ project }: ClusterPaths): Promise<string> {
+  const { isProjectKnown } = await import('../drivers/compose/containers.ts');
+  for (let count = 1; ; count += 1) {
+    const name = count === 1 ? project : `${project}-${count}`;
+    if (!(await isProjectKnown(name))) return name;
+  }
+}
+
+export function stoppedNodes({ nodes }: ClusterPlan): ClusterState['nodes'] {
+  return nodes.map(({ environment: _, ...node }) => ({ ...node, pid: null, start_time: null }));
+}
+
+/** Removes the data and the state file of a cluster that never became ready. Its logs stay, because they say why. */
+export function discard(paths: ClusterPaths): void {
+  removePath(paths.dataRoot);
+  removeState(paths);
+}
+
+async function basePortOf(spec: ClusterSpec, kept: ClusterState | null, paths: ClusterPaths, choice: PortChoice = {}): Promise<number> {
+  const keptPort = kept?.nodes[0]?.port;
+  const reserved = reservedPorts(spec.name, paths.home);
+  if (keptPort !== undefined && (spec.port ?? keptPort) === keptPort) return keptPort;
+  return choosePorts({ ...choice, count: portCount(spec), port: spec.port, reserved });
+}
+
+/** Keeps the project name of the first start, by which Docker knows the containers: the state directory may have been moved since. */
+function withProject(paths: ClusterPaths, kept: ClusterState | null): ClusterPaths {
+  return { ...paths, project: kept?.project ?? paths.project };
+}
+
+/** Returns the ports in the state files of all other clusters, running or not. */
+export function reservedPorts(exceptName: string | null, home: string): Map<number, string> {
+  const states = readableStates(home).filter(({ name }) => name !== exceptName);
+  return new Map(
+    states.flatMap(({ name, nodes, spec }) =>
+      Array.from({ length: portCount(spec) }, (_, index) => {
+        const id = nodes[index % nodes.length]?.id;
+        return [(nodes[0]?.port ?? 0) + index, `node ${id} of cluster "${name}"`] as const;
+      }),
+    ),
+  );
+}
+
+function hasFiles(paths: ClusterPaths): boolean {
+  return existsSync(paths.dataRoot) && readdirSync(paths.dataRoot).length > 0;
+}
+
+function differs(name: string, what: string, found: readonly string[], advice: string): KvctlError {
+  const list = found.map((line) => `  ${line}\n`).join('');
+  const message = `${what}:${list === '' ? ' ' : `\n${list}`}${advice}, or choose another name with --name`;
+  return new KvctlError('cluster_differs', message, { name, differences: found });
+}

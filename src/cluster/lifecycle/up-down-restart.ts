@@ -1,0 +1,482 @@
+/**
+ * Starts, stops and restarts clusters. Both the command line and the experiments call these functions. faults.ts breaks nodes, status.ts
+ * inspects them, and a driver (driver.ts) knows where they run.
+ *
+ * There is no daemon. Each call takes the cluster's lock, compares the state file with what is running, and only then acts.
+ *
+ * Invariants:
+ * - A process, or the name by which Docker knows the containers, is in the state file before the node does anything, so that `down`
+ *   always finds it.
+ * - A first start that fails leaves no data, because the first start needs every node to be empty.
+ * - Only a process whose pid and start time match the state file is signalled.
+ * - Data that a process has open is never removed, whichever machine that process runs on.
+ * - `down` works on a full disk, with or without `--purge`.
+ */
+
+import { existsSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { traitsOf } from '../../databases/traits.ts';
+import { removePath } from '../../io/private-files.ts';
+import { type ProcessIdentity, thisMachine } from '../../io/process.ts';
+import { until } from '../../io/wait.ts';
+import { KvctlError } from '../../lib/errors.ts';
+import { count } from '../../lib/text.ts';
+import { tellQuorum, tellSettings } from '../admin/change-settings.ts';
+import type { DriverOptions, StartOptions } from '../drivers/driver.ts';
+import { isPortFree, type PortOptions, portTaken } from '../drivers/ports.ts';
+import { driverOf, observeNodes } from '../drivers/select-driver.ts';
+import { adviceOnDamage } from '../inspect/advice.ts';
+import { failoverMsOf } from '../inspect/cluster-ref.ts';
+import { hasLiving } from '../inspect/liveness.ts';
+import { nextOpenLeader, observeForChange } from '../inspect/preconditions.ts';
+import { lookForLeader } from '../inspect/resolve-nodes.ts';
+import { failedNodes } from '../inspect/status.ts';
+import { nameOption } from '../spec/names.ts';
+import { planOf } from '../spec/node-plan.ts';
+import type { ClusterSpec } from '../spec/spec.ts';
+import { holderOf, withLock } from '../state/lock.ts';
+import { type ClusterPaths, clusterPaths, requireOwnHome } from '../state/paths.ts';
+import {
+  type ClusterState,
+  GATEWAY,
+  lacksGateway,
+  loadState,
+  type NodeState,
+  type ObservedNode,
+  type ProcessState,
+  readCopy,
+  readState,
+  withLeader,
+  withProcess,
+  writeState,
+} from '../state/state-file.ts';
+import { requireNoOrphans } from './orphans.ts';
+import { discard, requireSame, reserve, reusableState } from './prepare.ts';
+import { type ReadinessOptions, waitUntilReady } from './readiness.ts';
+
+export interface ClusterOptions extends DriverOptions {
+  /** The directory in which kvctl keeps its state. Defaults to stateHome(). */
+  readonly home?: string | undefined;
+}
+
+export interface WaitOptions extends ClusterOptions, Pick<StartOptions, 'entry'>, Pick<PortOptions, 'firstPort'> {
+  /** How long the nodes may take to become ready once they are started, in ms. Defaults to 30 s. */
+  readonly waitTimeoutMs?: number | undefined;
+  /** Extra environment variables of single nodes, for this start only: later restarts do not have them. Only for clusters of processes. */
+  readonly environment?: NodeEnvironments | undefined;
+  /**
+   * True if this process will remove the new cluster itself. If it is killed first, other
+   * commands can tell that the cluster was left over.
+   */
+  readonly isOwned?: boolean | undefined;
+  /** True if the quorum of the spec was asked for. Otherwise a cluster that has data keeps the one that its nodes have stored. */
+  readonly isQuorumAsked?: boolean | undefined;
+}
+
+export type NodeEnvironments = Readonly<Record<string, Readonly<Record<string, string>>>>;
+
+export interface UpOutcome {
+  readonly state: ClusterState;
+  /** True if the cluster was running before; then nothing was changed. */
+  readonly isAlreadyRunning: boolean;
+  /** Ids of the nodes that do not run, in a cluster that was already running. */
+  readonly stopped: readonly string[];
+  readonly paused: readonly string[];
+}
+
+export const DEFAULT_WAIT_MS = 30_000;
+/** How long nodes that are told to end may take to answer the requests they have accepted, in ms. */
+const DOWN_GRACE_MS = 10_000;
+/** The same for a cluster that never became ready and so has no client requests to answer, in ms. */
+const ABORT_GRACE_MS = 1_000;
+/** How long the ports of an ended process may stay in use, in ms. Linux frees them at once; other systems do not promise that. */
+const PORT_MS = 2_000;
+const PORT_POLL_MS = 20;
+/** How often to choose ports again when another program took them between the choice and the start. */
+const PORT_ATTEMPTS = 5;
+/** How many more free blocks of ports each new attempt chooses among, so that two commands that collided do not collide again. */
+const PORT_SPREAD = 6;
+const LEADER_POLL_MS = 100;
+/** How many damaged keys a warning names. */
+const SHOWN_KEYS = 20;
+/** How long an error may be held back. The other nodes may need the one that has failed. */
+const OTHERS_MS = 8_000;
+
+/**
+ * Starts a cluster. Returns when its leader accepts writes and all followers have caught up. Calling it again with the
+ * same spec changes nothing. Throws `cluster_differs`, `port_taken`, `io` or `no_engine`; and `not_ready` or
+ * `interrupted` after stopping everything that it had started. Nodes with data of an earlier start go on running after `not_ready`.
+ */
+export async function up(spec: ClusterSpec, options: WaitOptions = {}): Promise<UpOutcome> {
+  const paths = clusterPaths(spec.name, options.home);
+  const deadlineMs = deadlineOf(options);
+  return withLock(paths.lock, { ...options, doing: 'kvctl up' }, async () => {
+    const existing = readState(paths);
+    const isQuorumAsked = options.isQuorumAsked || existing?.spec.quorum !== spec.quorum;
+    if (existing !== null && hasLiving(await observeForChange(existing))) {
+      const running = await withQuorumInForce(existing);
+      requireSame(running, isQuorumAsked ? spec : { ...spec, quorum: running.spec.quorum });
+      return reuseRunning(running, paths, options);
+    }
+    const kept = await reusableState(spec, paths);
+    await (await driverOf(spec)).prepare(spec, options);
+    if (existing !== null) await (await driverOf(existing)).release(existing, paths, kept === null);
+    if (kept === null) discard(paths);
+    for (let attempt = 1; ; attempt += 1) {
+      const planned = await reserve(spec, kept, paths, { ...options, skip: Math.floor(Math.random() * PORT_SPREAD * (attempt - 1)) });
+      try {
+        const started = await start(planned, idsOf(planned), paths, options);
+        const leader = await untilReady(started, options);
+        await tellSettings(started.state, idsOf(started.state), leader);
+        if (kept !== null && isQuorumAsked) await tellQuorum(started.state, leader);
+        const state = kept === null ? started.state : await withQuorumInForce(started.state);
+        return { state: recordReady(state, leader, paths), isAlreadyRunning: false, stopped: [], paused: [] };
+      } catch (error) {
+        // Commands that help need running nodes: another leader, or a node that is filled again.
+        if (kept !== null && kept.born_at !== null && isNotReady(error)) {
+          await untilOthersWork({ state: loadState(spec.name, paths.home), wanted: idsOf(kept), stoppedAt: null }, deadlineMs, options);
+          throw error;
+        }
+        options.onStep?.('stopping what was started');
+        await stopAfterFailure(paths, kept === null);
+        const isTaken = error instanceof KvctlError && error.code === 'port_taken';
+        if (!isTaken || kept !== null || spec.port !== null || attempt === PORT_ATTEMPTS) throw error;
+        options.onStep?.('others took the ports that were chosen: choosing again');
+      }
+    }
+  });
+}
+
+function isNotReady(error: unknown): boolean {
+  return error instanceof KvctlError && error.code === 'not_ready';
+}
+
+/** Returns when the nodes have to be ready, by performance.now(). */
+function deadlineOf({ waitTimeoutMs = DEFAULT_WAIT_MS }: WaitOptions): number {
+  return performance.now() + waitTimeoutMs;
+}
+
+/** After a node has failed, waits until the others are ready, so that the next command finds them and their leader. */
+async function untilOthersWork(
+  { state, wanted, stoppedAt }: Pick<Started, 'state' | 'wanted' | 'stoppedAt'>,
+  deadlineMs: number,
+  { signal, onStep }: WaitOptions,
+): Promise<void> {
+  const lastMs = Math.min(deadlineMs, performance.now() + OTHERS_MS);
+  const leftMs = () => Math.max(0, lastMs - performance.now());
+  const runsLeader = (await observeNodes(state)).some((item) => item.node.role === 'leader' && item.state === 'running');
+  // Without failover, no other node takes the leader's place.
+  if (!runsLeader && failoverMsOf(state) === 0) return;
+  onStep?.('a node failed: waiting until the others are ready');
+  const leader = await nextOpenLeader(state, { withinMs: leftMs(), everyMs: LEADER_POLL_MS, signal }).catch(() => null);
+  if (leader === null || leftMs() === 0) return;
+  const others = idsIn(await observeNodes(state), 'running').filter((id) => wanted.includes(id));
+  await waitUntilReady({ state, wanted: others, started: [], stoppedAt, timeoutMs: leftMs(), signal, onStep }).catch(() => null);
+}
+
+export interface DownOutcome {
+  /** Ids of the nodes that were running. */
+  readonly ended: readonly string[];
+  readonly isPurged: boolean;
+  /** Where the cluster keeps its data; null if no such cluster was known. */
+  readonly store: ClusterSpec['store'] | null;
+}
+
+/**
+ * Stops all nodes, paused ones too: SIGTERM, then SIGKILL after 10 s. Returns when all processes are gone and their ports free.
+ * Stopping a cluster that does not exist is not an error.
+ */
+export async function down(name: string, options: ClusterOptions & { purge?: boolean } = {}): Promise<DownOutcome> {
+  const paths = clusterPaths(name, options.home);
+  // To another user the directory would seem not to be there.
+  requireOwnHome(paths.home);
+  const isPurged = options.purge === true && existsSync(paths.directory);
+  if (!existsSync(paths.directory)) return { ended: [], isPurged, store: null };
+  return withLock(paths.lock, { ...options, doing: 'kvctl down' }, async () => {
+    const copy = isPurged ? readCopy(paths) : null;
+    if (copy !== null) {
+      // The processes and containers that its state file names are those of the original.
+      remove(paths);
+      return { ended: [], isPurged, store: copy.state.spec.store };
+    }
+    const state = readState(paths);
+    const hasStateFile = existsSync(paths.stateFile);
+    const ended = state === null ? [] : await stopNodes(state, idsOf(state), options);
+    if (state !== null) await (await driverOf(state)).release(state, paths, isPurged);
+    // An earlier version may have started nodes without updating the second copy.
+    if (!hasStateFile) requireNoOrphans(paths, { purge: isPurged, isRecorded: state !== null });
+    if (isPurged) remove(paths);
+    else if (state !== null) recordStop(state, paths);
+    return { ended, isPurged, store: state?.spec.store ?? null };
+  });
+}
+
+/** Removes a cluster that was made for this process, with its data. Returns sentences about what could not be removed. */
+export async function removeOwn(name: string): Promise<string[]> {
+  try {
+    await down(name, { purge: true });
+    return [];
+  } catch (error) {
+    return [
+      `could not remove the cluster "${name}": ` +
+        `${error instanceof Error ? error.message : String(error)}; try \`kvctl down --purge -n ${name}\``,
+    ];
+  }
+}
+
+/**
+ * Records that the nodes were told to end and did not crash. If the disk is too full, the old pids stay in the file, which does no harm.
+ */
+function recordStop(state: ClusterState, paths: ClusterPaths): void {
+  try {
+    writeState(paths, withoutProcesses(state));
+  } catch {}
+}
+
+export interface RestartOptions extends WaitOptions {
+  /** Removes the nodes' data first; the leader then sends them everything again. */
+  readonly purge?: boolean;
+  /**
+   * Restarts even if that loses data: with `purge`, with data in memory, and with data that was changed on disk and that no
+   * other node has.
+   */
+  readonly force?: boolean;
+  /** Is told what `force` gives up, before that happens. */
+  readonly onLoss?: (warning: string) => void;
+}
+
+/**
+ * Stops the given nodes and starts them with the same data, port and environment. If `ids` is null, these are the stopped and
+ * failed nodes or, if there are none, the gateway of a database. Returns them when a leader accepts writes and they have caught
+ * up.
+ *
+ * Throws `not_ready` with the missing nodes, but leaves running what it started; and `node_failed` if data would be lost. The
+ * lock is released before the waiting, because a leader may need followers that only another `restart` will start.
+ */
+export async function restart(name: string, ids: readonly string[] | null, options: RestartOptions = {}): Promise<readonly NodeState[]> {
+  const paths = clusterPaths(name, options.home);
+  const deadlineMs = deadlineOf(options);
+  const started = await withLock(paths.lock, { ...options, doing: 'kvctl restart' }, async () => {
+    const state = loadState(name, paths.home);
+    const observed = await observeForChange(state);
+    const stopped = idsIn(observed, 'stopped');
+    const wanted = ids ?? [...stopped, ...(await failedNodes(state, observed))];
+    if (wanted.length === 0) return lacksGateway(state) ? startGateway(state, observed, paths, options) : null;
+    const inMemory = state.spec.store === 'memory' ? wanted.filter((id) => !stopped.includes(id)) : [];
+    const emptied = options.purge ? wanted : inMemory;
+    if (emptied.length > 0) await checkEmptying(state, emptied, options);
+    if (options.purge) await (await driverOf(state)).requireRefill?.(state, paths, wanted);
+    await stopNodes(state, wanted, options);
+    if (options.purge) await (await driverOf(state)).removeData(state, wanted);
+    return options.force && !options.purge ? startByForce(state, wanted, paths, options) : start(state, wanted, paths, options);
+  });
+  if (started === null) return [];
+  const shared = {
+    current: () => loadState(name, paths.home),
+    afterOthers: () => withLock(paths.lock, { ...options, doing: 'kvctl restart' }, async () => undefined),
+  };
+  const leader = await untilReady(started, options, shared).catch(async (error: unknown) => {
+    if (isNotReady(error)) await untilOthersWork({ ...started, state: shared.current() }, deadlineMs, options);
+    throw error;
+  });
+  await tellSettings(loadState(name, paths.home), started.wanted, leader);
+  if (started.state.born_at === null)
+    await withLock(paths.lock, { ...options, doing: 'kvctl restart' }, async () => recordReady(loadState(name, paths.home), leader, paths));
+  return started.state.nodes.filter(({ id }) => started.wanted.includes(id));
+}
+
+/** Throws `node_failed` if the cluster cannot do without the data of these nodes, unless that is forced. */
+async function checkEmptying(state: ClusterState, ids: readonly string[], { purge, force, onLoss }: RestartOptions): Promise<void> {
+  if (force && onLoss === undefined) return;
+  const { riskOfEmptying } = await import('../inspect/data-loss-check.ts');
+  const risk = await riskOfEmptying(state, ids);
+  if (risk === null) return;
+  if (force) return onLoss?.(`--force continues, and ${risk.loss}`);
+  const message = `${purge ? '--purge' : 'the data is in memory'}: expected ${risk.expected}; --force continues anyway, and ${risk.loss}`;
+  throw new KvctlError('node_failed', message, { nodes: ids });
+}
+
+/**
+ * Starts stopped nodes although the data of some were changed on disk. Throws `not_ready` instead if other nodes have every
+ * acknowledged write, because a changed value would be served, and a promotion could spread it. The intact nodes are started first,
+ * since they may be those.
+ */
+async function startByForce(state: ClusterState, ids: readonly string[], paths: ClusterPaths, options: RestartOptions): Promise<Started> {
+  const driver = await driverOf(state);
+  const changed = (await driver.changedData?.(state, ids)) ?? [];
+  if (changed.length === 0) return start(state, ids, paths, options);
+  const intact = ids.filter((id) => !changed.includes(id));
+  const first = intact.length === 0 ? null : await start(state, intact, paths, options);
+  const current = first?.state ?? state;
+  const { waitTimeoutMs: withinMs = DEFAULT_WAIT_MS, signal, onStep, onLoss } = options;
+  const names = changed.join(', ');
+  onStep?.(`looking for nodes that have the data of ${names}`);
+  await nextOpenLeader(current, { withinMs, everyMs: LEADER_POLL_MS, signal });
+  const advice = await adviceOnDamage(current, changed);
+  if (advice !== null) {
+    const message = `--force does not accept the damaged data of ${names} while other nodes may have intact ones: ${advice}`;
+    throw new KvctlError('not_ready', message, { missing: changed });
+  }
+  for (const id of changed) {
+    const keys = (await driver.acceptData?.(current, id)) ?? [];
+    onLoss?.(sayAccepted(id, keys));
+  }
+  const rest = await start(current, changed, paths, options);
+  return { ...rest, wanted: ids, started: [...(first?.started ?? []), ...rest.started], stoppedAt: (first ?? rest).stoppedAt };
+}
+
+function sayAccepted(id: string, keys: readonly string[]): string {
+  if (keys.length === 0) return `${id} goes on with damaged data: it is unknown which keys are wrong or missing`;
+  const shown = keys.slice(0, SHOWN_KEYS).map((key) => JSON.stringify(key));
+  const more = keys.length > SHOWN_KEYS ? ` and ${keys.length - SHOWN_KEYS} more` : '';
+  return `${id} goes on with ${count(keys.length, 'damaged key')}, whose ${keys.length === 1 ? 'value' : 'values'} may be wrong: ${shown.join(', ')}${more}`;
+}
+
+type Started = Pick<ReadinessOptions, 'state' | 'wanted' | 'started' | 'stoppedAt'>;
+
+/** Starts the nodes and records each process in the state file at once. */
+async function start(planned: ClusterState, wanted: readonly string[], paths: ClusterPaths, options: WaitOptions): Promise<Started> {
+  const plan = planOf(planned, paths);
+  let state: ClusterState = { ...planned, machine: thisMachine() };
+  const { signal, onStep, entry, environment = {} } = options;
+  const nodes = plan.nodes
+    .filter(({ id }) => wanted.includes(id))
+    .map((node) => ({ ...node, environment: { ...node.environment, ...environment[node.id] } }));
+  await requireFreePorts(listeningPorts(planned, nodes), 0, adviceOnPort(planned));
+  onStep?.(`starting ${wanted.join(', ') || 'the process in front of the database'}`);
+  const onStarted = (id: string, identity: ProcessIdentity) => {
+    state = withProcess(state, id, identity);
+    writeState(paths, state);
+  };
+  const stoppedAt = performance.now();
+  const started = await (await driverOf(planned)).start({ state: planned, paths, nodes, entry, signal, onStep, onStarted });
+  return { state, wanted, started, stoppedAt };
+}
+
+/** Starts the gateway of a database whose nodes run, and returns as `wanted` those that are reached by it again. */
+async function startGateway(
+  state: ClusterState,
+  observed: readonly ObservedNode[],
+  paths: ClusterPaths,
+  options: WaitOptions,
+): Promise<Started> {
+  return { ...(await start(state, [], paths, options)), wanted: idsIn(observed, 'running') };
+}
+
+/** Returns the id of the leader. */
+function untilReady(started: Started, options: WaitOptions, shared?: ReadinessOptions['shared']): Promise<string> {
+  const { waitTimeoutMs: timeoutMs = DEFAULT_WAIT_MS, signal, onStep } = options;
+  return waitUntilReady({ ...started, shared, timeoutMs, signal, onStep });
+}
+
+function recordReady(state: ClusterState, leader: string, paths: ClusterPaths): ClusterState {
+  const ready = { ...withLeader(state, leader), born_at: state.born_at ?? new Date().toISOString() };
+  writeState(paths, ready);
+  return ready;
+}
+
+/** Returns the state with the quorum that the nodes have in force, which an administrator may have changed over HTTP. */
+async function withQuorumInForce(state: ClusterState): Promise<ClusterState> {
+  const { leader } = await lookForLeader(state);
+  return leader?.phase === 'open' ? { ...state, spec: { ...state.spec, quorum: leader.write_quorum } } : state;
+}
+
+async function reuseRunning(existing: ClusterState, paths: ClusterPaths, options: WaitOptions): Promise<UpOutcome> {
+  const observed = await observeNodes(existing);
+  const [stopped, paused] = [idsIn(observed, 'stopped'), idsIn(observed, 'paused')];
+  // The `up` that started this cluster was killed half-way, so this one continues it. The first start needs every node.
+  if (existing.born_at === null && paused.length === 0) {
+    const { state, started } = stopped.length === 0 ? { state: existing, started: [] } : await start(existing, stopped, paths, options);
+    const leader = await untilReady({ state, wanted: idsOf(state), started, stoppedAt: null }, options);
+    return { state: recordReady(state, leader, paths), isAlreadyRunning: true, stopped: [], paused };
+  }
+  if (lacksGateway(existing)) {
+    const started = await startGateway(existing, observed, paths, options);
+    const leader = await untilReady(started, options);
+    return { state: recordReady(started.state, leader, paths), isAlreadyRunning: true, stopped, paused };
+  }
+  // Another node may have taken over since this was noted.
+  const { leader } = await lookForLeader(existing);
+  return { state: leader === null ? existing : withLeader(existing, leader.node), isAlreadyRunning: true, stopped, paused };
+}
+
+/**
+ * Stops the nodes and waits until their ports are free. Returns the ids of those that were running.
+ * Throws `node_failed` if they run on another machine.
+ */
+async function stopNodes(state: ClusterState, ids: readonly string[], options: ClusterOptions): Promise<string[]> {
+  const living = (await observeForChange(state)).filter((item) => item.state !== 'stopped' && ids.includes(item.node.id));
+  const ended = living.map(({ node }) => node.id);
+  if (ended.length > 0) options.onStep?.(`stopping ${ended.join(', ')}`);
+  await (await driverOf(state)).stop(living, DOWN_GRACE_MS);
+  // Clients never see the ports of an engine's own processes, and its gateway still has the others.
+  if (!traitsOf(state.spec.store).hasGateway) {
+    const ports = living.map(({ node }) => node.port);
+    await requireFreePorts(ports, PORT_MS);
+  }
+  return ended;
+}
+
+async function stopAfterFailure(paths: ClusterPaths, isNew: boolean): Promise<void> {
+  const state = readState(paths);
+  if (state === null) return;
+  const driver = await driverOf(state);
+  const living = (await driver.observe(state)).filter((item) => item.state !== 'stopped');
+  await driver.stop(living, ABORT_GRACE_MS);
+  await driver.release(state, paths, isNew);
+  if (isNew) discard(paths);
+  else writeState(paths, withoutProcesses(state));
+}
+
+/**
+ * Throws `port_taken` unless all ports are free within `patienceMs`. An existing cluster cannot move to
+ * other ports, because its nodes know each other by them.
+ */
+async function requireFreePorts(ports: readonly number[], patienceMs: number, advice = 'stop that first'): Promise<void> {
+  let taken: number | undefined;
+  const areFree = async () => {
+    const free = await Promise.all(ports.map(isPortFree));
+    taken = ports.find((_, index) => free[index] === false);
+    return taken === undefined;
+  };
+  await until(areFree, { withinMs: patienceMs, everyMs: PORT_POLL_MS });
+  if (taken !== undefined) throw portTaken(taken, advice);
+}
+
+function adviceOnPort({ name, spec }: ClusterState): string | undefined {
+  if (traitsOf(spec.store).storesPorts) return undefined;
+  return `stop that first, or move the stopped cluster with its data: \`kvctl up${nameOption(name)} --port PORT\``;
+}
+
+/** Removes the cluster's directory, even if the state file is missing. Throws `node_failed` if a process still uses the data. */
+function remove({ directory, dataRoot }: ClusterPaths): void {
+  for (const id of existsSync(dataRoot) ? readdirSync(dataRoot) : []) {
+    const holder = holderOf(join(dataRoot, id));
+    if (holder === null) continue;
+    throw new KvctlError('node_failed', `process ${holder} uses the data of ${id}: end that process first`);
+  }
+  removePath(directory);
+}
+
+function withoutProcesses(state: ClusterState): ClusterState {
+  return [...idsOf(state), GATEWAY].reduce((next, id) => withProcess(next, id, null), state);
+}
+
+/**
+ * Returns the ports at which the processes that are to be started will listen. Those of a database's nodes are beside the ports of its
+ * gateway, which is started with them unless it runs.
+ */
+function listeningPorts(state: ClusterState, wanted: readonly { readonly port: number }[]): number[] {
+  const { spec, nodes, gateway } = state;
+  if (!traitsOf(spec.store).hasGateway) return wanted.map(({ port }) => port);
+  const ofGateway = gateway === undefined || lacksGateway(state) ? nodes : [];
+  return [...ofGateway.map(({ port }) => port), ...wanted.map(({ port }) => port + nodes.length)];
+}
+
+function idsOf(state: ClusterState): string[] {
+  return state.nodes.map(({ id }) => id);
+}
+
+function idsIn(observed: readonly ObservedNode[], wanted: ProcessState): string[] {
+  return observed.filter(({ state }) => state === wanted).map(({ node }) => node.id);
+}

@@ -1,0 +1,145 @@
+/**
+ * The protocol between `kvctl dashboard` and its page, as plain data.
+ *
+ * The page reads `GET /stream`, which never ends: one JSON document per line (a `Line`). It begins with the last minute or, with
+ * `?since=<atMs>`, with what has changed since then, so that a page that reconnects lacks nothing. Each action of the user is a
+ * `POST /actions` with the command as JSON, like `{"command": "kill n6"}`. The response is always an `ActionAnswer`. Both calls
+ * need the header `Authorization: Bearer <token>`; the token stands behind the `#` of the address that the page was opened with.
+ *
+ * All times are in ms. `atMs` is Unix time on the clock of the dashboard's process, which never goes back. A page takes the time
+ * from the lines, because its own clock may be that of another machine.
+ */
+
+import type { Distribution } from '../../lib/distribution.ts';
+import type { Ms } from '../../lib/units.ts';
+import type { Lesson } from '../../store/api/lesson.ts';
+import type { SeenCluster, SeenNode } from './diagnosis.ts';
+import type { WriteTrace } from './write-trace.ts';
+
+export type Line = ClusterLine | WritesLine | MarkLine | TimeLine | LessonLine;
+
+/** A lesson begins, on a cluster that was made for it; null ends the one before. */
+export interface LessonLine {
+  readonly kind: 'lesson';
+  readonly atMs: Ms;
+  readonly lesson: Lesson | null;
+}
+
+/** Comes once a second. A stream that is silent for three seconds is broken. */
+export interface TimeLine {
+  readonly kind: 'time';
+  readonly atMs: Ms;
+}
+
+/**
+ * The whole cluster as it was at `atMs`; it replaces the previous one. Sent after changes, at most four times a second. Of the
+ * last minute, only those are kept in which more than numbers have changed (`behind`, `lacks`, `isEqual`, `writesPerSecond`,
+ * `stride`). So they show since when a node was away, and which quorum and delays were in force when.
+ */
+export interface ClusterLine {
+  readonly kind: 'cluster';
+  readonly atMs: Ms;
+  /** Null while no cluster of this name runs. */
+  readonly cluster: ShownCluster | null;
+}
+
+/** What was never seen of a cluster is 0 or null, and what is not seen now stays as it was last. */
+export interface ShownCluster extends Required<Omit<SeenCluster, 'kMin'>> {
+  readonly name: string;
+  /** True if the dashboard has made the cluster, and removes it at its end. */
+  readonly isOwn: boolean;
+  /** False for a cluster that was named by `--leader`: its nodes can be asked, but not killed, paused, resumed or restarted. */
+  readonly hasProcesses: boolean;
+  /** The epoch of `lastLeader`; 0 before there was one. */
+  readonly epoch: number;
+  /** True if this epoch began with a forced promotion, although acknowledged writes could be lost. */
+  readonly isForced: boolean;
+  /** Acknowledged writes that were lost with the last leader, as far as the one who looks has sent them; null if that is unknown. */
+  readonly lost: number | null;
+  /** How long the leader may be silent before another node takes over by itself; 0 if automatic failover is off. */
+  readonly failoverMs: Ms;
+  /** Writes that the leader accepted in the last second, from all clients. */
+  readonly writesPerSecond: number;
+  /** The stream contains every n-th write: 1, 2, 4, … */
+  readonly stride: number;
+  /** Writes per second that the dashboard sends itself; 0: none. */
+  readonly rate: number;
+  /** All nodes, in the order of the cluster, the leader included. */
+  readonly nodes: readonly ShownNode[];
+}
+
+export interface ShownNode extends SeenNode {
+  /** Number of writes that the node lacks, as the leader knows; 0 for the leader, null if there is no leader. */
+  readonly behind: number | null;
+  /** True if the node has the same data as the leader, by their checksums; null if writes on their way make that unknown. */
+  readonly isEqual: boolean | null;
+  /** Simulated delay of what the leader sends to the node; null for the leader itself. */
+  readonly delay: Distribution | null;
+  /** Probability that a message to the node is lost, 0 to 1. */
+  readonly loss: number;
+  /**
+   * Only without a leader: the most acknowledged writes of the stream that the node lacks, by its own watermark. An ack that the
+   * leader got just before it died may be unknown here.
+   */
+  readonly lacks: number | null;
+}
+
+/**
+ * Writes that are new or have changed since they were sent last, the oldest first. A write comes again, with the same version, until all
+ * followers have acknowledged it or it is too old to be asked for.
+ */
+export interface WritesLine {
+  readonly kind: 'writes';
+  readonly atMs: Ms;
+  readonly writes: readonly ShownWrite[];
+  /** Writes of the dashboard itself that no leader took, and which therefore have no version. */
+  readonly refused: readonly RefusedWrite[];
+}
+
+/** What src/bench/measure computes of a `WriteTrace` can be computed of it, too. */
+export interface ShownWrite extends WriteTrace {
+  /** When the leader accepted the write; its other times count from here. */
+  readonly atMs: Ms;
+  /** How the write ended for its client; null while the client waits. The write may be replicated further in any case. */
+  readonly ended: 'ok' | 'quorum_not_met' | 'client_left' | null;
+  /** When it ended, since `atMs`. */
+  readonly endedMs: Ms | null;
+  /** When a leader without this acknowledged write was opened; absent if the write is not known to be lost. */
+  readonly lostMs?: Ms;
+}
+
+export interface RefusedWrite {
+  /** When it was sent. */
+  readonly atMs: Ms;
+  /** Time until it was refused, or given up. */
+  readonly endedMs: Ms;
+  /** The code of the error, like `unreachable` or `not_open`. */
+  readonly error: string;
+}
+
+/** An action on the cluster, by this page or by another user. Lasting effects are in the cluster's lines. */
+export interface MarkLine {
+  readonly kind: 'mark';
+  readonly atMs: Ms;
+  /** What was seen of it, in a few words: `quorum 3 → 5`, `n6 stopped`, `n3 leads`. */
+  readonly text: string;
+  /** The nodes that it was done to; empty if it concerns all. */
+  readonly nodes: readonly string[];
+}
+
+export type ActionAnswer =
+  | {
+      readonly ok: true;
+      /** The line that does the same in a terminal, like `kvctl kill n6`; null if there is none. */
+      readonly command: string | null;
+      /** Of the action `write`: the version of the write. */
+      readonly version: string | null;
+    }
+  | {
+      readonly ok: false;
+      readonly command: string | null;
+      /** A code of src/lib/errors.ts. */
+      readonly error: string;
+      /** What was expected, what was got, and what to do next: the sentence that the command line would print. */
+      readonly message: string;
+    };

@@ -1,0 +1,224 @@
+/**
+ * Reads the data of all nodes and compares them, once or until the replicas are equal. watch/comparison.ts has the rules of the comparison;
+ * this file decides which node is asked for what, in which order and for how long.
+ *
+ * `compareDigests` asks for checksums, and reads all rows only from nodes whose checksums differ. `compareReplicas`
+ * always reads all rows, and so also finds data that were changed on disk without the node. Experiments read all
+ * rows of small clusters, because their results should prove that replication worked. On a cluster with many keys
+ * the checksums must do, because a measurement of a second would take minutes.
+ */
+
+import { until } from '../../io/wait.ts';
+import { KvctlError } from '../../lib/errors.ts';
+import type { Ms } from '../../lib/units.ts';
+import type { DumpHeader, ReplicaStatus } from '../../store/api/api.ts';
+import type { ReceivedDump } from '../../store/client/dump.ts';
+import { KvClient } from '../../store/client/kv-client.ts';
+import type { ParityRow } from '../model/parity-schema.ts';
+import { type ComparedRow, Comparison, haveSameContent, sameRow, unknownRow, unreachableRow } from '../model/replica-diff.ts';
+import type { NodeAddress } from '../state/state-file.ts';
+import { Pace } from './lockstep-reader.ts';
+
+export interface Replicas {
+  readonly leader: NodeAddress;
+  readonly followers: readonly NodeAddress[];
+}
+
+export interface SettleResult {
+  /** Time from the call until all replicas were equal; null if they were not equal in time, or one of them never will be. */
+  readonly settleMs: Ms | null;
+  /** The last comparison, with one row for each follower, or only one for a leader that did not answer. */
+  readonly rows: readonly ParityRow[];
+}
+
+/**
+ * How long a follower may take to answer a request for its health, longer than a gateway waits for its database. A paused node accepts
+ * connections but never answers, so it is asked this before its data, which may rightly take long. For those there is no limit but silence.
+ */
+const ANSWER_MS = 3_000;
+/** The same for the leader, which is busier. */
+const LEADER_ANSWER_MS = 5_000;
+/** Experiments read all rows of a cluster up to this number of keys. */
+const MOST_ROWS = 10_000;
+/** Pause between two requests for the leader's replication status; about as long as one request takes. */
+const POLL_MS = 5;
+/** How long to wait for a follower whose link is down. Nodes that were stopped on purpose are not waited for at all. */
+const GIVE_UP_ON_DOWN_MS = 1_000;
+
+/**
+ * Compares all rows of every follower with those of the leader, and returns one row for each follower. A follower that does not answer is
+ * `unreachable`. Throws if the leader cannot be read. If the leader has more than `mostRows` keys, checksums are compared instead.
+ */
+export async function compareReplicas(client: KvClient, replicas: Replicas, mostRows = Number.POSITIVE_INFINITY): Promise<ParityRow[]> {
+  const { leader, followers } = replicas;
+  const dumps: ReceivedDump[] = [];
+  const openDump = async ({ url }: NodeAddress) => {
+    const dump = await client.openDump(url);
+    dumps.push(dump);
+    return dump;
+  };
+  try {
+    const dump = await readLeader(leader, () => openDump(leader));
+    return dump.count > mostRows ? await compareDigests(client, replicas) : await compareRows(dump, followers, openDump);
+  } finally {
+    for (const { end } of dumps) end();
+  }
+}
+
+async function compareRows(
+  dump: ReceivedDump,
+  followers: readonly NodeAddress[],
+  openDump: (node: NodeAddress) => Promise<ReceivedDump>,
+): Promise<ParityRow[]> {
+  const comparisons: Comparison[] = [];
+  /** The leader's rows so far, as long as a follower has not answered yet. */
+  let early: (readonly [key: string, row: ComparedRow])[] = [];
+  let awaited = followers.length;
+  const pace = new Pace();
+  const leaderIsRead = pace.read(dump.batches, (batch) => {
+    for (const { key, version, digest } of batch) {
+      const row = { version, content: digest };
+      if (awaited > 0) early.push([key, row]);
+      for (const comparison of comparisons) comparison.leaderHas(key, row);
+    }
+  });
+  const compare = async (follower: NodeAddress): Promise<ParityRow> => {
+    const read = await readFollower(follower, dump, () => openDump(follower));
+    const comparison = 'status' in read ? null : new Comparison(dump, read);
+    if (comparison !== null) {
+      for (const [key, row] of early) comparison.leaderHas(key, row);
+      comparisons.push(comparison);
+    }
+    awaited -= 1;
+    if (awaited === 0) early = [];
+    if ('status' in read || comparison === null) return read as ParityRow;
+    try {
+      await pace.read(read.batches, (batch) => {
+        for (const { key, version, digest } of batch) comparison.followerHas(key, { version, content: digest });
+      });
+    } catch (error) {
+      return unreadRow(follower, error as KvctlError);
+    }
+    await leaderIsRead;
+    const altered = [dump, read].filter((each) => !each.isIntact()).map(({ node }) => node);
+    return comparison.finish(follower.url, altered);
+  };
+  const [rows] = await Promise.all([Promise.all(followers.map(compare)), leaderIsRead]);
+  return rows;
+}
+
+/** Does the same as compareReplicas, but reads all rows only of followers whose checksum differs from the leader's. */
+export async function compareDigests(client: KvClient, { leader, followers }: Replicas): Promise<ParityRow[]> {
+  const reading = readLeader(leader, () => client.dumpHeader(leader.url));
+  const [, ...found] = await Promise.all([
+    reading,
+    ...followers.map(async (follower): Promise<ParityRow | null> => {
+      const read = await readFollower(follower, reading, () => client.dumpHeader(follower.url));
+      if ('status' in read) return read;
+      const header = await reading;
+      return haveSameContent(header, read) ? sameRow(follower.id, follower.url, header) : null;
+    }),
+  ]);
+  const rest = followers.filter((_, i) => found[i] === null);
+  const read = rest.length === 0 ? [] : await compareReplicas(client, { leader, followers: rest });
+  return found.map((row) => row ?? (read.shift() as ParityRow));
+}
+
+/** Compares the replicas for an experiment. Never throws: if the leader cannot be read, there is only its row, which says so. */
+export function tryCompareReplicas(client: KvClient, replicas: Replicas): Promise<ParityRow[]> {
+  return compareReplicas(client, replicas, MOST_ROWS).catch(async (error: KvctlError) => [await unreadRow(replicas.leader, error)]);
+}
+
+/**
+ * Waits until all replicas are equal, one of them has wrong data, or `timeoutMs` has passed. `gone` names nodes that were killed or
+ * paused on purpose, which are not waited for.
+ *
+ * Comparing is expensive, so it begins only when the leader reports that every follower has everything.
+ */
+export async function waitForParity(
+  { client, ...replicas }: Replicas & { readonly client: KvClient },
+  timeoutMs: Ms,
+  signal: AbortSignal,
+  gone: ReadonlySet<string> = new Set(),
+): Promise<SettleResult> {
+  const startMs = performance.now();
+  const unsettled = async () => ({ settleMs: null, rows: await tryCompareReplicas(client, replicas) });
+  const look = async (): Promise<SettleResult | null> => {
+    const account = await replicationState(client, replicas.leader, gone);
+    const levelMs = performance.now() - startMs;
+    if (account === 'level') {
+      const rows = await tryCompareReplicas(client, replicas);
+      if (rows.every((row) => row.status === 'match')) return { settleMs: levelMs, rows };
+      if (rows.some((row) => row.status === 'mismatch')) return { settleMs: null, rows };
+      // The leader reaches the unreachable ones, but this process does not. That will not change by waiting.
+      const isSeen = rows.some((row) => row.status === 'lag' || row.status === 'unknown');
+      const isExplained = rows.every((row) => row.status === 'match' || gone.has(row.node));
+      if (!isSeen && (isExplained || levelMs > GIVE_UP_ON_DOWN_MS)) return { settleMs: null, rows };
+    }
+    const isHopeless = account === 'gone' || (account === 'down' && levelMs > GIVE_UP_ON_DOWN_MS);
+    return isHopeless || signal.aborted ? unsettled() : null;
+  };
+  return (await until(look, { withinMs: timeoutMs, everyMs: POLL_MS })) ?? unsettled();
+}
+
+/**
+ * Returns how far replication is, according to the leader:
+ * - `level`: all followers have everything.
+ * - `behind`: a follower is still receiving writes.
+ * - `down`: only followers whose link is down lack writes.
+ * - `gone`: only nodes in `gone` lack writes.
+ */
+async function replicationState(
+  client: KvClient,
+  leader: NodeAddress,
+  gone: ReadonlySet<string>,
+): Promise<'level' | 'gone' | 'down' | 'behind'> {
+  const answer = await client.replicaStatus(leader.url).catch(() => null);
+  if (answer === null) return gone.has(leader.id) ? 'gone' : 'down';
+  // While other clients write to a database, its followers are always behind by writes that are not compared.
+  const hasOwnWrites = ({ lag_records, is_behind, watermark }: ReplicaStatus): boolean =>
+    lag_records === 0 || (is_behind === true && watermark === answer.head);
+  const late = answer.replicas.filter((replica) => !hasOwnWrites(replica));
+  if (late.length === 0) return 'level';
+  const awaited = late.filter(({ node }) => !gone.has(node));
+  if (awaited.length === 0) return 'gone';
+  return awaited.some((replica) => replica.is_up) ? 'behind' : 'down';
+}
+
+/** Throws `node_failed` for a candidate. It may lack writes of its followers, which would pass for writes that are under way. */
+async function readLeader<Read>({ id, url }: NodeAddress, read: () => Promise<Read>): Promise<Read> {
+  const client = new KvClient({ timeoutMs: LEADER_ANSWER_MS });
+  const [found, status] = await Promise.all([read(), client.status(url).catch(() => null), client.health(url)]);
+  if (status?.phase !== 'looking' && status?.phase !== 'fencing') return found;
+  throw new KvctlError('node_failed', `there is no leader to compare with, because ${id} waits: ${status.waiting_for}`, { node: id });
+}
+
+/** Returns what `read` finds, or the row of a follower that is not a replica of this leader or cannot be read. */
+async function readFollower<Read extends DumpHeader>(
+  follower: NodeAddress,
+  leader: DumpHeader | Promise<DumpHeader>,
+  read: () => Promise<Read>,
+): Promise<Read | ParityRow> {
+  const { id, url } = follower;
+  if (!(await isAnswering(url))) return unreachableRow(id, url);
+  const found = await read().catch((error: KvctlError) => unreadRow(follower, error));
+  return 'status' in found || isReplicaOf(await leader, found, id) ? found : unreachableRow(id, url);
+}
+
+/** Returns the row of a node whose data could not be read. It is `unreachable` only if it answers nothing else either. */
+async function unreadRow({ id, url }: NodeAddress, { message, detail }: KvctlError): Promise<ParityRow> {
+  if (!(await isAnswering(url))) return unreachableRow(id, url);
+  return unknownRow(id, url, typeof detail['reason'] === 'string' ? detail['reason'] : message);
+}
+
+function isAnswering(url: string): Promise<boolean> {
+  return new KvClient({ timeoutMs: ANSWER_MS }).health(url).then(
+    () => true,
+    () => false,
+  );
+}
+
+/** The address of a node may lead to a node of another cluster, if the cluster runs elsewhere and uses addresses of its own network. */
+function isReplicaOf(leader: DumpHeader, dump: DumpHeader, id: string): boolean {
+  return dump.node === id && (dump.lineage === null || leader.lineage === null || dump.lineage === leader.lineage);
+}

@@ -1,0 +1,59 @@
+/**
+ * Reads several streams at the same pace, so that the difference between them stays small. A silent stream delays the others only
+ * for a short time, because their nodes disconnect a client that stops reading.
+ */
+import { pause } from '../../io/wait.ts';
+import type { Ms } from '../../lib/units.ts';
+
+/** How many batches a stream may be ahead of the slowest one. */
+const AHEAD = 4;
+/** How long a stream waits for a silent one. */
+const PATIENCE_MS: Ms = 500;
+
+interface Reader {
+  batches: number;
+  /** True while nothing has come for a while: then no other stream waits for this one. */
+  isSilent: boolean;
+}
+
+export class Pace {
+  readonly #readers = new Set<Reader>();
+  #moved = Promise.withResolvers<void>();
+
+  /** Passes each batch to `take`. Throws what the stream throws. */
+  async read<Batch>(stream: AsyncIterable<Batch>, take: (batch: Batch) => void): Promise<void> {
+    const reader: Reader = { batches: 0, isSilent: false };
+    this.#readers.add(reader);
+    try {
+      for await (const batch of stream) {
+        take(batch);
+        reader.batches += 1;
+        reader.isSilent = false;
+        this.#tell();
+        await this.#waitForOthers(reader);
+      }
+    } finally {
+      this.#readers.delete(reader);
+      this.#tell();
+    }
+  }
+
+  #tell(): void {
+    this.#moved.resolve();
+    this.#moved = Promise.withResolvers();
+  }
+
+  async #waitForOthers({ batches }: Reader): Promise<void> {
+    const slow = () => [...this.#readers].filter((other) => !other.isSilent && other.batches + AHEAD < batches);
+    const giveUpAt = performance.now() + PATIENCE_MS;
+    while (slow().length > 0) {
+      const leftMs = giveUpAt - performance.now();
+      if (leftMs <= 0) for (const other of slow()) other.isSilent = true;
+      else {
+        const timer = new AbortController();
+        await Promise.race([this.#moved.promise, pause(leftMs, timer.signal)]);
+        timer.abort();
+      }
+    }
+  }
+}

@@ -1,0 +1,48 @@
+/**
+ * Extends a comparison of kvctl's keys to the rest of a database. Other clients' data are not read: a follower has them if it has
+ * applied the leader's log.
+ */
+import { KvctlError } from '../../lib/errors.ts';
+import type { Ms } from '../../lib/units.ts';
+import { type FollowerLog, MAX_LOG_WAIT_MS } from '../../store/api/api.ts';
+import type { KvClient } from '../../store/client/kv-client.ts';
+import type { ParityRow } from '../model/parity-schema.ts';
+import type { NodeAddress } from '../state/state-file.ts';
+
+export interface LogParityRow extends ParityRow {
+  /** Whether the follower has applied the leader's log, and why it cannot. Absent if the leader does not report it. */
+  readonly log?: FollowerLog['state'];
+  readonly log_error?: string | null;
+}
+
+/**
+ * How long a single comparison waits for the log. An idle database adds records of its own every few seconds, which reach a follower
+ * after its delay. This is more than the default delays.
+ */
+export const LOG_GRACE_MS: Ms = 1_500;
+
+/** Returns null if the leader has no such log: it is a node of kvctl's own store, or the gateway of an earlier version. */
+export function waitForLog(
+  client: KvClient,
+  leader: NodeAddress,
+  withinMs: Ms,
+  signal: AbortSignal,
+): Promise<readonly FollowerLog[] | null> {
+  return client.logStatus(leader.url, Math.min(Math.ceil(withinMs), MAX_LOG_WAIT_MS), signal).catch((error: unknown) => {
+    if (error instanceof KvctlError && error.code === 'not_found') return null;
+    throw error;
+  });
+}
+
+export function withLog(rows: readonly ParityRow[], logs: readonly FollowerLog[] | null): LogParityRow[] {
+  return rows.map((row) => {
+    const log = logs?.find(({ node }) => node === row.node);
+    return log === undefined ? row : { ...row, ...statusOf(row, log), log: log.state, log_error: log.error };
+  });
+}
+
+function statusOf({ status }: ParityRow, { state }: FollowerLog): Pick<ParityRow, 'status' | 'why'> {
+  if (state === 'failed') return { status: 'mismatch' };
+  if (status !== 'match' || state === 'applied') return { status };
+  return state === 'behind' ? { status: 'lag' } : { status: 'unknown', why: 'its position in the log could not be read' };
+}

@@ -1,0 +1,129 @@
+/**
+ * The actions on a cluster in a page, with their times. They determine the whole run, so a user can go back, and a link can
+ * contain a run (run-text.ts).
+ *
+ * Going back computes the past again. Other clusters of the same run follow the present one at a distance, and one of them takes
+ * its place. So going back takes no longer after an hour than after a minute.
+ */
+import type { Ms } from '../../lib/units.ts';
+import type { PageAction } from '../model/action.ts';
+import { type ActionOutcome, type Simulation, TimedCluster } from './timed-cluster.ts';
+
+export interface Deed {
+  readonly atMs: Ms;
+  readonly action: PageAction;
+}
+
+/**
+ * How many clusters follow the present one. Each step back uses one, and its replacement has to catch up from the beginning of
+ * the run.
+ */
+const FOLLOWING = 3;
+
+/** The distance between two clusters. A page lets its reader go back by a minute. */
+const BEHIND_MS: Ms = 70_000;
+
+/** The following clusters advance by at most this much at once. */
+const PIECE_MS: Ms = 50;
+
+/** A step is never longer, also if nothing happens. */
+const STEP_MS: Ms = 1_000;
+
+/** A cluster, and how many of the deeds it has seen. */
+interface Track {
+  readonly cluster: TimedCluster;
+  done: number;
+}
+
+export class Session {
+  readonly settings: Simulation;
+  /** Called before anything is done to the present cluster, so that what it takes with it can still be seen. */
+  onDeed: () => void = () => undefined;
+  /** The oldest first. Those later than `now` are done when their time comes. */
+  deeds: readonly Deed[];
+  #present: Track;
+  /** The foremost one comes first. */
+  #following: readonly Track[] = [];
+
+  constructor(settings: Simulation, deeds: readonly Deed[] = []) {
+    this.settings = settings;
+    this.deeds = deeds;
+    this.#present = this.#begin();
+    this.#fill();
+  }
+
+  get cluster(): TimedCluster {
+    return this.#present.cluster;
+  }
+
+  get now(): Ms {
+    return this.cluster.now;
+  }
+
+  advanceTo(until: Ms): void {
+    this.#advance(this.#present, until);
+  }
+
+  /** Lets time go by until a node has received a message, or something is done. */
+  step(): void {
+    const until = Math.min(this.now + STEP_MS, this.deeds[this.#present.done]?.atMs ?? Number.POSITIVE_INFINITY);
+    for (let event = this.cluster.next(until); event?.message !== true; event = this.cluster.next(until)) {
+      if (event === null) return this.advanceTo(until);
+    }
+  }
+
+  /** Advances the following clusters. It must be called regularly, and returns when `hasTime` returns false or nothing is left to do. */
+  follow(hasTime: () => boolean): void {
+    for (const [index, track] of this.#following.entries()) {
+      const until = this.now - (index + 1) * BEHIND_MS;
+      while (track.cluster.now < until) {
+        if (!hasTime()) return;
+        this.#advance(track, Math.min(until, track.cluster.now + PIECE_MS));
+      }
+    }
+  }
+
+  /** Does it now, and forgets what would have been done later. */
+  act(action: PageAction, done: (outcome: ActionOutcome) => void): void {
+    this.onDeed();
+    this.deeds = [...this.deeds.slice(0, this.#present.done), { atMs: this.now, action }];
+    this.#present.done = this.deeds.length;
+    this.cluster.act(action, done);
+  }
+
+  /** Does this later instead of what would have been done. Each time counts from now, and the earliest comes first. */
+  plan(deeds: readonly Deed[]): void {
+    const { now } = this;
+    this.deeds = [
+      ...this.deeds.slice(0, this.#present.done),
+      ...deeds.map(({ atMs, action }) => ({ atMs: Math.ceil(now) + atMs, action })),
+    ];
+  }
+
+  /** Goes to a moment at or before `atMs`, from where `advanceTo` leads there. */
+  rewind(atMs: Ms): void {
+    const [nearest, ...others] = this.#following.filter(({ cluster }) => cluster.now <= atMs);
+    this.#present = nearest ?? this.#begin();
+    this.#following = others;
+    this.#fill();
+  }
+
+  #fill(): void {
+    const missing = FOLLOWING - this.#following.length;
+    this.#following = [...this.#following, ...Array.from({ length: missing }, () => this.#begin())];
+  }
+
+  #begin(): Track {
+    return { cluster: new TimedCluster(this.settings), done: 0 };
+  }
+
+  #advance(track: Track, until: Ms): void {
+    for (let next = this.deeds[track.done]; next !== undefined && next.atMs <= until; next = this.deeds[track.done]) {
+      track.cluster.advanceTo(next.atMs);
+      if (track === this.#present) this.onDeed();
+      track.done += 1;
+      track.cluster.act(next.action, () => undefined);
+    }
+    track.cluster.advanceTo(until);
+  }
+}

@@ -1,0 +1,352 @@
+/**
+ * A cluster with its own time: messages arrive, disks finish and clients write by themselves. The actions of a user are
+ * `PageAction`s, as on the dashboard.
+ *
+ * Invariant: the settings, and the actions with their times, decide everything. So any moment of the past can be computed again
+ * (session.ts).
+ */
+
+import { unreachable } from '../../lib/assert.ts';
+import type { Distribution } from '../../lib/distribution.ts';
+import type { Ms } from '../../lib/units.ts';
+import type { Effect, Input, NodeId, WriteFailure } from '../../store/core/message.ts';
+import type { LinkSetting } from '../../store/core/network.ts';
+import { formatVersion, isNewer, type Version } from '../../store/core/version.ts';
+import { nodesOf, type PageAction } from '../model/action.ts';
+import type { RefusedWrite } from '../model/dashboard-protocol.ts';
+import type { Candidacy } from '../model/diagnosis.ts';
+import { Schedule } from './event-queue.ts';
+import { CoreCluster, type CoreClusterOptions, type CoreNode, type Message } from './stepped-cluster.ts';
+
+/** What a simulated cluster begins with. */
+export interface Simulation extends Required<Omit<CoreClusterOptions, 'limits'>> {
+  /** Writes per second that clients send. */
+  readonly rate: number;
+}
+
+/** What became of an action. With `ok: false` the error has a code of src/lib/errors.ts, and a sentence. */
+export type ActionOutcome =
+  | { readonly ok: true; readonly version: string | null }
+  | { readonly ok: false; readonly error: string; readonly message: string };
+
+/** One way from node to node, and a commit: about what processes on one machine take. */
+const MESSAGE_MS: Ms = 0.25;
+const COMMIT_MS: Ms = 0.5;
+const CALL_MS: Ms = 5_000;
+/** How long a client waits for an answer, and an operator for a promotion. */
+const CLIENT_MS: Ms = 10_000;
+/** How often the nodes are asked who could lead, while there is no leader. */
+export const ASK_MS: Ms = 500;
+const NO_DELAY: Distribution = { kind: 'constant', value: 0 };
+const KEYS = ['a', 'b', 'c', 'd', 'e'];
+/** Minimum number of recent acknowledged writes that are kept, to detect which of them a new leader lacks. */
+const REMEMBERED = 2_000;
+
+interface Write {
+  readonly atMs: Ms;
+  readonly at: CoreNode;
+  readonly key: string;
+  readonly done: (outcome: ActionOutcome) => void;
+}
+
+interface ClientWrite {
+  readonly key: string;
+  readonly version: Version;
+}
+
+export class TimedCluster {
+  readonly core: CoreCluster;
+  rate: number;
+  /** What the nodes said when there was no leader, by their ids. */
+  readonly candidacies = new Map<NodeId, Candidacy>();
+  /** Acknowledged writes that the node which leads now does not have. */
+  readonly lost: ClientWrite[] = [];
+  /** How many of them were lost before this node led. */
+  lostBefore = 0;
+  /** When the last of them were lost; null if none was. */
+  lostMs: Ms | null = null;
+  /** Writes that no leader took, since they were last taken from here. */
+  refused: RefusedWrite[] = [];
+  readonly #schedule = new Schedule();
+  /** What the last writes say, by their versions. */
+  readonly #texts = new Map<string, string>();
+  readonly #delays: Map<NodeId, Distribution>;
+  readonly #cut = new Set<NodeId>();
+  readonly #writes = new Map<number, Write>();
+  readonly #operations = new Map<number, (result: { readonly ok: true } | WriteFailure) => void>();
+  #acknowledged: ClientWrite[] = [];
+  #lastLeader: CoreNode;
+  #ids = 0;
+  #written = 0;
+  /** Counts the changes of `rate`, each of which ends the writes of the rate before. */
+  #rates = 0;
+
+  constructor({ followers, quorum, delays, failoverMs, rate, seed }: Simulation) {
+    this.core = new CoreCluster({ followers, quorum, delays, seed, failoverMs });
+    this.#delays = new Map(this.core.nodes.map(({ id }) => [id, delays.perNode.get(id) ?? delays.all ?? NO_DELAY]));
+    this.#lastLeader = this.core.node('n1');
+    this.core.watchers.push((node, effect, message) => this.#follow(node, effect, message));
+    for (const node of this.core.nodes) this.core.drive(node);
+    this.rate = 0;
+    this.#setRate(rate);
+    this.#askWhoCouldLead();
+  }
+
+  get now(): Ms {
+    return this.core.now;
+  }
+
+  /** The node that takes writes, as clients know it; null if none does. */
+  get leader(): CoreNode | null {
+    const open = this.core.nodes.filter((node) => node.isRunning && node.paused === null && node.replica.leader?.isOpen);
+    return open.reduce<CoreNode | null>((best, node) => (best !== null && best.replica.epoch > node.replica.epoch ? best : node), null);
+  }
+
+  advanceTo(until: Ms): void {
+    while (this.next(until) !== null);
+    this.core.now = Math.max(this.core.now, until);
+  }
+
+  /** Lets the next thing happen, if it does so until then. Returns null if nothing does; `message` is true if a node received one. */
+  next(until: Ms): { readonly message: boolean } | null {
+    const at = this.#schedule.nextAt;
+    if (this.core.tick(Math.min(at, until))) return { message: false };
+    if (at > until) return null;
+    this.core.now = at;
+    const before = this.core.pool.length;
+    this.#schedule.next();
+    return { message: this.core.pool.length < before };
+  }
+
+  /** Calls back when it is done, which may need some time to go by. */
+  act(action: PageAction, done: (outcome: ActionOutcome) => void): void {
+    this.#carryOut(action, done);
+    if (this.leader !== null) return;
+    // What the nodes said before may no longer hold.
+    this.candidacies.clear();
+    this.#askNodes();
+  }
+
+  /** True while there is no leader, and a node has not said yet whether it could lead. */
+  get isAsking(): boolean {
+    return this.leader === null && this.core.nodes.some((node) => node.isRunning && node.paused === null && !this.candidacies.has(node.id));
+  }
+
+  #carryOut(action: PageAction, done: (outcome: ActionOutcome) => void): void {
+    const { nodes } = this.core;
+    const refuse = (message: string) => done({ ok: false, error: 'usage', message });
+    const succeed = () => done({ ok: true, version: null });
+    switch (action.kind) {
+      case 'write':
+        return this.#write(done);
+      case 'rate':
+        this.#setRate(action.rate);
+        return succeed();
+      case 'quorum': {
+        const { leader } = this;
+        if (leader === null) return refuse('expected a leader that takes the quorum, but there is no leader');
+        return this.#operate(leader, (id) => ({ t: 'setQuorum', id, quorum: action.quorum, isForced: false }), done);
+      }
+      case 'network': {
+        const { nodes: selected, delay } = action.change;
+        const changed = nodes.filter(({ id }) => selected === 'followers' || selected === id);
+        for (const { id } of changed) this.#delays.set(id, delay?.perNode.get(id) ?? delay?.all ?? NO_DELAY);
+        for (const node of nodes) this.#tellNetwork(node);
+        return succeed();
+      }
+    }
+    const id = nodesOf(action);
+    const node = nodes.find((each) => each.id === id);
+    if (node === undefined) return refuse(`expected one of ${nodes.map((each) => each.id).join(', ')}, got ${JSON.stringify(id)}`);
+    switch (action.kind) {
+      case 'kill':
+        this.#kill(node);
+        return succeed();
+      case 'restart':
+        this.#kill(node);
+        this.core.start(node);
+        this.#tellNetwork(node);
+        return succeed();
+      case 'pause':
+        if (!node.isRunning) return refuse(`expected a node that runs, but ${node.id} is stopped: restart it first`);
+        this.core.pause(node);
+        return succeed();
+      case 'resume':
+        this.core.resume(node);
+        return succeed();
+      case 'partition':
+      case 'heal':
+        if (action.kind === 'heal') this.#cut.delete(node.id);
+        else this.#cut.add(node.id);
+        for (const each of nodes) this.#tellNetwork(each);
+        return succeed();
+      case 'promote': {
+        if (!node.isRunning || node.paused !== null) return refuse(`expected a node that can answer, but ${node.id} cannot`);
+        const how = { isDryRun: false, isForced: action.isForced ?? false, gathers: true, quorum: null, timeoutMs: CLIENT_MS };
+        return this.#operate(node, (operation) => ({ t: 'promote', id: operation, ...how }), done);
+      }
+      default:
+        unreachable(action);
+    }
+  }
+
+  #kill(node: CoreNode): void {
+    if (!node.isRunning) return;
+    this.core.crash(node);
+    for (const [id, write] of this.#writes) if (write.at === node) this.#refuse(id, 'unreachable');
+  }
+
+  isCut(id: NodeId): boolean {
+    return this.#cut.has(id);
+  }
+
+  /** Returns what a write says, like `a = 17`. */
+  textOf(version: string | null): string {
+    return this.#texts.get(version ?? '') ?? `${version}`;
+  }
+
+  /** Tells a node what belongs to the whole cluster: delays, and which links are cut. */
+  #tellNetwork(node: CoreNode): void {
+    const nodes = new Map<NodeId, Partial<LinkSetting>>();
+    for (const { id } of this.core.nodes) {
+      if (id === node.id) continue;
+      const isCut = this.#cut.has(id) || this.#cut.has(node.id);
+      nodes.set(id, { delay: this.#delays.get(id) as Distribution, cut: isCut ? 'both' : null });
+    }
+    this.core.drive(node, { t: 'setNetwork', change: { nodes } });
+  }
+
+  #operate(node: CoreNode, inputOf: (id: number) => Input, done: (outcome: ActionOutcome) => void): void {
+    const id = ++this.#ids;
+    this.#operations.set(id, (result) =>
+      done(result.ok ? { ok: true, version: null } : { ok: false, error: result.code, message: result.message }),
+    );
+    this.core.drive(node, inputOf(id));
+    this.#in(CLIENT_MS, () => this.#ended(id, { ok: false, code: 'not_open', message: `${node.id} has not answered`, detail: {} }));
+  }
+
+  #ended(id: number, result: { readonly ok: true } | WriteFailure): void {
+    const done = this.#operations.get(id);
+    this.#operations.delete(id);
+    done?.(result);
+  }
+
+  #setRate(rate: number): void {
+    this.rate = rate;
+    const mine = ++this.#rates;
+    const next = (): void => {
+      if (mine !== this.#rates) return;
+      this.#write(() => undefined);
+      this.#in(1_000 / rate, next);
+    };
+    if (rate > 0) this.#in(1_000 / rate, next);
+  }
+
+  /** While there is no leader, writes go where the last leader was, as those of any client would. */
+  #write(done: (outcome: ActionOutcome) => void): void {
+    const at = this.leader ?? this.#lastLeader;
+    this.#lastLeader = at;
+    const id = ++this.#ids;
+    const value = ++this.#written;
+    const key = KEYS[value % KEYS.length] as string;
+    this.#writes.set(id, { atMs: this.now, at, key, done });
+    if (!at.isRunning) return this.#refuse(id, 'unreachable');
+    this.core.drive(at, { t: 'put', id, key, value: `${value}`, quorum: null, timeoutMs: null, timestampMs: 0 });
+    this.#texts.set(formatVersion(at.replica.head), `${key} = ${value}`);
+    if (this.#texts.size > REMEMBERED) this.#texts.delete(this.#texts.keys().next().value as string);
+    this.#in(CLIENT_MS, () => this.#refuse(id, 'unreachable'));
+  }
+
+  #refuse(id: number, error: string, message = 'no node accepted the write'): void {
+    const write = this.#writes.get(id);
+    if (write === undefined) return;
+    this.#writes.delete(id);
+    this.refused.push({ atMs: write.atMs, endedMs: this.now - write.atMs, error });
+    write.done({ ok: false, error, message });
+  }
+
+  #in(ms: Ms, run: () => void): void {
+    this.#schedule.push(this.now + ms, run);
+  }
+
+  /** Plans what follows from something that a node did. */
+  #follow(node: CoreNode, effect: Effect, message: Message | null): void {
+    const { life } = node;
+    switch (effect.t) {
+      case 'persist':
+      case 'saveHard':
+        this.#in(COMMIT_MS, () => {
+          if (node.life === life && node.committing === effect) this.core.stored(node);
+        });
+        return;
+      case 'send':
+      case 'respond':
+        if (message === null) return;
+        this.#in(MESSAGE_MS, () => {
+          if (this.core.pool.includes(message)) this.core.deliver(message);
+        });
+        if (effect.t === 'send') this.#in(CALL_MS, () => this.core.giveUp(message));
+        return;
+      case 'reply':
+        return this.#answered(effect);
+      case 'quorumReply':
+      case 'promoteReply':
+        return this.#ended(effect.id, effect.result);
+      case 'note':
+        if (effect.event === 'open') this.#led(node);
+        return;
+    }
+  }
+
+  #answered({ id, result }: Extract<Effect, { t: 'reply' }>): void {
+    const write = this.#writes.get(id);
+    if (write === undefined) return;
+    // A write without its quorum was taken, and is in the leader's trace.
+    if (!result.ok && result.code !== 'quorum_not_met') return this.#refuse(id, result.code, result.message);
+    this.#writes.delete(id);
+    if (!result.ok) return write.done({ ok: false, error: result.code, message: result.message });
+    const acknowledged = { key: write.key, version: result.version };
+    // A replaced leader that has not learned of its successor acknowledges writes that will be rolled back.
+    if ((this.leader?.replica.epoch ?? 0) > result.version.epoch) this.lost.push(acknowledged);
+    else this.#acknowledged.push(acknowledged);
+    if (this.#acknowledged.length > 2 * REMEMBERED) this.#acknowledged = this.#acknowledged.slice(-REMEMBERED);
+    write.done({ ok: true, version: formatVersion(result.version) });
+  }
+
+  /** Notes which acknowledged writes a new leader does not have: it will never get them. */
+  #led(node: CoreNode): void {
+    this.#lastLeader = node;
+    this.candidacies.clear();
+    const lacks = ({ key, version }: ClientWrite) => isNewer(version, node.store.get(key)?.version ?? { epoch: 0, seq: 0 });
+    this.lostBefore = this.lost.length;
+    this.lost.push(...this.#acknowledged.filter(lacks));
+    if (this.lost.length > this.lostBefore) this.lostMs = this.now;
+    this.#acknowledged = [];
+  }
+
+  #askWhoCouldLead(): void {
+    this.#in(ASK_MS, () => this.#askWhoCouldLead());
+    if (this.leader === null) this.#askNodes();
+  }
+
+  #askNodes(): void {
+    for (const node of this.core.nodes) {
+      if (!node.isRunning || node.paused !== null) this.candidacies.delete(node.id);
+      else {
+        const how = { isDryRun: true, isForced: false, gathers: true, quorum: null, timeoutMs: ASK_MS };
+        this.#operate(
+          node,
+          (id) => ({ t: 'promote', id, ...how }),
+          (outcome) => {
+            this.candidacies.set(node.id, candidacyOf(outcome));
+          },
+        );
+      }
+    }
+  }
+}
+
+function candidacyOf(outcome: ActionOutcome): Candidacy {
+  if (outcome.ok) return { kind: 'safe' };
+  return { kind: outcome.error === 'not_lossless' ? 'unsafe' : 'impossible', why: outcome.message };
+}

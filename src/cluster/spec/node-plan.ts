@@ -1,0 +1,132 @@
+/**
+ * Plans what `up` starts: every node with its port, address, files and environment. The plan is a pure function of the spec,
+ * so `up --dry-run` prints exactly what would happen.
+ */
+import { traitsOf } from '../../databases/traits.ts';
+import type { ClusterPaths } from '../state/paths.ts';
+import type { ClusterState } from '../state/state-file.ts';
+import { type ClusterSpec, DEFAULT_BASE_PORT, nodeIds } from './spec.ts';
+
+export interface NodePlan {
+  readonly id: string;
+  /** The role with which a node starts on an empty data directory. Afterwards the node's stored state decides. */
+  readonly role: 'leader' | 'follower';
+  readonly port: number;
+  readonly url: string;
+  /** A directory, or for a container the name of a volume; null with the memory store. */
+  readonly data_dir: string | null;
+  readonly log: string;
+  /**
+   * The node's own variables (docs/http.md, "Settings of a node"). The few that every process needs are added when it is
+   * started. For a node of an engine, its ports and its password, from which the driver makes the engine's own configuration.
+   */
+  readonly environment: Readonly<Record<string, string>>;
+}
+
+export interface ClusterPlan {
+  readonly name: string;
+  readonly target: ClusterSpec['target'];
+  readonly base_port: number;
+  /** The directory that holds every data_dir; for containers the prefix of the volumes' names. */
+  readonly data_root: string;
+  readonly nodes: readonly NodePlan[];
+}
+
+/** All nodes share one address and differ by port, because macOS has no further loopback addresses without root. */
+export const HOST = '127.0.0.1';
+/** The port inside every container. The node is told explicitly, because some dialects have another default. */
+export const CONTAINER_PORT = 8000;
+
+export function planCluster(
+  spec: ClusterSpec,
+  basePort: number,
+  { dataRoot, logRoot, project }: Pick<ClusterPaths, 'dataRoot' | 'logRoot' | 'project'>,
+  token: string,
+): ClusterPlan {
+  const { name, target, store } = spec;
+  const isLocal = target === 'local';
+  const addresses = nodeIds(spec.followers).map((id, index) => ({ id, port: basePort + index, url: `http://${HOST}:${basePort + index}` }));
+  const published = addresses.map(({ id, url }) => `${id}=${url}`).join(',');
+  // The names by which containers know each other mean nothing outside, so clients get the published ports. The image sets the
+  // remaining variables.
+  const named = addresses.map(({ id }) => `${id}=http://${id}:${CONTAINER_PORT}`).join(',');
+  const nodes = addresses.map(({ id, port, url }, index): NodePlan => {
+    const role = index === 0 ? 'leader' : 'follower';
+    const place = isLocal ? `${dataRoot}/${id}` : `${project}_${id}`;
+    const node = { id, role, port, url, data_dir: store === 'memory' ? null : place, log: `${logRoot}/${id}.log` } as const;
+    if (traitsOf(store).hasGateway) {
+      const ports = {
+        PORT: `${databasePortOf(port, addresses.length)}`,
+        LINK_PORT: `${port + 2 * addresses.length}`,
+        PEER_PORT: `${port + 3 * addresses.length}`,
+      };
+      return { ...node, environment: { ENGINE: store, ...ports, CLUSTER_TOKEN: token } };
+    }
+    const environment = {
+      ROLE: role,
+      NODE_ID: id,
+      ...(isLocal
+        ? { HOST, PORT: `${port}`, PUBLIC_URL: url, NODES: published }
+        : { PORT: `${CONTAINER_PORT}`, NODES: named, PUBLIC_URLS: published }),
+      // WRITE_QUORUM follows the state file, which may be out of date. With this variable, nodes use it at their first start only.
+      MANAGED_CLUSTER: name,
+      WRITE_QUORUM: `${spec.quorum}`,
+      DELAY: spec.delay,
+      SEED: `${spec.seed}`,
+      STORE: store,
+      ...(isLocal && node.data_dir !== null ? { DATA_DIR: node.data_dir } : {}),
+      CLUSTER_TOKEN: token,
+      ...spec.settings,
+    };
+    return { ...node, environment };
+  });
+  return { name, target, base_port: basePort, data_root: isLocal ? dataRoot : project, nodes };
+}
+
+/**
+ * Returns the plan with which the cluster was started. The state directory may have been moved since, but Docker still has its
+ * first name.
+ */
+export function planOf({ spec, nodes, project, token }: ClusterState, paths: ClusterPaths): ClusterPlan {
+  return planCluster(spec, nodes[0]?.port ?? DEFAULT_BASE_PORT, { ...paths, project: project ?? paths.project }, token);
+}
+
+/** Returns the port at which the database of a node takes clients itself, by the port of the node and the number of nodes. */
+export function databasePortOf(port: number, nodes: number): number {
+  return port + nodes;
+}
+
+/**
+ * Returns the ports that lead to the leader and to a follower of a database. They are the first two peer ports, which only etcd
+ * needs itself. Without followers, there is only one.
+ */
+export function rolePortsOf({ nodes }: Pick<ClusterState, 'nodes'>): { readonly leader: number; readonly replica: number } {
+  const leader = (nodes[0]?.port ?? DEFAULT_BASE_PORT) + 3 * nodes.length;
+  return { leader, replica: nodes.length === 1 ? leader : leader + 1 };
+}
+
+/** Returns the plan without the token, for screens and logs: anyone who has the token can change the cluster. */
+export function maskToken(plan: ClusterPlan): ClusterPlan {
+  const nodes = plan.nodes.map((node) => ({ ...node, environment: { ...node.environment, CLUSTER_TOKEN: '***' } }));
+  return { ...plan, nodes };
+}
+
+/** Returns the plan as text for people: a paragraph per node, one variable per line, without the token. */
+export function renderPlan(plan: ClusterPlan): string {
+  const isLocal = plan.target === 'local';
+  const paragraphs = maskToken(plan).nodes.map((node) => {
+    const variables = Object.entries(node.environment).map(([name, value]) => `    ${name}=${value}`);
+    const place = isLocal ? node.data_dir : `volume ${node.data_dir}`;
+    return [
+      `${node.id} ${node.role} ${node.url}`,
+      `  data ${node.data_dir === null ? 'in memory' : place}`,
+      `  log  ${node.log}`,
+      '  environment',
+      ...variables,
+    ].join('\n');
+  });
+  const last = plan.base_port + plan.nodes.length - 1;
+  const head =
+    `cluster "${plan.name}": ${plan.nodes.length} nodes on ports ` + `${plan.base_port} to ${last}${isLocal ? '' : ', in containers'}`;
+  return `${[head, ...paragraphs].join('\n\n')}\n`;
+}

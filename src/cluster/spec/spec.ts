@@ -1,0 +1,190 @@
+/**
+ * The options of a cluster: their defaults, their ranges, and how two sets of them differ. Untrusted input becomes a ClusterSpec only
+ * here, so all other code may rely on the ranges below.
+ */
+
+import { quorumLimit, type StoreTraits, traitsOf } from '../../databases/traits.ts';
+import { checkDelays, formatDelays, parseDelays } from '../../lib/delay-plan.ts';
+import { KvctlError } from '../../lib/errors.ts';
+import { expectedOfSetting, NUMBER_SETTINGS } from '../../store/api/settings.ts';
+import { isEngine, OWN_STORES, type StoreName } from '../../store/api/store.ts';
+import type { ClusterState } from '../state/state-file.ts';
+import { DEFAULT_NAME, parseName, TARGETS } from './names.ts';
+
+/** The options of a cluster, which its state file keeps. */
+export type ClusterSpec = Readonly<ClusterState['spec']>;
+
+/** The options as the user gave them, not yet checked. */
+export type ClusterSpecInput = {
+  readonly [Option in keyof ClusterSpec]?: (Option extends 'store' | 'target' ? string : ClusterSpec[Option]) | undefined;
+};
+
+export const DEFAULT_FOLLOWERS = 5;
+export const DEFAULT_QUORUM = 3;
+/** The delay range that the course lab prescribes, in ms. */
+export const DEFAULT_DELAY = '0-1000';
+export const DEFAULT_BASE_PORT = 8000;
+/** A fixed seed, so that the same command always gives the same delays, and repeating an `up` asks for the same cluster. */
+export const DEFAULT_SEED = 1;
+/** Each follower is a process. With more of them a benchmark would measure the operating system's scheduler, not replication. */
+const MAX_FOLLOWERS = 31;
+/** How long closing the connections and the store may take after the response to the last write, in seconds. */
+const CLOSE_S = 10;
+/** The names allowed in ClusterSpec.settings. */
+export const SETTINGS = [
+  'REQUEST_TIMEOUT',
+  'QUORUM_TIMEOUT_MS',
+  'FAIL_EARLY_MS',
+  'FAILOVER_MS',
+  'RETRANSMIT_MS',
+  'LOG_LEVEL',
+  'BATCH_MAX',
+  'WINDOW',
+  'MAX_VALUE_BYTES',
+  'ALLOWED_HOSTS',
+  'DIALECT',
+  'FAULT_INJECTION',
+];
+
+/** Checks the options and adds the defaults. Throws `usage`, which says what was expected. */
+export function parseSpec(input: ClusterSpecInput): ClusterSpec {
+  const name = parseName(input.name ?? DEFAULT_NAME);
+  const followers = integer('--followers', input.followers ?? followersNamed(input.delay) ?? DEFAULT_FOLLOWERS, 0, MAX_FOLLOWERS);
+  const store = parseStore(input.store ?? 'sqlite');
+  const { onlyQuorum } = traitsOf(store);
+  const { most, why } = quorumLimit(store, followers);
+  const quorum = input.quorum ?? onlyQuorum?.(followers) ?? Math.min(DEFAULT_QUORUM, most);
+  if (!Number.isInteger(quorum) || quorum < 0 || quorum > most) {
+    throw usage(`--quorum: expected an integer from 0 to ${most} ${why}, got ${quorum}`);
+  }
+  if (onlyQuorum !== null) requireMajority(store, followers, onlyQuorum(followers), quorum);
+  const port = input.port ?? null;
+  // Ports below 1024 need root, and the last port must exist, too.
+  if (port !== null) integer('--port', port, 1024, 65_536 - portCount({ followers, store }));
+  const target = oneOf('--target', input.target ?? 'local', TARGETS);
+  const settings = parseSettings(input.settings ?? {});
+  if (traitsOf(store).hasGateway) refuseSettings(traitsOf(store), settings);
+  return {
+    name,
+    followers,
+    quorum,
+    delay: parseDelay(input.delay ?? DEFAULT_DELAY, followers),
+    store,
+    port,
+    seed: integer('--seed', input.seed ?? DEFAULT_SEED, 0, Number.MAX_SAFE_INTEGER),
+    target,
+    settings,
+  };
+}
+
+/**
+ * Returns how many consecutive ports a cluster takes. A node of an engine has four: for kvctl's API, for the engine's clients, for the link
+ * by which it reaches the primary, and for the engine's other nodes.
+ */
+export function portCount({ followers, store }: Pick<ClusterSpec, 'followers' | 'store'>): number {
+  return (followers + 1) * (traitsOf(store).hasGateway ? 4 : 1);
+}
+
+/** Throws `usage`. */
+function requireMajority(store: StoreName, followers: number, majority: number, quorum: number): void {
+  if (quorum === majority) return;
+  const advice = 'leave --quorum away, and change the number of members with --followers 2,4,6';
+  throw usage(
+    `--quorum: expected ${majority}, ` +
+      `because ${traitsOf(store).title} always waits for a majority of its ${followers + 1} members, got ${quorum}: ${advice}`,
+  );
+}
+
+/** Throws `usage` if there are any: only kvctl's own nodes have them. */
+function refuseSettings({ title, failoverBy }: StoreTraits, settings: ClusterSpec['settings']): void {
+  const [setting] = Object.keys(settings);
+  if (settings['FAILOVER_MS'] !== undefined) throw usage(`--failover: expected none with ${title}: ${failoverBy}`);
+  if (setting !== undefined) throw usage(`--set: expected none, because ${setting} is a setting of kvctl's own nodes, not of ${title}`);
+}
+
+/**
+ * Returns one sentence per difference between an existing cluster and the requested one; empty if there is none. The port only counts if
+ * one was asked for, because without `--port` any port will do.
+ */
+export function differences(existing: ClusterSpec, existingPort: number | null, wanted: ClusterSpec): string[] {
+  const has = { ...existing, port: wanted.port === null ? null : (existingPort ?? wanted.port) };
+  const options = ['followers', 'quorum', 'delay', 'store', 'port', 'seed', 'target'] as const;
+  const compared = [
+    ...options.map((name) => [name, has[name], wanted[name]]),
+    ...SETTINGS.map((name) => [name, settingOf(existing, name), settingOf(wanted, name)]),
+  ];
+  return compared.filter(([, own, asked]) => own !== asked).map(([name, own, asked]) => `${name}: it has ${own}, asked for ${asked}`);
+}
+
+/** Returns the same text for a setting that is absent and for one that is given with its default. */
+function settingOf({ settings }: ClusterSpec, name: string): string {
+  const text = settings[name];
+  const usual = Object.hasOwn(NUMBER_SETTINGS, name) ? NUMBER_SETTINGS[name as keyof typeof NUMBER_SETTINGS].default : null;
+  return text === undefined || (usual !== null && Number(text) === usual) ? 'its default' : text;
+}
+
+/**
+ * How long a container may take to end after SIGTERM, in seconds. A node first answers the writes it
+ * has accepted, which takes at most the quorum timeout.
+ */
+export function graceSeconds(settings: Readonly<Record<string, string>>): number {
+  const quorumTimeoutMs = Number(settings['QUORUM_TIMEOUT_MS']) || NUMBER_SETTINGS.QUORUM_TIMEOUT_MS.default;
+  return Math.ceil(quorumTimeoutMs / 1000) + CLOSE_S;
+}
+
+export function nodeIds(followers: number): string[] {
+  return Array.from({ length: followers + 1 }, (_, index) => `n${index + 1}`);
+}
+
+/** An engine comes from `--engine`, which the command line has checked. */
+export function parseStore(name: string): StoreName {
+  return isEngine(name) ? name : oneOf('--store', name, OWN_STORES);
+}
+
+/**
+ * Returns the number of followers in `n2=0.4,n3=0.9,n4=12`, a list of them all. A single entry is more likely an exception
+ * without the others' delay.
+ */
+export function followersNamed(delay = DEFAULT_DELAY): number | null {
+  const parsed = parseDelays(delay);
+  if (!parsed.ok || parsed.value.all !== null || parsed.value.perNode.size < 2) return null;
+  const { perNode } = parsed.value;
+  const followers = nodeIds(perNode.size).slice(1);
+  return followers.every((id) => perNode.has(id)) ? followers.length : null;
+}
+
+function parseDelay(text: string, followers: number): string {
+  const parsed = parseDelays(text);
+  if (!parsed.ok) throw usage(`--delay: ${parsed.message}`);
+  const ids = nodeIds(followers);
+  const unknownId = [...parsed.value.perNode.keys()].find((id) => !ids.includes(id));
+  if (unknownId !== undefined) throw usage(`--delay: expected nodes among ${ids.join(', ')}, got ${JSON.stringify(unknownId)}`);
+  // If another node becomes leader, n1 is a follower and has that node's delay (node/config.ts).
+  const checked = checkDelays(parsed.value, ids.slice(1));
+  if (!checked.ok) throw usage(`--delay: ${checked.message}`);
+  return formatDelays(parsed.value);
+}
+
+function parseSettings(settings: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
+  for (const [name, text] of Object.entries(settings)) {
+    oneOf('--set', name, SETTINGS);
+    const expected = expectedOfSetting(name, text);
+    if (expected !== null) throw usage(`--set: ${name}: expected ${expected}, got ${JSON.stringify(text)}`);
+  }
+  return Object.fromEntries(SETTINGS.flatMap((name) => (settings[name] === undefined ? [] : [[name, settings[name]]])));
+}
+
+function integer(option: string, value: number, min: number, max: number): number {
+  if (Number.isInteger(value) && value >= min && value <= max) return value;
+  throw usage(`${option}: expected an integer from ${min} to ${max}, got ${value}`);
+}
+
+function oneOf<T extends string>(option: string, value: string, allowed: readonly T[]): T {
+  const found = allowed.find((item) => item === value);
+  if (found !== undefined) return found;
+  throw usage(`${option}: expected ${allowed.join(' or ')}, got ${JSON.stringify(value)}`);
+}
+
+function usage(message: string): KvctlError {
+  return new KvctlError('usage', message);
+}

@@ -1,0 +1,106 @@
+/**
+ * The files in which kvctl keeps its state between commands.
+ *
+ *   <home>/locks/<name>.lock          held while a cluster is changed; not in its directory, because `down --purge` removes that
+ *   <home>/locks/.ports.lock          held while ports are chosen
+ *   <home>/clusters/<name>/state.json what was started, and state.json.copy; mode 0600, because they hold the token
+ *   <home>/clusters/<name>/data/<node>, <home>/clusters/<name>/logs/<node>.log
+ *   <home>/clusters/<name>/docker-compose.yml   only for containers, whose data is in Docker volumes
+ *   <home>/checks/<hash>.json         results of `kvctl check`, one file for each submission
+ *   <home>/check-secret               identifies the containers that `kvctl check` started from this home
+ */
+import { createHash } from 'node:crypto';
+import { realpathSync, statSync } from 'node:fs';
+import { userInfo } from 'node:os';
+import { basename, dirname, join, resolve } from 'node:path';
+import { attempt } from '../../io/file-error.ts';
+import { ANOTHER_HOME } from '../../io/private-files.ts';
+import { KvctlError } from '../../lib/errors.ts';
+
+export interface ClusterPaths {
+  readonly home: string;
+  /** Holds everything of one cluster except its lock. */
+  readonly directory: string;
+  readonly stateFile: string;
+  readonly dataRoot: string;
+  readonly logRoot: string;
+  /**
+   * The name of the cluster's Compose project. It includes a hash of the state directory,
+   * because all users of this machine share one Docker.
+   */
+  readonly project: string;
+  readonly lock: string;
+  readonly portsLock: string;
+}
+
+/**
+ * Returns the absolute state directory: `$KVCTL_HOME`, else `$XDG_STATE_HOME/kvctl`, else
+ * `~/.local/state/kvctl`. Empty variables count as unset.
+ */
+export function stateHome(environment: NodeJS.ProcessEnv = process.env): string {
+  const own = environment['KVCTL_HOME'];
+  // Shells expand `~` only without quotes, and other programs not at all.
+  if (own) return resolve(/^~(?:\/|$)/.test(own) ? `${userHome(environment)}${own.slice(1)}` : own);
+  const xdg = environment['XDG_STATE_HOME'];
+  // The XDG specification says that a relative path is to be ignored.
+  return join(xdg?.startsWith('/') ? xdg : join(userHome(environment), '.local', 'state'), 'kvctl');
+}
+
+/**
+ * Returns `$HOME`, or the system's directory for this user: a service manager may set an empty one, which would mean the current
+ * directory.
+ */
+function userHome({ HOME: home }: NodeJS.ProcessEnv): string {
+  if (home?.startsWith('/')) return home;
+  try {
+    return userInfo().homedir;
+  } catch (error) {
+    throw new KvctlError(
+      'io',
+      'expected a home directory, but HOME is not set and the system has none for this user: set KVCTL_HOME',
+      {},
+      error,
+    );
+  }
+}
+
+export function clusterPaths(name: string, home = stateHome()): ClusterPaths {
+  const directory = join(home, 'clusters', name);
+  return {
+    home,
+    directory,
+    stateFile: join(directory, 'state.json'),
+    dataRoot: join(directory, 'data'),
+    logRoot: join(directory, 'logs'),
+    // Few commands need it, and a hash takes long to load.
+    get project() {
+      return `kvctl-${name}-${createHash('sha256').update(realPath(home)).digest('hex').slice(0, 8)}`;
+    },
+    lock: join(home, 'locks', `${name}.lock`),
+    portsLock: join(home, 'locks', '.ports.lock'),
+  };
+}
+
+/** Returns the path with all symbolic links followed. For a file that does not exist yet, the links of its parents are followed. */
+export function realPath(path: string): string {
+  try {
+    return realpathSync(path);
+  } catch {
+    const parent = dirname(path);
+    return parent === path ? path : join(realPath(parent), basename(path));
+  }
+}
+
+/**
+ * Throws `io` if other users may write in the state directory, for example because it is in /tmp: its files decide which programs kvctl
+ * runs. It is not an error if the directory does not exist yet.
+ */
+export function requireOwnHome(home: string): void {
+  const found = attempt(`expected to look at ${home}`, () => statSync(home, { throwIfNoEntry: false }), ANOTHER_HOME);
+  if (found === undefined || (found.uid === process.getuid?.() && (found.mode & 0o002) === 0)) return;
+  const got = `one of uid ${found.uid} with mode ${(found.mode & 0o7777).toString(8)}`;
+  throw new KvctlError(
+    'io',
+    `expected ${home} to be a directory of yours that other users cannot write to, got ${got}: set KVCTL_HOME to another`,
+  );
+}

@@ -1,0 +1,50 @@
+/**
+ * What is particular to MySQL, which kvctl measures and does not start. Source: the manual of MySQL 8.4, "Semisynchronous
+ * Replication".
+ */
+
+import type { MeasuredRecord } from '../descriptor.ts';
+import { mysqlLines, mysqlSetting } from '../mariadb/setting.ts';
+
+export const mysql: MeasuredRecord = {
+  traits: {
+    title: 'MySQL',
+    engine: null,
+    hasKnownRules: true,
+    hasGateway: false,
+    onlyQuorum: null,
+    mostQuorum: null,
+    hasQuorumPerWrite: false,
+    canSkipQuorum: false,
+    withoutQuorum: 'waits for a time',
+    isDurable: false,
+    namesReplicas: true,
+    locksRows: true,
+    successor: 'any',
+    failoverBy: 'there Orchestrator does that, which kvctl does not start',
+    storesPorts: false,
+    copiesOldLeader: true,
+    trialMs: 5_000,
+  },
+  advice: {
+    withoutQuorum: 'commits wait until a timeout (10 s by default), and then go on unprotected',
+    settingOf: mysqlSetting,
+    linesOf: mysqlLines,
+    remark: 'This needs the semisynchronous plugin; its older generation has master and slave in its names.',
+  },
+  report: {
+    writes: 'rows of a table kvctl_bench_…, which the server drops when the run ends.',
+    forecast: 'Each replica reports when it has received a write, and a semi-synchronous commit waits that long.',
+    stages:
+      'Medians. A commit waits until a replica has received it, and not until readers see it there ("replayed"), ' +
+      'which a replica without GTIDs reports only at its next checkpoint.',
+    level: 'semi_sync',
+    surprises: [
+      'After rpl_semi_sync_source_timeout (10 s by default), a commit of MySQL succeeds without its replicas and without a warning, ' +
+        'and so do all further ones until the replicas have caught up. Monitor Rpl_semi_sync_source_no_tx, which counts them. ' +
+        'The older plugin has master instead of source in these names.',
+      'With rpl_semi_sync_source_wait_point = AFTER_SYNC, the default, rows stay locked while a commit waits. ' +
+        'AFTER_COMMIT releases them, but shows a write to readers before a replica has it.',
+    ],
+  },
+};

@@ -1,6 +1,0 @@
-/** The record of each database that kvctl can start and measure, by its name in `ENGINES`. The type checker finds a missing one (traits.ts). */
-// biome-ignore-all lint/performance/noBarrelFile: a list with one line per database, all of which are used
-export { etcd } from './etcd/record.ts';
-export { mariadb } from './mariadb/record.ts';
-export { postgres } from './postgres/record.ts';
-export { redis } from './redis/record.ts';

@@ -1,0 +1,70 @@
+/** What is particular to Redis and Valkey. Source: the manual of Redis 8, "WAIT", "WAITAOF" and "Redis persistence". */
+import type { Line, Setting } from '../advice/topology.ts';
+import type { DatabaseRecord } from '../descriptor.ts';
+
+export const redis: DatabaseRecord = {
+  traits: {
+    title: 'Redis',
+    engine: 'redis',
+    hasKnownRules: true,
+    hasGateway: true,
+    onlyQuorum: null,
+    mostQuorum: null,
+    hasQuorumPerWrite: true,
+    canSkipQuorum: true,
+    withoutQuorum: 'is kept',
+    isDurable: false,
+    namesReplicas: false,
+    locksRows: false,
+    successor: 'any',
+    failoverBy: 'there Sentinel does that, which kvctl does not start',
+    storesPorts: false,
+    copiesOldLeader: false,
+    trialMs: 2_000,
+  },
+  program: {
+    names: ['redis-server', 'valkey-server'],
+    directories: [],
+    packages: ['apt-get install redis-server', 'brew install redis'],
+    conda: 'redis-server',
+    least: '7.0',
+  },
+  url: {
+    schemes: { 'redis:': false, 'valkey:': false, 'rediss:': true, 'valkeys:': true },
+    example: 'redis://cache1.internal',
+    options: ['ssl_ca_certs', 'ssl_certfile', 'ssl_keyfile'],
+    ignored: [],
+    // Redis' own tools take it so.
+    hasLonePassword: true,
+  },
+  advice: {
+    withoutQuorum: 'WAIT returns a smaller number, and the write stays',
+    settingOf: waitCommand,
+    linesOf,
+    remark:
+      'Send it on the same connection, after each write. A primary that restarts without appendonly has an old state, and the replicas copy that.',
+  },
+  report: {
+    writes: null,
+    forecast: null,
+    stages: null,
+    level: null,
+    surprises: [
+      'Unless appendfsync is always, a Redis primary can lack its last writes after a crash, and its replicas copy that state. ' +
+        'Promote a replica instead of restarting the primary.',
+    ],
+  },
+};
+
+function waitCommand({ quorum }: Setting): string {
+  return quorum === 0 ? 'a write without WAIT' : `WAIT ${quorum} 1000`;
+}
+
+/** A restart with `appendonly yes` in the file alone would begin with an empty log, so the server gets commands. */
+function linesOf(setting: Setting): readonly Line[] {
+  const persisting = setting.enables_persistence ? ['CONFIG SET appendonly yes', 'CONFIG REWRITE'] : [];
+  return [
+    ...persisting.map((text) => ({ place: 'redis-cli on each server', text })),
+    { place: 'after each write, on its connection; treat a lower result as a failure', text: waitCommand(setting) },
+  ];
+}

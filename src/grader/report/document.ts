@@ -1,0 +1,205 @@
+/** The results as data: the document that is printed as JSON, and from which the Markdown page is made. */
+
+import { type LabExchange, type RequestRow, requestRow } from '../../labs/api/exchange.ts';
+import type { ComposeStart } from '../../labs/submission/plan.ts';
+import { formatDistribution } from '../../lib/distribution.ts';
+import { list } from '../../lib/text.ts';
+import type { Mapping } from '../../store/api/labs/dialect.ts';
+import type { Check, CheckVerdict, Figures } from '../harness/check.ts';
+import type { Subject } from '../harness/system-under-test.ts';
+import type { CheckResult } from '../run-checks.ts';
+
+/** The JSON document, with members in snake_case. */
+export interface GradeReport {
+  /** The submission's directory, or the leader's URL. */
+  readonly name: string;
+  readonly leader: string;
+  readonly followers: readonly string[];
+  readonly follower_names: readonly string[];
+  readonly quorum: number | null;
+  readonly delay: string | null;
+  /** The environment variables by which quorum and delays were set for the checks. */
+  readonly variables?: readonly string[];
+  /** With which values the leader was started for the checks, and which ones it refused, in sentences. */
+  readonly settings?: readonly string[];
+  /** What the course's task asks of a Compose file, and was not found in this one. */
+  readonly lacks?: readonly string[];
+  /** What the assignment asks for and kvctl does not grade, in sentences. */
+  readonly for_teacher?: readonly string[];
+  /** What is different from the previous result of this submission; absent for the first one. */
+  readonly changes?: Changes;
+  /** How the author of a submission starts it, for commands that repeat a failure. */
+  readonly compose?: ComposeStart;
+  /** ISO 8601. */
+  readonly started_at: string;
+  readonly seconds: number;
+  /** What the times depend on besides the servers: versions of kvctl and Node.js, operating system, processors, memory. */
+  readonly environment: Readonly<Record<string, string>>;
+  /** Results of the checks for what the course's task asks for. They alone decide the exit code. */
+  readonly task: Counts;
+  readonly beyond: Counts;
+  /** The failed check of the task to look at first; null if none failed. */
+  readonly begin_with: string | null;
+  /** Checks of the task come first. Within each part failed checks come first, and causes before their consequences. */
+  readonly checks: readonly CheckRow[];
+  /** How the servers were called, in the form of a mapping file. */
+  readonly mapping: Mapping;
+}
+
+/** The checks, by their ids, that had another verdict the last time when they were not unknown. */
+export interface Changes {
+  /** When the previous result was made, in ISO 8601. */
+  readonly since: string;
+  readonly fixed: readonly string[];
+  readonly broken: readonly string[];
+}
+
+export interface Counts {
+  readonly passed: number;
+  readonly failed: number;
+  readonly unknown: number;
+  /** Checks of what these servers do not have and need not have. They count nowhere else. */
+  readonly not_applicable?: number;
+}
+
+export interface CheckRow extends Pick<Check, 'id' | 'part' | 'title' | 'about'> {
+  readonly verdict: CheckVerdict;
+  readonly why: string;
+  /** Another failed check whose mistake explains this failure; null if there is none. */
+  readonly follows_from: string | null;
+  /** Where to look for the mistake in the code, in one sentence; only for failures. */
+  readonly usual_cause?: string;
+  /** False for what these servers do not have and need not have. */
+  readonly applies?: boolean;
+  /** True if only the times of the requests show the failure. */
+  readonly is_timed?: boolean;
+  /** True if something outside of the submission prevented the check, so that the next run may decide it. */
+  readonly is_prevented?: boolean;
+  readonly expected?: string;
+  readonly seconds: number;
+  readonly evidence: Evidence;
+}
+
+export interface Evidence {
+  readonly requests: readonly RequestRow[];
+  readonly figures: readonly Figures[];
+  /** What a program printed, and the node that it ran in; without one it is the test of the submission. */
+  readonly output?: string;
+  readonly output_of?: string;
+  /** What repeats the failure if these requests alone do so only by chance. */
+  readonly race?: { readonly writes: number; readonly gap_ms: number; readonly is_deleted: boolean };
+}
+
+export interface RunFacts {
+  readonly name: string;
+  /** Maps the temporary addresses of this run to those that the servers have when their owner starts them. */
+  readonly addresses: ReadonlyMap<string, string>;
+  readonly environment: Readonly<Record<string, string>>;
+  readonly lacks?: readonly string[];
+  readonly settings?: readonly string[];
+  readonly notGraded?: readonly string[];
+  readonly compose?: ComposeStart;
+}
+
+const PARTS: readonly Check['part'][] = ['task', 'files', 'beyond'];
+const ORDER: readonly CheckVerdict[] = ['fail', 'unknown', 'pass'];
+
+export function reportOf(results: readonly CheckResult[], { target, originMs }: Subject, facts: RunFacts): GradeReport {
+  const { name, addresses, environment, lacks = [], settings = [], notGraded = [], compose } = facts;
+  const addressOf = (url: string) => addresses.get(url) ?? url;
+  const rowOf = (exchange: LabExchange): RequestRow => {
+    const row = requestRow(exchange, originMs);
+    const { origin } = new URL(row.url);
+    return { ...row, url: addressOf(origin) + row.url.slice(origin.length) };
+  };
+  const failed = results.filter(({ verdict }) => verdict === 'fail').map(({ id }) => id);
+  const rows = results.map((result): CheckRow => {
+    const { id, part, title, about, followsFrom = [], verdict, why, requests, figures } = result;
+    const { isBeside = false, isTimed = false, isPrevented = false, expected, output, outputOf, cause: usualCause, race } = result;
+    return {
+      id,
+      part,
+      title,
+      about,
+      verdict,
+      why,
+      follows_from: verdict === 'fail' ? (followsFrom.find((cause) => failed.includes(cause)) ?? null) : null,
+      ...(usualCause === undefined ? {} : { usual_cause: usualCause }),
+      ...(isBeside ? { applies: false } : {}),
+      ...(isTimed && verdict === 'fail' ? { is_timed: true } : {}),
+      ...(isPrevented && verdict === 'unknown' ? { is_prevented: true } : {}),
+      ...(expected !== undefined && verdict === 'fail' ? { expected } : {}),
+      seconds: inSeconds(result.tookMs),
+      evidence: {
+        requests: requests.map(rowOf),
+        figures,
+        ...(output === undefined ? {} : { output }),
+        ...(outputOf === undefined ? {} : { output_of: outputOf }),
+        ...(race === undefined ? {} : { race: { writes: race.writes, gap_ms: race.gapMs, is_deleted: race.isDeleted } }),
+      },
+    };
+  });
+  const rankOf = ({ part, verdict, follows_from: cause, applies = true }: CheckRow) =>
+    10 * PARTS.indexOf(part) + (applies ? 2 * ORDER.indexOf(verdict) : 8) + (cause === null ? 0 : 1);
+  const checks = rows.toSorted((a, b) => rankOf(a) - rankOf(b));
+  return {
+    name,
+    leader: addressOf(target.leader.url),
+    followers: target.followers.map(({ url }) => addressOf(url)),
+    follower_names: target.followers.map(({ name }) => name),
+    quorum: target.quorum,
+    delay: target.delay === null ? null : formatDistribution(target.delay),
+    ...(target.variables === undefined || target.variables.length === 0 ? {} : { variables: target.variables }),
+    ...(settings.length === 0 ? {} : { settings }),
+    ...(lacks.length === 0 ? {} : { lacks }),
+    ...(notGraded.length === 0 ? {} : { for_teacher: notGraded }),
+    ...(compose === undefined ? {} : { compose }),
+    started_at: new Date(performance.timeOrigin + originMs).toISOString(),
+    seconds: inSeconds(performance.now() - originMs),
+    environment,
+    task: countsOf(checks, 'task'),
+    beyond: countsOf(checks, 'beyond'),
+    begin_with: checks.find(({ part, verdict }) => part === 'task' && verdict === 'fail')?.id ?? null,
+    checks,
+    mapping: target.mapping,
+  };
+}
+
+function countsOf(checks: readonly CheckRow[], part: CheckRow['part']): Counts {
+  const own = checks.filter((check) => check.part === part);
+  const applying = own.filter(({ applies }) => applies !== false);
+  const count = (wanted: CheckVerdict) => applying.filter(({ verdict }) => verdict === wanted).length;
+  const beside = own.length - applying.length;
+  return { passed: count('pass'), failed: count('fail'), unknown: count('unknown'), ...(beside === 0 ? {} : { not_applicable: beside }) };
+}
+
+/** Returns for example `7 of 8 passed, 1 failed, 1 unknown`. Unknown results cost no points. */
+export function countsText({ passed, failed, unknown, not_applicable: beside = 0 }: Counts): string {
+  const parts = [
+    passed + failed === 0 ? '' : `${passed} of ${passed + failed} passed`,
+    failed === 0 ? '' : `${failed} failed`,
+    unknown === 0 ? '' : `${unknown} unknown`,
+    beside === 0 ? '' : `${beside} ${beside === 1 ? 'does' : 'do'} not apply`,
+  ];
+  return parts.filter(Boolean).join(', ') || 'none';
+}
+
+/** Returns for example `fixed: at-quorum; now failing: parity`, and an empty text if nothing is different. */
+export function changesText({ fixed, broken }: Pick<Changes, 'fixed' | 'broken'>): string {
+  const parts = [fixed.length === 0 ? '' : `fixed: ${fixed.join(', ')}`, broken.length === 0 ? '' : `now failing: ${broken.join(', ')}`];
+  return parts.filter(Boolean).join('; ');
+}
+
+/** Lists the values that kvctl started the leader with, because the student's file does not contain them. */
+export function settingsSentences({ target, quorumsSet }: Subject): string[] {
+  const { variables: [quorum, ...delays] = [], delay, refusals = [] } = target;
+  const values = [
+    ...(quorum === undefined || quorumsSet.size === 0 ? [] : [`${quorum} ${list([...quorumsSet].sort((a, b) => a - b).map(String))}`]),
+    ...(delays.length === 0 || delay === null ? [] : [`delays of ${formatDistribution(delay)} ms (${delays.join(', ')})`]),
+  ];
+  return [...(values.length === 0 ? [] : [`For the checks the leader was started with ${values.join(', and with ')}.`]), ...refusals];
+}
+
+function inSeconds(ms: number): number {
+  return Math.round(ms) / 1000;
+}

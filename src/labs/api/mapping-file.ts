@@ -1,0 +1,103 @@
+/**
+ * Parses a mapping file: a description of another API, as YAML or JSON.
+ *
+ * An unknown field, or a placeholder that is missing or in a wrong place, is an error with its path and line. If a misspelt field were
+ * ignored, `kvctl check` would test another API than the user meant.
+ */
+import { stringify } from 'yaml';
+import { z } from 'zod';
+import { readFileWithin, textOf } from '../../io/incoming.ts';
+import { expectedBy, formatPath, type Path, readYaml } from '../../io/yaml.ts';
+import { KvctlError } from '../../lib/errors.ts';
+import { fail, ok, type Result } from '../../lib/result.ts';
+import { jsonStart } from '../../lib/text.ts';
+import type { Mapping } from '../../store/api/labs/dialect.ts';
+
+const MAX_BYTES = 2 ** 20;
+
+const call = z.strictObject({
+  method: z.preprocess((method) => (typeof method === 'string' ? method.toUpperCase() : method), z.enum(['GET', 'PUT', 'POST', 'DELETE'])),
+  path: z
+    .string()
+    .regex(/^\/[^?#\s]*$/, 'expected a path that begins with / and has no query, like /kv/{key}')
+    .transform(withBraces),
+  query: z.record(z.string(), z.string()).optional(),
+  headers: z.record(z.string().regex(/^[\w-]+$/), z.string().regex(/^[\t\x20-\x7e]*$/)).optional(),
+  body: z.json().optional(),
+  ok: z.strictObject({ status: z.int().min(200).max(599), body: z.json() }),
+});
+const mapping = z.strictObject({ write: call, read: call, followerRead: call.optional(), remove: call.optional() });
+
+/** The placeholders that each call needs in its request. */
+const NEEDS = { write: ['key', 'value'], read: ['key'], followerRead: ['key'], remove: ['key'] } as const;
+const IN_REQUESTS = ['key', 'value'];
+
+type Mistake = readonly [path: Path, message: string];
+
+/** Returns the API that a mapping file describes. Throws `usage`. */
+export async function readMapping(file: string, signal?: AbortSignal): Promise<Mapping> {
+  const parsed = parseMapping(textOf(await readFileWithin(file, MAX_BYTES, `to read --mapping ${file}`, { signal }), file));
+  if (parsed.ok) return parsed.value;
+  throw new KvctlError('usage', `${file}: ${parsed.message}`);
+}
+
+/** Returns the mapping, or all mistakes in the text, one per line, with their places. */
+export function parseMapping(text: string): Result<Mapping> {
+  const source = readYaml(text);
+  if (!source.ok) return source;
+  const { data, placeOf } = source.value;
+  const parsed = mapping.safeParse(data, { reportInput: true });
+  const mistakes = parsed.success ? [...misplaced(parsed.data as Mapping)] : parsed.error.issues.flatMap(explain);
+  if (mistakes.length === 0) return ok(parsed.data as Mapping);
+  return fail(mistakes.map(([path, message]) => `${placeOf(path)}: ${formatPath(path)}: ${message}`).join('\n'));
+}
+
+/** Frameworks write `/store/:key`, as Express does, or `/store/<key>`, as Flask does. */
+function withBraces(path: string): string {
+  return path.replace(/(?<=\/)(?::(key|value)|<(?:\w+:)?(key|value)>)(?=\/|$)/g, (_, colon, angle) => `{${colon ?? angle}}`);
+}
+
+/** Explains a frequent mistake: `data: {value}` is not text for YAML, but an object with the field `value`. */
+function hintFor(part: unknown): string {
+  const [, name] = /\{"(key|value)":null\}/.exec(JSON.stringify(part ?? null)) ?? [];
+  return name === undefined ? '' : `; write "{${name}}" with quotes, because YAML takes {${name}} for an object`;
+}
+
+function explain(issue: z.core.$ZodIssue): Mistake[] {
+  const path = issue.path as Path;
+  if (issue.code === 'unrecognized_keys') return issue.keys.map((key) => [[...path, key], 'this field does not exist']);
+  return [[path, `expected ${expectedBy(issue)}, got ${jsonStart(issue.input)}${hintFor(issue.input)}`]];
+}
+
+/** Finds placeholders that are missing or in a wrong place, which the schema cannot express. */
+function* misplaced(parsed: Mapping): Iterable<Mistake> {
+  for (const name of Object.keys(NEEDS) as (keyof typeof NEEDS)[]) {
+    const each = parsed[name];
+    if (each === undefined) continue;
+    const given = (['path', 'query', 'body'] as const).flatMap((part) => placeholdersIn(each[part]).map((found) => ({ part, found })));
+    for (const { part, found } of given)
+      if (!IN_REQUESTS.includes(found)) yield [[name, part], `expected {key} or {value}, got {${found}}`];
+    // A read that returns all keys at once does not need a key in its request.
+    const isKeyed = name !== 'write' && name !== 'remove' && /"\{key\}":|\[[^\]]*"\{key\}"/.test(JSON.stringify(each.ok.body));
+    for (const needed of isKeyed ? [] : NEEDS[name])
+      if (!given.some(({ found }) => found === needed))
+        yield [[name], `expected {${needed}} in its path, query or body${hintFor(each.body)}`];
+    for (const segment of each.path.split('/'))
+      if (/[{}]/.test(segment) && !/^\{\w+\}$/.test(segment))
+        yield [[name, 'path'], `expected a placeholder as one whole segment, like /kv/{key}, got ${JSON.stringify(segment)}`];
+  }
+  for (const name of ['read', 'followerRead'] as const) {
+    const body = parsed[name]?.ok.body;
+    if (body !== undefined && !placeholdersIn(body).includes('value'))
+      yield [[name, 'ok', 'body'], `expected {value} in it: what was read is told by it alone${hintFor(body)}`];
+  }
+}
+
+function placeholdersIn(part: unknown): string[] {
+  return [...JSON.stringify(part ?? null).matchAll(/\{(\w+)\}/g)].map(([, name]) => name as string);
+}
+
+/** Returns the mapping as the text of a mapping file, which people can correct. */
+export function mappingText(mapping: Mapping): string {
+  return stringify(mapping, { aliasDuplicateObjects: false, lineWidth: 0 });
+}

@@ -1,0 +1,295 @@
+/**
+ * Finds out how the API of an unknown key-value store is called. It writes a random value by the usual calls, and looks for that value in
+ * the answers of the usual reads. Where the value stands in the answer completes the mapping.
+ *
+ * It judges nothing: a store that answers a write with 500 but keeps the value is recognised as well.
+ *
+ * Invariant: every call in the result has been seen to work at the leader. If the value reached a
+ * follower, the read has been seen to work there, too.
+ */
+import { randomBytes } from 'node:crypto';
+import { askUntil, until } from '../../io/wait.ts';
+import { KvctlError } from '../../lib/errors.ts';
+import { callText, renderRequest } from '../../store/api/labs/call.ts';
+import type { DialectCall, Mapping, Template } from '../../store/api/labs/dialect.ts';
+import { advised } from '../grading-error.ts';
+import type { LabNode } from '../servers.ts';
+import { NO_ROUTE, NOT_READY, parsedOrText } from './client.ts';
+import { send } from './connection.ts';
+import type { LabExchange } from './exchange.ts';
+
+/** Paths for writing, the most usual first. */
+const WRITE_PATHS = '/write /kv /set /put /store /data /keys /key /values /value /save /update /insert'.split(' ');
+const READ_PATHS = ['/read', '/get', '/kv', '/store', '/data', '/keys', '/key', '/values', '/value', '/fetch'];
+/** Paths that return all keys at once, for stores that cannot read a single key. */
+const DUMP_PATHS = ['/dump', '/get_all', '/all', '/data', '/store', '/kv', '/keys', '/status', '/state'];
+const PREFIXES = ['', '/api', '/api/v1', '/leader', '/client'];
+const BODIES: readonly Template[] = [
+  { key: '{key}', value: '{value}' },
+  { k: '{key}', v: '{value}' },
+  { id: '{key}', value: '{value}' },
+  { key: '{key}', data: '{value}' },
+  { key: '{key}', val: '{value}' },
+];
+/** Time limit of a write, in ms. It may wait for the delays of all followers. */
+const WRITE_MS = 15_000;
+const READ_MS = 5_000;
+/** How long a value may take to reach a follower, in ms. */
+const ARRIVAL_MS = 5_000;
+const PAUSE_MS = 50;
+/** How long the whole search may take, in ms. A server that answers everything with success would be searched for hours. */
+const SEARCH_MS = 2 * 60_000;
+/** How long a leader may say that it is not ready, in ms. */
+const READY_MS = 20_000;
+
+/**
+ * Returns the mapping. Throws `usage`, with what was tried and answered, if nothing fits,
+ * and `unreachable` if the leader does not answer.
+ */
+export function recogniseApi(leader: LabNode, followers: readonly LabNode[], signal: AbortSignal, searchMs = SEARCH_MS): Promise<Mapping> {
+  return new Search(leader, followers, signal, searchMs).run();
+}
+
+/** Returns for example `POST /write and GET /read?key={key}`. */
+export function describeMapping({ write, read, followerRead }: Mapping): string {
+  return `${callText(write)} and ${callText(read)}${followerRead === undefined ? '' : `, and ${callText(followerRead)} at the followers`}`;
+}
+
+interface Written {
+  readonly call: DialectCall;
+  readonly key: string;
+  readonly value: string;
+}
+
+class Search {
+  readonly #leader: LabNode;
+  readonly #followers: readonly LabNode[];
+  readonly #signal: AbortSignal;
+  /** Writes that reached a route but whose value was not found afterwards. They are shown if nothing fits. */
+  readonly #refusals: LabExchange[] = [];
+  #isReached = false;
+  readonly #readyByMs = performance.now() + READY_MS;
+  readonly #endMs: number;
+
+  constructor(leader: LabNode, followers: readonly LabNode[], signal: AbortSignal, searchMs: number) {
+    this.#endMs = performance.now() + searchMs;
+    this.#leader = leader;
+    this.#followers = followers;
+    this.#signal = signal;
+  }
+
+  async run(): Promise<Mapping> {
+    const missing = new Set<string>();
+    for (const calls of writeCalls()) {
+      for (const call of calls) {
+        const place = `${call.method} ${call.path}`;
+        if (missing.has(place)) break;
+        const [key, value] = [freshText('key'), freshText('value')];
+        const exchange = await this.#sendOnceReady(call, { key, value });
+        // A small server that does not read the body resets the connection, and answers requests without one.
+        if (exchange.status === null && !this.#isReached && !(await this.#answersRoot())) throw unreachable(exchange);
+        this.#isReached = true;
+        // There is no such path, so other forms of the key and the value would fail as well.
+        if (NO_ROUTE.includes(exchange.status ?? 0)) {
+          missing.add(place);
+          break;
+        }
+        // Noted before the reads, because the time may end during these.
+        this.#refusals.push(exchange);
+        const isRefused = exchange.status === null ? isCutOff(exchange) : exchange.status >= 400 && exchange.status < 500;
+        const read = isRefused ? null : await this.#findRead({ call, key, value });
+        if (read === null || !(await this.#isByKey(read, { call, key, value }))) continue;
+        const write = { ...redirected(call, exchange), ok: { status: okStatusOf(exchange), body: null } };
+        const remove = await this.#findRemove(write, read);
+        return { write, read, ...(remove === null ? {} : { remove }) };
+      }
+    }
+    throw notRecognised(this.#leader, this.#refusals);
+  }
+
+  /**
+   * Returns the first read that shows the value at the leader and at a follower, or one that
+   * shows it only at the leader; null if there is none.
+   */
+  async #findRead(written: Written): Promise<DialectCall | null> {
+    let found: DialectCall | null = null;
+    for (const call of readCalls(written.call)) {
+      const read = await this.#tryRead(this.#leader, call, written);
+      if (read === null) continue;
+      const [follower] = this.#followers;
+      if (follower === undefined || (await this.#arrives(follower, read, written, found === null ? ARRIVAL_MS : 0))) return read;
+      found ??= read;
+    }
+    return found;
+  }
+
+  async #answersRoot(): Promise<boolean> {
+    return (await send(this.#leader, { method: 'GET', target: '/', body: null }, READ_MS, this.#signal)).status !== null;
+  }
+
+  /** Sends a write, and repeats it while a leader that has just started says that it is not ready (RFC 9110: 503). */
+  #sendOnceReady(call: DialectCall, values: { key: string; value: string }): Promise<LabExchange> {
+    const write = () => this.#send(this.#leader, call, values, WRITE_MS);
+    const patience = { withinMs: this.#readyByMs - performance.now(), everyMs: PAUSE_MS, signal: this.#signal };
+    return askUntil(write, ({ status }) => status !== NOT_READY, patience);
+  }
+
+  /**
+   * Writes another key and checks that the first one keeps its value. A server that takes
+   * any path for a key would answer `PUT /write`, too.
+   */
+  async #isByKey(read: DialectCall, written: Written): Promise<boolean> {
+    await this.#send(this.#leader, written.call, { key: freshText('key'), value: freshText('value') }, WRITE_MS);
+    return (await this.#tryRead(this.#leader, read, written)) !== null;
+  }
+
+  async #arrives(follower: LabNode, read: DialectCall, written: Written, boundMs: number): Promise<boolean> {
+    const attempt = () => this.#tryRead(follower, read, written);
+    return (await until(attempt, { withinMs: boundMs, everyMs: PAUSE_MS, signal: this.#signal })) !== null;
+  }
+
+  /** Returns the call, completed with the place of the value in its answer, or null if the answer does not contain the value. */
+  async #tryRead(peer: LabNode, call: DialectCall, { key, value }: Written): Promise<DialectCall | null> {
+    const exchange = await this.#send(peer, call, { key }, READ_MS);
+    const { status, answer } = exchange;
+    if (status === null || status >= 400) return null;
+    const body = placeOf(value, key, parsedOrText(answer));
+    return body === null ? null : { ...redirected(call, exchange), ok: { status, body } };
+  }
+
+  async #findRemove(write: DialectCall, read: DialectCall): Promise<DialectCall | null> {
+    const [key, value] = [freshText('key'), freshText('value')];
+    await this.#send(this.#leader, write, { key, value }, WRITE_MS);
+    const places = [read, write].map(({ path, query }) => ({ path, query: withoutValue(query) }));
+    const keyed = places.filter(({ path, query }) => `${path}${JSON.stringify(query)}`.includes('{key}'));
+    for (const { path, query } of [...keyed, { path: '/delete/{key}', query: {} }]) {
+      const call: DialectCall = {
+        method: 'DELETE',
+        path,
+        ...(Object.keys(query).length === 0 ? {} : { query }),
+        ok: { status: 200, body: null },
+      };
+      const { status } = await this.#send(this.#leader, call, { key }, WRITE_MS);
+      if (status === null || status >= 300) continue;
+      if ((await this.#tryRead(this.#leader, read, { call: write, key, value })) === null) return { ...call, ok: { status, body: null } };
+    }
+    return null;
+  }
+
+  async #send(peer: LabNode, call: DialectCall, values: { key?: string; value?: string }, timeoutMs: number): Promise<LabExchange> {
+    const leftMs = this.#endMs - performance.now();
+    if (leftMs <= 0 && this.#isReached) throw notRecognised(this.#leader, this.#refusals);
+    return send(peer, renderRequest(call, values), Math.min(timeoutMs, Math.max(1, Math.ceil(leftMs))), this.#signal);
+  }
+}
+
+/** Returns true if the server closed the connection itself. A write without an answer in time may still be stored. */
+function isCutOff({ sentMs, endMs }: LabExchange): boolean {
+  return endMs - sentMs < WRITE_MS / 2;
+}
+
+/**
+ * Yields the ways to write, grouped by path and method. If a path does not exist, the rest of its group is skipped. Those without a body come
+ * last, because servers that expect one may end over them.
+ */
+function* writeCalls(): Iterable<readonly DialectCall[]> {
+  const ok = { status: 200, body: null };
+  const paths = [...PREFIXES.flatMap((prefix) => WRITE_PATHS.map((each) => prefix + each)), ''];
+  const places = paths.flatMap((path) =>
+    (['POST', 'PUT'] as const).map((method) => ({ method, path: path || '/', keyed: `${path}/{key}` })),
+  );
+  for (const { method, path, keyed } of places) {
+    yield BODIES.map((body) => ({ method, path, body, ok }));
+    yield [
+      { method, path: keyed, body: { value: '{value}' }, ok },
+      { method, path: keyed, body: '{value}', ok },
+    ];
+  }
+  for (const { method, path, keyed } of places) {
+    yield [{ method, path, query: { key: '{key}', value: '{value}' }, ok }];
+    yield [{ method, path: keyed, query: { value: '{value}' }, ok }];
+    yield [{ method, path: `${keyed}/{value}`, ok }];
+  }
+}
+
+/** Yields the ways to read, beginning with paths like that of the write. */
+export function* readCalls(write: DialectCall): Iterable<DialectCall> {
+  const ok = { status: 200, body: null };
+  const prefix = PREFIXES.findLast((each) => write.path.startsWith(`${each}/`)) ?? '';
+  const own = write.path.replace(/\/(\{.*)?$/, '');
+  const paths = new Set([own, ...READ_PATHS.map((each) => prefix + each), ...READ_PATHS]);
+  const byPath = [...paths].map((path): DialectCall => ({ method: 'GET', path: `${path}/{key}`, ok }));
+  const byQuery = [...paths].map((path): DialectCall => ({ method: 'GET', path, query: { key: '{key}' }, ok }));
+  yield* write.path.includes('{key}') ? [...byPath, ...byQuery] : [...byQuery, ...byPath];
+  yield { method: 'GET', path: '/{key}', ok };
+  for (const path of new Set([...DUMP_PATHS.map((each) => prefix + each), ...DUMP_PATHS])) yield { method: 'GET', path, ok };
+}
+
+/**
+ * Returns the structure around the value in an answer, with `{value}` in its place and `{key}` for a member that is named like the key;
+ * null if the answer does not contain the value.
+ */
+export function placeOf(value: string, key: string, answer: unknown): Template | null {
+  if (answer === value) return '{value}';
+  if (Array.isArray(answer)) return placeInList(value, key, answer);
+  if (typeof answer !== 'object' || answer === null) return null;
+  for (const [name, part] of Object.entries(answer)) {
+    const place = placeOf(value, key, part);
+    if (place !== null) return { [name === key ? '{key}' : name]: place };
+  }
+  return null;
+}
+
+/**
+ * A list has one element for all entries that look alike, like `[{ key: '{key}', value: '{value}' }]`, or one for each place, like
+ * `['{key}', '{value}']`.
+ */
+function placeInList(value: string, key: string, list: readonly unknown[]): Template | null {
+  const places = list.map((part) => placeOf(value, key, part));
+  const index = places.findIndex((place) => place !== null);
+  const [entry, place] = [list[index], places[index]];
+  if (place === undefined || place === null) return null;
+  if (Array.isArray(entry)) return [place];
+  const placeOfKey = (part: unknown) => (part === key ? '{key}' : null);
+  if (typeof entry !== 'object' || entry === null) return list.map((part, at) => (at === index ? place : placeOfKey(part)));
+  const keys = Object.entries(entry).filter(([, part]) => part === key);
+  return [{ ...Object.fromEntries(keys.map(([name]) => [name, '{key}'])), ...(place as object) }];
+}
+
+/** Returns the call with the slash at the end of its path that the server redirected to. */
+function redirected(call: DialectCall, { url }: LabExchange): DialectCall {
+  return new URL(url).pathname.endsWith('/') && !call.path.endsWith('/') ? { ...call, path: `${call.path}/` } : call;
+}
+
+function withoutValue(query: DialectCall['query'] = {}): Readonly<Record<string, string>> {
+  return Object.fromEntries(Object.entries(query).filter(([, template]) => template !== '{value}'));
+}
+
+function okStatusOf({ status }: LabExchange): number {
+  return status !== null && status < 300 ? status : 200;
+}
+
+/** Letters and digits, because some stores accept no other keys. */
+export function freshText(label: string): string {
+  return `check${label}${randomBytes(6).toString('hex')}`;
+}
+
+function unreachable({ url, answer }: LabExchange): KvctlError {
+  const { origin } = new URL(url);
+  const message = `expected an answer from the leader at ${origin}, got ${answer}. Is it running, and is this its address?`;
+  return new KvctlError('unreachable', message, { url: origin });
+}
+
+function notRecognised({ url }: LabNode, refusals: readonly LabExchange[]): KvctlError {
+  const [first] = refusals;
+  const closest =
+    first === undefined
+      ? 'it has none of the usual paths for writing (/write, /set, /put, /kv, /store, ...)'
+      : `the closest was ${first.method} ${new URL(first.url).pathname}, ` +
+        `which answered ${first.status ?? 'nothing'}: ${first.answer.slice(0, 200)}`;
+  return advised(
+    'usage',
+    `expected a key-value store at ${url} that shows a value after it was written, found no such calls: ${closest}`,
+    '. Describe its API in a file and give that with --mapping (docs/check.md has an example)',
+  );
+}

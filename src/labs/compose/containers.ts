@@ -1,0 +1,312 @@
+/**
+ * The containers of one submission: their Compose file, the commands for Docker and Compose, and the limits that they reach.
+ *
+ * The file is a restricted copy (compose-sandbox.ts). Docker may see other files than this process, so Compose gets the text of
+ * the file, and what containers may write to is copied into volumes.
+ */
+import { statSync } from 'node:fs';
+import { PROJECT_LABEL } from '../../cluster/drivers/compose/containers.ts';
+import { type CommandOptions, docker, dockerInfo, composeText as runCompose } from '../../cluster/drivers/compose/docker.ts';
+import { projectNameOf, removeProject } from '../../cluster/drivers/compose/submission-projects.ts';
+import { pause, until } from '../../io/wait.ts';
+import { KvctlError } from '../../lib/errors.ts';
+import type { Ms } from '../../lib/units.ts';
+import { failedStart } from '../grading-error.ts';
+import type { ProgramRun } from '../servers.ts';
+import type { SubmissionOptions, SubmissionPlan, Tester } from '../submission/plan.ts';
+import { type Limits, LOGGING, limited, limitsFor, limitsReached, type Usage } from './limits.ts';
+import { type Copy, type Members, members } from './sandbox.ts';
+import { composeText } from './text.ts';
+
+interface Container {
+  readonly id: string;
+  readonly service: string;
+  /** What Docker calls it: running, restarting, exited, … */
+  readonly state: string;
+}
+
+/** Time limit of a build, in ms, enough to download a base image and a few packages over a slow line. */
+const BUILD_MS = 15 * 60_000;
+const UP_MS = 5 * 60_000;
+const ASK_MS = 60_000;
+/** How long removing is tried again, in ms. */
+const REMOVE_MS = 15_000;
+const PAUSE_MS = 200;
+/** Docker says so if another program took a port since it was chosen. That is not a fault of the submission. */
+const PORT_TAKEN = /external connectivity|port is already allocated|ports are not available|bind host port/i;
+/** How often containers are started whose ports are taken. */
+const MOST_STARTS = 5;
+/** Docker's last words after a failed build, which do not have the reason. */
+const SUMMARY = /failed to solve|did not complete successfully|returned a non-zero code|Service '.*' failed to build/i;
+const LOG_LINES = 15;
+/** Enough for the report of a failed test. */
+const PROGRAM_LINES = 60;
+const MOST_LOG_CHARACTERS = 4_000;
+/** The states in which a container has a process, or gets one again by itself. */
+const UP = ['running', 'restarting', 'paused'];
+/** What services of a Compose file use, and the file declares. */
+const RESOURCES = ['volumes', 'networks', 'secrets', 'configs'] as const;
+
+export class Containers {
+  readonly #document: {
+    readonly services: Record<string, Record<string, unknown>>;
+    volumes: Record<string, unknown>;
+    networks?: Members;
+    secrets?: Members;
+    configs?: Members;
+  };
+  readonly #project: string;
+  readonly #copies: readonly Copy[];
+  /** null before `prepare`, and for an author who is trusted. */
+  #limits: Limits | null = null;
+  /** What to tell a student about each limit that a container has reached. */
+  readonly #limitsReached = new Map<string, keyof Limits>();
+  readonly #isTrusted: boolean;
+  readonly #signal: AbortSignal;
+
+  constructor({ sandboxed, imageName }: SubmissionPlan, { isTrusted, signal }: SubmissionOptions) {
+    this.#document = structuredClone(sandboxed.document) as never;
+    this.#copies = sandboxed.copies;
+    this.#project = projectNameOf(imageName);
+    this.#isTrusted = isTrusted;
+    this.#signal = signal;
+  }
+
+  /** Returns the settings of a service. What is changed in them counts from its next start. */
+  service(name: string): Record<string, unknown> {
+    return this.#document.services[name] as Record<string, unknown>;
+  }
+
+  /** Builds the images, and copies what the containers may write to. `image` is that of any service. */
+  async prepare(image: string, onLine: (line: string) => void): Promise<void> {
+    await this.#limit();
+    await this.#build(Object.keys(this.#document.services), { onLine });
+    await this.copyFiles(image);
+  }
+
+  /** Limits what the containers can use. For an author who is trusted, that is only what Docker keeps of their output. */
+  async #limit(): Promise<void> {
+    const { services } = this.#document;
+    if (!this.#isTrusted) {
+      const [memory, processors, hasQuota] = (await dockerInfo('{{.MemTotal}} {{.NCPU}} {{.CPUCfsQuota}}')).split(' ');
+      // Without root, an engine often cannot limit processors, and then refuses to start a container that has such a limit.
+      const engine = { memory: Number(memory), processors: hasQuota === 'true' ? Number(processors) : Infinity };
+      this.#limits = limitsFor(services, engine);
+    }
+    for (const [name, service] of Object.entries(services)) services[name] = this.#limited(service);
+  }
+
+  #limited(service: Members): Record<string, unknown> {
+    return { ...(this.#limits === null ? service : limited(service, this.#limits)), logging: LOGGING };
+  }
+
+  async #build(services: readonly string[], options: Partial<CommandOptions> = {}): Promise<void> {
+    const built = services.filter((name) => this.service(name)['build'] !== undefined);
+    // docker-compose 1 leaves the container of a failed build behind, unless it is told to remove it. Compose 2 ignores the option.
+    const command = ['build', '--force-rm', ...built];
+    if (built.length > 0) await this.#tell(command, { ...options, signal: this.#signal, timeoutMs: BUILD_MS }).catch(withReason);
+  }
+
+  /** Copies what containers may write to into volumes. Docker can remove these, also if their files belong to other users. */
+  async copyFiles(image: string, copies = this.#copies): Promise<void> {
+    for (const copy of copies) await this.#copy(copy, image);
+  }
+
+  async #copy({ source, name, isFile }: Copy, image: string): Promise<void> {
+    const options = { timeoutMs: UP_MS, signal: this.#signal };
+    const label = ['--label', `${PROJECT_LABEL}=${this.#project}`];
+    const volume = await docker(['volume', 'create', ...label, `${this.#project}_${name}`], options);
+    if (statSync(source, { throwIfNoEntry: false }) !== undefined) {
+      // This container never runs: Docker copies into the volume through it. `/.` stands for what is in the directory.
+      const id = await docker(['create', ...label, '--volume', `${volume}:/files`, image, 'none'], options);
+      const copying = docker(['cp', '--archive', isFile ? source : `${source}/.`, `${id}:/files`], options);
+      await copying.finally(() => docker(['rm', '--volumes', id], { timeoutMs: ASK_MS }));
+    }
+    if (!isFile) {
+      this.#document.volumes[name] = { external: true, name: volume };
+      return;
+    }
+    const directory = await docker(['volume', 'inspect', '--format', '{{.Mountpoint}}', volume], options);
+    for (const service of Object.values(this.#document.services)) {
+      const { volumes } = service;
+      if (Array.isArray(volumes))
+        service['volumes'] = volumes.map((mount) =>
+          typeof mount === 'string' ? mount.replace(`./${name}/`, () => `${directory}/`) : mount,
+        );
+    }
+  }
+
+  /** Starts services. If one of their ports is taken, their containers are removed, and started again after `makeRoom`. */
+  async start(args: readonly string[], makeRoom: () => Promise<void>, onLine?: (line: string) => void): Promise<void> {
+    for (let starts = 1; ; starts++) {
+      try {
+        await this.#tell(['up', '--detach', '--no-build', ...args], { signal: this.#signal, onLine });
+        return;
+      } catch (error) {
+        if (starts === MOST_STARTS || !(error instanceof KvctlError && PORT_TAKEN.test(error.message))) throw error;
+      }
+      await this.remove(args);
+      await makeRoom();
+    }
+  }
+
+  /** Starts the containers of these services again. Compose waits for what the file has a service depend on. */
+  async startAgain(services: Iterable<string>): Promise<void> {
+    await this.#noteMemory(await this.list());
+    await this.#tell(['start', ...services]);
+  }
+
+  /** Nodes are killed and not stopped, because the checks are about crashes, and many programs take ten seconds to stop. */
+  kill(services: readonly string[]): Promise<void> {
+    return this.#tellContainers(['kill'], services, UP);
+  }
+
+  remove(services: readonly string[]): Promise<void> {
+    return this.#tellContainers(['rm', '--force', '--volumes'], services);
+  }
+
+  /** Has Docker do something to the containers of these services, which takes a tenth of the time that Compose needs for it. */
+  async #tellContainers(command: readonly string[], services: readonly string[], states?: readonly string[]): Promise<void> {
+    const containers = (await this.list()).filter(({ service, state }) => services.includes(service) && states?.includes(state) !== false);
+    if (containers.length === 0) return;
+    await this.#noteMemory(containers);
+    await docker([...command, ...containers.map(({ id }) => id)], { timeoutMs: UP_MS });
+  }
+
+  async list(): Promise<readonly Container[]> {
+    const format = '{{.ID}} {{.Label "com.docker.compose.service"}} {{.State}}';
+    const filter = ['--filter', `label=${PROJECT_LABEL}=${this.#project}`, '--format', format];
+    const lines = await docker(['ps', '--all', ...filter], { timeoutMs: ASK_MS });
+    return lines.split('\n').flatMap((line) => {
+      const [id = '', service = '', state = ''] = line.split(' ');
+      return service === '' ? [] : [{ id, service, state }];
+    });
+  }
+
+  /** Returns the container of this service; one without an id and a state if there is none. */
+  async find(name: string): Promise<Container> {
+    return (await this.list()).find(({ service }) => service === name) ?? { id: '', service: name, state: '' };
+  }
+
+  /** Returns what a shell in the container of this service prints; an empty text if the command fails, as where the image has no shell. */
+  async ask(service: string, command: string): Promise<string> {
+    return docker(['exec', (await this.find(service)).id, 'sh', '-c', command], { timeoutMs: ASK_MS }).catch(() => '');
+  }
+
+  /** Runs a service that ends by itself, with the same restrictions, and removes its container. */
+  async run({ name, service, resources, copies }: Omit<Tester, 'refused' | 'unmet'>, image: string, withinMs: Ms): Promise<ProgramRun> {
+    const { services } = this.#document;
+    // Old versions of the format have no secrets and configs, not even empty ones.
+    for (const kind of RESOURCES)
+      if (resources[kind] !== undefined) this.#document[kind] = { ...members(resources[kind]), ...this.#document[kind] };
+    services[name] = this.#limited(service);
+    try {
+      await this.copyFiles(image, copies);
+      // Compose builds an image by itself only if there is none, and not after a change of the test.
+      await this.#build([name]);
+      await this.#tell(['up', '--detach', '--no-deps', name], { timeoutMs: BUILD_MS, signal: this.#signal });
+      const startMs = performance.now();
+      const hasEnded = async () => !UP.includes((await this.find(name)).state);
+      const isOver = await until(hasEnded, { withinMs, everyMs: PAUSE_MS, slowingToMs: 5 * PAUSE_MS, signal: this.#signal });
+      const seconds = Math.round((performance.now() - startMs) / 1000);
+      const output = (await this.outputOf(name, PROGRAM_LINES)).replace(/^[\w.-]+ +\| ?/gm, '');
+      const code = await docker(['inspect', '--format', '{{.State.ExitCode}}', (await this.find(name)).id], { timeoutMs: ASK_MS });
+      return { exitCode: isOver === null ? null : Number(code), output, seconds };
+    } finally {
+      await this.remove([name]);
+      delete services[name];
+    }
+  }
+
+  /** Returns one sentence per limit that a container has reached since `prepare`. */
+  async limitsReached(): Promise<readonly string[]> {
+    try {
+      const containers = await this.list();
+      const up = containers.filter(({ state }) => UP.includes(state));
+      if (this.#limits !== null && up.length > 0) {
+        const format = ['--no-stream', '--format', '{{.ID}} {{.PIDs}} {{.CPUPerc}}'];
+        const lines = await docker(['stats', ...format, ...up.map(({ id }) => id)], { timeoutMs: ASK_MS });
+        for (const [id, processes = '', percent = ''] of lines.split('\n').map((line) => line.split(' '))) {
+          const service = up.find((each) => each.id === id)?.service;
+          if (service !== undefined) this.#note(service, { processes: Number(processes), processors: Number.parseFloat(percent) / 100 });
+        }
+      }
+      await this.#noteMemory(containers);
+      for (const container of containers) if (!up.includes(container)) await this.outputOf(container.service);
+    } catch (error) {
+      // Docker may be too busy to answer. What is known already counts.
+      if (!(error instanceof KvctlError)) throw error;
+    }
+    return [...this.#limitsReached.keys()];
+  }
+
+  /** True if a limit was reached without which a program never starts. Without processors it only starts slowly. */
+  get isFull(): boolean {
+    return [...this.#limitsReached.values()].some((limit) => limit !== 'processors');
+  }
+
+  /** Notes which containers had no memory left. Docker forgets that when it starts them again. */
+  async #noteMemory(containers: readonly Container[]): Promise<void> {
+    if (containers.length === 0) return;
+    const command = ['inspect', '--format', '{{.State.OOMKilled}}', ...containers.map(({ id }) => id)];
+    const states = await docker(command, { timeoutMs: ASK_MS }).catch(() => '');
+    for (const [index, state] of states.split('\n').entries())
+      this.#note(`${containers[index]?.service}`, { isOutOfMemory: state === 'true' });
+  }
+
+  #note(service: string, usage: Usage): void {
+    if (this.#limits !== null)
+      for (const [limit, sentence] of limitsReached(service, usage, this.#limits)) this.#limitsReached.set(sentence, limit);
+  }
+
+  /** Returns the last lines that a service has printed, and notes if they say that it could start no more processes. */
+  async outputOf(service: string, lines = LOG_LINES): Promise<string> {
+    const logs = await this.#tell(['logs', '--no-color', '--tail', `${lines}`, service], { timeoutMs: ASK_MS }).catch(() => '');
+    // docker-compose 1.29 begins with a line of its own.
+    const output = logs.replace(/^Attaching to .*\n?/, '').trim();
+    this.#note(service, { output });
+    return output.slice(-MOST_LOG_CHARACTERS);
+  }
+
+  /** Removes the data and the volumes of all that ran until now, so that the next start is like the first one. */
+  async clear(): Promise<void> {
+    await this.#noteMemory(await this.list());
+    await removeProject(this.#project);
+  }
+
+  /** Removes the containers, volumes and networks. Images are kept, so that the next check of the directory builds only changes. */
+  async removeAll(): Promise<void> {
+    let trouble = 'Docker did not remove all of them';
+    const remove = () =>
+      removeProject(this.#project).catch((error: unknown) => {
+        if (!(error instanceof KvctlError)) throw error;
+        trouble = error.message;
+        return false;
+      });
+    const attempt = async () => {
+      if (!(await remove())) return false;
+      if (!this.#signal.aborted) return true;
+      // After an interrupt the engine goes on for a while with what it was asked to start.
+      await pause(2 * PAUSE_MS);
+      return remove();
+    };
+    if ((await until(attempt, { withinMs: REMOVE_MS, everyMs: 2 * PAUSE_MS })) !== null) return;
+    throw new KvctlError('node_failed', `${trouble}\nThe next \`kvctl check\` removes them`);
+  }
+
+  #tell(args: readonly string[], options: Partial<CommandOptions> = {}): Promise<string> {
+    const inherits = this.#isTrusted ? 'all' : 'docker';
+    return runCompose(this.#project, composeText(this.#document), args, { timeoutMs: UP_MS, inherits, ...options });
+  }
+}
+
+/** Rethrows the error of a build with the line that has its reason first, because many lines of Docker's output are around it. */
+export function withReason(error: unknown): never {
+  if (!(error instanceof KvctlError) || error.code !== 'node_failed') throw error;
+  const lines = error.message.split('\n').slice(1);
+  const isReason = (line: string) => /\b(error|fatal|not found|no such file)\b/i.test(line);
+  const reason = lines.find((line) => isReason(line) && !SUMMARY.test(line)) ?? lines.find(isReason);
+  if (reason === undefined) throw error;
+  const text = reason.replace(/^[\s>]*(#\d+ )?([\d.]+ )?/, '').trim();
+  throw failedStart('build', `expected the images to build, got: ${text}\n${error.message}`, error);
+}

@@ -1,0 +1,100 @@
+/** Finds out which environment variables of a submission's leader set the write quorum and the delays. Pure. */
+
+import type { SourceVariable } from '../submission/source-settings.ts';
+import { type Members, members } from './sandbox.ts';
+
+export type Variables = Readonly<Record<string, string>>;
+
+export const MS_OF = { ms: 1, s: 1000 };
+export type Unit = keyof typeof MS_OF;
+
+/** The environment variables of the leader that the course's task asks for. */
+export interface ComposeSettings {
+  /** null if neither the file nor the sources name such a variable. */
+  readonly quorum: { readonly name: string; readonly value: number | null } | null;
+  /** null if the program has no such variables, or they have unusual names. */
+  readonly delay: DelaySettings | null;
+  /** Those of these variables that the sources only seem to read (source-settings.ts). */
+  readonly guessed: readonly string[];
+}
+
+export interface DelaySettings {
+  readonly min: string;
+  readonly max: string;
+  /** The unit, if the names or values tell it; null if it has to be measured. */
+  readonly unit: Unit | null;
+  /** The file sets them to these values, in that unit; null if it does not set both. */
+  readonly range: readonly [min: number, max: number] | null;
+}
+
+/** A quorum of something else than writes, or something else about the quorum. */
+const OTHER_QUORUM = /(^|_)(R|READS?|TIMEOUT|WAIT|INTERVAL|DELAY|RETRY|RETRIES|MS|MILLIS\w*|SECS?|SECONDS|ENABLED?|STRICT|MODE|TYPE)(_|$)/i;
+const WRITES = /(^|_)(W|WRITES?)(_|$)/i;
+const DELAY = /(^|_)(\w*DELAY|\w*LATENCY|LAG)(_|$)/i;
+/** Delays of something else than replication. */
+const OTHER_DELAY = /BACKOFF|RETRY|RETRIES|TIMEOUT|CONNECT|ELECTION|HEARTBEAT|START|SHUTDOWN|READ|POLL/i;
+/** A greater number must be milliseconds, because replicas are not delayed by that many seconds. */
+const MOST_SECONDS = 20;
+
+/**
+ * Returns the leader's settings. `service` is the leader's, and `sources` are the variables that the submission's sources
+ * read, for those that the file leaves at their defaults.
+ */
+export function settingsOf(service: unknown, sources: readonly SourceVariable[]): ComposeSettings {
+  const own = variablesOf(members(service));
+  const given = new Map(sources.flatMap(({ name, value }) => (value === null ? [] : [[name, value] as const])));
+  const environment = new Map([...given, ...own]);
+  const certain = [...own.keys(), ...sources.filter(({ isCertain }) => isCertain).map(({ name }) => name)];
+  const all = [...new Set([...certain, ...sources.map(({ name }) => name)])];
+  const isQuorum = (name: string) => /QUORUM/i.test(name) && !OTHER_QUORUM.test(name);
+  // What is certain comes before what only may be read, however well its name fits.
+  const quorum = [certain, all]
+    .map((names) => names.filter(isQuorum))
+    .flatMap((names) => names.find((name) => WRITES.test(name)) ?? names)[0];
+  const value = Number(environment.get(quorum ?? '') || Number.NaN);
+  const [pair] = [certain, all].flatMap(delayPairs);
+  return {
+    quorum: quorum === undefined ? null : { name: quorum, value: Number.isInteger(value) ? value : null },
+    delay:
+      pair === undefined
+        ? null
+        : {
+            ...pair,
+            unit: unitOf(pair.max, environment.get(pair.max)),
+            range: rangeOf(environment.get(pair.min), environment.get(pair.max)),
+          },
+    guessed: [quorum, pair?.min, pair?.max].filter((name) => name !== undefined).filter((name) => !certain.includes(name)),
+  };
+}
+
+function delayPairs(names: readonly string[]): { readonly min: string; readonly max: string }[] {
+  const delays = names.filter((name) => DELAY.test(name) && !OTHER_DELAY.test(name));
+  return delays.flatMap((min) => {
+    const max = delays.find((name) => name !== min && withoutBound(name) === withoutBound(min) && /MAX/i.test(name));
+    return /MIN/i.test(min) && max !== undefined ? [{ min, max }] : [];
+  });
+}
+
+/** Returns what the names of the least and the greatest of something have in common. */
+function withoutBound(name: string): string {
+  return name.replace(/MIN(IMUM)?|MAX(IMUM)?/i, '');
+}
+
+function rangeOf(min: string | undefined, max: string | undefined): DelaySettings['range'] {
+  const [low, high] = [min || Number.NaN, max || Number.NaN].map(Number) as [number, number];
+  return low >= 0 && high > low ? [low, high] : null;
+}
+
+function unitOf(name: string, value: string | undefined): DelaySettings['unit'] {
+  if (/_(MS|MILLIS\w*)$/i.test(name)) return 'ms';
+  if (/_(S|SECS?|SECONDS)$/i.test(name)) return 's';
+  return Number(value) > MOST_SECONDS ? 'ms' : null;
+}
+
+/** Returns the variables of a service, whose file has them as a list or by name. */
+export function variablesOf({ environment }: Members): ReadonlyMap<string, string> {
+  const pairs = Array.isArray(environment)
+    ? environment.map((line): [string, unknown] => [String(line).replace(/=.*$/s, ''), /=(.*)$/s.exec(String(line))?.[1]])
+    : Object.entries(members(environment));
+  return new Map(pairs.map(([variable, value]) => [variable, String(value ?? '')]));
+}

@@ -1,0 +1,172 @@
+/** Starts the leader of a submission again with another write quorum and other delays, and finds out which ones it takes. */
+import { fail, ok, type Result } from '../../lib/result.ts';
+import type { Ms } from '../../lib/units.ts';
+import { Api, NOT_READY, type Reply, shows } from '../api/client.ts';
+import { assignments } from '../api/exchange.ts';
+import type { DelaySettings, Unit, Variables } from '../compose/settings.ts';
+import { failedStart } from '../grading-error.ts';
+import type { LabNode, LabServers } from '../servers.ts';
+import type { Submission } from './submission.ts';
+
+/** What has to be known of a submission. */
+export type Restartable = Pick<Submission, 'leader' | 'control' | 'settings' | 'restartLeader'>;
+
+/** A write that waits for one second takes at least this long, in ms. Timers may be early by a few. */
+const SECOND_MS = 990;
+/**
+ * Number of writes at the same time, one after the other: all must take a second for that
+ * to be their delay. The first ones are slow at each of a server's processes.
+ */
+const UNIT_WRITES = [1, 5, 5];
+const SHOWN_MS = 2_000;
+export const WRITE_MS = 10_000;
+/** How long a leader may say that it is not ready, in ms: if it was restarted alone, and if its followers were restarted, too. */
+const ALONE_MS = 3_000;
+const READY_MS = 20_000;
+const PAUSE_MS = 100;
+/** A key with a value at every leader that was started here. */
+export const START_KEY = 'checkstart';
+
+/** Remembers which values the leader refused. */
+export class LeaderStarter {
+  /** In sentences for people. */
+  readonly refusals: string[] = [];
+  readonly #submission: Restartable;
+  readonly #followers: readonly LabNode[];
+  /** null if the leader has no variable for its quorum. */
+  readonly #quorumName: string | null;
+  readonly #api: Api;
+  readonly #signal: AbortSignal;
+  readonly #refusedQuorums = new Set<number>();
+  #delays: Variables = {};
+  /** The quorum with which the leader runs, with these delays; null if it does not, or not by them. */
+  #inForce: number | null = null;
+  #withFollowers = false;
+
+  constructor(
+    submission: Restartable,
+    { followers, mapping }: Pick<LabServers, 'followers' | 'mapping'>,
+    quorumName: string | null,
+    signal: AbortSignal,
+  ) {
+    this.#submission = submission;
+    this.#followers = followers;
+    this.#quorumName = quorumName;
+    this.#api = new Api({ mapping, timeoutMs: WRITE_MS }, signal);
+    this.#signal = signal;
+  }
+
+  /** Returns the unit of the delays, which writes with a delay of 1 tell; null if they do not. */
+  async measureUnit({ min, max }: DelaySettings): Promise<Unit | null> {
+    if ((await this.firstAccepted([{ [min]: '1', [max]: '1' }])) === null) return null;
+    for (const [round, count] of UNIT_WRITES.entries()) {
+      const took = await Promise.all(Array.from({ length: count }, (_, index) => this.#writeMs(`checkunit${round}n${index}`)));
+      const successful = took.filter((ms) => ms !== null);
+      if (successful.length === 0) return null;
+      if (Math.min(...successful) < SECOND_MS) return 'ms';
+    }
+    return 's';
+  }
+
+  /**
+   * Sets the first of these delays that the leader takes at any quorum, and returns which one
+   * that is; null if it takes none. The least quorum that it takes is in force then.
+   */
+  async firstAccepted(choices: readonly Variables[]): Promise<number | null> {
+    for (const [index, delays] of choices.entries()) {
+      this.#delays = delays;
+      const tried: number[] = [];
+      for (const quorum of this.#quorumsFrom(1)) {
+        const started = await this.#start(quorum);
+        if (started.ok) {
+          // What it refused before it took this one was refused for its quorum.
+          for (const each of tried) this.#refuse(each);
+          return index;
+        }
+        tried.push(quorum);
+      }
+      const asked = assignments(delays);
+      if (asked.length > 0) this.#note(`It does not start with ${asked.join(' and ')}, which kvctl had set.`);
+    }
+    return null;
+  }
+
+  /** Starts the leader with exactly this quorum. */
+  async startWith(quorum: number): Promise<Result<null>> {
+    const started = quorum === this.#inForce ? ok(null) : await this.#start(quorum);
+    return started.ok ? ok(null) : started;
+  }
+
+  /** Starts the leader with this quorum, or with the next one that it takes, and returns that. */
+  async setQuorum(wanted: number): Promise<number> {
+    let message = '';
+    for (const quorum of this.#quorumsFrom(wanted)) {
+      if (quorum === this.#inForce) return quorum;
+      const started = await this.#start(quorum);
+      if (started.ok) return quorum;
+      message = started.message;
+      this.#refuse(quorum);
+    }
+    const set = assignments({ ...this.#variablesFor(wanted), ...this.#delays });
+    throw failedStart('program', `${message}\nkvctl had set ${set.join(', ')}`);
+  }
+
+  /** Starts the leader with the values of its own file. */
+  async asHandedIn(): Promise<void> {
+    const started = await this.#submission.restartLeader({}, {}, this.#withFollowers);
+    if (!started.ok) throw failedStart('program', started.message);
+  }
+
+  /** Returns the quorums to try: this one and greater ones, then smaller ones. */
+  #quorumsFrom(wanted: number): number[] {
+    const all = this.#followers.map((_, index) => index + 1).filter((quorum) => !this.#refusedQuorums.has(quorum));
+    return [...all.filter((quorum) => quorum >= wanted), ...all.filter((quorum) => quorum < wanted).reverse()];
+  }
+
+  #refuse(quorum: number): void {
+    this.#refusedQuorums.add(quorum);
+    this.#note(`It does not start with ${this.#quorumName}=${quorum}, which kvctl had set.`);
+  }
+
+  #variablesFor(quorum: number): Variables {
+    return this.#quorumName === null ? {} : { [this.#quorumName]: `${quorum}` };
+  }
+
+  #note(refusal: string): void {
+    if (!this.refusals.includes(refusal)) this.refusals.push(refusal);
+  }
+
+  /** Returns how long a write took until it was answered and the first follower showed it; null if it failed. */
+  async #writeMs(key: string): Promise<Ms | null> {
+    const { leader } = this.#submission;
+    const { outcome, sentMs, endMs } = await this.#api.write(leader, key, key);
+    if (outcome !== 'success') return null;
+    if (endMs - sentMs >= SECOND_MS) return endMs - sentMs;
+    // A leader that does not wait for its followers answers at once, whatever their delays.
+    const patience = { withinMs: SHOWN_MS, everyMs: PAUSE_MS / 10, signal: this.#signal };
+    const arrivals = this.#followers.map(async (peer) => {
+      const reading = await this.#api.readUntil(peer, key, (each) => shows(each, key), patience);
+      return shows(reading, key) ? reading.endMs - sentMs : Infinity;
+    });
+    const first = Math.min(...(await Promise.all(arrivals)));
+    return Number.isFinite(first) ? Math.max(first, endMs - sentMs) : endMs - sentMs;
+  }
+
+  /** If the leader does not become ready alone, its followers are restarted as well. */
+  async #start(quorum: number): Promise<Result<Reply>> {
+    this.#inForce = null;
+    const attempt = async (): Promise<Result<Reply>> => {
+      const started = await this.#submission.restartLeader(this.#variablesFor(quorum), this.#delays, this.#withFollowers);
+      if (!started.ok) return fail(started.message);
+      const patience = { withinMs: this.#withFollowers ? READY_MS : ALONE_MS, everyMs: PAUSE_MS, signal: this.#signal };
+      return ok(await this.#api.writeOnceReady(this.#submission.leader, START_KEY, START_KEY, patience));
+    };
+    let started = await attempt();
+    if (started.ok && started.value.status === NOT_READY && !this.#withFollowers) {
+      this.#withFollowers = true;
+      started = await attempt();
+    }
+    if (started.ok) this.#inForce = quorum;
+    return started;
+  }
+}

@@ -1,0 +1,253 @@
+/**
+ * Reads a submission's Compose file without running anything of it: who leads and who follows, what sets the quorum and the delays, and the
+ * restricted file that runs instead (compose-sandbox.ts).
+ */
+import { basename, dirname, relative } from 'node:path';
+import { compose, findCompose } from '../../cluster/drivers/compose/docker.ts';
+import { imageNameOf } from '../../cluster/drivers/compose/submission-projects.ts';
+import { KvctlError } from '../../lib/errors.ts';
+import type { Result } from '../../lib/result.ts';
+import { withoutAddresses } from '../compose/addresses.ts';
+import { tooManyContainers } from '../compose/limits.ts';
+import { type Copy, type Members, members, mountOf, refusedReads, type SandboxedFile, sandboxedFile } from '../compose/sandbox.ts';
+import { type ComposeNodes, nodesOf, type PublishedPort, publishedPorts } from '../compose/services.ts';
+import { type ComposeSettings, settingsOf } from '../compose/settings.ts';
+import { parseResolved, profilesIn, readComposeFile } from '../compose/text.ts';
+import { advised } from '../grading-error.ts';
+import { findComposeFile, overrideOf, sourcesIn } from './files.ts';
+import { variablesNamed } from './source-settings.ts';
+
+export interface SubmissionOptions {
+  /** Also run files that ask for access to this machine. */
+  readonly isTrusted: boolean;
+  readonly signal: AbortSignal;
+}
+
+/** How the author of a submission starts it with Compose. */
+export interface ComposeStart {
+  /** `docker compose` or `docker-compose`, whichever this machine has. */
+  readonly command?: string;
+  /** Networks in which no ports can be published until they are no longer internal. */
+  readonly internal?: readonly string[];
+  /** The directory of the Compose file in that of the submission; empty if it is the same. */
+  readonly directory: string;
+  readonly files: readonly string[];
+  readonly profiles: readonly string[];
+  readonly leader: string;
+  /** Ports to publish besides those of the file, by service, like `8001:5000`. */
+  readonly ports: Readonly<Record<string, readonly string[]>>;
+}
+
+export interface SubmissionPlan {
+  readonly nodes: ComposeNodes;
+  readonly settings: ComposeSettings;
+  readonly sandboxed: SandboxedFile;
+  /** True if the leader has a volume for its data. */
+  readonly keepsData: boolean;
+  /** The service that runs the integration test; null if the file has none. */
+  readonly tester: Tester | null;
+  readonly published: readonly PublishedPort[];
+  readonly start: Omit<ComposeStart, 'leader' | 'ports'>;
+  /** The name, without a tag, of the images that are built for this directory. */
+  readonly imageName: string;
+}
+
+/** A service that runs beside the nodes and ends by itself, with the same restrictions. */
+export interface Tester {
+  readonly name: string;
+  readonly service: Members;
+  /** The networks, volumes, secrets and configs that its file declares, by these words. */
+  readonly resources: Members;
+  /** What it may write to besides the copies of the nodes. */
+  readonly copies: readonly Copy[];
+  /** One line per setting for which it is not run. */
+  readonly refused: readonly string[];
+  /** Services that have to run before it, and are not needed by the nodes. kvctl does not start them. */
+  readonly unmet: readonly string[];
+}
+
+const CONFIG_MS = 60_000;
+const TEST_SERVICE = /(^|[-_.])(tests?|tester|integration)([-_.\d]|$)/i;
+/** Settings by which Compose starts a service several times, or others before it. kvctl starts one container, when the nodes run. */
+const NOT_ALONE = new Set(['depends_on', 'deploy', 'restart', 'scale']);
+
+/**
+ * Throws `usage` if there is no such file, if it does not tell leader and followers apart, or if it asks for access to this machine;
+ * `no_engine`; and Compose's own message if it rejects the file.
+ */
+export async function planSubmission(root: string, { isTrusted, signal }: SubmissionOptions): Promise<SubmissionPlan> {
+  const file = findComposeFile(root);
+  const files = [file, ...overrideOf(file)];
+  if (!isTrusted) checkReads(files, root);
+  const plain = await readWith([], files, { isTrusted, signal });
+  const whole = await readWithProfiles(plain, files, { isTrusted, signal });
+  const { resolved, nodes, profiles } = needsProfiles(plain, whole) ? whole : plain;
+  if (!nodes.ok)
+    throw advised('usage', `${file}: ${nodes.message}`, '. Start the servers yourself, and name them with --leader URL --follower URL');
+  const { leader, followers, unlisted } = nodes.value;
+  const names = [leader, ...followers, ...unlisted].map(({ service }) => service);
+  const services = needed(members(resolved['services']), names);
+  const sources = sourcesIn(root);
+  const wanted = { ...resolved, services };
+  const own = isTrusted ? { file: wanted, refused: [] } : withoutAddresses(wanted, sources);
+  const imageName = imageNameOf(root);
+  const sandboxed = sandboxedFile(own.file, root, imageName);
+  const refused = [...own.refused, ...sandboxed.refused, ...tooManyContainers(services)];
+  if (refused.length > 0 && !isTrusted) throw refusal(file, refused);
+  const sandbox = (given: Members) => sandboxedFile(isTrusted ? given : withoutAddresses(given, []).file, root, imageName);
+  return {
+    nodes: nodes.value,
+    settings: settingsOf(services[leader.service], variablesNamed(sources)),
+    sandboxed,
+    keepsData: hasDataVolume(members(services[leader.service])),
+    tester: testerIn((whole ?? plain).resolved, services, sandboxed, sandbox),
+    published: publishedPorts(services),
+    start: {
+      command: (await findCompose()).command.join(' '),
+      directory: relative(root, dirname(file)),
+      files: files.map((each) => basename(each)),
+      profiles,
+      internal: Object.entries(members(resolved['networks'])).flatMap(([name, network]) =>
+        members(network)['internal'] === true ? [name] : [],
+      ),
+    },
+    imageName,
+  };
+}
+
+/** Throws `usage` if one of the files reads what is outside of the submission. */
+function checkReads(files: readonly string[], root: string): void {
+  for (const file of files) {
+    const reads = refusedReads(file, readComposeFile, root);
+    if (reads.length > 0) throw refusal(file, reads);
+  }
+}
+
+/** The files as Compose reads them with these profiles. */
+interface Reading {
+  readonly profiles: readonly string[];
+  readonly resolved: Members;
+  readonly nodes: Result<ComposeNodes>;
+}
+
+async function readWith(profiles: readonly string[], files: readonly string[], options: SubmissionOptions): Promise<Reading> {
+  const { isTrusted, signal } = options;
+  const [file, ...overrides] = files as [string, ...string[]];
+  const more = [...overrides.flatMap((each) => ['--file', each]), ...profiles.flatMap((name) => ['--profile', name])];
+  // Its author starts Compose in this directory, where every shell sets the variable.
+  const environment = { PWD: dirname(file) };
+  const limits = { timeoutMs: CONFIG_MS, signal, environment, inherits: isTrusted ? 'all' : 'none' } as const;
+  const text = await compose({ project: 'kvctl-check', file }, [...more, 'config'], limits).catch(withCause);
+  const resolved = parseResolved(text);
+  return { resolved, profiles, nodes: nodesOf(members(resolved['services'])) };
+}
+
+/**
+ * Compose 2 leaves out what has a profile, as the followers or a test may have. Returns null if the files have no profiles, or if they
+ * cannot be read with them and the nodes need none.
+ */
+async function readWithProfiles(plain: Reading, files: readonly string[], options: SubmissionOptions): Promise<Reading | null> {
+  const profiles = [...new Set(files.flatMap(profilesIn))];
+  if (profiles.length === 0) return null;
+  try {
+    return await readWith(profiles, files, options);
+  } catch (error) {
+    // A service that the nodes do not need may lack a file.
+    if (!(error instanceof KvctlError)) throw error;
+    if (plain.nodes.ok) return null;
+    for (const profile of profiles) {
+      const one = await readWith([profile], files, options).catch(() => null);
+      if (one?.nodes.ok) return one;
+    }
+    throw error;
+  }
+}
+
+/** Returns true if the nodes, or followers that the leader names, are found only with the profiles. */
+function needsProfiles(plain: Reading, whole: Reading | null): whole is Reading {
+  if (whole === null) return false;
+  return !plain.nodes.ok || (plain.nodes.value.unwatched !== 0 && whole.nodes.ok);
+}
+
+/** Many files mount the program or its packages, which promises nothing about data. */
+export function hasDataVolume({ volumes }: Members): boolean {
+  const mounts = Array.isArray(volumes) ? volumes.map(mountOf) : [];
+  return mounts.some(({ type, source, target, isReadOnly }) => {
+    if (isReadOnly || target === '' || /node_modules|site-packages|venv|cache|\.(py|[cm]?[jt]s|go|java|kt|rb|rs|cs|php)$/.test(target))
+      return false;
+    return type === 'volume'
+      ? source !== ''
+      : type === 'bind' && /data|db|stor|state|persist|logs?\b|wal\b/i.test(`${basename(source)} ${target}`);
+  });
+}
+
+/** Returns true for a service that runs tests, by its name. */
+export function isTestService(name: string): boolean {
+  return TEST_SERVICE.test(name);
+}
+
+function testerIn(all: Members, services: Members, nodes: SandboxedFile, sandbox: (file: Members) => SandboxedFile): Tester | null {
+  const others = members(all['services']);
+  const name = Object.keys(others).find((each) => services[each] === undefined && isTestService(each));
+  if (name === undefined) return null;
+  const { document, copies, refused } = sandbox({ ...all, services: { ...services, [name]: others[name] } });
+  const { services: sandboxed, ...resources } = document;
+  const { links, ...service } = members(sandboxed[name]);
+  // Compose refuses a file with a link to a service that is not in it.
+  const own = (Array.isArray(links) ? links : []).filter((link) => services[String(link).replace(/:.*$/, '')] !== undefined);
+  const isShared = nodes.copies.some((copy, index) => copies[index]?.source !== copy.source);
+  const unmet = dependenciesOf(members(others[name])).filter((other) => services[other] === undefined);
+  return {
+    name,
+    unmet,
+    service: {
+      ...Object.fromEntries(Object.entries(service).filter(([member]) => !NOT_ALONE.has(member))),
+      ...(own.length === 0 ? {} : { links: own }),
+    },
+    resources,
+    copies: copies.slice(nodes.copies.length),
+    refused: [
+      ...refused.filter((line) => !nodes.refused.includes(line)),
+      ...(isShared ? [`${name}: it writes to files of the servers`] : []),
+    ],
+  };
+}
+
+/** Returns the services of these nodes and all that they depend on, including those that build their images. */
+function needed(services: Members, nodes: readonly string[]): Members {
+  const names = new Set(nodes);
+  for (const name of names) {
+    const { links, image, ...service } = members(services[name]);
+    for (const other of dependenciesOf(service)) names.add(other);
+    for (const link of Array.isArray(links) ? links : []) names.add(String(link).replace(/:.*$/, ''));
+    for (const [other, service] of Object.entries(services)) {
+      const { image: theirs, build } = members(service);
+      if (image !== undefined && theirs === image && build !== undefined) names.add(other);
+    }
+  }
+  return Object.fromEntries(Object.entries(services).filter(([name]) => names.has(name)));
+}
+
+function dependenciesOf({ depends_on: services }: Members): string[] {
+  return (Array.isArray(services) ? services : Object.keys(members(services))).map(String);
+}
+
+/** Rethrows the error of Compose. Its first version refuses some files that its second one takes, and does not say so. */
+function withCause(error: unknown): never {
+  if (!(error instanceof KvctlError)) throw error;
+  // Reading the file takes no Docker, so what is closed to this user is a file that it names, like .env.
+  const [, closed] = /Errno 13\] Permission denied: '([^']+)'/.exec(String(error.cause)) ?? [];
+  if (error.code === 'no_engine' && closed !== undefined)
+    throw new KvctlError('usage', `expected to read ${closed}, got "permission denied": change its permissions`, {}, error);
+  if (!/contains (true|false), which is an invalid type/.test(error.message)) throw error;
+  const advice = 'docker-compose 1 takes no true or false without quotes, Compose 2 does: install Compose 2 on this machine';
+  throw new KvctlError(error.code, `${error.message}\n${advice}`, error.detail, error);
+}
+
+function refusal(file: string, refused: readonly string[]): KvctlError {
+  return advised(
+    'usage',
+    `${file} asks for more than its own containers:\n${refused.map((line) => `  ${line}`).join('\n')}\nIt was not started`,
+    '. Read the file, and if you trust its author, say --trust',
+  );
+}

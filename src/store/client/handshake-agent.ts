@@ -1,0 +1,67 @@
+/** The connections of KvClient for what only a program that knows the cluster's token may get. */
+import http from 'node:http';
+import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
+import { type ExpectedNode, introduce } from '../handshake/handshake.ts';
+
+/** A node that kvctl started. */
+export interface KnownNode {
+  readonly id: string;
+  readonly url: string;
+  /** The process in front of a database, which answers for all nodes. */
+  readonly pid?: number | undefined;
+}
+
+/** What a client knows of the cluster. */
+export interface Access {
+  /** The cluster's token, or null if there is none. */
+  readonly token?: string | null;
+  /** The nodes, if kvctl started them. At the address of each, only a program that proves to be this node is accepted. */
+  readonly nodes?: readonly KnownNode[] | undefined;
+  /**
+   * True if Docker publishes the ports. Released nodes may then get the token, because no other program can have the port of a
+   * running container.
+   */
+  readonly areContainers?: boolean | undefined;
+}
+
+/** Returns what `introduce` needs to know about the node at the URL. */
+export function expectedAt(url: string, token: string, { nodes = [], areContainers = false }: Access, timeoutMs: number): ExpectedNode {
+  const node = nodes.find((each) => each.url === url);
+  const isKnown = node !== undefined;
+  return { token, url, node: node?.id ?? null, pid: node?.pid, isTrusted: () => areContainers, mayLackToken: !isKnown, timeoutMs };
+}
+
+export class IntroducedAgent extends http.Agent {
+  readonly #expected: ExpectedNode;
+  readonly #authorizations = new WeakMap<Duplex, string | null>();
+
+  constructor(expected: ExpectedNode, options: http.AgentOptions) {
+    super(options);
+    this.#expected = expected;
+  }
+
+  /** Returns the header Authorization for requests on this connection; null for none. */
+  authorizationOn(socket: Duplex): string | null {
+    return this.#authorizations.get(socket) ?? null;
+  }
+
+  override createConnection(
+    options: http.ClientRequestArgs,
+    callback: (error: Error | null, stream: Duplex) => void = () => {},
+  ): undefined {
+    const socket = super.createConnection(options) as Socket;
+    const fail = (error: Error) => {
+      socket.destroy();
+      callback(error, socket);
+    };
+    socket.once('error', fail);
+    socket.once('connect', () => {
+      introduce(socket, this.#expected).then(({ authorization }) => {
+        socket.off('error', fail);
+        this.#authorizations.set(socket, authorization);
+        callback(null, socket);
+      }, fail);
+    });
+  }
+}

@@ -1,0 +1,94 @@
+/**
+ * Turns the response of a node into a typed value or a KvctlError. Every call of KvClient ends here.
+ *
+ * The response is untrusted, because any program may listen at the address. If there is no response, only a part of one, or one of another
+ * program, the error is `unreachable`. It is indefinite: it is unknown whether a write has happened.
+ */
+import type * as z from 'zod/mini';
+import { API_ERRORS, type ApiErrorCode, INTERNAL_ERRORS, type InternalErrorCode, KvctlError } from '../../lib/errors.ts';
+import { parseJson } from '../../lib/text.ts';
+import { errorBody } from '../api/api.ts';
+import { StrangerError } from '../handshake/handshake.ts';
+
+/** The call, as it is named in error messages. */
+export interface Call {
+  readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE';
+  /** Base URL of the node, for example `http://127.0.0.1:8000`. */
+  readonly url: string;
+  readonly path: string;
+  /** Ends a call that may wait for long. */
+  readonly signal?: AbortSignal;
+}
+
+/** Returns the parsed body of a success. For any other status, throws the error that the node reported. */
+export function parseAnswer<T>(call: Call, status: number, body: string, schema: z.ZodMiniType<T>): T {
+  if (status < 200 || status > 299) throw errorOf(call, status, body);
+  const parsed = schema.safeParse(parseJson(body));
+  if (parsed.success) return parsed.data;
+  throw foreign(call, status, body, parsed.error.issues[0]?.message ?? 'not the expected document');
+}
+
+export function errorOf(call: Call, status: number, body: string): KvctlError {
+  const parsed = errorBody.safeParse(parseJson(body));
+  if (!parsed.success || !isKnownCode(parsed.data.error)) return foreign(call, status, body, 'not an error of ours');
+  return new KvctlError(parsed.data.error, parsed.data.message, parsed.data.detail);
+}
+
+/** Returns the error for a call without a response. `cause` is what the socket or the HTTP client threw. */
+export function failureOf(call: Call, cause: unknown): KvctlError {
+  if (cause instanceof KvctlError) return cause;
+  if (cause instanceof StrangerError) {
+    const message = `${call.method} ${call.path}: ${cause.message}. Nothing was sent to it: \`kvctl status\` shows which nodes run.`;
+    return new KvctlError('unreachable', message, { url: call.url, method: call.method, path: call.path }, cause);
+  }
+  const isOnlyV6 = /^https?:\/\/localhost[:/]/.test(`${call.url}/`) && (cause as { readonly address?: string } | null)?.address === '::1';
+  const reason = `${reasonOf(cause)}${isOnlyV6 ? ' at ::1, the only address of localhost here (try 127.0.0.1)' : ''}`;
+  return new KvctlError(
+    'unreachable',
+    `${call.method} ${call.path}: expected an answer from ${call.url}, got ${reason}. Is the node running? \`kvctl status\` tells.`,
+    { url: call.url, method: call.method, path: call.path, reason },
+    cause,
+  );
+}
+
+/** Returns true if no node listens at the address. The request was then never sent, so a write certainly did not happen. */
+export function isRefusedConnection({ code, cause }: KvctlError): boolean {
+  return (
+    code === 'unreachable' && (cause instanceof StrangerError || (cause as NodeJS.ErrnoException | undefined)?.code === 'ECONNREFUSED')
+  );
+}
+
+function foreign(call: Call, status: number, body: string, why: string): KvctlError {
+  const start = body.length > 80 ? `${body.slice(0, 80)}…` : body;
+  return new KvctlError(
+    'unreachable',
+    `${call.method} ${call.path}: expected the answer of a kvctl node at ${call.url}, ` +
+      `got HTTP ${status} ${JSON.stringify(start)} (${why}). Does another program listen there?`,
+    { url: call.url, method: call.method, path: call.path, status },
+  );
+}
+
+function isKnownCode(code: string): code is ApiErrorCode | InternalErrorCode {
+  return Object.hasOwn(API_ERRORS, code) || Object.hasOwn(INTERNAL_ERRORS, code);
+}
+
+const REASONS: Readonly<Record<string, string>> = {
+  ECONNREFUSED: 'connection refused',
+  ECONNRESET: 'a connection that was reset',
+  EPIPE: 'a connection that was closed',
+  ENOTFOUND: 'no such host',
+  EHOSTUNREACH: 'no route to the host',
+  ETIMEDOUT: 'no answer in time',
+  UND_ERR_SOCKET: 'a connection that was closed',
+  UND_ERR_CONNECT_TIMEOUT: 'no connection in time',
+  UND_ERR_HEADERS_TIMEOUT: 'no answer in time',
+  UND_ERR_BODY_TIMEOUT: 'half an answer',
+};
+
+/** Returns a short reason for people from anything that was thrown. */
+export function reasonOf(cause: unknown): string {
+  if (!(cause instanceof Error)) return String(cause);
+  if (cause.name === 'TimeoutError') return 'no answer in time';
+  const code = (cause as NodeJS.ErrnoException).code;
+  return (code === undefined ? undefined : REASONS[code]) ?? cause.message;
+}

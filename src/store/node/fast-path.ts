@@ -1,0 +1,141 @@
+/**
+ * The most frequent calls: `PUT /kv/:key`, and `/replicate` as a request or as a stream (replication-stream.ts). They do without Koa: even
+ * as the first middleware of its application, a write would cost the leader at least a fifth more CPU time (`npm run bench:write`).
+ */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
+import { addAbortSignal } from 'node:stream';
+import { decodeReplicate, FROM_HEADER, INTERNAL_PATHS, MAX_ROWS_BYTES, STREAM_PROTOCOL } from '../api/internal.ts';
+import { encodeStreamAnswer } from '../api/internal-responses.ts';
+import { KEY_PREFIX, keyInUrl } from '../api/key.ts';
+import { parseWriteBody } from '../api/value.ts';
+import type { WriteSuccess } from '../core/message.ts';
+import type { Direction } from '../core/network.ts';
+import { formatVersion } from '../core/version.ts';
+import { withAddress } from './addressed.ts';
+import type { NodeConfig } from './config.ts';
+import { errorFor, fail, type NodeContext } from './context.ts';
+import { send, sendError } from './response.ts';
+import { answerPeer } from './routes/internal.ts';
+import { ignoredMembers, parseWriteOptions, riskOf, serverTiming, writeError } from './routes/write.ts';
+
+/** A body may be several times as long as its value, because its characters may be written as escapes. */
+const BODY_PER_VALUE_BYTE = 4;
+const BODY_SLACK_BYTES = 64 * 1024;
+
+const REPLICATE = INTERNAL_PATHS.replicate;
+
+/** Handles a request if it is for one of its routes, and returns true if so. */
+export type RouteHandler = (request: IncomingMessage, response: ServerResponse) => boolean;
+
+/** A follower closes a replication stream after this time without a line, in ms. A leader sends heartbeats much more often. */
+const STREAM_IDLE_MS = 65_000;
+
+const STREAM_ACCEPTED = `HTTP/1.1 101 Switching Protocols\r\nconnection: upgrade\r\nupgrade: ${STREAM_PROTOCOL}\r\n\r\n`;
+
+export function hotRoutes({ config, nodeName, runtime, authorize, checkReceiver, bodies, peerBodies, log }: NodeContext): RouteHandler {
+  const maxBody = maxBodyBytes(config);
+
+  const put = (request: IncomingMessage, response: ServerResponse, url: string) => {
+    const key = keyInUrl(url);
+    const query = url.indexOf('?');
+    const options = parseWriteOptions(query === -1 ? '' : url.slice(query + 1));
+    bodies.read(request, maxBody, (text, error) => {
+      try {
+        if (error !== null) throw error;
+        const { value, others } = parseWriteBody(text, config.maxValueBytes);
+        runtime.put({ key, value, ...options }, response, (result) => {
+          if (result.ok) sendPut(response, nodeName(), key, value, result, ignoredMembers(others));
+          else sendError(response, writeError(result));
+        });
+      } catch (thrown) {
+        fail(response, thrown, log);
+      }
+    });
+  };
+
+  const replicate = (request: IncomingMessage, response: ServerResponse) => {
+    authorize(request);
+    const from = String(request.headers[FROM_HEADER]);
+    if (runtime.replica.network.dropIfCut('in', from)) {
+      request.destroy();
+      return;
+    }
+    peerBodies.read(request, MAX_ROWS_BYTES, (text, error) => {
+      try {
+        if (error !== null) throw error;
+        const message = withAddress(decodeReplicate(text), request);
+        checkReceiver(request);
+        runtime.request(message, (answer) => {
+          // The request was read to its end, so only destroying the response closes the connection.
+          if (runtime.replica.network.dropIfCut('out', from)) response.destroy();
+          else answerPeer(response, answer);
+        });
+      } catch (thrown) {
+        fail(response, thrown, log);
+      }
+    });
+  };
+
+  return (request, response) => {
+    const url = request.url ?? '';
+    try {
+      if (request.method === 'PUT' && url.startsWith(KEY_PREFIX)) put(request, response, url);
+      else if (request.method === 'POST' && (url === REPLICATE || url.startsWith(`${REPLICATE}?`))) replicate(request, response);
+      else return false;
+    } catch (thrown) {
+      fail(response, thrown, log);
+    }
+    return true;
+  };
+}
+
+/** Returns true if the request asks for a replication stream. */
+export function isForStream({ url, headers }: IncomingMessage): boolean {
+  return url === REPLICATE && headers.upgrade === STREAM_PROTOCOL;
+}
+
+/**
+ * Returns a function that makes the connection of a request a replication stream. It throws if the sender may not replicate to this node.
+ */
+export function streamReceiver({ runtime, authorize, checkReceiver, peerBodies, log }: NodeContext) {
+  return (request: IncomingMessage, socket: Socket, head: Buffer): void => {
+    authorize(request);
+    checkReceiver(request);
+    const from = String(request.headers[FROM_HEADER]);
+    const closeIfCut = (direction: Direction) => {
+      const isCut = runtime.replica.network.dropIfCut(direction, from);
+      if (isCut) socket.destroy();
+      return isCut;
+    };
+    if (closeIfCut('in') || closeIfCut('out')) return;
+    addAbortSignal(runtime.stopped, socket);
+    for (const event of ['end', 'error', 'timeout']) socket.on(event, () => socket.destroy());
+    socket.setTimeout(STREAM_IDLE_MS);
+    socket.write(STREAM_ACCEPTED);
+    socket.unshift(head);
+    const take = (text: string) => {
+      if (closeIfCut('in')) return;
+      const message = withAddress(decodeReplicate(text), request);
+      runtime.request(message, (answer) => {
+        if (!closeIfCut('out')) socket.write(`${encodeStreamAnswer(message.order, answer)}\n`);
+      });
+    };
+    peerBodies.readLines(socket, MAX_ROWS_BYTES, take, (thrown) => {
+      socket.end(`${JSON.stringify(errorFor(thrown, log).toBody())}\n`);
+    });
+  };
+}
+
+/** Largest body accepted for a client's write, in bytes. */
+export function maxBodyBytes(config: NodeConfig): number {
+  return config.maxValueBytes * BODY_PER_VALUE_BYTE + BODY_SLACK_BYTES;
+}
+
+/** `value` and `ignored` are inserted into the body as they are, because they are JSON text already. */
+function sendPut(response: ServerResponse, node: string, key: string, value: string, result: WriteSuccess, ignored: string): void {
+  const { version, acks, quorum } = result;
+  const { risk } = riskOf(result);
+  const body = `{"key":${JSON.stringify(key)},"value":${value},"version":"${formatVersion(version)}","follower_acks":${acks},"required":${quorum},"quorum_met":true,"node":"${node}"${risk === undefined ? '' : `,"risk":"${risk}"`}${ignored}}`;
+  send(response, 200, body, { 'server-timing': serverTiming(result) });
+}

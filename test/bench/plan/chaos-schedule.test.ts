@@ -1,0 +1,93 @@
+/**
+ * Tests the schedule of faults: it depends only on the seed, and never takes away more nodes than allowed. A play has whole schedules: for each fault when it begins, how
+ * long it lasts, and what is done then.
+ */
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { meantFor, planSchedule, type Schedule, type ScheduleOptions } from '../../../src/bench/plan/chaos-schedule.ts';
+import { describeAction, FAULT_KINDS, type FaultKind } from '../../../src/cluster/model/action.ts';
+import { nodeIds } from '../../../src/cluster/spec/spec.ts';
+import { expectPlay } from '../../support/play.ts';
+
+const OPTIONS: ScheduleOptions = {
+  ...{ seed: 1, forMs: 60_000, kinds: FAULT_KINDS, nodes: nodeIds(5), quorum: 3, delay: '0-200' },
+  ...{ promotesAlone: false, failoverMs: 0, returnMs: 1_000 },
+};
+
+function schedule(wish: Partial<ScheduleOptions> = {}): Schedule {
+  const planned = planSchedule({ ...OPTIONS, ...wish });
+  if (!planned.ok) throw new Error(planned.message);
+  return planned.value;
+}
+
+test('schedules.txt', async () => {
+  await expectPlay('test/bench/plays/schedules.txt', async (input) => {
+    const { followers = '5', kinds, ...words } = Object.fromEntries(input.split(' ').map((word) => word.split('=') as [string, string]));
+    const numbers = Object.fromEntries(Object.entries(words).map(([name, value]) => [name, value === 'true' || Number(value)]));
+    const some = kinds === undefined ? FAULT_KINDS : (kinds.split(',') as FaultKind[]);
+    const planned = planSchedule({ ...OPTIONS, nodes: nodeIds(Number(followers)), kinds: some, ...numbers });
+    if (!planned.ok) return planned.message;
+    const texts = planned.value.episodes.map(({ atMs, forMs, fault: { text, begin, end, victims } }) => {
+      const away = victims.length === 0 ? '' : `, ${victims.join()} away`;
+      const done = describeAction(begin) === text ? '' : ` (${describeAction(begin)})`;
+      return `${atMs}: ${text}${done}${end === null ? '' : `, after ${forMs} ms ${describeAction(end)}`}${away}`;
+    });
+    return texts.join('\n');
+  });
+});
+
+const wishes = fc.record({
+  seed: fc.integer({ min: 0, max: 1_000_000 }),
+  forMs: fc.integer({ min: 3_000, max: 120_000 }),
+  kinds: fc.uniqueArray(fc.constantFrom<FaultKind>(...FAULT_KINDS), { minLength: 1 }),
+  nodes: fc.integer({ min: 2, max: 9 }).map(nodeIds),
+  quorum: fc.constant(1),
+  returnMs: fc.integer({ min: 1, max: 3_000 }),
+});
+
+test('at most a minority of the nodes is away at any time, a node has one fault at a time, and all end within the run', () => {
+  fc.assert(
+    fc.property(wishes, (wish) => {
+      const { episodes, maxAway } = schedule(wish);
+      expect(maxAway).toBeLessThan(wish.nodes.length / 2);
+      for (const { atMs, forMs, fault } of episodes) {
+        const meanwhile = episodes
+          .filter((other) => other.atMs <= atMs && atMs <= other.atMs + other.forMs)
+          .flatMap((other) => other.fault.victims);
+        expect(new Set(meanwhile).size).toBe(meanwhile.length);
+        expect(meanwhile.length).toBeLessThanOrEqual(maxAway);
+        expect(atMs + forMs).toBeLessThanOrEqual(wish.forMs);
+        expect(wish.kinds).toContain(fault.kind);
+      }
+    }),
+    { numRuns: 40 },
+  );
+});
+
+test('a node that is promoted is there and does not lead yet', () => {
+  fc.assert(
+    fc.property(wishes, (wish) => {
+      let leader = wish.nodes[0];
+      const { episodes } = schedule({ ...wish, kinds: ['promote', 'kill'] });
+      for (const [index, { fault, atMs }] of episodes.entries()) {
+        const { begin } = fault;
+        if (begin.kind !== 'promote') continue;
+        const away = episodes.slice(0, index).filter((other) => other.atMs + other.forMs + wish.returnMs > atMs);
+        expect([leader, ...away.flatMap((other) => other.fault.victims)]).not.toContain(begin.nodes);
+        leader = begin.nodes;
+      }
+    }),
+  );
+});
+
+test('a fault that is meant for the leader hits the leader, which changes places with the planned one everywhere', () => {
+  const [cut] = schedule({ kinds: ['partition'], seed: 3 }).episodes.filter(({ fault }) => fault.victims.includes('n1'));
+  const meant = meantFor(cut!.fault, 'n1', 'n4');
+  expect(meant).toMatchObject({
+    text: 'partition n4 | the rest',
+    begin: { kind: 'partition', groups: ['n4', 'n2,n3,n1,n5,n6'] },
+    end: { kind: 'heal', groups: ['n4', 'n2,n3,n1,n5,n6'] },
+    victims: ['n4'],
+  });
+  expect(meantFor(meant, 'n1', 'n4')).toEqual(cut!.fault);
+});

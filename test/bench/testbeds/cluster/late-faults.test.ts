@@ -1,0 +1,25 @@
+import { expect, test } from 'vitest';
+import type { TimedAction } from '../../../../src/bench/plan/plan.ts';
+import { lateFaults } from '../../../../src/bench/testbeds/cluster/measure-step.ts';
+import { whyRefused } from '../../../../src/bench/testbeds/cluster/step-context.ts';
+
+const at = (atMs: number, kind: 'kill' | 'restart' | 'promote', nodes = 'n4'): TimedAction => ({ atMs, action: { kind, nodes } });
+
+test('a fault that begins after the last write makes its row inconclusive', () => {
+  expect(lateFaults([at(1_000, 'kill')], 140)).toEqual([
+    'the load had ended 860 ms before "kill n4", so it does not show the effect: use a longer load',
+  ]);
+  expect(lateFaults([at(1_000, 'kill')], 1_001)).toEqual([]);
+});
+
+test('the end of a fault, and a promotion that prepares the next row, may come later', () => {
+  expect(lateFaults([at(100, 'kill'), at(900, 'restart'), at(950, 'promote')], 500)).toEqual([]);
+});
+
+test.each([
+  ['sqlite', 3, 2, 'it needs a majority, 3 of 5 nodes, and 2 are up'],
+  ['sqlite', 2, 0, 'at quorum 0 only the old leader is guaranteed to have the acknowledged writes'],
+  ['redis', 3, 2, 'at quorum 2 it needs responses from 3 of 4 followers, or acknowledged writes could be lost'],
+] as const)('a refused promotion of %s with %i of 5 nodes down at quorum %i says why', (store, down, quorum, why) => {
+  expect(whyRefused(5, store, down, quorum)).toBe(why);
+});

@@ -1,0 +1,50 @@
+/** `bench` on a user's program that is already running, and its options. programs.test.ts has programs that kvctl starts. */
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { runHere } from '../../../cli/here.ts';
+import { Home } from '../../../cli/kvctl.ts';
+import { directoryWith } from '../../../labs/directory.ts';
+import { service, startEngine } from '../../../labs/engine.ts';
+import { placesOfStores, startStore, usual } from '../../../labs/small-store.ts';
+import { expectCliPlay } from '../../../support/cli-play.ts';
+
+test('servers that run are measured at each quorum that a command sets', { timeout: 60_000 }, async () => {
+  using home = new Home();
+  const data = new Map<string, unknown>();
+  const [leader, follower] = [await startStore(usual, { data }), await startStore(usual, { data })];
+  const servers = ['--leader', leader.url, '--follower', `f=${follower.url}`, '--quorum-cmd', 'test {quorum} = 1'];
+  const options = [...'--quorums 0,1 --writes 20 -o json --out'.split(' '), join(home.path, 'run')];
+  const { stdout } = await runHere(home, ['bench', ...servers, ...options]);
+  const { results, parity, lab, cluster } = JSON.parse(stdout);
+  expect(results).toMatchObject([
+    { quorum: 0, requests: 0, verdict: 'ok', reasons: [], not_set: 'expected `test 0 = 1` to succeed, got exit 1' },
+    { quorum: 1, requests: 20, successes: 20, may_be_away: 0 },
+  ]);
+  const api = 'POST /write and GET /read?key={key}';
+  expect(lab).toEqual({
+    name: leader.url,
+    is_submission: false,
+    api,
+    has_known_delays: false,
+    set_with: { quorum: '--quorum-cmd', delays: [] },
+    warm_up_writes: 20,
+    remarks: [],
+    differences: [],
+  });
+  expect(cluster).toMatchObject({ name: leader.url, followers: 1, store: 'lab', delay: '0', loss: 0 });
+  expect(parity).toMatchObject([{ node: 'f', url: follower.url, status: 'match', compared_by: 'rows', altered: [] }]);
+});
+
+test('options.txt', async () => {
+  using home = new Home();
+  const fileOf = (leader: string) =>
+    `services: { a: ${service(`ROLE: leader, ${leader}`)}, f1: ${service('ROLE: follower')}, f2: ${service('ROLE: follower')} }`;
+  const files = { 'lab/compose.yaml': fileOf('QUORUM: 1, MIN_DELAY: 0, MAX_DELAY: 30'), 'fixed/compose.yaml': fileOf('') };
+  cpSync(directoryWith({ ...files, 'compose.yaml': '' }), home.path, { recursive: true });
+  await expectCliPlay('test/bench/testbeds/program/plays/options.txt', home, {
+    DOCKER: (await startEngine()).path,
+    ...(await placesOfStores()),
+  });
+  expect((await runHere(home, ['bench', '--dry-run'])).stderr).toContain('`kvctl bench .` measures its program');
+});

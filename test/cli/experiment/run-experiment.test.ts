@@ -1,0 +1,48 @@
+/** `kvctl chaos` and `kvctl bench --durability` within the test process, on nodes that are processes: what a run finds that does not depend on the speed of the machine. */
+import { expect, test } from 'vitest';
+import { planChaos } from '../../../src/bench/plan/command-plans.ts';
+import { orUsage } from '../../../src/cli/options/parsers.ts';
+import type { HistoryEvent } from '../../../src/history/event.ts';
+import { freePorts } from '../../cluster/sandbox.ts';
+import { expectGolden } from '../../support/golden.ts';
+import { Home } from '../kvctl.ts';
+import { brief } from '../story.ts';
+import { benchWith, watch } from './watched.ts';
+
+/** Leaves out measured times, and what depends on them. */
+const varies = (name: string) => /^(?!for_ms|model_ms).*_ms$|^(reads|version|held_by|recovered)$/.test(name);
+const steady = (found: object) => `${brief(JSON.parse(JSON.stringify(found, (name, value) => (varies(name) ? undefined : value))))}\n`;
+
+test('chaos tells which faults took effect, and judges what its clients saw', { timeout: 120_000 }, async () => {
+  using home = new Home();
+  const cluster = { name: 'chaos', followers: 2, quorum: 1, delay: '0-20', seed: 1, port: await freePorts(3) };
+  const clients = { clients: 5, keys: 5, rate: 50, judgeTimeoutMs: 60_000 };
+  const plan = orUsage(planChaos({ cluster, forMs: 3_000, faults: ['pause', 'quorum'], promotesAlone: false, ...clients }));
+  const { exitCode, result, linesOf, textOf, progress } = await watch(home, async () => ({ plan, description: [] }));
+  const { operations, judgement, faults, ...chaos } = result.chaos!;
+  const history = linesOf<HistoryEvent>('history.ndjson');
+  const said = (events: readonly HistoryEvent[]) =>
+    events.map(({ f, key = '', value = '' }) => `${f} ${key} ${value}`.replace(/ +/g, ' ').trim());
+  const found = {
+    exitCode,
+    progress: progress.split(/ \| |\n/).sort(),
+    ...{ ...chaos, faults, marks: result.marks.toSorted((a, b) => a.text.localeCompare(b.text)) },
+    judged: judgement?.verdict,
+    replicas: result.parity.map(({ moment, rows }) => `${moment}: ${rows.map(({ status }) => status)}`),
+    operations: operations.map(({ operation }) => operation),
+    first: said(history.filter(({ type }) => type === 'invoke').slice(0, 4)),
+    nemesis: said(history.filter(({ process }) => process === 'nemesis')).sort(),
+    last: history.filter(({ process, type }) => `${process}`.startsWith('final') && type === 'ok').map(({ node }) => node),
+  };
+  expectGolden('test/cli/experiment/golden/chaos.txt', steady(found));
+  expect(textOf('logs/n3.log')).toContain('"msg":"listening"');
+});
+
+test('a follower that takes over alone loses a write that it lacks, and none if it asks the others first', async () => {
+  using home = new Home();
+  // With this seed the delays are 1,370 and 290 ms, so the leader dies in time even on a busy machine. The follower that is promoted is the slow one.
+  const words = `--durability --followers 2 --quorums 0,1 --trials 1 --delay 0-2000 --seed 84 --port ${await freePorts(3)}`;
+  const { exitCode, result, linesOf, progress } = await watch(home, benchWith(words.split(' ')));
+  const found = { exitCode, ...result.durability, steps: result.steps.map(({ detail }) => detail), trials: linesOf('trials.ndjson') };
+  expectGolden('test/cli/experiment/golden/durability.txt', `${progress}\n${steady(found)}`);
+}, 120_000);

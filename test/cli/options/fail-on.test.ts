@@ -1,0 +1,43 @@
+import { expect, test } from 'vitest';
+import { planExperiment } from '../../../src/bench/plan/command-plans.ts';
+import { LAB_LOAD } from '../../../src/bench/plan/load.ts';
+import { parseRowLimit, withLimits } from '../../../src/cli/options/fail-on.ts';
+import { parseSpec } from '../../../src/cluster/spec/spec.ts';
+
+function limitOf(text: string) {
+  const limit = parseRowLimit(text);
+  if (!limit.ok) throw new Error(limit.message);
+  return limit.value;
+}
+
+test.each([
+  ['p(95)>200', null, 'p(95)<=200'],
+  ['p99.9>200', null, 'p(99.9)<=200'],
+  ['mean{quorum=3}>20ms', 'quorum=3', 'mean<=20'],
+  ['p(99) >= 1.5 ms', null, 'p(99) < 1.5'],
+  ['failed>1%', null, 'failed_share<=0.01'],
+  ['failed>0', null, 'failed<=0'],
+  ['rate<50', null, 'rate>=50'],
+  ['abs(mean-model)>20', null, 'abs(mean-model)<=20'],
+  ['verdict==inconclusive', null, 'verdict!=inconclusive'],
+])('--fail-on %j requires the opposite', (text, row, required) => {
+  const limit = limitOf(text);
+  expect([limit.row, limit.threshold.text]).toEqual([row, required]);
+});
+
+test.each(['median>200', 'p(95)', 'p(95)>200%', 'mean>0,5', '{quorum=3}', ''])('--fail-on %j is refused with examples', (text) => {
+  expect(parseRowLimit(text)).toMatchObject({ ok: false, message: expect.stringMatching(/^expected a limit like p\(95\)>200, /) });
+});
+
+test('a limit applies to every row, or to the one that it names, and one for no row is a mistake', () => {
+  const cluster = { kind: 'own', spec: parseSpec({ name: 'x' }) } as const;
+  const plan = planExperiment({ cluster, quorums: [1, 3], seed: 1, delay: null, load: LAB_LOAD });
+  if (!plan.ok) throw new Error(plan.message);
+  expect(withLimits(plan.value, [limitOf('p(95)>200')]).accepted, 'a busy machine does not fail a job in CI').toMatchObject({
+    inconclusive: true,
+  });
+  const subjects = (text: string) => withLimits(plan.value, [limitOf(text)]).expectations.map(({ subject }) => subject);
+  expect(subjects('mean>5')).toEqual(['quorum=1', 'quorum=3']);
+  expect(subjects('mean{quorum=3}>5')).toEqual(['quorum=3']);
+  expect(() => subjects('mean{quorum=2}>5')).toThrow('--fail-on: expected a row among quorum=1, quorum=3, got quorum=2');
+});

@@ -1,0 +1,77 @@
+import { execFileSync, spawnSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { packageRoot } from '#entry';
+import { sharedHome } from '../../e2e/home-per-test.ts';
+import { NODE } from '../kvctl.ts';
+
+const home = sharedHome();
+
+/** Runs a command on a terminal of its own (util-linux). */
+const TERMINAL = 'script';
+const outputModule = JSON.stringify(join(packageRoot, 'src', 'cli', 'output', 'output.ts'));
+const program = join(home.path, 'steps.mjs');
+writeFileSync(
+  program,
+  `const { Output } = await import(${outputModule});
+  const out = new Output({ format: 'table', color: 'auto', isQuiet: false }, process);
+  const ports = await out.step('starting six nodes', async (progress) => {
+    progress.detail('n1 listens');
+    progress.title('six nodes listen');
+    return 8000;
+  });
+  const failing = [{ title: 'quorum 1', async run() {} }, { title: 'quorum 2', async run() { throw new Error('it broke'); } }];
+  await out.steps([...failing, { title: 'quorum 3', async run() {} }]).catch((error) => out.note('caught: ' + error.message));
+  out.note('gave up after ' + (await out.step('waiting in vain', async () => 2, () => false)));
+  await out.step('interrupted', async () => {
+    const awake = setInterval(() => {}, 1000);
+    const heard = new Promise((resolve) => process.once('SIGINT', resolve));
+    process.kill(process.pid, 'SIGINT');
+    await heard.finally(() => clearInterval(awake));
+  });
+  out.result({ table: () => 'port ' + ports, json: {} });`,
+);
+
+describe('steps', () => {
+  /** Returns what a terminal of 80 columns receives. By default stdout is a file. */
+  function onTerminal(command: string, env: Readonly<Record<string, string>> = {}): string {
+    const { CI, ...inherited } = home.env(env);
+    const shell = `stty cols 80 rows 24; ${command}`;
+    return execFileSync(TERMINAL, ['-qec', shell, '/dev/null'], { env: { ...inherited, TERM: 'xterm' }, encoding: 'utf8' });
+  }
+  const hasTerminal = spawnSync(TERMINAL, ['--version'], { encoding: 'utf8' }).stdout?.includes('util-linux') ?? false;
+
+  test('are a live list on a terminal, on stderr even if stdout goes elsewhere', (ctx) => {
+    if (!hasTerminal) ctx.skip('needs script of util-linux for a terminal');
+    const text = onTerminal(`"${NODE}" "${program}" >/dev/null`);
+    expect(text).toContain('\u001b[32m✔\u001b[39m six nodes listen');
+    expect(text).toContain('\u001b[31m✖\u001b[39m quorum 2');
+    // A step whose result is not a success has failed, and the command still gets the result.
+    expect(text).toContain('\u001b[31m✖\u001b[39m waiting in vain');
+    expect(text).toContain('gave up after 2');
+    // The list must not print the error, because the caller does.
+    expect(text.match(/it broke/g)).toHaveLength(1);
+    // The cursor must be visible again at the end.
+    expect(text.lastIndexOf('\u001b[?25h')).toBeGreaterThan(text.lastIndexOf('\u001b[?25l'));
+  });
+
+  test('lose nothing but their colour with NO_COLOR', (ctx) => {
+    if (!hasTerminal) ctx.skip('needs script of util-linux for a terminal');
+    const text = onTerminal(`"${NODE}" "${program}"`, { NO_COLOR: '1' });
+    expect(text).toContain('✔ six nodes listen');
+    // The command handles Ctrl-C: the list must not end the process.
+    expect(text).toContain('✔ interrupted');
+    expect(text).toContain('port 8000');
+    // biome-ignore lint/suspicious/noControlCharactersInRegex: it is what colours are made of
+    expect(text).not.toMatch(/\u001b\[3\d/);
+  });
+
+  test.each(['TERM=dumb', 'ACCESSIBLE=1'])('are plain lines on a terminal with %s', (variable) => {
+    if (!hasTerminal) return;
+    const text = onTerminal(`${variable} "${NODE}" "${program}"`);
+    expect(text.replaceAll('\r', '')).toBe(
+      'starting six nodes\nquorum 1\nquorum 2\ncaught: it broke\nwaiting in vain\ngave up after 2\ninterrupted\nport 8000\n',
+    );
+  });
+});

@@ -1,0 +1,81 @@
+import { Command } from 'commander';
+import { expect, test } from 'vitest';
+import { loadScenario } from '../../../src/bench/scenario/loader.ts';
+import { planScenario } from '../../../src/bench/scenario/plan-scenario.ts';
+import { describe as describeRun } from '../../../src/cli/commands/run.ts';
+import { describeScenario, planDocument } from '../../../src/cli/views/plan.ts';
+import { expectGolden } from '../../support/golden.ts';
+
+/** A scenario with a step of every kind. */
+const TEXT = `
+name: everything
+why: A step of every kind.
+seed: 3
+cluster: { followers: 3, quorum: 2, store: memory, network: { delay: 0-40, loss: 0.01 } }
+steps:
+  - sweep: { quorum: 1-3 }
+    load: { writes: 40, keys: 5, warmup: 10 }
+  - network: { loss: 0 }
+  - name: crash
+    load: { executor: constant-arrival-rate, rate: 50, duration: 2s, read_share: 0.2 }
+    during:
+      - { at: 1200ms, restart: n4 }
+      - { at: 200ms, kill: n4 }
+      - { at: 500ms, network: { delay: 100, nodes: n2 } }
+  - pause: n3
+  - name: slow
+    load: { executor: ramping-vus, stages: [{ duration: 1s, target: 8 }, { duration: 1s, target: 0 }] }
+  - resume: n3
+  - partition: [leader, "n3,n4"]
+  - heal: all
+  - wait: 500ms
+  - wait: { until: lag_records==0, nodes: n4, within: 5s }
+  - put: { key: a, value: { b: 1 }, quorum: 3 }
+  - get: { key: a, node: n2, within: 1s, expect: { value: { b: 1 } } }
+  - del: { key: a }
+  - name: late
+    stale-reads: { writes: 40, after: [0ms, 50ms, 1500ms], quorum: 1 }
+  - parity: now
+  - name: level
+    parity: { within: 5s }
+  - sweep: { followers: [1, 5] }
+    load: {}
+expect:
+  all: [failed==0]
+  quorum=3: [mean>20]
+  late after=0ms: [share>0.2]
+  level: [match==3]
+accept_inconclusive: true
+`;
+
+function planned(text = TEXT) {
+  const loaded = loadScenario(text);
+  if (!loaded.ok) throw new Error(loaded.message);
+  const plan = planScenario(loaded.value, { clusterName: 'run-1', target: null, seed: null });
+  if (!plan.ok) throw new Error(plan.message);
+  return { plan: plan.value, scenario: loaded.value.scenario };
+}
+
+test('a scenario with a step of every kind is printed so that a person knows what will happen', () => {
+  const { plan, scenario } = planned();
+  expectGolden('test/cli/experiment/golden/everything.txt', `${describeScenario(plan, scenario).join('\n')}\n`);
+});
+
+test('its plan is a document: every step with its name, kind, title, time and model', () => {
+  const { steps, ...rest } = planDocument(planned().plan);
+  expectGolden('test/cli/experiment/golden/everything.ndjson', [rest, ...steps].map((each) => `${JSON.stringify(each)}\n`).join(''));
+});
+
+test('the minimal scenario of `run --help` is valid, and needs no `why`', () => {
+  let help = '';
+  const command = new Command('run').configureOutput({
+    writeOut: (text) => {
+      help += text;
+    },
+  });
+  describeRun(command);
+  command.outputHelp();
+  const [, text = ''] = /my\.yaml:\n(.*?)\n\n/s.exec(help) ?? [];
+  const { plan, scenario } = planned(text);
+  expect(describeScenario(plan, scenario).slice(0, 2)).toEqual(['scenario  my', expect.stringMatching(/^cluster .* 5 followers/)]);
+});

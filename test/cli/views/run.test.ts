@@ -1,0 +1,109 @@
+/**
+ * Which parts the result of a run has, as a play: the beginning of each paragraph, and the members of a document. An input has the name of a run, options, and
+ * changes of its result. test/bench/report has the tables and sentences themselves.
+ */
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { parse } from 'yaml';
+import { packageRoot } from '#entry';
+import type { RunResult } from '../../../src/bench/measure/result-schema.ts';
+import { readRun } from '../../../src/bench/run-folder/reader.ts';
+import type { Format } from '../../../src/cli/options/parsers.ts';
+import { Output } from '../../../src/cli/output/output.ts';
+import { showRun } from '../../../src/cli/views/run.ts';
+import { lookOf, makeBenchRun, makeRun, makeStale, quorumSweep, RUNS, singleLoad, stepOf } from '../../bench/report/run-fixture.ts';
+import { expectPlay } from '../../support/play.ts';
+import { recorder } from '../../support/recorder.ts';
+import { withColours } from '../story.ts';
+
+/** Returns what is printed on stdout. `columns` is the width of the terminal; by default stdout is not a terminal. */
+function printed(result: RunResult, format: Format, columns?: number, options = ''): string {
+  const { told, stream: stdout } = recorder(columns);
+  const [color, isWide] = [options.includes('--color') ? 'always' : 'never', options.includes('--wide')] as const;
+  const out = new Output({ format, color, isQuiet: false, isWide }, { stdout, stderr: process.stderr, env: {} });
+  out.result(showRun(out, { result, folder: '/runs/x', hasReport: !options.includes('--no-report') }));
+  return told.text.replaceAll('npx kvctl', 'kvctl');
+}
+
+const SMALL = { writes: 20, delay: '0-200' };
+const sweeps = [quorumSweep({ name: 'sweep', values: ['1', '3'], ...SMALL }), singleLoad('crash', SMALL)];
+const released = async (name: string) => (await readRun(join(packageRoot, 'test/released/testdata/runs', name))).result;
+const RESULTS: Readonly<Record<string, () => RunResult | Promise<RunResult>>> = {
+  bench: () => makeBenchRun({ quorums: [1, 3], ...SMALL }).result,
+  reads: () => makeBenchRun({ quorums: [3], readShare: 0.5, ...SMALL }).result,
+  redis: () => makeBenchRun({ quorums: [1, 3], store: 'redis', ...SMALL }).result,
+  sweep: () => makeRun({ sweeps: sweeps.slice(0, 1) }).result,
+  load: () => makeRun({ sweeps: [singleLoad('load', { readShare: 0.5, ...SMALL })] }).result,
+  scenario: () => makeRun({ sweeps, staleReads: [makeStale({ name: 'one-ack' }).stale] }).result,
+  engines: () => makeRun({ ...RUNS['databases one after the other'], expectations: [] }).result,
+  steps: () => makeRun(RUNS['nothing but steps']).result,
+  stale: () => makeRun(RUNS['stale reads only']).result,
+  chaos: () => released('chaos'),
+  durability: () => released('durability'),
+};
+
+/** Returns the result with these members changed, at any depth. */
+function changed<T>(value: T, changes: unknown): T {
+  if (typeof changes !== 'object' || changes === null || Array.isArray(changes) || value == null) return changes as T;
+  const entries = Object.entries(changes).map(([name, change]) => [name, changed(value[name as keyof T], change)]);
+  return Object.assign(structuredClone(value), Object.fromEntries(entries));
+}
+
+const PARAGRAPH = /^(?:‹bold )?(?:\S+ +){0,3}\S+/;
+/** Short paragraphs that only the command line prints are shown whole. */
+const WHOLE = /^(Replicas in.*at the end|replicas: |took over|history|run |‹(red|green|yellow)|`|[\d.]+ m?s: )/;
+
+test('views.txt', async () => {
+  await expectPlay('test/cli/experiment/views.txt', async (input) => {
+    const [, name = '', options = '', changes = '{}'] = /^(\w+)([^{]*)(\{.*)?$/.exec(input) ?? [];
+    const format = (/-o (\w+)/.exec(options)?.[1] ?? 'table') as Format;
+    const text = withColours(printed(changed(await RESULTS[name]!(), parse(changes)), format, undefined, options).trimEnd());
+    if (format === 'json') return Object.keys(JSON.parse(text)).join(' ');
+    if (format === 'ndjson' || format === 'csv') return [...new Set(text.match(/^(\{"\w+":"?)?\w+/gm))].join(' ');
+    const beginnings = text
+      .split('\n\n')
+      .map((paragraph) => (WHOLE.test(paragraph) ? paragraph : (PARAGRAPH.exec(paragraph.trim())?.[0] ?? '')));
+    const outline = beginnings.join(' ¶ ').replace(/\s+/g, ' ');
+    return outline.replace(/(?=.{156})(.{90,150}) ¶ /g, '$1 ¶\n');
+  });
+});
+
+test('a name that would drive the terminal is shown instead of obeyed', () => {
+  const evil = '\u001b[2J\u009b31mred\u202e';
+  const bad = makeRun({
+    sweeps: [singleLoad(evil), quorumSweep({ name: 'delays', parameter: 'delay', values: ['5', '50'], each: (delay) => ({ delay }) })],
+    staleReads: [makeStale({ name: evil }).stale],
+    steps: [stepOf(evil, 'put', 0, 1, { status: 'failed', detail: evil, title: evil })],
+    parity: [lookOf(evil, 'looked', 1, [{ node: evil }])],
+    expectations: [{ step: evil, threshold: evil, got: evil, is_met: false }],
+  }).result;
+  for (const format of ['table', 'md'] as const)
+    expect(
+      printed(bad, format)
+        .match(/[\p{Cc}\u202e]/gu)
+        ?.filter((found) => found !== '\n'),
+    ).toEqual([]);
+});
+
+test('a threshold that is met is listed once for all its rows, and one that is missed once with its value', () => {
+  const met = Array.from({ length: 9 }, (_, i) => ({ step: `quorum=${i}`, threshold: 'failed==0', got: 0, is_met: true }));
+  const expectations = [...met, { step: 'quorum=3', threshold: 'p(95)<900', got: 1010.2, is_met: false }];
+  const text = printed(
+    { ...makeRun({ sweeps, expectations }).result, verdict: 'threshold', reason: 'quorum=3: expected p(95)<900' },
+    'table',
+    80,
+  );
+  expect(text).toContain('Expectations\n✓ failed==0 (9 rows)\n✗ p(95)<900 (quorum=3): got 1010.2\n');
+  expect(text.match(/p\(95\)<900/g)).toHaveLength(1);
+  expect(text).toContain('threshold: 1 of 10 expectations is not met\n');
+});
+
+test('a benchmark fits 80 columns with both tables and the three facts, and gives the reason why it is inconclusive once', () => {
+  const { result } = makeBenchRun({ delay: '0-10', overheadMs: 4 });
+  const [why] = result.sweeps[0]!.results[0]!.reasons;
+  const text = printed({ ...result, verdict: 'inconclusive', reason: `quorum=1: ${why}, and 4 more` }, 'table', 80);
+  expect(text).toMatch(/^ +5 +[\d.]+\? +[\d.]+ +[\d.]+ +\+[\d.]+\? +6 +0 +2$/m);
+  expect(text).toMatch(/^ +5( +✓){5} +5 of 5 /m);
+  expect(Math.max(...text.split('\n').map(({ length }) => length))).toBeLessThanOrEqual(80);
+  expect(text.match(/the overhead of a write/g)).toHaveLength(1);
+});

@@ -1,0 +1,51 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { expect, onTestFinished, test } from 'vitest';
+import { choosePorts, isPortFree, seldomUsedPort } from '../../../src/cluster/drivers/ports.ts';
+import { isAnswered } from '../../../src/io/listening.ts';
+import { freePorts, occupy } from '../sandbox.ts';
+
+const none = new Map<number, string>();
+
+test('a server that is too busy to accept a connection does not answer, and has its port anyway', async () => {
+  const port = await freePorts(1);
+  const busy = `require('net').createServer().listen({ host: '127.0.0.1', port: ${port}, backlog: 1 }, () => {
+    require('fs').writeSync(1, 'listens');
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+  })`;
+  const server = spawn(process.execPath, ['-e', busy], { stdio: ['ignore', 'pipe', 'inherit'] });
+  onTestFinished(() => void server.kill('SIGKILL'));
+  await once(server.stdout, 'data');
+  // The system accepts two connections for it.
+  const waiting = [1, 2].map(() => connect(port, '127.0.0.1').on('error', () => undefined));
+  await Promise.all(waiting.map((socket) => once(socket, 'connect')));
+  expect([await isAnswered(port), await isPortFree(port)]).toEqual([false, false]);
+});
+
+test('a busy port in the block that was asked for is an error that names the owner', async () => {
+  const port = await freePorts(3);
+  await occupy(port + 2);
+  const attempt = choosePorts({ count: 3, port, reserved: none });
+  await expect(attempt).rejects.toThrow(`expected port ${port + 2} to be free, but`);
+  await expect(attempt).rejects.toMatchObject({ code: 'port_taken', exitCode: 1, detail: { port: port + 2, pid: process.pid } });
+  const reserved = new Map([[port + 2, 'node n1 of cluster "two"']]);
+  await expect(choosePorts({ count: 3, port, reserved })).rejects.toThrow('node n1 of cluster "two"');
+});
+
+test('without a requested port, a block with a busy or a reserved port is passed over as a whole', async () => {
+  const count = 4;
+  const first = await choosePorts({ count, port: null, reserved: none });
+  const second = await choosePorts({ count, port: null, reserved: new Map([[first + 3, 'another']]) });
+  expect((second - 8000) % count).toBe(0);
+  expect(second).toBeGreaterThanOrEqual(first + count);
+  await occupy(second + 1);
+  expect(await choosePorts({ count, port: null, reserved: new Map([[first + 3, 'another']]) })).toBeGreaterThanOrEqual(second + count);
+});
+
+test('an experiment looks for ports where few others do, because those of its dead nodes are free for everybody', async () => {
+  const from = seldomUsedPort();
+  expect(from).toBeGreaterThan(9_999);
+  expect(from).toBeLessThan(30_000);
+  expect(await choosePorts({ count: 2, port: null, reserved: none, firstPort: from })).toBeGreaterThanOrEqual(from);
+});

@@ -1,0 +1,149 @@
+/**
+ * Tests which node is asked for what when replicas are compared. What counts as an error and what as lag is tested in
+ * test/cluster/model/replica-diff.test.ts.
+ */
+import { createHash } from 'node:crypto';
+import type { ServerResponse } from 'node:http';
+import { expect, onTestFinished, test } from 'vitest';
+import { compareDigests, compareReplicas, tryCompareReplicas, waitForParity } from '../../../src/cluster/parity/compare-replicas.ts';
+import { KvctlError } from '../../../src/lib/errors.ts';
+import { KvClient } from '../../../src/store/client/kv-client.ts';
+import { answerJson, type ScriptedPeer, scriptedPeer } from '../../store/client/scripted-peer.ts';
+import { STREAMS } from '../answers.ts';
+
+interface Content {
+  readonly id: string;
+  /** The value of `a`, the only key, as JSON text. */
+  readonly value?: string;
+  readonly version?: string;
+  readonly lineage?: string;
+  /** The node, if it leads, reports this of its followers. */
+  readonly replicas?: readonly object[];
+}
+
+function clientWithin(timeoutMs: number): KvClient {
+  const client = new KvClient({ timeoutMs });
+  onTestFinished(() => client.close());
+  return client;
+}
+
+/** What a node answers instead of its data. */
+type Refusal = (response: ServerResponse) => void;
+
+interface Node extends ScriptedPeer {
+  readonly id: string;
+}
+
+async function node({ id, value = '1', version = '1.1', lineage = 'l', replicas = [] }: Content, refuse?: Refusal): Promise<Node> {
+  const digest = createHash('sha256').update(`a\0${value}\0${version}`).digest('hex').slice(0, 32);
+  const header = { node: id, lineage, epoch: 1, head: version, watermark: version, count: 1, digest };
+  const peer = await scriptedPeer(({ target }, response) => {
+    if (target === '/health') return answerJson(response, 200, { status: 'ok', role: 'follower', node_id: id, epoch: 1 });
+    if (target === '/admin/replica-status') return answerJson(response, 200, { node: id, epoch: 1, head: version, replicas });
+    if (refuse !== undefined) return refuse(response);
+    const isHeader = target === '/dump?rows=0';
+    return response.end(`${JSON.stringify(header)}\n${isHeader ? '' : `{"key":"a","value":${value},"version":"${version}"}\n`}`);
+  });
+  onTestFinished(() => peer.close());
+  return { id, ...peer };
+}
+
+/** Returns the results in short form, and how often all rows of each node were read. */
+async function compared(compare: typeof compareDigests, leader: Node, ...followers: Node[]) {
+  const client = clientWithin(5_000);
+  const rows = await compare(client, { leader, followers });
+  return {
+    rows: rows.map(({ node, status, compared_by }) => `${node} ${status} ${compared_by}`),
+    reads: [leader, ...followers].map(({ seen }) => seen.filter(({ target }) => target === '/dump?tombstones=1').length),
+  };
+}
+
+test('where all digests agree no row is read', async () => {
+  const nodes = [await node({ id: 'n1' }), await node({ id: 'n2' }), await node({ id: 'n3' })] as const;
+  expect(await compared(compareDigests, ...nodes)).toEqual({ rows: ['n2 match digest', 'n3 match digest'], reads: [0, 0, 0] });
+  expect(await compared(compareReplicas, ...nodes)).toEqual({ rows: ['n2 match rows', 'n3 match rows'], reads: [1, 1, 1] });
+});
+
+test('rows are read of those only whose digest proves nothing, and each gets its own verdict', async () => {
+  const leader = await node({ id: 'n1', version: '1.2' });
+  const followers = [
+    await node({ id: 'n2', version: '1.2' }),
+    await node({ id: 'n3', version: '1.1' }),
+    await node({ id: 'n4', version: '1.2', value: '2' }),
+  ];
+  expect(await compared(compareDigests, leader, ...followers)).toEqual({
+    rows: ['n2 match digest', 'n3 lag rows', 'n4 mismatch rows'],
+    reads: [1, 0, 1, 1],
+  });
+});
+
+test('a node that is away, or of another cluster, or another node than was meant, proves nothing by its digest', async () => {
+  const leader = await node({ id: 'n1' });
+  const gone = await node({ id: 'n3' });
+  await gone.close();
+  const { rows } = await compared(compareDigests, leader, await node({ id: 'n2', lineage: 'other' }), gone, {
+    ...(await node({ id: 'n9' })),
+    id: 'n4',
+  });
+  expect(rows).toEqual(['n2 unreachable null', 'n3 unreachable null', 'n4 unreachable null']);
+});
+
+test('a node that answers, but does not give its data, is unknown and not unreachable', async () => {
+  const busy = new KvctlError('overloaded', 'expected fewer dumps').toBody();
+  const leader = await node({ id: 'n1' });
+  const followers = [
+    await node({ id: 'n2' }, (response) => answerJson(response, 429, busy)),
+    await node({ id: 'n3' }, (response) => void response.write('\n')),
+  ];
+  const client = clientWithin(300);
+  for (const compare of [compareDigests, compareReplicas]) {
+    expect(await compare(client, { leader, followers })).toMatchObject([
+      { node: 'n2', status: 'unknown', why: 'expected fewer dumps' },
+      { node: 'n3', status: 'unknown', why: 'no answer in time' },
+    ]);
+  }
+  expect(await tryCompareReplicas(client, { leader: followers[0] as Node, followers: [leader] })).toMatchObject([
+    { node: 'n2', status: 'unknown' },
+  ]);
+});
+
+test('a node is waited for as long as its answer grows, however long that takes', async () => {
+  const leader = await node({ id: 'n1' });
+  const text = await (await fetch(`${leader.url}/dump?rows=0`)).text();
+  const patienceMs = 1_000;
+  const slow = await node({ id: 'n2' }, (response) => {
+    const beganMs = performance.now();
+    const timer = setInterval(() => {
+      if (performance.now() - beganMs < 2 * patienceMs) return response.write('\n');
+      clearInterval(timer);
+      return response.end(text.replace('n1', 'n2'));
+    }, 50);
+  });
+  const client = clientWithin(patienceMs);
+  expect(await compareDigests(client, { leader, followers: [slow] })).toMatchObject([{ node: 'n2', status: 'match' }]);
+});
+
+/** Starts a leader that always reports the same state of its followers. */
+function leaderThatSays(replicas: Readonly<Record<string, { readonly lag: number; readonly isUp: boolean }>>): Promise<Node> {
+  const rows = Object.entries(replicas).map(([id, { lag, isUp }]) => ({ ...STREAMS, node: id, is_up: isUp, lag_records: lag }));
+  return node({ id: 'n1', replicas: rows });
+}
+
+const PATIENCE_MS = 300;
+
+test.each([
+  ['a node that is gone and behind', { n2: { lag: 0, isUp: true }, n3: { lag: 2, isUp: false } }, ['n3'], false],
+  ['one that is gone, of which the leader has not heard yet', { n2: { lag: 0, isUp: true }, n3: { lag: 2, isUp: true } }, ['n3'], false],
+  ['one that is gone and missed nothing', { n2: { lag: 0, isUp: false } }, ['n2'], false],
+  ['one that is behind a broken link', { n2: { lag: 0, isUp: true }, n3: { lag: 2, isUp: false } }, [], true],
+  ['one that is behind beside one that is gone', { n2: { lag: 1, isUp: true }, n3: { lag: 2, isUp: false } }, ['n3'], true],
+  ['one behind a broken link beside one that is gone', { n2: { lag: 1, isUp: false }, n3: { lag: 2, isUp: false } }, ['n3'], true],
+])('whether settling waits: %s', async (_whom, replicas, gone, isWaitedFor) => {
+  const leader = await leaderThatSays(replicas);
+  const client = clientWithin(5_000);
+  const followers = Object.keys(replicas).map((id) => ({ id, url: 'http://127.0.0.1:1' }));
+  const settling = await waitForParity({ client, leader, followers }, PATIENCE_MS, new AbortController().signal, new Set(gone));
+  expect(settling.settleMs).toBeNull();
+  const looks = leader.seen.filter(({ target }) => target === '/admin/replica-status').length;
+  expect(looks > 1).toBe(isWaitedFor);
+});

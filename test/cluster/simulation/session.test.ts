@@ -1,0 +1,97 @@
+import { expect, test } from 'vitest';
+import { formatRun, parseRun } from '../../../src/cluster/simulation/session-text.ts';
+import { TimedCluster } from '../../../src/cluster/simulation/timed-cluster.ts';
+import { Prng } from '../../../src/lib/prng.ts';
+import { expand, expectPlay } from '../../support/play.ts';
+import { play, randomRun, readRun, storedIn } from './random-run.ts';
+
+const SEEDS = Array.from({ length: 4 }, (_, seed) => seed);
+
+test('a run has the same end, however its time was cut into pieces, and after going back', () => {
+  const ends = new Set<string>();
+  for (const seed of SEEDS) {
+    const run = readRun(randomRun(seed));
+    const prng = new Prng(seed);
+    const whole = play(run);
+    ends.add(storedIn(whole));
+    const inPieces = play(run, () => prng.next() * 100);
+    expect(storedIn(inPieces), randomRun(seed)).toBe(storedIn(whole));
+    const then = storedIn(play({ ...run, untilMs: 1_500 }));
+    inPieces.rewind(1_500);
+    inPieces.advanceTo(1_500);
+    expect(storedIn(inPieces), randomRun(seed)).toBe(then);
+    inPieces.advanceTo(run.untilMs);
+    expect(storedIn(inPieces), randomRun(seed)).toBe(storedIn(whole));
+  }
+  expect(ends.size).toBe(SEEDS.length);
+});
+
+test('going back again and again computes only the last minutes again, however long the run is', () => {
+  const run = readRun('followers=1 rate=1 until=400000');
+  const session = play(run);
+  session.follow(() => true);
+  for (const atMs of [340_000, 280_000]) {
+    session.rewind(atMs);
+    expect(atMs - session.now).toBeLessThanOrEqual(140_000);
+    session.advanceTo(atMs);
+    expect(storedIn(session)).toBe(storedIn(play({ ...run, untilMs: atMs })));
+  }
+});
+
+test('the clusters for going back advance only while there is time', () => {
+  const session = play(readRun('followers=1 rate=0 until=80000'));
+  session.follow(() => false);
+  session.rewind(75_000);
+  expect(session.now).toBe(0);
+});
+
+test('a run survives its text, with what was done by hand', () => {
+  const session = play(readRun(randomRun(3)));
+  session.act({ kind: 'kill', nodes: 'n1' }, () => undefined);
+  session.step();
+  session.act({ kind: 'restart', nodes: 'n1' }, () => undefined);
+  session.advanceTo(session.now + 1_234.5);
+  const text = formatRun({ settings: session.settings, deeds: session.deeds, untilMs: session.now });
+  expect(storedIn(play(readRun(text)))).toBe(storedIn(session));
+});
+
+test('what was done after a moment is forgotten when something else is done there', () => {
+  const session = play(readRun('followers=2 until=3000\n1000 kill n2\n2000 kill n3'));
+  session.rewind(1_500);
+  session.advanceTo(1_500);
+  session.act({ kind: 'restart', nodes: 'n2' }, () => undefined);
+  session.advanceTo(3_000);
+  expect(session.cluster.core.nodes.map(({ isRunning }) => isRunning)).toEqual([true, true, true]);
+});
+
+/** Returns what became of each action of a run, and of its writes. An input has the lines of the run with `; ` between them. */
+function storyOf(input: string): string {
+  const run = parseRun(expand(input).replaceAll('; ', '\n'));
+  if (!run.ok) return run.message;
+  const { settings, deeds, untilMs } = run.value;
+  if (untilMs === 0) return formatRun(run.value).replaceAll('\n', '; ');
+  const cluster = new TimedCluster(settings);
+  const outcomes: string[] = [];
+  for (const { atMs, action } of deeds) {
+    cluster.advanceTo(atMs);
+    cluster.act(action, (outcome) => {
+      const what = `${atMs} ${action.kind} at ${Math.round(cluster.now)}`;
+      if (!outcome.ok) outcomes.push(`${what}: ${outcome.error}, ${outcome.message}`);
+      else if (outcome.version !== null) outcomes.push(`${what}: ${outcome.version} is ${cluster.textOf(outcome.version)}`);
+      else if (cluster.now > atMs) outcomes.push(what);
+    });
+  }
+  cluster.advanceTo(untilMs);
+  const { leader, lost, lostBefore, lostMs, refused, candidacies, isAsking, core } = cluster;
+  const errors = Map.groupBy(refused, ({ error, endedMs }) => `${error} after ${Math.round(endedMs / 100) / 10} s`);
+  const facts = [
+    `${leader?.id ?? 'no node'} leads${isAsking ? ', still asking' : ''}`,
+    ...[...candidacies].map(([id, { kind }]) => `${id} ${kind}`),
+    ...(lost.length === 0 ? [] : [`${lostBefore} + ${lost.length - lostBefore} lost at ${lostMs}`]),
+    ...[...errors].map(([error, { length }]) => `${length} ${error}`),
+    `keys a to e: ${core.nodes.map(({ id, store }) => `${id}${cluster.isCut(id) ? ' (cut)' : ''} ${[...'abcde'].map((key) => store.get(key)?.value ?? '-')}`).join(' ')}`,
+  ];
+  return [...outcomes, facts.join('; ')].join('\n');
+}
+
+test('runs.txt', () => expectPlay('test/cluster/simulation/runs.txt', async (input) => storyOf(input)));

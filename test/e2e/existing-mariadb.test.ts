@@ -1,0 +1,86 @@
+/** `kvctl bench --database` on a MariaDB and a MySQL that kvctl did not start, with two replicas at different distances. */
+import { rmSync } from 'node:fs';
+import { afterAll, beforeEach, describe, expect, test } from 'vitest';
+import { MariadbEngine } from '../../src/databases/mariadb/engine.ts';
+import { runHere } from '../cli/here.ts';
+import { MEASURED } from '../cli/kvctl.ts';
+import { hasMysql, type OwnMariadb, startMariadb } from '../databases/existing-mariadb.ts';
+import { PASSWORD } from '../databases/existing-redis.ts';
+import { interrupt, SEEDS, type Subject } from '../databases/interruptions.ts';
+import { requireEngine, requireOrSkip } from '../support/require.ts';
+import { expectNoSecret, resultOf } from './existing-run.ts';
+import { home, homePerTest } from './home-per-test.ts';
+
+homePerTest();
+
+describe.each(['mariadb', 'mysql'] as const)('%s', (kind) => {
+  let server: OwnMariadb;
+  beforeEach(async (ctx) => {
+    if (kind === 'mysql') requireOrSkip(ctx, kind, hasMysql(), 'no mysqld of MySQL in PATH');
+    else requireEngine(ctx, kind);
+    server ??= await startMariadb(kind, [20, 60]);
+  });
+  afterAll(() => server?.stop());
+
+  const env = { MYSQL_PWD: PASSWORD };
+  const urlOf = (port = server.port, user = 'bench') => `mysql://${user}@127.0.0.1:${port}/app`;
+  const bench = (url: string, ...more: string[]) => {
+    const out = `${home.path}/runs/latest`;
+    rmSync(out, { recursive: true, force: true });
+    return runHere(home, ['bench', '--database', url, '--writes', '5', '--out', out, ...more], { env });
+  };
+  const tablesOf = async (port?: number) => (await server.query(`show tables from app like 'kvctl%'`, port)).length;
+  const quorumsOf = () => resultOf().sweeps[0]?.results.map(({ quorum, successes }) => [quorum, successes]);
+
+  /** Returns the settings. The server drops the table of a killed run a moment later. */
+  async function state(port = server.port, isAfter = true): Promise<unknown> {
+    if (isAfter) await expect.poll(() => tablesOf(port)).toBe(0);
+    return server.query(`show global variables where variable_name not rlike '^gtid_|read_only'`, port);
+  }
+
+  test.each([0, 1])('measures every quorum of a server that waits for %d, changes nothing, and keeps no password', async (waitsFor) => {
+    await server.set('enabled', waitsFor);
+    const before = await state();
+    const ran = await bench(urlOf().replace('@', `:${encodeURIComponent(PASSWORD)}@`));
+    expect(MEASURED, ran.stderr).toContain(ran.exitCode);
+    expect([await tablesOf(), await state()]).toEqual([0, before]);
+    await server.set('enabled', 0);
+    const { sweeps, database } = resultOf();
+    expect(quorumsOf()).toEqual([0, 1, 2].slice(0, kind === 'mysql' ? 3 : 2).map((quorum) => [quorum, 5]));
+    for (const { quorum, avg_latency_ms: mean } of sweeps[0]?.results ?? []) expect(mean).toBeGreaterThan([0, 20, 60][quorum] as number);
+    const replicas = server.standbyPorts.map((port) => ({ name: `127.0.0.1:${port}`, noted: 5 }));
+    expect(database).toMatchObject({ replicas, waits_for: waitsFor, commit_levels: waitsFor === 0 ? [] : [{ successes: 5 }] });
+    expectNoSecret(ran, PASSWORD, 's3cret');
+  });
+
+  test('a run that is interrupted at a random moment changes nothing on the server', { timeout: 60_000 * (1 + SEEDS.length) }, async () => {
+    const setWaiting = (isWaiting: boolean) => server.set('enabled', Number(isWaiting));
+    // Its commits wait, so that a failover cannot lose the one that drops the table.
+    const startOther = () => startMariadb(kind, [0]).then((other) => other.set('enabled', 1).then(() => other));
+    const subject: Subject = { server, startOther, urlOf, env, setWaiting, state };
+    for (const seed of SEEDS) {
+      const { text, before, after, output } = await interrupt(subject, home, seed);
+      expect(after, `${text}\n${output}`).toEqual(before);
+    }
+  });
+
+  test.runIf(kind === 'mysql')(
+    'a first login without TLS works on the socket, and over TCP if the key of the server is accepted',
+    async () => {
+      const [{ socket = '' } = {}] = await server.query<{ socket?: string }>('select concat(@@datadir, @@socket) as socket');
+      const plan = async (options: string) => {
+        // This empties the cache of logins.
+        await server.query('flush privileges');
+        return runHere(home, ['bench', '--dry-run', '--database', `${urlOf()}?ssl-mode=DISABLED${options}`], { env });
+      };
+      expect((await plan('')).stderr).toContain('add `?get-server-public-key=1`');
+      expect(await plan(`&socket=${socket}`)).toMatchObject({ exitCode: 0 });
+      expect((await plan('&get-server-public-key=1')).stdout).toMatch(/n3 \S+ semi-synchronous/);
+    },
+  );
+
+  test('a server that kvctl did not start on the port of a node gets no login', async () => {
+    const engine = new MariadbEngine({ ports: [server.port], linkPorts: [], password: 'token', primary: 0, isOwn: () => false });
+    await expect(engine.standing(0)).rejects.toThrow('another program listens there');
+  });
+});

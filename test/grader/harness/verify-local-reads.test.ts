@@ -1,0 +1,93 @@
+/** Followers that answer reads by asking the leader are not taken for replicas. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { expect, test } from 'vitest';
+import { gradeServers } from '../../../src/grader/grade-submission.ts';
+import { Subject } from '../../../src/grader/harness/system-under-test.ts';
+import { ownWitnesses } from '../../../src/grader/harness/verify-local-reads.ts';
+import { chosenChecks } from '../../../src/grader/run-checks.ts';
+import type { LabNode, NodeControl } from '../../../src/labs/servers.ts';
+import { type Answer, type Request, startStore, USUAL, usual } from '../../labs/small-store.ts';
+
+const DELAY_MS = 150;
+
+interface Kind {
+  /** True if a follower answers `/read` by asking the leader. Its own data are at `/local_read`. */
+  readonly isForwarding?: boolean;
+  /** Where the delay of each message is. */
+  readonly delays: 'before' | 'after';
+}
+
+/** Starts a leader that waits for both of its followers. `stops` counts how often it was stopped. */
+async function start({ isForwarding = false, delays }: Kind) {
+  const stores = [0, 1, 2].map(() => new Map<string, unknown>());
+  const down = new Set<string>();
+  const found = { stops: 0 };
+  const answer = async (node: number, request: Request): Promise<Answer> => {
+    const { call } = request;
+    const source = isForwarding && call === 'GET /read' ? 0 : node;
+    if (down.has(`n${source}`)) return [502];
+    if (call !== 'POST /write') return usual({ ...request, call: isForwarding ? call.replace('local_', '') : call }, stores[source]!);
+    if (node > 0) return [403];
+    const send = async (store: Map<string, unknown>) => {
+      if (delays === 'before') await delay(DELAY_MS);
+      await usual(request, store);
+      if (delays === 'after') await delay(DELAY_MS);
+    };
+    const stored = usual(request, stores[0]!);
+    await Promise.all(stores.slice(1).map(send));
+    return stored;
+  };
+  const nodes = stores.map((_, node) =>
+    startStore((request) => (down.has(`n${node}`) ? null : answer(node, request)), { name: `n${node}` }),
+  );
+  const [leader, ...followers] = (await Promise.all(nodes)) as [LabNode, ...LabNode[]];
+  const control: NodeControl = {
+    stop: async (stopped) => {
+      for (const { name } of stopped) down.add(name);
+      found.stops += 1;
+    },
+    start: async (started) => {
+      for (const { name } of started) down.delete(name);
+    },
+  };
+  const servers = { leader, followers, quorum: 2, delay: null, isDurable: false, timeoutMs: 2_000, unwatched: 0 };
+  return { servers, control, found, signal: new AbortController().signal };
+}
+
+const SOURCES = [{ name: 'app.js', text: "if (url.pathname === '/local_read') show(data);" }];
+
+test.each([
+  ['that ask the leader are read as their sources say', { isForwarding: true, delays: 'before' }, SOURCES, '/local_read', undefined],
+  ['that ask the leader, and have no other read, are not read', { isForwarding: true, delays: 'before' }, [], undefined, true],
+  ['that respond late show their own data', { delays: 'after' }, SOURCES, undefined, undefined],
+] as const)('followers %s', { timeout: 30_000 }, async (_what, kind, texts, path, asksLeader) => {
+  const { servers, control, found, signal } = await start(kind);
+  const subject = new Subject({ ...servers, mapping: USUAL }, control, signal);
+  const witnesses = await ownWitnesses(subject, texts);
+  expect(witnesses.followers.map(({ read }) => read?.path)).toEqual([path, path]);
+  expect(witnesses.asksLeader).toBe(asksLeader);
+  // The leader alone, and then the others with it.
+  expect([found.stops, await subject.answers(servers.leader, true, 1_000)]).toEqual([2, true]);
+});
+
+test('a leader is not stopped if its followers get the writes later', async () => {
+  const { servers, control, found, signal } = await start({ delays: 'before' });
+  expect(await ownWitnesses(new Subject({ ...servers, mapping: USUAL }, control, signal), [])).toEqual({ followers: servers.followers });
+  expect(found.stops).toBe(0);
+});
+
+test('nothing is said of replicas that were not seen', async () => {
+  const { servers, signal } = await start({ isForwarding: true, delays: 'before' });
+  const step = <T>(_: string, work: (progress: never) => Promise<T>) => work({ detail() {}, title() {} } as never);
+  const run = { out: { step, note() {}, warn() {} } as never, signal };
+  const checks = chosenChecks(['leader-only', 'at-quorum', 'after-quorum', 'late-writes', 'parity']);
+  const report = await gradeServers({ ...servers, name: 'x', addresses: new Map(), control: null }, { checks, timeout: 2_000 }, run);
+  expect(Object.fromEntries(report.checks.map(({ id, verdict }) => [id, verdict]))).toEqual({
+    'leader-only': 'pass',
+    'at-quorum': 'unknown',
+    'after-quorum': 'unknown',
+    'late-writes': 'unknown',
+    parity: 'unknown',
+  });
+  expect(report.checks.find(({ id }) => id === 'parity')?.why).toContain('seems to ask it');
+});
