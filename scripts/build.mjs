@@ -48,7 +48,7 @@ const NODE = ['node/main', 'node/store/sqlite-worker'];
 const SINGLE_FILES = Object.keys(PROGRAMS).filter((program) => program !== COMMAND_LINE);
 
 /** The commands that users often type one after the other. */
-const QUICK_VERBS = ['put', 'get', 'del', 'list', 'status', 'quorum'];
+const QUICK_COMMANDS = ['put', 'get', 'del', 'list', 'status', 'quorum'];
 
 /** The files of packages that are read and not imported, as `resolveAsset` names them. */
 const ASSETS = ['dejavu-fonts-ttf/ttf/DejaVuSansCondensed.ttf', 'dejavu-fonts-ttf/ttf/DejaVuSansCondensed-Bold.ttf'];
@@ -234,7 +234,7 @@ async function writePrograms(directory) {
   const chunks = new Map();
   const groups = [{ debugName: 'chunks', name: (/** @type {string} */ id) => chunks.get(id) ?? null }];
   const files = await bundle(directory, [COMMAND_LINE], { groups, includeDependenciesRecursively: false }, (graph) => {
-    const commands = QUICK_VERBS.map((verb) => join(root, 'src', 'cli', 'commands', `${verb}.ts`));
+    const commands = QUICK_COMMANDS.map((verb) => join(root, 'src', 'cli', 'commands', `${verb}.ts`));
     for (const id of loadedWith(graph, [...commands, join(root, 'src', 'cli', 'output', 'output.ts')])) chunks.set(id, 'ask');
     for (const id of loadedWith(graph, [sourceOf(COMMAND_LINE)])) chunks.set(id, 'start');
   });

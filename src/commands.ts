@@ -1,10 +1,10 @@
 /** The program: the module of each command, and `main`. Nothing imports this file, and a product is left out with its line here. */
 
-import type { Verb, Verbs } from './cli/command.ts';
-import { VERB_LIST, type VerbName } from './cli/command-list.ts';
+import type { CommandEntry, CommandTable } from './cli/command.ts';
+import { COMMAND_LIST, type CommandName } from './cli/command-list.ts';
 import { main as run } from './cli/main.ts';
 
-const MODULES: Readonly<Partial<Record<VerbName, Verb['load']>>> = {
+const MODULES: Readonly<Partial<Record<CommandName, CommandEntry['load']>>> = {
   up: () => import('./cli/commands/up.ts'),
   down: () => import('./cli/commands/down.ts'),
   restart: () => import('./cli/commands/restart.ts'),
@@ -41,14 +41,14 @@ const MODULES: Readonly<Partial<Record<VerbName, Verb['load']>>> = {
   completion: () => import('./cli/commands/completion.ts'),
 };
 
-export const VERBS: Verbs = Object.fromEntries(
-  Object.entries(VERB_LIST).flatMap(([name, traits]) => {
-    const load = MODULES[name as VerbName];
+export const COMMANDS: CommandTable = Object.fromEntries(
+  Object.entries(COMMAND_LIST).flatMap(([name, traits]) => {
+    const load = MODULES[name as CommandName];
     return load === undefined ? [] : [[name, { ...traits, load }]];
   }),
 );
 
 /** Runs the words after `kvctl` and returns the exit code. Never throws. */
 export function main(args: readonly string[]): Promise<number> {
-  return run(args, VERBS);
+  return run(args, COMMANDS);
 }

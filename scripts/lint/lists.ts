@@ -1,7 +1,7 @@
 /** Finds what is missing on pages that list all things of a kind. */
 import { ACTION_KINDS } from '../../src/bench/scenario/schema.ts';
 import { FAULT_KINDS } from '../../src/cluster/model/action.ts';
-import { VERBS } from '../../src/commands.ts';
+import { COMMANDS } from '../../src/commands.ts';
 import { DELAY_KINDS } from '../../src/lib/distribution.ts';
 import { faultsRequest } from '../../src/store/api/api.ts';
 import { filesLike, textOf } from './project-files.ts';
@@ -15,7 +15,7 @@ export function incompleteLists(): string[] {
     ...missingOn('docs/histories.md', 'fault', FAULT_KINDS),
     ...missingOn('docs/measuring.md', 'kind of delay', delayKinds),
     ...missingOn('test/README.md', 'member of /admin/faults', Object.keys(faultsRequest.shape)),
-    ...missingOn('docs', 'command', Object.keys(VERBS), code.join(' ')),
+    ...missingOn('docs', 'command', Object.keys(COMMANDS), code.join(' ')),
   ];
 }
 

@@ -8,8 +8,8 @@ import { nodeEntry } from '../io/installation.ts';
 import type { ProgressOutput } from '../io/progress.ts';
 import { EXIT, type KvctlError } from '../lib/errors.ts';
 import type { Sample } from '../store/client/sample.ts';
-import { type ExecuteOptions, execute, type Outcome, type StepData, type Testbed } from './execute/execute-plan.ts';
-import { withAnswers } from './measure/add-tradeoffs.ts';
+import { type ExecuteOptions, executePlan, type PlanOutcome, type StepData, type Testbed } from './execute/execute-plan.ts';
+import { addTradeoffs } from './measure/add-tradeoffs.ts';
 import type { RunResult } from './measure/result-schema.ts';
 import { hasFindings } from './measure/run-verdict.ts';
 import type { ExperimentPlan } from './plan/plan.ts';
@@ -17,7 +17,7 @@ import { withHeadline } from './report/headline.ts';
 import { RUN_FILES } from './run-folder/layout.ts';
 import { writeReport } from './run-folder/write-report.ts';
 import { keepNodeLogs, keepStep, openFolder, type RunFolder } from './run-folder/writer.ts';
-import { type OpenOptions, openOwnCluster } from './testbeds/cluster/open-cluster.ts';
+import { type OpenOptions, startTemporaryCluster } from './testbeds/cluster/open-cluster.ts';
 import { ClusterTestbed, type OpenCluster } from './testbeds/cluster/testbed.ts';
 
 /** Where a run reports what it does. */
@@ -28,10 +28,10 @@ export interface ExperimentHooks {
 }
 
 /** A run gets these from the command that started it. */
-export interface Surroundings {
+export interface RunContext {
   readonly out: Pick<ProgressOutput, 'note' | 'warn'>;
   /** Starts the run, and shows its progress until it has ended. */
-  readonly show: (plan: ExperimentPlan, start: (hooks: ExperimentHooks) => Promise<Outcome>) => Promise<Outcome>;
+  readonly show: (plan: ExperimentPlan, start: (hooks: ExperimentHooks) => Promise<PlanOutcome>) => Promise<PlanOutcome>;
   /** The command line that repeats the run with the same delays. */
   readonly command: string;
   /** True if the tables in the Markdown are to have all their columns. */
@@ -65,7 +65,7 @@ export interface MeasuredRun {
 }
 
 /** Throws the errors of starting a cluster, and `io` if the results cannot be stored. */
-export async function measureRun(options: MeasureOptions, surroundings: Surroundings): Promise<MeasuredRun> {
+export async function measureRun(options: MeasureOptions, surroundings: RunContext): Promise<MeasuredRun> {
   const { out } = surroundings;
   const { plan } = options;
   for (const name of leftOverNames()) {
@@ -74,7 +74,7 @@ export async function measureRun(options: MeasureOptions, surroundings: Surround
   }
   const folder = await openFolder(plan, options.out, surroundings.command);
   out.note(options.description.join('\n'));
-  const { outcome, samples } = await carryOut(surroundings, options, folder);
+  const { outcome, samples } = await executeInFolder(surroundings, options, folder);
   const { error, remarks } = outcome;
   const exitCode = outcome.isInterrupted ? EXIT.interrupted : exitCodeOf(outcome.result, error);
   // The result is stored before anything is drawn, because drawing may fail.
@@ -89,9 +89,9 @@ export async function measureRun(options: MeasureOptions, surroundings: Surround
 
 /** Writes the report, and the result once more with the names of its charts. If this fails, the run still has its result. */
 async function drawReport(
-  { isWide }: Surroundings,
+  { isWide }: RunContext,
   folder: RunFolder,
-  { result, samples }: Pick<Outcome, 'result'> & Pick<ExecutedPlan, 'samples'>,
+  { result, samples }: Pick<PlanOutcome, 'result'> & Pick<ExecutedPlan, 'samples'>,
 ) {
   try {
     const written = await writeReport(folder.run, { ...folder, result }, samples, isWide);
@@ -109,12 +109,12 @@ export function exitCodeOf({ verdict }: Pick<RunResult, 'verdict'>, error: Pick<
 }
 
 interface ExecutedPlan {
-  readonly outcome: Outcome;
+  readonly outcome: PlanOutcome;
   readonly samples: ReadonlyMap<string, readonly Sample[]>;
 }
 
 /** Executes the plan. If it throws, nothing was measured, and the run folder says why. */
-async function carryOut({ show, signal }: Surroundings, options: MeasureOptions, folder: RunFolder): Promise<ExecutedPlan> {
+async function executeInFolder({ show, signal }: RunContext, options: MeasureOptions, folder: RunFolder): Promise<ExecutedPlan> {
   const { plan, waitTimeout, open = openOwn } = options;
   const samples = new Map<string, readonly Sample[]>();
   const keep = async (data: StepData, soFar: RunResult) => {
@@ -125,9 +125,9 @@ async function carryOut({ show, signal }: Surroundings, options: MeasureOptions,
   try {
     const outcome = await show(plan, async ({ onEvent, onClusterStep }) => {
       const testbed = await open(plan, { signal, waitTimeoutMs: waitTimeout, onStep: onClusterStep, entry: nodeEntry() });
-      return execute(plan, testbed, { signal, folder: folder.run.dir, onEvent, keep, keepLogs });
+      return executePlan(plan, testbed, { signal, folder: folder.run.dir, onEvent, keep, keepLogs });
     });
-    return { outcome: { ...outcome, result: withHeadline(withAnswers(outcome.result, samples)) }, samples };
+    return { outcome: { ...outcome, result: withHeadline(addTradeoffs(outcome.result, samples)) }, samples };
   } catch (error) {
     await folder.fail(error, signal.aborted);
     throw error;
@@ -135,7 +135,7 @@ async function carryOut({ show, signal }: Surroundings, options: MeasureOptions,
 }
 
 function openOwn(plan: ExperimentPlan, options: OpenOptions): Promise<Testbed> {
-  return ClusterTestbed.open(plan, (instead) => openOwnCluster(specOf(plan, instead), options));
+  return ClusterTestbed.open(plan, (instead) => startTemporaryCluster(specOf(plan, instead), options));
 }
 
 /** Returns the cluster of the plan, with the changes that a step asks for. */

@@ -1,16 +1,16 @@
-/** The names of all verbs, with their help and what main.ts needs before it loads one. src/commands.ts has their modules. */
+/** The names of all commands, with their help and what main.ts needs before it loads one. src/commands.ts has their modules. */
 
-export interface VerbTraits {
-  /** One line for the list of verbs and for the verb's own help. */
+export interface CommandTraits {
+  /** One line for the list of commands and for the command's own help. */
   readonly summary: string;
   readonly group: string;
-  /** True if the verb has to put something back when it is interrupted. */
+  /** True if the command has to put something back when it is interrupted. */
   readonly cleansUp?: boolean;
-  /** True if the verb works on processes and files of this machine. Such a verb refuses --leader. */
+  /** True if the command works on processes and files of this machine. Such a command refuses --leader. */
   readonly isLocal?: boolean;
-  /** True if the verb does not work on the cluster of -n or --leader. */
+  /** True if the command does not work on the cluster of -n or --leader. */
   readonly hasNoCluster?: boolean;
-  /** True if the verb deletes data or stops nodes. No typo is corrected to such a verb. */
+  /** True if the command deletes data or stops nodes. No typo is corrected to such a command. */
   readonly isDestructive?: boolean;
 }
 
@@ -26,7 +26,7 @@ const LOCAL = { isLocal: true } as const;
 const NO_CLUSTER = { hasNoCluster: true } as const;
 const DESTRUCTIVE = { isDestructive: true } as const;
 
-export const VERB_LIST = {
+export const COMMAND_LIST = {
   up: { group: LIFE, summary: 'start a cluster: one leader and its followers', ...LOCAL, ...CLEANS_UP },
   down: { group: LIFE, summary: 'stop one cluster or all; data are kept, unless --purge', ...LOCAL, ...CLEANS_UP, ...DESTRUCTIVE },
   restart: { group: LIFE, summary: 'restart stopped nodes; they keep their data', ...LOCAL, ...CLEANS_UP, ...DESTRUCTIVE },
@@ -66,6 +66,6 @@ export const VERB_LIST = {
 
   doctor: { group: HELP, summary: 'check whether this machine can run a cluster', ...NO_CLUSTER },
   completion: { group: HELP, summary: 'print the completion script for bash, zsh or fish', ...NO_CLUSTER },
-} as const satisfies Readonly<Record<string, VerbTraits>>;
+} as const satisfies Readonly<Record<string, CommandTraits>>;
 
-export type VerbName = keyof typeof VERB_LIST;
+export type CommandName = keyof typeof COMMAND_LIST;

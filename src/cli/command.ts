@@ -1,7 +1,7 @@
 /**
- * How a verb of the command line is written.
+ * How a command of the command line is written.
  *
- * A verb is a row of verb-list.ts and a module in src/commands.ts, which is loaded on demand. The module exports two functions:
+ * A command is a row of command-list.ts and a module in src/commands.ts, which is loaded on demand. The module exports two functions:
  *
  *   export function describe(command: Command): void {
  *     command
@@ -20,28 +20,28 @@
  * `run` gets the arguments in the order of `describe`, a variadic one as an array. It returns the exit code, unless that is
  * always 0. For errors it throws a KvctlError; main prints the message and chooses the exit code. It never writes to
  * process.stdout or stderr, and never exits by itself: the result goes to `out.result`, once, remarks to `out.note`, and slow
- * work into an `out.step`. A verb that changes something prints the old and the new value.
+ * work into an `out.step`. A command that changes something prints the old and the new value.
  *
- * The names of the global options (program.ts) are reserved. A verb that declares one anyway, as `status` does with --wide,
+ * The names of the global options (program.ts) are reserved. A command that declares one anyway, as `status` does with --wide,
  * gets its value. The shell completes values of the placeholders `<node>`, `<nodes>`, `<cluster>` and `<scenario>`.
  *
- * Ctrl-C ends a verb at once with exit code 105. If the row of the verb says `cleansUp`, the first Ctrl-C only aborts
- * `context.signal`: the verb puts everything back and returns or throws. A second one ends it at once. `signal` also aborts when
- * the reader of stdout has gone, so a verb that prints without end must check it.
+ * Ctrl-C ends a command at once with exit code 105. If the row of the command says `cleansUp`, the first Ctrl-C only aborts
+ * `context.signal`: the command puts everything back and returns or throws. A second one ends it at once. `signal` also aborts when
+ * the reader of stdout has gone, so a command that prints without end must check it.
  */
 import type { Command } from 'commander';
-import type { VerbTraits } from './command-list.ts';
+import type { CommandTraits } from './command-list.ts';
 import type { Context } from './context.ts';
 
-export interface Verb extends VerbTraits {
-  readonly load: () => Promise<VerbModule>;
+export interface CommandEntry extends CommandTraits {
+  readonly load: () => Promise<CommandModule>;
 }
 
-export interface VerbModule {
+export interface CommandModule {
   describe(command: Command): void;
-  /** Each verb declares the types of its options and arguments, which follow from its `describe`. */
+  /** Each command declares the types of its options and arguments, which follow from its `describe`. */
   run(context: Context, options: never, ...args: never[]): Promise<number> | Promise<void>;
 }
 
-/** The verbs that the program has, by name. */
-export type Verbs = Readonly<Record<string, Verb>>;
+/** The commands that the program has, by name. */
+export type CommandTable = Readonly<Record<string, CommandEntry>>;

@@ -1,31 +1,31 @@
 /**
  * What a shell offers at the Tab key. The scripts of commands/completion.ts run `kvctl __complete WORD…` to get it.
  *
- * The offers follow from what each verb declares. The placeholder of an option or argument says what its values are: `<node>`, `<nodes>`,
+ * The offers follow from what each command declares. The placeholder of an option or argument says what its values are: `<node>`, `<nodes>`,
  * `<cluster>`, `<scenario>`, `<run>`, `<dir>` or `<file>`.
  */
 import type { Argument, Command, Option } from 'commander';
 import { listNames, loadState } from '../cluster/state/state-file.ts';
-import type { Verbs } from './command.ts';
+import type { CommandTable } from './command.ts';
 import { createProgram } from './program.ts';
 
-export interface Candidate {
+export interface Completion {
   readonly text: string;
   readonly description: string;
 }
 
 /** Returns the offers for the last of the words after `kvctl`, which may be empty. */
-export async function candidatesFor(words: readonly string[], verbs: Verbs): Promise<Candidate[]> {
+export async function completionsFor(words: readonly string[], commands: CommandTable): Promise<Completion[]> {
   const { before, current, prefix } = split(words);
-  const offers = await offersAfter(before, current, verbs);
+  const offers = await offersAfter(before, current, commands);
   return offers.filter(({ text }) => text === FILES || text.startsWith(current)).map((offer) => ({ ...offer, text: prefix + offer.text }));
 }
 
 /** Returns what may follow the words `before`, also what does not begin with `current`. */
-async function offersAfter(before: readonly string[], current: string, verbs: Verbs): Promise<readonly Candidate[]> {
-  const program = createProgram(verbs);
-  const verb = operands(before, program.options)[0];
-  const command = verb === undefined ? program : await commandOf(program, verb, verbs);
+async function offersAfter(before: readonly string[], current: string, commands: CommandTable): Promise<readonly Completion[]> {
+  const program = createProgram(commands);
+  const name = operands(before, program.options)[0];
+  const command = name === undefined ? program : await commandOf(program, name, commands);
   if (command === null) return [];
 
   const options = command === program ? program.options : [...command.options, ...program.options];
@@ -34,7 +34,7 @@ async function offersAfter(before: readonly string[], current: string, verbs: Ve
     if (awaiting !== undefined) return valuesOf(awaiting, current, before);
     if (current.startsWith('-')) return optionNames(options);
   }
-  if (command === program) return verbNames(verbs);
+  if (command === program) return commandNames(commands);
   const argument = argumentAt(command, operands(before, options).length - 1);
   return argument === undefined ? [] : valuesOf(argument, current, before);
 }
@@ -56,15 +56,15 @@ function split(words: readonly string[]) {
   return { before: apart.slice(0, -1), current: apart.at(-1) ?? '', prefix: /^--[^=]+=/.exec(words.at(-1) ?? '')?.[0] ?? '' };
 }
 
-/** Returns the verb's command with its options, or null if there is no such verb. */
-async function commandOf(program: Command, name: string, verbs: Verbs): Promise<Command | null> {
+/** Returns the command's command with its options, or null if there is no such command. */
+async function commandOf(program: Command, name: string, commands: CommandTable): Promise<Command | null> {
   const command = program.commands.find((candidate) => candidate.name() === name);
   if (command === undefined) return null;
-  (await verbs[name]!.load()).describe(command);
+  (await commands[name]!.load()).describe(command);
   return command;
 }
 
-/** Returns the words that are neither options nor their values: the verb and its arguments. */
+/** Returns the words that are neither options nor their values: the command and its arguments. */
 function operands(words: readonly string[], options: readonly Option[]): string[] {
   const found: string[] = [];
   for (let index = 0; index < words.length; index += 1) {
@@ -84,7 +84,7 @@ function takesValue(option: Option): boolean {
   return option.required || option.optional;
 }
 
-async function valuesOf(of: Option | Argument, current: string, before: readonly string[]): Promise<Candidate[]> {
+async function valuesOf(of: Option | Argument, current: string, before: readonly string[]): Promise<Completion[]> {
   if (of.argChoices !== undefined) return of.argChoices.map((text) => ({ text, description: '' }));
   const placeholder = 'flags' in of ? /[<[]([^>\]]+)[>\]]/.exec(of.flags)?.[1] : of.name();
   switch (placeholder) {
@@ -121,7 +121,7 @@ async function valuesOf(of: Option | Argument, current: string, before: readonly
   }
 }
 
-async function nodeNames(before: readonly string[]): Promise<Candidate[]> {
+async function nodeNames(before: readonly string[]): Promise<Completion[]> {
   const found = await nodes(before);
   if (found.length === 0) return [];
   const groups = { leader: 'who leads now', followers: 'all that do not lead', all: 'every node' };
@@ -144,11 +144,11 @@ async function nodes(before: readonly string[]): Promise<readonly { readonly id:
   }
 }
 
-function verbNames(verbs: Verbs): Candidate[] {
-  return Object.entries(verbs).map(([text, { summary }]) => ({ text, description: summary }));
+function commandNames(commands: CommandTable): Completion[] {
+  return Object.entries(commands).map(([text, { summary }]) => ({ text, description: summary }));
 }
 
-function optionNames(options: readonly Option[]): Candidate[] {
+function optionNames(options: readonly Option[]): Completion[] {
   return options.filter(({ hidden, long }) => !hidden && long !== undefined).map(({ long, description }) => ({ text: long!, description }));
 }
 
@@ -158,7 +158,7 @@ function valueAfter(words: readonly string[], names: readonly string[]): string 
 }
 
 /** Returns no offers if an error occurs, because an error message would disturb the line that is being typed. */
-function orNone(names: () => Candidate[]): Candidate[] {
+function orNone(names: () => Completion[]): Completion[] {
   try {
     return names();
   } catch {

@@ -1,7 +1,7 @@
 /** Turns anything that was thrown into a message and an exit code. A mistake in the command line also gets the usage line. */
 import { type Command, CommanderError } from 'commander';
 import { EXIT, KvctlError } from '../lib/errors.ts';
-import { guessOf, withoutHarmfulGuess } from './suggestions.ts';
+import { suggestionFor, withoutHarmfulSuggestion } from './suggestions.ts';
 
 export interface Failure {
   readonly exitCode: number;
@@ -11,8 +11,8 @@ export interface Failure {
 
 /**
  * Explains an error.
- * @param command the command whose words were parsed, or whose verb ran
- * @param isRemote true if the verb ran on a cluster that --leader named
+ * @param command the command whose words were parsed, or whose command ran
+ * @param isRemote true if the command ran on a cluster that --leader named
  * @param isAborted false if the command was not interrupted, so that an aborted call is an ordinary failure
  */
 export function describeFailure(thrown: unknown, command: Command, isRemote = false, isAborted = true): Failure {
@@ -73,12 +73,12 @@ function parseMessage(thrown: CommanderError, command: Command): string {
         `got ${command.args.length === 0 ? 'nothing' : command.args.map((arg) => JSON.stringify(arg)).join(' ')}`
       );
     default: {
-      const guess = guessOf(thrown, command);
+      const guess = suggestionFor(thrown, command);
       const message = thrown.message
         .replace(/^error: /, '')
         .replace(/^command-argument value .* is invalid for argument '(\w+)'\. /s, '<$1>: ')
         .replaceAll('\n', ' ');
-      return guess === null ? withoutHarmfulGuess(message) : `${message.replace(/ \(Did you mean .*\?\)$/, '')} (${guess})`;
+      return guess === null ? withoutHarmfulSuggestion(message) : `${message.replace(/ \(Did you mean .*\?\)$/, '')} (${guess})`;
     }
   }
 }

@@ -1,43 +1,43 @@
-/** The command line. verb.ts explains how a verb is written. */
+/** The command line. command.ts explains how a command is written. */
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import { keepModules } from '#entry';
 import { EXIT, KvctlError } from '../lib/errors.ts';
 import { visible } from '../lib/text.ts';
-import type { Verb, Verbs } from './command.ts';
+import type { CommandEntry, CommandTable } from './command.ts';
 import type { Context } from './context.ts';
 import { describeFailure, stackOf } from './errors.ts';
 import { selectRemote } from './options/remote.ts';
 import { printText, sanitize } from './output/terminal.ts';
-import { createProgram, type GlobalOptions, verbOptions } from './program.ts';
+import { commandOptions, createProgram, type GlobalOptions } from './program.ts';
 import { Interrupts } from './signals.ts';
 
 /** Runs the words after `kvctl` and returns the exit code. Never throws. */
-export async function main(args: readonly string[], verbs: Verbs): Promise<number> {
+export async function main(args: readonly string[], commands: CommandTable): Promise<number> {
   const interrupts = new Interrupts((text) => process.stderr.write(`${text}\n`));
   surviveClosedPipes(() => interrupts.stopWriting());
-  const program = createProgram(verbs);
+  const program = createProgram(commands);
   let command = program;
   let context: Context | undefined;
   let exitCode: number = EXIT.ok;
 
   program.hook('preSubcommand', async (_program, chosen) => {
-    const verb = verbs[chosen.name()]!;
-    const { describe, run } = await verb.load();
+    const entry = commands[chosen.name()]!;
+    const { describe, run } = await entry.load();
     command = chosen;
     describe(chosen);
     chosen.action(async () => {
-      context = await createContext(program, verb, interrupts);
-      interrupts.isGraceful = verb.cleansUp ?? false;
-      if (verb.cleansUp) keepModules();
-      const options = verbOptions(program, chosen) as never;
+      context = await createContext(program, entry, interrupts);
+      interrupts.isGraceful = entry.cleansUp ?? false;
+      if (entry.cleansUp) keepModules();
+      const options = commandOptions(program, chosen) as never;
       const attempt = async () => (await run(context as Context, options, ...(chosen.processedArgs as never[]))) ?? EXIT.ok;
       exitCode = await attempt().catch((error: unknown) => afterUpgrade(error, context as Context, attempt));
     });
   });
 
   try {
-    if (args[0] === '__complete') await printCandidates(args.slice(1), verbs);
+    if (args[0] === '__complete') await printCandidates(args.slice(1), commands);
     else await program.parseAsync(withHelp(args), { from: 'user' });
   } catch (thrown) {
     const failure = describeFailure(thrown, command, context?.remote != null, context?.signal.aborted);
@@ -58,31 +58,31 @@ async function afterUpgrade(
   attempt: () => Promise<number>,
 ): Promise<number> {
   if (!(error instanceof KvctlError) || error.code !== 'internal' || remote !== null) throw error;
-  const { renewNodes } = await import('../cluster/lifecycle/restart-after-upgrade.ts');
-  const renewed = await out.step('looking for nodes of an older kvctl', () => renewNodes(clusterName, signal));
+  const { restartOlderNodes: restartOlderNodes } = await import('../cluster/lifecycle/restart-after-upgrade.ts');
+  const renewed = await out.step('looking for nodes of an older kvctl', () => restartOlderNodes(clusterName, signal));
   if (renewed.length === 0) throw error;
   out.note(`${renewed.join(', ')} ran an older kvctl, whose files an upgrade has removed: started again, with their data`);
   return attempt();
 }
 
-/** `kvctl` without a verb, `kvctl help` and `kvctl help COMMAND` print help, too. */
+/** `kvctl` without a command, `kvctl help` and `kvctl help COMMAND` print help, too. */
 function withHelp(args: readonly string[]): string[] {
   if (args.length === 0) return ['--help'];
   return args[0] === 'help' ? [...args.slice(1), '--help'] : [...args];
 }
 
 /** Prints one candidate per line, followed by a tab and its description. */
-async function printCandidates(words: readonly string[], verbs: Verbs): Promise<void> {
-  const { candidatesFor } = await import('./completion.ts');
-  const lines = (await candidatesFor(words, verbs)).map(({ text, description }) => `${visible(text)}\t${visible(description)}\n`);
+async function printCandidates(words: readonly string[], commands: CommandTable): Promise<void> {
+  const { completionsFor: completionsFor } = await import('./completion.ts');
+  const lines = (await completionsFor(words, commands)).map(({ text, description }) => `${visible(text)}\t${visible(description)}\n`);
   process.stdout.write(lines.join(''));
 }
 
 /** output.ts is imported here and not above, because help does not need it and should be fast. */
-async function createContext(program: Command, verb: Verb, interrupts: Interrupts): Promise<Context> {
+async function createContext(program: Command, entry: CommandEntry, interrupts: Interrupts): Promise<Context> {
   const { Output } = await import('./output/output.ts');
   const globals = program.opts<GlobalOptions>();
-  const remote = await selectRemote(program, verb);
+  const remote = await selectRemote(program, entry);
   const named = globals.name === 'default' ? '' : ` -n ${globals.name}`;
   const cluster = remote === null ? named : ` --leader ${remote.url}`;
   const options = { format: globals.output, color: globals.color, isQuiet: globals.quiet ?? false, isWide: globals.wide ?? false, cluster };
@@ -103,7 +103,7 @@ async function createContext(program: Command, verb: Verb, interrupts: Interrupt
     forwardSignals: (receiver) => {
       interrupts.receiver = receiver;
     },
-    // Few verbs read it, and Node makes it when it is first asked for.
+    // Few commands read it, and Node makes it when it is first asked for.
     get stdin() {
       return process.stdin;
     },

@@ -1,8 +1,8 @@
-/** The global options and the list of verbs, as commander needs them. main.ts adds the options of the verb that is used. */
+/** The global options and the list of commands, as commander needs them. main.ts adds the options of the command that is used. */
 import { Command, Help, Option } from 'commander';
 import { parseName } from '../cluster/spec/names.ts';
 import { readVersion } from '../io/installation.ts';
-import type { Verbs } from './command.ts';
+import type { CommandTable } from './command.ts';
 import { choice, FORMATS, type Format } from './options/parsers.ts';
 import { addRemoteOptions, type RemoteOptions } from './options/remote.ts';
 import { type ColorMode, printText, wantsColor } from './output/terminal.ts';
@@ -25,7 +25,7 @@ Start one leader and five followers, write a key, and measure every write quorum
   kvctl bench --quorums 1-5`;
 
 /** Returns a program that throws its errors and does not print them. */
-export function createProgram(verbs: Verbs): Command {
+export function createProgram(commands: CommandTable): Command {
   const program = new Command('kvctl')
     .description(INTRODUCTION)
     .usage('COMMAND [options] [arguments]')
@@ -46,16 +46,16 @@ export function createProgram(verbs: Verbs): Command {
     writeErr: () => {},
     getOutHasColors: () => wantsColor(program.opts<GlobalOptions>().color, process.stdout.isTTY === true, process.env),
   });
-  for (const [name, verb] of Object.entries(verbs)) {
-    program.command(name).description(verb.summary).helpGroup(`${verb.group}:`);
+  for (const [name, subcommand] of Object.entries(commands)) {
+    program.command(name).description(subcommand.summary).helpGroup(`${subcommand.group}:`);
   }
   return program;
 }
 
-/** Returns the values of the verb's own options. If the program has an option of the same name, commander gives the value to the program. */
-export function verbOptions(program: Command, verb: Command): object {
-  const shared = verb.options.map((option) => option.attributeName()).filter((name) => program.getOptionValueSource(name) === 'cli');
-  return { ...verb.opts(), ...Object.fromEntries(shared.map((name) => [name, program.getOptionValue(name)])) };
+/** Returns the values of the command's own options. If the program has an option of the same name, commander gives the value to the program. */
+export function commandOptions(program: Command, subcommand: Command): object {
+  const shared = subcommand.options.map((option) => option.attributeName()).filter((name) => program.getOptionValueSource(name) === 'cli');
+  return { ...subcommand.opts(), ...Object.fromEntries(shared.map((name) => [name, program.getOptionValue(name)])) };
 }
 
 /** An empty KVCTL_NAME counts as not set. */
@@ -65,20 +65,20 @@ function nameOption(): Option {
 }
 
 /**
- * Returns commander's help for a verb, which names the options of every verb in one line. The help of the program itself begins with an
- * introduction and lists the verbs before the options.
+ * Returns commander's help for a command, which names the options of every command in one line. The help of the program itself begins with an
+ * introduction and lists the commands before the options.
  */
 function formatHelp(command: Command, help: Help): string {
   if (command.parent !== null)
     return `${Help.prototype.formatHelp.call(help, command, help)}\nEvery command also takes -n, -o, -q and others: see \`kvctl --help\`\n`;
-  const verbs = help.visibleCommands(command);
+  const commands = help.visibleCommands(command);
   const options = help.visibleOptions(command);
-  const width = Math.max(...verbs.map((verb) => verb.name().length), ...options.map((option) => option.flags.length));
+  const width = Math.max(...commands.map((subcommand) => subcommand.name().length), ...options.map((option) => option.flags.length));
   const item = (term: string, description: string) => help.formatItem(term, width, description, help);
-  const groups = [...help.groupItems(verbs, verbs, (verb) => verb.helpGroup())].flatMap(([heading, members]) =>
+  const groups = [...help.groupItems(commands, commands, (subcommand) => subcommand.helpGroup())].flatMap(([heading, members]) =>
     help.formatItemList(
       heading,
-      members.map((verb) => item(verb.name(), verb.description())),
+      members.map((subcommand) => item(subcommand.name(), subcommand.description())),
       help,
     ),
   );

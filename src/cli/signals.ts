@@ -1,6 +1,6 @@
 /**
- * Handles Ctrl-C, SIGTERM, and SIGHUP, which comes when the terminal is closed. They end a verb at once, unless it has something to put
- * back (`isGraceful`). Such a verb is told by the signal, and the next interrupt ends it.
+ * Handles Ctrl-C, SIGTERM, and SIGHUP, which comes when the terminal is closed. They end a command at once, unless it has something to put
+ * back (`isGraceful`). Such a command is told by the signal, and the next interrupt ends it.
  */
 import { readFileSync } from 'node:fs';
 import { EXIT } from '../lib/errors.ts';
@@ -14,14 +14,14 @@ const SAME_KEYSTROKE_MS = 500;
 /** How a file was opened, as Linux shows it: only for writing. */
 const O_WRONLY = 1;
 
-/** How often a verb that has something to put back looks whether `npx` is still there. */
+/** How often a command that has something to put back looks whether `npx` is still there. */
 const LOOK_MS = 500;
 
 export class Interrupts {
   #isGraceful = false;
-  /** Printed before an interrupt ends a verb at once; null for no message. */
+  /** Printed before an interrupt ends a command at once; null for no message. */
   interruptMessage: string | null = null;
-  /** Printed at the first interrupt of a verb that ends by itself. */
+  /** Printed at the first interrupt of a command that ends by itself. */
   cleanUpMessage = 'restoring the previous state (press Ctrl-C again to skip this)';
   /** Gets the signals instead, if it is set. */
   receiver: ((signal: NodeJS.Signals) => void) | null = null;
@@ -35,7 +35,7 @@ export class Interrupts {
     for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(name, () => this.#onInterrupt(name));
   }
 
-  /** True if the first interrupt only aborts `signal`, and the verb ends by itself. */
+  /** True if the first interrupt only aborts `signal`, and the command ends by itself. */
   get isGraceful(): boolean {
     return this.#isGraceful;
   }
@@ -78,7 +78,7 @@ export class Interrupts {
     if (this.receiver !== null) return this.receiver(name);
     const nowMs = performance.now();
     // The kernel and the shell both report a closed terminal, at different times. The second SIGHUP must not count as the user's wish to
-    // end the verb at once.
+    // end the command at once.
     const isForced = name !== 'SIGHUP' && this.#firstAtMs !== null && nowMs - this.#firstAtMs > SAME_KEYSTROKE_MS;
     if (!this.isGraceful || isForced) {
       if (this.interruptMessage !== null) this.#announce(this.interruptMessage);

@@ -3,9 +3,9 @@
  * corrected by their spelling, but never to a command or option that deletes data or stops nodes.
  */
 import type { Command, CommanderError } from 'commander';
-import { VERB_LIST, type VerbTraits } from './command-list.ts';
+import { COMMAND_LIST, type CommandTraits } from './command-list.ts';
 
-/** What Docker Compose, Redis and others call what a verb does, and verbs in full. */
+/** What Docker Compose, Redis and others call what a command does, and commands in full. */
 const OTHER_NAMES = new Map(
   Object.entries({
     start: 'up, or restart for single nodes',
@@ -35,7 +35,7 @@ const OTHER_NAMES = new Map(
   }),
 );
 
-/** The same for options, if necessary with their verb. A guess counts only where the verb has the option. */
+/** The same for options, if necessary with their command. A guess counts only where the command has the option. */
 const OPTIONS = new Map(
   Object.entries({
     '--vus': '--concurrency',
@@ -71,14 +71,14 @@ const DELETES = '--purge';
 const BY_SPELLING = / \(Did you mean (?:one of )?(.*)\?\)$/;
 
 /** Returns what to type instead, in words that follow the message; null without a guess. */
-export function guessOf({ code, message }: CommanderError, command: Command): string | null {
+export function suggestionFor({ code, message }: CommanderError, command: Command): string | null {
   if (FIXED_SPACE.test(message)) return 'it contains a non-breaking space (copied from a document). Replace it with a normal space';
   const dashed = command.args.find((arg) => LONG_DASH.test(arg));
   if (dashed !== undefined) {
     const dash = /^[^\w]*\w$/u.test(dashed) ? '-' : '--';
     return `${dashed} begins with the long dash of a text program: type ${dashed.replace(LONG_DASH, dash)}`;
   }
-  if (code === 'commander.unknownCommand') return asQuestion(verbOf(`${command.args[0]}`.toLowerCase(), command));
+  if (code === 'commander.unknownCommand') return asQuestion(commandFor(`${command.args[0]}`.toLowerCase(), command));
   if (code === 'commander.unknownOption') {
     const flag = /'([^'=]+)/.exec(message)?.[1] ?? '';
     if (command.name() === 'up' && DETACH.includes(flag)) return 'leave it out: `up` returns when the cluster is ready';
@@ -89,15 +89,15 @@ export function guessOf({ code, message }: CommanderError, command: Command): st
 }
 
 /** Returns commander's message without its guesses by spelling that could do harm. */
-export function withoutHarmfulGuess(message: string): string {
-  const verbs = new Map<string, VerbTraits>(Object.entries(VERB_LIST));
+export function withoutHarmfulSuggestion(message: string): string {
+  const commands = new Map<string, CommandTraits>(Object.entries(COMMAND_LIST));
   const names = BY_SPELLING.exec(message)?.[1]?.split(', ') ?? [];
-  const harmless = names.filter((name) => name !== DELETES && !verbs.get(name)?.isDestructive);
+  const harmless = names.filter((name) => name !== DELETES && !commands.get(name)?.isDestructive);
   return message.replace(BY_SPELLING, harmless.length === 0 ? '' : ` (Did you mean ${harmless.join(' or ')}?)`);
 }
 
-function verbOf(word: string, command: Command): string | undefined {
-  return command.commands.some((verb) => verb.name() === word) ? word : OTHER_NAMES.get(word);
+function commandFor(word: string, command: Command): string | undefined {
+  return command.commands.some((each) => each.name() === word) ? word : OTHER_NAMES.get(word);
 }
 
 function optionOf(flag: string, command: Command): string | undefined {

@@ -1,14 +1,14 @@
 /**
- * Finds the cluster and the nodes that a verb works on. A cluster of this machine is read from its state file, one elsewhere from the node
+ * Finds the cluster and the nodes that a command works on. A cluster of this machine is read from its state file, one elsewhere from the node
  * that --leader names. Who leads is asked each time, because it may have changed.
  */
 
 import { observeNodes } from '../cluster/drivers/select-driver.ts';
 import { accessTo, type Cluster, discover, failoverMsOf, reach } from '../cluster/inspect/cluster-ref.ts';
-import { type Leadership, whyNobodyTakesOver } from '../cluster/inspect/find-leader.ts';
+import { explainMissingFailover, type Leadership } from '../cluster/inspect/find-leader.ts';
 import { lookForLeader, requireLeader, resolveNodes } from '../cluster/inspect/resolve-nodes.ts';
 import { loadState, type ObservedNode } from '../cluster/state/state-file.ts';
-import { askUntil } from '../io/wait.ts';
+import { pollFor } from '../io/wait.ts';
 import { KvctlError } from '../lib/errors.ts';
 import { KvClient } from '../store/client/kv-client.ts';
 import type { Context } from './context.ts';
@@ -16,7 +16,7 @@ import { usage } from './options/parsers.ts';
 
 const POLL_MS = 100;
 /** Minimum time for nodes to answer, however little is left. */
-const LEAST_MS = 200;
+const MIN_MS = 200;
 /** On a busy machine, a node may need this long from its decision to lead until it accepts writes. */
 const TAKEOVER_MS = 3_000;
 
@@ -34,7 +34,7 @@ interface Wanted {
    * take over, and a call has KvClient's own limit.
    */
   readonly left?: () => number | undefined;
-  /** Returns the command line that reads the same from this node, for a verb that can read from any. */
+  /** Returns the command line that reads the same from this node, for a command that can read from any. */
   readonly readFrom?: (id: string) => string;
 }
 
@@ -74,11 +74,11 @@ export async function chosenNodeOf(context: Context, { selector = 'leader', left
 }
 
 /** Returns the leader. If another node may be about to take over, waits until one takes writes, or all have reported that they cannot. */
-export async function awaitLeader(context: Context, cluster: Cluster, patienceMs = patienceWith(cluster)): Promise<Leadership> {
-  const endMs = performance.now() + patienceMs;
-  const look = (latest: Cluster) => lookForLeader(latest, Math.max(LEAST_MS, endMs - performance.now()));
+export async function awaitLeader(context: Context, cluster: Cluster, timeoutMs = leaderWaitOptions(cluster)): Promise<Leadership> {
+  const endMs = performance.now() + timeoutMs;
+  const look = (latest: Cluster) => lookForLeader(latest, Math.max(MIN_MS, endMs - performance.now()));
   const isOver = async ({ leader, answers }: Leadership) =>
-    leader?.phase === 'open' || whyNobodyTakesOver(answers, await runningIn(cluster)) !== null;
+    leader?.phase === 'open' || explainMissingFailover(answers, await runningIn(cluster)) !== null;
   const first = await look(cluster);
   if (failoverMsOf(cluster) === 0 || (await isOver(first))) return first;
   context.out.note('no leader: waiting for the failover');
@@ -87,8 +87,8 @@ export async function awaitLeader(context: Context, cluster: Cluster, patienceMs
     const found = await look(cluster.target === 'remote' ? cluster : loadState(cluster.name));
     return { found, isOver: await isOver(found) };
   };
-  const patience = { withinMs: endMs - performance.now(), everyMs: POLL_MS, signal: context.signal };
-  return (await askUntil(again, (seen) => seen.isOver, patience)).found;
+  const pollOptions = { withinMs: endMs - performance.now(), everyMs: POLL_MS, signal: context.signal };
+  return (await pollFor(again, (seen) => seen.isOver, pollOptions)).found;
 }
 
 /** Returns the nodes that run; null for a cluster elsewhere, whose processes are not seen from here. */
@@ -105,7 +105,7 @@ export function countdown(ms: number | undefined): () => number | undefined {
 }
 
 /** Returns how long a leader's replacement may take: twice the timeout until a node looks around, and a moment to take over. */
-export function patienceWith(cluster: Cluster): number {
+export function leaderWaitOptions(cluster: Cluster): number {
   return 2 * failoverMsOf(cluster) + TAKEOVER_MS;
 }
 

@@ -10,7 +10,7 @@ import { readCpuQuota } from '../io/cpu-quota.ts';
 import { adviceOn } from '../io/file-error.ts';
 import { oldestNode } from '../io/installation.ts';
 import { ANOTHER_HOME } from '../io/private-files.ts';
-import { pause } from '../io/wait.ts';
+import { sleep } from '../io/wait.ts';
 import { KvctlError } from '../lib/errors.ts';
 import { isAtLeast } from '../lib/program-version.ts';
 import { percentile } from '../lib/quantile.ts';
@@ -22,10 +22,10 @@ import { dockerVersion, findCompose, requireFittingCompose } from './drivers/com
 import { abandonedProjects } from './drivers/compose/submission-projects.ts';
 import { busyPorts, ownerOf } from './drivers/ports.ts';
 import { observeNodes } from './drivers/select-driver.ts';
-import { troubleIn } from './inspect/advice.ts';
+import { diagnoseNodes } from './inspect/advice.ts';
 import { nameOption } from './spec/names.ts';
 import { DEFAULT_BASE_PORT, DEFAULT_FOLLOWERS } from './spec/spec.ts';
-import { clusterPaths, requireOwnHome, stateHome } from './state/paths.ts';
+import { clusterPaths, requirePrivateHome, stateHome } from './state/paths.ts';
 import { type ClusterState, leftOverNames, listNames, readableStates, readState } from './state/state-file.ts';
 
 export interface DoctorCheck {
@@ -117,7 +117,7 @@ export function checkOpenFiles(hard = mostOpenFiles()): DoctorCheck {
 
 function checkDirectory(home: string): DoctorCheck {
   try {
-    requireOwnHome(home);
+    requirePrivateHome(home);
     mkdirSync(home, { recursive: true, mode: 0o700 });
     rmSync(mkdtempSync(join(home, '.doctor-')), { recursive: true });
     return check('state directory', 'ok', `${home} is writable`, null);
@@ -164,7 +164,7 @@ async function checkTimers(): Promise<DoctorCheck> {
   const late: number[] = [];
   for (let round = 0; round < TIMER_ROUNDS; round += 1) {
     const start = performance.now();
-    await pause(TIMER_MS);
+    await sleep(TIMER_MS);
     late.push(performance.now() - start - TIMER_MS);
   }
   return judgeTimers(percentile(Float64Array.from(late).sort(), 90));
@@ -263,7 +263,7 @@ async function checkLeftovers(home: string): Promise<DoctorCheck[]> {
 /** Finds clusters that run and can take no write. */
 async function checkClusters(home: string): Promise<DoctorCheck[]> {
   const look = async (state: ClusterState): Promise<DoctorCheck[]> => {
-    const trouble = await troubleIn(state).catch(() => null);
+    const trouble = await diagnoseNodes(state).catch(() => null);
     return trouble === null ? [] : [check('clusters', 'warn', `cluster "${state.name}": ${trouble.finding}`, trouble.advice)];
   };
   return (await Promise.all(readableStates(home).map(look))).flat();

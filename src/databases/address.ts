@@ -7,7 +7,7 @@
 import { fail, ok, type Result } from '../lib/result.ts';
 import { list } from '../lib/text.ts';
 import { ENGINES, type EngineName } from '../store/api/store.ts';
-import { RECORDS } from './traits.ts';
+import { DESCRIPTORS } from './traits.ts';
 
 export interface Address {
   readonly engine: EngineName;
@@ -26,11 +26,13 @@ export interface Address {
 
 /** The database that has a scheme, and whether the connection is to be encrypted. */
 const SCHEMES: ReadonlyMap<string, readonly [engine: EngineName, isEncrypted: boolean]> = new Map(
-  ENGINES.flatMap((engine) => Object.entries(RECORDS[engine].url.schemes).map(([scheme, isEncrypted]) => [scheme, [engine, isEncrypted]])),
+  ENGINES.flatMap((engine) =>
+    Object.entries(DESCRIPTORS[engine].url.schemes).map(([scheme, isEncrypted]) => [scheme, [engine, isEncrypted]]),
+  ),
 );
 
 const EXAMPLES = list(
-  ENGINES.map((engine) => RECORDS[engine].url.example),
+  ENGINES.map((engine) => DESCRIPTORS[engine].url.example),
   'or',
 );
 
@@ -54,7 +56,7 @@ export function parseAddress(text: string): Result<Address> {
   if (parts === null) return fail(`expected a URL ${ESCAPES}`);
   const [typedHost = '', name = '', secret = '', database = ''] = parts;
   const host = typedHost === NO_HOST ? '' : typedHost;
-  const { options: known, ignored, hasLonePassword } = RECORDS[engine].url;
+  const { options: known, ignored, hasLonePassword } = DESCRIPTORS[engine].url;
   const [user, password] = hasLonePassword && secret === '' ? ['', name] : [name, secret];
   if (host.includes(',')) return fail(ONE_HOST);
   if ([...url.searchParams.keys()].some((option) => !known.includes(option) && !ignored.includes(option)))

@@ -4,7 +4,7 @@
  */
 import type { Ms } from '../lib/units.ts';
 import type { EngineName } from '../store/api/store.ts';
-import type { Line, Setting, Topology } from './advice/topology.ts';
+import type { ConfigLine, Setting, Topology } from './advice/topology.ts';
 
 /** What differs between the stores of a cluster: databases, and kvctl's own nodes. */
 export interface StoreTraits {
@@ -51,7 +51,7 @@ export interface StoreTraits {
 }
 
 /** The program of its server. */
-export interface Program {
+export interface ServerProgram {
   /** Its possible names, the best first. */
   readonly names: readonly string[];
   /** Directories besides those of PATH; a last part `*` stands for any version, of which the newest is taken. */
@@ -86,33 +86,33 @@ interface SettingTexts {
   /** Returns the line that has the quorum. */
   readonly settingOf: (setting: Setting, topology: Topology) => string;
   /** Returns all that an administrator enters for a quorum above 0, in order. */
-  readonly linesOf: (setting: Setting, topology: Topology) => readonly Line[];
+  readonly linesOf: (setting: Setting, topology: Topology) => readonly ConfigLine[];
   /** What else a reader has to know before relying on it; may be empty. */
   readonly remark: string;
 }
 
 /** What reports say about the database. Only that of an existing one has more than the surprises. */
-export interface OwnReport {
+export interface ExternalReport {
   /** What a write of the benchmark is, if that needs an explanation. */
   readonly writes: string | null;
   /** How the latency of a quorum is computed from writes that did not wait, in a sentence; null if each quorum is waited for. */
   readonly forecast: string | null;
   /** Explains the columns `received after` and `replayed after`; null if the server does not report these times. */
   readonly stages: string | null;
-  /** The name of the rows whose commits have the present settings of the server (`OwnDatabase.levels`); null if there are none. */
+  /** The name of the rows whose commits have the present settings of the server (`ExternalDatabase.levels`); null if there are none. */
   readonly level: string | null;
   /** What its administrators often do not expect and the values of a run do not show, in sentences. */
   readonly surprises: readonly string[];
 }
 
 /** What advice and reports need of a database. */
-export interface MeasuredRecord {
+export interface MeasuredDescriptor {
   readonly traits: StoreTraits;
   readonly advice: SettingTexts;
-  readonly report: OwnReport;
+  readonly report: ExternalReport;
 }
 
-export interface DatabaseRecord extends MeasuredRecord {
-  readonly program: Program;
+export interface DatabaseDescriptor extends MeasuredDescriptor {
+  readonly program: ServerProgram;
   readonly url: UrlForm;
 }

@@ -24,7 +24,7 @@ export interface EngineOptions {
  * Throws the error of a closed port if another program has that of the node. Call it on a new connection, before anything secret
  * is sent.
  */
-export function requireOwn({ isOwn, ports }: EngineOptions, node: number): void {
+export function requireManagedServer({ isOwn, ports }: EngineOptions, node: number): void {
   if (isOwn === undefined || isOwn(node)) return;
   const message = `connect ECONNREFUSED 127.0.0.1:${ports[node]}: another program listens there`;
   throw Object.assign(new Error(message), { code: 'ECONNREFUSED' });
@@ -90,7 +90,7 @@ export interface EngineRange {
 }
 
 /** How far a node has come. */
-export interface EngineStanding {
+export interface EngineStatus {
   /** The number of the newest write that it has. */
   readonly head: number;
   /** Position in the engine's log: a node with the same position has the same data, because a log has no holes. */
@@ -106,7 +106,7 @@ export interface EngineStanding {
 }
 
 /** Returns true if a node has applied all that the primary had in its log, also the writes of other clients. */
-export function hasApplied({ position, offset }: EngineStanding, primary: EngineStanding): boolean {
+export function hasApplied({ position, offset }: EngineStatus, primary: EngineStatus): boolean {
   if (offset === undefined || primary.offset === undefined) return position >= primary.position;
   return offset.log === primary.offset.log && offset.bytes >= primary.offset.bytes;
 }
@@ -147,7 +147,7 @@ export interface Engine {
   scan(node: number, take: (rows: Iterable<EngineRow>) => Promise<void>): Promise<Extent>;
   /** Returns the next rows that have a value, in the order of the keys' UTF-8 bytes: none if there are no more, else at least one. */
   list(node: number, range: EngineRange): Promise<readonly EngineRow[]>;
-  standing(node: number): Promise<EngineStanding>;
+  standing(node: number): Promise<EngineStatus>;
   /** Returns when the primary's position includes all commits so far. Absent if it always does. */
   flush?(): Promise<void>;
   /** True if the error came from the server. False if there was no response, for example because the connection broke. */

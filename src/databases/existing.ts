@@ -6,11 +6,11 @@
  */
 import { readFileSync } from 'node:fs';
 import { fileError } from '../io/file-error.ts';
-import { untilItWorks } from '../io/wait.ts';
+import { retryUntilSuccess } from '../io/wait.ts';
 import { KvctlError } from '../lib/errors.ts';
 import type { Ms } from '../lib/units.ts';
 import type { DatabaseName } from '../store/api/store.ts';
-import type { LoadAnswer, LoadClient } from '../store/client/load-client.ts';
+import type { LoadClient, LoadResponse } from '../store/client/load-client.ts';
 import type { Address } from './address.ts';
 import type { Topology } from './advice/topology.ts';
 
@@ -65,16 +65,16 @@ export interface Space {
 export type Lags = ReadonlyMap<string, Ms | null>;
 
 /** The state of the server during a load; null where the server reports none. */
-export interface Standing {
+export interface ServerStatus {
   readonly connected: number | null;
   /** How far the slowest replica is behind. */
   readonly behindBytes: number | null;
   readonly freeBytes?: number;
 }
 
-export interface OwnDatabase {
+export interface ExternalDatabase {
   readonly found: FoundDatabase;
-  readonly refusal: Refusal;
+  readonly refusal: ConnectFailure;
   /** Tries one write. Throws `not_ready` with the server's own message. */
   prepare?(): Promise<void>;
   /**
@@ -94,7 +94,7 @@ export interface OwnDatabase {
   readonly stages?: ReadonlyMap<string, { readonly written: readonly Ms[]; readonly replayed: readonly Ms[] }>;
   /** Returns the ids of the replicas that do not apply the last write of `lags` in time. Absent if `found` has that already. */
   notApplying?(signal: AbortSignal): Promise<readonly string[]>;
-  standing(): Promise<Standing>;
+  standing(): Promise<ServerStatus>;
   /** Removes what this run wrote. Returns a message for each thing that it could not remove. */
   close(): Promise<readonly string[]>;
 }
@@ -131,7 +131,7 @@ const AGAIN_MS = 250;
 /** Removes the keys of a run. Returns a message if that was not possible. */
 export async function removeKeys(prefix: string, remove: () => Promise<unknown>): Promise<readonly string[]> {
   try {
-    await untilItWorks(remove, { withinMs: RETURN_MS, everyMs: AGAIN_MS });
+    await retryUntilSuccess(remove, { withinMs: RETURN_MS, everyMs: AGAIN_MS });
     return [];
   } catch (error) {
     return [`could not remove the keys that begin with ${prefix} (${(error as Error).message}): they expire within an hour`];
@@ -139,7 +139,7 @@ export async function removeKeys(prefix: string, remove: () => Promise<unknown>)
 }
 
 /** Ends a run when the server rejects a request, which repeating it would not change. */
-export class Refusal {
+export class ConnectFailure {
   readonly #controller = new AbortController();
 
   get signal(): AbortSignal {
@@ -168,7 +168,7 @@ export function readNamed(name: string, file: string): string {
 const NOTHING = { version: null, acks: null, storeMs: null, quorumMs: null, floorMs: null };
 
 /** Times a request, and returns its answer: what `ask` resolves to, or `unreachable` if it rejects. */
-export async function timed(ask: () => Promise<Partial<LoadAnswer>>): Promise<LoadAnswer> {
+export async function timed(ask: () => Promise<Partial<LoadResponse>>): Promise<LoadResponse> {
   const startMs = performance.now();
   const outcome = await ask().catch(() => ({ error: 'unreachable' }));
   const { error = null } = outcome;

@@ -4,7 +4,7 @@
  * A replica that hangs must not delay every write: after it has missed several in a row, `follow` no longer waits for it until it
  * is back.
  */
-import { pause } from '../io/wait.ts';
+import { sleep } from '../io/wait.ts';
 import type { Ms } from '../lib/units.ts';
 import { type Lags, WRITE_MS } from './existing.ts';
 
@@ -36,7 +36,7 @@ export class LagWatch {
     const isAwaited = (id: string) => !lags.has(id) && !gone.has(id) && (this.#missed.get(id) ?? 0) < MAX_MISSED;
     let nowMs = 0;
     do {
-      if (nowMs > 0) await pause(POLL_MS, signal);
+      if (nowMs > 0) await sleep(POLL_MS, signal);
       await ask();
       const lookedMs = nowMs;
       nowMs = performance.now() - beganMs;

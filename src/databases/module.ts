@@ -2,7 +2,7 @@
 import type { Address } from './address.ts';
 import type { ApplicationAccess } from './application.ts';
 import type { Engine, EngineOptions } from './engine.ts';
-import type { OwnDatabase } from './existing.ts';
+import type { ExternalDatabase } from './existing.ts';
 import type { Server } from './server.ts';
 
 /** `engine` and `open` load the package of the database, so only those who need it wait for that. */
@@ -12,5 +12,5 @@ export interface DatabaseModule {
   /** Absent if applications use kvctl's HTTP API. */
   readonly application?: ApplicationAccess;
   /** Connects to one that kvctl did not start. */
-  readonly open: (address: Address) => Promise<OwnDatabase>;
+  readonly open: (address: Address) => Promise<ExternalDatabase>;
 }

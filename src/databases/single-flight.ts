@@ -1,5 +1,5 @@
 /** One question that many callers have at the same time. They share the answer, so that their number does not slow it down. */
-export class SharedQuestion<T> {
+export class SingleFlight<T> {
   readonly #question: () => Promise<T>;
   #current: Promise<unknown> = Promise.resolve();
   #next: Promise<T> | null = null;

@@ -3,15 +3,15 @@
  * name in `ENGINES`, and a line each in records.ts and modules.ts.
  */
 import { type DatabaseName, type EngineName, MEASURED_DATABASES, type MeasuredStore } from '../store/api/store.ts';
-import type { DatabaseRecord, MeasuredRecord, StoreTraits } from './descriptor.ts';
+import type { DatabaseDescriptor, MeasuredDescriptor, StoreTraits } from './descriptor.ts';
 import * as records from './descriptors.ts';
 import { mysql } from './mysql/descriptor.ts';
 
-export type { MeasuredRecord, StoreTraits } from './descriptor.ts';
+export type { MeasuredDescriptor as MeasuredDescriptor, StoreTraits } from './descriptor.ts';
 
-export const RECORDS: Readonly<Record<EngineName, DatabaseRecord>> = records;
+export const DESCRIPTORS: Readonly<Record<EngineName, DatabaseDescriptor>> = records;
 
-export const MEASURED_RECORDS: Readonly<Record<DatabaseName, MeasuredRecord>> = { ...RECORDS, mysql };
+export const MEASURED_DESCRIPTORS: Readonly<Record<DatabaseName, MeasuredDescriptor>> = { ...DESCRIPTORS, mysql };
 
 const KVCTL: StoreTraits = {
   title: 'kvctl',
@@ -33,7 +33,7 @@ const KVCTL: StoreTraits = {
   trialMs: 700,
 };
 
-const entries = MEASURED_DATABASES.map((name) => [name, MEASURED_RECORDS[name].traits]);
+const entries = MEASURED_DATABASES.map((name) => [name, MEASURED_DESCRIPTORS[name].traits]);
 const ofDatabases = Object.fromEntries(entries) as Record<DatabaseName, StoreTraits>;
 
 const TRAITS: Readonly<Record<MeasuredStore, StoreTraits>> = {
@@ -49,14 +49,14 @@ export function traitsOf(store: MeasuredStore): StoreTraits {
 }
 
 /** Returns null for what is not a database: kvctl's own nodes and users' programs. */
-export function recordOf(store: MeasuredStore): MeasuredRecord | null {
+export function descriptorOf(store: MeasuredStore): MeasuredDescriptor | null {
   const name = MEASURED_DATABASES.find((database) => database === store);
-  return name === undefined ? null : MEASURED_RECORDS[name];
+  return name === undefined ? null : MEASURED_DESCRIPTORS[name];
 }
 
 /** Returns the name of the rows whose commits have the present settings of the server. */
 export function levelNameOf(store: MeasuredStore = 'postgres'): string {
-  return recordOf(store)?.report.level ?? 'synchronous_commit';
+  return descriptorOf(store)?.report.level ?? 'synchronous_commit';
 }
 
 /** Returns the highest quorum of a cluster, and the reason in brackets for messages. */

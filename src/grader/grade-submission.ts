@@ -18,8 +18,8 @@ import type { Mapping } from '../store/api/labs/dialect.ts';
 import { probeServers } from './harness/calibrate.ts';
 import { type Check, unknown } from './harness/check.ts';
 import type { GradedServers, HandedIn } from './harness/graded-servers.ts';
-import { Subject } from './harness/system-under-test.ts';
-import { ownWitnesses } from './harness/verify-local-reads.ts';
+import { SystemUnderTest } from './harness/system-under-test.ts';
+import { verifyLocalReads } from './harness/verify-local-reads.ts';
 import { nameOf } from './report/course-pages.ts';
 import { type GradeReport, type RunFacts, reportOf, settingsSentences } from './report/document.ts';
 import { startCommand } from './report/reproduce.ts';
@@ -53,7 +53,7 @@ export function gradeSubmission(root: string, options: GradeOptions, run: Gradin
     const { addresses, plan } = submission;
     const files = handedIn(resolve(root), submission);
     const { settings, servers } = await submittedServers(submission, { root, files }, options, run);
-    const subject = new Subject(servers(settings), servers(settings).control, signal);
+    const subject = new SystemUnderTest(servers(settings), servers(settings).control, signal);
     const first = await examine(subject, options.checks, out);
     const again = await lookAgain(first, settings, servers, run);
     const limits = (await submission.limitsReached()).map((line) => `${line}.`);
@@ -134,8 +134,8 @@ async function findWitnesses(
   texts: readonly SourceFile[] | null,
   { out, signal }: GradingRun,
 ): Promise<Pick<GradedServers, 'mapping' | 'followers' | 'asksLeader'>> {
-  const subject = new Subject(servers, control, signal);
-  const found = await out.step('comparing the followers with the leader', () => ownWitnesses(subject, texts));
+  const subject = new SystemUnderTest(servers, control, signal);
+  const found = await out.step('comparing the followers with the leader', () => verifyLocalReads(subject, texts));
   const followerRead = found.followers[0]?.read;
   return { ...found, mapping: followerRead === undefined ? servers.mapping : { ...servers.mapping, followerRead } };
 }
@@ -154,7 +154,7 @@ export async function lookAgain(
   if (unclear.length === 0 || withLongerDelays === null || signal.aborted) return { results: first, remarks: [] };
   try {
     const longer = servers(await out.step('setting longer delays, because something was unclear', () => withLongerDelays()));
-    const second = await examine(new Subject(longer, longer.control, signal), unclear, out);
+    const second = await examine(new SystemUnderTest(longer, longer.control, signal), unclear, out);
     const results = first.map((result) => second.find(({ id, verdict }) => id === result.id && verdict !== 'unknown') ?? result);
     const delay = longer.delay === null ? '' : ` with delays of ${formatDistribution(longer.delay)} ms`;
     return { results, remarks: [`What was unclear then was looked at again${delay}.`] };
@@ -206,13 +206,13 @@ export async function gradeServers(servers: ExaminedServers, options: GradeOptio
   const { name, addresses, control, ...known } = servers;
   const calls = await findCalls(servers, options, [], run);
   const called = { ...known, ...calls, timeoutMs: options.timeout };
-  const subject = new Subject({ ...called, ...(await findWitnesses({ ...called, control }, null, run)) }, control, run.signal);
+  const subject = new SystemUnderTest({ ...called, ...(await findWitnesses({ ...called, control }, null, run)) }, control, run.signal);
   const results = await examine(subject, options.checks, run.out);
   return reportOf(results, subject, { name, addresses, environment: environmentOf() });
 }
 
 /** After an interrupt it returns the results so far. */
-async function examine(subject: Subject, checks: readonly Check[], out: ProgressOutput): Promise<readonly CheckResult[]> {
+async function examine(subject: SystemUnderTest, checks: readonly Check[], out: ProgressOutput): Promise<readonly CheckResult[]> {
   const probe = await out.step('looking at the servers', () => probeServers(subject));
   const grader = new Grader(subject, probe);
   const results: CheckResult[] = [];

@@ -12,7 +12,7 @@ import { type ProbeResult, writesMissing } from './harness/calibrate.ts';
 import { type Check, type CheckContext, type CheckFinding, doesNotApply, type Need, unknown, WRITES_GET_LOST } from './harness/check.ts';
 import { measureTiming, type Timing } from './harness/measure-timing.ts';
 import { causeOutage, type Outage } from './harness/run-outage.ts';
-import type { Subject } from './harness/system-under-test.ts';
+import type { SystemUnderTest } from './harness/system-under-test.ts';
 import { readsMissing } from './harness/unreadable-followers.ts';
 
 export interface CheckResult extends Check, CheckFinding {
@@ -25,14 +25,14 @@ const LOG_LINES = 10;
 const ANSWER_MS = 6_000;
 
 export class Grader implements CheckContext {
-  readonly subject: Subject;
+  readonly subject: SystemUnderTest;
   readonly probe: ProbeResult;
   /** Why later checks cannot be run; null as long as all nodes answer. */
   #ended: string | null = null;
   #timing: Promise<Timing> | null = null;
   #outage: Promise<Outage> | null = null;
 
-  constructor(subject: Subject, probe: ProbeResult) {
+  constructor(subject: SystemUnderTest, probe: ProbeResult) {
     this.subject = subject;
     this.probe = probe;
   }

@@ -18,7 +18,7 @@ const FULL = 0xffff_ffff;
 const FIRST_ARENA = 1 << 6;
 const FIRST_SLOTS = 1 << 4;
 /** The most memory that a search may use, in words of 4 bytes: 256 MB. Beyond it the search gives up. */
-const MOST_ARENA = 1 << 26;
+const MAX_ARENA = 1 << 26;
 /** Each entry begins with its hash, the register's value, the index of its first stored word and their number. */
 const HEAD = 4;
 
@@ -122,11 +122,11 @@ export class Memo {
   #reserve(words: number): boolean {
     const wanted = this.#used + words;
     if (wanted <= this.#arena.length) return true;
-    if (wanted > MOST_ARENA) {
+    if (wanted > MAX_ARENA) {
       this.isFull = true;
       return false;
     }
-    const arena = new Uint32Array(Math.min(MOST_ARENA, Math.max(2 * this.#arena.length, wanted)));
+    const arena = new Uint32Array(Math.min(MAX_ARENA, Math.max(2 * this.#arena.length, wanted)));
     arena.set(this.#arena);
     this.#arena = arena;
     return true;

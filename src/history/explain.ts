@@ -6,12 +6,12 @@ import { judgeLinearizability } from './linearizability.ts';
 import { demandOf, isProducer, isRefusal } from './model.ts';
 import { type Conflict, judgeZones, type Zone } from './zones.ts';
 
-const MOST_CHARACTERS = 40;
+const MAX_CHARACTERS = 40;
 const EXPLAIN_STEPS = 1 << 16;
 
 export function valueText(value: Value, values: Values): string {
   const text = visible(values.textOf(value));
-  return text.length > MOST_CHARACTERS ? `${text.slice(0, MOST_CHARACTERS)}…` : text;
+  return text.length > MAX_CHARACTERS ? `${text.slice(0, MAX_CHARACTERS)}…` : text;
 }
 
 const DOUBTS = { ok: '', fail: ' (failed)', info: ' (unknown)' } as const;

@@ -62,8 +62,8 @@ const MORE_STEPS = 8;
 /** Limit of each search while a violation is shrunk, in steps. */
 const SHRINK_STEPS = 1 << 20;
 /** An example of a valid order is shown only up to this number of operations per key, and up to this number of keys. */
-const MOST_ORDERED = 30;
-const MOST_ORDERS = 20;
+const MAX_ORDERED = 30;
+const MAX_ORDERS = 20;
 
 export function judgeHistory(history: History, { only = JUDGES, shouldStop = () => false }: JudgeOptions = {}): Judgement {
   const { operations, values } = history;
@@ -99,7 +99,7 @@ export function judgeHistory(history: History, { only = JUDGES, shouldStop = () 
 
 /** Searches again for an order of the short keys, because the first search keeps no orders and the zones find none. */
 function ordersOf(cases: readonly Case[], history: History): ShownOrder[] {
-  const short = cases.filter(({ operations }) => operations.length <= MOST_ORDERED).slice(0, MOST_ORDERS);
+  const short = cases.filter(({ operations }) => operations.length <= MAX_ORDERED).slice(0, MAX_ORDERS);
   return short.flatMap(({ key, operations, shouldStop }) => {
     const found = judgeLinearizability(operations, { shouldStop });
     if (found.verdict !== 'ok') return [];

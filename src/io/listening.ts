@@ -5,7 +5,7 @@ const HOST = '127.0.0.1';
 const CONNECT_TIMEOUT_MS = 300;
 
 /** Returns whether a process accepts a connection at the port, in time. */
-export function isAnswered(port: number): Promise<boolean> {
+export function isListening(port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ host: HOST, port });
     const end = (answer: boolean) => {

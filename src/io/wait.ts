@@ -2,7 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Ms } from '../lib/units.ts';
 
-export interface Patience {
+export interface PollOptions {
   /** Counted from the call. What has begun before this time is over may end after it. */
   readonly withinMs: Ms;
   readonly everyMs: Ms;
@@ -12,7 +12,7 @@ export interface Patience {
 }
 
 /** Waits, and returns early if aborted. It does not throw: the caller checks the signal next. */
-export async function pause(ms: Ms, signal?: AbortSignal): Promise<void> {
+export async function sleep(ms: Ms, signal?: AbortSignal): Promise<void> {
   await delay(ms, undefined, { signal }).catch(() => undefined);
 }
 
@@ -20,8 +20,8 @@ export async function pause(ms: Ms, signal?: AbortSignal): Promise<void> {
  * Asks, at least once, until the answer fits or the time is over, and returns the last answer. Throws what `ask` throws, and an
  * AbortError if aborted.
  */
-export async function askUntil<T>(ask: () => T | Promise<T>, fits: (answer: T) => boolean, patience: Patience): Promise<T> {
-  const { withinMs, everyMs, slowingToMs = everyMs, signal } = patience;
+export async function pollFor<T>(ask: () => T | Promise<T>, fits: (answer: T) => boolean, pollOptions: PollOptions): Promise<T> {
+  const { withinMs, everyMs, slowingToMs = everyMs, signal } = pollOptions;
   const deadlineMs = performance.now() + withinMs;
   for (let pauseMs = everyMs; ; pauseMs = Math.min(2 * pauseMs, slowingToMs)) {
     const answer = await ask();
@@ -32,19 +32,19 @@ export async function askUntil<T>(ask: () => T | Promise<T>, fits: (answer: T) =
 }
 
 /** The same until the answer is neither null nor false; null if the time is over before. */
-export async function until<T>(ask: () => T | null | false | Promise<T | null | false>, patience: Patience): Promise<T | null> {
-  const answer = await askUntil(ask, (given) => given !== null && given !== false, patience);
+export async function until<T>(ask: () => T | null | false | Promise<T | null | false>, pollOptions: PollOptions): Promise<T | null> {
+  const answer = await pollFor(ask, (given) => given !== null && given !== false, pollOptions);
   return answer === false ? null : answer;
 }
 
 /** Tries until it works. Throws the last error once the time is over, and an AbortError if aborted. */
-export async function untilItWorks<T>(work: () => Promise<T>, patience: Patience): Promise<T> {
+export async function retryUntilSuccess<T>(work: () => Promise<T>, pollOptions: PollOptions): Promise<T> {
   const attempt = () =>
     work().then(
       (value) => ({ ok: true, value }) as const,
       (error: unknown) => ({ ok: false, error }) as const,
     );
-  const last = await askUntil(attempt, (outcome) => outcome.ok, patience);
+  const last = await pollFor(attempt, (outcome) => outcome.ok, pollOptions);
   if (last.ok) return last.value;
   throw last.error;
 }

@@ -42,7 +42,7 @@ export function forStudent({ message, detail }: KvctlError, root: string): strin
 }
 
 /** Returns what was thrown as an error that people can read. One that kvctl does not know is a bug of its own. */
-export function troubleOf(thrown: unknown): KvctlError {
+export function gradingErrorOf(thrown: unknown): KvctlError {
   if (thrown instanceof KvctlError) return thrown;
   const message = thrown instanceof Error ? thrown.message : String(thrown);
   const advice = 'this is a bug in kvctl: please report it with what KVCTL_DEBUG=1 prints for this submission alone';

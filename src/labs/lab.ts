@@ -2,7 +2,7 @@
  * An implementation that is ready to be measured: its servers run, their API is known, and its write quorum and delays are set as its author
  * sets them. Closing it removes what was started for it.
  */
-import { askUntil } from '../io/wait.ts';
+import { pollFor } from '../io/wait.ts';
 import { quantileOf } from '../lib/distribution.ts';
 import { KvctlError } from '../lib/errors.ts';
 import { fail, ok, type Result } from '../lib/result.ts';
@@ -171,6 +171,6 @@ async function setByCommand(command: string, servers: Lab['servers'], signal: Ab
   const api = new Api(servers, signal);
   const write = () => api.write(servers.leader, START_KEY, START_KEY);
   const isReady = ({ status }: Reply) => status !== null && status !== NOT_READY;
-  const reply = await askUntil(write, isReady, { withinMs: READY_MS, everyMs: PAUSE_MS, signal });
+  const reply = await pollFor(write, isReady, { withinMs: READY_MS, everyMs: PAUSE_MS, signal });
   return isReady(reply) ? ok(null) : fail(`the leader did not answer for ${READY_MS / 1_000} s after \`${command}\``);
 }

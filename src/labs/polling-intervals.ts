@@ -39,12 +39,12 @@ export interface GradingPace extends Pick<ProbeTimes, 'readMs' | 'longestMs' | '
 }
 
 /** The shortest interval, in ms. Each read occupies a port for up to a minute, and there are only about 28,000. */
-const LEAST_POLL_MS = 2;
+const MIN_POLL_MS = 2;
 const POLLS_PER_DELAY = 12;
 /** Delays of this size, in ms, are observed one write at a time, delays twice as long two at a time, and so on. */
 const ONE_AT_A_TIME_MS = 80;
-const MOST_CONCURRENCY = 8;
-const LEAST_MARGIN_MS = 5;
+const MAX_CONCURRENCY = 8;
+const MIN_MARGIN_MS = 5;
 /**
  * How many reads fit between the arrivals at two followers, on average, for the checks to
  * tell them apart (test/grader/timing-odds.test.ts).
@@ -56,9 +56,9 @@ const ROUND_MS = [50, 100, 200, 300, 500, 1_000, 2_000, 3_000, 5_000];
 
 export function choosePace({ followers, quickReadMs, readMs, slowReadMs, longestMs, isSerial }: ProbeTimes): GradingPace {
   const intervalMs = intervalFor(followers, quickReadMs);
-  const concurrency = Math.floor(Math.min(longestMs / ONE_AT_A_TIME_MS, longestMs / POLLS_PER_DELAY / intervalMs, MOST_CONCURRENCY));
+  const concurrency = Math.floor(Math.min(longestMs / ONE_AT_A_TIME_MS, longestMs / POLLS_PER_DELAY / intervalMs, MAX_CONCURRENCY));
   // This uses the median and not the slow reads, because the checks tolerate an occasional slow read.
-  const marginMs = Math.max(LEAST_MARGIN_MS, 4 * readMs);
+  const marginMs = Math.max(MIN_MARGIN_MS, 4 * readMs);
   return {
     pollMs: intervalMs * (isSerial ? 1 : Math.max(1, concurrency)),
     watchMs: 1.5 * longestMs + 100,
@@ -85,7 +85,7 @@ export function visibleDelay(followers: number, quickReadMs: Ms): Ms {
 
 /** Until a follower has the write, this keeps about one processor busy; a follower that has it is no longer asked. */
 function intervalFor(followers: number, quickReadMs: Ms): Ms {
-  return Math.max(LEAST_POLL_MS, followers * quickReadMs);
+  return Math.max(MIN_POLL_MS, followers * quickReadMs);
 }
 
 /** Before anything was measured, servers count as slow, so that all waits are long. */

@@ -14,7 +14,7 @@ export function promotionOf(k: number, followers: number, needsMajority = true) 
 }
 
 /** Returns how many followers may fail before writes with quorum k stop. */
-export function mayBeAway(k: number, followers: number): number {
+export function toleratedOutages(k: number, followers: number): number {
   return Math.max(0, followers - k);
 }
 

@@ -1,8 +1,8 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { candidatesFor } from '../../src/cli/completion.ts';
-import { VERBS } from '../../src/commands.ts';
+import { completionsFor } from '../../src/cli/completion.ts';
+import { COMMANDS } from '../../src/commands.ts';
 import { writeClusterState } from './cluster-state.ts';
 import { Home } from './kvctl.ts';
 
@@ -18,7 +18,7 @@ afterAll(() => {
 });
 
 async function offered(...words: string[]): Promise<string[]> {
-  return (await candidatesFor(words, VERBS)).map(({ text }) => text);
+  return (await completionsFor(words, COMMANDS)).map(({ text }) => text);
 }
 
 const NODES = ['n1', 'n2', 'n3', 'leader', 'followers', 'all'];

@@ -1,15 +1,15 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { createProgram } from '../../src/cli/program.ts';
-import { VERBS } from '../../src/commands.ts';
+import { COMMANDS } from '../../src/commands.ts';
 import { expectGolden } from '../support/golden.ts';
 
 afterEach(() => vi.unstubAllEnvs());
 
 /** Returns the help of a command, or of kvctl itself, as a terminal of this width shows it. */
 async function helpOf(name: string | null, columns: number): Promise<string> {
-  const program = createProgram(VERBS);
+  const program = createProgram(COMMANDS);
   const command = program.commands.find((each) => each.name() === name) ?? program;
-  if (name !== null) (await VERBS[name]!.load()).describe(command);
+  if (name !== null) (await COMMANDS[name]!.load()).describe(command);
   let help = '';
   command.configureOutput({ writeOut: (text) => (help += text), getOutHelpWidth: () => columns }).outputHelp();
   return help;
@@ -17,7 +17,7 @@ async function helpOf(name: string | null, columns: number): Promise<string> {
 
 test('docs/help.txt has the help of every command', async () => {
   const pages: string[] = [];
-  for (const name of [null, ...Object.keys(VERBS)]) {
+  for (const name of [null, ...Object.keys(COMMANDS)]) {
     // Every command has these lines.
     const text = (await helpOf(name, 10_000)).replace(/ +-h, --help .*\n|\nEvery command also takes .*\n/g, '').replace(/Options:\n\n/, '');
     pages.push(`$ kvctl ${name === null ? '' : `${name} `}--help\n${text.trimEnd()}\n`);
@@ -28,14 +28,14 @@ test('docs/help.txt has the help of every command', async () => {
 test('every help page says how to start kvctl, and fits a terminal of 80 columns with its examples', async () => {
   vi.stubEnv('npm_config_user_agent', 'npm/11.0.0');
   const write = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
-  const program = createProgram(VERBS);
+  const program = createProgram(COMMANDS);
   program.outputHelp();
   for (const command of program.commands) {
-    (await VERBS[command.name()]!.load()).describe(command);
+    (await COMMANDS[command.name()]!.load()).describe(command);
     command.outputHelp();
   }
   const pages = write.mock.calls.map(([text]) => String(text));
   write.mockRestore();
-  for (const verb of ['COMMAND', ...Object.keys(VERBS)]) expect(pages.join('')).toContain(`Usage: npx kvctl ${verb} [options]`);
+  for (const verb of ['COMMAND', ...Object.keys(COMMANDS)]) expect(pages.join('')).toContain(`Usage: npx kvctl ${verb} [options]`);
   expect(pages.flatMap((page) => page.split('\n')).filter((line) => line.length > 80)).toEqual([]);
 });

@@ -1,7 +1,7 @@
 /** Compares the figures of `evaluate` with a search through all failures and all sets of replicas that can acknowledge a write. */
 import { expect, test } from 'vitest';
 import { evaluate } from '../../src/databases/advice/evaluate.ts';
-import type { Replica, Setting, Topology } from '../../src/databases/advice/topology.ts';
+import type { Setting, Topology, TopologyReplica } from '../../src/databases/advice/topology.ts';
 import { Prng } from '../../src/lib/prng.ts';
 
 const CONDITIONS = ['streaming', 'streaming', 'streaming', 'delayed', 'not applying', 'no standby', 'not connected', 'cascading'] as const;
@@ -12,7 +12,7 @@ function subsetsOf<T>(values: readonly T[]): T[][] {
 
 function randomCase(prng: Prng): { readonly topology: Topology; readonly setting: Setting } {
   const pick = <T>(values: readonly T[]): T => values[prng.int(values.length)] as T;
-  const replicas = Array.from({ length: 1 + prng.int(5) }, (_, index): Replica => {
+  const replicas = Array.from({ length: 1 + prng.int(5) }, (_, index): TopologyReplica => {
     return { id: `n${index + 2}`, name: `s${index}`, zone: pick(['a', 'b', 'c']), condition: pick(CONDITIONS) };
   });
   const members = replicas.filter(() => prng.next() < 0.8).map(({ id }) => id);
@@ -23,9 +23,12 @@ function randomCase(prng: Prng): { readonly topology: Topology; readonly setting
 }
 
 /** Returns the sets of replicas whose acknowledgements complete a commit while only these are connected. */
-function quorumsOf({ quorum, replicas: ids, is_ordered: isOrdered, level }: Setting, connected: readonly Replica[]): Replica[][] {
+function quorumsOf(
+  { quorum, replicas: ids, is_ordered: isOrdered, level }: Setting,
+  connected: readonly TopologyReplica[],
+): TopologyReplica[][] {
   const members = connected.filter(({ id }) => ids.includes(id));
-  const acknowledges = ({ condition }: Replica): boolean =>
+  const acknowledges = ({ condition }: TopologyReplica): boolean =>
     level !== 'remote_apply' || condition === 'streaming' || condition === 'not connected';
   return (isOrdered ? [members.slice(0, quorum)] : subsetsOf(members)).filter((set) => set.length === quorum && set.every(acknowledges));
 }
@@ -38,7 +41,7 @@ test('no figure of 2,000 random settings promises more than the worst case allow
     const found = evaluate({ topology, successor: 'any', latency: () => ({ ms: 1, is_estimated: false }) }, setting);
     const direct = topology.replicas.filter(({ condition }) => condition !== 'cascading');
     const connected = direct.filter(({ condition }) => condition !== 'not connected');
-    const goesOnWithout = (down: readonly Replica[]): boolean =>
+    const goesOnWithout = (down: readonly TopologyReplica[]): boolean =>
       quorumsOf(
         setting,
         connected.filter((each) => !down.includes(each)),

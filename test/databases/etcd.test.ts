@@ -8,11 +8,11 @@ import { afterAll, expect, test } from 'vitest';
 import type { NodePlan } from '../../src/cluster/spec/node-plan.ts';
 import { EtcdEngine } from '../../src/databases/etcd/engine.ts';
 import { etcdOptions } from '../../src/databases/etcd/server.ts';
-import { untilItWorks } from '../../src/io/wait.ts';
+import { retryUntilSuccess } from '../../src/io/wait.ts';
 import { freePorts } from '../cluster/sandbox.ts';
 import { requireEngine } from '../support/require.ts';
 
-const PATIENCE_MS = 25_000;
+const TIMEOUT_MS = 25_000;
 const VALUE = JSON.stringify('x'.repeat(900_000));
 const directory = mkdtempSync(join(tmpdir(), 'kvctl-etcd-'));
 
@@ -26,7 +26,7 @@ async function withMember(port: number, more: readonly string[], work: (engine: 
   const ended = once(member, 'exit');
   try {
     const engine = new EtcdEngine({ ports: [port], linkPorts: [port + 1], password: 'secret', primary: 0 });
-    await untilItWorks(() => engine.lead(0), { withinMs: PATIENCE_MS, everyMs: 20 });
+    await retryUntilSuccess(() => engine.lead(0), { withinMs: TIMEOUT_MS, everyMs: 20 });
     await work(engine);
   } finally {
     member.kill('SIGKILL');
@@ -37,7 +37,7 @@ async function withMember(port: number, more: readonly string[], work: (engine: 
 test('a write that etcd has no room for is refused for certain, and written after a start with more room (failure 171)', async (ctx) => {
   requireEngine(ctx, 'etcd');
   const port = await freePorts(2);
-  const write = { key: 'a', value: VALUE, quorum: 0, timeoutMs: PATIENCE_MS };
+  const write = { key: 'a', value: VALUE, quorum: 0, timeoutMs: TIMEOUT_MS };
   await withMember(port, ['--quota-backend-bytes=4000000'], async (engine) => {
     const writeOften = async () => {
       for (let round = 0; round < 20; round += 1) expect(await engine.write(write)).toMatchObject({ unmet: null });

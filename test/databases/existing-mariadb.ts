@@ -5,10 +5,10 @@ import { appendFileSync, cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { Link } from '../../src/databases/gateway/link.ts';
+import { ProxyLink } from '../../src/databases/gateway/link.ts';
 import { Connection } from '../../src/databases/mariadb/connection.ts';
 import { findProgram } from '../../src/databases/programs.ts';
-import { until, untilItWorks } from '../../src/io/wait.ts';
+import { retryUntilSuccess, until } from '../../src/io/wait.ts';
 import { freePorts } from '../cluster/sandbox.ts';
 import { killAtExit } from '../support/kill-at-exit.ts';
 import { end, PASSWORD } from './existing-redis.ts';
@@ -80,11 +80,11 @@ export async function startMariadb(kind: keyof typeof KINDS, delays: readonly nu
       },
     );
     children.set(at, killAtExit(child));
-    await untilItWorks(() => query('do 0', at), PATIENCE);
+    await retryUntilSuccess(() => query('do 0', at), PATIENCE);
   };
   const sourceOf = (index: number) => (cascading.includes(index) ? port + 1 : port);
   const links = delays.map((delayMs, index) =>
-    Object.assign(new Link(port + 1 + delays.length + index, () => sourceOf(index)), { delayMs }),
+    Object.assign(new ProxyLink(port + 1 + delays.length + index, () => sourceOf(index)), { delayMs }),
   );
   await Promise.all([...[port, ...standbyPorts].map(start), ...links.map((link) => link.open())]);
   for (const [index, link] of links.entries()) await query(`${follow}; start replica`, standbyPorts[index], link.port);
@@ -94,7 +94,7 @@ export async function startMariadb(kind: keyof typeof KINDS, delays: readonly nu
   const settle = async () => {
     const name = `t${process.hrtime.bigint()}`;
     await query(`create view app.${name} as select 1`);
-    for (const at of standbyPorts) await untilItWorks(() => query(`select * from app.${name}`, at), PATIENCE);
+    for (const at of standbyPorts) await retryUntilSuccess(() => query(`select * from app.${name}`, at), PATIENCE);
   };
   await settle();
   const kill = (standby: number) => end(children.get(standbyPorts[standby] ?? port) as ChildProcess);

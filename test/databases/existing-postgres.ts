@@ -8,7 +8,7 @@ import { appendFileSync, chownSync, mkdtempSync, readFileSync, realpathSync, rmS
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { Client, type ClientConfig } from 'pg';
-import { Link } from '../../src/databases/gateway/link.ts';
+import { ProxyLink } from '../../src/databases/gateway/link.ts';
 import { findProgram } from '../../src/databases/programs.ts';
 import { freePorts, until } from '../cluster/sandbox.ts';
 import { killAtExit } from '../support/kill-at-exit.ts';
@@ -74,7 +74,7 @@ export async function startPostgres({ standbys, settings = [] }: Options) {
   if (user !== null && encryption.length > 0)
     for (const file of ['server.key', 'server.crt']) chownSync(join(primary, file), user.uid, user.gid);
   const links = names.map((name, at) =>
-    Object.assign(new Link(port + 1 + names.length + at, () => port), { delayMs: standbys[name] ?? 0 }),
+    Object.assign(new ProxyLink(port + 1 + names.length + at, () => port), { delayMs: standbys[name] ?? 0 }),
   );
   for (const link of links) await link.open();
   const start = (directory: string, at: number) =>

@@ -4,7 +4,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { appendFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Link } from '../../src/databases/gateway/link.ts';
+import { ProxyLink } from '../../src/databases/gateway/link.ts';
 import { findProgram } from '../../src/databases/programs.ts';
 import { clientOf } from '../../src/databases/redis/client.ts';
 import { freePorts, until } from '../cluster/sandbox.ts';
@@ -28,7 +28,7 @@ export async function startRedis(delays: readonly number[], settings: readonly s
     return killAtExit(child);
   };
   const portOf = (replica: number) => port + 1 + replica;
-  const links = delays.map((delayMs, index) => Object.assign(new Link(port + 1 + delays.length + index, () => port), { delayMs }));
+  const links = delays.map((delayMs, index) => Object.assign(new ProxyLink(port + 1 + delays.length + index, () => port), { delayMs }));
   for (const link of links) await link.open();
   let primary = start(port, ...settings);
   const replicas = links.map((link, index) => start(portOf(index), '--replicaof', '127.0.0.1', `${link.port}`));

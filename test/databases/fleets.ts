@@ -1,8 +1,8 @@
 /** Real servers in a random topology, with what an administrator and an application can do to them. */
 import { spawnSync } from 'node:child_process';
 import { onTestFinished } from 'vitest';
-import type { Link } from '../../src/databases/gateway/link.ts';
-import { type ReplicaStatus, withOldNames } from '../../src/databases/mariadb/existing/dialect.ts';
+import type { ProxyLink } from '../../src/databases/gateway/link.ts';
+import { type SqlReplicaStatus, withOldNames } from '../../src/databases/mariadb/existing/dialect.ts';
 import { clientOf } from '../../src/databases/redis/client.ts';
 import type { Prng } from '../../src/lib/prng.ts';
 import { until } from '../cluster/sandbox.ts';
@@ -25,7 +25,7 @@ export interface Fleet {
   readonly env: Readonly<Record<string, string>>;
   /** The names of the replicas in kvctl's output. */
   readonly names: readonly string[];
-  readonly links: readonly Link[];
+  readonly links: readonly ProxyLink[];
   /** How the servers were set at first, for the message of a failure. */
   readonly description: string;
   /** Throws for a place that it does not know. */
@@ -39,7 +39,7 @@ export interface Fleet {
 
 export const pick = <T>(prng: Prng, values: readonly T[]): T => values[prng.int(values.length)] as T;
 
-const PATIENCE_MS = 100_000;
+const TIMEOUT_MS = 100_000;
 const delaysOf = (prng: Prng, kinds: readonly Kind[]): number[] => kinds.map(() => pick(prng, [0, 2, 10]));
 const indexesOf = (kinds: readonly Kind[], ...wanted: Kind[]): number[] =>
   kinds.flatMap((kind, index) => (wanted.includes(kind) ? [index] : []));
@@ -110,7 +110,7 @@ export async function redisFleet(prng: Prng, kinds: readonly Kind[]): Promise<Fl
   const ports = [server.port, ...replicaPorts.filter((_, index) => kinds[index] !== 'down')];
   for (const index of indexesOf(kinds, 'down')) await server.kill(index);
   for (const index of indexesOf(kinds, 'cascading')) await ask(['REPLICAOF', '127.0.0.1', `${replicaPorts[0]}`], replicaPorts[index]);
-  const settle = () => until('the replicas are connected', async () => (await server.online()) === connectedOf(kinds), PATIENCE_MS);
+  const settle = () => until('the replicas are connected', async () => (await server.online()) === connectedOf(kinds), TIMEOUT_MS);
   await settle();
   const hasLog = prng.int(2) === 0;
   if (hasLog) for (const command of ['CONFIG SET appendonly yes', 'CONFIG REWRITE']) await ask(command.split(' '));
@@ -128,7 +128,7 @@ export async function redisFleet(prng: Prng, kinds: readonly Kind[]): Promise<Fl
         else for (const port of ports) for (const line of lines) await ask(line.split(' '), port);
       }
       const isWritten = async () => /aof_rewrite_in_progress:0\s+aof_rewrite_scheduled:0/.test(await ask<string>(['INFO', 'persistence']));
-      await until('the log is written', isWritten, PATIENCE_MS);
+      await until('the log is written', isWritten, TIMEOUT_MS);
       await ask(['SET', 'before the restart', '']);
       await server.restartPrimary();
       await settle();
@@ -183,8 +183,8 @@ export async function semiSyncFleet(database: 'mariadb' | 'mysql', prng: Prng, k
   const delay = database === 'mysql' ? 'change replication source to source_delay = 3600' : 'change master to master_delay = 3600';
   for (const index of indexesOf(kinds, 'delayed')) await query(`stop replica; ${delay}; start replica`, standbyPorts[index]);
   for (const index of indexesOf(kinds, 'down')) await server.kill(index);
-  const statusOf = async (port?: number): Promise<ReplicaStatus> =>
-    withOldNames((await query<ReplicaStatus>('show replica status', port))[0] ?? {});
+  const statusOf = async (port?: number): Promise<SqlReplicaStatus> =>
+    withOldNames((await query<SqlReplicaStatus>('show replica status', port))[0] ?? {});
   const settle = async (): Promise<void> => {
     for (const index of indexesOf(kinds, 'not applying')) await query('stop replica sql_thread', standbyPorts[index]);
     for (const port of standbyPorts.filter((_, index) => kinds[index] !== 'down')) {
@@ -194,7 +194,7 @@ export async function semiSyncFleet(database: 'mariadb' | 'mysql', prng: Prng, k
           throw new Error(`the replica at ${port} has stopped: ${error}; ${kinds}, ${JSON.stringify(files)}`);
         return state === 'Yes';
       };
-      await until('the replica is connected', isConnected, PATIENCE_MS);
+      await until('the replica is connected', isConnected, TIMEOUT_MS);
     }
     // The primary detects a closed connection when it sends something.
     const isListed = async (): Promise<boolean> => {
@@ -207,7 +207,7 @@ export async function semiSyncFleet(database: 'mariadb' | 'mysql', prng: Prng, k
         ({ length }) => length === connectedOf(kinds),
       );
     };
-    await until('the primary lists its replicas', isListed, PATIENCE_MS);
+    await until('the primary lists its replicas', isListed, TIMEOUT_MS);
   };
   await settle();
   return {
@@ -236,7 +236,7 @@ export async function semiSyncFleet(database: 'mariadb' | 'mysql', prng: Prng, k
           status['master_log_file'] === status['relay_master_log_file'] && status['read_master_log_pos'] === status['exec_master_log_pos']
         );
       };
-      await until('the replica has applied what it received', isApplied, PATIENCE_MS);
+      await until('the replica has applied what it received', isApplied, TIMEOUT_MS);
       await server.failOver(replica);
       return (await query(`select 1 from app.writes where text = '${text}'`, standbyPorts[replica])).length > 0;
     },

@@ -11,8 +11,8 @@ import { parseSpec } from '../../src/cluster/spec/spec.ts';
 import { clusterPaths } from '../../src/cluster/state/paths.ts';
 import { DATABASES } from '../../src/databases/databases.ts';
 import { Gateway } from '../../src/databases/gateway/gateway.ts';
-import { Link } from '../../src/databases/gateway/link.ts';
-import { Network } from '../../src/databases/gateway/network.ts';
+import { ProxyLink } from '../../src/databases/gateway/link.ts';
+import { GatewayNetwork } from '../../src/databases/gateway/network.ts';
 import { createServers } from '../../src/databases/gateway/routes.ts';
 import { findSegments } from '../../src/databases/postgres/shared-memory.ts';
 import { openLog } from '../../src/io/log.ts';
@@ -77,12 +77,12 @@ async function start(name: EngineName) {
   };
   const engine = new (await DATABASES[name].engine())({ ports, linkPorts, password: TOKEN, primary: 0 });
   const links = linkPorts.map(
-    (port, node) => new Link(port, () => (name === 'etcd' ? portsOf('PEER_PORT')[node] : ports[engine.source]) ?? 0),
+    (port, node) => new ProxyLink(port, () => (name === 'etcd' ? portsOf('PEER_PORT')[node] : ports[engine.source]) ?? 0),
   );
   const files = { stateFile: paths.stateFile, termFile: termFileOf(paths) };
   const members = nodes.map(({ id, url }) => ({ id, url }));
   const config = { engine: name, members, quorum: 1, lineage: 'l', ...files, epoch: 1, quorumTimeoutMs: 20_000 };
-  const gateway = new Gateway(config, engine, new Network(engine, links, { ids: IDS, delay: '0', seed: 1 }));
+  const gateway = new Gateway(config, engine, new GatewayNetwork(engine, links, { ids: IDS, delay: '0', seed: 1 }));
   const log = openLog(() => 'gateway', 'silent');
   const servers = createServers(gateway, TOKEN, log);
   onTestFinished(async () => {

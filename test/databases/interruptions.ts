@@ -2,7 +2,7 @@
  * Interrupts runs of `kvctl bench --database` at random moments, and compares the server with its state before: settings, their entries, tables, and when it
  * last read its configuration. The seed selects what happens when.
  */
-import { Link } from '../../src/databases/gateway/link.ts';
+import { ProxyLink } from '../../src/databases/gateway/link.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import { finished, type Home } from '../cli/kvctl.ts';
 import { freePorts } from '../cluster/sandbox.ts';
@@ -39,7 +39,7 @@ export async function interrupt({ server, startOther, urlOf, env, setWaiting, st
   // A failover ends a server, so it gets one of its own.
   const target = kind === 'failover' ? await startOther() : server;
   let port = target.port;
-  const link = new Link(await freePorts(1), () => port);
+  const link = new ProxyLink(await freePorts(1), () => port);
   await link.open();
   try {
     const args = ['bench', '--database', urlOf(link.port), '--writes', '15', ...(hasOwnWrites ? ['--change-settings'] : [])];

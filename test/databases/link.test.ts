@@ -3,11 +3,11 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { EtcdEngine } from '../../src/databases/etcd/engine.ts';
-import { Link } from '../../src/databases/gateway/link.ts';
+import { ProxyLink } from '../../src/databases/gateway/link.ts';
 import { freePorts, until } from '../cluster/sandbox.ts';
 
 let primary: Server;
-let link: Link;
+let link: ProxyLink;
 /** The primary's ends of the connections, in the order in which they were made. */
 let accepted: Socket[];
 let replica: Socket;
@@ -18,7 +18,7 @@ beforeEach(async () => {
   received = '';
   primary = createServer((socket) => accepted.push(socket.on('error', () => undefined)));
   await once(primary.listen(0, '127.0.0.1'), 'listening');
-  link = new Link(await freePorts(1), () => (primary.address() as AddressInfo).port);
+  link = new ProxyLink(await freePorts(1), () => (primary.address() as AddressInfo).port);
   await link.open();
   replica = connect(link.port, '127.0.0.1').on('error', () => undefined);
   replica.on('data', (data) => {
@@ -84,7 +84,7 @@ test('of what a frozen replica does not read the link takes a part only, and all
 
 test('a replica that comes before its primary is sent away, so that it tries again', async () => {
   const { port } = primary.address() as AddressInfo;
-  const early = new Link(await freePorts(1), () => port);
+  const early = new ProxyLink(await freePorts(1), () => port);
   await early.open();
   primary.close();
   await new Promise((resolve) =>
@@ -99,7 +99,7 @@ test('a connection between members of etcd has the cuts of the member that made 
   const engine = new EtcdEngine({ ports: [], linkPorts: [7001, 7002], password: '', primary: 0 });
   const { port } = primary.address() as AddressInfo;
   const ownerOf = (greeting: string) => (engine.peerOf(greeting) === 1 ? link : null);
-  const other = new Link(await freePorts(1), () => port, ownerOf);
+  const other = new ProxyLink(await freePorts(1), () => port, ownerOf);
   onTestFinished(() => other.close());
   await other.open();
   link.isCut = true;
@@ -115,7 +115,7 @@ test('a connection between members of etcd has the cuts of the member that made 
 test('a program that has the port of the primary gets nothing of what a replica sends', async () => {
   let isOwn = false;
   const isAsked = () => isOwn;
-  const guarded = new Link(await freePorts(1), () => (primary.address() as AddressInfo).port, null, isAsked);
+  const guarded = new ProxyLink(await freePorts(1), () => (primary.address() as AddressInfo).port, null, isAsked);
   onTestFinished(() => guarded.close());
   await guarded.open();
   const send = async () => {

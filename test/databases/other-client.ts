@@ -1,7 +1,7 @@
 /** A client of a database that kvctl started, which connects to the server itself and not to the gateway. */
 import { createClient } from '@redis/client';
 import { Connection } from '../../src/databases/mariadb/connection.ts';
-import { ownClient } from '../../src/databases/postgres/client.ts';
+import { managedClient } from '../../src/databases/postgres/client.ts';
 import type { EngineName } from '../../src/store/api/store.ts';
 import { wordsOf } from '../support/play.ts';
 
@@ -9,7 +9,7 @@ import { wordsOf } from '../support/play.ts';
 export async function sendPast(name: EngineName, port: number, password: string, text: string): Promise<unknown> {
   const place = { host: '127.0.0.1', port };
   if (name === 'postgres') {
-    const client = ownClient(port, password, 20_000);
+    const client = managedClient(port, password, 20_000);
     await client.connect();
     return (await client.query({ text, rowMode: 'array' }).finally(() => client.end())).rows?.[0]?.[0];
   }

@@ -7,13 +7,13 @@ import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, vi } from 'vitest';
-import { execute } from '../../src/bench/execute/execute-plan.ts';
+import { executePlan } from '../../src/bench/execute/execute-plan.ts';
 import { LAB_LOAD } from '../../src/bench/plan/load.ts';
-import { type MeasuringWay, planDatabase } from '../../src/bench/testbeds/database/plan.ts';
+import { type MeasuringMethod, planDatabase } from '../../src/bench/testbeds/database/plan.ts';
 import { DatabaseTestbed } from '../../src/bench/testbeds/database/testbed.ts';
 import { type Address, parseAddress } from '../../src/databases/address.ts';
 import { openExisting } from '../../src/databases/databases.ts';
-import type { OwnDatabase } from '../../src/databases/existing.ts';
+import type { ExternalDatabase } from '../../src/databases/existing.ts';
 import type { KvctlError } from '../../src/lib/errors.ts';
 import type { LoadClient } from '../../src/store/client/load-client.ts';
 import { runHere } from '../cli/here.ts';
@@ -52,12 +52,12 @@ async function bench(words: readonly string[]): Promise<string> {
 }
 
 function commonVerbs(steady: (text: string) => string): Verbs {
-  let database: OwnDatabase;
+  let database: ExternalDatabase;
   let pending: Promise<unknown>;
   let firstUrl = '';
   let first: string[] | undefined;
   const writers = new Map<string, LoadClient>();
-  const opened: OwnDatabase[] = [];
+  const opened: ExternalDatabase[] = [];
   const ask = async (way: string, request: (writer: LoadClient) => ReturnType<LoadClient['get']>) => {
     const writer = writers.get(way) ?? (/\d/.test(way) ? database.writer(Number(way)) : (database.writerAt?.(way) as LoadClient));
     writers.set(way, writer);
@@ -110,11 +110,11 @@ function commonVerbs(steady: (text: string) => string): Verbs {
     /** Takes the number of concurrent writes, and rows like `1:waited`. Closes the database. */
     measure: async (rest) => {
       const [concurrency, ...words] = rest.split(' ');
-      const rows = words.map((word) => ({ quorum: Number.parseInt(word, 10), way: word.slice(2) as MeasuringWay }));
+      const rows = words.map((word) => ({ quorum: Number.parseInt(word, 10), way: word.slice(2) as MeasuringMethod }));
       const load = { ...LAB_LOAD, writes: 4, concurrency: Number(concurrency) };
       const plan = planDatabase({ found: database.found, levels: database.levels, rows, load, seed: 1 });
-      const testbed = new DatabaseTestbed(plan, opened.pop() as OwnDatabase);
-      const { result, error } = await execute(plan, testbed, { signal: new AbortController().signal, folder: home.path });
+      const testbed = new DatabaseTestbed(plan, opened.pop() as ExternalDatabase);
+      const { result, error } = await executePlan(plan, testbed, { signal: new AbortController().signal, folder: home.path });
       const measured = result.sweeps[0]?.results ?? [];
       for (const { quorum, avg_latency_ms: mean } of measured) expect(mean).toBeGreaterThan(DELAYS[quorum - 1] ?? 0);
       const { replicas = [], commit_levels: levels = [], forecast, waits_for } = result.database ?? {};

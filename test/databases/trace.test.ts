@@ -1,13 +1,13 @@
 /** The trace of a gateway, with a clock that the test sets. */
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { EPOCH_SIZE } from '../../src/databases/engine.ts';
-import { Trace } from '../../src/databases/gateway/trace.ts';
+import { GatewayTrace } from '../../src/databases/gateway/trace.ts';
 import { until } from '../cluster/sandbox.ts';
 
 test('a write appears when it has ended and the followers that acknowledged it were seen with it, after all that began earlier', async () => {
   const clock = vi.spyOn(performance, 'now').mockReturnValue(0);
   onTestFinished(() => clock.mockRestore());
-  const trace = new Trace();
+  const trace = new GatewayTrace();
   const heads = [0, 0];
   const asked = new Set<number>();
   const headOf = async (index: number) => asked.add(index) && (heads[index] as number);

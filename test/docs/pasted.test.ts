@@ -10,7 +10,7 @@ import type { CommanderError } from 'commander';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { packageRoot } from '#entry';
 import { createProgram } from '../../src/cli/program.ts';
-import { VERBS } from '../../src/commands.ts';
+import { COMMANDS } from '../../src/commands.ts';
 import { requireOrSkip } from '../support/require.ts';
 
 /** Note how they were called instead of doing anything, each at one stroke, because some run at the same time. */
@@ -47,9 +47,9 @@ function paste(shell: readonly string[], text: string): { wrong: string[]; calle
 
 /** Throws unless kvctl takes these words. */
 async function parse(words: readonly string[]): Promise<void> {
-  const program = createProgram(VERBS).configureOutput({ writeOut: () => {} });
+  const program = createProgram(COMMANDS).configureOutput({ writeOut: () => {} });
   program.hook('preSubcommand', async (_program, chosen) => {
-    (await VERBS[chosen.name()]?.load())?.describe(chosen);
+    (await COMMANDS[chosen.name()]?.load())?.describe(chosen);
     chosen.action(() => {});
   });
   await program.parseAsync([...words], { from: 'user' }).catch((error: CommanderError) => {
@@ -68,9 +68,9 @@ function commandsIn(page: string): string[] {
 }
 
 async function examplesOf(verb: string): Promise<string[]> {
-  const program = createProgram(VERBS);
+  const program = createProgram(COMMANDS);
   const command = program.commands.find((each) => each.name() === verb) as (typeof program.commands)[number];
-  (await VERBS[verb]?.load())?.describe(command);
+  (await COMMANDS[verb]?.load())?.describe(command);
   let help = '';
   command.configureOutput({ writeOut: (text) => (help += text) }).outputHelp();
   return [/\nExamples:\n((?: {2}.*\n?)+)/.exec(help)?.[1] ?? ''].filter((text) => text !== '');
@@ -97,6 +97,6 @@ describe.each(Object.entries(SHELLS))('%s takes', { timeout: 120_000 }, (name, s
   });
 
   test('every example of --help', async () => {
-    for (const verb of Object.keys(VERBS)) for (const text of await examplesOf(verb)) await check(text);
+    for (const verb of Object.keys(COMMANDS)) for (const text of await examplesOf(verb)) await check(text);
   });
 });

@@ -5,10 +5,10 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { createClient } from '@redis/client';
 import { expect, onTestFinished, test } from 'vitest';
-import { answerOf } from '../../src/bench/measure/quorum-tradeoffs.ts';
+import { computeTradeoffs } from '../../src/bench/measure/quorum-tradeoffs.ts';
 import { parseAddress } from '../../src/databases/address.ts';
 import { openExisting } from '../../src/databases/databases.ts';
-import type { Link } from '../../src/databases/gateway/link.ts';
+import type { ProxyLink } from '../../src/databases/gateway/link.ts';
 import { quorumLimit } from '../../src/databases/traits.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import type { EngineName } from '../../src/store/api/store.ts';
@@ -24,14 +24,14 @@ const HANGING_MS = 500;
 
 function rowOf(store: EngineName, quorum: number) {
   const costs = [0, 1, 2].map((each) => ({ quorum: each, forecastMs: each }));
-  return answerOf({ source: 'model', followers: 2, costs, store })!.quorums[quorum]!;
+  return computeTradeoffs({ source: 'model', followers: 2, costs, store })!.quorums[quorum]!;
 }
 
 const isEnded = (written: Promise<unknown>) => Promise.race([written.then(() => true), pause(HANGING_MS, false)]);
 
 /** A primary with two replicas. */
 interface Lab {
-  readonly links: readonly Link[];
+  readonly links: readonly ProxyLink[];
   /** Returns when `k` replicas have acknowledged the write. */
   write(text: string, k: number): Promise<unknown>;
   /** Whether readers see it on the primary (null) or a replica. */

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { BenchResult } from '../../src/bench/measure/result-schema.ts';
 import { listNames, loadState } from '../../src/cluster/state/state-file.ts';
-import { isAnswered } from '../../src/io/listening.ts';
+import { isListening } from '../../src/io/listening.ts';
 import { runHere, succeed } from '../cli/here.ts';
 import { finished, KVCTL, MEASURED, NODE } from '../cli/kvctl.ts';
 import { freePorts, until } from '../cluster/sandbox.ts';
@@ -41,7 +41,7 @@ test('Ctrl-C in the middle ends with 105, keeps and prints what was measured, an
   const { exitCode, stdout } = await ended;
   expect(exitCode).toBe(105);
   expect(JSON.parse(stdout).results).toMatchObject([{ row: 'quorum=1', fails: 0, avg_latency_ms: expect.any(Number) }]);
-  expect([readdirSync(join(home.path, 'clusters')), await isAnswered(port), await isAnswered(port + 1)]).toEqual([[], false, false]);
+  expect([readdirSync(join(home.path, 'clusters')), await isListening(port), await isListening(port + 1)]).toEqual([[], false, false]);
   expect(readdirSync(fileOf('..')).sort()).toEqual(['.gitignore', expect.stringMatching(/-bench$/), 'latest']);
   expect(jsonOf(fileOf('outcome.json'))).toMatchObject({ ending: 'interrupted', exit_code: 105 });
   expect((await home.kvctl(['report', '--list'])).stdout).toMatch(/^run .*\n\w+-bench +interrupted, 105 +kvctl bench .*\n$/);

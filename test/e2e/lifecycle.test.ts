@@ -11,7 +11,7 @@ import { down, restart, up } from '../../src/cluster/lifecycle/up-down-restart.t
 import { parseSpec } from '../../src/cluster/spec/spec.ts';
 import { clusterPaths } from '../../src/cluster/state/paths.ts';
 import { type ClusterState, loadState, type NodeState, readState } from '../../src/cluster/state/state-file.ts';
-import { isAnswered } from '../../src/io/listening.ts';
+import { isListening } from '../../src/io/listening.ts';
 import { findProcess } from '../../src/io/process.ts';
 import { KvClient } from '../../src/store/client/kv-client.ts';
 import { runHere } from '../cli/here.ts';
@@ -133,7 +133,7 @@ describe('an `up` that does not come to its end', () => {
     child.kill('SIGKILL');
     await end;
     // A node that `up` had noted, but not yet told to begin, ends by itself.
-    const hasSettled = async (node: NodeState) => living(pidsOf({ nodes: [node] })).length === 0 || (await isAnswered(node.port));
+    const hasSettled = async (node: NodeState) => living(pidsOf({ nodes: [node] })).length === 0 || (await isListening(node.port));
     await until('each node listens or has ended', async () => (await Promise.all(state.nodes.map(hasSettled))).every(Boolean));
     const left = living(pidsOf(state));
     const next = await home.kvctl(['up', '--followers', '1', '--delay', '0', '--port', `${state.nodes[0]?.port}`]);

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { untilItWorks } from '../../src/io/wait.ts';
+import { retryUntilSuccess } from '../../src/io/wait.ts';
 import { KvClient } from '../../src/store/client/kv-client.ts';
 import { freePorts } from '../cluster/sandbox.ts';
 import { RealCluster, RealNode, TOKEN } from '../support/real-node.ts';
@@ -20,12 +20,12 @@ function clientOf(): KvClient {
 /** Waits until one of the nodes leads, and returns it. */
 async function leaderOf(nodes: readonly RealNode[]): Promise<RealNode> {
   const find = async () => nodes[(await Promise.all(nodes.map((node) => node.status()))).findIndex((status) => status?.phase === 'open')];
-  return untilItWorks(async () => (await find()) ?? expect.fail('no node leads'), PATIENCE);
+  return retryUntilSuccess(async () => (await find()) ?? expect.fail('no node leads'), PATIENCE);
 }
 
 /** Asks the node that leads. On a busy machine that may be another one at any time, and then it is asked again. */
 function atLeader<T>(nodes: readonly RealNode[], ask: (url: string) => Promise<T>): Promise<T> {
-  return untilItWorks(async () => ask((await leaderOf(nodes)).url), PATIENCE);
+  return retryUntilSuccess(async () => ask((await leaderOf(nodes)).url), PATIENCE);
 }
 
 test('the quorum that an operator set is that of the next leader, and a write that asks for less says what it risks (failure 156)', async () => {

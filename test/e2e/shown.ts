@@ -1,5 +1,5 @@
 /** Reads what real nodes have. */
-import type { ReadAnswer } from '../../src/store/api/api.ts';
+import type { ReadResponse } from '../../src/store/api/api.ts';
 import { KvClient } from '../../src/store/client/kv-client.ts';
 import { until } from '../cluster/sandbox.ts';
 import { expectOk } from '../support/expect-error.ts';
@@ -11,7 +11,7 @@ const client = new KvClient({ token: TOKEN });
 /** Reads locally. Returns null if the key is absent. */
 export async function valueAt(node: RealNode, key: string): Promise<unknown> {
   const answer = await call(node.port, { path: `/kv/${key}?read=local` });
-  return answer.status === 404 ? null : expectOk<ReadAnswer>(answer).value;
+  return answer.status === 404 ? null : expectOk<ReadResponse>(answer).value;
 }
 
 /** Waits until every node shows this value. */

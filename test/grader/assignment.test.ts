@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { unknown } from '../../src/grader/harness/check.ts';
 import { blockedReads } from '../../src/grader/harness/idle-client.ts';
-import { Subject } from '../../src/grader/harness/system-under-test.ts';
+import { SystemUnderTest } from '../../src/grader/harness/system-under-test.ts';
 import type { CheckResult } from '../../src/grader/run-checks.ts';
 import { fingerprintOf, samePrograms } from '../../src/grader/submission/duplicates.ts';
 import { submittedFiles } from '../../src/grader/submission/generated-files.ts';
@@ -80,6 +80,6 @@ test('a server that serves one connection at a time is blocked by an idle client
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const serial = { name: 'f1', url: `http://127.0.0.1:${(server.address() as { port: number }).port}` };
   const target = { mapping: LAB_1, leader: concurrent, followers: [serial], quorum: 1, delay: null, isDurable: false, timeoutMs: 1_500 };
-  const blocked = await blockedReads(new Subject(target, null, new AbortController().signal));
+  const blocked = await blockedReads(new SystemUnderTest(target, null, new AbortController().signal));
   expect(blocked.map(({ node, status }) => [node, status])).toEqual([['f1', null]]);
 });

@@ -9,7 +9,7 @@ import { type ProbeResult, probeServers } from '../../src/grader/harness/calibra
 import { type CheckFinding, pass } from '../../src/grader/harness/check.ts';
 import type { GradedServers } from '../../src/grader/harness/graded-servers.ts';
 import { measureTiming, type Timing } from '../../src/grader/harness/measure-timing.ts';
-import { mapConcurrently, Subject } from '../../src/grader/harness/system-under-test.ts';
+import { mapConcurrently, SystemUnderTest } from '../../src/grader/harness/system-under-test.ts';
 import { Grader } from '../../src/grader/run-checks.ts';
 import type { Reading, Reply } from '../../src/labs/api/client.ts';
 import { FIRST_PACE } from '../../src/labs/polling-intervals.ts';
@@ -71,8 +71,8 @@ async function when(isSo: () => boolean): Promise<void> {
 }
 interface Options {
   readonly target?: Partial<GradedServers>;
-  readonly probe?: (subject: Subject) => Partial<ProbeResult>;
-  readonly timing?: (subject: Subject, probe: ProbeResult) => Promise<Timing>;
+  readonly probe?: (subject: SystemUnderTest) => Partial<ProbeResult>;
+  readonly timing?: (subject: SystemUnderTest, probe: ProbeResult) => Promise<Timing>;
   /** True if the quorum cannot be set. */
   readonly isFixed?: boolean;
   /** True if the servers are probed first, as by `kvctl check`. */
@@ -82,7 +82,7 @@ interface Options {
   readonly control?: Partial<NodeControl>;
 }
 
-async function start(mistake: Mistake, { target, isFixed = false, control: own }: Options = {}): Promise<Subject> {
+async function start(mistake: Mistake, { target, isFixed = false, control: own }: Options = {}): Promise<SystemUnderTest> {
   const servers: Servers = { stores: NAMES.map(() => new Map()), down: new Set(), quorum: 2, starts: 0, requests: new Map() };
   const serve = async (node: number, request: Request): Promise<Answer> => {
     const key = request.query.get('key') ?? '';
@@ -116,7 +116,7 @@ async function start(mistake: Mistake, { target, isFixed = false, control: own }
   };
   const [leader, ...followers] = (await Promise.all(peers)) as [LabNode, ...LabNode[]];
   const known = { mapping: MAPPING, leader, followers, quorum: 2, delay: null, isDurable: true, timeoutMs: 20_000 };
-  const subject = new Subject({ ...known, ...target }, control, new AbortController().signal);
+  const subject = new SystemUnderTest({ ...known, ...target }, control, new AbortController().signal);
   subject.pace = PACE;
   return subject;
 }
@@ -128,7 +128,7 @@ const timingOf = (step: number): Timing => {
 };
 /** The plain writes got this answer, and came to these nodes. */
 const refused = (names: string, status = 500) => ({
-  probe: ({ leader, peers }: Subject): Partial<ProbeResult> => {
+  probe: ({ leader, peers }: SystemUnderTest): Partial<ProbeResult> => {
     const reply = { node: 'leader', method: 'POST', url: `${leader.url}/write`, status, answer: 'no', outcome: 'refused' };
     const arrivedAt = peers.filter(({ name }) => names.includes(name));
     return { refused: { replies: Array(3).fill({ ...reply, sentMs: 10, endMs: 50 } as Reply), arrivedAt, reads: [] } };
@@ -301,10 +301,14 @@ async function verdictsOn(servers: Case): Promise<string> {
 const NEEDS = ['writes', 'followers', 'two followers', 'all followers', 'reads', 'copies', 'safe copies', 'remove', 'control'] as const;
 
 /** Returns the needs that are not met, by the reason. */
-async function unmetOf(what: string, target: Partial<GradedServers>, probe: (subject: Subject) => Partial<ProbeResult> = () => ({})) {
+async function unmetOf(
+  what: string,
+  target: Partial<GradedServers>,
+  probe: (subject: SystemUnderTest) => Partial<ProbeResult> = () => ({}),
+) {
   const subject = await start(right, { target });
   const control = what === 'cannot be stopped' ? null : subject.control;
-  const grader = new Grader(new Subject(subject.target, control, subject.signal), { ...PROBE, ...probe(subject) });
+  const grader = new Grader(new SystemUnderTest(subject.target, control, subject.signal), { ...PROBE, ...probe(subject) });
   const check = { id: 'x', part: 'task', title: '', about: '', run: async () => pass('') } as const;
   const results = await Promise.all(NEEDS.map((need) => grader.run({ ...check, needs: [need] })));
   const unmet = Map.groupBy(
@@ -316,7 +320,7 @@ async function unmetOf(what: string, target: Partial<GradedServers>, probe: (sub
 
 test('what the checks say of servers with one mistake, and what they need', { timeout: 120_000 }, async () => {
   const texts = await mapConcurrently(SERVERS, 8, verdictsOn);
-  const lost = ({ followers }: Subject) => [{ peer: followers[0]!, key: 'a', reading: {} as Reading }];
+  const lost = ({ followers }: SystemUnderTest) => [{ peer: followers[0]!, key: 'a', reading: {} as Reading }];
   const needs = await Promise.all([
     unmetOf('lack nothing', {}),
     unmetOf('have no followers', { followers: [] }),

@@ -2,13 +2,13 @@
 
 import { probeServers } from '../../src/grader/harness/calibrate.ts';
 import type { GradedServers } from '../../src/grader/harness/graded-servers.ts';
-import { Subject } from '../../src/grader/harness/system-under-test.ts';
+import { SystemUnderTest } from '../../src/grader/harness/system-under-test.ts';
 import { type CheckResult, chosenChecks, Grader } from '../../src/grader/run-checks.ts';
 import type { NodeControl } from '../../src/labs/servers.ts';
 
 /** Runs the checks with these ids, or all of them for null. */
 export async function grade(target: GradedServers, control: NodeControl | null, ids: readonly string[] | null): Promise<CheckResult[]> {
-  const subject = new Subject(target, control, new AbortController().signal);
+  const subject = new SystemUnderTest(target, control, new AbortController().signal);
   const grader = new Grader(subject, await probeServers(subject));
   const results: CheckResult[] = [];
   for (const check of chosenChecks(ids)) results.push(await grader.run(check));

@@ -18,7 +18,7 @@ import { type Check, type CheckFinding, doesNotApply, failed, pass, unknown } fr
 import type { GradedServers } from '../../src/grader/harness/graded-servers.ts';
 import type { Timing } from '../../src/grader/harness/measure-timing.ts';
 import type { Outage, ReturnOfNodes } from '../../src/grader/harness/run-outage.ts';
-import { type Mismatch, Subject } from '../../src/grader/harness/system-under-test.ts';
+import { type Mismatch, SystemUnderTest } from '../../src/grader/harness/system-under-test.ts';
 import type { WatchedWrite } from '../../src/grader/harness/watch-write.ts';
 import { judgeDelays, judgeSending } from '../../src/grader/inference/arrival-order.ts';
 import { judgeRange } from '../../src/grader/inference/delay-range.ts';
@@ -113,7 +113,7 @@ function contextOf(servers: Servers) {
     ...(fixedAt === undefined ? { setQuorum: async (quorum) => quorum } : {}),
   };
   const told = { quorum: fixedAt ?? null, delay: uniform(100), isDurable: false, timeoutMs: 1_000, variables: VARIABLES, unwatched: 0 };
-  const subject = new Subject(
+  const subject = new SystemUnderTest(
     { mapping: USUAL, leader, followers: followers.slice(0, watched), ...told, ...target },
     control,
     new AbortController().signal,

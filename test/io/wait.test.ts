@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { askUntil, until, untilItWorks } from '../../src/io/wait.ts';
+import { pollFor, retryUntilSuccess, until } from '../../src/io/wait.ts';
 
 const FOR_EVER = { withinMs: 3_600_000, everyMs: 1 };
 const NO_TIME = { withinMs: 0, everyMs: 1 };
@@ -11,18 +11,18 @@ function answering<T>(...answers: readonly T[]): () => T {
 }
 
 test('asks until the answer fits, and returns it', async () => {
-  await expect(askUntil(answering(1, 2, 3, 4), (answer) => answer > 2, FOR_EVER)).resolves.toBe(3);
+  await expect(pollFor(answering(1, 2, 3, 4), (answer) => answer > 2, FOR_EVER)).resolves.toBe(3);
   await expect(until(answering<null | false | number>(null, false, 0), FOR_EVER)).resolves.toBe(0);
 });
 
 test('without any time it asks once, and returns what it got', async () => {
-  await expect(askUntil(answering(1, 2), (answer) => answer > 1, NO_TIME)).resolves.toBe(1);
+  await expect(pollFor(answering(1, 2), (answer) => answer > 1, NO_TIME)).resolves.toBe(1);
   await expect(until(answering<null | false | string>(false, 'late'), NO_TIME)).resolves.toBeNull();
   await expect(until(answering('at once'), NO_TIME)).resolves.toBe('at once');
 });
 
 test('asks once more when the time is over, however long the pauses are', async () => {
-  await expect(askUntil(answering('early', 'last'), () => false, { withinMs: 5, everyMs: 3_600_000 })).resolves.toBe('last');
+  await expect(pollFor(answering('early', 'last'), () => false, { withinMs: 5, everyMs: 3_600_000 })).resolves.toBe('last');
 });
 
 test('what fails is tried again, and its last error is thrown', async () => {
@@ -31,8 +31,8 @@ test('what fails is tried again, and its last error is thrown', async () => {
     if (got instanceof Error) throw got;
     return got;
   };
-  await expect(untilItWorks(work(answering<string | Error>(new Error('first'), 'done')), FOR_EVER)).resolves.toBe('done');
-  await expect(untilItWorks(work(answering(new Error('only'))), NO_TIME)).rejects.toThrow('only');
+  await expect(retryUntilSuccess(work(answering<string | Error>(new Error('first'), 'done')), FOR_EVER)).resolves.toBe('done');
+  await expect(retryUntilSuccess(work(answering(new Error('only'))), NO_TIME)).rejects.toThrow('only');
 });
 
 test('an aborted signal ends a wait at once', async () => {

@@ -31,7 +31,7 @@ const CALM_MS = 1_000;
 /** The pause of a client after a write that no node took, so that sixteen of them do not keep the nodes busy with refusing. */
 const RETRY_MS = 50;
 /** How often a client of kvctl follows a hint or waits for an election before it tries another node. */
-const MOST_TRIES = 10;
+const MAX_TRIES = 10;
 /** The largest share of etcd's median that is accepted, and the longest pause in ms. */
 const GOALS = { ratio: 1.5, longestMs: 3_000, restartMs: 300, slowRestartMs: 500 };
 /** The delay of replication to a follower that is far away. */
@@ -80,7 +80,7 @@ function kvctlSubject({ nodes }: RealCluster): Subject {
     write: async (url, key) => {
       // A node names the leader or its successor, as one of etcd passes the write on and waits for an election.
       let target = url;
-      for (let tries = 0; tries < MOST_TRIES; tries++) {
+      for (let tries = 0; tries < MAX_TRIES; tries++) {
         const answer = await send(`${target}/kv/${key}`, 'PUT', { value: 1 });
         const { error, detail } = (answer?.body ?? {}) as { readonly error?: string; readonly detail?: { readonly leader_url?: string } };
         if (error === 'not_open') await delay(RETRY_MS);
@@ -131,8 +131,8 @@ async function etcdSubject(directory: string, members: ChildProcess[]): Promise<
   const urls = plans.map(({ port }) => `http://127.0.0.1:${port}`);
   const start = (node: number): void => {
     const options = [...etcdOptions(plans[node] as NodePlan, plans, true), '--log-level=error'];
-    const patience = [`--election-timeout=${SILENCE_MS}`, `--heartbeat-interval=${SILENCE_MS / 10}`];
-    members[node] = spawn('etcd', [...options, ...patience], { stdio: 'ignore' });
+    const timeouts = [`--election-timeout=${SILENCE_MS}`, `--heartbeat-interval=${SILENCE_MS / 10}`];
+    members[node] = spawn('etcd', [...options, ...timeouts], { stdio: 'ignore' });
   };
   const status = async (url: string): Promise<EtcdStatus | null> => {
     try {

@@ -15,7 +15,7 @@ import { trialSchema } from '../../src/bench/measure/durability.ts';
 import { runSchema } from '../../src/bench/measure/result-schema.ts';
 import { createProgram } from '../../src/cli/program.ts';
 import { SETTINGS } from '../../src/cluster/spec/spec.ts';
-import { VERBS } from '../../src/commands.ts';
+import { COMMANDS } from '../../src/commands.ts';
 import { API_ERRORS, CLI_ERRORS } from '../../src/lib/errors.ts';
 import * as api from '../../src/store/api/api.ts';
 import { NUMBER_SETTINGS } from '../../src/store/api/settings.ts';
@@ -57,12 +57,12 @@ export async function surface(): Promise<string[]> {
 }
 
 async function verbLines(): Promise<string[]> {
-  const verbs = Object.entries(VERBS).map(async ([name, verb]) => {
+  const verbs = Object.entries(COMMANDS).map(async ([name, verb]) => {
     const command = new Command(name);
     (await verb.load()).describe(command);
     return commandLines(`kvctl ${name}`, command);
   });
-  return [...commandLines('kvctl', createProgram(VERBS)), ...(await Promise.all(verbs)).flat()];
+  return [...commandLines('kvctl', createProgram(COMMANDS)), ...(await Promise.all(verbs)).flat()];
 }
 
 function commandLines(name: string, command: Command): string[] {

@@ -1,7 +1,7 @@
 /**
  * What a node answers another: only what its disk says, and nothing to those whom it did not promise to accept. Part of the oracle (oracle.ts).
  */
-import type { PeerAnswer, PeerRequest, Refusal, ReplicateAnswer, ReplicateRequest } from '../../src/store/core/message.ts';
+import type { PeerRequest, PeerResponse, Rejection, ReplicateRequest, ReplicateResponse } from '../../src/store/core/message.ts';
 import { compareVersions, formatVersion, isNewer } from '../../src/store/core/version.ts';
 import type { Goals } from './goals.ts';
 import type { Ledger } from './ledger.ts';
@@ -26,7 +26,7 @@ export class Answers {
     this.#goals = goals;
   }
 
-  responded(node: SimNode, request: PeerRequest, answer: PeerAnswer): void {
+  responded(node: SimNode, request: PeerRequest, answer: PeerResponse): void {
     const { hard } = node.disk;
     switch (answer.t) {
       case 'refused':
@@ -77,7 +77,7 @@ export class Answers {
     }
   }
 
-  #refused(request: PeerRequest, { code }: Refusal): void {
+  #refused(request: PeerRequest, { code }: Rejection): void {
     if (code === 'wrong_lineage') this.#goals.reach('another lineage was refused');
     if (code === 'wrong_incarnation') this.#goals.reach('another incarnation was refused');
     if (code !== 'stale_epoch') return;
@@ -95,7 +95,7 @@ export class Answers {
     must(isPromised, 'I6', () => `${node.id} promised epoch ${hard.promisedEpoch}, and takes a request of ${request.epoch}`);
   }
 
-  #checkPosition(node: SimNode, answer: ReplicateAnswer): void {
+  #checkPosition(node: SimNode, answer: ReplicateResponse): void {
     const { hard, store } = node.disk;
     const { watermark } = store.position();
     // One that found out that its disk is an older copy says less than that holds. One that led holds more than it noted, and may say so at first.

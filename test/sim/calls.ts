@@ -5,7 +5,7 @@
  */
 
 import type { Ms } from '../../src/lib/units.ts';
-import type { Input, PeerAnswer, PeerRequest } from '../../src/store/core/message.ts';
+import type { Input, PeerRequest, PeerResponse } from '../../src/store/core/message.ts';
 import type { Goals } from './goals.ts';
 import type { Observer } from './observer.ts';
 import type { RollingHash } from './rolling-hash.ts';
@@ -103,7 +103,7 @@ export class Calls {
     this.#shell.drive(to, { t: 'request', id, message });
   }
 
-  respond(node: SimNode, id: number, answer: PeerAnswer): void {
+  respond(node: SimNode, id: number, answer: PeerResponse): void {
     const taken = this.#taken.get(id);
     must(taken !== undefined && taken.by === node, 'core', () => `${node.id} answers request ${id} once`);
     this.#taken.delete(id);

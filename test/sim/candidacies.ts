@@ -2,7 +2,7 @@
  * What each candidate heard from those whom it asked: who promised it the epoch, who handed over everything that it holds, and so on how many nodes the
  * opening rests. Counted from the answers that arrived, not from what the candidate makes of them.
  */
-import type { FenceRequest, NodeId, NodePosition, PeerAnswer, PeerRequest, RowsRequest } from '../../src/store/core/message.ts';
+import type { FenceRequest, NodeId, NodePosition, PeerRequest, PeerResponse, RowsRequest } from '../../src/store/core/message.ts';
 import { isOlderCopy } from '../../src/store/core/promise.ts';
 import { isNewer } from '../../src/store/core/version.ts';
 import type { EpochHistory } from './epoch-history.ts';
@@ -56,7 +56,7 @@ export class Candidacies {
     if (message.t === 'fence' || message.t === 'rows') this.#of(node).asked.set(request, { to, message });
   }
 
-  answered(node: SimNode, request: number, answer: PeerAnswer): void {
+  answered(node: SimNode, request: number, answer: PeerResponse): void {
     const candidate = this.#of(node);
     const asked = candidate.asked.get(request);
     if (!candidate.asked.delete(request) || asked === undefined) return;

@@ -4,7 +4,7 @@
  * Nothing here judges (oracle.ts) or decides what breaks when (faults.ts). Invariant: all chance comes from streams of the seed, one per concern.
  */
 
-import { onGrid, Schedule } from '../../src/cluster/simulation/event-queue.ts';
+import { EventQueue, onGrid } from '../../src/cluster/simulation/event-queue.ts';
 import { newReplica } from '../../src/cluster/simulation/new-replica.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import type { Ms } from '../../src/lib/units.ts';
@@ -32,7 +32,7 @@ export class SimCluster implements ClusterView {
   readonly hash = new RollingHash();
   /** Messages, disks, timers, clients and faults that did something. */
   events = 0;
-  readonly #schedule = new Schedule();
+  readonly #schedule = new EventQueue();
   /** All nodes at their present addresses. */
   #members: readonly Member[];
   readonly #observers: readonly Observer[];

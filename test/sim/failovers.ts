@@ -6,7 +6,7 @@
 
 import { majorityOf } from '../../src/lib/majority.ts';
 import type { Ms } from '../../src/lib/units.ts';
-import type { LeaderHeader, NodeId, PeerAnswer, PeerRequest } from '../../src/store/core/message.ts';
+import type { LeaderHeader, NodeId, PeerRequest, PeerResponse } from '../../src/store/core/message.ts';
 import type { Goals } from './goals.ts';
 import { ROUNDING_MS } from './ledger.ts';
 import type { ClusterView, SimNode } from './sim-node.ts';
@@ -126,7 +126,7 @@ export class Failovers {
     this.#pauses.push(now - since);
   }
 
-  answered(node: SimNode, request: number, answer: PeerAnswer): void {
+  answered(node: SimNode, request: number, answer: PeerResponse): void {
     const { sent, answeredAt } = this.#of(node);
     const from = sent.get(request);
     sent.delete(request);

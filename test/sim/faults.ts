@@ -20,7 +20,7 @@ const LOSS_PERCENT = 40;
 const COPY_PERCENT = 60;
 const REPLAYS = 8;
 const BURST = 12;
-const MOST_LOST_COMMITS = 6;
+const MAX_LOST_COMMITS = 6;
 
 type Undo = () => void;
 
@@ -256,7 +256,7 @@ export class Faults {
     for (const node of nodes) {
       cluster.crash(node);
       const chance = (x * 1009 * (node.index + 1)) % 1;
-      const commits = isPowerLost ? Math.floor(chance ** 2 * MOST_LOST_COMMITS) : 1 + Math.floor(chance * MOST_LOST_COMMITS);
+      const commits = isPowerLost ? Math.floor(chance ** 2 * MAX_LOST_COMMITS) : 1 + Math.floor(chance * MAX_LOST_COMMITS);
       if (commits > 0 && this.#keepsAnEpoch(node, commits)) cluster.loseLogEnd(node, commits, isPowerLost);
     }
     return () => {

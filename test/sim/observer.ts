@@ -1,5 +1,5 @@
 /** Who watches a simulated cluster from outside: the oracle, which judges, the clients, who wait, and the play, which tells. */
-import type { Effect, Input, PeerAnswer, PeerRequest, PutInput, ScanRange } from '../../src/store/core/message.ts';
+import type { Effect, Input, PeerRequest, PeerResponse, PutInput, ScanRange } from '../../src/store/core/message.ts';
 import type { Version } from '../../src/store/core/version.ts';
 import type { Frame } from './disk.ts';
 import type { ClusterView, SimNode } from './sim-node.ts';
@@ -18,7 +18,7 @@ export interface Observer {
   /** The node reads a page of changes. */
   scans?(node: SimNode, range: ScanRange): void;
   /** The node answers this request of another; everything it speaks of must be durable. */
-  responded?(node: SimNode, request: PeerRequest, answer: PeerAnswer): void;
+  responded?(node: SimNode, request: PeerRequest, answer: PeerResponse): void;
   /** The disk finished something; `isLate`: in a crash, so that the node never heard of it. */
   kept?(node: SimNode, frame: Frame, isLate: boolean): void;
   /** A crash took it. */

@@ -6,7 +6,7 @@
  */
 
 import { assert } from '../../src/lib/assert.ts';
-import type { Effect, Input, NodeId, PeerAnswer, PeerRequest, PutInput, ScanRange } from '../../src/store/core/message.ts';
+import type { Effect, Input, NodeId, PeerRequest, PeerResponse, PutInput, ScanRange } from '../../src/store/core/message.ts';
 import type { KvRecord } from '../../src/store/core/record.ts';
 import { compareVersions, formatVersion, isNewer, type Version } from '../../src/store/core/version.ts';
 import { Answers } from './answers.ts';
@@ -118,7 +118,7 @@ export class Oracle implements Observer {
       this.#goals.reach('a page ended before a record that was not due');
   }
 
-  responded(node: SimNode, request: PeerRequest, answer: PeerAnswer): void {
+  responded(node: SimNode, request: PeerRequest, answer: PeerResponse): void {
     this.#all.answers.responded(node, request, answer);
     if (request.t === 'look') this.#all.failovers.lookedAt(node, this.#it.node(request.from));
   }

@@ -2,7 +2,7 @@
 
 import type { CoreNode, Message } from '../../src/cluster/simulation/stepped-cluster.ts';
 import type { Link } from '../../src/store/core/link.ts';
-import type { Effect, PeerAnswer, PeerRequest, WriteFailure } from '../../src/store/core/message.ts';
+import type { Effect, PeerRequest, PeerResponse, WriteFailure } from '../../src/store/core/message.ts';
 import type { KvRecord, OpenedEpochs, Position } from '../../src/store/core/record.ts';
 import { compareVersions, formatVersion } from '../../src/store/core/version.ts';
 
@@ -49,7 +49,7 @@ function formatHistory(history: OpenedEpochs): string {
     .join(', ');
 }
 
-export function formatAnswer(message: PeerAnswer): string {
+export function formatAnswer(message: PeerResponse): string {
   switch (message.t) {
     case 'rows':
       return `to ${formatVersion(message.page.coversTo)} of ${formatVersion(message.page.head)}: ${formatRecords(message.rows)}`;

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { packageRoot } from '#entry';
-import { askUntil } from '../../src/io/wait.ts';
+import { pollFor } from '../../src/io/wait.ts';
 import { expectPlay } from './play.ts';
 
 /** `npm run test:update` takes the result that an input has after the shorter time. */
@@ -24,7 +24,7 @@ export async function expectPatientPlay(file: string, run: (command: string) => 
     const withResult = (result: unknown) => steady([...shown, ...(result === undefined ? [] : [textOf(result)])].join('\n'));
     for (const command of input.split(' && ')) {
       const isDone = (result: unknown) => !command.startsWith('soon ') || withResult(result) === expected;
-      const result = await askUntil(() => run(command.replace(/^soon /, '')), isDone, PATIENCE);
+      const result = await pollFor(() => run(command.replace(/^soon /, '')), isDone, PATIENCE);
       if (!IS_UPDATE && !isDone(result)) expect(withResult(result), `${file}: ${input}`).toBe(expected);
       if (result !== undefined) shown.push(textOf(result));
     }

@@ -21,9 +21,9 @@ export interface Testbed {
   /** True if it may be closed while a step still uses it. */
   readonly isDisposable: boolean;
   /** Does everything that is not measured, before the first step. */
-  prepare(run: Run): Promise<void>;
+  prepare(run: PlanRun): Promise<void>;
   /** Carries out a step. Returns null if it was interrupted. */
-  carryOut(step: Step, run: Run): Promise<StepOutcome | null>;
+  carryOut(step: Step, run: PlanRun): Promise<StepOutcome | null>;
   /** Returns true for a step that sends no request, and therefore takes place after Ctrl-C, too. */
   isComputed?(step: Step): boolean;
   /** Adds results that only this kind of testbed has. */
@@ -42,7 +42,7 @@ export interface StepOutcome {
 }
 
 /** What every step needs of its run: the plan, one clock, and the places to which results go. */
-export interface Run {
+export interface PlanRun {
   readonly plan: ExperimentPlan;
   readonly recorder: Recorder;
   readonly signal: AbortSignal;
@@ -84,13 +84,13 @@ export type ExperimentEvent =
   /** `text` says what the step found. */
   | { readonly kind: 'finished'; readonly step: Step; readonly text: string; readonly result: RunResult };
 
-export interface ExecuteOptions extends Pick<Run, 'signal' | 'folder'>, Partial<Pick<Run, 'keepLogs'>> {
+export interface ExecuteOptions extends Pick<PlanRun, 'signal' | 'folder'>, Partial<Pick<PlanRun, 'keepLogs'>> {
   readonly onEvent?: (event: ExperimentEvent) => void;
   /** Called with the raw data of a step, and the results so far, before the next step begins. */
   readonly keep?: (data: StepData, resultSoFar: RunResult) => Promise<void>;
 }
 
-export interface Outcome {
+export interface PlanOutcome {
   readonly result: RunResult;
   readonly isInterrupted: boolean;
   /** The error that ended the steps early; null if they were completed or interrupted by the user. */
@@ -102,7 +102,7 @@ export interface Outcome {
 /** How long a step may take to end after Ctrl-C. It could wait for a node that is paused. */
 const STEP_GRACE_MS = 3_000;
 
-export async function execute(plan: ExperimentPlan, testbed: Testbed, options: ExecuteOptions): Promise<Outcome> {
+export async function executePlan(plan: ExperimentPlan, testbed: Testbed, options: ExecuteOptions): Promise<PlanOutcome> {
   const { signal, folder, onEvent, keep, keepLogs } = options;
   const recorder = new Recorder(plan);
   let originMs = performance.now();
@@ -110,11 +110,11 @@ export async function execute(plan: ExperimentPlan, testbed: Testbed, options: E
   /** The time at which the last step ended; null before. */
   let endedMs: Ms | null = null;
   const nowMs = () => performance.now() - originMs;
-  const result = (ending?: Pick<Outcome, 'isInterrupted' | 'error'>) => {
+  const result = (ending?: Pick<PlanOutcome, 'isInterrupted' | 'error'>) => {
     const found = recorder.result(endedMs ?? nowMs(), ending);
     return testbed.complete?.(found) ?? found;
   };
-  const run: Run = {
+  const run: PlanRun = {
     plan,
     recorder,
     signal,

@@ -28,7 +28,7 @@ import type {
 import { LOAD_WAS_INTERRUPTED, overlappingQuorums } from '../measure/row-reliability.ts';
 import { conclude, type Ending, INTERRUPTED, isAboutLatency } from '../measure/run-verdict.ts';
 import { judge, type Lookup, type Threshold } from '../measure/threshold.ts';
-import { parityFigures, type RowEvidence, rowFigures, staleFigures } from '../measure/threshold-metrics.ts';
+import { parityMetrics, type RowEvidence, rowMetrics, staleMetrics } from '../measure/threshold-metrics.ts';
 import { durationOf, isOpenLoop, type LoadOptions, totalWrites } from '../plan/load.ts';
 import { type DurabilityStep, type ExperimentPlan, type MeasureStep, rowsOf, type Step } from '../plan/plan.ts';
 
@@ -110,10 +110,10 @@ export class Recorder {
       this.#parity.push({ step: step.step, moment, at_ms, rows: [...rows] });
     look('last ack', finding.lookedMs.atLastAck, finding.atLastAck);
     look('settled', finding.lookedMs.settled, finding.settled);
-    this.#judge(step.step, rowFigures(finding), ({ text }) => parts.length === 0 || !isAboutLatency(text));
+    this.#judge(step.step, rowMetrics(finding), ({ text }) => parts.length === 0 || !isAboutLatency(text));
     for (const part of parts) {
-      this.#judge(step.step, rowFigures(part), ({ text }) => isAboutLatency(text), part.row.row);
-      this.#judge(part.row.row, rowFigures(part));
+      this.#judge(step.step, rowMetrics(part), ({ text }) => isAboutLatency(text), part.row.row);
+      this.#judge(part.row.row, rowMetrics(part));
     }
   }
 
@@ -129,12 +129,12 @@ export class Recorder {
 
   parity(step: string, atMs: Ms, rows: readonly ParityRow[]): void {
     this.#parity.push({ step, moment: 'looked', at_ms: atMs, rows: [...rows] });
-    this.#judge(step, parityFigures(rows));
+    this.#judge(step, parityMetrics(rows));
   }
 
   stale(found: StaleReads): void {
     this.#stale.push(found);
-    for (const point of found.points) this.#judge(point.row, staleFigures(point));
+    for (const point of found.points) this.#judge(point.row, staleMetrics(point));
   }
 
   trial(made: DurabilityTrial): void {

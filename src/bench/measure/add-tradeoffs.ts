@@ -1,24 +1,24 @@
 /** Adds to the result of a run what it answers about the write quorum: it makes the plain data of answer.ts from rows and requests. */
 
-import { recordOf, traitsOf } from '../../databases/traits.ts';
+import { descriptorOf, traitsOf } from '../../databases/traits.ts';
 import { survivedFailures } from '../../lib/majority.ts';
 import { latencyOf, measured, type Sample, sequenceOf } from '../../store/client/sample.ts';
 import type { Placement } from './advice.ts';
-import { answerOf, type MeasuredCost, withRecommendation } from './quorum-tradeoffs.ts';
-import type { Answer, BenchResult, DatabaseResult, QuorumResult, RunResult } from './result-schema.ts';
+import { computeTradeoffs, type MeasuredCost, withRecommendation } from './quorum-tradeoffs.ts';
+import type { BenchResult, DatabaseResult, QuorumResult, QuorumTradeoffs, RunResult } from './result-schema.ts';
 import { followerIds, observedSlowFollower } from './slow-follower.ts';
 
 type Samples = ReadonlyMap<string, readonly Sample[]>;
 
 /** Returns the result with an answer in each sweep of the quorum. One that a run has already is kept, because its requests may be gone. */
-export function withAnswers(result: RunResult, samples: Samples): RunResult {
+export function addTradeoffs(result: RunResult, samples: Samples): RunResult {
   // The rules of the user's own program are not known, so there is no advice for it.
   if (result.lab !== undefined) return result;
-  return { ...result, sweeps: result.sweeps.map((sweep) => withAnswer(sweep, samples, result.database)) };
+  return { ...result, sweeps: result.sweeps.map((sweep) => addSweepTradeoffs(sweep, samples, result.database)) };
 }
 
 /** Returns one table with its answer; another one as it is. */
-export function withAnswer(sweep: BenchResult, samples: Samples, database?: DatabaseResult): BenchResult {
+export function addSweepTradeoffs(sweep: BenchResult, samples: Samples, database?: DatabaseResult): BenchResult {
   const placement: Placement = database === undefined ? sweep.cluster : { ...sweep.cluster, database };
   if (sweep.answer !== undefined) return { ...sweep, answer: completed(sweep.answer, sweep, placement) };
   if (sweep.sweep.parameter !== 'quorum') return sweep;
@@ -29,16 +29,20 @@ export function withAnswer(sweep: BenchResult, samples: Samples, database?: Data
   }));
   const { store, followers } = sweep.cluster;
   const source = database !== undefined && database.forecast.length > 0 ? 'forecast' : 'measured';
-  const answer = answerOf({ source, store, followers, placement, costs });
+  const answer = computeTradeoffs({ source, store, followers, placement, costs });
   return answer === null ? sweep : { ...sweep, answer };
 }
 
 /** Adds what answers of older versions lack, as far as the rows have it. */
-function completed({ store: known, ...old }: Answer, { results, cluster: { store } }: BenchResult, placement: Placement): Answer {
+function completed(
+  { store: known, ...old }: QuorumTradeoffs,
+  { results, cluster: { store } }: BenchResult,
+  placement: Placement,
+): QuorumTradeoffs {
   const { successor, withoutQuorum } = traitsOf(known ?? store);
   const rules = withoutQuorum === 'fails' ? {} : { without_quorum: withoutQuorum };
   const answer = { ...old, store: known ?? store, elects_by_majority: successor !== 'any', ...rules };
-  const lacksAdvice = answer.advice === undefined && recordOf(answer.store) !== null;
+  const lacksAdvice = answer.advice === undefined && descriptorOf(answer.store) !== null;
   if (answer.recommended !== undefined) return lacksAdvice ? withRecommendation(answer, placement) : answer;
   const quorums = answer.quorums.map((each) => {
     const row = results.find(({ quorum }) => quorum === each.quorum);
@@ -55,7 +59,7 @@ function costOf({ quorum, verdict, row_locks_ms: locksMs = 0 }: QuorumResult, sa
     latencies: Array.from(writes, (write) => (write?.ok ? latencyOf(write) : null)),
     // Waiting for a row lock does not count as a cost of the machine: it grows with the delays (row-locks.ts).
     waits: Array.from(writes, (write) => (write?.ok && write.floorMs !== null ? write.floorMs + locksMs : null)),
-    isDoubted: verdict !== 'ok',
+    isUnreliable: verdict !== 'ok',
   };
 }
 

@@ -2,12 +2,12 @@
 import { advise, type Costs } from '../../databases/advice/advise.ts';
 import type { Latency } from '../../databases/advice/evaluate.ts';
 import type { Advice, Topology } from '../../databases/advice/topology.ts';
-import type { MeasuredRecord } from '../../databases/traits.ts';
+import type { MeasuredDescriptor } from '../../databases/traits.ts';
 import { delaysOf } from '../../lib/delay-plan.ts';
 import type { Distribution } from '../../lib/distribution.ts';
 import { expectedKth } from '../stats/order-statistic.ts';
 import { isAlike } from './recommendation.ts';
-import type { Answer, DatabaseResult } from './result-schema.ts';
+import type { DatabaseResult, QuorumTradeoffs } from './result-schema.ts';
 
 /** The nodes whose latencies an answer has. */
 export interface Placement {
@@ -27,7 +27,7 @@ const NOT_RECORDED: Topology = {
 };
 
 /** Returns the advice for this database, if its replicas were those of the answer. */
-export function adviceOf(record: MeasuredRecord, answer: Pick<Answer, 'quorums'>, placement: Placement): Advice {
+export function adviceOf(record: MeasuredDescriptor, answer: Pick<QuorumTradeoffs, 'quorums'>, placement: Placement): Advice {
   const { quorums } = answer;
   const costs: Costs = {
     quorums: quorums.filter(({ ms }) => ms != null).map(({ quorum }) => quorum),
@@ -51,7 +51,7 @@ export function topologyOf({ nodes, leader, database }: Placement): Topology {
 const STAGES: Readonly<Record<string, 'received_ms' | 'replayed_ms'>> = { remote_write: 'received_ms', remote_apply: 'replayed_ms' };
 
 /** The rows wait for the fastest of all followers. Any other latency is the cost of a write itself plus the delays that it waits for. */
-function latencyOf(rows: Answer['quorums'], { nodes, leader, delay, database }: Placement): Latency {
+function latencyOf(rows: QuorumTradeoffs['quorums'], { nodes, leader, delay, database }: Placement): Latency {
   const followers = nodes.map(({ id }) => id).filter((id) => id !== leader);
   const waitFor = (quorum: number, ids: readonly string[], stage?: (typeof STAGES)[string]): number | null => {
     if (quorum === 0) return 0;

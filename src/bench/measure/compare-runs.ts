@@ -57,11 +57,11 @@ export interface ComparedRowData {
   readonly writes: readonly { readonly latencyMs: number; readonly delayMs: number | null }[];
   readonly shares: Readonly<Partial<Record<Figure, Trials>>>;
   /** True if the run itself calls the latencies of this row inconclusive. */
-  readonly isDoubted: boolean;
+  readonly isUnreliable: boolean;
 }
 
 /** Returns the rows of a run from its requests by row. `doubted` names the inconclusive ones. */
-export function rowsOfSamples(samples: ReadonlyMap<string, readonly Sample[]>, doubted: readonly string[] = []): ComparedRowData[] {
+export function rowsOfSamples(samples: ReadonlyMap<string, readonly Sample[]>, unreliable: readonly string[] = []): ComparedRowData[] {
   return [...samples].map(([row, requests]) => {
     const writes = measured(requests, 'put');
     const successes = writes.filter((sample) => sample.ok).sort((x, y) => sequenceOf(x) - sequenceOf(y));
@@ -69,7 +69,7 @@ export function rowsOfSamples(samples: ReadonlyMap<string, readonly Sample[]>, d
       row,
       writes: successes.map((sample) => ({ latencyMs: latencyOf(sample), delayMs: sample.floorMs })),
       shares: { failed: { hits: writes.length - successes.length, trials: writes.length } },
-      isDoubted: doubted.includes(row),
+      isUnreliable: unreliable.includes(row),
     };
   });
 }
@@ -81,7 +81,7 @@ export function rowsOfTrials(trials: readonly DurabilityTrial[]): ComparedRowDat
       const promotions = made.filter((trial) => trial.way === way && trial.fate !== 'refused');
       return { hits: promotions.filter(({ fate }) => fate === 'lost').length, trials: promotions.length };
     };
-    return { row, writes: [], isDoubted: false, shares: { lost_alone: lossesOf('alone'), lost_safely: lossesOf('safe') } };
+    return { row, writes: [], isUnreliable: false, shares: { lost_alone: lossesOf('alone'), lost_safely: lossesOf('safe') } };
   });
 }
 
@@ -96,8 +96,8 @@ export function compareRows(a: readonly ComparedRowData[], b: readonly ComparedR
     return [...compareLatencies(before, after), ...compareShares(before, after)].map(({ ci95, ...difference }) => {
       const { a, b } = difference;
       const change = a === null || b === null ? null : b - a;
-      const isDoubted = difference.unit === 'ms' && (before.isDoubted || after.isDoubted);
-      const verdict = isDoubted ? 'inconclusive' : verdictOf(ci95, sizeOf(minChange, difference));
+      const isUnreliable = difference.unit === 'ms' && (before.isUnreliable || after.isUnreliable);
+      const verdict = isUnreliable ? 'inconclusive' : verdictOf(ci95, sizeOf(minChange, difference));
       const ends = { ci95_low: ci95?.[0] ?? null, ci95_high: ci95?.[1] ?? null };
       return {
         row: before.row,
@@ -105,16 +105,16 @@ export function compareRows(a: readonly ComparedRowData[], b: readonly ComparedR
         change,
         ...ends,
         verdict,
-        is_doubted: isDoubted,
-        doubted_run: isDoubted ? doubtedRun(before, after) : null,
+        is_doubted: isUnreliable,
+        doubted_run: isUnreliable ? doubtedRun(before, after) : null,
       };
     });
   });
 }
 
 function doubtedRun(a: ComparedRowData, b: ComparedRowData): Change['doubted_run'] {
-  if (!a.isDoubted) return 'b';
-  return b.isDoubted ? 'both' : 'a';
+  if (!a.isUnreliable) return 'b';
+  return b.isUnreliable ? 'both' : 'a';
 }
 
 type PairedDifference = Pick<Change, 'figure' | 'unit' | 'a' | 'b' | 'is_paired'> & { readonly ci95: Interval | null };
@@ -222,11 +222,11 @@ export function judgeLimit({ text, figure, row, size, unit }: Limit, changes: re
   const concerned = changes.filter((change) => change.figure === figure && (row === null || ` ${change.row}`.endsWith(` ${row}`)));
   return concerned.map((change) => {
     const most = unit === 'ms' ? size : sizeOf(size / 100, change);
-    const { a, b, ci95_low: low, ci95_high: high, is_doubted: isDoubted } = change;
+    const { a, b, ci95_low: low, ci95_high: high, is_doubted: isUnreliable } = change;
     // A run in which nothing succeeded must not pass.
-    const hasFailed = (a !== null && b === null) || (low !== null && low > most && !isDoubted);
+    const hasFailed = (a !== null && b === null) || (low !== null && low > most && !isUnreliable);
     if (hasFailed) return { limit: text, row: change.row, verdict: 'failed' };
-    const isKept = high !== null && high <= most && !isDoubted;
+    const isKept = high !== null && high <= most && !isUnreliable;
     return { limit: text, row: change.row, verdict: isKept ? 'ok' : 'undecided' };
   });
 }

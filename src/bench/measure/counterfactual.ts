@@ -5,7 +5,7 @@
  * All times are measured at the leader, from the admission of a write until it could be answered; the way to the client is not included.
  */
 
-import { answerTime, type WriteTrace } from '../../cluster/model/write-trace.ts';
+import { responseTime, type WriteTrace } from '../../cluster/model/write-trace.ts';
 import { mean } from '../stats/statistics.ts';
 import type { Counterfactual } from './result-schema.ts';
 
@@ -23,7 +23,7 @@ export function counterfactual(
 }
 
 function costOf(trace: readonly WriteTrace[], quorum: number): Counterfactual['costs'][number] {
-  const answered = trace.map((write) => answerTime(write, quorum)).filter(Number.isFinite);
+  const answered = trace.map((write) => responseTime(write, quorum)).filter(Number.isFinite);
   return {
     quorum,
     answered: answered.length,

@@ -48,7 +48,7 @@ export const trialSchema = z.object({
 export type DurabilityTrial = Document<z.infer<typeof trialSchema>>;
 
 /** How a follower is promoted: alone, by force and with its own data only; safe, by gathering what the other nodes hold. */
-export const WAYS = ['alone', 'safe'] as const satisfies readonly DurabilityTrial['way'][];
+export const PROMOTION_MODES = ['alone', 'safe'] as const satisfies readonly DurabilityTrial['way'][];
 
 /** An expected fraction outside the interval of this width is significant: by chance, that happens once in 2,000 rows. */
 const Z_BEYOND = normalQuantile(1 - 0.0005 / 2);
@@ -80,7 +80,7 @@ export function durabilityRow(quorum: number, trials: readonly DurabilityTrial[]
   const safe = { ...lossOf(promoted, 0), refused: refused.length };
   const held = trials.length === 0 ? null : mean(trials.map((trial) => trial.held_by.length));
   const violations = violationsOf(quorum, followers, trials);
-  const doubts = [
+  const caveats = [
     ...(held !== null && held - quorum > MAX_SURPLUS
       ? [
           `${held.toFixed(1)} followers held a write on average, not ${quorum}: ` +
@@ -98,14 +98,14 @@ export function durabilityRow(quorum: number, trials: readonly DurabilityTrial[]
     held_by: held,
     alone,
     safe,
-    verdict: verdictOf(violations, doubts),
-    reasons: [...violations, ...doubts],
+    verdict: verdictOf(violations, caveats),
+    reasons: [...violations, ...caveats],
   };
 }
 
-function verdictOf(violations: readonly string[], doubts: readonly string[]): DurabilityRow['verdict'] {
+function verdictOf(violations: readonly string[], caveats: readonly string[]): DurabilityRow['verdict'] {
   if (violations.length > 0) return 'violation';
-  return doubts.length > 0 ? 'inconclusive' : 'ok';
+  return caveats.length > 0 ? 'inconclusive' : 'ok';
 }
 
 /** Describes each loss that must never happen. */

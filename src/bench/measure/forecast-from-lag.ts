@@ -10,7 +10,7 @@ import type { WriteTrace } from '../../cluster/model/write-trace.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Sample } from '../../store/client/sample.ts';
 
-export interface NotedWrite {
+export interface ObservedWrite {
   /** The write as it was made, without a quorum. */
   readonly sample: Sample;
   /** How long each replica took to have it, by its id, from when the primary had it; null: it did not get it in time. */
@@ -18,7 +18,7 @@ export interface NotedWrite {
 }
 
 /** Returns how long the write would have waited for k replicas; null if fewer got it. */
-export function waitFor({ lags }: Pick<NotedWrite, 'lags'>, k: number): Ms | null {
+export function waitFor({ lags }: Pick<ObservedWrite, 'lags'>, k: number): Ms | null {
   if (k === 0) return 0;
   const known = [...lags.values()].filter((ms) => ms !== null).sort((a, b) => a - b);
   return known[k - 1] ?? null;
@@ -28,7 +28,7 @@ export function waitFor({ lags }: Pick<NotedWrite, 'lags'>, k: number): Ms | nul
  * Returns the write as a client would have seen it at quorum k. `lags` are the times of the replicas in addition to the write's
  * own. The write failed if fewer than k replicas got it.
  */
-export function atQuorum<T extends Answered>(write: T, lags: NotedWrite['lags'], k: number): T {
+export function atQuorum<T extends Answered>(write: T, lags: ObservedWrite['lags'], k: number): T {
   if (!write.ok) return write;
   const waitMs = waitFor({ lags }, k);
   if (waitMs === null) return { ...write, ok: false, status: 0, error: 'quorum_not_met', version: null };
@@ -39,7 +39,7 @@ export function atQuorum<T extends Answered>(write: T, lags: NotedWrite['lags'],
 type Answered = Omit<Sample, 'quorum' | 'index' | 'phase' | 'op' | 'key' | 'intendedMs'>;
 
 /** Returns the writes as one client would have seen them at quorum k, each sent when the one before was acknowledged. */
-export function forecast(writes: readonly NotedWrite[], k: number): readonly Sample[] {
+export function forecast(writes: readonly ObservedWrite[], k: number): readonly Sample[] {
   let nowMs = 0;
   return writes.map(({ sample, lags }) => {
     const endMs = nowMs + sample.endMs - sample.startMs;
@@ -50,7 +50,7 @@ export function forecast(writes: readonly NotedWrite[], k: number): readonly Sam
 }
 
 /** Returns, for each replica by its id, the share of the writes that it had stored when quorum k acknowledged them. */
-export function heldAt(writes: readonly NotedWrite[], k: number): ReadonlyMap<string, number> {
+export function heldAt(writes: readonly ObservedWrite[], k: number): ReadonlyMap<string, number> {
   const acknowledged = writes.flatMap(({ sample, lags }) => {
     const waitMs = sample.ok ? waitFor({ lags }, k) : null;
     return waitMs === null ? [] : [{ lags, waitMs }];
@@ -60,7 +60,7 @@ export function heldAt(writes: readonly NotedWrite[], k: number): ReadonlyMap<st
   return new Map(acknowledged.length === 0 ? [] : ids.map((id) => [id, countOf(id) / acknowledged.length]));
 }
 
-export function traceOf(writes: readonly NotedWrite[]): readonly WriteTrace[] {
+export function traceFromLag(writes: readonly ObservedWrite[]): readonly WriteTrace[] {
   return writes.flatMap(({ sample, lags }) => {
     if (!sample.ok || sample.version === null) return [];
     const storedMs = sample.endMs - sample.startMs;

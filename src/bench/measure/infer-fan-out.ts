@@ -17,10 +17,10 @@ import type { LabResult } from './result-schema.ts';
  * - `in turn`: the quorum, and a follower receives the write only when the one before has acknowledged it
  * - `all in turn`: the same for all followers, whatever the quorum is
  */
-export type Way = 'quorum' | 'one fewer' | 'all' | 'none' | 'one first' | 'in turn' | 'all in turn';
+export type FanOutStrategy = 'quorum' | 'one fewer' | 'all' | 'none' | 'one first' | 'in turn' | 'all in turn';
 
-export interface Sending {
-  readonly way: Way;
+export interface FanOut {
+  readonly way: FanOutStrategy;
   /** True if the leader handles one write at a time. */
   readonly isQueued: boolean;
 }
@@ -34,7 +34,7 @@ export interface MeasuredMean {
 
 export type SingleWrites = NonNullable<LabResult['single_writes']>;
 
-export interface SendingEvidence {
+export interface FanOutEvidence {
   readonly means: readonly MeasuredMean[];
   /** Those of all followers; none if they are unknown. */
   readonly delays: readonly Distribution[];
@@ -44,10 +44,10 @@ export interface SendingEvidence {
   readonly single: SingleWrites | null;
 }
 
-const WAYS: readonly Way[] = ['quorum', 'one fewer', 'all', 'none', 'one first', 'in turn', 'all in turn'];
+const WAYS: readonly FanOutStrategy[] = ['quorum', 'one fewer', 'all', 'none', 'one first', 'in turn', 'all in turn'];
 
 /** With fewer rows, several ways fit if the program itself takes some time. */
-export const LEAST_ROWS = 3;
+export const MIN_ROWS = 3;
 
 /** Distances are fractions of the mean delay, or of half the predicted wait if that is longer. */
 interface Tolerance {
@@ -65,10 +65,10 @@ const CLEARLY = 0.1;
 /** A single write is clearly faster if it takes at most this fraction of the time, and less by this fraction of the mean delay. */
 const ALONE = { fraction: 2 / 3, savedDelays: 0.3 };
 /** With fewer acknowledged single writes, they count as not made. */
-const LEAST_SINGLE = 5;
+const MIN_SINGLE = 5;
 
 /** Returns null if the latencies fit no way, or several. */
-export function sendingOf(evidence: SendingEvidence): Sending | null {
+export function inferFanOut(evidence: FanOutEvidence): FanOut | null {
   const { means, single } = evidence;
   // Without single writes nothing would contradict a curve that a busy machine has produced.
   const mayBeDisturbed = acknowledgedOf(single).length > 0 && means.some(({ isBusy }) => isBusy);
@@ -77,11 +77,11 @@ export function sendingOf(evidence: SendingEvidence): Sending | null {
 }
 
 /** Returns the mean latency that a way predicts. */
-export function curveOf({ way, isQueued }: Sending, { delays, inFlight }: SendingEvidence, quorum: number): number {
+export function curveOf({ way, isQueued }: FanOut, { delays, inFlight }: FanOutEvidence, quorum: number): number {
   return (isQueued ? inFlight : 1) * waitOf(way, delays, quorum);
 }
 
-export function meanDelayOf({ delays }: Pick<SendingEvidence, 'delays'>): number {
+export function meanDelayOf({ delays }: Pick<FanOutEvidence, 'delays'>): number {
   return mean(delays.map(meanOf));
 }
 
@@ -94,7 +94,7 @@ export interface Queueing {
 }
 
 /** Returns null unless single writes were clearly faster than those of the load. */
-export function queueingOf(evidence: SendingEvidence): Queueing | null {
+export function queueingOf(evidence: FanOutEvidence): Queueing | null {
   const { single, means } = evidence;
   const latencies = acknowledgedOf(single).map(({ latency_ms: ms }) => ms);
   const row = means.find(({ quorum }) => quorum === single?.quorum);
@@ -107,7 +107,7 @@ export function queueingOf(evidence: SendingEvidence): Queueing | null {
 /** Returns for each acknowledged single write the followers that had it; writes with a follower that could not be read are left out. */
 export function holdersOf(single: SingleWrites | null): (readonly string[])[] {
   const holders = acknowledgedOf(single).flatMap(({ stored_on: nodes }) => (nodes === null ? [] : [nodes]));
-  return holders.length < LEAST_SINGLE ? [] : holders;
+  return holders.length < MIN_SINGLE ? [] : holders;
 }
 
 /** Returns the followers that had every write of `holdersOf`. */
@@ -118,14 +118,14 @@ export function constantHoldersOf(single: SingleWrites | null): string[] {
 
 function acknowledgedOf(single: SingleWrites | null): SingleWrites['writes'] {
   const acknowledged = single?.writes.filter(({ ok }) => ok) ?? [];
-  return acknowledged.length < LEAST_SINGLE ? [] : acknowledged;
+  return acknowledged.length < MIN_SINGLE ? [] : acknowledged;
 }
 
-function bestFit(evidence: SendingEvidence, tolerance: Tolerance): Sending | null {
+function bestFit(evidence: FanOutEvidence, tolerance: Tolerance): FanOut | null {
   const { means, delays, inFlight } = evidence;
   const scaleMs = meanDelayOf(evidence);
-  if (means.length < LEAST_ROWS || !(scaleMs > 0)) return null;
-  const fitOf = (way: Way, isQueued: boolean) => {
+  if (means.length < MIN_ROWS || !(scaleMs > 0)) return null;
+  const fitOf = (way: FanOutStrategy, isQueued: boolean) => {
     const distances = means.map(({ quorum, meanMs }) => {
       const waitMs = waitOf(way, delays, quorum);
       return (meanMs / (isQueued ? inFlight : 1) - waitMs) / Math.max(scaleMs, waitMs / 2);
@@ -141,7 +141,7 @@ function bestFit(evidence: SendingEvidence, tolerance: Tolerance): Sending | nul
 }
 
 /** A busy machine can slow down a single load by any amount. Returns the way that fits the other rows, if there is exactly one. */
-function fitWithoutOneRow(evidence: SendingEvidence): Sending | null {
+function fitWithoutOneRow(evidence: FanOutEvidence): FanOut | null {
   const found = evidence.means.flatMap((row) => {
     const sending = row.isBusy ? bestFit({ ...evidence, means: evidence.means.filter((other) => other !== row) }, IDLE) : null;
     return sending !== null && row.meanMs > curveOf(sending, evidence, row.quorum) ? [sending] : [];
@@ -151,7 +151,7 @@ function fitWithoutOneRow(evidence: SendingEvidence): Sending | null {
 }
 
 /** Returns false if the single writes contradict a way. Followers are read after the acknowledgement, so more of them may have a write. */
-function isConsistent({ way, isQueued }: Sending, evidence: SendingEvidence): boolean {
+function isConsistent({ way, isQueued }: FanOut, evidence: FanOutEvidence): boolean {
   const { single, delays } = evidence;
   const queueing = queueingOf(evidence);
   const wouldShowQueue = single !== null && acknowledgedOf(single).length > 0 && waitOf(way, delays, single.quorum) > 0;
@@ -181,7 +181,7 @@ function isConsistent({ way, isQueued }: Sending, evidence: SendingEvidence): bo
 }
 
 /** Returns the mean time that a write waits for its followers. */
-function waitOf(way: Way, delays: readonly Distribution[], quorum: number): number {
+function waitOf(way: FanOutStrategy, delays: readonly Distribution[], quorum: number): number {
   const meanMs = meanDelayOf({ delays });
   switch (way) {
     case 'quorum':

@@ -4,7 +4,7 @@
  */
 
 import type { ParityTotals } from '../../cluster/model/parity-schema.ts';
-import { mayBeAway } from '../../lib/majority.ts';
+import { toleratedOutages } from '../../lib/majority.ts';
 import type { QuorumResult } from './result-schema.ts';
 import { LATENCY_PERCENTILES, thinFields } from './row-reliability.ts';
 
@@ -107,7 +107,7 @@ export const METRICS: readonly Metric[] = [
   { csv: 'lost', names: ['lost'], value: (row) => row.lost ?? null },
   // 0 where the gap was not over, and would have been longer in a longer load.
   { csv: 'gap_is_over', value: (row) => (row.gap == null ? null : Number(row.gap.is_over)) },
-  { csv: 'may_be_away', value: mayBeAwayIn },
+  { csv: 'may_be_away', value: toleratedOutagesIn },
 ];
 
 /** Returns the row of the reads, whose metrics are among those of the writes. */
@@ -121,8 +121,8 @@ export function halfInterval({ ci95_ms: interval }: Pick<QuorumResult, 'ci95_ms'
 }
 
 /** Returns how many more followers can fail without stopping writes. */
-export function mayBeAwayIn(row: Pick<QuorumResult, 'quorum' | 'parity_at_last_ack'>): number {
-  return mayBeAway(row.quorum, followersOf(row) - row.parity_at_last_ack.unreachable);
+export function toleratedOutagesIn(row: Pick<QuorumResult, 'quorum' | 'parity_at_last_ack'>): number {
+  return toleratedOutages(row.quorum, followersOf(row) - row.parity_at_last_ack.unreachable);
 }
 
 /** Returns the number of followers of the row's cluster, including those that were down. */

@@ -4,20 +4,20 @@
  */
 import { parseDelays } from '../../lib/delay-plan.ts';
 import { expectedKth } from '../stats/order-statistic.ts';
-import { curveOf, meanDelayOf, type Sending, type SendingEvidence, sendingOf } from './infer-fan-out.ts';
+import { curveOf, type FanOut, type FanOutEvidence, inferFanOut, meanDelayOf } from './infer-fan-out.ts';
 import type { BenchResult, LabResult, QuorumResult } from './result-schema.ts';
 import { MANY_OTHERS } from './row-reliability.ts';
 
 /** The mean of fewer writes varies too much for a fit. */
-export const LEAST_WRITES = 20;
+export const MIN_WRITES = 20;
 /** A mean is far from a curve if its whole interval is further than this fraction of the curve's value, and of the mean delay. */
 const FAR = 0.2;
 const ABOVE_CURVE = 'the mean is far above the curve that fits, and this machine was busy: close other programs and run again';
 
-export interface LabCurve extends SendingEvidence {
+export interface LabCurve extends FanOutEvidence {
   /** The rows of `means`. */
   readonly rows: readonly QuorumResult[];
-  readonly sending: Sending | null;
+  readonly sending: FanOut | null;
 }
 
 type LabFindings = Pick<LabResult, 'has_known_delays' | 'single_writes'>;
@@ -27,16 +27,16 @@ export function labCurveOf(lab: LabFindings, { results, cluster, workload }: Ben
   const delay = parsed.ok && lab.has_known_delays ? parsed.value.all : null;
   const rows = results.filter(
     ({ quorum, successes, reasons }) =>
-      quorum <= cluster.followers && successes >= LEAST_WRITES && reasons.every((reason) => reason === ABOVE_CURVE),
+      quorum <= cluster.followers && successes >= MIN_WRITES && reasons.every((reason) => reason === ABOVE_CURVE),
   );
-  const evidence: SendingEvidence = {
+  const evidence: FanOutEvidence = {
     means: rows.map((row) => ({ quorum: row.quorum, meanMs: row.avg_latency_ms ?? 0, isBusy: isBusy(row) })),
     delays: delay === null ? [] : Array.from({ length: cluster.followers }, () => delay),
     // An open loop does not wait for responses, so any number of its writes can be in flight.
     inFlight: workload.rate === null ? workload.concurrency : 1,
     single: lab.single_writes ?? null,
   };
-  return { ...evidence, rows, sending: sendingOf(evidence) };
+  return { ...evidence, rows, sending: inferFanOut(evidence) };
 }
 
 /** Returns the rows of a sweep. Those that are far above the curve that fits, on a busy machine, are inconclusive. */
@@ -45,8 +45,8 @@ export function judgedByCurve(lab: LabFindings, sweep: BenchResult): QuorumResul
   const { sending, rows } = curve;
   return sweep.results.map((row) => {
     if (!rows.includes(row)) return row;
-    const isDoubted = sending !== null && isBusy(row) && sideOf(row, curveOf(sending, curve, row.quorum), curve) === 'above';
-    return { ...row, verdict: isDoubted ? 'inconclusive' : 'ok', reasons: isDoubted ? [ABOVE_CURVE] : [] };
+    const isUnreliable = sending !== null && isBusy(row) && sideOf(row, curveOf(sending, curve, row.quorum), curve) === 'above';
+    return { ...row, verdict: isUnreliable ? 'inconclusive' : 'ok', reasons: isUnreliable ? [ABOVE_CURVE] : [] };
   });
 }
 
@@ -61,7 +61,7 @@ export function isBusy({ others_busy: share }: QuorumResult): boolean {
   return (share ?? 0) > MANY_OTHERS;
 }
 
-function sideOf({ ci95_ms: interval }: QuorumResult, curveMs: number, evidence: SendingEvidence): 'above' | 'below' | 'near' {
+function sideOf({ ci95_ms: interval }: QuorumResult, curveMs: number, evidence: FanOutEvidence): 'above' | 'below' | 'near' {
   if (interval === null) return 'near';
   const farMs = FAR * Math.max(curveMs, meanDelayOf(evidence));
   if (interval[0] > curveMs + farMs) return 'above';

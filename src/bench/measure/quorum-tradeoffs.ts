@@ -11,8 +11,8 @@
 
 import { candidateAt } from '../../databases/advice/advise.ts';
 import type { Advice } from '../../databases/advice/topology.ts';
-import { RECORDS, recordOf, traitsOf } from '../../databases/traits.ts';
-import { majorityOf, mayBeAway, promotionOf, survivedFailures } from '../../lib/majority.ts';
+import { DESCRIPTORS, descriptorOf, traitsOf } from '../../databases/traits.ts';
+import { majorityOf, promotionOf, survivedFailures, toleratedOutages } from '../../lib/majority.ts';
 import { leaderZoneOf } from '../../lib/zones.ts';
 import type { MeasuredStore } from '../../store/api/store.ts';
 import type { Interval } from '../stats/confidence-intervals.ts';
@@ -20,7 +20,7 @@ import { mean, serialInterval95 } from '../stats/statistics.ts';
 import { adviceOf, type Placement, topologyOf } from './advice.ts';
 import { expectedLoss } from './durability.ts';
 import { recommend } from './recommendation.ts';
-import type { Answer } from './result-schema.ts';
+import type { QuorumTradeoffs } from './result-schema.ts';
 
 export type QuorumCost = MeasuredCost | ForecastCost;
 
@@ -31,7 +31,7 @@ export interface MeasuredCost {
   /** How long write i had to wait in any case, by the delays that were drawn for it; absent, or null, where that is not known. */
   readonly waits?: readonly (number | null)[];
   /** True if something else than the quorum slowed these writes, like other programs. */
-  readonly isDoubted?: boolean;
+  readonly isUnreliable?: boolean;
   /** The one slow follower that this quorum waits for, and the next lower one does not. */
   readonly waitsFor?: string | null;
 }
@@ -40,9 +40,9 @@ export interface ForecastCost extends Pick<MeasuredCost, 'quorum' | 'waitsFor'> 
   readonly forecastMs: number;
 }
 
-export interface AnswerInput {
+export interface TradeoffsInput {
   /** Where the figures come from; a report says it. */
-  readonly source: Answer['source'];
+  readonly source: QuorumTradeoffs['source'];
   /** All followers, those that are away, too. */
   readonly followers: number;
   /** In any order. Of two with the same quorum the first counts. */
@@ -63,7 +63,13 @@ const MIN_PAIRS = 40;
 const CLOCK_MS = 0.001;
 
 /** Returns the answer with the quorums in ascending order; null for fewer than two, because then there is nothing to choose. */
-export function answerOf({ source, followers, costs, placement = placementOf(followers), store = 'sqlite' }: AnswerInput): Answer | null {
+export function computeTradeoffs({
+  source,
+  followers,
+  costs,
+  placement = placementOf(followers),
+  store = 'sqlite',
+}: TradeoffsInput): QuorumTradeoffs | null {
   const known = costs.filter(({ quorum }, i) => costs.findIndex((other) => other.quorum === quorum) === i);
   if (known.length < 2) return null;
   const { successor, withoutQuorum } = traitsOf(store);
@@ -73,12 +79,12 @@ export function answerOf({ source, followers, costs, placement = placementOf(fol
     .map((cost, i, sorted) => ({
       quorum: cost.quorum,
       ms: latencyOf(cost),
-      is_doubted: 'isDoubted' in cost && cost.isDoubted === true,
+      is_doubted: 'isUnreliable' in cost && cost.isUnreliable === true,
       copies: cost.quorum + 1,
       survives: survivedFailures(cost.quorum, followers, isElected),
       waits_for: cost.waitsFor ?? null,
       more: moreThan(sorted[i - 1], cost),
-      may_be_away: mayBeAway(cost.quorum, followers),
+      may_be_away: toleratedOutages(cost.quorum, followers),
       lost_alone: followers === 0 ? 1 : expectedLoss(cost.quorum, followers),
       takeover_needs: cost.quorum === 0 ? null : promotionOf(cost.quorum, followers, isElected).lossless_promotion_needs,
       settings: databaseSettings(cost.quorum, followers),
@@ -93,22 +99,22 @@ function placementOf(followers: number): Placement {
   return { nodes: Array.from({ length: followers + 1 }, (_, index) => ({ id: `n${index + 1}` })), leader: 'n1', delay: '' };
 }
 
-export function withRecommendation(answer: Answer, placement: Placement): Answer {
-  const ofPostgres = adviceOf(RECORDS.postgres, answer, placement);
+export function withRecommendation(answer: QuorumTradeoffs, placement: Placement): QuorumTradeoffs {
+  const ofPostgres = adviceOf(DESCRIPTORS.postgres, answer, placement);
   const quorums = answer.quorums.map((row) => {
     const setting = candidateAt(ofPostgres, row.quorum)?.setting;
     const isOther = placement.database !== undefined && answer.store !== 'postgres';
     if (setting === undefined || isOther) return row;
-    return { ...row, settings: { ...row.settings, postgresql: RECORDS.postgres.advice.settingOf(setting, ofPostgres.topology) } };
+    return { ...row, settings: { ...row.settings, postgresql: DESCRIPTORS.postgres.advice.settingOf(setting, ofPostgres.topology) } };
   });
-  const record = recordOf(answer.store ?? 'sqlite');
+  const record = descriptorOf(answer.store ?? 'sqlite');
   if (record === null) return { ...answer, quorums, recommended: recommend(answer)?.chosen.quorum ?? null };
   const advice = adviceOf(record, answer, placement);
   return { ...answer, quorums: evaluated(quorums, advice), recommended: advice.chosen?.setting.quorum ?? null, advice };
 }
 
 /** Gives each quorum the figures of its setting. A step from or to an estimate is a difference of estimates. */
-function evaluated(quorums: Answer['quorums'], advice: Advice): Answer['quorums'] {
+function evaluated(quorums: QuorumTradeoffs['quorums'], advice: Advice): QuorumTradeoffs['quorums'] {
   return quorums.map((row, index) => {
     const own = candidateAt(advice, row.quorum);
     if (own === undefined) return row;
@@ -121,7 +127,7 @@ function evaluated(quorums: Answer['quorums'], advice: Advice): Answer['quorums'
   });
 }
 
-type More = Answer['quorums'][number]['more'];
+type More = QuorumTradeoffs['quorums'][number]['more'];
 
 function moreThan(before: QuorumCost | undefined, cost: QuorumCost): More {
   if (before === undefined) return null;
@@ -146,8 +152,8 @@ function measuredMore(before: MeasuredCost, cost: MeasuredCost): More {
   const waited = differenceOf(before.waits ?? [], cost.waits ?? []);
   const common = { than: before.quorum, ms: measured.ms };
   if (waited === null || waited.pairs < measured.pairs) {
-    const isDoubted = before.isDoubted === true || cost.isDoubted === true;
-    return { ...common, ci95_ms: measured.ci95, basis: 'loads', verdict: isDoubted ? 'undecided' : verdictOf(measured.ci95) };
+    const isUnreliable = before.isUnreliable === true || cost.isUnreliable === true;
+    return { ...common, ci95_ms: measured.ci95, basis: 'loads', verdict: isUnreliable ? 'undecided' : verdictOf(measured.ci95) };
   }
   const ci95 = measured.ci95 === null || waited.ci95 === null ? null : hullOf(waited.ci95, measured.ci95);
   return { ...common, ci95_ms: ci95, basis: 'writes', verdict: verdictOf(ci95) };
@@ -190,13 +196,13 @@ function verdictOf(ci95: Interval | null): NonNullable<More>['verdict'] {
 const MONGO_VOTERS = 7;
 
 /** Returns the lines with which real databases wait for any `quorum` followers. */
-export function databaseSettings(quorum: number, followers: number): Answer['quorums'][number]['settings'] {
+export function databaseSettings(quorum: number, followers: number): QuorumTradeoffs['quorums'][number]['settings'] {
   const topology = topologyOf(placementOf(followers));
   const setting = { quorum, replicas: topology.replicas.map(({ id }) => id) };
   const isMajority = quorum + 1 === majorityOf(Math.min(MONGO_VOTERS, followers + 1));
   return {
-    postgresql: RECORDS.postgres.advice.settingOf(setting, topology),
-    redis: quorum === 0 ? null : RECORDS.redis.advice.settingOf(setting, topology),
+    postgresql: DESCRIPTORS.postgres.advice.settingOf(setting, topology),
+    redis: quorum === 0 ? null : DESCRIPTORS.redis.advice.settingOf(setting, topology),
     mongodb: `w: ${isMajority ? '"majority"' : quorum + 1}, j: true`,
   };
 }

@@ -7,9 +7,9 @@
  * known, a write must also be stored outside of the leader's zone.
  */
 import { majorityOf, survivedFailures } from '../../lib/majority.ts';
-import type { Answer } from './result-schema.ts';
+import type { QuorumTradeoffs } from './result-schema.ts';
 
-type Quorum = Answer['quorums'][number];
+type Quorum = QuorumTradeoffs['quorums'][number];
 
 export interface Recommendation {
   readonly chosen: Quorum & { readonly ms: number };
@@ -21,14 +21,14 @@ export interface Recommendation {
 const ALIKE = 0.05;
 
 /** Returns the lowest quorum at which every write is stored outside of the leader's zone; 0 if no quorum ensures that. */
-function quorumAgainstZone({ leader_zone: zone, followers, elects_by_majority: elects = true }: Answer): number {
+function quorumAgainstZone({ leader_zone: zone, followers, elects_by_majority: elects = true }: QuorumTradeoffs): number {
   if (zone === undefined) return 0;
   const canFailOver = !elects || followers - zone.followers >= majorityOf(followers + 1);
   return canFailOver ? zone.followers + 1 : 0;
 }
 
 /** Returns null if no write succeeded at any quorum above 0. */
-export function recommend(answer: Answer): Recommendation | null {
+export function recommend(answer: QuorumTradeoffs): Recommendation | null {
   const { quorums, followers, elects_by_majority: elects = true } = answer;
   const measured = quorums.flatMap((each) => (each.quorum === 0 || each.ms == null ? [] : [{ ...each, ms: each.ms }]));
   const outside = measured.filter(({ quorum }) => quorum >= quorumAgainstZone(answer));

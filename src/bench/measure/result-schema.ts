@@ -10,7 +10,7 @@ import { z } from 'zod';
 import { parityRowSchema } from '../../cluster/model/parity-schema.ts';
 import type { Document } from '../../lib/document.ts';
 import { chaosSchema, databaseSchema, durabilitySchema, labSchema, staleReadsSchema } from './kind-schemas.ts';
-import { type answerSchema, sweepSchema } from './sweep-schema.ts';
+import { sweepSchema, type tradeoffsSchema } from './sweep-schema.ts';
 
 const number = z.number();
 const maybe = z.number().nullable();
@@ -107,7 +107,7 @@ export type QuorumResult = BenchResult['results'][number];
 export type ReadResult = NonNullable<QuorumResult['reads']>;
 export type Workload = BenchResult['workload'];
 export type BenchCluster = BenchResult['cluster'];
-export type Answer = Document<z.infer<typeof answerSchema>>;
+export type QuorumTradeoffs = Document<z.infer<typeof tradeoffsSchema>>;
 export type Counterfactual = BenchResult['counterfactual'][number];
 export type StaleReads = RunResult['stale_reads'][number];
 export type StalePoint = StaleReads['points'][number];

@@ -59,7 +59,7 @@ export function judgeRow(row: JudgedRow, changes: readonly string[] = []): Pick<
   // What slows everything explains the rest, and is what can be changed.
   const isDisturbed = (row.others_busy ?? 0) > MANY_OTHERS;
   const isOwn = !isStill && !isDisturbed;
-  const doubts: readonly (readonly [isFound: boolean, reason: string])[] = [
+  const caveats: readonly (readonly [isFound: boolean, reason: string])[] = [
     [requests === 0, 'no write was made, so write latency was not measured'],
     [successes > 0 && fails > MAX_FAILED * requests, MEAN_LACKS_FAILED],
     [dropped > 0, 'the cluster does not keep up with the rate: requests were never sent, because too many waited for their answers'],
@@ -69,7 +69,7 @@ export function judgeRow(row: JudgedRow, changes: readonly string[] = []): Pick<
     [isOwn && isGeneratorBusy, 'the load generator was busy more than 80 % of the time, so it may have measured itself: reduce the load'],
     [isOwn && isLeaderBusy, 'the leader was busy more than 80 % of the time, so writes may have queued: reduce the load'],
   ];
-  const reasons = [...changes, ...doubts.flatMap(([isFound, reason]) => (isFound ? [reason] : []))];
+  const reasons = [...changes, ...caveats.flatMap(([isFound, reason]) => (isFound ? [reason] : []))];
   return { verdict: reasons.length === 0 ? 'ok' : 'inconclusive', reasons };
 }
 

@@ -42,11 +42,11 @@ export function conclude(found: Findings, { isInterrupted, error }: Ending, acce
   if (refusals.length > 0 && refusals.every((why) => why !== undefined)) return { verdict: 'failed', reason: refusals[0] ?? '' };
   const failed = rows.reduce((sum, row) => sum + row.fails + (row.reads?.fails ?? 0), 0);
   if (failed > 0 && !accepted.failures) return { verdict: 'failed', reason: `${count(failed, 'request')} failed` };
-  const doubts = [
-    ...(accepted.inconclusive ? [] : rows.flatMap((row) => doubtsAboutRow(row, found).map((why) => `${row.row}: ${why}`))),
-    ...otherDoubts(found),
+  const caveats = [
+    ...(accepted.inconclusive ? [] : rows.flatMap((row) => rowCaveats(row, found).map((why) => `${row.row}: ${why}`))),
+    ...otherCaveats(found),
   ];
-  return doubts.length > 0 ? { verdict: 'inconclusive', reason: firstOf(doubts) } : { verdict: 'ok', reason: praise(found) };
+  return caveats.length > 0 ? { verdict: 'inconclusive', reason: firstOf(caveats) } : { verdict: 'ok', reason: praise(found) };
 }
 
 const LATENCIES = METRICS.flatMap(({ isLatency, names = [] }) => (isLatency ? names : []));
@@ -58,7 +58,7 @@ export function isAboutLatency(threshold: string): boolean {
 }
 
 /** Failed writes during planned faults make the mean unreliable. This matters only if the scenario expects something of the latency. */
-function doubtsAboutRow({ row, reasons, leaders, requests, successes }: QuorumResult, { expectations }: Findings): readonly string[] {
+function rowCaveats({ row, reasons, leaders, requests, successes }: QuorumResult, { expectations }: Findings): readonly string[] {
   const own = expectations.filter(({ step }) => step === row);
   if (requests > 0 && successes === 0 && own.length === 0) return ['no write succeeded, and the scenario does not expect that', ...reasons];
   const hasPlannedFaults = leaders !== undefined && own.length > 0 && !own.some(({ threshold }) => isAboutLatency(threshold));
@@ -112,12 +112,12 @@ function causeOf({ promotes_alone: isAlone, faults }: NonNullable<RunResult['cha
 
 const NOTHING_WRONG = 'no answer was wrong, no acknowledged write is lost';
 
-function otherDoubts({ durability, chaos }: Findings): string[] {
+function otherCaveats({ durability, chaos }: Findings): string[] {
   const rows = (durability?.results ?? []).filter(({ verdict }) => verdict === 'inconclusive').flatMap(({ reasons }) => reasons);
-  return [...rows, ...(chaos === null ? [] : doubtsAboutHistory(chaos))];
+  return [...rows, ...(chaos === null ? [] : historyCaveats(chaos))];
 }
 
-function doubtsAboutHistory({ judgement, faults }: NonNullable<RunResult['chaos']>): string[] {
+function historyCaveats({ judgement, faults }: NonNullable<RunResult['chaos']>): string[] {
   if (judgement === null || judgement.verdict === 'unknown') return [judgement?.why ?? 'the history was not judged'];
   // That no acknowledged write is lost is only known of a history that reads after its last write.
   const kept = judgement.judges.find(({ judge }) => judge === 'acknowledged-writes');

@@ -18,9 +18,9 @@ export function slowFollower(quorum: number, delay: string, ids: readonly string
   if (means.length !== ids.length) return null;
   const order = ids.map((id, i) => ({ id, ms: means[i] as number })).sort((a, b) => a.ms - b.ms);
   const [before, own, after] = [order[quorum - 2], order[quorum - 1], order[quorum]];
-  const isFar = (near: { ms: number } | undefined, far: { ms: number } | undefined) =>
+  const isRemote = (near: { ms: number } | undefined, far: { ms: number } | undefined) =>
     near === undefined || far === undefined || far.ms > FAR_BEHIND * near.ms;
-  return own !== undefined && isFar(before, own) && isFar(own, after) ? own.id : null;
+  return own !== undefined && isRemote(before, own) && isRemote(own, after) ? own.id : null;
 }
 
 /** A quorum counts as waiting for one follower if that follower completed it for at least this share of the writes. */

@@ -14,7 +14,7 @@ import { latencyOf, measured, type Sample } from '../../store/client/sample.ts';
 import { expectedKth } from '../stats/order-statistic.ts';
 import { lockWait } from '../stats/row-locks.ts';
 import { type LatencySummary, mean, summarise } from '../stats/statistics.ts';
-import { mayBeAwayIn } from './metrics.ts';
+import { toleratedOutagesIn } from './metrics.ts';
 import type { QuorumResult, ReadResult } from './result-schema.ts';
 import { judgeRow, LATENCY_PERCENTILES, thinFields } from './row-reliability.ts';
 import { awaitedFollower } from './slow-follower.ts';
@@ -110,7 +110,7 @@ export function summariseQuorum(run: QuorumRun): QuorumResult {
     ...(run.trace.length === 0 ? {} : { waited_for: awaitedFollower(withoutWarmUp(run.trace, run.samples), run.quorum) }),
     parity_at_last_ack: run.parityAtLastAck,
     ...(run.parityMethod === undefined ? {} : { parity_method: run.parityMethod }),
-    may_be_away: mayBeAwayIn({ quorum: run.quorum, parity_at_last_ack: run.parityAtLastAck }),
+    may_be_away: toleratedOutagesIn({ quorum: run.quorum, parity_at_last_ack: run.parityAtLastAck }),
     settle_ms: run.settleMs,
     thin: [
       ...thinFields(LATENCY_PERCENTILES, latency?.n),

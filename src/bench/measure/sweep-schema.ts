@@ -112,7 +112,7 @@ const counterfactual = z.object({
 });
 
 /** What each write quorum costs and protects, and which one to choose. */
-export const answerSchema = z.object({
+export const tradeoffsSchema = z.object({
   /** `measured`: from writes; `forecast`: from the time that each standby of a database took; `model`: from the delays alone. */
   source: z.enum(['measured', 'forecast', 'model']),
   /** What keeps the data; absent in runs of older versions. */
@@ -237,7 +237,7 @@ export const sweepSchema = z.object({
   overlaps: z.array(interval),
   counterfactual: z.array(counterfactual),
   /** Absent for fewer than two quorums, for sweeps of anything else, and in runs of older versions. */
-  answer: answerSchema.optional(),
+  answer: tradeoffsSchema.optional(),
   /** Path of the picture; null if none was drawn. */
   plot: z.string().nullable(),
 });

@@ -54,13 +54,13 @@ const ROW_WORDS: RowFigures = {
  * - `failed_max`: longest time until a failed write got its response
  * - `lost`: number of acknowledged writes that were gone after faults
  */
-export const ROW_FIGURES: Vocabulary = {
+export const ROW_METRICS: Vocabulary = {
   numbers: Object.keys(ROW_NUMBERS),
   functions: ['p'],
   words: { parity: STATUSES, parity_at_last_ack: STATUSES, verdict: ['ok', 'inconclusive'] },
 };
 
-export function rowFigures(evidence: RowEvidence): Lookup {
+export function rowMetrics(evidence: RowEvidence): Lookup {
   const sorted = Float64Array.from(evidence.latencies).sort();
   return (name, argument) => {
     if (name === 'p') return sorted.length === 0 ? null : percentile(sorted, argument as number);
@@ -69,16 +69,16 @@ export function rowFigures(evidence: RowEvidence): Lookup {
 }
 
 /** `distance` is between the measured and the predicted share of stale reads. Scenarios may also call it `gap`. */
-export const STALE_FIGURES: Vocabulary = { numbers: ['reads', 'stale', 'share', 'model', 'distance', 'gap'], functions: [], words: {} };
+export const STALE_METRICS: Vocabulary = { numbers: ['reads', 'stale', 'share', 'model', 'distance', 'gap'], functions: [], words: {} };
 
 /** Figures of a parity check: how many replicas have each status, and as `parity` the worst status of all. */
-export const PARITY_FIGURES: Vocabulary = {
+export const PARITY_METRICS: Vocabulary = {
   numbers: [...STATUSES, 'missing', 'stale'],
   functions: [],
   words: { parity: STATUSES },
 };
 
-export function staleFigures({ reads, stale, share, model }: StalePoint): Lookup {
+export function staleMetrics({ reads, stale, share, model }: StalePoint): Lookup {
   const distance = share === null || model === null ? null : Math.abs(share - model);
   const values: Readonly<Record<string, number | null>> = {
     reads,
@@ -91,7 +91,7 @@ export function staleFigures({ reads, stale, share, model }: StalePoint): Lookup
   return (name) => values[name] ?? null;
 }
 
-export function parityFigures(rows: readonly ParityRow[]): Lookup {
+export function parityMetrics(rows: readonly ParityRow[]): Lookup {
   const { missing, stale, unknown = 0, ...statuses } = parityTotals(rows);
   // If no replica was compared, the number of missing and stale keys is unknown, not 0.
   const lacks = rows.every(({ status }) => status === 'unreachable' || status === 'unknown') ? {} : { missing, stale };
@@ -109,17 +109,17 @@ export function worstOf(rows: readonly ParityRow[]): ParityRow['status'] | null 
  * Figures that a step can wait for, as the leader reports them for the followers that the step names: `lag_records` and `lag_ms` of the
  * follower that is furthest behind, and how many of them are `up` and `streaming`.
  */
-export const WAIT_FIGURES: Vocabulary = {
+export const WAIT_METRICS: Vocabulary = {
   numbers: ['lag_records', 'lag_ms', 'up', 'streaming', 'waiting_writes'],
   functions: [],
   words: { leader: ['open', 'looking', 'fencing', 'installing', 'deposed', 'none'] },
 };
 
-export type WaitFigures = Readonly<Record<'lag_records' | 'lag_ms' | 'up' | 'streaming' | 'waiting_writes', number | null>> & {
+export type WaitMetrics = Readonly<Record<'lag_records' | 'lag_ms' | 'up' | 'streaming' | 'waiting_writes', number | null>> & {
   readonly leader: string;
 };
 
-export function waitFigures(figures: WaitFigures): Lookup {
+export function waitMetrics(figures: WaitMetrics): Lookup {
   const values: Readonly<Record<string, number | string | null>> = figures;
   return (name) => values[name] ?? null;
 }

@@ -54,7 +54,7 @@ export interface ScheduleOptions {
   readonly endsOldLeader?: boolean;
 }
 
-export interface Schedule {
+export interface ChaosSchedule {
   /** The largest number of nodes that may be away at the same time: all but a majority. */
   readonly maxAway: number;
   readonly episodes: readonly Episode[];
@@ -74,8 +74,8 @@ const HOUR_MS = 3_600_000;
 const LEADER_SHARE = 0.4;
 
 /** Returns the schedule. Fails if the cluster has too few nodes to lose one. */
-export function planSchedule(options: ScheduleOptions): Result<Schedule> {
-  const maxAway = maxNodesAway(options.nodes.length);
+export function planSchedule(options: ScheduleOptions): Result<ChaosSchedule> {
+  const maxAway = maxNodesDown(options.nodes.length);
   if (maxAway === 0) {
     return fail(`expected at least 3 nodes, so that a majority is left when one is away, got ${options.nodes.length}`);
   }
@@ -104,7 +104,7 @@ export function meantFor(fault: Fault, planned: string, leader: string): Fault {
 }
 
 /** Returns how many of `nodes` nodes can be away while a majority is left. */
-export function maxNodesAway(nodes: number): number {
+export function maxNodesDown(nodes: number): number {
   return nodes - majorityOf(nodes);
 }
 

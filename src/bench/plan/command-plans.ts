@@ -12,10 +12,10 @@ import { fail, ok, type Result } from '../../lib/result.ts';
 import { plainTyped } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import { isEngine, type StoreName } from '../../store/api/store.ts';
-import { expectedLoss, WAYS } from '../measure/durability.ts';
+import { expectedLoss, PROMOTION_MODES } from '../measure/durability.ts';
 import { expectedKth } from '../stats/order-statistic.ts';
 import type { ClientLoad } from '../testbeds/cluster/chaos-clients.ts';
-import { maxNodesAway, planSchedule } from './chaos-schedule.ts';
+import { maxNodesDown, planSchedule } from './chaos-schedule.ts';
 import { checkLoad, describeLoad, type LoadOptions } from './load.ts';
 import {
   type ChaosStep,
@@ -190,11 +190,11 @@ export function planDurability({ spec, trials, ...options }: DurabilityOptions):
     const step: DurabilityStep = {
       kind: 'durability',
       step: `quorum=${quorum}`,
-      title: `quorum ${quorum}: ${trials * WAYS.length} trials`,
+      title: `quorum ${quorum}: ${trials * PROMOTION_MODES.length} trials`,
       quorum,
       delay: spec.delay,
-      trials: draws.flatMap((draw) => WAYS.map((way): PlannedTrial => ({ way, ...draw }))),
-      expectedMs: trials * WAYS.length * (traitsOf(spec.store).trialMs + expectedKth(delays, quorum)),
+      trials: draws.flatMap((draw) => PROMOTION_MODES.map((way): PlannedTrial => ({ way, ...draw }))),
+      expectedMs: trials * PROMOTION_MODES.length * (traitsOf(spec.store).trialMs + expectedKth(delays, quorum)),
     };
     planner.add(step);
   }
@@ -209,7 +209,7 @@ export function describeDurability({ cluster, steps, expectedMs }: ExperimentPla
   const rows = steps.filter((step) => step.kind === 'durability');
   const [first] = rows;
   const delays = delaysOf(first?.delay ?? '0', nodeIds(followers).slice(1));
-  const trials = (first?.trials.length ?? 0) / WAYS.length;
+  const trials = (first?.trials.length ?? 0) / PROMOTION_MODES.length;
   const expected = rows.map(({ quorum }) => {
     const loss = Math.round(expectedLoss(quorum, followers) * 100);
     return `${quorum} (${formatMs(expectedKth(delays, quorum))}, ${loss} %)`;
@@ -245,7 +245,7 @@ export function planChaos({ cluster, faults, clients, keys, rate, ...others }: C
   const { followers, seed } = cluster;
   // By default the quorum can be met even while the largest possible number of nodes is away.
   const store = parseStore(cluster.store ?? 'sqlite');
-  const quorum = cluster.quorum ?? Math.min(quorumLimit(store, followers).most, Math.max(0, followers - maxNodesAway(followers + 1)));
+  const quorum = cluster.quorum ?? Math.min(quorumLimit(store, followers).most, Math.max(0, followers - maxNodesDown(followers + 1)));
   const isOfDatabase = isEngine(store);
   const spec = parseSpec({ ...cluster, quorum, settings: { ...cluster.settings, ...(isOfDatabase ? {} : { FAULT_INJECTION: 'on' }) } });
   const failoverMs = Number(spec.settings['FAILOVER_MS'] ?? 0);

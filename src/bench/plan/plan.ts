@@ -17,7 +17,7 @@ import type { Parameter, RunResult } from '../measure/result-schema.ts';
 import type { Accepted } from '../measure/run-verdict.ts';
 import type { Threshold } from '../measure/threshold.ts';
 import type { ClientLoad } from '../testbeds/cluster/chaos-clients.ts';
-import type { Schedule } from './chaos-schedule.ts';
+import type { ChaosSchedule } from './chaos-schedule.ts';
 import type { LoadOptions } from './load.ts';
 
 /** The facts that a plan needs about a cluster that is already running. */
@@ -234,7 +234,7 @@ export type PlannedTrial = Pick<DurabilityTrial, 'quorum' | 'way' | 'trial' | 's
 /** Lets clients record their requests while faults happen, and judges the recorded history. */
 export interface ChaosStep extends StepBase {
   readonly kind: 'chaos';
-  readonly schedule: Schedule;
+  readonly schedule: ChaosSchedule;
   readonly load: ClientLoad;
   readonly forMs: Ms;
   /** Whether nodes are promoted with what they have, whatever the others have. */

@@ -15,7 +15,7 @@ import { type Distribution, meanOf, parseDistribution } from '../../lib/distribu
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { count } from '../../lib/text.ts';
 import { formatMs, type Ms } from '../../lib/units.ts';
-import { type MeasuredStore, OWN_STORES } from '../../store/api/store.ts';
+import { BUILTIN_STORES, type MeasuredStore } from '../../store/api/store.ts';
 import type { Parameter } from '../measure/result-schema.ts';
 import { expectedKth, quantileKth } from '../stats/order-statistic.ts';
 import { durationOf, expectedLoadMs, type LoadOptions, totalWrites } from './load.ts';
@@ -166,7 +166,7 @@ export class Planner {
   /** Fails if the action names a node, or a quorum, that this cluster does not have. */
   check(action: Action): Result<unknown> {
     if (TRAITS[action.kind].needsInjection) {
-      const own = `(store ${OWN_STORES.join(' or ')})`;
+      const own = `(store ${BUILTIN_STORES.join(' or ')})`;
       if (traitsOf(this.#store).hasGateway)
         return fail(`expected a cluster of kvctl's own nodes ${own}, which alone can do that, got ${this.#store}`);
       // Nodes that replace a database have its settings: none.

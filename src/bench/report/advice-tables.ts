@@ -1,7 +1,7 @@
 /** The evaluated settings of a database as a table, and the lines that set the recommended one. */
-import type { Advice, Evaluation, Line } from '../../databases/advice/topology.ts';
-import { recordOf } from '../../databases/traits.ts';
-import type { Answer } from '../measure/result-schema.ts';
+import type { Advice, ConfigLine, Evaluation } from '../../databases/advice/topology.ts';
+import { descriptorOf } from '../../databases/traits.ts';
+import type { QuorumTradeoffs } from '../measure/result-schema.ts';
 import { type ColumnDefinition, type Table, tableOf } from './table.ts';
 import { toleranceColumns } from './tolerance-columns.ts';
 
@@ -14,7 +14,7 @@ interface Row {
  * Returns true if the settings have a table of their own. Otherwise each quorum has one setting, which waits for any of the followers,
  * and the latency table shows what it protects.
  */
-export function hasSettingsTable({ advice }: Answer): boolean {
+export function hasSettingsTable({ advice }: QuorumTradeoffs): boolean {
   return advice !== undefined && (advice.topology.source === 'observed' || advice.topology.primary.zone !== undefined);
 }
 
@@ -41,7 +41,7 @@ export function awaitedText({ setting: { quorum, replicas, is_ordered: isOrdered
 }
 
 /** Returns the present setting and all candidates; null if they have no table, or if none was evaluated. */
-export function candidatesTable(answer: Answer): Table | null {
+export function candidatesTable(answer: QuorumTradeoffs): Table | null {
   const { advice, store = 'sqlite' } = answer;
   if (advice === undefined || !hasSettingsTable(answer) || advice.candidates.length === 0) return null;
   const { present, candidates, chosen, topology } = advice;
@@ -57,7 +57,7 @@ export function candidatesTable(answer: Answer): Table | null {
     ...evaluationColumns(({ evaluation }: Row) => evaluation, topology.primary.zone).map(narrowed),
     { heading: 'setting', isBrief: true, value: ({ label }) => label },
   ];
-  const withoutQuorum = recordOf(store)?.advice.withoutQuorum;
+  const withoutQuorum = descriptorOf(store)?.advice.withoutQuorum;
   const notes = [
     `With more followers down, ${withoutQuorum}.`,
     'A failover must promote the replica that has received most.',
@@ -84,7 +84,7 @@ function assumptionsOf({ topology: { primary, replicas }, chosen }: Advice): rea
 }
 
 /** Returns the lines for a terminal, with nothing else in the lines that are copied; null if there is nothing to set. */
-export function linesText({ advice }: Answer): string | null {
+export function linesText({ advice }: QuorumTradeoffs): string | null {
   if (advice === undefined || advice.lines.length === 0) return null;
   const places = [...Map.groupBy(advice.lines, ({ place }) => place)];
   const lines = places.flatMap(([place, own]) => [`  ${place}:`, ...own.map(({ text }) => `    ${text}`)]);
@@ -92,9 +92,9 @@ export function linesText({ advice }: Answer): string | null {
 }
 
 /** Returns the lines for a report; null if there is nothing to set. */
-export function linesTable({ advice }: Answer): Table | null {
+export function linesTable({ advice }: QuorumTradeoffs): Table | null {
   if (advice === undefined || advice.lines.length === 0) return null;
-  const columns: readonly ColumnDefinition<Line>[] = [
+  const columns: readonly ColumnDefinition<ConfigLine>[] = [
     { heading: 'where', value: ({ place }) => place },
     { heading: 'line', isBrief: true, value: ({ text }) => text },
   ];

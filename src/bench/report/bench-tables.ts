@@ -1,15 +1,15 @@
 /** The tables of a benchmark, and of a comparison of two runs. table.ts says what a table is. */
 
 import { traitsOf } from '../../databases/traits.ts';
-import { mayBeAway, survivedFailures } from '../../lib/majority.ts';
+import { survivedFailures, toleratedOutages } from '../../lib/majority.ts';
 import { list } from '../../lib/text.ts';
 import { followersOf, METRICS, type Metric, rowOfReads } from '../measure/metrics.ts';
 import type { BenchResult, Mark, QuorumResult, RunResult } from '../measure/result-schema.ts';
 import { comparedEngines, explainRowLocks } from './explain/engine.ts';
-import { explainDoubts, explainFailures } from './explain/load.ts';
+import { explainCaveats, explainFailures } from './explain/load.ts';
 import { PARAMETERS, rowsInRunOrder, type SweptRow } from './sweep.ts';
 import { type Facts, factsOf } from './sweep-analysis.ts';
-import { type ColumnDefinition, DETAIL_RANK, DOUBT_MARK, type Table, THIN_MARK, tableOf } from './table.ts';
+import { CAVEAT_MARK, type ColumnDefinition, DETAIL_RANK, type Table, THIN_MARK, tableOf } from './table.ts';
 import { toleranceColumns } from './tolerance-columns.ts';
 
 /** Returns the first column of all tables of rows: the value that the sweep gave to each row. */
@@ -65,7 +65,7 @@ function protectionColumns({ cluster: { store } }: BenchResult): ColumnDefinitio
     const [followers, isAcknowledged] = [followersOf(row), row.successes > 0];
     return {
       copies: isAcknowledged ? row.quorum + 1 : null,
-      mayBeDown: mayBeAway(row.quorum, followers),
+      mayBeDown: toleratedOutages(row.quorum, followers),
       safeFailoverAfter: isAcknowledged ? survivedFailures(row.quorum, followers, needsMajority) : null,
     };
   }, DETAIL_RANK - 1);
@@ -117,7 +117,7 @@ export function benchTable(result: BenchResult, marks: readonly Mark[] = []): Ta
   const columns = [sweptColumn(result), ...settings, ...shown.toSpliced(-1, 0, ...protection)];
   const facts = factsOf(result);
   const notes = [explainRowLocks(facts), explainFailures(facts)].filter((sentence) => sentence !== null);
-  return tableOf(columns, results, [...notes, ...explainDoubts(facts), ...gapLegend(results, measured), ...thinLegend(results)]);
+  return tableOf(columns, results, [...notes, ...explainCaveats(facts), ...gapLegend(results, measured), ...thinLegend(results)]);
 }
 
 /** Returns the mean latency of every quorum on every database, one row per quorum; null unless the run compares databases. */
@@ -135,7 +135,7 @@ export function enginesTable(result: RunResult): Table | null {
         unit: 'ms',
         isNumber: true,
         value: (quorum) => rowOf(quorum)?.avg_latency_ms ?? null,
-        isDoubtful: (quorum) => rowOf(quorum)?.verdict === 'inconclusive',
+        isUnreliable: (quorum) => rowOf(quorum)?.verdict === 'inconclusive',
       };
     }),
     {
@@ -150,11 +150,11 @@ export function enginesTable(result: RunResult): Table | null {
     const [locks, failures] = [explainRowLocks(facts), explainFailures(facts)];
     return [...(locks === null ? [] : [locks]), ...(failures === null ? [] : [`${facts.result.name}: ${failures}`])];
   });
-  return tableOf(columns, quorums, [...doubtLegend(all, `${DOUBT_MARK} `), ...notes]);
+  return tableOf(columns, quorums, [...caveatLegend(all, `${CAVEAT_MARK} `), ...notes]);
 }
 
 /** Explains the unreliable means of several sweeps, with each reason once and the rows that it concerns. */
-export function doubtLegend(all: readonly Facts[], mark: string): string[] {
+export function caveatLegend(all: readonly Facts[], mark: string): string[] {
   const reasons = new Set(all.flatMap(({ rows }) => rows.flatMap((row) => row.reasons)));
   return [...reasons].map((reason) => {
     const concerned = all.flatMap(({ rows, name, result }) => {
@@ -173,7 +173,7 @@ export function rowsTable(sweeps: readonly BenchResult[], marks: readonly Mark[]
   const rows = sweeps.flatMap(({ results }) => results);
   const columns = columnsFor(rows, marks);
   const name: ColumnDefinition<QuorumResult> = { heading: 'row', value: ({ row }) => row };
-  const notes = [...doubtLegend(sweeps.map(factsOf), ''), ...gapLegend(rows, columns), ...thinLegend(rows)];
+  const notes = [...caveatLegend(sweeps.map(factsOf), ''), ...gapLegend(rows, columns), ...thinLegend(rows)];
   return tableOf([name, ...columns], rows, notes);
 }
 

@@ -16,7 +16,7 @@ const COMPARISON_COLUMNS: readonly ColumnDefinition<Change>[] = [
     value: ({ unit, change }) => (change === null ? null : signed(unit === 'share' ? change * 100 : change)),
   },
   { heading: '95 % interval', isNumber: true, value: intervalText },
-  { heading: 'verdict', value: ({ verdict, is_doubted: isDoubted }) => (isDoubted ? 'unreliable' : verdict) },
+  { heading: 'verdict', value: ({ verdict, is_doubted: isUnreliable }) => (isUnreliable ? 'unreliable' : verdict) },
 ];
 
 /** Returns one row per figure of each row. `differences` are sentences about what else differs between the runs. */

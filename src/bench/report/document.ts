@@ -40,7 +40,7 @@ import {
 } from './run-tables.ts';
 import { comparedSweeps } from './situations.ts';
 import { PARAMETERS, workloadText } from './sweep.ts';
-import { DOUBT_MARK, type Table, THIN_MARK, type TitledTable } from './table.ts';
+import { CAVEAT_MARK, type Table, THIN_MARK, type TitledTable } from './table.ts';
 import { settingsTable } from './tradeoff-tables.ts';
 
 export interface ReportDocument {
@@ -132,7 +132,7 @@ export function documentOf(input: ReportInput): ReportDocument {
 }
 
 function withoutMark(note: string): string {
-  return note.startsWith(`${DOUBT_MARK} `) ? note.slice(DOUBT_MARK.length + 1) : note;
+  return note.startsWith(`${CAVEAT_MARK} `) ? note.slice(CAVEAT_MARK.length + 1) : note;
 }
 
 const TARGETS: Readonly<Record<string, string>> = {

@@ -1,9 +1,9 @@
 /** How to configure real databases for the latencies of kvctl's own store: the setting that the rules of each one recommend. */
 import type { Evaluation } from '../../databases/advice/topology.ts';
-import { MEASURED_RECORDS, recordOf } from '../../databases/traits.ts';
+import { descriptorOf, MEASURED_DESCRIPTORS } from '../../databases/traits.ts';
 import { MEASURED_DATABASES } from '../../store/api/store.ts';
 import { adviceOf, type Placement, topologyOf } from '../measure/advice.ts';
-import type { Answer } from '../measure/result-schema.ts';
+import type { QuorumTradeoffs } from '../measure/result-schema.ts';
 import { awaitedText, evaluationColumns } from './advice-tables.ts';
 import type { Terms } from './method.ts';
 import { type ColumnDefinition, type Table, tableOf } from './table.ts';
@@ -14,11 +14,11 @@ interface Equivalent {
   readonly chosen: Evaluation;
 }
 
-const RECORDS = MEASURED_DATABASES.map((name) => MEASURED_RECORDS[name]);
+const RECORDS = MEASURED_DATABASES.map((name) => MEASURED_DESCRIPTORS[name]);
 
 /** Returns one row per database; null for a run on a database, which has settings of its own, and if no write succeeded. */
-export function equivalentsTable(answer: Answer, placement: Placement): Table | null {
-  if (recordOf(answer.store ?? 'sqlite') !== null || answer.followers === 0) return null;
+export function equivalentsTable(answer: QuorumTradeoffs, placement: Placement): Table | null {
+  if (descriptorOf(answer.store ?? 'sqlite') !== null || answer.followers === 0) return null;
   const topology = topologyOf(placement);
   const rows = RECORDS.flatMap((record): Equivalent[] => {
     const { chosen } = adviceOf(record, answer, placement);

@@ -1,5 +1,5 @@
 /** The parts of a report that only an existing database has: its replicas, and how its values were measured. */
-import { levelNameOf, type MeasuredRecord, recordOf, traitsOf } from '../../databases/traits.ts';
+import { descriptorOf, levelNameOf, type MeasuredDescriptor, traitsOf } from '../../databases/traits.ts';
 import { capitalised, count } from '../../lib/text.ts';
 import type { BenchCluster, BenchResult, DatabaseResult, RunResult } from '../measure/result-schema.ts';
 import { explainObstacle } from './explain/advice.ts';
@@ -67,8 +67,8 @@ export function databaseTables({ database, sweeps }: RunResult): readonly (reado
 }
 
 /** Returns the record of the database that a run measured; null for other runs. */
-function measuredRecord(sweeps: RunResult['sweeps']): MeasuredRecord | null {
-  return sweeps[0] === undefined ? null : recordOf(sweeps[0].cluster.store);
+function measuredRecord(sweeps: RunResult['sweeps']): MeasuredDescriptor | null {
+  return sweeps[0] === undefined ? null : descriptorOf(sweeps[0].cluster.store);
 }
 
 function stageNotes(sweeps: RunResult['sweeps']): readonly string[] {
@@ -138,7 +138,7 @@ export function databaseTitle({ version, replicas }: DatabaseResult): string {
 
 export function databaseMethod({ address, version }: DatabaseResult, cluster: BenchCluster | undefined): Readonly<Record<string, string>> {
   const { delay = '0', followers = 0, store = 'postgres' } = cluster ?? {};
-  const writes = recordOf(store)?.report.writes ?? null;
+  const writes = descriptorOf(store)?.report.writes ?? null;
   const simulation = `kvctl bench --engine ${store} --followers ${followers} --delay ${delay} simulates these delays on this machine.`;
   return {
     Database: `${version} at ${address}. kvctl did not start it and changed none of its settings.`,

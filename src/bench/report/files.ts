@@ -10,7 +10,7 @@ import { codeSpan, markdownRows } from '../../lib/markdown.ts';
 import { markdownText } from '../../lib/text.ts';
 import { requestRows, runRows } from './csv.ts';
 import { type Block, chartsOf, type ReportDocument } from './document.ts';
-import { downloadLink, escapeHtml, figure, foldedSection, type Pictures, page, paragraph, table, titledFigure } from './html.ts';
+import { downloadLink, escapeHtml, figureElement, foldedSection, type Pictures, page, paragraph, table, titledFigure } from './html.ts';
 import type { ReportInput } from './input.ts';
 import { headingOf, mainColumns, type Table } from './table.ts';
 
@@ -98,14 +98,14 @@ function blockHtml(block: Block, pictures: Pictures): string {
       const small = (onPage ?? []).flatMap((picture) => {
         const svg = svgOf(picture.name);
         if (svg === null) return [];
-        return [isForPhones ? figure(svg, picture.name, alt) : titledFigure(svg, picture)];
+        return [isForPhones ? figureElement(svg, picture.name, alt) : titledFigure(svg, picture)];
       });
       if (small.length > 0) {
         const figures = `<div class="figures${isForPhones ? ' phone' : ''}">${small.join('\n')}</div>`;
-        return isForPhones ? `<div class="large">${figure(wide, large.name, alt)}</div>${figures}` : figures;
+        return isForPhones ? `<div class="large">${figureElement(wide, large.name, alt)}</div>${figures}` : figures;
       }
       const svg = svgOf(name);
-      return svg === null ? '' : figure(svg, name, alt);
+      return svg === null ? '' : figureElement(svg, name, alt);
     }
     case 'terms':
       return `<dl>${Object.entries(block.terms)

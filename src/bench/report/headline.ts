@@ -7,7 +7,7 @@ import type { RunResult } from '../measure/result-schema.ts';
 import { durabilitySentence } from './durability.ts';
 import { databaseHeadline } from './existing-database.ts';
 import { databasesOf, engineFinding } from './explain/engine.ts';
-import { explainAnswer, type Headline } from './explain/recommendation.ts';
+import { explainRecommendation, type Headline } from './explain/recommendation.ts';
 import { concludeSweep, explainExpectations, explainStale, explainSteps, mainSweep } from './explain/run.ts';
 import { labHeadline } from './program.ts';
 import { findingOf } from './situations.ts';
@@ -35,7 +35,7 @@ function benchHeadline(result: RunResult): Headline {
   const { database, lab } = result;
   if (only === undefined || only.results.length === 0) return { text: database?.outage ?? 'Nothing was measured.', reason: '' };
   if (lab !== undefined) return labHeadline(lab, only);
-  const found = only.answer === undefined ? headlineFrom(concludeSweep(result, only)) : explainAnswer(only.answer);
+  const found = only.answer === undefined ? headlineFrom(concludeSweep(result, only)) : explainRecommendation(only.answer);
   return database === undefined ? found : databaseHeadline(database, only, found);
 }
 
@@ -70,7 +70,7 @@ function scenarioFindings(result: RunResult): readonly string[] {
   const disturbed = findings.map(({ text }) => text);
   const main = mainSweep(result);
   if (main?.answer !== undefined) {
-    const { text, reason } = explainAnswer(main.answer);
+    const { text, reason } = explainRecommendation(main.answer);
     return [text, reason, ...disturbed].filter((sentence) => sentence !== '');
   }
   const wide = result.sweeps.filter(({ results }) => results.length > 1);

@@ -49,7 +49,7 @@ export function paragraph(text: string, className?: string): string {
   return `<p${className === undefined ? '' : ` class="${className}"`}>${escapeHtml(text)}</p>`;
 }
 
-export function figure(svg: string, name: string, alt: string): string {
+export function figureElement(svg: string, name: string, alt: string): string {
   return `<figure role="img" aria-label="${escapeHtml(alt)}" id="figure-${name}">${inline(svg, name)}</figure>`;
 }
 

@@ -5,7 +5,7 @@ import { benchTable, enginesTable, rowsTable } from './bench-tables.ts';
 import { comparedSweeps, findingOf, isAboutGaps, situationsTable } from './situations.ts';
 import { amountText, paceText } from './sweep.ts';
 import type { TitledTable } from './table.ts';
-import { answerTable } from './tradeoff-tables.ts';
+import { tradeoffTable } from './tradeoff-tables.ts';
 
 /** Returns none if the run has no load. `hasIntervals` adds the confidence intervals to a table of quorums. */
 export function latencyTables(result: RunResult, hasIntervals: boolean): readonly TitledTable[] {
@@ -19,7 +19,7 @@ export function latencyTables(result: RunResult, hasIntervals: boolean): readonl
   return [
     ...(compared.length === 0 ? [] : [{ title: situations, table: situationsTable(result, compared) }]),
     ...ofQuorums.flatMap((sweep) =>
-      sweep.answer === undefined ? [] : [{ title: titleOf(result, sweep), table: answerTable(sweep.answer, sweep, hasIntervals) }],
+      sweep.answer === undefined ? [] : [{ title: titleOf(result, sweep), table: tradeoffTable(sweep.answer, sweep, hasIntervals) }],
     ),
     ...(others.length > 1
       ? [{ title: `Latency: ${count(others.length, 'load')}`, table: rowsTable(others, result.marks) }]

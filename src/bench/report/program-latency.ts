@@ -1,7 +1,7 @@
 /** Explains the latencies of the user's own program: by the way of sending that fits them, or with a list of possible causes. */
 import { capitalised, count, list, visible } from '../../lib/text.ts';
-import { constantHoldersOf, holdersOf, LEAST_ROWS, queueingOf, type Sending, type Way } from '../measure/infer-fan-out.ts';
-import { farFromModel, isBusy, type LabCurve, LEAST_WRITES } from '../measure/program-curve.ts';
+import { constantHoldersOf, type FanOut, type FanOutStrategy, holdersOf, MIN_ROWS, queueingOf } from '../measure/infer-fan-out.ts';
+import { farFromModel, isBusy, type LabCurve, MIN_WRITES } from '../measure/program-curve.ts';
 import type { QuorumResult } from '../measure/result-schema.ts';
 import { expectedKth } from '../stats/order-statistic.ts';
 import { ms, msRange, quorums } from './format.ts';
@@ -10,7 +10,7 @@ const NEARLY_SAME = 0.1;
 const QUEUE = 'writes wait for a lock or a free thread';
 const BUSY = 'this machine was busy';
 
-const WAYS: Readonly<Record<Way, (followers: number) => string>> = {
+const WAYS: Readonly<Record<FanOutStrategy, (followers: number) => string>> = {
   quorum: () => 'waits for as many followers as its quorum says',
   'one fewer': () => 'counts itself, and waits for one follower fewer than its quorum says',
   all: (followers) => `waits for all ${followers} followers, whatever its quorum is`,
@@ -41,7 +41,7 @@ export function latencySentence(rows: readonly QuorumResult[], curve: LabCurve):
 }
 
 /** Returns what the single writes showed, and then what another way of sending would change, or what may cause the latencies. */
-export function explainLatency(curve: LabCurve): string[] {
+export function explainProgramLatency(curve: LabCurve): string[] {
   const { sending } = curve;
   return [...queueing(curve), ...earlyAcks(curve), ...(sending === null ? possibleCauses(curve) : adviceOn(curve, sending))];
 }
@@ -64,7 +64,7 @@ function earlyAcks({ single }: LabCurve): string[] {
   return [`At quorum ${single.quorum}, ${writes} on ${where} right after the acknowledgement.`];
 }
 
-function adviceOn(curve: LabCurve, { way }: Sending): string[] {
+function adviceOn(curve: LabCurve, { way }: FanOut): string[] {
   const { delays, means } = curve;
   const lowest = Math.min(...means.map(({ quorum }) => quorum));
   const wouldTake = `quorum ${lowest} would take about ${ms(expectedKth(delays, lowest))}`;
@@ -119,8 +119,8 @@ function distanceText({ delays }: LabCurve, rows: readonly QuorumResult[], side:
 function whyNoWay({ delays, rows }: LabCurve): string {
   const unknown = 'How the leader sends is unknown';
   if (delays.length === 0) return `${unknown}, because the delays are unknown: give them with --delay.`;
-  if (rows.length >= LEAST_ROWS) return `${unknown}: the run does not single out one of the usual ways.`;
-  return `${unknown}: that needs reliable means of ${LEAST_ROWS} quorums, with at least ${LEAST_WRITES} writes each.`;
+  if (rows.length >= MIN_ROWS) return `${unknown}: the run does not single out one of the usual ways.`;
+  return `${unknown}: that needs reliable means of ${MIN_ROWS} quorums, with at least ${MIN_WRITES} writes each.`;
 }
 
 function quorumsOf(rows: readonly QuorumResult[]): string {

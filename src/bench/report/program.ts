@@ -8,10 +8,10 @@ import type { BenchResult, LabResult, RunResult } from '../measure/result-schema
 import type { Headline } from './explain/recommendation.ts';
 import { quorums } from './format.ts';
 import { explainDifferences } from './program-differences.ts';
-import { explainLatency, latencySentence, leaderThatFits } from './program-latency.ts';
+import { explainProgramLatency, latencySentence, leaderThatFits } from './program-latency.ts';
 
 /** Closed connections are mentioned from this fraction of the messages of the last load on. */
-const MOST_CLOSED = 0.5;
+const MAX_CLOSED = 0.5;
 
 /** Says how long writes take, what that shows about the leader, and why followers stayed different. */
 export function labHeadline(lab: LabResult, sweep: BenchResult): Headline {
@@ -22,7 +22,7 @@ export function labHeadline(lab: LabResult, sweep: BenchResult): Headline {
     return { text: text === '' ? 'No write was measured.' : text, reason: [...others, ...differences].join(' ') };
   }
   const curve = labCurveOf(lab, sweep);
-  return { text: latencySentence(rows, curve), reason: [...explainLatency(curve), ...differences, ...missing].join(' ') };
+  return { text: latencySentence(rows, curve), reason: [...explainProgramLatency(curve), ...differences, ...missing].join(' ') };
 }
 
 function differencesText(lab: LabResult, { cluster: { followers }, results: rows }: BenchResult): string[] {
@@ -74,7 +74,7 @@ function unmeasuredText({ warm_up_writes: warmUp, single_writes: single, experim
 }
 
 function connectionsText({ connections }: LabResult, { cluster: { followers } }: BenchResult): string[] {
-  if (connections === undefined || connections.writes === 0 || connections.closed < MOST_CLOSED * connections.writes * followers) return [];
+  if (connections === undefined || connections.writes === 0 || connections.closed < MAX_CLOSED * connections.writes * followers) return [];
   const closed = `${count(connections.closed, 'connection')} between the leader and its followers`;
   return [`${closed} ended in the last minute of the loads. Reusing connections is faster.`];
 }
@@ -117,7 +117,7 @@ export function programsText(a: RunResult, b: RunResult): string[] {
     const curve = labCurveOf(lab, sweep);
     const leader = leaderThatFits(curve);
     const sentences = [
-      ...(leader === null ? explainLatency(curve) : [`The latencies fit ${leader}.`]),
+      ...(leader === null ? explainProgramLatency(curve) : [`The latencies fit ${leader}.`]),
       ...differencesText(lab, sweep),
       ...connectionsText(lab, sweep),
     ];

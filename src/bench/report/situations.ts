@@ -6,11 +6,11 @@
 import { TRAITS } from '../../cluster/model/action.ts';
 import { capitalised, count, list } from '../../lib/text.ts';
 import type { BenchResult, Mark, QuorumResult, RunResult } from '../measure/result-schema.ts';
-import { doubtLegend } from './bench-tables.ts';
+import { caveatLegend } from './bench-tables.ts';
 import { explainFailover, failedNodes } from './explain/failover.ts';
 import { ms, msRange } from './format.ts';
 import { type Facts, factsOf, NEARLY_EQUAL } from './sweep-analysis.ts';
-import { type ColumnDefinition, DOUBT_MARK, type Table, tableOf } from './table.ts';
+import { CAVEAT_MARK, type ColumnDefinition, type Table, tableOf } from './table.ts';
 
 export interface Situation {
   /**
@@ -125,7 +125,7 @@ export function situationsTable(result: RunResult, sweeps: readonly BenchResult[
   const cellOf = (row: QuorumResult | undefined): string | null => {
     if (row === undefined) return null;
     if (hasFailed(row)) return 'all fail';
-    if (!isGap) return row.avg_latency_ms === null ? null : `${ms(row.avg_latency_ms)}${row.verdict === 'ok' ? '' : DOUBT_MARK}`;
+    if (!isGap) return row.avg_latency_ms === null ? null : `${ms(row.avg_latency_ms)}${row.verdict === 'ok' ? '' : CAVEAT_MARK}`;
     return row.gap == null ? null : `${row.gap.is_over ? '' : '>'}${ms(row.gap.ms)}`;
   };
   const columns: readonly ColumnDefinition<BenchResult>[] = [
@@ -150,6 +150,6 @@ export function situationsTable(result: RunResult, sweeps: readonly BenchResult[
     ...situations,
     ...reasons,
     // Failed writes make a mean unreliable, but this table has no means if it is about gaps.
-    ...(isGap ? [] : doubtLegend(sweeps.map(factsOf), `${DOUBT_MARK} `)),
+    ...(isGap ? [] : caveatLegend(sweeps.map(factsOf), `${CAVEAT_MARK} `)),
   ]);
 }

@@ -37,7 +37,7 @@ export interface Facts {
    */
   readonly compared: readonly MeasuredRow[];
   /** True if the mean of a compared row cannot be trusted. Then nothing is explained by these rows. */
-  readonly isDoubtful: boolean;
+  readonly isUnreliable: boolean;
   /**
    * The two rows whose difference is the change: the first and the last on the axis, or those with the lowest and the highest mean if the
    * values of the sweep have no order. Null with fewer than two rows.
@@ -101,7 +101,7 @@ export function factsOf(result: BenchResult): Facts {
     rows,
     measured,
     compared,
-    isDoubtful: compared.some((row) => row.verdict !== 'ok'),
+    isUnreliable: compared.some((row) => row.verdict !== 'ok'),
     ends,
     name: (named) => nameRows(parameter, named),
     trend,

@@ -40,7 +40,7 @@ export interface TableColumn {
 
 export const THIN_MARK = '*';
 /** Marks a mean that cannot be trusted, in tables without a column for the verdict. */
-export const DOUBT_MARK = '?';
+export const CAVEAT_MARK = '?';
 const NO_VALUE = '-';
 /** Columns from this rank on are only for wide terminals. */
 export const DETAIL_RANK = 5;
@@ -52,7 +52,7 @@ export interface ColumnDefinition<Row> extends Partial<TableColumn> {
   /** Returns true if the figure of this row rests on too few values, so that its cell is marked. */
   readonly isThin?: (row: Row) => boolean;
   /** Returns true if the figure of this row cannot be trusted, so that its cell is marked. */
-  readonly isDoubtful?: (row: Row) => boolean;
+  readonly isUnreliable?: (row: Row) => boolean;
 }
 
 /** Returns a table with one row for each of `rows`. */
@@ -153,11 +153,11 @@ function cellsOf<Row>(columns: readonly ColumnDefinition<Row>[], rows: readonly 
     decimalsFor(Math.max(0, ...rows.map(value).map((cell) => (typeof cell === 'number' ? Math.abs(cell) : 0)))),
   );
   return rows.map((row) =>
-    columns.map(({ value, isThin, isDoubtful }, i) => {
+    columns.map(({ value, isThin, isUnreliable }, i) => {
       const cell = value(row);
       if (cell === null) return NO_VALUE;
       const text = typeof cell === 'string' ? cell : cell.toFixed(decimals[i]);
-      return `${text}${isThin?.(row) ? THIN_MARK : ''}${isDoubtful?.(row) ? DOUBT_MARK : ''}`;
+      return `${text}${isThin?.(row) ? THIN_MARK : ''}${isUnreliable?.(row) ? CAVEAT_MARK : ''}`;
     }),
   );
 }

@@ -1,23 +1,23 @@
 /** The tables beside the recommendation of a quorum: what each one costs and protects, and the equivalent settings of databases. */
 import { majorityOf } from '../../lib/majority.ts';
-import type { Answer, BenchResult, QuorumResult } from '../measure/result-schema.ts';
+import type { BenchResult, QuorumResult, QuorumTradeoffs } from '../measure/result-schema.ts';
 import { isThinPercentile } from '../measure/row-reliability.ts';
 import { hasSettingsTable } from './advice-tables.ts';
 import { THIN_LEGEND } from './bench-tables.ts';
 import { explainRowLocks } from './explain/engine.ts';
-import { explainDoubts, explainFailures } from './explain/load.ts';
+import { explainCaveats, explainFailures } from './explain/load.ts';
 import { percent, signed } from './format.ts';
 import { factsOf } from './sweep-analysis.ts';
-import { type ColumnDefinition, DETAIL_RANK, DOUBT_MARK, type Table, tableOf } from './table.ts';
+import { CAVEAT_MARK, type ColumnDefinition, DETAIL_RANK, type Table, tableOf } from './table.ts';
 import { type Tolerance, toleranceColumns } from './tolerance-columns.ts';
 
-type AnsweredQuorum = Answer['quorums'][number];
+type AnsweredQuorum = QuorumTradeoffs['quorums'][number];
 
 interface AnsweredRow extends AnsweredQuorum {
   /** The measured row; an estimate has none. */
   readonly row: QuorumResult | undefined;
   /** True if the mean of this quorum or of the one before is not reliable. */
-  readonly isStepDoubted: boolean;
+  readonly isStepUnreliable: boolean;
 }
 
 /** Latencies have their unit in a second line, so that the table fits 80 columns. */
@@ -35,14 +35,14 @@ const MEAN: ColumnDefinition<AnsweredRow> = {
   ...IN_MS,
   isBrief: true,
   value: ({ ms = null }) => ms,
-  isDoubtful: ({ is_doubted: isDoubted }) => isDoubted === true,
+  isUnreliable: ({ is_doubted: isUnreliable }) => isUnreliable === true,
 };
 const PERCENTILES = [percentileColumn(95, 1, ({ p95_latency_ms: ms }) => ms), percentileColumn(99, 4, ({ p99_latency_ms: ms }) => ms)];
 const STEP: ColumnDefinition<AnsweredRow> = {
   heading: 'step',
   ...IN_MS,
   value: ({ more }) => (more === null ? null : signed(more.ms)),
-  isDoubtful: ({ isStepDoubted }) => isStepDoubted,
+  isUnreliable: ({ isStepUnreliable }) => isStepUnreliable,
 };
 const STEP_INTERVAL: ColumnDefinition<AnsweredRow> = { heading: '95 % interval', unit: 'ms', isNumber: true, rank: 4, value: intervalText };
 const DETAILS: readonly ColumnDefinition<AnsweredRow>[] = [
@@ -91,14 +91,14 @@ const WITHOUT = {
  * @param sweep the measured rows; null for an estimate
  * @param hasDetails true for the intervals, and for the columns about promotions
  */
-export function answerTable(answer: Answer, sweep: BenchResult | null, hasDetails: boolean): Table {
+export function tradeoffTable(answer: QuorumTradeoffs, sweep: BenchResult | null, hasDetails: boolean): Table {
   const { quorums } = answer;
   if (sweep !== null && hasSettingsTable(answer)) return measuredTable(answer, sweep);
   const rows = quorums.map(
     (each, index): AnsweredRow => ({
       ...each,
       row: sweep?.results.find(({ quorum }) => quorum === each.quorum),
-      isStepDoubted: each.is_doubted === true || quorums[index - 1]?.is_doubted === true,
+      isStepUnreliable: each.is_doubted === true || quorums[index - 1]?.is_doubted === true,
     }),
   );
   const hasIntervals = hasDetails && quorums.some(({ more }) => more?.ci95_ms != null);
@@ -122,10 +122,10 @@ export function answerTable(answer: Answer, sweep: BenchResult | null, hasDetail
 }
 
 /** Returns only what was measured, for a database whose settings have their own table. */
-function measuredTable({ quorums }: Answer, sweep: BenchResult): Table {
+function measuredTable({ quorums }: QuorumTradeoffs, sweep: BenchResult): Table {
   const rows = quorums.map((each): AnsweredRow => {
     const row = sweep.results.find(({ quorum }) => quorum === each.quorum);
-    return { ...each, ms: row?.avg_latency_ms ?? null, row, isStepDoubted: false };
+    return { ...each, ms: row?.avg_latency_ms ?? null, row, isStepUnreliable: false };
   });
   const columns = [QUORUM, ...(rows.some(({ row }) => (row?.fails ?? 0) > 0) ? [FAILED] : []), MEAN, ...PERCENTILES];
   return tableOf(columns, rows, [
@@ -134,7 +134,10 @@ function measuredTable({ quorums }: Answer, sweep: BenchResult): Table {
   ]);
 }
 
-function legend({ followers, elects_by_majority: isElected = true, without_quorum: without }: Answer, sweep: BenchResult | null): string[] {
+function legend(
+  { followers, elects_by_majority: isElected = true, without_quorum: without }: QuorumTradeoffs,
+  sweep: BenchResult | null,
+): string[] {
   const failover = isElected ? ` A failover needs ${majorityOf(followers + 1)} of ${followers + 1} nodes.` : '';
   const hasUnreachable = sweep?.results.some(({ parity_at_last_ack: { unreachable } }) => unreachable > 0) ?? false;
   return [
@@ -148,13 +151,13 @@ function remarks(sweep: BenchResult): string[] {
   const facts = factsOf(sweep);
   return [
     ...[explainRowLocks(facts), explainFailures(facts)].filter((text) => text !== null),
-    ...explainDoubts(facts).map((text) => `${DOUBT_MARK} ${text}`),
+    ...explainCaveats(facts).map((text) => `${CAVEAT_MARK} ${text}`),
     ...(sweep.results.some(({ successes }) => isThinPercentile(99, successes)) ? [THIN_LEGEND] : []),
   ];
 }
 
 /** `hasUntested` adds MongoDB, whose rule no test has checked. */
-export function settingsTable({ quorums }: Answer, hasUntested: boolean): Table {
+export function settingsTable({ quorums }: QuorumTradeoffs, hasUntested: boolean): Table {
   const columns: readonly ColumnDefinition<AnsweredQuorum>[] = [
     { heading: 'quorum', isNumber: true, value: ({ quorum }) => `${quorum}` },
     { heading: 'postgresql.conf', value: ({ settings }) => settings.postgresql },

@@ -16,7 +16,7 @@ import { KvctlError } from '../../lib/errors.ts';
 import { LineSplitter } from '../../lib/line-splitter.ts';
 import { parseJson } from '../../lib/text.ts';
 import { sampleSchema } from '../../store/client/sample.ts';
-import { withAnswers } from '../measure/add-tradeoffs.ts';
+import { addTradeoffs } from '../measure/add-tradeoffs.ts';
 import { type DurabilityTrial, trialSchema } from '../measure/durability.ts';
 import { runSchema } from '../measure/result-schema.ts';
 import { withHeadline } from '../report/headline.ts';
@@ -76,7 +76,7 @@ export async function readRun(dir: string): Promise<SavedRun> {
   const checked = checkDocument(dir, RUN_FILES.summary, summary, runSchema);
   const samples = Map.groupBy(await readRecords(dir, RUN_FILES.samples, rowSampleSchema, remarks), ({ row }) => row);
   // A run of an older version, or one that was killed, has none of its own.
-  const result = withHeadline(withAnswers(checked, samples));
+  const result = withHeadline(addTradeoffs(checked, samples));
   const trials = await readRecords(dir, RUN_FILES.trials, trialSchema, remarks);
   if (result.sweeps.length > 0 && samples.size === 0) {
     remarks.push(`${RUN_FILES.samples} has no requests, so that nothing is known of single ones`);

@@ -12,7 +12,7 @@ import { count, visible } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import { parseThreshold } from '../measure/threshold.ts';
-import { WAIT_FIGURES } from '../measure/threshold-metrics.ts';
+import { WAIT_METRICS } from '../measure/threshold-metrics.ts';
 import { changesSettings, type ExperimentPlan, partName, type RebuildStep, type TimedAction } from '../plan/plan.ts';
 import { Planner } from '../plan/planner.ts';
 import type { LoadedScenario } from './loader.ts';
@@ -22,12 +22,12 @@ import {
   ALL_ROWS,
   actionOf,
   bindExpectations,
+  type ExpectationTarget,
   expectationOf,
   loadOf,
   msOf,
   ScenarioMistake,
   type SpecOptions,
-  type Subject,
   specOf,
   sweepValues,
   withParameter,
@@ -59,7 +59,7 @@ class ScenarioPlanner {
   readonly #planner: Planner;
   readonly #names: readonly string[];
   readonly #taken: Set<string>;
-  readonly #subjects: Subject[] = [];
+  readonly #subjects: ExpectationTarget[] = [];
   #store: StoreName;
 
   constructor(scenario: Scenario, options: SpecOptions) {
@@ -219,7 +219,7 @@ class ScenarioPlanner {
       );
       return;
     }
-    const until = parseThreshold(file.until, WAIT_FIGURES);
+    const until = parseThreshold(file.until, WAIT_METRICS);
     if (!until.ok) throw new ScenarioMistake([...path, 'until'], until.message);
     const { nodes = 'followers' } = file;
     // Without followers, a scenario can still wait for the leader.

@@ -167,13 +167,13 @@ const key = z
 /** z.json() cannot be used, because it drops members named `__proto__`. */
 const json = z.unknown().refine(isJson, { message: 'expected a JSON value', abort: true }).describe('Any JSON value.');
 const refusal = z.strictObject({ error: z.enum([...(Object.keys(API_ERRORS) as (keyof typeof API_ERRORS)[]), 'unreachable']) });
-const writeAnswer = z.union([z.literal('ok'), refusal]);
-const readAnswer = z.union([z.literal('ok'), z.strictObject({ value: json }), refusal]);
+const writeResponse = z.union([z.literal('ok'), refusal]);
+const readResponse = z.union([z.literal('ok'), z.strictObject({ value: json }), refusal]);
 const data = {
   node: nodes.optional().describe('One node (default: leader).'),
   timeout: duration.optional().describe('How long the node waits for its quorum.'),
 };
-const write = { quorum: quorum.optional(), ...data, expect: writeAnswer.optional().describe('What has to be answered (default: ok).') };
+const write = { quorum: quorum.optional(), ...data, expect: writeResponse.optional().describe('What has to be answered (default: ok).') };
 const put = z.strictObject({ key, value: json, ...write });
 const del = z.strictObject({ key, ...write });
 const get = z.strictObject({
@@ -181,7 +181,7 @@ const get = z.strictObject({
   read: z.enum(['committed', 'local']).optional(),
   within: duration.optional().describe('Try again until the answer is the expected one, at most this long.'),
   ...data,
-  expect: readAnswer.optional().describe('What has to be answered (default: ok).'),
+  expect: readResponse.optional().describe('What has to be answered (default: ok).'),
 });
 
 const staleReads = z.strictObject({
@@ -289,7 +289,7 @@ export type Scenario = z.infer<typeof scenarioSchema>;
 export type ScenarioLoad = z.infer<typeof load>;
 export type ScenarioNetwork = z.infer<typeof network>;
 export type ScenarioSlowDisk = z.infer<(typeof ACTIONS)['slow-disk']>;
-export type DataExpectationText = z.infer<typeof readAnswer>;
+export type DataExpectationText = z.infer<typeof readResponse>;
 
 /** Returns an example that is as close to the text as a name can be: `prufung-1` for `Prüfung 1`. */
 function likeName(text: string): string {

@@ -13,7 +13,7 @@ import { fail, ok, type Result } from '../../lib/result.ts';
 import { type Ms, parseDuration } from '../../lib/units.ts';
 import { isEngine } from '../../store/api/store.ts';
 import { parseThreshold, type Vocabulary } from '../measure/threshold.ts';
-import { PARITY_FIGURES, ROW_FIGURES, STALE_FIGURES } from '../measure/threshold-metrics.ts';
+import { PARITY_METRICS, ROW_METRICS, STALE_METRICS } from '../measure/threshold-metrics.ts';
 import { parseQuorums } from '../plan/command-plans.ts';
 import { checkLoad, executorOf, LAB_LOAD, type LoadOptions, totalWrites } from '../plan/load.ts';
 import type { DataExpectation, Expectation } from '../plan/plan.ts';
@@ -212,7 +212,7 @@ function typed(text: string): string | number {
 }
 
 /** A part of a run whose results thresholds can be about. */
-export interface Subject {
+export interface ExpectationTarget {
   /** The name in the results. */
   readonly subject: string;
   readonly step: string;
@@ -228,11 +228,11 @@ type Bound =
   | { readonly ok: true; readonly expectations: readonly Expectation[] }
   | { readonly ok: false; readonly path: Path; readonly message: string };
 
-const VOCABULARIES: Readonly<Record<Subject['kind'], Vocabulary>> = {
-  row: ROW_FIGURES,
-  part: ROW_FIGURES,
-  stale: STALE_FIGURES,
-  parity: PARITY_FIGURES,
+const VOCABULARIES: Readonly<Record<ExpectationTarget['kind'], Vocabulary>> = {
+  row: ROW_METRICS,
+  part: ROW_METRICS,
+  stale: STALE_METRICS,
+  parity: PARITY_METRICS,
 };
 
 /**
@@ -240,7 +240,7 @@ const VOCABULARIES: Readonly<Record<Subject['kind'], Vocabulary>> = {
  * value of a sweep (`quorum=3`), or a step and a value (`three-down quorum=3`). A selector that matches nothing is a mistake, because its
  * thresholds would never be judged.
  */
-export function bindExpectations(expect: Readonly<Record<string, readonly string[]>>, subjects: readonly Subject[]): Bound {
+export function bindExpectations(expect: Readonly<Record<string, readonly string[]>>, subjects: readonly ExpectationTarget[]): Bound {
   const expectations: Expectation[] = [];
   const known = new Set<string>();
   for (const [selector, thresholds] of Object.entries(expect)) {
@@ -266,6 +266,6 @@ export function bindExpectations(expect: Readonly<Record<string, readonly string
   return { ok: true, expectations };
 }
 
-function matches(selector: string, { subject, step, kind, at }: Subject): boolean {
+function matches(selector: string, { subject, step, kind, at }: ExpectationTarget): boolean {
   return selector === subject || selector === step || selector === at || (selector === ALL_ROWS && kind === 'row');
 }

@@ -13,7 +13,7 @@ import type { Distribution } from '../../lib/distribution.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
 import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
-import { type LoadAnswer, type LoadClient, LoadConnection } from '../../store/client/load-client.ts';
+import { type LoadClient, LoadConnection, type LoadResponse } from '../../store/client/load-client.ts';
 import { expectedKth } from '../stats/order-statistic.ts';
 import type { ExperimentCluster } from '../testbeds/cluster/open-cluster.ts';
 
@@ -88,7 +88,7 @@ export class MovingTarget {
   }
 }
 
-type ConnectionOutcome = Pick<LoadAnswer, 'error' | 'version' | 'acks' | 'floorMs'>;
+type ConnectionOutcome = Pick<LoadResponse, 'error' | 'version' | 'acks' | 'floorMs'>;
 
 const NOTHING = { version: null, acks: null, floorMs: null };
 
@@ -110,7 +110,7 @@ class DatabaseConnection implements LoadClient {
     await this.put('', null, 0);
   }
 
-  put(key: string, value: string | null, requested: number | null): Promise<LoadAnswer> {
+  put(key: string, value: string | null, requested: number | null): Promise<LoadResponse> {
     const quorum = requested ?? this.#settings.quorum;
     const timeoutMs = NUMBER_SETTINGS.QUORUM_TIMEOUT_MS.default;
     return this.#time(async () => {
@@ -121,7 +121,7 @@ class DatabaseConnection implements LoadClient {
     });
   }
 
-  get(key: string): Promise<LoadAnswer> {
+  get(key: string): Promise<LoadResponse> {
     return this.#time(async () => {
       const row = await this.#engine.read(this.#engine.primary, key);
       return { error: null, ...NOTHING, version: row === null ? null : formatSeq(row.seq) };
@@ -139,7 +139,7 @@ class DatabaseConnection implements LoadClient {
   }
 
   /** Errors have the names that the gateway gives them. */
-  #time(ask: () => Promise<ConnectionOutcome>): Promise<LoadAnswer> {
+  #time(ask: () => Promise<ConnectionOutcome>): Promise<LoadResponse> {
     return new Promise((resolve) => {
       const startMs = performance.now();
       const settle = (outcome: ConnectionOutcome) => {

@@ -11,10 +11,10 @@
  */
 import { setImmediate as immediate } from 'node:timers/promises';
 import { sleepUntil } from '../../io/clock.ts';
-import { pause } from '../../io/wait.ts';
+import { sleep } from '../../io/wait.ts';
 import { Prng } from '../../lib/prng.ts';
 import type { Ms } from '../../lib/units.ts';
-import { type LoadAnswer, type LoadClient, MAX_OPEN_LOOP_REQUESTS } from '../../store/client/load-client.ts';
+import { type LoadClient, type LoadResponse, MAX_OPEN_LOOP_REQUESTS } from '../../store/client/load-client.ts';
 import type { Sample } from '../../store/client/sample.ts';
 import type { LoadOptions } from '../plan/load.ts';
 import { RequestMix } from '../plan/mix.ts';
@@ -162,7 +162,7 @@ class Load {
       while (!signal.aborted && !isDone && share > 0) {
         if (!this.#isInUse(place)) {
           isDone ||= this.#nowMs() >= (durationMs ?? Number.POSITIVE_INFINITY);
-          await pause(RAMP_STEP_MS, signal);
+          await sleep(RAMP_STEP_MS, signal);
           continue;
         }
         const pace = this.#pacer.next(this.#nowMs());
@@ -172,7 +172,7 @@ class Load {
         }
         const answer = await this.#send(connection, pace);
         if (this.#isCounted(pace.index)) share -= 1;
-        if (answer.status === 0 || REFUSALS.has(answer.error)) await pause(AFTER_FAILURE_MS, signal);
+        if (answer.status === 0 || REFUSALS.has(answer.error)) await sleep(AFTER_FAILURE_MS, signal);
       }
     };
     await Promise.all(this.#connections.map(work));
@@ -223,7 +223,7 @@ class Load {
     await Promise.all(inFlight);
   }
 
-  async #send(connection: LoadClient, pace: Extract<Pace, { kind: 'send' }>): Promise<LoadAnswer> {
+  async #send(connection: LoadClient, pace: Extract<Pace, { kind: 'send' }>): Promise<LoadResponse> {
     const request = this.#mix.at(pace.index);
     const answer = await (request.op === 'put'
       ? connection.put(request.key, request.valueText, this.#spec.requestQuorum)

@@ -27,7 +27,7 @@ import { hostsIn } from '../../lib/ping.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { count } from '../../lib/text.ts';
 import { parseZones, type Zones } from '../../lib/zones.ts';
-import { OWN_STORES } from '../../store/api/store.ts';
+import { BUILTIN_STORES } from '../../store/api/store.ts';
 import type { Context } from '../context.ts';
 import { benchDatabase, type DatabaseOptions } from '../experiment/bench-database.ts';
 import { benchLab, type LabBenchOptions, programOf } from '../experiment/bench-program.ts';
@@ -125,7 +125,7 @@ export function describe(command: Command): void {
     )
     .option('--ping <file>', 'delays from the output of `ping`, one host per follower; - reads stdin')
     .option('--zones <list>', 'which nodes fail together, for example n1=a,n2=a,n3=b', parsedBy(parseZones))
-    .addOption(new Option('--store <kind>', 'store of the temporary cluster (default: sqlite)').choices(OWN_STORES))
+    .addOption(new Option('--store <kind>', 'store of the temporary cluster (default: sqlite)').choices(BUILTIN_STORES))
     .option('--engine <list>', `store or database, or several: ${ENGINE_CHOICES.join(',')}`, parsedBy(parseEngines))
     .option('--database <url>', 'benchmark an existing database, for example postgres://bench@db1.internal/test (docs/choose-a-quorum.md)')
     .addOption(SEPARATE_LOADS)

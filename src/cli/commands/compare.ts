@@ -105,8 +105,8 @@ function kindOf({ result }: SavedRun): string {
 function rowsOf(kept: SavedRun): ComparedRowData[] {
   if (kept.result.kind === 'durability') return rowsOfTrials(kept.trials);
   const results = kept.result.sweeps.flatMap((sweep) => sweep.results);
-  const doubted = results.filter(({ verdict }) => verdict === 'inconclusive').map(({ row }) => row);
-  return rowsOfSamples(kept.samples, doubted);
+  const unreliable = results.filter(({ verdict }) => verdict === 'inconclusive').map(({ row }) => row);
+  return rowsOfSamples(kept.samples, unreliable);
 }
 
 function namesOf(rows: readonly { readonly row: string }[]): string {
@@ -122,14 +122,14 @@ function remarksOn(name: string, kept: SavedRun, own: readonly ComparedRowData[]
 
 /** Returns the reasons for which rows of the runs are unreliable. One that both runs have in the same rows is given once. */
 function doubts(a: SavedRun, b: SavedRun): string[] {
-  const [ofA, ofB] = [doubtsOf(a), doubtsOf(b)];
-  return [...new Set([...ofA, ...ofB])].map((doubt) => {
-    if (!ofA.includes(doubt)) return `run b is unreliable${doubt}`;
-    return ofB.includes(doubt) ? `both runs are unreliable${doubt}` : `run a is unreliable${doubt}`;
+  const [ofA, ofB] = [caveatsOf(a), caveatsOf(b)];
+  return [...new Set([...ofA, ...ofB])].map((caveat) => {
+    if (!ofA.includes(caveat)) return `run b is unreliable${caveat}`;
+    return ofB.includes(caveat) ? `both runs are unreliable${caveat}` : `run a is unreliable${caveat}`;
   });
 }
 
-function doubtsOf({ result: { durability, sweeps } }: SavedRun): string[] {
+function caveatsOf({ result: { durability, sweeps } }: SavedRun): string[] {
   const trials = durability?.results.map(({ quorum, reasons }) => ({ row: `quorum=${quorum}`, reasons }));
   const rows = trials ?? sweeps.flatMap((sweep) => sweep.results);
   const reasons = new Set(rows.flatMap((row) => row.reasons));

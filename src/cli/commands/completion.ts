@@ -1,6 +1,6 @@
 /**
  * `kvctl completion SHELL`: prints a completion script. The scripts run `kvctl __complete` at every Tab, so that they always offer the
- * verbs, options and nodes of the installed version.
+ * commands, options and nodes of the installed version.
  */
 import { Argument, type Command } from 'commander';
 import type { Context } from '../context.ts';

@@ -2,13 +2,13 @@
 import type { Command } from 'commander';
 import type { Context } from '../context.ts';
 import { chosenNodeOf, countdown } from '../target.ts';
-import { addWriteOptions, describeWrite, timedWrite, type WriteVerbOptions } from '../write/write-one.ts';
+import { addWriteOptions, describeWrite, timedWrite, type WriteCommandOptions } from '../write/write-one.ts';
 
 export function describe(command: Command): void {
   addWriteOptions(command.argument('<key>', 'the key'));
 }
 
-export async function run(context: Context, options: WriteVerbOptions, key: string): Promise<void> {
+export async function run(context: Context, options: WriteCommandOptions, key: string): Promise<void> {
   const { quorum, timeout, ifVersion } = options;
   const left = countdown(timeout);
   const chosen = await chosenNodeOf(context, { left });

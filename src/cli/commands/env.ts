@@ -1,6 +1,6 @@
 /** `kvctl env`: prints the variables with which an application connects to a running cluster. */
 import type { Command } from 'commander';
-import { accessOf, prepareApplication, variablesOf } from '../../cluster/admin/application.ts';
+import { accessOf, connectionVariables, prepareApplication } from '../../cluster/admin/application.ts';
 import { loadState } from '../../cluster/state/state-file.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { shellWord } from '../../lib/text.ts';
@@ -40,7 +40,7 @@ export async function run(context: Context, { admin: isAdmin = false }: EnvOptio
     out.warn(`the user is ${access?.administrator}, and its password is the cluster's token${danger}`);
   }
   const unset = access?.overriding.length ? [`unset ${access.overriding.join(' ')}`] : [];
-  const variables = variablesOf(state, leader, { isAdmin });
+  const variables = connectionVariables(state, leader, { isAdmin });
   const entries = Object.entries(variables);
   out.result({
     table: () => [...unset, ...entries.map(([name, value]) => `export ${name}=${shellWord(value)}`)].join('\n'),

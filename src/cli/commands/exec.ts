@@ -1,9 +1,9 @@
 /** `kvctl exec -- COMMAND`: runs a command against a temporary cluster. stdout belongs to the command. */
 import { randomBytes } from 'node:crypto';
 import type { Command } from 'commander';
-import { accessOf, prepareApplication, replicaConnections, variablesOf } from '../../cluster/admin/application.ts';
+import { accessOf, connectionVariables, prepareApplication, replicaConnections } from '../../cluster/admin/application.ts';
 import { seldomUsedPort } from '../../cluster/drivers/ports.ts';
-import { DEFAULT_WAIT_MS, removeOwn, up } from '../../cluster/lifecycle/up-down-restart.ts';
+import { DEFAULT_WAIT_MS, removeTemporary, up } from '../../cluster/lifecycle/up-down-restart.ts';
 import { watchCluster } from '../../cluster/lifecycle/watchdog.ts';
 import { type ClusterSpec, followersNamed, parseSpec } from '../../cluster/spec/spec.ts';
 import { stateHome } from '../../cluster/state/paths.ts';
@@ -49,7 +49,7 @@ export async function run(context: Context, options: ClusterOptions, command: re
   try {
     const state = await start(context, spec, options.waitTimeout ?? DEFAULT_WAIT_MS);
     const removed = Object.fromEntries((accessOf(spec.store)?.overriding ?? []).map((name) => [name, undefined]));
-    const variables = { ...removed, ...variablesOf(state, leaderOf(state)), KVCTL_HOME: stateHome() };
+    const variables = { ...removed, ...connectionVariables(state, leaderOf(state)), KVCTL_HOME: stateHome() };
     const exitCode = await runUserCommand(context, command, variables);
     if (exitCode === 0 && (await replicaConnections(state)) === 0)
       out.warn('nothing connected to REPLICA_DATABASE_URL, so no read from a replica was tested');
@@ -59,7 +59,7 @@ export async function run(context: Context, options: ClusterOptions, command: re
     out.failure(error);
     return EXIT_OWN_FAILURE;
   } finally {
-    for (const failure of await removeOwn(spec.name)) out.warn(failure);
+    for (const failure of await removeTemporary(spec.name)) out.warn(failure);
     await dismissWatchdog();
   }
 }

@@ -1,7 +1,7 @@
 /** `kvctl list [PREFIX]`: lists keys in the order of their UTF-8 bytes. */
 import { type Command, Option } from 'commander';
 import { shellWord } from '../../lib/text.ts';
-import type { ListAnswer, RolledBackItem } from '../../store/api/api.ts';
+import type { ListResponse, RolledBackItem } from '../../store/api/api.ts';
 import type { Context } from '../context.ts';
 import { examples, integer, usage } from '../options/parsers.ts';
 import { type ChosenNode, chosenNodeOf } from '../target.ts';
@@ -36,7 +36,7 @@ export async function run(context: Context, options: ListFlags, prefix: string |
   const limit = options.limit ?? (isForPeople ? PAGE : Number.POSITIVE_INFINITY);
   let count = 0;
   let next: string | null = null;
-  async function* pages(): AsyncGenerator<ListAnswer['items']> {
+  async function* pages(): AsyncGenerator<ListResponse['items']> {
     let after = options.after;
     do {
       context.signal.throwIfAborted();

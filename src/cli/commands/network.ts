@@ -5,7 +5,7 @@ import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
 import { linkChanges } from '../../cluster/spec/runtime-settings.ts';
 import { type DelayPlan, formatDelays, parseDelays } from '../../lib/delay-plan.ts';
 import { KvctlError } from '../../lib/errors.ts';
-import type { NetworkAnswer, NetworkRequest } from '../../store/api/api.ts';
+import type { NetworkRequest, NetworkResponse } from '../../store/api/api.ts';
 import type { Context } from '../context.ts';
 import { examples, integer, parsedBy, share, usage } from '../options/parsers.ts';
 import { type ChosenNode, chosenNodeOf } from '../target.ts';
@@ -86,7 +86,7 @@ function changeOf(options: NetworkOptions, selected: readonly string[]): Network
   return { ...(seed === undefined ? {} : { seed }), ...(hasSettings ? { nodes } : {}) };
 }
 
-function show(context: Context, network: NetworkAnswer, selected: readonly string[]): string {
+function show(context: Context, network: NetworkResponse, selected: readonly string[]): string {
   const rows = rowsOf(network).filter(({ node }) => selected.includes(node));
   const table = context.out.table(
     ['node', '>delay ms', '>loss', 'connection'],
@@ -95,12 +95,12 @@ function show(context: Context, network: NetworkAnswer, selected: readonly strin
   return `${table}\nseed ${network.seed}, ${network.writes_since_seed} writes drawn from it`;
 }
 
-function linkCell({ out }: Context, { is_partitioned: isPartitioned, one_way: oneWay }: NetworkAnswer['nodes'][string]): string {
+function linkCell({ out }: Context, { is_partitioned: isPartitioned, one_way: oneWay }: NetworkResponse['nodes'][string]): string {
   if (isPartitioned) return out.paint('red', 'partitioned');
   return oneWay === null ? 'open' : out.paint('red', oneWay === 'in' ? 'nothing comes in' : 'nothing goes out');
 }
 
-function differences(before: NetworkAnswer, after: NetworkAnswer): string[] {
+function differences(before: NetworkResponse, after: NetworkResponse): string[] {
   const lines = before.seed === after.seed ? [] : [`seed ${before.seed} → ${after.seed}`];
   if (lines.length === 0 && after.writes_since_seed < before.writes_since_seed) lines.push(`seed ${after.seed}, restarted`);
   for (const [id, now] of Object.entries(after.nodes)) {
@@ -111,6 +111,6 @@ function differences(before: NetworkAnswer, after: NetworkAnswer): string[] {
   return lines;
 }
 
-function rowsOf(network: NetworkAnswer) {
+function rowsOf(network: NetworkResponse) {
   return Object.entries(network.nodes).map(([node, setting]) => ({ node, ...setting }));
 }

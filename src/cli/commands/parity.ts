@@ -9,7 +9,7 @@ import type { ParityReason, ParityRow } from '../../cluster/model/parity-schema.
 import { compareDigests, compareReplicas } from '../../cluster/parity/compare-replicas.ts';
 import { LOG_GRACE_MS, type LogParityRow, waitForLog, withLog } from '../../cluster/parity/log-parity.ts';
 import { DEFAULT_SEED } from '../../cluster/spec/spec.ts';
-import { askUntil } from '../../io/wait.ts';
+import { pollFor } from '../../io/wait.ts';
 import { EXIT } from '../../lib/errors.ts';
 import { count } from '../../lib/text.ts';
 import type { FollowerLog } from '../../store/api/api.ts';
@@ -123,8 +123,8 @@ async function compareUntilInSync(target: ChosenNode, isFull: boolean, withinMs:
   const logs = await logsOf(target, withinMs, signal);
   const hasFailed = logs?.some(({ state }) => state === 'failed');
   const leftMs = hasFailed ? 0 : deadlineMs - performance.now();
-  const patience = { withinMs: leftMs, everyMs: FIRST_PAUSE_MS, slowingToMs: LAST_PAUSE_MS, signal };
-  return withLog(await askUntil(() => compareOnce(target, isFull), areInSync, patience), logs);
+  const pollOptions = { withinMs: leftMs, everyMs: FIRST_PAUSE_MS, slowingToMs: LAST_PAUSE_MS, signal };
+  return withLog(await pollFor(() => compareOnce(target, isFull), areInSync, pollOptions), logs);
 }
 
 async function logsOf(

@@ -5,12 +5,12 @@
 
 import { type Command, Option } from 'commander';
 import { promote } from '../../cluster/admin/change-settings.ts';
-import { troubleIn } from '../../cluster/inspect/advice.ts';
+import { diagnoseNodes } from '../../cluster/inspect/advice.ts';
 import { optionOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
 import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import { count } from '../../lib/text.ts';
-import type { PromoteAnswer } from '../../store/api/api.ts';
+import type { PromoteResponse } from '../../store/api/api.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import type { Context } from '../context.ts';
 import { durationOption, examples, integer, usage } from '../options/parsers.ts';
@@ -56,7 +56,7 @@ export async function run(context: Context, options: PromoteOptions, selector: s
     `${dryRun ? 'looking around from' : 'promoting'} ${node.id}`,
     async () => [await client.status(node.url), await promote({ ...target, signal: context.signal }, request)] as const,
   );
-  const trouble = dryRun ? null : await troubleIn(cluster, answer.write_quorum);
+  const trouble = dryRun ? null : await diagnoseNodes(cluster, answer.write_quorum);
   context.out.result({
     table: () =>
       [
@@ -71,7 +71,7 @@ export async function run(context: Context, options: PromoteOptions, selector: s
   for (const warning of await rollbackWarnings(cluster, context.signal)) context.out.warn(warning);
 }
 
-function adviceOnCopies({ dry_run: isDryRun, missing, responders }: PromoteAnswer, store: StoreName): string[] {
+function adviceOnCopies({ dry_run: isDryRun, missing, responders }: PromoteResponse, store: StoreName): string[] {
   const { title, copiesOldLeader } = traitsOf(store);
   if (!copiesOldLeader || isDryRun || missing.length === 0) return [];
   return [
@@ -81,7 +81,7 @@ function adviceOnCopies({ dry_run: isDryRun, missing, responders }: PromoteAnswe
 }
 
 function describeAnswer(
-  answer: PromoteAnswer & Pick<PromoteOptions, 'gather'> & { readonly store: StoreName },
+  answer: PromoteResponse & Pick<PromoteOptions, 'gather'> & { readonly store: StoreName },
   wasLeader: boolean,
   nodes: number,
   paint: Context['out']['paint'],

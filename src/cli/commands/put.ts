@@ -9,9 +9,9 @@ import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import type { Context } from '../context.ts';
 import { examples, path, usage } from '../options/parsers.ts';
 import { chosenNodeOf, clusterOf, countdown } from '../target.ts';
-import { addWriteOptions, describeWrite, timedWrite, type WriteVerbOptions } from '../write/write-one.ts';
+import { addWriteOptions, describeWrite, timedWrite, type WriteCommandOptions } from '../write/write-one.ts';
 
-interface PutOptions extends WriteVerbOptions {
+interface PutOptions extends WriteCommandOptions {
   readonly string?: boolean;
   readonly from?: string;
 }

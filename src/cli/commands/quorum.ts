@@ -3,7 +3,7 @@
 import type { Command } from 'commander';
 import { changeQuorum } from '../../cluster/admin/change-settings.ts';
 import { failoverMsOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
-import { whyUseless } from '../../cluster/inspect/failover-warnings.ts';
+import { failoverWarning } from '../../cluster/inspect/failover-warnings.ts';
 import { DEFAULT_NAME } from '../../cluster/spec/names.ts';
 import { DEFAULT_BASE_PORT } from '../../cluster/spec/spec.ts';
 import { traitsOf } from '../../databases/traits.ts';
@@ -54,7 +54,7 @@ export async function run(context: Context, options: QuorumOptions, k: number | 
     context.out.warn('the next start will use the old quorum, because the state file could not be written: repeat this command later');
   const followers = cluster.nodes.length - 1;
   const promotion = promotionOf(write_quorum, followers, traitsOf(storeOf(cluster)).successor !== 'any');
-  const useless = k === undefined || failoverMsOf(cluster) === 0 ? null : whyUseless(write_quorum, followers);
+  const useless = k === undefined || failoverMsOf(cluster) === 0 ? null : failoverWarning(write_quorum, followers);
   if (useless !== null) context.out.warn(useless);
   if (k === undefined) await warnOfKilledRun(context, cluster);
   const change = k === undefined ? `quorum ${write_quorum}` : describeChange(previous, k);

@@ -11,7 +11,7 @@ import { examples } from '../options/parsers.ts';
 const GROUPS = ['Begin with', 'Quorum sweeps of five lab assignments', 'Faults and anomalies'] as const;
 const ESTIMATE_WIDTH = '1 min 15 s'.length;
 /** Number of characters of a summary that even a narrow terminal shows. */
-const LEAST_WIDTH = 20;
+const MIN_WIDTH = 20;
 
 export function describe(command: Command): void {
   command.addHelpText('after', examples('kvctl scenarios', 'kvctl scenarios --wide', 'kvctl run lab-2', 'kvctl run lab-2 --dry-run'));
@@ -53,5 +53,5 @@ function groupOf(name: string): (typeof GROUPS)[number] {
 
 /** Cuts the text at the end of a word. */
 function shortened(text: string, width: number): string {
-  return text.length <= width ? text : `${text.slice(0, Math.max(width, LEAST_WIDTH) - 1).replace(/[\s,:]+\S*$/, '')} …`;
+  return text.length <= width ? text : `${text.slice(0, Math.max(width, MIN_WIDTH) - 1).replace(/[\s,:]+\S*$/, '')} …`;
 }

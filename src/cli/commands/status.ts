@@ -1,12 +1,12 @@
 /** `kvctl status`: shows the state of every node. A dead node is part of the result, not an error. */
 import type { Command } from 'commander';
 import { leftByRun } from '../../cluster/admin/settings-backup.ts';
-import { troubleOfStatus } from '../../cluster/inspect/advice.ts';
+import { diagnoseStatus } from '../../cluster/inspect/advice.ts';
 import { adviceFor } from '../../cluster/inspect/cluster-ref.ts';
-import { sayRollbacks } from '../../cluster/inspect/rollbacks.ts';
+import { formatRollbacks } from '../../cluster/inspect/rollbacks.ts';
 import { type ClusterStatus, clusterStatus, conditionOfRow, type NodeRow } from '../../cluster/inspect/status.ts';
-import type { SaidTrouble } from '../../cluster/model/diagnosis.ts';
-import { pause } from '../../io/wait.ts';
+import type { DiagnosisText } from '../../cluster/model/diagnosis.ts';
+import { sleep } from '../../io/wait.ts';
 import { formatMs } from '../../lib/units.ts';
 import { damageIn } from '../../store/node/store/file-errors.ts';
 import type { Context } from '../context.ts';
@@ -76,16 +76,16 @@ export async function run(context: Context, { wide = false, watch = false }: Sta
   if (out.format !== 'table' && out.format !== 'ndjson') throw usage(`--watch: expected -o table or -o ndjson, got ${out.format}`);
   while (!signal.aborted) {
     out.frame(await look(context, wide));
-    await pause(LOOK_MS, signal);
+    await sleep(LOOK_MS, signal);
   }
 }
 
 async function look(context: Context, isWide: boolean): Promise<CommandResult> {
   const cluster = await clusterOf(context);
   const status = await clusterStatus(cluster);
-  const [trouble, left] = await Promise.all([troubleOfStatus(cluster, status), leftByRun(cluster)]);
+  const [trouble, left] = await Promise.all([diagnoseStatus(cluster, status), leftByRun(cluster)]);
   const rollbacks = status.nodes.flatMap(({ node, unseen_rollbacks: unseen }) =>
-    unseen ? context.out.paint('red', sayRollbacks(cluster, node, unseen)) : [],
+    unseen ? context.out.paint('red', formatRollbacks(cluster, node, unseen)) : [],
   );
   return {
     table: () =>
@@ -98,7 +98,7 @@ async function look(context: Context, isWide: boolean): Promise<CommandResult> {
   };
 }
 
-function renderStatus({ out }: Context, status: ClusterStatus, trouble: SaidTrouble | null, isWide: boolean): string {
+function renderStatus({ out }: Context, status: ClusterStatus, trouble: DiagnosisText | null, isWide: boolean): string {
   const { name, leader, epoch, write_quorum: quorum, nodes } = status;
   const isLed = nodes.some(({ node, state, phase }) => node === leader && state !== 'failed' && phase === 'open');
   const led = !isLed ? 'no leader' : `leader ${leader}, write quorum ${quorum}${isWide ? `, epoch ${epoch}` : ''}`;
@@ -143,7 +143,7 @@ function missedLeader({ failover }: ClusterStatus): string[] {
 }
 
 /** Whether the only command of a remark is among those that help the whole cluster. */
-function isSaid(remark: string, trouble: SaidTrouble | null): boolean {
+function isSaid(remark: string, trouble: DiagnosisText | null): boolean {
   // The remarks get the name of the cluster when they are printed.
   const [command] = /`[^`]+`$/.exec(remark) ?? [];
   return command !== undefined && trouble?.advice.replaceAll(/ -n \S+/g, '').includes(command) === true;
@@ -206,9 +206,9 @@ function remarks(status: ClusterStatus, hasAdvice: boolean): string[] {
   };
   return [
     ...waiting,
-    ...Object.entries(advice).flatMap(([condition, verb]) => {
+    ...Object.entries(advice).flatMap(([condition, command]) => {
       const ids = those(condition);
-      return ids.length === 0 ? [] : [`${condition}: \`kvctl ${verb} ${ids.join(',')}\``];
+      return ids.length === 0 ? [] : [`${condition}: \`kvctl ${command} ${ids.join(',')}\``];
     }),
   ];
 }

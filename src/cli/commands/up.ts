@@ -4,11 +4,11 @@ import { existsSync } from 'node:fs';
 import { type Command, Option } from 'commander';
 import { accessOf } from '../../cluster/admin/application.ts';
 import { driverOf } from '../../cluster/drivers/select-driver.ts';
-import { whyUseless } from '../../cluster/inspect/failover-warnings.ts';
+import { failoverWarning } from '../../cluster/inspect/failover-warnings.ts';
 import { isRunning } from '../../cluster/inspect/liveness.ts';
 import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
 import { adopt } from '../../cluster/lifecycle/adopt.ts';
-import { planUp, specOf } from '../../cluster/lifecycle/prepare.ts';
+import { planUp, resolveSpec } from '../../cluster/lifecycle/prepare.ts';
 import { type UpOutcome, up } from '../../cluster/lifecycle/up-down-restart.ts';
 import { nameOption } from '../../cluster/spec/names.ts';
 import { maskToken, renderPlan } from '../../cluster/spec/node-plan.ts';
@@ -48,12 +48,12 @@ export function describe(command: Command): void {
 export async function run(context: Context, options: UpOptions): Promise<void> {
   if (options.adopt) await adopt(context.clusterName, { port: options.port, signal: context.signal });
   else if (!options.dryRun) await restore(context);
-  const spec = specOf({ ...specInputOf(options), name: context.clusterName });
+  const spec = resolveSpec({ ...specInputOf(options), name: context.clusterName });
   if (options.dryRun) {
     const plan = await planUp(spec);
     return context.out.result({ table: () => renderPlan(plan), json: maskToken(plan), rows: maskToken(plan).nodes });
   }
-  const useless = Number(spec.settings['FAILOVER_MS'] ?? 0) === 0 ? null : whyUseless(spec.quorum, spec.followers);
+  const useless = Number(spec.settings['FAILOVER_MS'] ?? 0) === 0 ? null : failoverWarning(spec.quorum, spec.followers);
   if (useless !== null) context.out.warn(useless);
   await prepare(context, spec);
   const startMs = performance.now();

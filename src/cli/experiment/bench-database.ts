@@ -5,7 +5,7 @@ import { describeDatabase, planDatabase, spaceProblem } from '../../bench/testbe
 import { DatabaseTestbed } from '../../bench/testbeds/database/testbed.ts';
 import { type Address, parseAddress } from '../../databases/address.ts';
 import { openExisting } from '../../databases/databases.ts';
-import { type FoundDatabase, type OwnDatabase, requireWritable } from '../../databases/existing.ts';
+import { type ExternalDatabase, type FoundDatabase, requireWritable } from '../../databases/existing.ts';
 import { quorumLimit, type StoreTraits, traitsOf } from '../../databases/traits.ts';
 import { EXIT, KvctlError } from '../../lib/errors.ts';
 import { list } from '../../lib/text.ts';
@@ -66,7 +66,7 @@ export async function benchDatabase(context: Context, options: DatabaseOptions):
   return runs === 1 ? runExperiment(context, experiment) : runRepeatedly(context, experiment, runs);
 }
 
-async function look(address: Address): Promise<Pick<OwnDatabase, 'found' | 'levels'>> {
+async function look(address: Address): Promise<Pick<ExternalDatabase, 'found' | 'levels'>> {
   const database = await openExisting(address);
   await database.close();
   return database;

@@ -3,7 +3,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { DEFAULT_WAIT_MS } from '../../cluster/lifecycle/up-down-restart.ts';
 import { TARGETS } from '../../cluster/spec/names.ts';
 import { type ClusterSpecInput, DEFAULT_SEED } from '../../cluster/spec/spec.ts';
-import { OWN_STORES } from '../../store/api/store.ts';
+import { BUILTIN_STORES } from '../../store/api/store.ts';
 import { ENGINE_CHOICES, engineNamed, storeOption } from './engine.ts';
 import { failoverOption, failoverSetting } from './failover.ts';
 import { choice, duration, integer } from './parsers.ts';
@@ -36,7 +36,7 @@ export function addClusterOptions(command: Command, defaults: Readonly<Record<'f
       `simulated round-trip time to each follower in ms; exceptions follow: 0-1000,n2=5,n3=lognormal:20,0.5 (default: ${defaults.delay})`,
     )
     .addOption(
-      new Option('--store <kind>', 'sqlite keeps data on disk, memory only while a node runs (default: sqlite)').choices(OWN_STORES),
+      new Option('--store <kind>', 'sqlite keeps data on disk, memory only while a node runs (default: sqlite)').choices(BUILTIN_STORES),
     )
     .addOption(choice('--engine <name>', 'store of kvctl, or a real database (default: kvctl)', ENGINE_CHOICES, engineNamed))
     .option('--seed <n>', `seed of the simulated network (default: ${DEFAULT_SEED})`, integer(0))

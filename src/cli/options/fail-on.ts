@@ -4,7 +4,7 @@
  */
 
 import { describeVocabulary, parseThreshold, type Threshold } from '../../bench/measure/threshold.ts';
-import { ROW_FIGURES } from '../../bench/measure/threshold-metrics.ts';
+import { ROW_METRICS } from '../../bench/measure/threshold-metrics.ts';
 import { type Expectation, type ExperimentPlan, rowsOf } from '../../bench/plan/plan.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { usage } from './parsers.ts';
@@ -29,10 +29,10 @@ export function parseRowLimit(text: string): Result<RowLimit> {
       (_, operator, percent) => `failed_share${operator}${Number(percent) / 100}`,
     );
   const opposite = figures.replace(/[<>]=?|[=!]=/, (operator) => OPPOSITES[operator] ?? operator);
-  const threshold = parseThreshold(opposite, ROW_FIGURES);
+  const threshold = parseThreshold(opposite, ROW_METRICS);
   if (threshold.ok) return ok({ row, threshold: threshold.value });
   const examples = 'p(95)>200, mean{quorum=3}>20 or failed>1%';
-  return fail(`expected a limit like ${examples}, of ${describeVocabulary(ROW_FIGURES)}, got ${JSON.stringify(text)}`);
+  return fail(`expected a limit like ${examples}, of ${describeVocabulary(ROW_METRICS)}, got ${JSON.stringify(text)}`);
 }
 
 /** Adds the limits to a plan. Throws `usage` if one applies to no row, because it would look like a success. */

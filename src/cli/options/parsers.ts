@@ -1,4 +1,4 @@
-/** What the verbs share to declare options and arguments, so that the same mistake gets the same message everywhere. */
+/** What the commands share to declare options and arguments, so that the same mistake gets the same message everywhere. */
 import { homedir } from 'node:os';
 import { InvalidArgumentError, Option } from 'commander';
 import { KvctlError } from '../../lib/errors.ts';
@@ -115,7 +115,7 @@ export function choice(
   return made.argParser((text, before) => parse(meant(text), before));
 }
 
-/** Returns the examples for the end of a verb's help. */
+/** Returns the examples for the end of a command's help. */
 export function examples(...lines: readonly string[]): string {
   return `\nExamples:\n${lines.map((line) => `  ${line}`).join('\n')}`;
 }

@@ -9,7 +9,7 @@ import type { RemoteAddress } from '../../cluster/inspect/cluster-ref.ts';
 import { readFileWithin, textOf } from '../../io/incoming.ts';
 import { parseOrigin } from '../../lib/origin.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
-import type { Verb } from '../command.ts';
+import type { CommandEntry } from '../command.ts';
 import { orUsage, parsedBy, path, usage } from './parsers.ts';
 
 export interface RemoteOptions {
@@ -36,9 +36,9 @@ export function addRemoteOptions(program: Command): Command {
 
 /**
  * Returns the cluster elsewhere that options or variables name. Options take precedence over variables. Returns null for a cluster of this
- * machine. Throws `usage`, also if the verb does not support clusters elsewhere.
+ * machine. Throws `usage`, also if the command does not support clusters elsewhere.
  */
-export async function selectRemote(program: Command, verb: Verb): Promise<RemoteAddress | null> {
+export async function selectRemote(program: Command, entry: CommandEntry): Promise<RemoteAddress | null> {
   const { leader, tokenFile, nodeUrl = new Map() } = program.opts<RemoteOptions>();
   const isTyped = (name: string) => program.getOptionValueSource(name) === 'cli';
   const isNamed = ['cli', 'env'].includes(`${program.getOptionValueSource('name')}`);
@@ -52,7 +52,7 @@ export async function selectRemote(program: Command, verb: Verb): Promise<Remote
     throw usage(`expected a cluster of this machine or one elsewhere, got both ${both}`);
   }
   if (isTyped('name')) return null;
-  if (verb.isLocal) {
+  if (entry.isLocal) {
     const told = isTyped('leader') ? '--leader' : `the variable ${LEADER_VARIABLE}`;
     throw usage(
       'this command works only on local clusters, because it needs their processes and files; ' +

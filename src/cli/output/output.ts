@@ -1,5 +1,5 @@
 /**
- * Prints what a verb has to say: its result on stdout, in the format of -o, and everything else on stderr. Verbs never write to either
+ * Prints what a command has to say: its result on stdout, in the format of -o, and everything else on stderr. Commands never write to either
  * directly, so that scripts can rely on both.
  */
 import CliTable from 'cli-table3';
@@ -23,7 +23,7 @@ export interface OutputOptions {
   readonly cluster?: string;
 }
 
-/** The result of a verb in all formats. Only the requested one is computed. */
+/** The result of a command in all formats. Only the requested one is computed. */
 export interface CommandResult {
   /** Returns the text for people. It may contain tables of `out.table` and colours of `out.paint`. */
   readonly table: () => string;
@@ -96,7 +96,7 @@ export class Output {
     return this.#stdout.columns || this.#stderr.columns || WIDTH_OF_A_FILE;
   }
 
-  /** Prints the result. A verb calls this once, even if its exit code is not 0. */
+  /** Prints the result. A command calls this once, even if its exit code is not 0. */
   result(result: CommandResult): void {
     this.#hasResult = true;
     const text = this.#render(result);
@@ -179,7 +179,7 @@ export class Output {
     this.#say(`${this.#paintNote('yellow', 'warning:')} ${text.replace(/\n(?=\S)/g, '\n  ')}`);
   }
 
-  /** Prints the error that ended the verb. If JSON was asked for and no result was printed, stdout gets the error as a document. */
+  /** Prints the error that ended the command. If JSON was asked for and no result was printed, stdout gets the error as a document. */
   failure(error: KvctlError): void {
     if (!this.#hasResult && (this.format === 'json' || this.format === 'ndjson')) {
       const json = error.toBody();

@@ -8,7 +8,7 @@
 import { stripVTControlCharacters, styleText } from 'node:util';
 import { Help } from 'commander';
 import { displayWidth, visible, visibleLines } from '../../lib/text.ts';
-import { VERB_LIST, type VerbTraits } from '../command-list.ts';
+import { COMMAND_LIST, type CommandTraits } from '../command-list.ts';
 
 export type ColorMode = 'auto' | 'always' | 'never';
 export type Style = Parameters<typeof styleText>[0];
@@ -71,9 +71,9 @@ function isSet(value: string | undefined): boolean {
   return value !== undefined && value !== '';
 }
 
-const VERBS: readonly (readonly [string, VerbTraits])[] = Object.entries(VERB_LIST);
-const ON_A_CLUSTER = VERBS.flatMap(([name, { hasNoCluster }]) => (hasNoCluster ? [] : [name])).join('|');
-const COMMAND = `kvctl(?= (?:${Object.keys(VERB_LIST).join('|')}|COMMAND|--help)(?![\\w-]))`;
+const COMMAND_TRAITS: readonly (readonly [string, CommandTraits])[] = Object.entries(COMMAND_LIST);
+const ON_A_CLUSTER = COMMAND_TRAITS.flatMap(([name, { hasNoCluster }]) => (hasNoCluster ? [] : [name])).join('|');
+const COMMAND = `kvctl(?= (?:${Object.keys(COMMAND_LIST).join('|')}|COMMAND|--help)(?![\\w-]))`;
 const COMMANDS = new RegExp(`(?<!npx |[\\w./-])${COMMAND}`, 'g');
 /** A command at the beginning of a line or in backticks that does not name its cluster. */
 const WITHOUT_CLUSTER = new RegExp(`(?<=\`|^ *)kvctl (?:${ON_A_CLUSTER})(?![\\w-]|[^\`\\n]* (?:-n|--leader) )`, 'gm');

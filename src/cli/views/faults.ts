@@ -1,4 +1,4 @@
-/** The results of the verbs that cause and undo faults: the old and the new state of each node, and how to undo it. */
+/** The results of the commands that cause and undo faults: the old and the new state of each node, and how to undo it. */
 
 import type { PartitionOutcome } from '../../cluster/faults/partitions.ts';
 import type { FaultOutcome } from '../../cluster/faults/process-faults.ts';

@@ -1,14 +1,14 @@
 /** What the simulated delays alone will cost, by the same model that measured figures are held against. Nothing is started for it. */
 
 import type { Placement } from '../../bench/measure/advice.ts';
-import { answerOf } from '../../bench/measure/quorum-tradeoffs.ts';
-import type { Answer } from '../../bench/measure/result-schema.ts';
+import { computeTradeoffs } from '../../bench/measure/quorum-tradeoffs.ts';
+import type { QuorumTradeoffs } from '../../bench/measure/result-schema.ts';
 import { slowFollower } from '../../bench/measure/slow-follower.ts';
 import { isOpenLoop } from '../../bench/plan/load.ts';
 import { type ExperimentPlan, rowsOf } from '../../bench/plan/plan.ts';
 import { hasSettingsTable } from '../../bench/report/advice-tables.ts';
-import { explainAnswer } from '../../bench/report/explain/recommendation.ts';
-import { answerTable } from '../../bench/report/tradeoff-tables.ts';
+import { explainRecommendation } from '../../bench/report/explain/recommendation.ts';
+import { tradeoffTable } from '../../bench/report/tradeoff-tables.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import { formatDelayMap, formatDelays } from '../../lib/delay-plan.ts';
 import { formatMs } from '../../lib/units.ts';
@@ -26,7 +26,7 @@ export function showForecast(out: Output, plan: ExperimentPlan, description: rea
   const cells = rows.map(({ row, model_ms: modelMs, most_writes_per_s: most }) => [row, formatMs(modelMs), most && Math.round(most)]);
   const answers = answersOf(plan);
   const [first] = answers.map((answer) => {
-    const { text: sentence, reason } = explainAnswer(answer);
+    const { text: sentence, reason } = explainRecommendation(answer);
     return { sentence, reason, ...answer };
   });
   return {
@@ -43,7 +43,7 @@ export function showForecast(out: Output, plan: ExperimentPlan, description: rea
 }
 
 /** Returns one answer for each table of quorums. Several databases have one each, because the same delays can lead to another advice. */
-function answersOf(plan: ExperimentPlan): readonly Answer[] {
+function answersOf(plan: ExperimentPlan): readonly QuorumTradeoffs[] {
   return plan.sweeps.flatMap(({ parameter, store }, index) => {
     if (parameter !== 'quorum') return [];
     const costs = rowsOf(plan)
@@ -52,7 +52,7 @@ function answersOf(plan: ExperimentPlan): readonly Answer[] {
     // With one follower, the choice is between asynchronous and synchronous replication.
     const asynchronous = followersOf(plan) === 1 && traitsOf(store).onlyQuorum === null ? [{ quorum: 0, forecastMs: 0 }] : [];
     return (
-      answerOf({
+      computeTradeoffs({
         source: 'model',
         followers: followersOf(plan),
         placement: placementOf(plan),
@@ -70,11 +70,11 @@ function placementOf(plan: ExperimentPlan): Placement {
   return { nodes: ids.map((id) => ({ id, zone: zones?.[id] })), leader: cluster.kind === 'own' ? 'n1' : cluster.view.leader, delay };
 }
 
-function answerLines(out: Output, answer: Answer, placement: Placement, isNamed: boolean): readonly string[] {
-  const { text, reason } = explainAnswer(answer);
+function answerLines(out: Output, answer: QuorumTradeoffs, placement: Placement, isNamed: boolean): readonly string[] {
+  const { text, reason } = explainRecommendation(answer);
   const name = isNamed ? `${traitsOf(answer.store ?? 'sqlite').title}: ` : '';
   const tables = [
-    ...(hasSettingsTable(answer) ? [] : [out.reportTable(answerTable(answer, null, out.isWide))]),
+    ...(hasSettingsTable(answer) ? [] : [out.reportTable(tradeoffTable(answer, null, out.isWide))]),
     ...settingsText(out, answer, placement, true),
   ];
   return [out.paint('bold', `${name}${text}`), reason, '', tables.join('\n\n')];

@@ -5,7 +5,7 @@
  * nor prevent the cluster from being removed.
  */
 
-import type { ExperimentEvent, Outcome, StepProgress } from '../../bench/execute/execute-plan.ts';
+import type { ExperimentEvent, PlanOutcome, StepProgress } from '../../bench/execute/execute-plan.ts';
 import type { QuorumResult, RunResult } from '../../bench/measure/result-schema.ts';
 import type { ExperimentPlan, Step as PlannedStep } from '../../bench/plan/plan.ts';
 import { warmUpOf } from '../../bench/plan/warm-up.ts';
@@ -25,8 +25,8 @@ const MIN_TOLD_MS = 1_000;
 export async function showExperiment(
   out: Output,
   plan: ExperimentPlan,
-  start: (hooks: ExperimentHooks) => Promise<Outcome>,
-): Promise<Outcome> {
+  start: (hooks: ExperimentHooks) => Promise<PlanOutcome>,
+): Promise<PlanOutcome> {
   const board = new ProgressBoard(out);
   const outcome = start(board.hooks());
   const steps = stepsOf(plan, board, outcome);
@@ -35,7 +35,7 @@ export async function showExperiment(
   return outcome;
 }
 
-function stepsOf(plan: ExperimentPlan, board: ProgressBoard, outcome: Promise<Outcome>): ShownStep[] {
+function stepsOf(plan: ExperimentPlan, board: ProgressBoard, outcome: Promise<PlanOutcome>): ShownStep[] {
   const [opening, closing] = edgesOf(plan);
   return [
     { title: opening, run: (progress) => board.follow(OPENING, progress, outcome) },
@@ -90,7 +90,7 @@ class ProgressBoard {
   }
 
   /** Waits until the step has finished. Throws if the run ends before that. */
-  async follow(name: Phase, progress: ProgressText, outcome: Promise<Outcome>): Promise<void> {
+  async follow(name: Phase, progress: ProgressText, outcome: Promise<PlanOutcome>): Promise<void> {
     this.#current = { name, progress };
     const cut = outcome.then(() => {
       throw new Error('the experiment ended early');

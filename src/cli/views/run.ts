@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import type { Placement } from '../../bench/measure/advice.ts';
-import type { Answer, ChaosResult, DurabilityResult, RunResult, StaleReads } from '../../bench/measure/result-schema.ts';
+import type { ChaosResult, DurabilityResult, QuorumTradeoffs, RunResult, StaleReads } from '../../bench/measure/result-schema.ts';
 import { hasFindings } from '../../bench/measure/run-verdict.ts';
 import { candidatesTable, linesText } from '../../bench/report/advice-tables.ts';
 import { benchTable, enginesTable, readTable, rowsTable } from '../../bench/report/bench-tables.ts';
@@ -59,7 +59,7 @@ export function showRun(out: Output, view: RunView): CommandResult {
   };
 }
 
-/** Returns the part of the result that belongs to the verb. `summary.json` in the run folder has everything. */
+/** Returns the part of the result that belongs to the command. `summary.json` in the run folder has everything. */
 function partOf(result: RunResult): object {
   const { kind, verdict, reason: why, seed, target, sweeps, durability, chaos, parity, database, lab } = result;
   switch (kind) {
@@ -185,7 +185,7 @@ function settingsOfRun(out: Output, { kind, sweeps: [sweep] }: RunResult): strin
 }
 
 /** Returns how to configure the recommended quorum. `hasEquivalents` adds other databases to a result of kvctl's own store. */
-export function settingsText(out: Output, answer: Answer, placement: Placement, hasEquivalents: boolean): string[] {
+export function settingsText(out: Output, answer: QuorumTradeoffs, placement: Placement, hasEquivalents: boolean): string[] {
   const equivalents = equivalentsTable(answer, placement);
   if (equivalents === null) {
     const candidates = candidatesTable(answer);

@@ -38,8 +38,9 @@ export function verdictText(out: Output, result: RunResult): string[] {
 function shortReason(result: RunResult): string {
   const { verdict, reason, sweeps } = result;
   if (verdict === 'threshold') return explainExpectations(result)?.replace(/^The/, 'the').replace(/\.$/, '') ?? reason;
-  const doubted = sweeps.flatMap(({ results }) => results).filter(({ reasons }) => reasons.length > 0);
-  const isBelowTable = doubted.some(({ reasons }) => reasons.some((why) => reason.includes(why))) && !isAboutGaps(comparedSweeps(result));
+  const unreliable = sweeps.flatMap(({ results }) => results).filter(({ reasons }) => reasons.length > 0);
+  const isBelowTable =
+    unreliable.some(({ reasons }) => reasons.some((why) => reason.includes(why))) && !isAboutGaps(comparedSweeps(result));
   if (verdict !== 'inconclusive' || !isBelowTable) return reason;
-  return `${count(doubted.length, 'mean')} ${doubted.length === 1 ? 'is' : 'are'} not reliable; the reason is below the latency table`;
+  return `${count(unreliable.length, 'mean')} ${unreliable.length === 1 ? 'is' : 'are'} not reliable; the reason is below the latency table`;
 }

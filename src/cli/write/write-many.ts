@@ -7,7 +7,7 @@
 
 import { failoverMsOf } from '../../cluster/inspect/cluster-ref.ts';
 import { openStream } from '../../io/incoming.ts';
-import { pause } from '../../io/wait.ts';
+import { sleep } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { parseExactly } from '../../lib/exact.ts';
 import { count } from '../../lib/text.ts';
@@ -16,8 +16,8 @@ import { parseBody, storedText } from '../../store/api/value.ts';
 import { linesOf } from '../../store/client/lines.ts';
 import type { Context } from '../context.ts';
 import { usage } from '../options/parsers.ts';
-import { type ChosenNode, chosenNodeOf, patienceWith } from '../target.ts';
-import { isWithoutLeader, RETRY_MS, type WriteVerbOptions } from './write-one.ts';
+import { type ChosenNode, chosenNodeOf, leaderWaitOptions } from '../target.ts';
+import { isWithoutLeader, RETRY_MS, type WriteCommandOptions } from './write-one.ts';
 
 /** Most of the time a write waits for simulated delays, and uses no processor. */
 const MAX_IN_FLIGHT = 500;
@@ -36,7 +36,7 @@ interface Entry {
 /** Returns the number of written keys and the time that this took. Throws `usage` for an invalid line, and the errors of writes. */
 export async function putAll(
   context: Context,
-  options: Pick<WriteVerbOptions, 'quorum' | 'timeout'>,
+  options: Pick<WriteCommandOptions, 'quorum' | 'timeout'>,
   file: string,
 ): Promise<{ readonly keys: number; readonly elapsed_ms: number }> {
   const name = file === '-' ? 'stdin' : file;
@@ -94,7 +94,7 @@ interface Source {
 class Writer {
   written = 0;
   readonly #context: Context;
-  readonly #options: Pick<WriteVerbOptions, 'quorum' | 'timeout'>;
+  readonly #options: Pick<WriteCommandOptions, 'quorum' | 'timeout'>;
   /** The last write of each key that is in flight. */
   readonly #inFlight = new Map<string, Promise<void>>();
   #characters = 0;
@@ -104,7 +104,7 @@ class Writer {
   #error: KvctlError | null = null;
   readonly #source: Source;
 
-  constructor(context: Context, options: Pick<WriteVerbOptions, 'quorum' | 'timeout'>, source: Source, leader: ChosenNode) {
+  constructor(context: Context, options: Pick<WriteCommandOptions, 'quorum' | 'timeout'>, source: Source, leader: ChosenNode) {
     this.#source = source;
     this.#context = context;
     this.#options = options;
@@ -172,9 +172,9 @@ class Writer {
         await client.put(node.url, key, valueText, { quorum, timeoutMs: timeout });
         return;
       } catch (error) {
-        const isOver = performance.now() - startMs > (timeout ?? patienceWith(cluster));
+        const isOver = performance.now() - startMs > (timeout ?? leaderWaitOptions(cluster));
         if (failoverMsOf(cluster) === 0 || isOver || !isWithoutLeader(error)) throw error;
-        await pause(RETRY_MS, this.#context.signal);
+        await sleep(RETRY_MS, this.#context.signal);
         if (this.#leader === leader) this.#leader = chosenNodeOf(this.#context);
       }
     }

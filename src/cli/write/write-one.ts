@@ -2,16 +2,16 @@
 import type { Command } from 'commander';
 import { failoverMsOf, optionOf } from '../../cluster/inspect/cluster-ref.ts';
 import { requireLeader } from '../../cluster/inspect/resolve-nodes.ts';
-import { pause } from '../../io/wait.ts';
+import { sleep } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { shellWord } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
-import type { WriteAnswer } from '../../store/api/api.ts';
+import type { WriteResponse } from '../../store/api/api.ts';
 import { NO_VERSION } from '../../store/api/key.ts';
 import { isRefusedConnection } from '../../store/client/response.ts';
 import type { Context } from '../context.ts';
 import { duration, integer, writtenVersion } from '../options/parsers.ts';
-import { awaitLeader, type ChosenNode, patienceWith } from '../target.ts';
+import { awaitLeader, type ChosenNode, leaderWaitOptions } from '../target.ts';
 
 /** The pause before a write is made again at the next leader, in ms. */
 export const RETRY_MS = 100;
@@ -20,7 +20,7 @@ const OLDER_NODE =
   'expected a leader that can compare versions, but it runs an older kvctl, which has written nothing: ' +
   '`kvctl restart all`, where its cluster runs, starts the nodes with this one';
 
-export interface WriteVerbOptions {
+export interface WriteCommandOptions {
   readonly quorum?: number;
   /** How long to wait for the quorum, in ms. */
   readonly timeout?: number;
@@ -39,7 +39,7 @@ export function addWriteOptions(command: Command): Command {
 }
 
 /** The node's answer with the time from the call to the parsed answer, as a benchmark measures it. */
-export type TimedPut = WriteAnswer & { readonly latency_ms: number };
+export type TimedPut = WriteResponse & { readonly latency_ms: number };
 
 /**
  * Makes one write at the leader. If another node takes over meanwhile, the write is made there, unless it may have happened
@@ -50,21 +50,21 @@ export async function timedWrite(
   context: Context,
   chosen: ChosenNode,
   { key, quorum, left }: { readonly key: string; readonly quorum: number | undefined; readonly left: () => number | undefined },
-  write: (at: ChosenNode) => Promise<WriteAnswer>,
+  write: (at: ChosenNode) => Promise<WriteResponse>,
 ): Promise<TimedPut> {
   const { cluster } = chosen;
-  const doubt = 'the write may or may not happen, so read the key before you write again\n';
+  const caveat = 'the write may or may not happen, so read the key before you write again\n';
   const option = optionOf(cluster);
   const read = `kvctl get${option} ${key.startsWith('-') ? '-- ' : ''}${shellWord(key)}`;
   const look = `\`kvctl status${option}\` shows who is away, \`${read}\` what the key holds`;
-  context.setInterruptMessage(`interrupted: ${doubt}${look}`);
+  context.setInterruptMessage(`interrupted: ${caveat}${look}`);
   let startMs = performance.now();
-  const endMs = startMs + (left() ?? patienceWith(cluster));
-  const attempt = async (at: ChosenNode): Promise<WriteAnswer> => {
+  const endMs = startMs + (left() ?? leaderWaitOptions(cluster));
+  const attempt = async (at: ChosenNode): Promise<WriteResponse> => {
     startMs = performance.now();
     return write(at).catch(async (error: unknown) => {
       if (failoverMsOf(cluster) === 0 || !isWithoutLeader(error) || performance.now() >= endMs) throw error;
-      await pause(RETRY_MS, context.signal);
+      await sleep(RETRY_MS, context.signal);
       const found = await awaitLeader(context, cluster, endMs - performance.now());
       const id = await requireLeader(cluster, found).catch((cause: unknown) => {
         // Nothing was written, and the first error says so.
@@ -90,9 +90,9 @@ export async function timedWrite(
     if (error.definite || isRefusedConnection(error)) throw error;
     // The node's own message says this already.
     const isSaid = error.code === 'quorum_not_met';
-    const trouble = isSaid ? await (await import('../../cluster/inspect/advice.ts')).troubleIn(cluster, quorum) : null;
+    const trouble = isSaid ? await (await import('../../cluster/inspect/advice.ts')).diagnoseNodes(cluster, quorum) : null;
     const advice = trouble === null ? look : `${trouble.finding}: ${trouble.advice}\n\`${read}\` shows what the key holds`;
-    throw new KvctlError(error.code, `${error.message}\n${isSaid ? '' : doubt}${advice}`, error.detail, error);
+    throw new KvctlError(error.code, `${error.message}\n${isSaid ? '' : caveat}${advice}`, error.detail, error);
   }
 }
 

@@ -11,14 +11,14 @@ import { nameOption } from '../spec/names.ts';
 import { HOST, rolePortsOf } from '../spec/node-plan.ts';
 import type { ClusterState, NodeAddress } from '../state/state-file.ts';
 
-export type Variables = Readonly<Record<string, string>>;
+export type ConnectionVariables = Readonly<Record<string, string>>;
 
 /** Returns null for kvctl's own store and etcd, which applications reach by HTTP. */
 export function accessOf(store: StoreName): ApplicationAccess | null {
   return isEngine(store) ? (DATABASES[store].application ?? null) : null;
 }
 
-export function variablesOf(state: ClusterState, leader: NodeAddress, { isAdmin = false } = {}): Variables {
+export function connectionVariables(state: ClusterState, leader: NodeAddress, { isAdmin = false } = {}): ConnectionVariables {
   const { name, spec, nodes, token } = state;
   const common = { KVCTL_NAME: name, KVCTL_URL: leader.url };
   const access = accessOf(spec.store);

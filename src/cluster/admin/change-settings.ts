@@ -8,11 +8,11 @@
 
 import { traitsOf } from '../../databases/traits.ts';
 import { delaysByNode, formatDelaysByNode } from '../../lib/delay-plan.ts';
-import type { NetworkAnswer, NetworkRequest, PromoteAnswer, PromoteRequest } from '../../store/api/api.ts';
+import type { NetworkRequest, NetworkResponse, PromoteRequest, PromoteResponse } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import { accessTo, type Cluster, storeOf } from '../inspect/cluster-ref.ts';
-import { notChanged } from '../inspect/liveness.ts';
+import { rethrowWithHint } from '../inspect/liveness.ts';
 import { linksFrom, networkAt, type Settings, settingsWith, withLinks } from '../spec/runtime-settings.ts';
 import { type LockOptions, withLock } from '../state/lock.ts';
 import { clusterPaths } from '../state/paths.ts';
@@ -43,7 +43,7 @@ export async function changeQuorum(
 ): Promise<{ readonly write_quorum: number; readonly previous: number; readonly isKept: boolean }> {
   const answer = await client
     .setQuorum(node.url, quorum, isForced ? { force: true } : {})
-    .catch((error: unknown) => notChanged(error, cluster, quorum));
+    .catch((error: unknown) => rethrowWithHint(error, cluster, quorum));
   const isNoted = await changeState(cluster, { signal }, (state) => ({
     ...state,
     spec: { ...state.spec, quorum },
@@ -63,7 +63,7 @@ export async function setMeasuredQuorum(client: KvClient, leaderUrl: string, quo
 }
 
 /** Makes the node the leader, with the quorum and the network that are in force. */
-export async function promote({ cluster, client, node, signal }: ChangedAt, request: PromoteRequest): Promise<PromoteAnswer> {
+export async function promote({ cluster, client, node, signal }: ChangedAt, request: PromoteRequest): Promise<PromoteResponse> {
   const answer = await client.promote(node.url, request);
   if (request.dry_run || cluster.target === 'remote') return answer;
   await changeState(cluster, { signal }, (state) =>
@@ -81,7 +81,7 @@ export async function promote({ cluster, client, node, signal }: ChangedAt, requ
 export async function changeNetwork(
   { cluster, client, node: leader, signal }: ChangedAt,
   request: NetworkRequest,
-): Promise<{ readonly answer: NetworkAnswer; readonly isKept: boolean }> {
+): Promise<{ readonly answer: NetworkResponse; readonly isKept: boolean }> {
   const answer = await client.setNetwork(leader.url, request);
   const isOfDatabase = traitsOf(storeOf(cluster)).hasGateway;
   const isKept = await changeState(cluster, { signal }, (state) => {
@@ -114,7 +114,7 @@ export async function changeNetwork(
  * Sends restarted nodes the settings that their environment lacks. The environment of a container dates from its creation, and
  * none contains the loss of messages or cut links. The nodes have stored the quorum.
  */
-export async function tellSettings(state: ClusterState, ids: readonly string[], leader: string): Promise<void> {
+export async function pushSettings(state: ClusterState, ids: readonly string[], leader: string): Promise<void> {
   const { spec, loss, cut } = state;
   const isKnown = spec.target === 'local' && loss === undefined && cut === undefined;
   // One process has all links of a database.
@@ -122,7 +122,7 @@ export async function tellSettings(state: ClusterState, ids: readonly string[], 
 }
 
 /** Sets the quorum of the spec, if another one is in force. A database is started with it. */
-export async function tellQuorum(state: ClusterState, leader: string): Promise<void> {
+export async function pushQuorum(state: ClusterState, leader: string): Promise<void> {
   const { spec, nodes } = state;
   const url = nodes.find(({ id }) => id === leader)?.url;
   if (url === undefined || traitsOf(spec.store).hasGateway) return;
@@ -131,7 +131,7 @@ export async function tellQuorum(state: ClusterState, leader: string): Promise<v
 }
 
 /** Sends nodes that were unreachable the changes of `kvctl network` since the start of the cluster, because one of them may lead next. */
-export async function tellMissed(state: ClusterState, ids: readonly string[]): Promise<void> {
+export async function reapplySettings(state: ClusterState, ids: readonly string[]): Promise<void> {
   if (state.asked !== undefined && !traitsOf(state.spec.store).hasGateway) await tellNetwork(state, ids).catch(() => undefined);
 }
 

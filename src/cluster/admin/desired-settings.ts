@@ -15,7 +15,7 @@ const CLOCK_TOLERANCE_MS = 60_000;
 /** A clock that is right, and a disk as it is. */
 const SOUND = { clock_offset_ms: 0, disk_delay: null } as const;
 
-export class KeptSettings {
+export class DesiredSettings {
   readonly #cluster: SelectableNodes & { readonly leader: NodeAddress };
   readonly #client: KvClient;
   #settings: Settings;

@@ -3,7 +3,7 @@
  * file watching misses appends on some file systems.
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
-import { pause } from '../../io/wait.ts';
+import { sleep } from '../../io/wait.ts';
 import type { NodeState } from '../state/state-file.ts';
 import { type LogLine, parseLogLine } from './log-lines.ts';
 
@@ -57,7 +57,7 @@ export async function followLogs(
       const lines = readAppended(position);
       if (lines.length > 0) onLines(lines);
     }
-    await pause(POLL_MS, signal);
+    await sleep(POLL_MS, signal);
   }
 }
 

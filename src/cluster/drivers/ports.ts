@@ -7,7 +7,7 @@
 import { spawnSync } from 'node:child_process';
 import { readdirSync, readlinkSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { isAnswered } from '../../io/listening.ts';
+import { isListening } from '../../io/listening.ts';
 import { readText } from '../../io/process.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { DEFAULT_BASE_PORT } from '../spec/spec.ts';
@@ -16,7 +16,7 @@ const HOST = '127.0.0.1';
 const LAST_PORT = 65_535;
 
 export async function isPortFree(port: number): Promise<boolean> {
-  return !(await isAnswered(port)) && (await canListen(port));
+  return !(await isListening(port)) && (await canListen(port));
 }
 
 /** Returns those of `count` consecutive ports that are in use. */

@@ -4,14 +4,14 @@
  */
 
 import { traitsOf } from '../../databases/traits.ts';
-import { pause, until, untilItWorks } from '../../io/wait.ts';
+import { retryUntilSuccess, sleep, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import type { Access } from '../../store/client/handshake-agent.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { setMeasuredQuorum, settingsInForce } from '../admin/change-settings.ts';
-import { KeptSettings } from '../admin/desired-settings.ts';
+import { DesiredSettings } from '../admin/desired-settings.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import { failoverMsOf } from '../inspect/cluster-ref.ts';
 import { askNodes, certainLeader, findLeader, leaderOf, newestOf } from '../inspect/find-leader.ts';
@@ -31,7 +31,7 @@ export interface InjectedCluster extends Pick<WaitOptions, 'entry' | 'waitTimeou
   /** Who leads, as far as is known here; a promotion changes it. */
   leader: NodeAddress;
   /** True for a cluster elsewhere, some of whose nodes may not be reached from here. */
-  readonly isFar?: boolean | undefined;
+  readonly isRemote?: boolean | undefined;
   /** The store of the cluster. It is undefined if these are kvctl's own nodes. */
   readonly store?: StoreName | undefined;
 }
@@ -66,7 +66,7 @@ export class FaultInjector {
   readonly #client: KvClient;
   readonly #signal: AbortSignal;
   readonly #dropped: DroppedMessages;
-  readonly #settings: KeptSettings;
+  readonly #settings: DesiredSettings;
   /** Nodes that are dead, frozen, or have a store that failed. */
   readonly #unavailable = new Map<string, 'killed' | 'paused' | 'broken'>();
   /** Nodes of PostgreSQL that have writes which the new primary lacks, as an old primary may. They follow only with a copy of its data. */
@@ -85,7 +85,7 @@ export class FaultInjector {
     this.#client = client;
     this.#dropped = new DroppedMessages(client);
     this.#signal = signal;
-    this.#settings = new KeptSettings(cluster, client, settings);
+    this.#settings = new DesiredSettings(cluster, client, settings);
   }
 
   /** The nodes that are dead, frozen, or have a store that failed. */
@@ -131,7 +131,7 @@ export class FaultInjector {
         const status = await this.#client.status(url).catch(() => null);
         said.delete(id);
         if (status !== null) said.set(id, status);
-        const found = certainLeader([...said.values()], this.#cluster.isFar);
+        const found = certainLeader([...said.values()], this.#cluster.isRemote);
         const next = nodes.find((node) => node.id === found?.node);
         if (next !== undefined && next.id !== leader.id && !signal.aborted) {
           const isByItself = this.#promoted !== next.id;
@@ -141,7 +141,7 @@ export class FaultInjector {
           await onChange(next, isByItself);
           await this.#settings.tellLeader();
         }
-        await pause(everyMs, signal);
+        await sleep(everyMs, signal);
       }
     };
     for (const node of nodes) void watch(node);
@@ -152,9 +152,9 @@ export class FaultInjector {
    * @param withinMs how long to wait for a leader if there is none
    */
   async noticeLeader(withinMs = 0): Promise<void> {
-    const { nodes, isFar } = this.#cluster;
+    const { nodes, isRemote } = this.#cluster;
     const look = async () => {
-      const { leader } = await findLeader(this.#reached(nodes), { timeoutMs: CALL_MS, isFar });
+      const { leader } = await findLeader(this.#reached(nodes), { timeoutMs: CALL_MS, isRemote });
       return leader?.phase === 'open' ? (nodes.find(({ id }) => id === leader.node) ?? null) : null;
     };
     const next = await until(look, { withinMs, everyMs: POLL_MS, signal: this.#signal });
@@ -297,13 +297,13 @@ export class FaultInjector {
   /** The primary may die or be replaced while its data are copied. Then the next attempt takes those of the next one. */
   async #restartWithCopy(ids: readonly string[]): Promise<void> {
     const { name, waitTimeoutMs = STREAMING_MS } = this.#cluster;
-    const patience = { withinMs: waitTimeoutMs, everyMs: POLL_MS, signal: this.#signal };
+    const pollOptions = { withinMs: waitTimeoutMs, everyMs: POLL_MS, signal: this.#signal };
     const hasPrimary = () => ids.includes(this.#cluster.leader.id) || !this.#unavailable.has(this.#cluster.leader.id);
     const copy = async () => {
-      await until(hasPrimary, patience);
+      await until(hasPrimary, pollOptions);
       await restart(name, ids, { force: true, signal: this.#signal, waitTimeoutMs: COPY_MS });
     };
-    await untilItWorks(copy, patience);
+    await retryUntilSuccess(copy, pollOptions);
     for (const id of ids) this.#leftBehind.delete(id);
   }
 
@@ -412,8 +412,8 @@ export class FaultInjector {
       const isFollowing = (id: string) => replicas.some((replica) => replica.node === id && replica.link === 'stream' && replica.is_up);
       return ids.every((id) => id === leader.id || isFollowing(id));
     };
-    const patience = { withinMs: this.#cluster.waitTimeoutMs ?? STREAMING_MS, everyMs: POLL_MS, signal: this.#signal };
-    if ((await until(areFollowing, patience)) === null) throw late;
+    const pollOptions = { withinMs: this.#cluster.waitTimeoutMs ?? STREAMING_MS, everyMs: POLL_MS, signal: this.#signal };
+    if ((await until(areFollowing, pollOptions)) === null) throw late;
   }
 
   /** The leader is a follower as soon as another one does. */

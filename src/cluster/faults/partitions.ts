@@ -9,9 +9,9 @@
 import { KvctlError } from '../../lib/errors.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { recorded } from '../admin/change-settings.ts';
-import { accessTo, adviceFor, type Cluster, REMOTE_ANSWER_MS, type RemoteCluster, reach } from '../inspect/cluster-ref.ts';
+import { accessTo, adviceFor, type Cluster, REMOTE_RESPONSE_TIMEOUT_MS, type RemoteCluster, reach } from '../inspect/cluster-ref.ts';
 import { requireRunning } from '../inspect/liveness.ts';
-import type { ClusterOptions } from '../lifecycle/up-down-restart.ts';
+import type { LifecycleOptions } from '../lifecycle/up-down-restart.ts';
 import { nameOption } from '../spec/names.ts';
 import { type CutChange, cutsAt, type Pair, pairsOf, type Settings, withCuts } from '../spec/runtime-settings.ts';
 import { type ClusterPaths, clusterPaths } from '../state/paths.ts';
@@ -38,7 +38,11 @@ const CALL_MS = 5_000;
 /**
  * Takes nodes off their network, as if a cable were pulled: clients cannot reach them either. Throws `usage` if the nodes are processes.
  */
-export function disconnect(name: string, ids: readonly string[], options: ClusterOptions = {}): Promise<FaultOutcome<NetworkConnection>[]> {
+export function disconnect(
+  name: string,
+  ids: readonly string[],
+  options: LifecycleOptions = {},
+): Promise<FaultOutcome<NetworkConnection>[]> {
   return onNodes(name, ids, { ...options, doing: 'kvctl partition' }, async ({ driver, state, observed }) => {
     requireRunning(name, stoppedOf(observed));
     await driver.setConnected(state, observed, false);
@@ -54,7 +58,7 @@ export function disconnect(name: string, ids: readonly string[], options: Cluste
 export function partition(
   cluster: Cluster,
   groups: readonly (readonly string[])[],
-  options: ClusterOptions & { readonly change?: Exclude<CutChange, 'open'> } = {},
+  options: LifecycleOptions & { readonly change?: Exclude<CutChange, 'open'> } = {},
 ): Promise<PartitionOutcome> {
   return setLinks(cluster, groups, options.change ?? 'cut', options);
 }
@@ -66,7 +70,7 @@ export function partition(
 export async function heal(
   cluster: Cluster,
   groups: readonly (readonly string[])[],
-  options: ClusterOptions = {},
+  options: LifecycleOptions = {},
 ): Promise<PartitionOutcome> {
   const ids = groups.length === 0 ? cluster.nodes.map(({ id }) => id) : groups.flat();
   const reconnected = cluster.target === 'remote' ? [] : await reconnect(cluster.name, ids, options);
@@ -74,7 +78,7 @@ export async function heal(
 }
 
 /** Puts nodes back on their network. Returns those that were off it. */
-function reconnect(name: string, ids: readonly string[], options: ClusterOptions): Promise<string[]> {
+function reconnect(name: string, ids: readonly string[], options: LifecycleOptions): Promise<string[]> {
   return onNodes(name, ids, { ...options, doing: 'kvctl heal' }, async ({ driver, state, observed }) => {
     const disconnected = observed.filter((item) => item.state !== 'stopped' && connectionOf(item) === 'disconnected');
     if (disconnected.length > 0) await driver.setConnected(state, disconnected, true);
@@ -90,7 +94,7 @@ async function setLinks(
   cluster: Cluster,
   groups: readonly (readonly string[])[],
   change: CutChange,
-  options: ClusterOptions,
+  options: LifecycleOptions,
 ): Promise<PartitionOutcome> {
   const ids = cluster.nodes.map(({ id }) => id);
   const pairs = pairsOf(ids, groups);
@@ -98,7 +102,7 @@ async function setLinks(
   const links = withCuts({ cut: new Map() }, change, pairs);
   if (cluster.target === 'remote') {
     const unreached = await unreachedOf(cluster, affected, pairs, change);
-    await tell(cluster, without(affected, unreached), links, REMOTE_ANSWER_MS);
+    await tell(cluster, without(affected, unreached), links, REMOTE_RESPONSE_TIMEOUT_MS);
     return { pairs, unreached, reconnected: [] };
   }
   const doing = change === 'open' ? 'kvctl heal' : 'kvctl partition';

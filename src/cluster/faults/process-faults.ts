@@ -1,11 +1,11 @@
 /** Kills and pauses nodes on purpose. links.ts cuts the network between them. Repeating a fault is not an error. */
 
-import { tellMissed } from '../admin/change-settings.ts';
+import { reapplySettings } from '../admin/change-settings.ts';
 import type { Driver } from '../drivers/driver.ts';
 import { driverOf } from '../drivers/select-driver.ts';
 import { requireRunning } from '../inspect/liveness.ts';
 import { observeForChange } from '../inspect/preconditions.ts';
-import type { ClusterOptions } from '../lifecycle/up-down-restart.ts';
+import type { LifecycleOptions } from '../lifecycle/up-down-restart.ts';
 import { withLock } from '../state/lock.ts';
 import { clusterPaths } from '../state/paths.ts';
 import { type ClusterState, loadState, type ObservedNode, type ProcessState } from '../state/state-file.ts';
@@ -17,7 +17,7 @@ export interface FaultOutcome<State extends string = ProcessState> {
   readonly after: State;
 }
 
-export interface PauseOptions extends ClusterOptions {
+export interface PauseOptions extends LifecycleOptions {
   /** True to leave out nodes that do not run, unless there are no others. */
   readonly leavesStopped?: boolean;
 }
@@ -31,7 +31,7 @@ export function kill(
   name: string,
   ids: readonly string[],
   signal: KillSignal = 'SIGKILL',
-  options: ClusterOptions = {},
+  options: LifecycleOptions = {},
 ): Promise<FaultOutcome[]> {
   return onNodes(name, ids, { ...options, doing: 'kvctl kill' }, async ({ driver, observed }) => {
     const living = observed.filter(({ state }) => state !== 'stopped');
@@ -53,14 +53,14 @@ export function resume(name: string, ids: readonly string[], options: PauseOptio
 }
 
 function setPaused(name: string, ids: readonly string[], isPaused: boolean, options: PauseOptions): Promise<FaultOutcome[]> {
-  const verb = isPaused ? 'pause' : 'resume';
-  return onNodes(name, ids, { ...options, doing: `kvctl ${verb}` }, async ({ driver, state: cluster, observed }) => {
+  const command = isPaused ? 'pause' : 'resume';
+  return onNodes(name, ids, { ...options, doing: `kvctl ${command}` }, async ({ driver, state: cluster, observed }) => {
     const living = observed.filter(({ state }) => state !== 'stopped');
     if (!options.leavesStopped || living.length === 0) requireRunning(name, stoppedOf(observed));
     await driver.setPaused(living, isPaused);
     if (!isPaused) {
       const missed = living.flatMap(({ node, state }) => (state === 'paused' ? [node.id] : []));
-      await tellMissed(cluster, missed);
+      await reapplySettings(cluster, missed);
     }
     const after = isPaused ? 'paused' : 'running';
     return observed.map(({ node, state }) => ({ node: node.id, before: state, after: state === 'stopped' ? state : after }));
@@ -81,7 +81,7 @@ interface AffectedNodes {
 export function onNodes<T>(
   name: string,
   ids: readonly string[],
-  options: ClusterOptions & { readonly doing: string },
+  options: LifecycleOptions & { readonly doing: string },
   work: (nodes: AffectedNodes) => Promise<T>,
 ): Promise<T> {
   loadState(name, options.home);

@@ -5,12 +5,12 @@ import { KvClient } from '../../store/client/kv-client.ts';
 import {
   type Candidacy,
   type CommandsFor,
-  type SaidTrouble,
+  type DiagnosisText,
+  diagnose,
+  formatDiagnosis,
+  formatRemedies,
   type SeenCluster,
   type SeenDamage,
-  sayTrouble,
-  sayWays,
-  troubleOf,
 } from '../model/diagnosis.ts';
 import type { ClusterState } from '../state/state-file.ts';
 import { accessTo, type Cluster, optionOf, storeOf } from './cluster-ref.ts';
@@ -23,25 +23,25 @@ const LOOK_MS = 700;
 const GRACE_MS = 1_000;
 
 /** Returns why no write can succeed now, and what helps; null if writes can. `quorum` is that of the write, by default the cluster's. */
-export async function troubleIn(cluster: Cluster, quorum?: number): Promise<SaidTrouble | null> {
-  return troubleOfStatus(cluster, await clusterStatus(cluster), quorum);
+export async function diagnoseNodes(cluster: Cluster, quorum?: number): Promise<DiagnosisText | null> {
+  return diagnoseStatus(cluster, await clusterStatus(cluster), quorum);
 }
 
 /** The same for a status that was just asked for. */
-export async function troubleOfStatus(cluster: Cluster, status: ClusterStatus, quorum?: number): Promise<SaidTrouble | null> {
+export async function diagnoseStatus(cluster: Cluster, status: ClusterStatus, quorum?: number): Promise<DiagnosisText | null> {
   const { nodes } = status;
   // `kvctl up`, or kvctl on another machine, helps here, and nothing else.
   if (nodes.some(({ state }) => state === 'elsewhere') || nodes.every(({ state }) => state === 'stopped')) return null;
   const seen = await seenCluster(cluster, status);
   const asked = { ...seen, quorum: quorum ?? seen.quorum };
-  const trouble = troubleOf(asked);
-  return trouble === null ? null : sayTrouble(asked, trouble, commandsFor(cluster));
+  const trouble = diagnose(asked);
+  return trouble === null ? null : formatDiagnosis(asked, trouble, commandsFor(cluster));
 }
 
 /** Returns what to type if no node leads. */
 export async function adviceOnLeader(cluster: Cluster): Promise<string> {
   const seen = await seenCluster(cluster, await clusterStatus(cluster));
-  return sayWays(troubleOf({ ...seen, leader: null })?.ways ?? [], commandsFor(cluster));
+  return formatRemedies(diagnose({ ...seen, leader: null })?.ways ?? [], commandsFor(cluster));
 }
 
 /**
@@ -51,8 +51,8 @@ export async function adviceOnLeader(cluster: Cluster): Promise<string> {
 export async function adviceOnDamage(cluster: Cluster, changed: readonly string[]): Promise<string | null> {
   const seen = await seenCluster(cluster, await clusterStatus(cluster), changed);
   const purge = { kind: 'purge', nodes: changed.join(), isForced: false } as const;
-  const ways = seen.leader === null ? (troubleOf(seen)?.ways ?? []) : [[purge]];
-  return ways.flat().some(({ kind }) => kind === 'accept') ? null : sayWays(ways, commandsFor(cluster));
+  const ways = seen.leader === null ? (diagnose(seen)?.ways ?? []) : [[purge]];
+  return ways.flat().some(({ kind }) => kind === 'accept') ? null : formatRemedies(ways, commandsFor(cluster));
 }
 
 /** @param isChanged true if its rows are known to be changed, although it may not have tried to start */

@@ -47,7 +47,7 @@ export interface RemoteCluster {
 export type Cluster = ClusterState | RemoteCluster;
 
 /** How long a remote node may take to answer, in ms. It may be far away, or behind a slow tunnel. */
-export const REMOTE_ANSWER_MS = 3_000;
+export const REMOTE_RESPONSE_TIMEOUT_MS = 3_000;
 
 /** Asks the node at the URL for the other nodes. Throws `unreachable`, and `usage` if `nodeUrls` names an unknown node. */
 export async function discover({ url, token, nodeUrls }: RemoteAddress): Promise<RemoteCluster> {
@@ -120,7 +120,7 @@ export function failoverMsOf(cluster: Cluster): number {
 }
 
 function ask(url: string): Promise<NodeStatus> {
-  return new KvClient({ timeoutMs: REMOTE_ANSWER_MS }).status(url);
+  return new KvClient({ timeoutMs: REMOTE_RESPONSE_TIMEOUT_MS }).status(url);
 }
 
 /** Adds the address and advice to a network error. Other errors are returned as they are, because they explain themselves. */

@@ -3,7 +3,7 @@
 import { observeNodes } from '../drivers/select-driver.ts';
 import type { ClusterState } from '../state/state-file.ts';
 import { failoverMsOf } from './cluster-ref.ts';
-import { whyTooFew } from './find-leader.ts';
+import { explainMissingMajority } from './find-leader.ts';
 import { openLeader } from './preconditions.ts';
 
 /**
@@ -16,13 +16,13 @@ export async function successionWithout(state: ClusterState, away: readonly stri
   if (leader === null || !away.includes(leader.node)) return null;
   const observed = await observeNodes(state);
   const left = observed.filter(({ node, state: condition }) => condition === 'running' && !away.includes(node.id)).length;
-  const few = whyTooFew(left, leader.k_min ?? leader.write_quorum, state.nodes.length - 1);
+  const few = explainMissingMajority(left, leader.k_min ?? leader.write_quorum, state.nodes.length - 1);
   if (few === null) return `another node takes over by itself within about ${(2 * timeoutMs) / 1000} s`;
   return `no other node takes over by itself: ${few}`;
 }
 
 /** Returns a sentence if writes cannot go on without the leader, although the cluster has failover; null if they can. */
-export function whyUseless(quorum: number, followers: number): string | null {
+export function failoverWarning(quorum: number, followers: number): string | null {
   if (followers < 2) return 'no node can take over by itself: that needs a majority without the leader, so at least two followers';
   if (quorum === 0) return 'no node can take over by itself: with quorum 0 only the leader need have a write, so at least 1 is needed';
   if (quorum < followers) return null;

@@ -21,7 +21,7 @@ export interface Asking {
    * True if some nodes may be unreachable from here. Then the leader's recent knowledge of them counts, too. A caller that can
    * ask all nodes does not rely on it, because the leader may have been cut off a moment ago.
    */
-  readonly isFar?: boolean | undefined;
+  readonly isRemote?: boolean | undefined;
 }
 
 export interface Leadership {
@@ -34,7 +34,7 @@ export interface Leadership {
 const HEARD_MS: Ms = 1_200;
 
 export async function findLeader(nodes: readonly NodeAddress[], asking: Asking): Promise<Leadership> {
-  const answers = await askNodes(nodes, asking, (some) => certainLeader(some, asking.isFar) !== null);
+  const answers = await askNodes(nodes, asking, (some) => certainLeader(some, asking.isRemote) !== null);
   return { leader: leaderOf(answers), answers };
 }
 
@@ -75,8 +75,8 @@ export function leaderOf<Answer extends NodeStatus>(answers: readonly Answer[]):
 }
 
 /** Returns the node that leads whatever the others will say; null if that is not certain yet. */
-export function certainLeader(answers: readonly NodeStatus[], isFar = false): NodeStatus | null {
-  return newestOf(answers.filter((answer) => isObeyed(answer, answers, isFar)));
+export function certainLeader(answers: readonly NodeStatus[], isRemote = false): NodeStatus | null {
+  return newestOf(answers.filter((answer) => hasMajoritySupport(answer, answers, isRemote)));
 }
 
 /** Returns the answer with the newest epoch, and of several the last one; null if there is none. */
@@ -91,7 +91,7 @@ export function newestOf<Answer extends NodeStatus>(answers: readonly Answer[]):
 export function isReplaced(leader: NodeStatus, answers: readonly NodeStatus[]): boolean {
   if (leader.phase !== 'open') return false;
   const newer = answers.filter(({ epoch }) => epoch > leader.epoch);
-  return newer.some(({ phase }) => phase === 'open') || (newer.some(isFollowing) && !isObeyed(leader, answers));
+  return newer.some(({ phase }) => phase === 'open') || (newer.some(isFollowing) && !hasMajoritySupport(leader, answers));
 }
 
 function isFollowing({ node, leader }: NodeStatus): boolean {
@@ -99,12 +99,16 @@ function isFollowing({ node, leader }: NodeStatus): boolean {
 }
 
 /** Returns true if the node takes writes, and a majority knows no newer epoch. A node that has lost its data may have forgotten one. */
-function isObeyed({ phase, epoch, members, replicas, store }: NodeStatus, answers: readonly NodeStatus[], isFar = false): boolean {
+function hasMajoritySupport(
+  { phase, epoch, members, replicas, store }: NodeStatus,
+  answers: readonly NodeStatus[],
+  isRemote = false,
+): boolean {
   if (phase !== 'open') return false;
   // One process speaks for all nodes of a database.
   if (traitsOf(store).hasGateway) return true;
   const obeying = new Set(answers.filter((answer) => answer.epoch <= epoch && !answer.is_blank).map(({ node }) => node));
-  if (isFar) for (const { node, is_up, silent_ms } of replicas) if (is_up && (silent_ms ?? HEARD_MS) < HEARD_MS) obeying.add(node);
+  if (isRemote) for (const { node, is_up, silent_ms } of replicas) if (is_up && (silent_ms ?? HEARD_MS) < HEARD_MS) obeying.add(node);
   return obeying.size >= majorityOf(members.length);
 }
 
@@ -112,7 +116,7 @@ function isObeyed({ phase, epoch, members, replicas, store }: NodeStatus, answer
  * Returns why none of the nodes takes over by itself; null as long as one may. They say so themselves, once they have looked around.
  * @param running the nodes that run, if that is known: then the caller does not wait until they have looked for a leader
  */
-export function whyNobodyTakesOver(answers: readonly NodeStatus[], running: readonly string[] | null = null): string | null {
+export function explainMissingFailover(answers: readonly NodeStatus[], running: readonly string[] | null = null): string | null {
   // A blank node never takes over, and so does not say why.
   const able = answers.flatMap(({ failover, is_blank }) => (failover && !is_blank ? [failover] : []));
   const said = able.every(({ waiting_for }) => waiting_for !== null) ? (able[0]?.waiting_for ?? null) : null;
@@ -123,7 +127,7 @@ export function whyNobodyTakesOver(answers: readonly NodeStatus[], running: read
   // The last leader knows what it has acknowledged. Without it, each write has to be on one of the others.
   if (last.leader === null || !running.includes(last.leader)) {
     const quorum = Math.min(...answers.map(({ k_min }) => k_min ?? Number.POSITIVE_INFINITY));
-    return whyTooFew(running.length, quorum, last.members.length - 1);
+    return explainMissingMajority(running.length, quorum, last.members.length - 1);
   }
   const majority = majorityOf(last.members.length);
   return running.length >= majority ? null : `that needs ${majority} of ${last.members.length} nodes, and ${running.length} run`;
@@ -133,7 +137,7 @@ export function whyNobodyTakesOver(answers: readonly NodeStatus[], running: read
  * Returns why this many followers cannot replace a leader that is gone without losing anything; null if they can.
  * @param quorum the smallest one that an acknowledged write may have had
  */
-export function whyTooFew(left: number, quorum: number, followers: number): string | null {
+export function explainMissingMajority(left: number, quorum: number, followers: number): string | null {
   const { lossless_promotion_needs: needed } = promotionOf(quorum, followers);
   if (needed === null) return followers === 1 ? 'one follower alone is not a majority' : `all ${followers} followers together are too few`;
   if (left >= needed) return null;

@@ -3,7 +3,7 @@
  * node. A command asks each node once for everything. The dashboard asks several times a second, and only for what it needs.
  */
 
-import { askUntil } from '../../io/wait.ts';
+import { pollFor } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { KvClient } from '../../store/client/kv-client.ts';
@@ -64,7 +64,7 @@ function failureIn(error: unknown): string | null {
 
 /** The shortest pause before a node is asked again whose answer another question has interrupted, and how long this goes on. */
 const AGAIN_MS: Ms = 50;
-const PATIENCE_MS: Ms = 700;
+const TIMEOUT_MS: Ms = 700;
 
 /** Lets a node find out whether it could lead, which changes nothing. Nodes that do not answer it within `timeoutMs` count as missing. */
 export async function candidacyOf(client: Pick<KvClient, 'promote'>, url: string, timeoutMs: Ms): Promise<Candidacy> {
@@ -76,8 +76,7 @@ export async function candidacyOf(client: Pick<KvClient, 'promote'>, url: string
   // Another client's question ends this one before the others have answered. The pause is random, so that concurrent commands do
   // not keep interrupting each other.
   const hasLooked = (refusal: KvctlError | null) => refusal?.code !== 'not_open' || refusal.detail['missing'] !== undefined;
-  const ask = (isForced: boolean) =>
-    askUntil(look(isForced), hasLooked, { withinMs: PATIENCE_MS, everyMs: AGAIN_MS * (1 + Math.random()) });
+  const ask = (isForced: boolean) => pollFor(look(isForced), hasLooked, { withinMs: TIMEOUT_MS, everyMs: AGAIN_MS * (1 + Math.random()) });
   const refusal = await ask(false);
   if (refusal === null) return { kind: 'safe' };
   // Force does not help a node that has not reached the newest epoch.

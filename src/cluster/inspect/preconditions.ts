@@ -3,7 +3,7 @@
 import { dirname } from 'node:path';
 import { traitsOf } from '../../databases/traits.ts';
 import { isThisMachine } from '../../io/process.ts';
-import { askUntil, type Patience } from '../../io/wait.ts';
+import { type PollOptions, pollFor } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { majorityOf } from '../../lib/majority.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
@@ -11,7 +11,7 @@ import { observeNodes } from '../drivers/select-driver.ts';
 import { holderOf } from '../state/lock.ts';
 import type { ClusterState, NodeState, ObservedNode } from '../state/state-file.ts';
 import { failoverMsOf } from './cluster-ref.ts';
-import { whyNobodyTakesOver } from './find-leader.ts';
+import { explainMissingFailover } from './find-leader.ts';
 import { lookForLeader } from './resolve-nodes.ts';
 
 /**
@@ -63,7 +63,7 @@ export function whyStuck(candidate: NodeStatus, answers: readonly NodeStatus[]):
 }
 
 /** The same as `openLeader`, but waits for a node that is about to lead. Returns null as soon as there is none, or when the time is over. */
-export async function nextOpenLeader(state: ClusterState, patience: Patience): Promise<NodeStatus | null> {
+export async function nextOpenLeader(state: ClusterState, pollOptions: PollOptions): Promise<NodeStatus | null> {
   const look = async () => {
     const running = (await observeForChange(state)).flatMap(({ node, state: condition }) => (condition === 'running' ? [node.id] : []));
     const { leader, answers } = await lookForLeader(state);
@@ -71,9 +71,9 @@ export async function nextOpenLeader(state: ClusterState, patience: Patience): P
     const areEnough = running.length >= majorityOf(state.nodes.length);
     const isStarting = answers.length < running.length;
     const isOpening = leader !== null && whyStuck(leader, answers) === null;
-    const canTakeOver = failoverMsOf(state) > 0 && whyNobodyTakesOver(answers, running) === null;
+    const canTakeOver = failoverMsOf(state) > 0 && explainMissingFailover(answers, running) === null;
     return { open: leader?.phase === 'open' ? leader : null, isExpected: isStarting || (areEnough && (isOpening || canTakeOver)) };
   };
-  const last = await askUntil(look, ({ open, isExpected }) => open !== null || !isExpected, patience);
+  const last = await pollFor(look, ({ open, isExpected }) => open !== null || !isExpected, pollOptions);
   return last.open;
 }

@@ -5,7 +5,7 @@ import { observeNodes } from '../drivers/select-driver.ts';
 import { nameOption } from '../spec/names.ts';
 import { namesRole, selectNodes } from '../spec/selector.ts';
 import { type ClusterState, lacksGateway } from '../state/state-file.ts';
-import { adviceFor, type Cluster, optionOf, REMOTE_ANSWER_MS, type RemoteCluster } from './cluster-ref.ts';
+import { adviceFor, type Cluster, optionOf, REMOTE_RESPONSE_TIMEOUT_MS, type RemoteCluster } from './cluster-ref.ts';
 import { findLeader, type Leadership, newestOf } from './find-leader.ts';
 
 /** How long a node of this machine may take to say whether it leads, in ms. A hanging node causes a delay only if it is the leader. */
@@ -26,7 +26,11 @@ export async function resolveNodes(cluster: Cluster, selector: string): Promise<
 /** Asks all nodes that run who leads. */
 export async function lookForLeader(cluster: Cluster, withinMs = Number.POSITIVE_INFINITY): Promise<Leadership> {
   if (cluster.target === 'remote') {
-    return findLeader(cluster.nodes, { timeoutMs: Math.min(withinMs, REMOTE_ANSWER_MS), lineage: cluster.lineage, isFar: true });
+    return findLeader(cluster.nodes, {
+      timeoutMs: Math.min(withinMs, REMOTE_RESPONSE_TIMEOUT_MS),
+      lineage: cluster.lineage,
+      isRemote: true,
+    });
   }
   const running = (await observeNodes(cluster)).flatMap(({ node, state }) => (state === 'running' ? [node] : []));
   return findLeader(running, { timeoutMs: Math.min(withinMs, ANSWER_MS) });
@@ -54,7 +58,7 @@ export async function requireLeader(cluster: Cluster, { leader, answers }: Leade
  * the first would seem to be silent.
  */
 async function requireOneNode({ name: url, nodes }: RemoteCluster): Promise<void> {
-  const client = new KvClient({ timeoutMs: REMOTE_ANSWER_MS });
+  const client = new KvClient({ timeoutMs: REMOTE_RESPONSE_TIMEOUT_MS });
   // As many at once as there are nodes, because a load balancer gives each connection to another one.
   const answers = await Promise.all(nodes.map(() => client.status(url).catch(() => null)));
   await client.close();

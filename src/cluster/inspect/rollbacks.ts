@@ -3,11 +3,11 @@
  * them. See docs/protocol.md, "Rollbacks".
  */
 import { traitsOf } from '../../databases/traits.ts';
-import { askUntil } from '../../io/wait.ts';
+import { pollFor } from '../../io/wait.ts';
 import { count } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
-import { type Cluster, optionOf, REMOTE_ANSWER_MS, storeOf } from './cluster-ref.ts';
+import { type Cluster, optionOf, REMOTE_RESPONSE_TIMEOUT_MS, storeOf } from './cluster-ref.ts';
 import { askNodes, leaderOf } from './find-leader.ts';
 import { inspectNodes } from './node-reports.ts';
 
@@ -17,7 +17,7 @@ const JOIN_MS: Ms = 3_000;
 const POLL_MS: Ms = 25;
 
 /** Returns the warning about a node's `unseen_rollbacks`. */
-export function sayRollbacks(cluster: Cluster, node: string, unseen: number): string {
+export function formatRollbacks(cluster: Cluster, node: string, unseen: number): string {
   const command = `kvctl list${optionOf(cluster)} --rolled-back --node ${node}`;
   return `${node} rolled back ${count(unseen, 'write')} that may have been acknowledged; \`${command}\` shows ${unseen === 1 ? 'it' : 'them'}`;
 }
@@ -26,11 +26,12 @@ export function sayRollbacks(cluster: Cluster, node: string, unseen: number): st
 export async function rollbackWarnings(cluster: Cluster, signal?: AbortSignal): Promise<string[]> {
   if (traitsOf(storeOf(cluster)).hasGateway) return [];
   const running = (await inspectNodes(cluster)).filter(({ process }) => process === 'running');
-  const asking = cluster.target === 'remote' ? { timeoutMs: REMOTE_ANSWER_MS, lineage: cluster.lineage } : { timeoutMs: ANSWER_MS };
-  const answers = await askUntil(() => askNodes(running, asking), haveJoined, { withinMs: JOIN_MS, everyMs: POLL_MS, signal });
+  const asking =
+    cluster.target === 'remote' ? { timeoutMs: REMOTE_RESPONSE_TIMEOUT_MS, lineage: cluster.lineage } : { timeoutMs: ANSWER_MS };
+  const answers = await pollFor(() => askNodes(running, asking), haveJoined, { withinMs: JOIN_MS, everyMs: POLL_MS, signal });
   return running.flatMap(({ id }) => {
     const unseen = answers.find(({ node }) => node === id)?.unseen_rollbacks ?? 0;
-    return unseen === 0 ? [] : [sayRollbacks(cluster, id, unseen)];
+    return unseen === 0 ? [] : [formatRollbacks(cluster, id, unseen)];
   });
 }
 

@@ -3,14 +3,14 @@
  */
 
 import { traitsOf } from '../../databases/traits.ts';
-import type { NetworkAnswer, NodeStatus } from '../../store/api/api.ts';
+import type { NetworkResponse, NodeStatus } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import { conditionOf, type NodeCondition } from '../model/diagnosis.ts';
 import { clusterPaths, stateHome } from '../state/paths.ts';
 import { type ClusterState, listNames, type ObservedNode, type ProcessState, readableStates, readCopy } from '../state/state-file.ts';
-import { accessTo, type Cluster, failoverMsOf, REMOTE_ANSWER_MS } from './cluster-ref.ts';
-import { askNodes, isReplaced, leaderOf, newestOf, whyNobodyTakesOver } from './find-leader.ts';
+import { accessTo, type Cluster, failoverMsOf, REMOTE_RESPONSE_TIMEOUT_MS } from './cluster-ref.ts';
+import { askNodes, explainMissingFailover, isReplaced, leaderOf, newestOf } from './find-leader.ts';
 import { failuresOf, type InspectedNode, inspectNodes, refusalsOf } from './node-reports.ts';
 
 /** The document that `kvctl status` prints. Fields that only a node could tell are null if it does not answer. */
@@ -79,7 +79,10 @@ export async function clusterStatus(cluster: Cluster): Promise<ClusterStatus> {
   const running = inspected.filter(({ process }) => process === 'running');
   const client = new KvClient({ ...accessTo(cluster), timeoutMs: ANSWER_MS });
   const [answers, refusals] = await Promise.all([
-    askNodes(running, cluster.target === 'remote' ? { timeoutMs: REMOTE_ANSWER_MS, lineage: cluster.lineage } : { timeoutMs: ANSWER_MS }),
+    askNodes(
+      running,
+      cluster.target === 'remote' ? { timeoutMs: REMOTE_RESPONSE_TIMEOUT_MS, lineage: cluster.lineage } : { timeoutMs: ANSWER_MS },
+    ),
     refusalsOf(inspected),
   ]);
   const answerOf = ({ id }: InspectedNode) => answers.find(({ node }) => node === id) ?? null;
@@ -115,12 +118,12 @@ async function completeAnswer(client: KvClient, node: InspectedNode, answer: Nod
   return { answer, failure: failures.get(node.id) ?? null, cutFrom };
 }
 
-function cutsIn({ nodes }: NetworkAnswer): string[] {
+function cutsIn({ nodes }: NetworkResponse): string[] {
   return Object.keys(nodes).filter((id) => nodes[id]?.is_partitioned || nodes[id]?.one_way);
 }
 
 /** Returns the ids of the nodes that run, but take nothing more until they are started again. */
-export async function failedNodes(state: ClusterState, observed: readonly ObservedNode[]): Promise<string[]> {
+export async function crashedNodes(state: ClusterState, observed: readonly ObservedNode[]): Promise<string[]> {
   const running = observed.flatMap((item) => (item.state === 'running' ? item.node : []));
   return traitsOf(state.spec.store).hasGateway ? [] : [...(await failuresOf(new KvClient({ timeoutMs: ANSWER_MS }), running)).keys()];
 }
@@ -192,7 +195,7 @@ function failoverOf(
   const missing = answers.flatMap(({ failover }) => (failover?.missing_ms == null ? [] : [failover]));
   const longest = missing.reduce<number | null>((most, { missing_ms }) => Math.max(most ?? 0, missing_ms ?? 0), null);
   const seen = cluster.target === 'remote' ? null : running.map(({ id }) => id);
-  return { timeout_ms: timeoutMs, missing_ms: longest, waiting_for: whyNobodyTakesOver(answers, seen) };
+  return { timeout_ms: timeoutMs, missing_ms: longest, waiting_for: explainMissingFailover(answers, seen) };
 }
 
 /** What a node says of itself. What it did not answer is null. */

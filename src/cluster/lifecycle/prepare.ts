@@ -14,7 +14,7 @@ import { KvctlError } from '../../lib/errors.ts';
 import type { DriverOptions } from '../drivers/driver.ts';
 import { choosePorts, type PortOptions } from '../drivers/ports.ts';
 import { driverOf } from '../drivers/select-driver.ts';
-import { hasLiving } from '../inspect/liveness.ts';
+import { hasRunningNodes } from '../inspect/liveness.ts';
 import { observeForChange } from '../inspect/preconditions.ts';
 import { nameOption } from '../spec/names.ts';
 import { type ClusterPlan, planCluster, planOf } from '../spec/node-plan.ts';
@@ -28,7 +28,7 @@ import { type ClusterState, inodeOf, readableStates, readState, removeState, wri
  * that `up` continues with it; but quorum and delay are only kept if the number of followers is the same. Throws
  * `usage`, and `io` for a state file that cannot be read.
  */
-export function specOf(input: ClusterSpecInput & { readonly name: string }, home = stateHome()): ClusterSpec {
+export function resolveSpec(input: ClusterSpecInput & { readonly name: string }, home = stateHome()): ClusterSpec {
   const existing = readState(clusterPaths(input.name, home))?.spec;
   if (existing === undefined) return parseSpec(input);
   const { quorum, delay, ...others } = existing;
@@ -40,7 +40,7 @@ export function specOf(input: ClusterSpecInput & { readonly name: string }, home
 export async function planUp(spec: ClusterSpec, home = stateHome()): Promise<ClusterPlan> {
   const paths = clusterPaths(spec.name, home);
   const running = readState(paths);
-  if (running !== null && hasLiving(await observeForChange(running))) {
+  if (running !== null && hasRunningNodes(await observeForChange(running))) {
     requireSame(running, spec);
     return planOf(running, paths);
   }

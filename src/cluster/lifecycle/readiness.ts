@@ -4,8 +4,8 @@
  */
 
 import { traitsOf } from '../../databases/traits.ts';
-import { isAnswered } from '../../io/listening.ts';
-import { pause, until } from '../../io/wait.ts';
+import { isListening } from '../../io/listening.ts';
+import { sleep, until } from '../../io/wait.ts';
 import { KvctlError, NODE_EXIT_PORT_TAKEN } from '../../lib/errors.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
@@ -73,7 +73,7 @@ export async function waitUntilReady(initial: ReadinessOptions): Promise<string>
     await throwIfStuck(options, look);
     const leftMs = deadlineMs - performance.now();
     if (leftMs <= 0) throw await tooLate(options, look);
-    await pause(Math.min(POLL_MS, leftMs));
+    await sleep(Math.min(POLL_MS, leftMs));
   }
 }
 
@@ -142,7 +142,7 @@ function describeStep(leader: NodeStatus | null): string {
  * listen are asked, because failed requests take processor time, which the nodes need to start.
  */
 async function askAll(client: KvClient, nodes: readonly NodeState[]): Promise<NodeStatus[]> {
-  const ask = async ({ port, url }: NodeState) => ((await isAnswered(port)) ? client.status(url).catch(() => null) : null);
+  const ask = async ({ port, url }: NodeState) => ((await isListening(port)) ? client.status(url).catch(() => null) : null);
   const answers = await Promise.all(nodes.map(ask));
   return answers.filter((answer, index) => {
     const pid = nodes[index]?.pid ?? null;

@@ -20,7 +20,7 @@ const ANSWER_MS = 5_000;
  * Restarts these nodes with their data, one after the other and the leader last. Returns their ids. Throws the errors of
  * `restart`, for example if the leader has its data in memory.
  */
-export async function renewNodes(name: string, signal: AbortSignal): Promise<readonly string[]> {
+export async function restartOlderNodes(name: string, signal: AbortSignal): Promise<readonly string[]> {
   const state = loadState(name);
   // The process in front of a database has always loaded all that it needs.
   if (state.target !== 'local' || traitsOf(state.spec.store).hasGateway) return [];

@@ -21,21 +21,21 @@ import { type ProcessIdentity, thisMachine } from '../../io/process.ts';
 import { until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { count } from '../../lib/text.ts';
-import { tellQuorum, tellSettings } from '../admin/change-settings.ts';
+import { pushQuorum, pushSettings } from '../admin/change-settings.ts';
 import type { DriverOptions, StartOptions } from '../drivers/driver.ts';
 import { isPortFree, type PortOptions, portTaken } from '../drivers/ports.ts';
 import { driverOf, observeNodes } from '../drivers/select-driver.ts';
 import { adviceOnDamage } from '../inspect/advice.ts';
 import { failoverMsOf } from '../inspect/cluster-ref.ts';
-import { hasLiving } from '../inspect/liveness.ts';
+import { hasRunningNodes } from '../inspect/liveness.ts';
 import { nextOpenLeader, observeForChange } from '../inspect/preconditions.ts';
 import { lookForLeader } from '../inspect/resolve-nodes.ts';
-import { failedNodes } from '../inspect/status.ts';
+import { crashedNodes } from '../inspect/status.ts';
 import { nameOption } from '../spec/names.ts';
 import { planOf } from '../spec/node-plan.ts';
 import type { ClusterSpec } from '../spec/spec.ts';
 import { holderOf, withLock } from '../state/lock.ts';
-import { type ClusterPaths, clusterPaths, requireOwnHome } from '../state/paths.ts';
+import { type ClusterPaths, clusterPaths, requirePrivateHome } from '../state/paths.ts';
 import {
   type ClusterState,
   GATEWAY,
@@ -54,12 +54,12 @@ import { requireNoOrphans } from './orphans.ts';
 import { discard, requireSame, reserve, reusableState } from './prepare.ts';
 import { type ReadinessOptions, waitUntilReady } from './readiness.ts';
 
-export interface ClusterOptions extends DriverOptions {
+export interface LifecycleOptions extends DriverOptions {
   /** The directory in which kvctl keeps its state. Defaults to stateHome(). */
   readonly home?: string | undefined;
 }
 
-export interface WaitOptions extends ClusterOptions, Pick<StartOptions, 'entry'>, Pick<PortOptions, 'firstPort'> {
+export interface WaitOptions extends LifecycleOptions, Pick<StartOptions, 'entry'>, Pick<PortOptions, 'firstPort'> {
   /** How long the nodes may take to become ready once they are started, in ms. Defaults to 30 s. */
   readonly waitTimeoutMs?: number | undefined;
   /** Extra environment variables of single nodes, for this start only: later restarts do not have them. Only for clusters of processes. */
@@ -113,7 +113,7 @@ export async function up(spec: ClusterSpec, options: WaitOptions = {}): Promise<
   return withLock(paths.lock, { ...options, doing: 'kvctl up' }, async () => {
     const existing = readState(paths);
     const isQuorumAsked = options.isQuorumAsked || existing?.spec.quorum !== spec.quorum;
-    if (existing !== null && hasLiving(await observeForChange(existing))) {
+    if (existing !== null && hasRunningNodes(await observeForChange(existing))) {
       const running = await withQuorumInForce(existing);
       requireSame(running, isQuorumAsked ? spec : { ...spec, quorum: running.spec.quorum });
       return reuseRunning(running, paths, options);
@@ -127,8 +127,8 @@ export async function up(spec: ClusterSpec, options: WaitOptions = {}): Promise<
       try {
         const started = await start(planned, idsOf(planned), paths, options);
         const leader = await untilReady(started, options);
-        await tellSettings(started.state, idsOf(started.state), leader);
-        if (kept !== null && isQuorumAsked) await tellQuorum(started.state, leader);
+        await pushSettings(started.state, idsOf(started.state), leader);
+        if (kept !== null && isQuorumAsked) await pushQuorum(started.state, leader);
         const state = kept === null ? started.state : await withQuorumInForce(started.state);
         return { state: recordReady(state, leader, paths), isAlreadyRunning: false, stopped: [], paused: [] };
       } catch (error) {
@@ -186,10 +186,10 @@ export interface DownOutcome {
  * Stops all nodes, paused ones too: SIGTERM, then SIGKILL after 10 s. Returns when all processes are gone and their ports free.
  * Stopping a cluster that does not exist is not an error.
  */
-export async function down(name: string, options: ClusterOptions & { purge?: boolean } = {}): Promise<DownOutcome> {
+export async function down(name: string, options: LifecycleOptions & { purge?: boolean } = {}): Promise<DownOutcome> {
   const paths = clusterPaths(name, options.home);
   // To another user the directory would seem not to be there.
-  requireOwnHome(paths.home);
+  requirePrivateHome(paths.home);
   const isPurged = options.purge === true && existsSync(paths.directory);
   if (!existsSync(paths.directory)) return { ended: [], isPurged, store: null };
   return withLock(paths.lock, { ...options, doing: 'kvctl down' }, async () => {
@@ -212,7 +212,7 @@ export async function down(name: string, options: ClusterOptions & { purge?: boo
 }
 
 /** Removes a cluster that was made for this process, with its data. Returns sentences about what could not be removed. */
-export async function removeOwn(name: string): Promise<string[]> {
+export async function removeTemporary(name: string): Promise<string[]> {
   try {
     await down(name, { purge: true });
     return [];
@@ -260,7 +260,7 @@ export async function restart(name: string, ids: readonly string[] | null, optio
     const state = loadState(name, paths.home);
     const observed = await observeForChange(state);
     const stopped = idsIn(observed, 'stopped');
-    const wanted = ids ?? [...stopped, ...(await failedNodes(state, observed))];
+    const wanted = ids ?? [...stopped, ...(await crashedNodes(state, observed))];
     if (wanted.length === 0) return lacksGateway(state) ? startGateway(state, observed, paths, options) : null;
     const inMemory = state.spec.store === 'memory' ? wanted.filter((id) => !stopped.includes(id)) : [];
     const emptied = options.purge ? wanted : inMemory;
@@ -279,7 +279,7 @@ export async function restart(name: string, ids: readonly string[] | null, optio
     if (isNotReady(error)) await untilOthersWork({ ...started, state: shared.current() }, deadlineMs, options);
     throw error;
   });
-  await tellSettings(loadState(name, paths.home), started.wanted, leader);
+  await pushSettings(loadState(name, paths.home), started.wanted, leader);
   if (started.state.born_at === null)
     await withLock(paths.lock, { ...options, doing: 'kvctl restart' }, async () => recordReady(loadState(name, paths.home), leader, paths));
   return started.state.nodes.filter(({ id }) => started.wanted.includes(id));
@@ -404,7 +404,7 @@ async function reuseRunning(existing: ClusterState, paths: ClusterPaths, options
  * Stops the nodes and waits until their ports are free. Returns the ids of those that were running.
  * Throws `node_failed` if they run on another machine.
  */
-async function stopNodes(state: ClusterState, ids: readonly string[], options: ClusterOptions): Promise<string[]> {
+async function stopNodes(state: ClusterState, ids: readonly string[], options: LifecycleOptions): Promise<string[]> {
   const living = (await observeForChange(state)).filter((item) => item.state !== 'stopped' && ids.includes(item.node.id));
   const ended = living.map(({ node }) => node.id);
   if (ended.length > 0) options.onStep?.(`stopping ${ended.join(', ')}`);
@@ -429,17 +429,17 @@ async function stopAfterFailure(paths: ClusterPaths, isNew: boolean): Promise<vo
 }
 
 /**
- * Throws `port_taken` unless all ports are free within `patienceMs`. An existing cluster cannot move to
+ * Throws `port_taken` unless all ports are free within `timeoutMs`. An existing cluster cannot move to
  * other ports, because its nodes know each other by them.
  */
-async function requireFreePorts(ports: readonly number[], patienceMs: number, advice = 'stop that first'): Promise<void> {
+async function requireFreePorts(ports: readonly number[], timeoutMs: number, advice = 'stop that first'): Promise<void> {
   let taken: number | undefined;
   const areFree = async () => {
     const free = await Promise.all(ports.map(isPortFree));
     taken = ports.find((_, index) => free[index] === false);
     return taken === undefined;
   };
-  await until(areFree, { withinMs: patienceMs, everyMs: PORT_POLL_MS });
+  await until(areFree, { withinMs: timeoutMs, everyMs: PORT_POLL_MS });
   if (taken !== undefined) throw portTaken(taken, advice);
 }
 

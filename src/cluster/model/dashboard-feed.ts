@@ -8,9 +8,9 @@
 
 import { type Distribution, formatDistribution, parseDistribution, quantileOf } from '../../lib/distribution.ts';
 import type { Ms } from '../../lib/units.ts';
-import type { NetworkAnswer, NodeStatus, ReplicaStatus, TraceAnswer, TraceItem } from '../../store/api/api.ts';
+import type { NetworkResponse, NodeStatus, ReplicaStatus, TraceItem, TraceResponse } from '../../store/api/api.ts';
 import { isNewer, parseVersion, type Version, ZERO } from '../../store/core/version.ts';
-import type { ClusterLine, Line, MarkLine, RefusedWrite, ShownCluster, ShownNode, ShownWrite } from './dashboard-protocol.ts';
+import type { ClusterLine, DashboardLine, MarkLine, RefusedWrite, ShownCluster, ShownNode, ShownWrite } from './dashboard-protocol.ts';
 import { conditionOf, type NodeCondition, type Signs } from './diagnosis.ts';
 import { toWriteTrace } from './write-trace.ts';
 
@@ -39,7 +39,7 @@ export interface ClusterLook
   /** The node that takes writes; null if none does. */
   readonly leader: LeaderLook | null;
   /** The network of the leader, or of the last one that was seen; null before the first. */
-  readonly network: Pick<NetworkAnswer, 'nodes'> | null;
+  readonly network: Pick<NetworkResponse, 'nodes'> | null;
   readonly nodes: readonly NodeLook[];
 }
 
@@ -61,7 +61,7 @@ interface KeptWrite {
   readonly changedMs: Ms;
 }
 
-export class Feed {
+export class DashboardFeed {
   #clusters: ClusterLine[] = [];
   #marks: MarkLine[] = [];
   #refused: RefusedWrite[] = [];
@@ -77,7 +77,7 @@ export class Feed {
   #clock: { readonly process: string; readonly offsetMs: Ms } | null = null;
 
   /** Returns the lines that say what has changed since the last look: the cluster itself, and a mark for each thing that was done to it. */
-  see(look: ClusterLook | null, atMs: Ms): Line[] {
+  see(look: ClusterLook | null, atMs: Ms): DashboardLine[] {
     this.#forgetBefore(atMs - KEPT_MS);
     if (look === null) {
       // A recreated cluster begins with the same versions.
@@ -122,7 +122,7 @@ export class Feed {
   }
 
   /** Takes over a part of the leader's trace. `process` names the process that answered, because each has a clock of its own. */
-  trace({ now_ms, items }: TraceAnswer, process: string, atMs: Ms): Line[] {
+  trace({ now_ms, items }: TraceResponse, process: string, atMs: Ms): DashboardLine[] {
     // The answer took some time, so the true offset is at most this.
     const offsetMs = Math.min(atMs - now_ms, this.#clock?.process === process ? this.#clock.offsetMs : Number.POSITIVE_INFINITY);
     this.#clock = { process, offsetMs };
@@ -142,7 +142,7 @@ export class Feed {
   }
 
   /** Notes that the present leader does not have these writes, although they were acknowledged. */
-  lose(versions: readonly string[], atMs: Ms): Line[] {
+  lose(versions: readonly string[], atMs: Ms): DashboardLine[] {
     const writes = versions.flatMap((version) => {
       const kept = this.#writes.get(version);
       if (kept === undefined) return [];
@@ -154,7 +154,7 @@ export class Feed {
   }
 
   /** Takes over writes of the dashboard that no leader took; a part of them, if there are more than are shown. */
-  refuse(refused: readonly RefusedWrite[], atMs: Ms): Line[] {
+  refuse(refused: readonly RefusedWrite[], atMs: Ms): DashboardLine[] {
     const since = atMs - 1_000;
     const room = SHOWN_PER_SECOND - this.#refused.filter((write) => write.atMs + write.endedMs > since).length;
     const shown = refused.slice(0, Math.max(0, room));
@@ -163,7 +163,7 @@ export class Feed {
   }
 
   /** Returns the lines for a page that knows everything up to `sinceMs`; 0 for one that knows nothing. */
-  history(sinceMs: Ms, atMs: Ms): Line[] {
+  history(sinceMs: Ms, atMs: Ms): DashboardLine[] {
     const isNew = (line: { readonly atMs: Ms }): boolean => line.atMs > sinceMs;
     const lines = [...this.#clusters, ...this.#marks].filter(isNew).sort((a, b) => a.atMs - b.atMs);
     const writes = [...this.#writes.values()].filter(({ changedMs }) => changedMs > sinceMs).map(({ write }) => write);
@@ -272,7 +272,7 @@ function isCutFromAll(leader: LeaderLook | null, network: ClusterLook['network']
 /** @param link the leader's link to the node; undefined for the leader itself, and if all of its links are cut */
 function signsOf(
   { process, isDisconnected, isAnswering }: NodeLook,
-  link: NetworkAnswer['nodes'][string] | undefined,
+  link: NetworkResponse['nodes'][string] | undefined,
   replica: LeaderLook['replicas'][number] | undefined,
 ): Signs {
   const isCut = isDisconnected || link?.is_partitioned === true || (link?.one_way ?? null) !== null;

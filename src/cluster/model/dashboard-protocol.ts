@@ -3,7 +3,7 @@
  *
  * The page reads `GET /stream`, which never ends: one JSON document per line (a `Line`). It begins with the last minute or, with
  * `?since=<atMs>`, with what has changed since then, so that a page that reconnects lacks nothing. Each action of the user is a
- * `POST /actions` with the command as JSON, like `{"command": "kill n6"}`. The response is always an `ActionAnswer`. Both calls
+ * `POST /actions` with the command as JSON, like `{"command": "kill n6"}`. The response is always an `ActionResponse`. Both calls
  * need the header `Authorization: Bearer <token>`; the token stands behind the `#` of the address that the page was opened with.
  *
  * All times are in ms. `atMs` is Unix time on the clock of the dashboard's process, which never goes back. A page takes the time
@@ -16,7 +16,7 @@ import type { Lesson } from '../../store/api/lesson.ts';
 import type { SeenCluster, SeenNode } from './diagnosis.ts';
 import type { WriteTrace } from './write-trace.ts';
 
-export type Line = ClusterLine | WritesLine | MarkLine | TimeLine | LessonLine;
+export type DashboardLine = ClusterLine | WritesLine | MarkLine | TimeLine | LessonLine;
 
 /** A lesson begins, on a cluster that was made for it; null ends the one before. */
 export interface LessonLine {
@@ -127,7 +127,7 @@ export interface MarkLine {
   readonly nodes: readonly string[];
 }
 
-export type ActionAnswer =
+export type ActionResponse =
   | {
       readonly ok: true;
       /** The line that does the same in a terminal, like `kvctl kill n6`; null if there is none. */

@@ -99,7 +99,7 @@ export type Return =
   | { readonly kind: 'restart' | 'resume'; readonly nodes: string }
   | { readonly kind: 'heal'; readonly groups: readonly [string] };
 
-export interface Trouble {
+export interface Diagnosis {
   /** `too few`: a node leads, but fewer followers than the quorum can have a write. */
   readonly kind: 'too few' | 'no leader';
   /** How many nodes can have a write: followers if one leads, else all. */
@@ -142,7 +142,7 @@ function holdersAmong<Node extends Holding>(nodes: readonly Node[]): readonly No
 }
 
 /** Returns null if the cluster can take writes. */
-export function troubleOf(cluster: SeenCluster): Trouble | null {
+export function diagnose(cluster: SeenCluster): Diagnosis | null {
   const { leader, nodes, quorum, store } = cluster;
   if (leader === null) return noLeader(cluster);
   const followers = nodes.filter(({ id }) => id !== leader);
@@ -162,7 +162,7 @@ export function troubleOf(cluster: SeenCluster): Trouble | null {
   return { kind: 'too few', there, silent: null, ways: ways.filter((way) => way.length > 0) };
 }
 
-function noLeader(cluster: SeenCluster): Trouble {
+function noLeader(cluster: SeenCluster): Diagnosis {
   const { nodes, lastLeader, quorum, store, hasSuccessor = false } = cluster;
   const there = holdersAmong(nodes).length;
   if (hasSuccessor && there >= majorityOf(nodes.length)) return { kind: 'no leader', there, silent: null, ways: [[{ kind: 'wait' }]] };
@@ -201,7 +201,7 @@ function isDamaged({ damage }: SeenNode): boolean {
 }
 
 /** Returns what helps if there is no leader, and some nodes cannot start. A way that may lose data is named only if no other exists. */
-function waysPastDamage({ nodes, lastLeader, quorum, kMin = quorum }: SeenCluster): Trouble['ways'] {
+function waysPastDamage({ nodes, lastLeader, quorum, kMin = quorum }: SeenCluster): Diagnosis['ways'] {
   const damaged = nodes.filter(isDamaged);
   const safe = nodes.find(({ candidacy }) => candidacy?.kind === 'safe');
   if (safe !== undefined) return [[{ kind: 'promote', nodes: safe.id, isForced: false }, ...purge(nodes, true)]];
@@ -269,7 +269,7 @@ export function bringBack(away: readonly Pick<SeenNode, 'id' | 'condition'>[]): 
   return steps.filter((step) => nodesOf(step) !== '');
 }
 
-export interface SaidTrouble {
+export interface DiagnosisText {
   readonly finding: string;
   /** The commands to type; empty if there are none. */
   readonly advice: string;
@@ -284,22 +284,22 @@ export interface CommandsFor {
 }
 
 /** Puts it into words for a terminal. */
-export function sayTrouble(
+export function formatDiagnosis(
   { quorum }: Pick<SeenCluster, 'quorum'>,
-  { kind, there, silent, ways }: Trouble,
+  { kind, there, silent, ways }: Diagnosis,
   target: CommandsFor,
-): SaidTrouble {
+): DiagnosisText {
   const followers = quorum === 1 ? '1 follower' : `${quorum} followers`;
   const why = kind === 'no leader' ? 'there is no leader' : `${followers} must store it, and ${there === 0 ? 'none' : `only ${there}`} can`;
   const finding = silent === null ? `every write fails: ${why}` : `writes fail: the last leader, ${silent}, does not respond`;
-  return { finding, advice: sayWays(ways, target) };
+  return { finding, advice: formatRemedies(ways, target) };
 }
 
-export function sayWays(ways: Trouble['ways'], target: CommandsFor): string {
-  return ways.map((steps) => steps.map((step) => sayRemedy(step, target)).join(' and ')).join(', or ');
+export function formatRemedies(ways: Diagnosis['ways'], target: CommandsFor): string {
+  return ways.map((steps) => steps.map((step) => formatRemedy(step, target)).join(' and ')).join(', or ');
 }
 
-export function sayRemedy(step: Remedy, { option, hasProcesses }: CommandsFor): string {
+export function formatRemedy(step: Remedy, { option, hasProcesses }: CommandsFor): string {
   switch (step.kind) {
     case 'quorum':
       return `lower the quorum with \`kvctl ${formatAction(step, option)}\``;

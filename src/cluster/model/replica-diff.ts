@@ -62,7 +62,7 @@ export interface ComparedRow {
  * Compares the rows of a follower with those of the leader while both arrive, in any order. It keeps only rows that the other
  * side has not sent yet. These are few if both sides send the same rows at the same pace.
  */
-export class Comparison {
+export class ReplicaComparison {
   readonly #at: Positions;
   readonly #follower: DumpHeader;
   readonly #leaderKeys: number;
@@ -153,7 +153,7 @@ export function parityTotals(rows: readonly ParityRow[]): ParityTotals {
 function compareKey(leader: ComparedRow | undefined, follower: ComparedRow | undefined, at: Positions): KeyDifference {
   if (leader === undefined) return follower === undefined ? null : beyond(follower.version, at);
   if (follower === undefined) return { difference: 'missing', isLag: isUnderWay(leader.version, at) };
-  const order = compare(follower.version, leader.version);
+  const order = compareFollower(follower.version, leader.version);
   if (order === 0) return follower.content === leader.content ? null : { difference: 'corrupt', isLag: false };
   return order < 0 ? { difference: 'stale', isLag: isUnderWay(leader.version, at) } : beyond(follower.version, at);
 }
@@ -170,11 +170,11 @@ function isUnderWay(version: DumpedVersion, at: Positions): boolean {
 }
 
 function isAtMost(a: DumpedVersion, b: DumpedVersion): boolean {
-  return compare(a, b) <= 0;
+  return compareFollower(a, b) <= 0;
 }
 
 /** Returns a negative number, zero or a positive number if `a` is older than, the same as, or newer than `b`. */
-export function compare(a: DumpedVersion, b: DumpedVersion): number {
+export function compareFollower(a: DumpedVersion, b: DumpedVersion): number {
   return a.epoch === b.epoch ? a.seq - b.seq : a.epoch - b.epoch;
 }
 

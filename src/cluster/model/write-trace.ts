@@ -55,7 +55,7 @@ export function replicationTimes(trace: readonly WriteTrace[]): ReplicationTimes
  * Returns when this write could have been answered with write quorum k: as soon as the leader had stored it and k followers had
  * acknowledged it. Returns Infinity if that had not happened when the trace was read.
  */
-export function answerTime(write: WriteTrace, k: number): number {
+export function responseTime(write: WriteTrace, k: number): number {
   const stored = write.storedMs ?? Number.POSITIVE_INFINITY;
   if (k === 0) return stored;
   const acks = Object.values(write.followers).map((follower) => follower.ackedMs ?? Number.POSITIVE_INFINITY);

@@ -15,9 +15,9 @@ import type { DumpHeader, ReplicaStatus } from '../../store/api/api.ts';
 import type { ReceivedDump } from '../../store/client/dump.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import type { ParityRow } from '../model/parity-schema.ts';
-import { type ComparedRow, Comparison, haveSameContent, sameRow, unknownRow, unreachableRow } from '../model/replica-diff.ts';
+import { type ComparedRow, haveSameContent, ReplicaComparison, sameRow, unknownRow, unreachableRow } from '../model/replica-diff.ts';
 import type { NodeAddress } from '../state/state-file.ts';
-import { Pace } from './lockstep-reader.ts';
+import { Lockstep } from './lockstep-reader.ts';
 
 export interface Replicas {
   readonly leader: NodeAddress;
@@ -39,7 +39,7 @@ const ANSWER_MS = 3_000;
 /** The same for the leader, which is busier. */
 const LEADER_ANSWER_MS = 5_000;
 /** Experiments read all rows of a cluster up to this number of keys. */
-const MOST_ROWS = 10_000;
+const MAX_ROWS = 10_000;
 /** Pause between two requests for the leader's replication status; about as long as one request takes. */
 const POLL_MS = 5;
 /** How long to wait for a follower whose link is down. Nodes that were stopped on purpose are not waited for at all. */
@@ -70,11 +70,11 @@ async function compareRows(
   followers: readonly NodeAddress[],
   openDump: (node: NodeAddress) => Promise<ReceivedDump>,
 ): Promise<ParityRow[]> {
-  const comparisons: Comparison[] = [];
+  const comparisons: ReplicaComparison[] = [];
   /** The leader's rows so far, as long as a follower has not answered yet. */
   let early: (readonly [key: string, row: ComparedRow])[] = [];
   let awaited = followers.length;
-  const pace = new Pace();
+  const pace = new Lockstep();
   const leaderIsRead = pace.read(dump.batches, (batch) => {
     for (const { key, version, digest } of batch) {
       const row = { version, content: digest };
@@ -84,7 +84,7 @@ async function compareRows(
   });
   const compare = async (follower: NodeAddress): Promise<ParityRow> => {
     const read = await readFollower(follower, dump, () => openDump(follower));
-    const comparison = 'status' in read ? null : new Comparison(dump, read);
+    const comparison = 'status' in read ? null : new ReplicaComparison(dump, read);
     if (comparison !== null) {
       for (const [key, row] of early) comparison.leaderHas(key, row);
       comparisons.push(comparison);
@@ -126,7 +126,7 @@ export async function compareDigests(client: KvClient, { leader, followers }: Re
 
 /** Compares the replicas for an experiment. Never throws: if the leader cannot be read, there is only its row, which says so. */
 export function tryCompareReplicas(client: KvClient, replicas: Replicas): Promise<ParityRow[]> {
-  return compareReplicas(client, replicas, MOST_ROWS).catch(async (error: KvctlError) => [await unreadRow(replicas.leader, error)]);
+  return compareReplicas(client, replicas, MAX_ROWS).catch(async (error: KvctlError) => [await unreadRow(replicas.leader, error)]);
 }
 
 /**

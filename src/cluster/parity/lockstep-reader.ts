@@ -2,13 +2,13 @@
  * Reads several streams at the same pace, so that the difference between them stays small. A silent stream delays the others only
  * for a short time, because their nodes disconnect a client that stops reading.
  */
-import { pause } from '../../io/wait.ts';
+import { sleep } from '../../io/wait.ts';
 import type { Ms } from '../../lib/units.ts';
 
 /** How many batches a stream may be ahead of the slowest one. */
 const AHEAD = 4;
 /** How long a stream waits for a silent one. */
-const PATIENCE_MS: Ms = 500;
+const TIMEOUT_MS: Ms = 500;
 
 interface Reader {
   batches: number;
@@ -16,7 +16,7 @@ interface Reader {
   isSilent: boolean;
 }
 
-export class Pace {
+export class Lockstep {
   readonly #readers = new Set<Reader>();
   #moved = Promise.withResolvers<void>();
 
@@ -45,13 +45,13 @@ export class Pace {
 
   async #waitForOthers({ batches }: Reader): Promise<void> {
     const slow = () => [...this.#readers].filter((other) => !other.isSilent && other.batches + AHEAD < batches);
-    const giveUpAt = performance.now() + PATIENCE_MS;
+    const giveUpAt = performance.now() + TIMEOUT_MS;
     while (slow().length > 0) {
       const leftMs = giveUpAt - performance.now();
       if (leftMs <= 0) for (const other of slow()) other.isSilent = true;
       else {
         const timer = new AbortController();
-        await Promise.race([this.#moved.promise, pause(leftMs, timer.signal)]);
+        await Promise.race([this.#moved.promise, sleep(leftMs, timer.signal)]);
         timer.abort();
       }
     }

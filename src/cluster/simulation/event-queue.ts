@@ -15,7 +15,7 @@ interface Event {
   readonly run: () => void;
 }
 
-export class Schedule {
+export class EventQueue {
   now: Ms = 0;
   #order = 0;
   readonly #events = new Heap<Event>((a, b) => a.at < b.at || (a.at === b.at && a.order < b.order));

@@ -11,12 +11,12 @@ import { fail, ok, type Result } from '../../lib/result.ts';
 import type { Ms } from '../../lib/units.ts';
 import { nodesOf, type PageAction } from '../model/action.ts';
 import { formatAction, parseAction } from '../model/action-text.ts';
-import type { Deed } from './session.ts';
+import type { SessionAction } from './session.ts';
 import type { Simulation } from './timed-cluster.ts';
 
 export interface VirtualRun {
   readonly settings: Simulation;
-  readonly deeds: readonly Deed[];
+  readonly deeds: readonly SessionAction[];
   readonly untilMs: Ms;
 }
 
@@ -24,14 +24,14 @@ const MAX_LENGTH = 20_000;
 /** Computing a day takes minutes. */
 const LONGEST_MS: Ms = 24 * 3_600_000;
 /** Simulated nodes share one thread with the page that shows them. */
-const MOST_WRITES = 1_000;
+const MAX_WRITES = 1_000;
 
 /** The smallest and the largest value of each number. */
 const NUMBERS = {
   followers: [1, 31],
   quorum: [0, 31],
   failover: [0, 60_000],
-  rate: [0, MOST_WRITES],
+  rate: [0, MAX_WRITES],
   seed: [0, Number.MAX_SAFE_INTEGER],
   until: [0, LONGEST_MS],
 } as const;
@@ -74,7 +74,7 @@ export function parseRun(text: string): Result<VirtualRun> {
   // Without a number of its own the quorum fits a small cluster, too.
   const quorum = /\bquorum=/.test(first) ? numbers.quorum : Math.min(numbers.quorum, followers);
   if (quorum > followers) return fail(`expected a quorum from 0 to ${followers}, got ${quorum}`);
-  const deeds: Deed[] = [];
+  const deeds: SessionAction[] = [];
   for (const line of lines) {
     const [, time = '', command = ''] = /^(\S+) (.+)$/.exec(line.trim()) ?? [];
     const atMs = Number(time);
@@ -92,7 +92,7 @@ export function parseRun(text: string): Result<VirtualRun> {
 /** Says why a cluster with this many followers cannot do this; null if it can. */
 export function mistakeIn(action: PageAction, followers: number): string | null {
   if (action.kind === 'quorum' && action.quorum > followers) return `expected a quorum from 0 to ${followers}, got ${action.quorum}`;
-  if (action.kind === 'rate' && action.rate > MOST_WRITES) return `expected at most ${MOST_WRITES} writes per second, got ${action.rate}`;
+  if (action.kind === 'rate' && action.rate > MAX_WRITES) return `expected at most ${MAX_WRITES} writes per second, got ${action.rate}`;
   const node = nodesOf(action);
   return node === null || node === 'leader' ? null : mistakeOf(node, followers);
 }

@@ -9,7 +9,7 @@ import type { Ms } from '../../lib/units.ts';
 import type { PageAction } from '../model/action.ts';
 import { type ActionOutcome, type Simulation, TimedCluster } from './timed-cluster.ts';
 
-export interface Deed {
+export interface SessionAction {
   readonly atMs: Ms;
   readonly action: PageAction;
 }
@@ -40,12 +40,12 @@ export class Session {
   /** Called before anything is done to the present cluster, so that what it takes with it can still be seen. */
   onDeed: () => void = () => undefined;
   /** The oldest first. Those later than `now` are done when their time comes. */
-  deeds: readonly Deed[];
+  deeds: readonly SessionAction[];
   #present: Track;
   /** The foremost one comes first. */
   #following: readonly Track[] = [];
 
-  constructor(settings: Simulation, deeds: readonly Deed[] = []) {
+  constructor(settings: Simulation, deeds: readonly SessionAction[] = []) {
     this.settings = settings;
     this.deeds = deeds;
     this.#present = this.#begin();
@@ -92,7 +92,7 @@ export class Session {
   }
 
   /** Does this later instead of what would have been done. Each time counts from now, and the earliest comes first. */
-  plan(deeds: readonly Deed[]): void {
+  plan(deeds: readonly SessionAction[]): void {
     const { now } = this;
     this.deeds = [
       ...this.deeds.slice(0, this.#present.done),

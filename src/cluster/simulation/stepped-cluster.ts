@@ -11,7 +11,7 @@ import { hash53 } from '../../lib/prng.ts';
 import type { Ms } from '../../lib/units.ts';
 import { Drive } from '../../store/core/drive.ts';
 import type { LeaderLimits } from '../../store/core/leader.ts';
-import type { Effect, Input, NodeId, PeerAnswer, PeerRequest } from '../../store/core/message.ts';
+import type { Effect, Input, NodeId, PeerRequest, PeerResponse } from '../../store/core/message.ts';
 import type { HardState, Member } from '../../store/core/record.ts';
 import type { Replica } from '../../store/core/replica.ts';
 import type { Hash } from '../../store/node/store/digest.ts';
@@ -87,7 +87,7 @@ export interface Message {
   readonly from: NodeId;
   readonly to: NodeId;
   readonly call: VirtualCall;
-  readonly body: { readonly t: 'request'; readonly message: PeerRequest } | { readonly t: 'answer'; readonly message: PeerAnswer };
+  readonly body: { readonly t: 'request'; readonly message: PeerRequest } | { readonly t: 'answer'; readonly message: PeerResponse };
 }
 
 /** Called with everything that a node does. `message` is the one that a `send` or `respond` put into the pool, or null if there is none. */

@@ -15,7 +15,7 @@ import { formatVersion, isNewer, type Version } from '../../store/core/version.t
 import { nodesOf, type PageAction } from '../model/action.ts';
 import type { RefusedWrite } from '../model/dashboard-protocol.ts';
 import type { Candidacy } from '../model/diagnosis.ts';
-import { Schedule } from './event-queue.ts';
+import { EventQueue } from './event-queue.ts';
 import { CoreCluster, type CoreClusterOptions, type CoreNode, type Message } from './stepped-cluster.ts';
 
 /** What a simulated cluster begins with. */
@@ -67,7 +67,7 @@ export class TimedCluster {
   lostMs: Ms | null = null;
   /** Writes that no leader took, since they were last taken from here. */
   refused: RefusedWrite[] = [];
-  readonly #schedule = new Schedule();
+  readonly #schedule = new EventQueue();
   /** What the last writes say, by their versions. */
   readonly #texts = new Map<string, string>();
   readonly #delays: Map<NodeId, Distribution>;

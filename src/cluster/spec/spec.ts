@@ -7,7 +7,7 @@ import { quorumLimit, type StoreTraits, traitsOf } from '../../databases/traits.
 import { checkDelays, formatDelays, parseDelays } from '../../lib/delay-plan.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { expectedOfSetting, NUMBER_SETTINGS } from '../../store/api/settings.ts';
-import { isEngine, OWN_STORES, type StoreName } from '../../store/api/store.ts';
+import { BUILTIN_STORES, isEngine, type StoreName } from '../../store/api/store.ts';
 import type { ClusterState } from '../state/state-file.ts';
 import { DEFAULT_NAME, parseName, TARGETS } from './names.ts';
 
@@ -138,7 +138,7 @@ export function nodeIds(followers: number): string[] {
 
 /** An engine comes from `--engine`, which the command line has checked. */
 export function parseStore(name: string): StoreName {
-  return isEngine(name) ? name : oneOf('--store', name, OWN_STORES);
+  return isEngine(name) ? name : oneOf('--store', name, BUILTIN_STORES);
 }
 
 /**

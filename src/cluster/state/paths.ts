@@ -95,7 +95,7 @@ export function realPath(path: string): string {
  * Throws `io` if other users may write in the state directory, for example because it is in /tmp: its files decide which programs kvctl
  * runs. It is not an error if the directory does not exist yet.
  */
-export function requireOwnHome(home: string): void {
+export function requirePrivateHome(home: string): void {
   const found = attempt(`expected to look at ${home}`, () => statSync(home, { throwIfNoEntry: false }), ANOTHER_HOME);
   if (found === undefined || (found.uid === process.getuid?.() && (found.mode & 0o002) === 0)) return;
   const got = `one of uid ${found.uid} with mode ${(found.mode & 0o7777).toString(8)}`;

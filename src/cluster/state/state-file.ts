@@ -21,7 +21,7 @@ import { KvctlError } from '../../lib/errors.ts';
 import { parseJson } from '../../lib/text.ts';
 import { STORES } from '../../store/api/store.ts';
 import { nameOption, TARGETS } from '../spec/names.ts';
-import { type ClusterPaths, clusterPaths, requireOwnHome, stateHome } from './paths.ts';
+import { type ClusterPaths, clusterPaths, requirePrivateHome, stateHome } from './paths.ts';
 
 const SCHEMA_VERSION = 1;
 
@@ -164,7 +164,7 @@ export function readState(paths: ClusterPaths): ClusterState | null {
 
 /** `original` is the directory of the original cluster for a copy, else null. */
 function readWithOriginal(paths: ClusterPaths): { readonly state: ClusterState; readonly original: string | null } | null {
-  requireOwnHome(paths.home);
+  requirePrivateHome(paths.home);
   const noted = parseState(paths);
   return noted === null ? null : { state: placed(noted, paths), original: originalOf(noted, paths) };
 }
@@ -281,7 +281,7 @@ function refuse(paths: ClusterPaths, text: string, cause: unknown): never {
 
 /** Returns true if the state file is damaged or missing, although nodes of kvctl have stored data. restore-state.ts writes it again. */
 export function isStateLost(paths: ClusterPaths): boolean {
-  requireOwnHome(paths.home);
+  requirePrivateHome(paths.home);
   if (!hasNodeData(paths)) return false;
   try {
     return parseState(paths) === null;

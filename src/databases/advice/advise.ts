@@ -1,7 +1,7 @@
 /** Evaluates the settings that a database allows on a topology, and chooses one. docs/choose-a-quorum.md documents the rule. */
-import type { MeasuredRecord } from '../descriptor.ts';
-import { evaluate, isPromotable, type Latency, LOCAL_LEVELS, type Subject } from './evaluate.ts';
-import type { Advice, Evaluation, Replica, Setting, Topology } from './topology.ts';
+import type { MeasuredDescriptor } from '../descriptor.ts';
+import { type EvaluationInput, evaluate, isPromotable, type Latency, LOCAL_LEVELS } from './evaluate.ts';
+import type { Advice, Evaluation, Setting, Topology, TopologyReplica } from './topology.ts';
 
 export interface Costs {
   /** The quorums at which writes succeeded, ascending. */
@@ -11,9 +11,9 @@ export interface Costs {
   readonly isAlike: (quorum: number, lower: number) => boolean;
 }
 
-export function advise({ traits, advice }: MeasuredRecord, topology: Topology, costs: Costs): Advice {
+export function advise({ traits, advice }: MeasuredDescriptor, topology: Topology, costs: Costs): Advice {
   if (topology.obstacle !== undefined) return { topology, present: null, candidates: [], chosen: null, lines: [] };
-  const subject: Subject = { topology, successor: traits.successor, latency: costs.latency };
+  const subject: EvaluationInput = { topology, successor: traits.successor, latency: costs.latency };
   const { length: followers } = topology.replicas;
   const quorums = traits.onlyQuorum === null ? costs.quorums : [traits.onlyQuorum(followers)];
   const pools = traits.namesReplicas ? poolsOf(topology) : [topology.replicas.map(({ id }) => id)];
@@ -53,11 +53,11 @@ function commonOf({ present, primary }: Topology): Pick<Setting, 'level' | 'enab
  * A replica that is not connected stays in a setting that has it.
  */
 function poolsOf({ primary, replicas, present }: Topology): readonly string[][] {
-  const isKept = ({ id, condition }: Replica): boolean => condition !== 'not connected' || present?.replicas.includes(id) === true;
+  const isKept = ({ id, condition }: TopologyReplica): boolean => condition !== 'not connected' || present?.replicas.includes(id) === true;
   const fit = replicas.filter((replica) => isPromotable(replica) && isKept(replica));
   const remote = fit.filter(({ zone }) => zone !== undefined && zone !== primary.zone);
   // A name stands for every replica that has it.
-  const namedBy = (pool: readonly Replica[]): string[] =>
+  const namedBy = (pool: readonly TopologyReplica[]): string[] =>
     replicas.filter(({ name }) => pool.some((member) => member.name.toLowerCase() === name.toLowerCase())).map(({ id }) => id);
   const pools = [fit, remote].filter((pool) => pool.length > 0).map(namedBy);
   return [...new Map(pools.map((pool) => [`${pool}`, pool])).values()];

@@ -6,13 +6,13 @@
  */
 import { majorityOf, survivedFailures } from '../../lib/majority.ts';
 import type { StoreTraits } from '../descriptor.ts';
-import type { Evaluation, Replica, Setting, Topology } from './topology.ts';
+import type { Evaluation, Setting, Topology, TopologyReplica } from './topology.ts';
 
 /** Returns the mean latency of writes that wait for the fastest `quorum` of these replicas, at a level of `synchronous_commit`. */
 export type Latency = (quorum: number, ids: readonly string[], level?: string) => Pick<Evaluation, 'ms' | 'is_estimated'>;
 
 /** What evaluations of one topology have in common. */
-export interface Subject {
+export interface EvaluationInput {
   readonly topology: Topology;
   readonly successor: StoreTraits['successor'];
   readonly latency: Latency;
@@ -21,12 +21,13 @@ export interface Subject {
 /** The levels of `synchronous_commit` at which a commit waits for no standby. */
 export const LOCAL_LEVELS: readonly string[] = ['off', 'local'];
 
-export function evaluate({ topology, successor, latency }: Subject, setting: Setting): Evaluation {
+export function evaluate({ topology, successor, latency }: EvaluationInput, setting: Setting): Evaluation {
   const { primary, replicas } = topology;
   const quorum = LOCAL_LEVELS.includes(setting.level ?? '') ? 0 : setting.quorum;
   const members = setting.replicas.flatMap((id) => replicas.filter((replica) => replica.id === id && replica.condition !== 'cascading'));
   const connected = quorum === 0 ? replicas.filter(isConnected) : members.filter(isConnected);
-  const canAcknowledge = ({ condition }: Replica): boolean => quorum === 0 || setting.level !== 'remote_apply' || condition === 'streaming';
+  const canAcknowledge = ({ condition }: TopologyReplica): boolean =>
+    quorum === 0 || setting.level !== 'remote_apply' || condition === 'streaming';
   const acknowledging = connected.filter(canAcknowledge);
   // An ordered list passes over a replica only if it is not connected, so one that never acknowledges blocks all after it.
   const blocker = setting.is_ordered ? connected.findIndex((replica) => !canAcknowledge(replica)) : -1;
@@ -37,7 +38,7 @@ export function evaluate({ topology, successor, latency }: Subject, setting: Set
   const keepsWrites = primary.is_persistent || setting.enables_persistence === true;
 
   /** Returns how many of the replicas that acknowledge a write can be promoted and are not lost, at least. */
-  const promotableCopies = (isLost: (replica: Replica) => boolean): number => {
+  const promotableCopies = (isLost: (replica: TopologyReplica) => boolean): number => {
     const useless = members.filter((replica) =>
       isConnected(replica) && !canAcknowledge(replica) ? false : isLost(replica) || !isPromotable(replica),
     );
@@ -45,7 +46,7 @@ export function evaluate({ topology, successor, latency }: Subject, setting: Set
   };
   const outcomeOf = (zone: string): Evaluation['zones'][number]['outcome'] => {
     // A replica without a zone may be in any.
-    const isInside = (replica: Replica): boolean => (replica.zone ?? zone) === zone;
+    const isInside = (replica: TopologyReplica): boolean => (replica.zone ?? zone) === zone;
     if (zone !== primary.zone) return usable.filter((replica) => !isInside(replica)).length >= quorum ? 'writes go on' : 'writes stop';
     const canElect = !needsMajority || replicas.filter((replica) => !isInside(replica)).length >= majorityOf(replicas.length + 1);
     // An elected leader has all committed writes, because its majority overlaps that of each write.
@@ -69,11 +70,11 @@ export function evaluate({ topology, successor, latency }: Subject, setting: Set
   };
 }
 
-export function isConnected({ condition }: Replica): boolean {
+export function isConnected({ condition }: TopologyReplica): boolean {
   return condition !== 'not connected' && condition !== 'cascading';
 }
 
 /** A replica that is not connected acknowledges a write only after it has returned. */
-export function isPromotable({ condition }: Replica): boolean {
+export function isPromotable({ condition }: TopologyReplica): boolean {
   return condition === 'streaming' || condition === 'not connected';
 }

@@ -83,9 +83,9 @@ export const adviceSchema = z.object({
   lines: z.array(z.object({ place: z.string(), text: z.string() })).readonly(),
 });
 
-export type Replica = z.infer<typeof replicaSchema>;
+export type TopologyReplica = z.infer<typeof replicaSchema>;
 export type Setting = z.infer<typeof settingSchema>;
 export type Topology = z.infer<typeof topologySchema>;
 export type Evaluation = z.infer<typeof evaluationSchema>;
 export type Advice = z.infer<typeof adviceSchema>;
-export type Line = Advice['lines'][number];
+export type ConfigLine = Advice['lines'][number];

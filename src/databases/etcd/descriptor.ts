@@ -1,8 +1,8 @@
 /** What is particular to etcd. Source: the FAQ of etcd 3.6. */
 import { majorityOf } from '../../lib/majority.ts';
-import type { DatabaseRecord } from '../descriptor.ts';
+import type { DatabaseDescriptor } from '../descriptor.ts';
 
-export const etcd: DatabaseRecord = {
+export const etcd: DatabaseDescriptor = {
   traits: {
     title: 'etcd',
     engine: 'etcd',

@@ -14,14 +14,14 @@ import {
   type EngineOptions,
   type EngineRange,
   type EngineRow,
-  type EngineStanding,
+  type EngineStatus,
   type EngineWrite,
   type EngineWritten,
   type Extent,
   formatSeq,
   isRefused,
   LEVEL_MS,
-  requireOwn,
+  requireManagedServer,
   SCAN_ROWS,
   tryWithin,
   unanswered,
@@ -77,7 +77,7 @@ export class EtcdEngine implements Engine {
         open(to, (...[error, socket]) => {
           try {
             if (error !== null) throw error;
-            requireOwn(options, node);
+            requireManagedServer(options, node);
           } catch (refusal) {
             socket?.destroy();
             callback(refusal as Error, null);
@@ -247,7 +247,7 @@ export class EtcdEngine implements Engine {
     return { head, isComplete: level !== null && head >= level.head };
   }
 
-  async standing(node: number): Promise<EngineStanding> {
+  async standing(node: number): Promise<EngineStatus> {
     const { header, leader } = await this.#status(node);
     // A member that lost its data comes back with another id.
     if (this.#members.length > 0) this.#members = this.#members.with(node, header.member_id);

@@ -7,18 +7,18 @@
  */
 import { randomBytes } from 'node:crypto';
 import { KvctlError } from '../../lib/errors.ts';
-import type { LoadAnswer, LoadClient } from '../../store/client/load-client.ts';
+import type { LoadClient, LoadResponse } from '../../store/client/load-client.ts';
 import type { Address } from '../address.ts';
 import {
   CONNECT_MS,
+  ConnectFailure,
   EXPIRE_S,
+  type ExternalDatabase,
   type FoundDatabase,
   NAME,
-  type OwnDatabase,
-  Refusal,
   readNamed,
   removeKeys,
-  type Standing,
+  type ServerStatus,
   timed,
   WRITE_MS,
 } from '../existing.ts';
@@ -36,7 +36,7 @@ interface Member {
   readonly isLearner?: boolean;
 }
 
-interface ServerStatus {
+interface MemberStatus {
   readonly version: string;
   readonly leader?: string;
   readonly header: { readonly member_id: string; readonly revision: string };
@@ -50,19 +50,19 @@ interface ServerStatus {
 /** The codes DEADLINE_EXCEEDED and UNAVAILABLE: no majority took the write in time, and it may still be committed. */
 const NO_MAJORITY = [4, 14];
 
-export class EtcdDatabase implements OwnDatabase {
+export class EtcdDatabase implements ExternalDatabase {
   readonly found: FoundDatabase;
   readonly levels = [];
-  readonly refusal = new Refusal();
+  readonly refusal = new ConnectFailure();
   readonly #server: EtcdClient;
   readonly #prefix = `${NAME}/${randomBytes(4).toString('hex')}/`;
   /** Negative without a limit. */
   readonly #quota: number;
-  readonly #header: ServerStatus['header'];
+  readonly #header: MemberStatus['header'];
   #lease: string | null = null;
   #renewal: NodeJS.Timeout | undefined;
 
-  private constructor(server: EtcdClient, found: FoundDatabase, quota: number, header: ServerStatus['header']) {
+  private constructor(server: EtcdClient, found: FoundDatabase, quota: number, header: MemberStatus['header']) {
     this.#header = header;
     this.#server = server;
     this.found = found;
@@ -74,7 +74,7 @@ export class EtcdDatabase implements OwnDatabase {
     const server = clientOf(address);
     try {
       await server.signIn();
-      const { members, header } = await server.call<Pick<ServerStatus, 'header'> & { members: readonly Member[] }>('cluster/member/list');
+      const { members, header } = await server.call<Pick<MemberStatus, 'header'> & { members: readonly Member[] }>('cluster/member/list');
       const status = await statusOf(server, header);
       const leader = members.find(({ ID }) => ID === status.leader);
       if (leader === undefined && status.hidesLeader !== true)
@@ -136,7 +136,7 @@ export class EtcdDatabase implements OwnDatabase {
 
   writer(quorum: number): LoadClient {
     const closing = new AbortController();
-    const ask = (path: string, body: object, found: () => Partial<LoadAnswer>) =>
+    const ask = (path: string, body: object, found: () => Partial<LoadResponse>) =>
       timed(async () => {
         try {
           await this.#server.call(path, body, closing.signal);
@@ -159,12 +159,12 @@ export class EtcdDatabase implements OwnDatabase {
   /** Ends the run with the error of the server, and with the commands that make it writable again if its space is used up. */
   async #refuse(error: EtcdError): Promise<void> {
     const status = /space exceeded/.test(error.message)
-      ? await this.#server.call<ServerStatus>('maintenance/status').catch(() => null)
+      ? await this.#server.call<MemberStatus>('maintenance/status').catch(() => null)
       : null;
     this.refusal.refuse(error, status === null ? '' : `. No client can write now: ${recovery(status)}`);
   }
 
-  async standing(): Promise<Standing> {
+  async standing(): Promise<ServerStatus> {
     const { dbSize = 0 } = await statusOf(this.#server, this.#header);
     return { connected: null, behindBytes: null, ...(this.#quota < 0 ? {} : { freeBytes: this.#quota - Number(dbSize) }) };
   }
@@ -182,9 +182,9 @@ export class EtcdDatabase implements OwnDatabase {
 const NOT_ALLOWED = [3, 7];
 
 /** Returns the status of this member; if this user may not ask for it, as much of it as etcd tells everybody. */
-async function statusOf(server: EtcdClient, header: ServerStatus['header']): Promise<ServerStatus> {
+async function statusOf(server: EtcdClient, header: MemberStatus['header']): Promise<MemberStatus> {
   try {
-    return await server.call<ServerStatus>('maintenance/status');
+    return await server.call<MemberStatus>('maintenance/status');
   } catch (error) {
     if (!(error instanceof EtcdError) || !NOT_ALLOWED.includes(error.code)) throw error;
     const [version, isLeader, hasLeader, size] = await Promise.all([
@@ -209,7 +209,7 @@ function nameOf({ name, ID }: Member): string {
   return name || ID;
 }
 
-function recovery({ header }: ServerStatus): string {
+function recovery({ header }: MemberStatus): string {
   return `\`etcdctl compact ${header.revision}\`, then \`etcdctl defrag --cluster\` and \`etcdctl alarm disarm\` make it writable again`;
 }
 

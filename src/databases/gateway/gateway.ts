@@ -6,7 +6,7 @@
 
 import { dirname, join } from 'node:path';
 import type { Log } from '../../io/log.ts';
-import { pause } from '../../io/wait.ts';
+import { sleep } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { count } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
@@ -18,7 +18,7 @@ import type { RequestedWrite } from '../../store/node/routes/write.ts';
 import {
   type AcknowledgedWrite,
   type Engine,
-  type EngineStanding,
+  type EngineStatus,
   type EngineWritten,
   EPOCH_SIZE,
   formatSeq,
@@ -28,12 +28,12 @@ import {
   within,
 } from '../engine.ts';
 import { quorumLimit, traitsOf } from '../traits.ts';
-import type { Network } from './network.ts';
+import type { GatewayNetwork } from './network.ts';
 import { pidIn } from './owners.ts';
 import { DatabaseQuorum } from './quorum.ts';
 import { RefillWatch } from './refill-watch.ts';
 import type { RolePorts } from './role-port.ts';
-import { Trace, type TracedFollower } from './trace.ts';
+import { GatewayTrace, type TracedFollower } from './trace.ts';
 
 export interface GatewayConfig {
   readonly engine: EngineName;
@@ -59,7 +59,7 @@ export interface AcceptedWrite extends AcknowledgedWrite {
 /** How long a node of the engine may take to tell where it stands: a frozen one never does. */
 const STANDING_MS = 400;
 /** The same where the answer is about this node alone. It is longer, because a node that is only slow must not be called silent. */
-export const OWN_STANDING_MS = 2_000;
+export const NODE_STATUS_TIMEOUT_MS = 2_000;
 /** How long a change of the quorum may take. After that time it may still come into force. */
 const CHANGE_MS = 20_000;
 const START_POLL_MS = 20;
@@ -67,11 +67,11 @@ const START_POLL_MS = 20;
 export class Gateway {
   readonly config: GatewayConfig;
   readonly engine: Engine;
-  readonly network: Network;
+  readonly network: GatewayNetwork;
   readonly quorum: DatabaseQuorum;
   /** Null if applications do not connect to the database itself. */
   readonly rolePorts: RolePorts | null;
-  readonly trace = new Trace();
+  readonly trace = new GatewayTrace();
   /** 1 for the first primary, one more for each that was promoted. */
   epoch: number;
   /** Whether the primary takes writes: not before it has started, and not while another node is promoted. */
@@ -90,7 +90,7 @@ export class Gateway {
   /** Why the last attempt to open the primary failed; null before it has failed. */
   #obstacle: string | null = null;
 
-  constructor(config: GatewayConfig, engine: Engine, network: Network, rolePorts: RolePorts | null = null) {
+  constructor(config: GatewayConfig, engine: Engine, network: GatewayNetwork, rolePorts: RolePorts | null = null) {
     this.rolePorts = rolePorts;
     this.config = config;
     this.engine = engine;
@@ -110,7 +110,7 @@ export class Gateway {
    */
   async open(log: Log): Promise<void> {
     for (;;) {
-      while (this.isPromoting) await pause(START_POLL_MS);
+      while (this.isPromoting) await sleep(START_POLL_MS);
       try {
         await this.engine.lead(this.engine.primary, this.epoch);
         this.#version = await this.engine.version();
@@ -122,7 +122,7 @@ export class Gateway {
         const { message } = error as Error;
         if (message !== this.#obstacle) log.warn({ err: error, node: this.idOf(this.engine.primary) }, 'the primary takes no writes yet');
         this.#obstacle = message;
-        await pause(START_POLL_MS);
+        await sleep(START_POLL_MS);
       }
     }
   }
@@ -150,7 +150,7 @@ export class Gateway {
   }
 
   /** Throws `storage_failed` if the engine's process does not answer in time, or refuses to tell. */
-  async standing(node: number, timeoutMs = STANDING_MS): Promise<EngineStanding> {
+  async standing(node: number, timeoutMs = STANDING_MS): Promise<EngineStatus> {
     const standing = await this.answerOf(node, timeoutMs, this.engine.standing(node));
     this.#heardAt[node] = performance.now();
     if (standing.isStreaming && node !== this.engine.primary) this.network.begin(node);
@@ -189,7 +189,7 @@ export class Gateway {
     const isOpening = isPrimary && !this.isOpen;
     // A primary that cannot be asked yet has to report what it waits for. One that does not run waits for nothing: another node
     // may have to lead.
-    const standing = await this.standing(node, OWN_STANDING_MS).catch((error) => {
+    const standing = await this.standing(node, NODE_STATUS_TIMEOUT_MS).catch((error) => {
       if (isOpening && this.#obstacle !== null && !isRefused(error.cause)) return null;
       throw error;
     });
@@ -239,14 +239,14 @@ export class Gateway {
   }
 
   /** Compares each follower with where the primary stood a moment ago. */
-  async replicas(primary: EngineStanding): Promise<ReplicaStatus[]> {
+  async replicas(primary: EngineStatus): Promise<ReplicaStatus[]> {
     const followers = this.config.members.map((_, node) => node).filter((node) => node !== this.engine.primary);
     const standings = await Promise.all(followers.map((node) => this.standing(node).catch(() => null)));
     this.quorum.replicatedThrough(Math.min(primary.position, ...standings.map((standing) => standing?.received ?? -1)));
     return Promise.all(followers.map((node, index) => this.#replica(node, standings[index] ?? null, primary)));
   }
 
-  async #replica(node: number, standing: EngineStanding | null, primary: EngineStanding): Promise<ReplicaStatus> {
+  async #replica(node: number, standing: EngineStatus | null, primary: EngineStatus): Promise<ReplicaStatus> {
     const { id, url } = this.config.members[node] as GatewayConfig['members'][number];
     const now = performance.now();
     const isLevel = standing !== null && hasApplied(standing, primary);
@@ -386,7 +386,7 @@ export class Gateway {
  * Returns how many of kvctl's writes a follower that is behind lacks. Null if that is unknown: it lacks only writes of other clients,
  * or it is in another epoch, whose numbers begin after a gap.
  */
-function lagOf(follower: EngineStanding, primary: EngineStanding): number | null {
+function lagOf(follower: EngineStatus, primary: EngineStatus): number | null {
   const isSameEpoch = Math.floor(follower.head / EPOCH_SIZE) === Math.floor(primary.head / EPOCH_SIZE);
   return isSameEpoch && primary.head > follower.head ? primary.head - follower.head : null;
 }

@@ -21,13 +21,13 @@ interface Chunk {
   readonly leaveAt: Ms;
 }
 
-export class Link {
+export class ProxyLink {
   readonly port: number;
   delayMs: Ms = 0;
   /** Probability that a chunk is lost, 0 to 1. TCP repeats it after RETRANSMIT_MS, and whatever follows waits for it. */
   loss = 0;
   readonly #upstream: () => number;
-  readonly #ownerOf: ((greeting: string) => Link | null) | null;
+  readonly #ownerOf: ((greeting: string) => ProxyLink | null) | null;
   readonly #isOwn: (port: number) => boolean;
   readonly #server = createServer({ noDelay: true }, (replica) => this.#join(replica));
   /** The connections that have the delay and the cuts of this link. In etcd's cluster they may have been made through another link. */
@@ -50,7 +50,7 @@ export class Link {
   constructor(
     port: number,
     upstream: () => number,
-    ownerOf: ((greeting: string) => Link | null) | null = null,
+    ownerOf: ((greeting: string) => ProxyLink | null) | null = null,
     isOwn: (port: number) => boolean = () => true,
   ) {
     this.port = port;
@@ -102,9 +102,9 @@ export class Link {
 
   #join(replica: Socket): void {
     let greeting: string | null = null;
-    let adopted: Link | null = null;
+    let adopted: ProxyLink | null = null;
     // Asked for every chunk, because who leads may change, and is not known while the nodes find each other.
-    const ownerOf = (): Link | null => {
+    const ownerOf = (): ProxyLink | null => {
       if (this.#ownerOf === null) return this;
       const owner = greeting === null ? null : this.#ownerOf(greeting);
       if (owner !== null && owner !== adopted) owner.#adopt(connection, replica);

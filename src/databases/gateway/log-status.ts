@@ -2,13 +2,13 @@
  * Reports which followers have applied the primary's log. Unlike a comparison of kvctl's keys, this covers the writes of other
  * clients. The primary's position is read once, because the lag never reaches zero while a client writes.
  */
-import { askUntil } from '../../io/wait.ts';
+import { pollFor } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { list } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { FollowerLog } from '../../store/api/api.ts';
-import { type EngineStanding, hasApplied, isRefused } from '../engine.ts';
-import { type Gateway, OWN_STANDING_MS } from './gateway.ts';
+import { type EngineStatus, hasApplied, isRefused } from '../engine.ts';
+import { type Gateway, NODE_STATUS_TIMEOUT_MS } from './gateway.ts';
 
 const POLL_MS: Ms = 2;
 const SLOWEST_POLL_MS: Ms = 20;
@@ -37,23 +37,23 @@ export async function logStatusOf(gateway: Gateway, { waitMs, waitsForStopped, s
   const { engine } = gateway;
   const { primary } = engine;
   if (engine.flush !== undefined) await gateway.answerOf(primary, FLUSH_MS, engine.flush());
-  let goal = await gateway.standing(primary, OWN_STANDING_MS);
+  let goal = await gateway.standing(primary, NODE_STATUS_TIMEOUT_MS);
   const look = async (node: number): Promise<FollowerLog> => {
     // A Redis that has restarted begins another log when the first replica connects.
-    const now = goal.offset === undefined ? goal : await gateway.standing(primary, OWN_STANDING_MS);
+    const now = goal.offset === undefined ? goal : await gateway.standing(primary, NODE_STATUS_TIMEOUT_MS);
     if (now.offset?.log !== goal.offset?.log) goal = now;
     return followerLogOf(gateway, node, goal);
   };
   const followers = gateway.config.members.map((_, node) => node).filter((node) => node !== primary);
-  const patience = { withinMs: waitMs, everyMs: POLL_MS, slowingToMs: SLOWEST_POLL_MS, signal };
+  const pollOptions = { withinMs: waitMs, everyMs: POLL_MS, slowingToMs: SLOWEST_POLL_MS, signal };
   const isFinal = ({ state }: FollowerLog): boolean =>
     state === 'applied' || state === 'failed' || (state === 'stopped' && !waitsForStopped);
-  return Promise.all(followers.map((node) => askUntil(() => look(node), isFinal, patience)));
+  return Promise.all(followers.map((node) => pollFor(() => look(node), isFinal, pollOptions)));
 }
 
-async function followerLogOf(gateway: Gateway, index: number, goal: EngineStanding): Promise<FollowerLog> {
+async function followerLogOf(gateway: Gateway, index: number, goal: EngineStatus): Promise<FollowerLog> {
   const node = gateway.idOf(index);
-  const standing = await gateway.standing(index, OWN_STANDING_MS).catch((error: Error) => error);
+  const standing = await gateway.standing(index, NODE_STATUS_TIMEOUT_MS).catch((error: Error) => error);
   if (standing instanceof Error) return { node, state: isRefused(standing.cause) ? 'stopped' : 'unknown', error: null };
   if (hasApplied(standing, goal)) return { node, state: 'applied', error: null };
   const error = await gateway.obstacleOf(index, goal.position - standing.received);

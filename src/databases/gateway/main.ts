@@ -11,8 +11,8 @@ import { DATABASES } from '../databases.ts';
 import type { Engine, EngineOptions } from '../engine.ts';
 import type { EtcdEngine } from '../etcd/engine.ts';
 import { Gateway } from './gateway.ts';
-import { Link } from './link.ts';
-import { Network } from './network.ts';
+import { ProxyLink } from './link.ts';
+import { GatewayNetwork } from './network.ts';
 import { type OwnsPort, ownersIn } from './owners.ts';
 import { readTerm } from './promotion.ts';
 import { RolePort, type RolePorts } from './role-port.ts';
@@ -21,19 +21,24 @@ import { createServers } from './routes.ts';
 const HOST = '127.0.0.1';
 
 /** A replica of PostgreSQL or Redis connects to one other node only, by a link of its own. */
-function linksToPrimary(engine: Engine, { ports, linkPorts }: EngineOptions, owns: OwnsPort): readonly Link[] {
+function linksToPrimary(engine: Engine, { ports, linkPorts }: EngineOptions, owns: OwnsPort): readonly ProxyLink[] {
   const isOwn = (port: number) => owns(ports.indexOf(port), port);
-  return linkPorts.map((port) => new Link(port, () => ports[engine.source] as number, null, isOwn));
+  return linkPorts.map((port) => new ProxyLink(port, () => ports[engine.source] as number, null, isOwn));
 }
 
 /**
  * The members of etcd all connect to each other, so each has a link in front of it. What the leader sends travels on connections that the
  * followers have made to it, and these have the delays of the followers.
  */
-function linksOfPeers(engine: EtcdEngine, { linkPorts }: EngineOptions, peerPorts: readonly number[], owns: OwnsPort): readonly Link[] {
-  const links: Link[] = linkPorts.map(
+function linksOfPeers(
+  engine: EtcdEngine,
+  { linkPorts }: EngineOptions,
+  peerPorts: readonly number[],
+  owns: OwnsPort,
+): readonly ProxyLink[] {
+  const links: ProxyLink[] = linkPorts.map(
     (port, node) =>
-      new Link(
+      new ProxyLink(
         port,
         () => peerPorts[node] as number,
         (greeting) => (node === engine.primary ? (links[engine.peerOf(greeting) ?? -1] ?? null) : null),
@@ -96,7 +101,7 @@ async function main(): Promise<void> {
     quorumTimeoutMs: NUMBER_SETTINGS.QUORUM_TIMEOUT_MS.default,
   };
   const ids = members.map(({ id }) => id);
-  const network = new Network(engine, links, { ids, delay: setting('DELAY'), seed: Number(setting('SEED')) });
+  const network = new GatewayNetwork(engine, links, { ids, delay: setting('DELAY'), seed: Number(setting('SEED')) });
   const gateway = new Gateway(config, engine, network, rolePorts);
   const servers = createServers(gateway, token, log, process.env['MANAGED_CLUSTER'] ?? null);
   await Promise.all(

@@ -10,9 +10,9 @@ import { parseDelays } from '../../lib/delay-plan.ts';
 import { type Distribution, formatDistribution, parseDistribution, quantileOf } from '../../lib/distribution.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
-import type { NetworkAnswer, NetworkRequest } from '../../store/api/api.ts';
+import type { NetworkRequest, NetworkResponse } from '../../store/api/api.ts';
 import type { Engine } from '../engine.ts';
-import type { Link } from './link.ts';
+import type { ProxyLink } from './link.ts';
 
 interface NetworkOptions {
   /** The ids of all nodes, n1 first. */
@@ -22,12 +22,12 @@ interface NetworkOptions {
   readonly seed: number;
 }
 
-export class Network {
+export class GatewayNetwork {
   /** Writes since the seed was set. */
   writes = 0;
   readonly #engine: Engine;
   /** Each node has a link, by its index. That of the primary is not in use. */
-  readonly #links: readonly Link[];
+  readonly #links: readonly ProxyLink[];
   readonly #ids: readonly string[];
   readonly #delays: Distribution[];
   /** Pairs of nodes that are cut off from each other, as `0 3`. Replicas do not talk to each other, but one may become the primary. */
@@ -36,7 +36,7 @@ export class Network {
   readonly #begun = new Set<number>();
   #seed: number;
 
-  constructor(engine: Engine, links: readonly Link[], { ids, delay, seed }: NetworkOptions) {
+  constructor(engine: Engine, links: readonly ProxyLink[], { ids, delay, seed }: NetworkOptions) {
     this.#engine = engine;
     this.#links = links;
     this.#ids = ids;
@@ -72,7 +72,7 @@ export class Network {
   }
 
   /** The network as this node has it: its links to all others. */
-  answer(node: number): NetworkAnswer {
+  answer(node: number): NetworkResponse {
     const { primary } = this.#engine;
     const settingOf = (other: number) => {
       // The link between the primary and a follower is that follower's.
@@ -151,7 +151,7 @@ export class Network {
   }
 
   #setDelays(): void {
-    for (const node of this.#begun) (this.#links[node] as Link).delayMs = this.delayOf(node);
+    for (const node of this.#begun) (this.#links[node] as ProxyLink).delayMs = this.delayOf(node);
   }
 }
 

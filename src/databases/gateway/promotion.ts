@@ -3,13 +3,13 @@
  * write is lost. A log has no holes, so the node with most of it has everything.
  */
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
-import { type Patience, until, untilItWorks } from '../../io/wait.ts';
+import { type PollOptions, retryUntilSuccess, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
-import type { PromoteAnswer, PromoteRequest } from '../../store/api/api.ts';
+import type { PromoteRequest, PromoteResponse } from '../../store/api/api.ts';
 import { keepsAllWrites, losslessQuorum } from '../../store/core/durability.ts';
-import { type EngineStanding, EPOCH_SIZE, hasApplied, within } from '../engine.ts';
-import { type Gateway, OWN_STANDING_MS } from './gateway.ts';
+import { type EngineStatus, EPOCH_SIZE, hasApplied, within } from '../engine.ts';
+import { type Gateway, NODE_STATUS_TIMEOUT_MS } from './gateway.ts';
 
 /** The node that takes the writes, by its index, and its epoch: 1 for the first leader, one more for each that was promoted. */
 interface Term {
@@ -31,7 +31,7 @@ const POLL_MS = 5;
  * With `gather: 'none'` the node leads with its own data. Throws `not_lossless`, before anything has changed, if acknowledged
  * writes could be lost and `force` is not set.
  */
-export async function promote(gateway: Gateway, node: number, request: PromoteRequest): Promise<PromoteAnswer> {
+export async function promoteReplica(gateway: Gateway, node: number, request: PromoteRequest): Promise<PromoteResponse> {
   const { dry_run: isDryRun = false, force = false, gather = 'all' } = request;
   const { engine } = gateway;
   const { quorum = gateway.quorum.inForce } = request;
@@ -73,12 +73,12 @@ export async function promote(gateway: Gateway, node: number, request: PromoteRe
 }
 
 /** By node; null for one that does not answer, or that `node` does not reach. */
-type Standings = readonly (EngineStanding | null)[];
+type Standings = readonly (EngineStatus | null)[];
 
 /** Throws if `node` itself does not answer. */
 function standingsSeenBy(gateway: Gateway, node: number): Promise<Standings> {
   const standingOf = (other: number) => {
-    if (other === node) return gateway.standing(node, OWN_STANDING_MS);
+    if (other === node) return gateway.standing(node, NODE_STATUS_TIMEOUT_MS);
     return gateway.network.isCut(node, other) ? null : gateway.standing(other).catch(() => null);
   };
   return Promise.all(gateway.config.members.map((_, other) => standingOf(other)));
@@ -119,9 +119,9 @@ async function takeOver(
     throw new KvctlError('not_open', `${expected}, but ${got}`);
   }
   const { head, received } = standing;
-  const { head: headBefore } = found[node] as EngineStanding;
+  const { head: headBefore } = found[node] as EngineStatus;
   // A replica that has more than the new primary, or a primary that was replaced, may need a new copy of the data.
-  const isStray = (each: EngineStanding | null, other: number) =>
+  const isStray = (each: EngineStatus | null, other: number) =>
     each !== null && (other === before || (gather === 'none' && each.received > received));
   return {
     recovered: (head % EPOCH_SIZE) - (headBefore % EPOCH_SIZE),
@@ -130,7 +130,7 @@ async function takeOver(
 }
 
 /** Returns where the node stood when it had received all that the source has, and became the primary. */
-async function replacePrimary(gateway: Gateway, node: number, source: number, deadline: Ms): Promise<EngineStanding> {
+async function replacePrimary(gateway: Gateway, node: number, source: number, deadline: Ms): Promise<EngineStatus> {
   const { engine, network } = gateway;
   const { termFile } = gateway.config;
   if (gateway.isPromoting)
@@ -139,10 +139,10 @@ async function replacePrimary(gateway: Gateway, node: number, source: number, de
   gateway.isPromoting = true;
   gateway.isOpen = false;
   try {
-    if (source !== node) await until(() => gateway.waiting === 0, patienceUntil(Math.min(deadline, performance.now() + DRAIN_MS)));
+    if (source !== node) await until(() => gateway.waiting === 0, pollUntil(Math.min(deadline, performance.now() + DRAIN_MS)));
     gateway.epoch += 1;
     if (source !== node) await catchUp(gateway, node, source, deadline);
-    const standing = await patientStanding(gateway, node, deadline);
+    const standing = await statusWithRetry(gateway, node, deadline);
     await engine.retire();
     // The promotion is noted before it happens, as in a write-ahead log: a gateway that dies meanwhile goes on with it at its next start.
     note(termFile, { primary: node, epoch: gateway.epoch });
@@ -166,14 +166,14 @@ async function catchUp(gateway: Gateway, node: number, source: number, deadline:
     gateway.engine.follow(source);
     gateway.network.reconnect();
   }
-  const goal = await patientStanding(gateway, source, deadline);
+  const goal = await statusWithRetry(gateway, source, deadline);
   const isLevel = async (): Promise<boolean> => {
     const standing = await gateway.standing(node).catch(() => null);
     if (standing === null || standing.position < goal.received) return false;
     // Only the offset counts the writes of other clients.
     return standing.offset?.log !== goal.offset?.log || hasApplied(standing, goal);
   };
-  if (await until(isLevel, patienceUntil(deadline))) return;
+  if (await until(isLevel, pollUntil(deadline))) return;
   const [id, other] = [gateway.idOf(node), gateway.idOf(source)];
   throw new KvctlError('not_open', `expected ${id} to receive in time what only ${other} has: ask again, or promote ${other}`);
 }
@@ -182,22 +182,22 @@ async function catchUp(gateway: Gateway, node: number, source: number, deadline:
 async function strangersAmong(gateway: Gateway, nodes: readonly number[]): Promise<readonly number[]> {
   const { engine, network } = gateway;
   const deadline = performance.now() + FOLLOW_MS + Math.max(0, ...nodes.map((node) => network.delayOf(node)));
-  const { position: goal } = await patientStanding(gateway, engine.primary, deadline);
+  const { position: goal } = await statusWithRetry(gateway, engine.primary, deadline);
   let strangers = nodes;
   const isLevel = async () => {
     const standings = await Promise.all(strangers.map((node) => gateway.standing(node).catch(() => null)));
     // A replica that gives up what it has too much will get there. One that does not may connect again and again.
-    const hasArrived = ({ isStreaming, position }: EngineStanding) => (engine.rollsBack ? isStreaming : position >= goal);
+    const hasArrived = ({ isStreaming, position }: EngineStatus) => (engine.rollsBack ? isStreaming : position >= goal);
     strangers = strangers.filter((_, index) => !(standings[index] && hasArrived(standings[index])));
     return strangers.length === 0;
   };
-  await until(isLevel, patienceUntil(deadline));
+  await until(isLevel, pollUntil(deadline));
   return strangers;
 }
 
 /** Asks until the deadline: a server whose connections have just been changed may be slow. Throws what `standing` throws. */
-function patientStanding(gateway: Gateway, node: number, deadline: Ms): Promise<EngineStanding> {
-  return untilItWorks(() => gateway.standing(node), patienceUntil(deadline));
+function statusWithRetry(gateway: Gateway, node: number, deadline: Ms): Promise<EngineStatus> {
+  return retryUntilSuccess(() => gateway.standing(node), pollUntil(deadline));
 }
 
 function furthest(standings: Standings): number {
@@ -206,7 +206,7 @@ function furthest(standings: Standings): number {
   return ranked[0]?.node ?? 0;
 }
 
-function patienceUntil(deadline: Ms): Patience {
+function pollUntil(deadline: Ms): PollOptions {
   return { withinMs: deadline - performance.now(), everyMs: POLL_MS };
 }
 

@@ -10,16 +10,16 @@ import type * as z from 'zod/mini';
 import type { Log } from '../../io/log.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import {
-  type healthAnswer,
-  type logStatusAnswer,
+  type healthResponse,
+  type logStatusResponse,
   MAX_LOG_WAIT_MS,
   networkRequest,
   promoteRequest,
-  type quorumAnswer,
   quorumRequest,
-  type replicaStatusAnswer,
-  type roleConnectionsAnswer,
-  type TraceAnswer,
+  type quorumResponse,
+  type replicaStatusResponse,
+  type roleConnectionsResponse,
+  type TraceResponse,
 } from '../../store/api/api.ts';
 import { keyInUrl } from '../../store/api/key.ts';
 import { integerParameter, parseQuery, READ_MODES, wordParameter } from '../../store/api/query.ts';
@@ -37,9 +37,9 @@ import { parseBody } from '../../store/node/routes/body.ts';
 import { ignoredMembers, MAX_TIMEOUT_MS, parseWriteOptions } from '../../store/node/routes/write.ts';
 import { EPOCH_SIZE, formatSeq } from '../engine.ts';
 import { dumpText, itemText, listRows } from './dump.ts';
-import { type Gateway, OWN_STANDING_MS } from './gateway.ts';
+import { type Gateway, NODE_STATUS_TIMEOUT_MS } from './gateway.ts';
 import { catchUp, logStatusOf } from './log-status.ts';
-import { promote } from './promotion.ts';
+import { promoteReplica } from './promotion.ts';
 
 const ANY_KEY = /^\/kv\/.*$/s;
 const MAX_CONTROL_BYTES = 64 * 1024;
@@ -170,9 +170,9 @@ function addState({ router, gateway, node, id }: Routed, prover: Prover): void {
   });
 
   router.get('/health', async (context) => {
-    await gateway.standing(node, OWN_STANDING_MS);
+    await gateway.standing(node, NODE_STATUS_TIMEOUT_MS);
     const role = gateway.roleOf(node);
-    context.body = { status: 'ok', role, node_id: id, epoch: gateway.epoch } satisfies z.infer<typeof healthAnswer>;
+    context.body = { status: 'ok', role, node_id: id, epoch: gateway.epoch } satisfies z.infer<typeof healthResponse>;
   });
 
   router.get('/status', async (context) => {
@@ -182,7 +182,7 @@ function addState({ router, gateway, node, id }: Routed, prover: Prover): void {
   router.post('/catch-up', async (context) => {
     const { timeout_ms: timeout = `${CATCH_UP_MS}` } = parseQuery(context.querystring, ['timeout_ms']);
     const followers = await catchUp(gateway, integerParameter('timeout_ms', timeout, 0, MAX_LOG_WAIT_MS), signalOf(context));
-    context.body = { followers } satisfies z.infer<typeof logStatusAnswer>;
+    context.body = { followers } satisfies z.infer<typeof logStatusResponse>;
   });
 
   router.get('/metrics', async (context) => {
@@ -222,7 +222,7 @@ function addAdministration({ router, gateway, node, id, bodies }: Routed): void 
   router.get('/admin/quorum', (context) => {
     gateway.mustLead(node);
     const { inForce } = gateway.quorum;
-    context.body = { write_quorum: inForce, previous: inForce } satisfies z.infer<typeof quorumAnswer>;
+    context.body = { write_quorum: inForce, previous: inForce } satisfies z.infer<typeof quorumResponse>;
   });
 
   router.post('/admin/quorum', async (context) => {
@@ -230,7 +230,7 @@ function addAdministration({ router, gateway, node, id, bodies }: Routed): void 
     const { write_quorum: quorum } = parseBody(quorumRequest, await controlOf(context), '{"write_quorum": 3}');
     const previous = gateway.quorum.inForce;
     await gateway.setQuorum(quorum);
-    context.body = { write_quorum: quorum, previous } satisfies z.infer<typeof quorumAnswer>;
+    context.body = { write_quorum: quorum, previous } satisfies z.infer<typeof quorumResponse>;
   });
 
   router.get('/admin/network', (context) => {
@@ -244,10 +244,10 @@ function addAdministration({ router, gateway, node, id, bodies }: Routed): void 
 
   router.get('/admin/replica-status', async (context) => {
     gateway.mustLead(node);
-    const standing = await gateway.standing(node, OWN_STANDING_MS);
+    const standing = await gateway.standing(node, NODE_STATUS_TIMEOUT_MS);
     const replicas = await gateway.replicas(standing);
     const head = formatSeq(standing.head);
-    context.body = { node: id, epoch: gateway.epoch, head, replicas } satisfies z.infer<typeof replicaStatusAnswer>;
+    context.body = { node: id, epoch: gateway.epoch, head, replicas } satisfies z.infer<typeof replicaStatusResponse>;
   });
 
   router.get('/admin/log-status', async (context) => {
@@ -255,13 +255,13 @@ function addAdministration({ router, gateway, node, id, bodies }: Routed): void 
     const { wait_ms: wait = '0' } = parseQuery(context.querystring, ['wait_ms']);
     const waitMs = integerParameter('wait_ms', wait, 0, MAX_LOG_WAIT_MS);
     const followers = await logStatusOf(gateway, { waitMs, signal: signalOf(context), waitsForStopped: true });
-    context.body = { followers } satisfies z.infer<typeof logStatusAnswer>;
+    context.body = { followers } satisfies z.infer<typeof logStatusResponse>;
   });
 
   router.get('/admin/connections', (context) => {
     const { leader, replica } = gateway.rolePorts ?? {};
     if (leader === undefined || replica === undefined) return;
-    context.body = { leader: leader.connections, replica: replica.connections } satisfies z.infer<typeof roleConnectionsAnswer>;
+    context.body = { leader: leader.connections, replica: replica.connections } satisfies z.infer<typeof roleConnectionsResponse>;
   });
 
   /** The trace is exact enough only for watching, which is what `stride` is for. Measurements get none. */
@@ -271,11 +271,11 @@ function addAdministration({ router, gateway, node, id, bodies }: Routed): void 
     if (version === null) throw new KvctlError('bad_request', `expected since to be a version like 1.42, got ${JSON.stringify(since)}`);
     const seq = (version.epoch - 1) * EPOCH_SIZE + version.seq;
     const items = stride === undefined ? [] : gateway.trace.sample(seq, integerParameter('stride', stride, 1, EPOCH_SIZE));
-    context.body = { now_ms: performance.now(), items, next: null } satisfies TraceAnswer;
+    context.body = { now_ms: performance.now(), items, next: null } satisfies TraceResponse;
   });
 
   router.post('/admin/promote', async (context) => {
-    context.body = await promote(gateway, node, parseBody(promoteRequest, await controlOf(context), '{"dry_run": true}'));
+    context.body = await promoteReplica(gateway, node, parseBody(promoteRequest, await controlOf(context), '{"dry_run": true}'));
   });
 }
 

@@ -4,7 +4,7 @@
  * A database does not report that, so the followers are polled, and only while a dashboard asks for the trace. The times are
  * therefore late by up to `POLL_MS`. A write appears when it has ended, because its version is not known before.
  */
-import { pause } from '../../io/wait.ts';
+import { sleep } from '../../io/wait.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { TraceItem } from '../../store/api/api.ts';
 import { EPOCH_SIZE, formatSeq } from '../engine.ts';
@@ -42,7 +42,7 @@ const KEPT_MS = 10_000;
 /** How long an acknowledged write is held back until the followers that acknowledged it have applied it. */
 const APPLY_MS = 500;
 
-export class Trace {
+export class GatewayTrace {
   #writes: TracedWrite[] = [];
   /** The writes that are under way, the oldest first. */
   readonly #open = new Set<{ readonly atMs: Ms }>();
@@ -104,7 +104,7 @@ export class Trace {
       const kept = (this.#sightings.get(id) ?? []).filter((sighting) => atMs - sighting.atMs < 3 * KEPT_MS);
       if (head !== last) this.#sightings.set(id, [...kept, { head, atMs }]);
       last = head;
-      await pause(Math.max(POLL_MS, REST * (atMs - askedMs)));
+      await sleep(Math.max(POLL_MS, REST * (atMs - askedMs)));
     }
     this.#polled.delete(id);
   }

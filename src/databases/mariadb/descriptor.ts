@@ -1,8 +1,8 @@
 /** What is particular to MariaDB. Source: the manual of MariaDB, "Semisynchronous Replication". */
-import type { DatabaseRecord } from '../descriptor.ts';
+import type { DatabaseDescriptor } from '../descriptor.ts';
 import { mariadbLines, mariadbSetting } from './setting.ts';
 
-export const mariadb: DatabaseRecord = {
+export const mariadb: DatabaseDescriptor = {
   traits: {
     title: 'MariaDB',
     engine: 'mariadb',

@@ -11,12 +11,12 @@ import {
   type EngineOptions,
   type EngineRange,
   type EngineRow,
-  type EngineStanding,
+  type EngineStatus,
   type EngineWrite,
   type EngineWritten,
   type Extent,
   LEVEL_MS,
-  requireOwn,
+  requireManagedServer,
   SCAN_ROWS,
   tryWithin,
   unanswered,
@@ -24,7 +24,7 @@ import {
 } from '../engine.ts';
 import { Connections } from '../gateway/connections.ts';
 import { Connection, isRejected, ServerError } from './connection.ts';
-import { becomePrimary, becomeReplica, forget, headOf, type Role, resume, roleOf, setQuorum, stepDown } from './roles.ts';
+import { becomePrimary, becomeReplica, forget, headOf, type Role, resumeReplication, roleOf, setQuorum, stepDown } from './roles.ts';
 import { DATABASE, USERS } from './schema.ts';
 
 /** Below max_connections of the configuration that kvctl writes, so that questions about the state always find one. */
@@ -177,7 +177,7 @@ export class MariadbEngine implements Engine {
   }
 
   /** Also gives the server its role, which it does not have after a start or a promotion. */
-  standing(node: number): Promise<EngineStanding> {
+  standing(node: number): Promise<EngineStatus> {
     return this.#connections.ask(node, async (server) => {
       const found = await roleOf(server);
       const { position, received, link } = (await this.#steer(node, server, found)) ? await roleOf(server) : found;
@@ -221,7 +221,7 @@ export class MariadbEngine implements Engine {
     this.#aim(node);
     if (hasDiverged) await forget(server);
     if (hasDiverged || !isConfigured) await becomeReplica(server, port, this.#options.password);
-    else await resume(server);
+    else await resumeReplication(server);
     return true;
   }
 
@@ -246,7 +246,14 @@ export class MariadbEngine implements Engine {
   #connect(node: number, user: string, timeoutMs: Ms): Promise<Connection> {
     const { ports, password } = this.#options;
     const place = { host: '127.0.0.1', port: ports[node] as number };
-    return Connection.open({ place, user, password, database: DATABASE, timeoutMs, onConnected: () => requireOwn(this.#options, node) });
+    return Connection.open({
+      place,
+      user,
+      password,
+      database: DATABASE,
+      timeoutMs,
+      onConnected: () => requireManagedServer(this.#options, node),
+    });
   }
 }
 

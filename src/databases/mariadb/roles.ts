@@ -135,11 +135,11 @@ export async function becomeReplica(server: Connection, port: number, password: 
   await server.query('set global gtid_slave_pos = @@gtid_binlog_pos');
   const source = `master_host = '127.0.0.1', master_port = ?, master_user = ?, master_password = ?, master_ssl = 0`;
   await server.query(`change master to ${source}, master_use_gtid = slave_pos, master_connect_retry = 1`, [port, USERS.replica, password]);
-  await resume(server);
+  await resumeReplication(server);
 }
 
 /** Starts the threads of a replica that do not run. */
-export async function resume(server: Connection): Promise<void> {
+export async function resumeReplication(server: Connection): Promise<void> {
   // As an option of the server, this would make some versions cut the log of a primary that recovers from a crash.
   await server.query('set global rpl_semi_sync_slave_enabled = 1');
   await server.query('start slave');

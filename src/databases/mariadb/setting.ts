@@ -4,7 +4,7 @@
  * MySQL has two generations of its plugins, with other names of the variables. A server that is told to load both loads neither, so
  * each server gets the names that it has.
  */
-import type { Line, Replica, Setting, Topology } from '../advice/topology.ts';
+import type { ConfigLine, Setting, Topology, TopologyReplica } from '../advice/topology.ts';
 
 /** What a server gets that does not report its variable. */
 interface Defaults {
@@ -17,7 +17,7 @@ export function mariadbSetting({ quorum }: Setting): string {
   return `rpl_semi_sync_master_enabled = ${quorum === 0 ? 'OFF' : 'ON'}`;
 }
 
-export function mariadbLines(setting: Setting, topology: Topology): readonly Line[] {
+export function mariadbLines(setting: Setting, topology: Topology): readonly ConfigLine[] {
   return [
     ...replicaLines(setting, topology, { variable: 'rpl_semi_sync_slave_enabled', plugin: null }),
     { place: placeOf('the primary'), text: mariadbSetting(setting) },
@@ -30,7 +30,7 @@ export function mysqlSetting({ quorum }: Setting, { primary }: Topology): string
   return `rpl_semi_sync_${isOlder ? 'master_wait_for_slave' : 'source_wait_for_replica'}_count = ${quorum}`;
 }
 
-export function mysqlLines(setting: Setting, topology: Topology): readonly Line[] {
+export function mysqlLines(setting: Setting, topology: Topology): readonly ConfigLine[] {
   const enabling = enablingLines(topology.primary, { variable: 'rpl_semi_sync_source_enabled', plugin: 'semisync_source.so' });
   return [
     ...replicaLines(setting, topology, { variable: 'rpl_semi_sync_replica_enabled', plugin: 'semisync_replica.so' }),
@@ -39,8 +39,8 @@ export function mysqlLines(setting: Setting, topology: Topology): readonly Line[
 }
 
 /** The replicas come first, because the commits of a primary that waits before they acknowledge would hang. */
-function replicaLines({ replicas: ids }: Setting, { replicas }: Topology, defaults: Defaults): readonly Line[] {
-  const textsOf = (replica: Replica): readonly string[] => {
+function replicaLines({ replicas: ids }: Setting, { replicas }: Topology, defaults: Defaults): readonly ConfigLine[] {
+  const textsOf = (replica: TopologyReplica): readonly string[] => {
     if (ids.includes(replica.id)) return enablingLines(replica, defaults);
     const variable = defaults.plugin === null ? defaults.variable : replica.semi_sync_variable;
     return variable === undefined || replica.condition === 'cascading' ? [] : [`${variable} = OFF`];
@@ -53,7 +53,7 @@ function replicaLines({ replicas: ids }: Setting, { replicas }: Topology, defaul
 }
 
 function enablingLines(
-  { semi_sync_variable: own }: Pick<Replica, 'semi_sync_variable'>,
+  { semi_sync_variable: own }: Pick<TopologyReplica, 'semi_sync_variable'>,
   { variable, plugin }: Defaults,
 ): readonly string[] {
   return [...(own === undefined && plugin !== null ? [`plugin-load-add = ${plugin}`] : []), `${own ?? variable} = ON`];

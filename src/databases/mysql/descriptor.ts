@@ -3,10 +3,10 @@
  * Replication".
  */
 
-import type { MeasuredRecord } from '../descriptor.ts';
+import type { MeasuredDescriptor } from '../descriptor.ts';
 import { mysqlLines, mysqlSetting } from '../mariadb/setting.ts';
 
-export const mysql: MeasuredRecord = {
+export const mysql: MeasuredDescriptor = {
   traits: {
     title: 'MySQL',
     engine: null,

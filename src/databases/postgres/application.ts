@@ -2,7 +2,7 @@
 import type { Client } from 'pg';
 import type { Ms } from '../../lib/units.ts';
 import { APPLICATION, applicationPassword } from '../application.ts';
-import { ownClient } from './client.ts';
+import { managedClient } from './client.ts';
 
 const CONNECT_MS: Ms = 10_000;
 
@@ -17,7 +17,7 @@ where datname = 'template1'`;
 
 /** Returns false if they existed. */
 export async function createApplication(port: number, token: string): Promise<boolean> {
-  const client = ownClient(port, token, CONNECT_MS);
+  const client = managedClient(port, token, CONNECT_MS);
   await client.connect();
   try {
     // The lock lasts for the session. It lets a second `kvctl env` wait for the first.

@@ -20,7 +20,7 @@ import { type Address, ONE_HOST } from '../address.ts';
 import { CONNECT_MS } from '../existing.ts';
 
 /** The name by which the server's administrator recognises the connections. */
-export const APPLICATION = 'kvctl bench';
+export const APPLICATION_NAME = 'kvctl bench';
 
 /** The parameters of libpq that are used here, each with its environment variable. */
 const VARIABLES = {
@@ -67,7 +67,7 @@ export async function connectPostgres(address: Address): Promise<Client> {
 }
 
 /** Returns a connection to a server that kvctl started on this machine. It has yet to be opened. */
-export function ownClient(port: number, password: string | (() => Promise<string>), timeoutMs: Ms): Client {
+export function managedClient(port: number, password: string | (() => Promise<string>), timeoutMs: Ms): Client {
   const server = { host: '127.0.0.1', port, user: 'postgres', database: 'postgres', password };
   const client = new Client({ ...server, connectionTimeoutMillis: timeoutMs });
   // The caller that waits for a response gets the error, too.
@@ -133,7 +133,7 @@ async function open(parameters: Parameters, ssl: NonNullable<ClientConfig['ssl']
     ssl,
     options,
     enableChannelBinding: binding === 'require',
-    application_name: APPLICATION,
+    application_name: APPLICATION_NAME,
     connectionTimeoutMillis: Number(seconds) > 0 ? Number(seconds) * 1_000 : CONNECT_MS,
     keepAlive: true,
   } as ClientConfig);

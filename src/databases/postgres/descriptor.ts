@@ -1,8 +1,8 @@
 /** What is particular to PostgreSQL. Source: the manual of PostgreSQL 18, "Connection Strings". */
-import type { DatabaseRecord } from '../descriptor.ts';
+import type { DatabaseDescriptor } from '../descriptor.ts';
 import { postgresLines, postgresSetting } from './setting.ts';
 
-export const postgres: DatabaseRecord = {
+export const postgres: DatabaseDescriptor = {
   traits: {
     title: 'PostgreSQL',
     engine: 'postgres',

@@ -7,7 +7,7 @@
  * the quorum was not met: so warnings are read.
  */
 import { type Client, DatabaseError } from 'pg';
-import { pause } from '../../io/wait.ts';
+import { sleep } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
 import {
@@ -16,20 +16,20 @@ import {
   type EngineOptions,
   type EngineRange,
   type EngineRow,
-  type EngineStanding,
+  type EngineStatus,
   type EngineWrite,
   type EngineWritten,
   EPOCH_SIZE,
   type Extent,
   LEVEL_MS,
-  requireOwn,
+  requireManagedServer,
   SCAN_ROWS,
   tryWithin,
   unanswered,
   within,
 } from '../engine.ts';
 import { Connections } from '../gateway/connections.ts';
-import { ownClient } from './client.ts';
+import { managedClient } from './client.ts';
 
 interface Connection {
   readonly client: Client;
@@ -148,8 +148,8 @@ export class PostgresEngine implements Engine {
       const [row] = await this.#ask<{ names: string }>(this.primary, `select current_setting('synchronous_standby_names') as names`);
       return row?.names === names;
     };
-    while (!(await isRead())) await pause(POLL_MS);
-    await pause(RELOAD_MS);
+    while (!(await isRead())) await sleep(POLL_MS);
+    await sleep(RELOAD_MS);
   }
 
   async write({ key, value, quorum, timeoutMs }: EngineWrite): Promise<EngineWritten> {
@@ -238,7 +238,7 @@ export class PostgresEngine implements Engine {
     return row === undefined;
   }
 
-  async standing(node: number): Promise<EngineStanding> {
+  async standing(node: number): Promise<EngineStatus> {
     const isPrimary = node === this.primary;
     if (isPrimary) await this.#createTable();
     const shown = isPrimary ? 'pg_current_wal_flush_lsn()' : 'pg_last_wal_replay_lsn()';
@@ -296,10 +296,10 @@ select pg_is_in_recovery() as "isReplica", exists (select from pg_stat_wal_recei
   async #connect(node: number, timeoutMs: Ms): Promise<Connection> {
     const { ports, password } = this.#options;
     const passwordFor = async () => {
-      requireOwn(this.#options, node);
+      requireManagedServer(this.#options, node);
       return password;
     };
-    const client = ownClient(ports[node] as number, passwordFor, timeoutMs);
+    const client = managedClient(ports[node] as number, passwordFor, timeoutMs);
     const connection: Connection = { client, isOpen: true, isWaiting: true, warning: null };
     client.on('end', () => {
       connection.isOpen = false;
@@ -310,7 +310,7 @@ select pg_is_in_recovery() as "isReplica", exists (select from pg_stat_wal_recei
     });
     await client.connect();
     // Another program may not have asked for the password.
-    requireOwn(this.#options, node);
+    requireManagedServer(this.#options, node);
     return connection;
   }
 

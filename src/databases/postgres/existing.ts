@@ -6,27 +6,27 @@
  * each standby took to flush it, which is the delay that a synchronous commit adds.
  */
 import type { Client } from 'pg';
-import { pause, until } from '../../io/wait.ts';
+import { sleep, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Address } from '../address.ts';
-import type { Replica } from '../advice/topology.ts';
+import type { TopologyReplica } from '../advice/topology.ts';
 import {
+  ConnectFailure,
   type ExistingReplica,
+  type ExternalDatabase,
   type FoundDatabase,
   HANG_MS,
   type Lags,
-  type OwnDatabase,
   openError,
-  Refusal,
-  type Standing,
+  type ServerStatus,
   WRITE_MS,
 } from '../existing.ts';
 import { type Arrival, LagWatch } from '../lag-watch.ts';
-import { SharedQuestion } from '../single-flight.ts';
-import { APPLICATION, connectPostgres, disconnect, processOf } from './client.ts';
+import { SingleFlight } from '../single-flight.ts';
+import { APPLICATION_NAME, connectPostgres, disconnect, processOf } from './client.ts';
 import { leftoverOf, REMAINS, type Remains } from './leftover.ts';
 import { outageOf, presentQuorum, waitsFor } from './outage.ts';
-import { type Configuration, hidesLevel, MANAGED_ROLES, topologyOf } from './topology.ts';
+import { type Configuration, hidesLevel, MANAGED_ROLES, postgresTopology } from './topology.ts';
 import { isBroken, PostgresWriter, PREFIX } from './writer.ts';
 
 /** The levels of `synchronous_commit`, from the weakest to the strongest. */
@@ -106,10 +106,10 @@ select pg_wal_lsn_diff(pg_current_wal_flush_lsn(), '0/0')::float8 as end, pid, p
   extract(epoch from replay_lag)::float8 * 1000 as replayed
 from (values (1)) always left join pg_stat_get_wal_senders() on true`;
 
-export class PostgresDatabase implements OwnDatabase {
+export class PostgresDatabase implements ExternalDatabase {
   readonly found: FoundDatabase;
   readonly levels: readonly string[];
-  readonly refusal = new Refusal();
+  readonly refusal = new ConnectFailure();
   readonly stages = new Map<string, { written: number[]; replayed: number[] }>();
   readonly #address: Address;
   readonly #maySeeStandbys: boolean;
@@ -122,7 +122,7 @@ export class PostgresDatabase implements OwnDatabase {
   /** Where the first and the last write that `lags` followed end in the WAL. */
   #followed: { readonly first: number; readonly last: number } | null = null;
   readonly #watch = new LagWatch();
-  readonly #progress = new SharedQuestion(() => this.#ask<StandbyProgress>(PROGRESS));
+  readonly #progress = new SingleFlight(() => this.#ask<StandbyProgress>(PROGRESS));
 
   private constructor(address: Address, control: Client, look: Look & { readonly hasWaited: boolean }, senders: readonly Sender[]) {
     this.#address = address;
@@ -137,7 +137,7 @@ export class PostgresDatabase implements OwnDatabase {
       version: `PostgreSQL ${look.version.split(' ')[0]}`,
       address: address.shown,
       replicas: this.#standbys.map(({ id, name, state }) => ({ id, name, state })),
-      topology: topologyOf(look, connectedOf(senders)),
+      topology: postgresTopology(look, connectedOf(senders)),
       hidesReplicas: !look.maySeeStandbys,
       settings: { synchronous_standby_names: `'${look.names}'`, synchronous_commit: look.level },
       limits: [...limitsOf(look, processOf(control) !== look.pid), ...othersOf(look, senders), ...leftoverOf(look)],
@@ -236,7 +236,7 @@ export class PostgresDatabase implements OwnDatabase {
     });
   }
 
-  async standing(): Promise<Standing> {
+  async standing(): Promise<ServerStatus> {
     if (!this.#maySeeStandbys || this.#standbys.length === 0) return { connected: null, behindBytes: null };
     const senders = await this.#ask<{ pid: number; behind: number }>(
       'select pid, pg_wal_lsn_diff(pg_current_wal_lsn(), flush_lsn)::float8 as behind from pg_stat_get_wal_senders()',
@@ -254,7 +254,9 @@ export class PostgresDatabase implements OwnDatabase {
 
   /** Cancels a commit of this run that waits for the server's own synchronous standbys. */
   async #release(pid: number): Promise<void> {
-    await this.#ask(`select pg_cancel_backend(${pid}) from pg_stat_activity where pid = ${pid} and application_name = '${APPLICATION}'`);
+    await this.#ask(
+      `select pg_cancel_backend(${pid}) from pg_stat_activity where pid = ${pid} and application_name = '${APPLICATION_NAME}'`,
+    );
   }
 
   /** After a broken connection the next call makes another. Calls that were waiting for the broken one fail with it. */
@@ -282,7 +284,7 @@ export class PostgresDatabase implements OwnDatabase {
 /** Looks again after some seconds, because a long statement may make one commit after the other. */
 async function isWaitingStill(control: Client, transactions: readonly string[]): Promise<boolean> {
   if (transactions.length === 0) return false;
-  await pause(HANG_MS);
+  await sleep(HANG_MS);
   const same = `select from pg_stat_activity where wait_event = 'SyncRep' and backend_xid::text = any($1)`;
   return (await control.query(same, [transactions])).rows.length > 0;
 }
@@ -297,7 +299,7 @@ function isSynchronous({ state, sync }: Sender): boolean {
 }
 
 /** Begins with the measured standbys. A base backup is left out, because it acknowledges nothing. */
-function connectedOf(senders: readonly Sender[]): readonly Pick<Replica, 'name' | 'condition'>[] {
+function connectedOf(senders: readonly Sender[]): readonly Pick<TopologyReplica, 'name' | 'condition'>[] {
   const others = senders.filter((sender) => !isFollowing(sender) && sender.state !== 'backup');
   return [
     ...senders.filter(isFollowing).map(({ name }) => ({ name, condition: 'streaming' as const })),

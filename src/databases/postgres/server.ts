@@ -16,10 +16,10 @@ import {
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Client } from 'pg';
-import { isAnswered } from '../../io/listening.ts';
+import { isListening } from '../../io/listening.ts';
 import { makePrivateDirectory, removePath } from '../../io/private-files.ts';
 import { findProcess, readText } from '../../io/process.ts';
-import { untilItWorks } from '../../io/wait.ts';
+import { retryUntilSuccess } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { ExecCommand } from '../exec.ts';
 import { findProgram } from '../programs.ts';
@@ -152,7 +152,7 @@ async function preparePostgres(nodes: readonly ServerNode[], primary: ServerNode
     existsSync(join(dataDirOf(node), 'standby.signal')) && timelineOf(node) === timeline && hasLogFor(node, primary);
   const outdated = nodes.filter((node) => node.id !== primary.id && !isStandby(node));
   if (outdated.length === 0) return;
-  if (!isStarting && !(isOwn() && (await isAnswered(Number(primary.environment['PORT']))))) {
+  if (!isStarting && !(isOwn() && (await isListening(Number(primary.environment['PORT']))))) {
     const ids = outdated.map(({ id }) => id).join(', ');
     const message =
       `expected ${primary.id} to run, because ${ids} needs a copy of its data: ` + `start it first, with \`kvctl restart ${primary.id}\``;
@@ -220,7 +220,7 @@ async function copyPrimary(node: ServerNode, primary: ServerNode, isRunning: boo
       removePath(`${dataDirOf(node)}.draft`);
       throw error;
     });
-  await untilItWorks(copy, { withinMs: isRunning ? COPY_AGAIN_MS : 0, everyMs: COPY_PAUSE_MS }).catch((cause: Error) => {
+  await retryUntilSuccess(copy, { withinMs: isRunning ? COPY_AGAIN_MS : 0, everyMs: COPY_PAUSE_MS }).catch((cause: Error) => {
     const message = `expected to copy the data of ${primary.id} to ${node.id}, but ${cause.message.trim()}`;
     throw new KvctlError('node_failed', message, { node: node.id }, cause);
   });
@@ -251,8 +251,8 @@ async function copyOnce(node: ServerNode, primary: ServerNode, isRunning: boolea
 }
 
 async function connectTo({ environment: { PORT, CLUSTER_TOKEN } }: ServerNode): Promise<Client> {
-  const { ownClient } = await import('./client.ts');
-  const client = ownClient(Number(PORT), `${CLUSTER_TOKEN}`, CONNECT_MS);
+  const { managedClient } = await import('./client.ts');
+  const client = managedClient(Number(PORT), `${CLUSTER_TOKEN}`, CONNECT_MS);
   await client.connect();
   return client;
 }

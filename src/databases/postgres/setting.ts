@@ -1,5 +1,5 @@
 /** A setting in the words of PostgreSQL. Source: the manual of PostgreSQL 18, "synchronous_standby_names". */
-import type { Line, Setting, Topology } from '../advice/topology.ts';
+import type { ConfigLine, Setting, Topology } from '../advice/topology.ts';
 
 /** Returns the line of postgresql.conf, where a backslash begins an escape. */
 export function postgresSetting(setting: Setting, topology: Topology): string {
@@ -7,7 +7,7 @@ export function postgresSetting(setting: Setting, topology: Topology): string {
 }
 
 /** An existing server gets statements, because an earlier ALTER SYSTEM would override a line in postgresql.conf. */
-export function postgresLines(setting: Setting, topology: Topology): readonly Line[] {
+export function postgresLines(setting: Setting, topology: Topology): readonly ConfigLine[] {
   if (topology.source === 'given') return [{ place: 'postgresql.conf of the primary', text: postgresSetting(setting, topology) }];
   const statements = [
     `ALTER SYSTEM SET synchronous_standby_names = ${quoted(standbyNames(setting, topology))};`,

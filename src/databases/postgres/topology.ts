@@ -1,5 +1,5 @@
 /** The topology of an existing PostgreSQL, as far as its primary reports it. A cascading standby looks like one that is down. */
-import type { Replica, Topology } from '../advice/topology.ts';
+import type { Topology, TopologyReplica } from '../advice/topology.ts';
 import { managedObstacle } from '../existing.ts';
 import { parseStandbyNames } from './outage.ts';
 
@@ -29,13 +29,16 @@ export function hidesLevel({ levelSource }: Configuration): boolean {
 }
 
 /** @param connected what the server sends WAL to, beginning with the measured standbys in the order of their ids */
-export function topologyOf(configuration: Configuration, connected: readonly Pick<Replica, 'name' | 'condition'>[]): Topology {
+export function postgresTopology(
+  configuration: Configuration,
+  connected: readonly Pick<TopologyReplica, 'name' | 'condition'>[],
+): Topology {
   const { names: setting, level, maySeeStandbys } = configuration;
   const awaited = parseStandbyNames(setting);
   const matches = (name: string, pattern: string): boolean => pattern === '*' || pattern.toLowerCase() === name.toLowerCase();
   const absent = [...new Set(awaited?.listed)].filter((name) => name !== '*' && !connected.some((each) => matches(each.name, name)));
   const all = [...connected, ...(maySeeStandbys ? absent : []).map((name) => ({ name, condition: 'not connected' as const }))];
-  const replicas = all.map((replica, index): Replica => ({ id: `n${index + 2}`, ...replica }));
+  const replicas = all.map((replica, index): TopologyReplica => ({ id: `n${index + 2}`, ...replica }));
   const members = (awaited?.listed ?? []).flatMap((pattern) => replicas.filter(({ name }) => matches(name, pattern)));
   const obstacle = obstacleOf(configuration);
   return {

@@ -1,9 +1,9 @@
 /** A connection that writes to an existing PostgreSQL, one commit at a time. */
 import { type Client, DatabaseError, escapeLiteral } from 'pg';
-import { pause } from '../../io/wait.ts';
-import type { LoadAnswer, LoadClient } from '../../store/client/load-client.ts';
+import { sleep } from '../../io/wait.ts';
+import type { LoadClient, LoadResponse } from '../../store/client/load-client.ts';
 import type { Address } from '../address.ts';
-import { type Refusal, timed, WRITE_MS } from '../existing.ts';
+import { type ConnectFailure, timed, WRITE_MS } from '../existing.ts';
 import { connectPostgres, disconnect, processOf } from './client.ts';
 
 /** The prefix of the messages, by which consumers of a logical replication slot can recognise them. */
@@ -21,7 +21,7 @@ export function isBroken(error: unknown): boolean {
 export class PostgresWriter implements LoadClient {
   readonly #address: Address;
   readonly #level: string;
-  readonly #refusal: Refusal;
+  readonly #refusal: ConnectFailure;
   /** Cancels the commit of a connection. */
   readonly #release: (pid: number) => Promise<void>;
   #client: Promise<Client> | null = null;
@@ -30,7 +30,7 @@ export class PostgresWriter implements LoadClient {
   readonly #closing = new AbortController();
   #closed: Promise<void> | null = null;
 
-  constructor(address: Address, level: string, refusal: Refusal, release: (pid: number) => Promise<void>) {
+  constructor(address: Address, level: string, refusal: ConnectFailure, release: (pid: number) => Promise<void>) {
     this.#address = address;
     this.#level = level;
     this.#refusal = refusal;
@@ -41,7 +41,7 @@ export class PostgresWriter implements LoadClient {
     await this.get().catch(() => undefined);
   }
 
-  put(_key: string, valueText: string): Promise<LoadAnswer> {
+  put(_key: string, valueText: string): Promise<LoadResponse> {
     const write = `select pg_logical_emit_message(true, '${PREFIX}', ${escapeLiteral(valueText)})`;
     return timed(async () => {
       this.#warning = null;
@@ -53,7 +53,7 @@ export class PostgresWriter implements LoadClient {
     });
   }
 
-  get(): Promise<LoadAnswer> {
+  get(): Promise<LoadResponse> {
     return timed(async () => {
       await this.#query('select 1');
       return {};
@@ -94,7 +94,7 @@ export class PostgresWriter implements LoadClient {
       isLate = true;
       // A server that does not respond does not cancel it, either.
       this.#release(processOf(client) ?? 0).catch(() => undefined);
-      await pause(RELEASE_MS);
+      await sleep(RELEASE_MS);
       giveUp();
     };
     const timer = setTimeout(() => void end(), WRITE_MS);

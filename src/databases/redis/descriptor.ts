@@ -1,8 +1,8 @@
 /** What is particular to Redis and Valkey. Source: the manual of Redis 8, "WAIT", "WAITAOF" and "Redis persistence". */
-import type { Line, Setting } from '../advice/topology.ts';
-import type { DatabaseRecord } from '../descriptor.ts';
+import type { ConfigLine, Setting } from '../advice/topology.ts';
+import type { DatabaseDescriptor } from '../descriptor.ts';
 
-export const redis: DatabaseRecord = {
+export const redis: DatabaseDescriptor = {
   traits: {
     title: 'Redis',
     engine: 'redis',
@@ -61,7 +61,7 @@ function waitCommand({ quorum }: Setting): string {
 }
 
 /** A restart with `appendonly yes` in the file alone would begin with an empty log, so the server gets commands. */
-function linesOf(setting: Setting): readonly Line[] {
+function linesOf(setting: Setting): readonly ConfigLine[] {
   const persisting = setting.enables_persistence ? ['CONFIG SET appendonly yes', 'CONFIG REWRITE'] : [];
   return [
     ...persisting.map((text) => ({ place: 'redis-cli on each server', text })),

@@ -13,12 +13,12 @@ import {
   type EngineOptions,
   type EngineRange,
   type EngineRow,
-  type EngineStanding,
+  type EngineStatus,
   type EngineWrite,
   type EngineWritten,
   EPOCH_SIZE,
   type Extent,
-  requireOwn,
+  requireManagedServer,
   unanswered,
   within,
 } from '../engine.ts';
@@ -174,7 +174,7 @@ export class RedisEngine implements Engine {
     return { head: Number(head ?? 0), isComplete: true };
   }
 
-  standing(node: number): Promise<EngineStanding> {
+  standing(node: number): Promise<EngineStatus> {
     return this.#connections.ask(node, async (client) => {
       const info = await infoOf(client, 'replication');
       const head = Number((await client.sendCommand<string | null>(['GET', COUNTER])) ?? 0);
@@ -201,7 +201,7 @@ export class RedisEngine implements Engine {
   async #connect(node: number): Promise<Client> {
     const { ports, password } = this.#options;
     const credentials = async () => {
-      requireOwn(this.#options, node);
+      requireManagedServer(this.#options, node);
       return { password };
     };
     const credentialsProvider = { type: 'async-credentials-provider', credentials } as const;

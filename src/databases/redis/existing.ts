@@ -7,23 +7,23 @@ import { randomBytes } from 'node:crypto';
 import { ErrorReply } from '@redis/client';
 import { KvctlError } from '../../lib/errors.ts';
 import { list } from '../../lib/text.ts';
-import type { LoadAnswer, LoadClient } from '../../store/client/load-client.ts';
+import type { LoadClient, LoadResponse } from '../../store/client/load-client.ts';
 import type { Address } from '../address.ts';
 import type { Topology } from '../advice/topology.ts';
 import {
   CONNECT_MS,
+  ConnectFailure,
   EXPIRE_S,
   type ExistingReplica,
+  type ExternalDatabase,
   type FoundDatabase,
   type Lags,
   managedObstacle,
   NAME,
-  type OwnDatabase,
   openError,
-  Refusal,
   readNamed,
   removeKeys,
-  type Standing,
+  type ServerStatus,
   timed,
   WRITE_MS,
 } from '../existing.ts';
@@ -49,10 +49,10 @@ interface Replication {
   readonly followers: readonly Follower[];
 }
 
-export class RedisDatabase implements OwnDatabase {
+export class RedisDatabase implements ExternalDatabase {
   readonly found: FoundDatabase;
   readonly levels = [];
-  readonly refusal = new Refusal();
+  readonly refusal = new ConnectFailure();
   readonly #address: Address;
   readonly #prefix: string;
   /** For everything but the writes. */
@@ -105,7 +105,7 @@ export class RedisDatabase implements OwnDatabase {
   writer(quorum: number): LoadClient {
     const line = new Line(() => connect(this.#address));
     this.#writers.push(line);
-    const ask = (work: (client: Client) => Promise<Partial<LoadAnswer>>) =>
+    const ask = (work: (client: Client) => Promise<Partial<LoadResponse>>) =>
       timed(async () => {
         try {
           return await line.ask(work);
@@ -124,7 +124,7 @@ export class RedisDatabase implements OwnDatabase {
   }
 
   /** Sends both commands together. They are answered in this order. */
-  async #put(client: Client, key: string, valueText: string, quorum: number): Promise<Partial<LoadAnswer>> {
+  async #put(client: Client, key: string, valueText: string, quorum: number): Promise<Partial<LoadResponse>> {
     const stored = client.sendCommand(['SET', key, valueText, 'EX', `${EXPIRE_S}`]).then(
       () => this.#keys.add(key),
       (error: Error) => {
@@ -170,7 +170,7 @@ export class RedisDatabase implements OwnDatabase {
     return lags;
   }
 
-  async standing(): Promise<Standing> {
+  async standing(): Promise<ServerStatus> {
     const now = await this.#control.ask(replicationOf);
     const online = now?.followers.filter(({ isOnline }) => isOnline) ?? [];
     if (now === null) return { connected: null, behindBytes: null };

@@ -6,7 +6,7 @@ import type { LabNode } from '../../labs/servers.ts';
 import { quantileOf } from '../../lib/distribution.ts';
 import { type ProbeResult, writesMissing } from '../harness/calibrate.ts';
 import { type Check, type CheckFinding, failed, pass, unknown, WRITES_GET_LOST } from '../harness/check.ts';
-import type { Mismatch, Subject } from '../harness/system-under-test.ts';
+import type { Mismatch, SystemUnderTest } from '../harness/system-under-test.ts';
 import { readsMissing } from '../harness/unreadable-followers.ts';
 
 const KEYS = 5;
@@ -62,7 +62,7 @@ export const ROUND_TRIP: Check = {
 
 /** What became of the first plain writes, none of which was answered with success. */
 function judgeRefused(
-  { leader, followers, target }: Subject,
+  { leader, followers, target }: SystemUnderTest,
   probe: ProbeResult,
   { replies, arrivedAt, reads }: NonNullable<ProbeResult['refused']>,
 ): CheckFinding {

@@ -2,7 +2,7 @@ import type { LabExchange } from '../../labs/api/exchange.ts';
 import type { LabNode } from '../../labs/servers.ts';
 import { type Check, failed, pass, unclear, unknown } from '../harness/check.ts';
 import { blockedReads } from '../harness/idle-client.ts';
-import type { Subject } from '../harness/system-under-test.ts';
+import type { SystemUnderTest } from '../harness/system-under-test.ts';
 import { readsMissing } from '../harness/unreadable-followers.ts';
 import { type WatchedWrite, watchWrite } from '../harness/watch-write.ts';
 import { judgeOverlap } from '../inference/overlap.ts';
@@ -68,7 +68,7 @@ export const CONCURRENT_REQUESTS: Check = {
 };
 
 /** Writes and reads a few keys at the same time, at the leader and at every follower. Ends at the first request that fails. */
-async function mixedLoad(subject: Subject): Promise<{ count: number; bad: LabExchange[] }> {
+async function mixedLoad(subject: SystemUnderTest): Promise<{ count: number; bad: LabExchange[] }> {
   const { api, leader, followers } = subject;
   const keys = subject.keys('mixed', KEYS);
   const endMs = performance.now() + SECONDS * 1000;

@@ -42,7 +42,7 @@ export const CONCURRENT_REPLICATION: Check = {
 };
 
 /** How much more the stated delays must vary than those that were seen, for these not to be drawn from them. */
-const LEAST_DRAWN = 3;
+const MIN_DRAWN = 3;
 const GUESSED =
   'Not tested: the variables for the delays appear only in the source code. ' +
   "Add the ones that the program reads to the leader's `environment` in the Compose file.";
@@ -76,7 +76,7 @@ export const OWN_DELAY: Check = {
           .join(', ');
         if (context.subject.isDelayGuessed) return unknown(`Each follower always takes the same (${each}). ${GUESSED}`, figures);
         // Short random delays would be hidden by constant differences between the machines of the followers.
-        if (delay === null || quantileOf(delay, 0.75) - quantileOf(delay, 0.25) < LEAST_DRAWN * delays.acrossWritesMs)
+        if (delay === null || quantileOf(delay, 0.75) - quantileOf(delay, 0.25) < MIN_DRAWN * delays.acrossWritesMs)
           return unclear(`Not tested: each follower always takes the same (${each}).`, context.subject, figures);
         return failed(
           'fixed delay',

@@ -3,7 +3,7 @@
 import type { ProgramRun } from '../../labs/servers.ts';
 import { list } from '../../lib/text.ts';
 import { type Check, type CheckFinding, doesNotApply, type Figures, failed, pass, unknown } from '../harness/check.ts';
-import type { Subject } from '../harness/system-under-test.ts';
+import type { SystemUnderTest } from '../harness/system-under-test.ts';
 import { type CurveVerdict, compareCurves } from '../inference/latency-curve.ts';
 import { medianOf } from '../inference/robust-stats.ts';
 import { NOT_PREPARED } from '../submission/integration-test.ts';
@@ -67,7 +67,7 @@ const WRITES = 40;
  * Returns the median latency at every quorum that can be set. Reads at the followers would slow the writes down, so there are
  * none. A median is not affected by a few writes that the machine delays.
  */
-async function latencyByQuorum(subject: Subject): Promise<ReadonlyMap<number, number>> {
+async function latencyByQuorum(subject: SystemUnderTest): Promise<ReadonlyMap<number, number>> {
   const measured = new Map<number, number>();
   for (let quorum = 1; subject.canSetQuorum && quorum <= subject.followers.length; quorum++) {
     await subject.useQuorum(quorum);

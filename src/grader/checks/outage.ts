@@ -3,9 +3,9 @@ import type { Reply } from '../../labs/api/client.ts';
 import { shows } from '../../labs/api/client.ts';
 import { wordsOf } from '../../labs/api/exchange.ts';
 import { type Check, type CheckFinding, failed, pass, unknown } from '../harness/check.ts';
-import { type DoubtfulKey, isSame, type Outage } from '../harness/run-outage.ts';
-import type { Subject } from '../harness/system-under-test.ts';
-import { doubtOf } from './quorum.ts';
+import { type IndeterminateKey, isSame, type Outage } from '../harness/run-outage.ts';
+import type { SystemUnderTest } from '../harness/system-under-test.ts';
+import { caveatOf } from './quorum.ts';
 
 export const QUORUM_ENFORCED: Check = {
   id: 'quorum-enforced',
@@ -22,11 +22,11 @@ export const QUORUM_ENFORCED: Check = {
     if (finding.verdict !== 'fail') return finding;
     const isEarly = outage.unmet?.replies.some(({ outcome }) => outcome === 'success') === true;
     const { guessed = [], unwatched = 0, doubt: whoCounts = null } = subject.target;
-    const isDoubtful = guessed.length > 0 || unwatched === null || whoCounts !== null;
-    if (!isDoubtful && !context.isTimed) return finding;
+    const isUnreliable = guessed.length > 0 || unwatched === null || whoCounts !== null;
+    if (!isUnreliable && !context.isTimed) return finding;
     const timing = await context.timing();
-    const doubt = isDoubtful ? doubtOf(subject, timing, isEarly) : null;
-    if (doubt !== null) return unknown(`${finding.why} ${doubt}`);
+    const caveat = isUnreliable ? caveatOf(subject, timing, isEarly) : null;
+    if (caveat !== null) return unknown(`${finding.why} ${caveat}`);
     // A leader that needs too few followers while all are up also needs too few when some are down. The same holds for too many.
     // Any other combination is two mistakes.
     const isSame = ['ignores-switch', isEarly ? 'early' : 'late'].includes(timing.diagnosis.kind);
@@ -63,7 +63,7 @@ export const DELETES_AWAY: Check = {
   run: async (context) => judgeDeletesAway(await context.outage()),
 };
 
-function judgeEnforced({ trouble, met, unmet }: Outage, subject: Subject): CheckFinding {
+function judgeEnforced({ trouble, met, unmet }: Outage, subject: SystemUnderTest): CheckFinding {
   const followers = subject.followers.length;
   const lies = (unmet?.replies ?? []).filter(({ outcome }) => outcome === 'success');
   if (unmet !== null && lies.length > 0) {
@@ -104,11 +104,11 @@ function judgeEnforced({ trouble, met, unmet }: Outage, subject: Subject): Check
   );
 }
 
-function judgeFailedWrites({ trouble, doubtful, unmet, stopped }: Outage): CheckFinding {
-  const failures = doubtful.filter(({ reply }) => reply.outcome !== 'success');
+function judgeFailedWrites({ trouble, doubtful: unreliable, unmet, stopped }: Outage): CheckFinding {
+  const failures = unreliable.filter(({ reply }) => reply.outcome !== 'success');
   const split = failures.filter(({ atLeader, atFollowers }) => atFollowers.some((reading) => !isSame(reading, atLeader)));
   if (split.length > 0) {
-    const [first] = split as [DoubtfulKey];
+    const [first] = split as [IndeterminateKey];
     return failed(
       'kept failure',
       `${split.length} of ${failures.length} writes that failed because the quorum was not met are ` +
@@ -201,6 +201,6 @@ function containsKey({ url, body }: Reply, key: string): boolean {
   return key !== '' && `${url} ${body}`.includes(key);
 }
 
-function isShown({ atLeader, tried }: DoubtfulKey): boolean {
+function isShown({ atLeader, tried }: IndeterminateKey): boolean {
   return shows(atLeader, tried);
 }

@@ -4,11 +4,11 @@ import type { LabExchange } from '../../labs/api/exchange.ts';
 import { list } from '../../lib/text.ts';
 import { type Check, type CheckFinding, type Figures, failed, pass, unclear, unknown } from '../harness/check.ts';
 import type { Timing } from '../harness/measure-timing.ts';
-import type { Subject } from '../harness/system-under-test.ts';
+import type { SystemUnderTest } from '../harness/system-under-test.ts';
 import type { WatchedWrite } from '../harness/watch-write.ts';
 import { judgeDelays, judgeSending } from '../inference/arrival-order.ts';
 import { quorumRows, type Rule } from '../inference/quorum-timing.ts';
-import { type AnsweredWrite, isAnswered, ranksAtAnswer } from '../inference/timed-write.ts';
+import { type AnsweredWrite, isAnswered, ranksAtResponse } from '../inference/timed-write.ts';
 
 export const AT_QUORUM: Check = {
   id: 'at-quorum',
@@ -24,8 +24,8 @@ export const AT_QUORUM: Check = {
     const { subject } = context;
     const measured = await context.timing();
     const finding = judgeAtQuorum(subject, measured);
-    const doubt = finding.verdict === 'fail' ? doubtOf(subject, measured, measured.diagnosis.kind === 'early') : null;
-    return doubt === null ? finding : unknown(`${SEEN[measured.diagnosis.kind] ?? ''} ${doubt}`.trim(), finding.figures);
+    const caveat = finding.verdict === 'fail' ? caveatOf(subject, measured, measured.diagnosis.kind === 'early') : null;
+    return caveat === null ? finding : unknown(`${SEEN[measured.diagnosis.kind] ?? ''} ${caveat}`.trim(), finding.figures);
   },
 };
 
@@ -43,7 +43,7 @@ const SEEN: Readonly<Record<string, string>> = {
  * Returns why the quorum of this leader cannot be judged, and what would help; null if it can. `isEarly`: it seems to need too
  * few followers.
  */
-export function doubtOf({ target, followers, canSetQuorum }: Subject, { diagnosis }: Timing, isEarly: boolean): string | null {
+export function caveatOf({ target, followers, canSetQuorum }: SystemUnderTest, { diagnosis }: Timing, isEarly: boolean): string | null {
   if (target.doubt != null) return `Not tested: ${target.doubt}.`;
   const [variable = ''] = target.variables ?? [];
   if (canSetQuorum && target.guessed?.includes(variable) && diagnosis.rule?.kind !== 'quorum') {
@@ -64,7 +64,7 @@ export function doubtOf({ target, followers, canSetQuorum }: Subject, { diagnosi
   return null;
 }
 
-function judgeAtQuorum(subject: Subject, { diagnosis, writes }: Timing): CheckFinding {
+function judgeAtQuorum(subject: SystemUnderTest, { diagnosis, writes }: Timing): CheckFinding {
   const figures = tableOf(writes);
   const all = subject.followers.length;
   const [variable] = subject.target.variables ?? [];
@@ -202,7 +202,7 @@ function round(value: number): number {
 }
 
 /** The least number of writes that must have been answered while a follower still lacked them. */
-const LEAST_OPEN = 10;
+const MIN_OPEN = 10;
 
 export const AFTER_QUORUM: Check = {
   id: 'after-quorum',
@@ -214,7 +214,7 @@ export const AFTER_QUORUM: Check = {
     const { writes, lost, diagnosis } = await context.timing();
     const { followers, pace } = context.subject;
     const answered = [...context.probe.writes, ...writes].filter((write): write is WatchedWrite & AnsweredWrite => isAnswered(write));
-    const open = answered.filter((write) => ranksAtAnswer(write).most < followers.length);
+    const open = answered.filter((write) => ranksAtResponse(write).most < followers.length);
     const figures = followers.map(({ name }) => ({ follower: name, lost_writes: lost.filter(({ peer }) => peer.name === name).length }));
     if (lost.length > 0) {
       const quorumsOf = (isLost: boolean) =>
@@ -237,12 +237,12 @@ export const AFTER_QUORUM: Check = {
         figures,
       );
     }
-    if (open.length < LEAST_OPEN) {
+    if (open.length < MIN_OPEN) {
       const why = answered.length === 0 ? 'no write was answered with success' : 'when success came, all followers had the write already';
       const told = `Not tested: ${why}.`;
       // A read that ended before the answer is certain, however busy the machine is.
       const small = answered.filter(({ quorum }) => quorum !== null && quorum < followers.length);
-      const complete = small.filter((write) => ranksAtAnswer(write).least === followers.length);
+      const complete = small.filter((write) => ranksAtResponse(write).least === followers.length);
       if (diagnosis.kind === 'late' || complete.length > small.length / 2) return unknown(`${told} See at-quorum.`, figures);
       if (small.length > 0) return unclear(told, context.subject, figures);
       const advice = followers.length === 1 ? 'It takes two followers' : `A quorum below ${followers.length} would show it`;

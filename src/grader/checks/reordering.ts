@@ -6,17 +6,17 @@ import { isRouteMissing, type Reply } from '../../labs/api/client.ts';
 import type { Ms } from '../../lib/units.ts';
 import { type Check, failed, pass, unclear, unknown, WRITES_GET_LOST } from '../harness/check.ts';
 import { losesSafeWrites, type Timing } from '../harness/measure-timing.ts';
-import { mapConcurrently, type Subject } from '../harness/system-under-test.ts';
+import { mapConcurrently, type SystemUnderTest } from '../harness/system-under-test.ts';
 import { type ArrivalWindow, middleOf } from '../inference/timed-write.ts';
 
 /**
  * How many copies would have to go wrong, on average, in a server that takes the last message to arrive. By
  * chance none does with probability e^-8, which is 0.03 %.
  */
-const LEAST_OVERTAKINGS = 8;
+const MIN_OVERTAKINGS = 8;
 /** About how many copies (keys times followers) are written. */
 const COPIES = 45;
-const LEAST_KEYS = 6;
+const MIN_KEYS = 6;
 const ROWS_AT_ONCE = 2;
 /** How many requests for one key are sent during the longest delay, if the servers are fast enough. */
 const PER_DELAY = 12;
@@ -27,18 +27,18 @@ interface OvertakingRow {
 }
 
 /** A write also makes the leader send a request to every follower. The gap is long enough for the requests to reach the leader in order. */
-function gapOf({ pace, followers }: Subject): Ms {
+function gapOf({ pace, followers }: SystemUnderTest): Ms {
   return Math.max(pace.longestMs / PER_DELAY, ROWS_AT_ONCE * (followers.length + 1) * pace.readMs, pace.marginMs);
 }
 
 /** Sends `length` requests for each of some fresh keys. `send` makes the index-th request for a key. */
 function sendRows(
-  subject: Subject,
+  subject: SystemUnderTest,
   label: string,
   length: number,
   send: (key: string, index: number) => Promise<Reply>,
 ): Promise<OvertakingRow[]> {
-  const keys = subject.keys(label, Math.max(LEAST_KEYS, Math.ceil(COPIES / subject.followers.length)));
+  const keys = subject.keys(label, Math.max(MIN_KEYS, Math.ceil(COPIES / subject.followers.length)));
   const gapMs = gapOf(subject);
   return mapConcurrently(keys, ROWS_AT_ONCE, async (key) => {
     const replies: Promise<Reply>[] = [];
@@ -54,7 +54,7 @@ function sendRows(
  * Estimates in how many copies of these keys the last message was overtaken by the one before it. How differently long two messages to a
  * follower take is known from any two writes that were timed one after the other.
  */
-function overtakings({ pace, followers }: Subject, { writes }: Timing, rows: readonly OvertakingRow[]): number {
+function overtakings({ pace, followers }: SystemUnderTest, { writes }: Timing, rows: readonly OvertakingRow[]): number {
   let count = 0;
   for (const { replies } of rows) {
     const [before, last] = replies.slice(-2) as [Reply, Reply];
@@ -103,7 +103,7 @@ export const LATE_WRITES: Check = {
       );
       return { ...finding, race: { writes: WRITES_PER_KEY, gapMs: gapOf(subject), isDeleted: false } };
     }
-    if (possible < LEAST_OVERTAKINGS)
+    if (possible < MIN_OVERTAKINGS)
       return unclear('All copies ended with the last value, but hardly any message can have overtaken another here.', subject);
     return pass(
       `All ${copies} copies of ${keys.length} keys, each written ${WRITES_PER_KEY} times within a short time, ` +
@@ -166,7 +166,7 @@ export const DELETES: Check = {
       );
       return { ...finding, followsFrom: ['late-writes'], race: { writes: 1, gapMs: gapOf(subject), isDeleted: true } };
     }
-    if (possible < LEAST_OVERTAKINGS)
+    if (possible < MIN_OVERTAKINGS)
       return unclear('All copies are gone, but hardly any write can have come after the delete that followed it.', subject);
     return pass(
       `${judged.length} keys were written and at once deleted, ` +

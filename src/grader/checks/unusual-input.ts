@@ -4,7 +4,7 @@ import { shows } from '../../labs/api/client.ts';
 import { isCrash, type LabExchange } from '../../labs/api/exchange.ts';
 import { renderRequest } from '../../store/api/labs/call.ts';
 import { type Check, failed, pass, unknown } from '../harness/check.ts';
-import { mapConcurrently, type Subject } from '../harness/system-under-test.ts';
+import { mapConcurrently, type SystemUnderTest } from '../harness/system-under-test.ts';
 
 /** Most keys contain fresh text, so that earlier runs do not matter. The few that cannot are read before they are written. */
 const ODD_KEYS: readonly (readonly [name: string, key: (fresh: string) => string])[] = [
@@ -160,7 +160,7 @@ export const ODD_BODIES_CHECK: Check = {
   },
 };
 
-function sendOdd(subject: Subject, odd: OddBody): Promise<LabExchange> {
+function sendOdd(subject: SystemUnderTest, odd: OddBody): Promise<LabExchange> {
   const request = renderRequest(subject.api.mapping.write, { key: subject.key('body'), value: subject.value() });
   return subject.api.send(subject.leader, { ...request, body: odd.bodyOf(request.body as string), contentType: odd.type });
 }

@@ -11,7 +11,7 @@ import { durationOption, examples, formerName, integer, parsedBy, path, someOf, 
 import type { ProgressOutput, ProgressText } from '../../io/progress.ts';
 import { mappingText } from '../../labs/api/mapping-file.ts';
 import { callsOf } from '../../labs/api/resolve-mapping.ts';
-import { blameOf, troubleOf } from '../../labs/grading-error.ts';
+import { blameOf, gradingErrorOf } from '../../labs/grading-error.ts';
 import { parseDistribution } from '../../lib/distribution.ts';
 import { EXIT } from '../../lib/errors.ts';
 import { visible } from '../../lib/text.ts';
@@ -19,7 +19,7 @@ import { CHECKS } from '../checks/all.ts';
 import { type GradeOptions, gradeServers, gradeSubmission, submissionMapping } from '../grade-submission.ts';
 import { holdsPages, nameOf, namesOf, Pages } from '../report/course-pages.ts';
 import type { GradeReport } from '../report/document.ts';
-import { gradePage, troublePage } from '../report/markdown.ts';
+import { errorPage, gradePage } from '../report/markdown.ts';
 import { type Outcome, StoredResults } from '../report/stored-results.ts';
 import { chosenChecks } from '../run-checks.ts';
 import { fingerprintOf, samePrograms } from '../submission/duplicates.ts';
@@ -121,7 +121,7 @@ async function gradeOne(root: string, grading: GradeOptions, context: Context, p
     const added = results.add({ report });
     return 'report' in added ? added.report : report;
   } catch (error) {
-    if (!context.signal.aborted) pages?.write(nameOf(root), troublePage(nameOf(root), troubleOf(error), root));
+    if (!context.signal.aborted) pages?.write(nameOf(root), errorPage(nameOf(root), gradingErrorOf(error), root));
     throw error;
   }
 }
@@ -157,7 +157,7 @@ async function gradeAll(
       if (line !== null) renamed.push(line);
     } catch (error) {
       // If a page cannot be written, the grading continues.
-      renamed.push(`${name} has no page: ${troubleOf(error).message}`);
+      renamed.push(`${name} has no page: ${gradingErrorOf(error).message}`);
     }
   };
   const steps = roots.map((root, index) => ({
@@ -176,7 +176,7 @@ async function gradeAll(
         progress.title(`${visible(root)}: ${report.task.failed === 0 ? 'passed' : `begin with ${report.begin_with}`}${before}`);
       } else {
         const { trouble } = outcome;
-        write(name, troublePage(name, trouble, root), same === null);
+        write(name, errorPage(name, trouble, root), same === null);
         graded.push({ name, report: null, trouble: trouble.message, fault: blameOf(trouble) });
         progress.title(`${visible(root)}: could not be graded${before}`);
       }
@@ -210,7 +210,7 @@ async function outcomeOf(root: string, name: string, grading: GradeOptions, run:
     return { report };
   } catch (error) {
     if (run.signal.aborted) throw error;
-    return { trouble: troubleOf(error) };
+    return { trouble: gradingErrorOf(error) };
   }
 }
 

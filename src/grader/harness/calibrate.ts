@@ -10,7 +10,7 @@ import type { LabNode } from '../../labs/servers.ts';
 import { percentile } from '../../lib/quantile.ts';
 import type { Ms } from '../../lib/units.ts';
 import { isComplete } from '../inference/timed-write.ts';
-import { type Mismatch, mapConcurrently, type Subject } from './system-under-test.ts';
+import { type Mismatch, mapConcurrently, type SystemUnderTest } from './system-under-test.ts';
 import { seeminglyUnreadable, type Unreadable } from './unreadable-followers.ts';
 import { type WatchedWrite, watchWrite } from './watch-write.ts';
 
@@ -48,18 +48,18 @@ const ARRIVAL_MS = 3_000;
 const SHOWN_MS = 5_000;
 
 /** Also sets `subject.pace`. */
-export async function probeServers(subject: Subject): Promise<ProbeResult> {
+export async function probeServers(subject: SystemUnderTest): Promise<ProbeResult> {
   const { followers, api } = subject;
   const found = await Promise.all(followers.map((peer) => subject.answers(peer, true, CONNECT_MS)));
   const silent = followers.filter((_, index) => found[index] === false);
   const answering = followers.filter((_, index) => found[index] === true);
   await subject.useQuorum(1);
-  const doubtful = await seeminglyUnreadable(subject, answering);
+  const unreliable = await seeminglyUnreadable(subject, answering);
   const probe = { silent, unreadable: [], refused: null, lost: [], safeQuorum: 1, writes: [] };
   // The first requests are slow, because programs and connections are cold.
   const plain = await writePlain(subject, answering);
-  if (plain !== null) return { ...probe, refused: plain, unreadable: doubtful.filter(({ peer }) => !plain.arrivedAt.includes(peer)) };
-  const unreadable = subject.target.asksLeader === true ? followers.map(askingLeader) : await showNothing(subject, doubtful);
+  if (plain !== null) return { ...probe, refused: plain, unreadable: unreliable.filter(({ peer }) => !plain.arrivedAt.includes(peer)) };
+  const unreadable = subject.target.asksLeader === true ? followers.map(askingLeader) : await showNothing(subject, unreliable);
   if (silent.length > 0 || unreadable.length > 0 || followers.length === 0) return { ...probe, unreadable };
   const reads: number[] = [];
   for (let index = 0; index < READS; index++) {
@@ -93,19 +93,19 @@ function askingLeader(peer: LabNode): Unreadable {
 }
 
 /** Writes a value, and returns those followers that do not show it for as long as a write may take. */
-async function showNothing(subject: Subject, doubtful: readonly Unreadable[]): Promise<readonly Unreadable[]> {
-  if (doubtful.length === 0) return [];
+async function showNothing(subject: SystemUnderTest, unreliable: readonly Unreadable[]): Promise<readonly Unreadable[]> {
+  if (unreliable.length === 0) return [];
   // At this quorum, also leaders that cancel the rest send a write to every follower.
   await subject.useQuorum(subject.followers.length);
   const { written } = await subject.writeAll([subject.key('shown')]);
-  const peers = doubtful.map(({ peer }) => peer);
+  const peers = unreliable.map(({ peer }) => peer);
   const missing = await subject.mismatches(written, peers, SHOWN_MS);
   await subject.useQuorum(1);
-  return doubtful.filter(({ peer }) => missing.some((item) => item.peer === peer));
+  return unreliable.filter(({ peer }) => missing.some((item) => item.peer === peer));
 }
 
 /** Returns the quorum of all followers if plain writes reach every follower there, else null. */
-async function losesNothingAtAll(subject: Subject): Promise<number | null> {
+async function losesNothingAtAll(subject: SystemUnderTest): Promise<number | null> {
   const { followers, canSetQuorum, pace } = subject;
   if (!canSetQuorum) return null;
   await subject.useQuorum(followers.length);
@@ -125,7 +125,7 @@ export function writesMissing({ refused }: ProbeResult): string | null {
 
 /** Returns what followers lack of writes that were answered with success, after at most `boundMs`. */
 export async function findLost(
-  subject: Subject,
+  subject: SystemUnderTest,
   writes: readonly WatchedWrite[],
   boundMs: Ms = subject.pace.settleMs,
 ): Promise<Mismatch[]> {
@@ -140,7 +140,7 @@ export async function findLost(
 }
 
 /** Sends a few plain writes. Returns null if one of them is answered with success, else what happened to them. */
-async function writePlain(subject: Subject, answering: readonly LabNode[]): Promise<RefusedWrites | null> {
+async function writePlain(subject: SystemUnderTest, answering: readonly LabNode[]): Promise<RefusedWrites | null> {
   const { api, leader } = subject;
   const tried = new Map<string, string>();
   const replies: Reply[] = [];
@@ -168,7 +168,7 @@ function timesOf({ answerMs, arrivals }: WatchedWrite): number[] {
 }
 
 /** Returns true if the leader handles one write at a time: then several writes at once take clearly longer than one. */
-async function isSerial(subject: Subject, alone: readonly WatchedWrite[]): Promise<boolean> {
+async function isSerial(subject: SystemUnderTest, alone: readonly WatchedWrite[]): Promise<boolean> {
   const longest = Math.max(...alone.map(({ answerMs }) => answerMs ?? 0));
   const startMs = performance.now();
   await mapConcurrently(Array.from({ length: WRITES_AT_ONCE }), WRITES_AT_ONCE, () =>

@@ -8,7 +8,7 @@ import type { ProbeResult } from './calibrate.ts';
 import { CAUSES, type Cause } from './failure-hints.ts';
 import type { Timing } from './measure-timing.ts';
 import type { Outage } from './run-outage.ts';
-import type { Subject } from './system-under-test.ts';
+import type { SystemUnderTest } from './system-under-test.ts';
 
 /**
  * What a check needs. If it is missing, the verdict is unknown and says why.
@@ -49,7 +49,7 @@ export interface Check {
  * measurement is made when a check first asks for it.
  */
 export interface CheckContext {
-  readonly subject: Subject;
+  readonly subject: SystemUnderTest;
   readonly probe: ProbeResult;
   timing(): Promise<Timing>;
   /** True if a check has asked for `timing` already, so that it costs no time. */
@@ -96,7 +96,7 @@ export interface Race {
 }
 
 /** More requests than these would hide what they are meant to show. */
-const MOST_REQUESTS = 12;
+const MAX_REQUESTS = 12;
 
 export function pass(why: string, figures: readonly Figures[] = []): CheckFinding {
   return { verdict: 'pass', why, requests: [], figures };
@@ -106,7 +106,7 @@ export function pass(why: string, figures: readonly Figures[] = []): CheckFindin
 type Evidence = LabExchange | { readonly reading: LabExchange } | { readonly reply: LabExchange };
 
 export function failed(cause: Cause, why: string, evidence: readonly Evidence[], figures: readonly Figures[] = []): CheckFinding {
-  return { verdict: 'fail', why, cause: CAUSES[cause], requests: evidence.slice(0, MOST_REQUESTS).map(requestOf), figures };
+  return { verdict: 'fail', why, cause: CAUSES[cause], requests: evidence.slice(0, MAX_REQUESTS).map(requestOf), figures };
 }
 
 function requestOf(evidence: Evidence): LabExchange {
@@ -123,7 +123,7 @@ export function doesNotApply(why: string): CheckFinding {
 }
 
 /** Unknown because of the times, with what would help. */
-export function unclear(why: string, { advice }: Subject, figures: readonly Figures[] = []): CheckFinding {
+export function unclear(why: string, { advice }: SystemUnderTest, figures: readonly Figures[] = []): CheckFinding {
   return { ...unknown(`${why} ${advice}`, figures), isUnclear: true };
 }
 

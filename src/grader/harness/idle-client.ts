@@ -3,18 +3,18 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { LabExchange } from '../../labs/api/exchange.ts';
 import type { LabNode } from '../../labs/servers.ts';
-import type { Subject } from './system-under-test.ts';
+import type { SystemUnderTest } from './system-under-test.ts';
 
 /** How often a read must fail with such a connection, and succeed without it. */
 const ATTEMPTS = 2;
 
 /** Returns the reads that were not answered while another connection was open, one of each node that it blocks. */
-export async function blockedReads(subject: Subject): Promise<readonly LabExchange[]> {
+export async function blockedReads(subject: SystemUnderTest): Promise<readonly LabExchange[]> {
   const blocked = await Promise.all(subject.peers.map((peer) => blockedRead(subject, peer)));
   return blocked.filter((read) => read !== null);
 }
 
-async function blockedRead(subject: Subject, peer: LabNode): Promise<LabExchange | null> {
+async function blockedRead(subject: SystemUnderTest, peer: LabNode): Promise<LabExchange | null> {
   const { hostname, port, protocol } = new URL(peer.url);
   const read = () => subject.api.read(peer, subject.key('idle'));
   let last: LabExchange | null = null;

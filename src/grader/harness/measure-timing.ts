@@ -6,7 +6,7 @@ import { diagnoseTiming, type TimingDiagnosis } from '../inference/quorum-timing
 import { medianOf } from '../inference/robust-stats.ts';
 import { isComplete } from '../inference/timed-write.ts';
 import { findLost, type ProbeResult } from './calibrate.ts';
-import { type Mismatch, mapConcurrently, type Subject } from './system-under-test.ts';
+import { type Mismatch, mapConcurrently, type SystemUnderTest } from './system-under-test.ts';
 import { type WatchedWrite, watchWrite } from './watch-write.ts';
 
 export interface Timing {
@@ -23,12 +23,12 @@ const WRITES_AT_FIXED = 60;
  * More writes always make it clearer when success comes. They hardly help if the arrivals are
  * too close together, so then fewer rounds are made.
  */
-const MOST_ROUNDS = 4;
-const MOST_ROUNDS_FOR_ARRIVALS = 2;
+const MAX_ROUNDS = 4;
+const MAX_ROUNDS_FOR_ARRIVALS = 2;
 /** After this time, in ms, no further round is begun. */
-const MOST_MS = 20_000;
+const MAX_MS = 20_000;
 
-export async function measureTiming(subject: Subject, probe: ProbeResult): Promise<Timing> {
+export async function measureTiming(subject: SystemUnderTest, probe: ProbeResult): Promise<Timing> {
   const startMs = performance.now();
   const { pace, followers, canSetQuorum } = subject;
   // If writes get lost, each missing one would be waited for, so the time for it is cut short.
@@ -49,8 +49,8 @@ export async function measureTiming(subject: Subject, probe: ProbeResult): Promi
       writes.push(...(await mapConcurrently(wanted, pace.concurrency, () => watchWrite(subject))));
     }
     const diagnosis = diagnoseTiming(writes, usualReadMs(writes));
-    const rounds = diagnosis.kind === 'unclear' ? MOST_ROUNDS : MOST_ROUNDS_FOR_ARRIVALS;
-    if (round >= rounds || performance.now() - startMs > MOST_MS || !isWorthMore(subject, writes, diagnosis)) {
+    const rounds = diagnosis.kind === 'unclear' ? MAX_ROUNDS : MAX_ROUNDS_FOR_ARRIVALS;
+    if (round >= rounds || performance.now() - startMs > MAX_MS || !isWorthMore(subject, writes, diagnosis)) {
       subject.pace = pace;
       subject.onDetail('waiting for what is still under way');
       const lost = await findLost(subject, writes, probe.lost.length > 0 ? pace.watchMs : pace.settleMs);
@@ -74,7 +74,7 @@ export function losesSafeWrites(timing: Timing, probe: ProbeResult): boolean {
  * Returns true if something is unclear that more writes could clear up: the delays must be long
  * enough to be seen, and not the same for all followers.
  */
-function isWorthMore({ pace, followers }: Subject, writes: readonly WatchedWrite[], diagnosis: TimingDiagnosis): boolean {
+function isWorthMore({ pace, followers }: SystemUnderTest, writes: readonly WatchedWrite[], diagnosis: TimingDiagnosis): boolean {
   if (4 * pace.longestMs < pace.visibleMs || followers.length < 2) return false;
   if (diagnosis.kind === 'unclear') return true;
   const delays = judgeDelays(writes).kind;

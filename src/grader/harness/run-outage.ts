@@ -3,13 +3,13 @@
  * quorum allows, then one more. Four checks judge the record (checks/outage-checks.ts); this file judges nothing.
  */
 
-import { askUntil } from '../../io/wait.ts';
+import { pollFor } from '../../io/wait.ts';
 import type { Reading, Reply } from '../../labs/api/client.ts';
 import type { LabNode } from '../../labs/servers.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { ProbeResult } from './calibrate.ts';
-import { type Expected, type Mismatch, mapConcurrently, type Subject } from './system-under-test.ts';
+import { type Expected, type Mismatch, mapConcurrently, type SystemUnderTest } from './system-under-test.ts';
 
 export interface Outage {
   /** What could not be done, so that all later results are missing; null if everything worked. */
@@ -20,7 +20,7 @@ export interface Outage {
   /** Writes while the quorum could not be met. */
   readonly unmet: Attempt | null;
   /** The keys of those writes, as the leader and the followers that stayed up show them in the end. */
-  readonly doubtful: readonly DoubtfulKey[];
+  readonly doubtful: readonly IndeterminateKey[];
   /**
    * What the stopped followers had and lacked some time after they were started again; null if nothing was written while they were down.
    */
@@ -35,7 +35,7 @@ export interface Attempt {
   readonly replies: readonly Reply[];
 }
 
-export interface DoubtfulKey {
+export interface IndeterminateKey {
   readonly key: string;
   /** The value before the write; null if there was none. */
   readonly before: unknown;
@@ -72,7 +72,7 @@ const DELETED_KEYS = 3;
  */
 const UNMET_WRITES = 3;
 
-export async function causeOutage(subject: Subject, probe: ProbeResult): Promise<Outage> {
+export async function causeOutage(subject: SystemUnderTest, probe: ProbeResult): Promise<Outage> {
   const { followers } = subject;
   await subject.useQuorum(Math.ceil(followers.length / 2));
   const [first, then] = whomToStop(followers, subject.quorum);
@@ -106,14 +106,19 @@ export function whomToStop(followers: readonly LabNode[], quorum: number | null)
 type Recording = { -readonly [Member in keyof Outage]: Outage[Member] };
 
 /** `first` are the followers that can be down while the quorum is met. */
-async function carryOut(outage: Recording, first: readonly LabNode[], subject: Subject, { lost, unreadable }: ProbeResult): Promise<void> {
+async function carryOut(
+  outage: Recording,
+  first: readonly LabNode[],
+  subject: SystemUnderTest,
+  { lost, unreadable }: ProbeResult,
+): Promise<void> {
   const isReadable = unreadable.length === 0;
   const { api, leader, followers, quorum } = subject;
   const kept = subject.keys('kept', KEPT_KEYS);
   const rewritten = subject.keys('rewritten', REWRITTEN_KEYS);
   const deleted = api.mapping.remove === undefined ? [] : subject.keys('deleted', DELETED_KEYS);
-  const doubted = subject.key('doubtful');
-  const { written: before, replies: writesBefore } = await subject.writeAll([...kept, ...rewritten, ...deleted, doubted]);
+  const unmetKey = subject.key('doubtful');
+  const { written: before, replies: writesBefore } = await subject.writeAll([...kept, ...rewritten, ...deleted, unmetKey]);
   if (isReadable && lost.length === 0) await subject.mismatches(before, followers, subject.pace.settleMs);
 
   let written: Expected = new Map();
@@ -129,12 +134,12 @@ async function carryOut(outage: Recording, first: readonly LabNode[], subject: S
     deletes = await mapConcurrently(deleted, 4, (key) => api.remove(leader, key));
   }
 
-  let doubtful: readonly Doubt[] = [];
+  let attempts: readonly UnmetWrite[] = [];
   if (quorum !== 0) {
     await subject.stop(outage.stopped.slice(first.length));
     subject.onDetail('writing while the quorum cannot be met');
-    doubtful = await writeUnmet(subject, doubted, before.get(doubted) ?? null);
-    outage.unmet = { quorum, alive: followers.length - outage.stopped.length, replies: doubtful.map(({ reply }) => reply) };
+    attempts = await writeUnmet(subject, unmetKey, before.get(unmetKey) ?? null);
+    outage.unmet = { quorum, alive: followers.length - outage.stopped.length, replies: attempts.map(({ reply }) => reply) };
   }
 
   const startedMs = performance.now();
@@ -144,23 +149,23 @@ async function carryOut(outage: Recording, first: readonly LabNode[], subject: S
   if (isReadable && written.size > 0)
     outage.return = await watchReturn(subject, outage.stopped, { written, had, gone, deletes, writes }, startedMs);
   const stayed = isReadable ? followers.filter((peer) => !outage.stopped.includes(peer)) : [];
-  outage.doubtful = await Promise.all(doubtful.map((doubt) => settleDoubt(subject, stayed, doubt)));
+  outage.doubtful = await Promise.all(attempts.map((write) => readBackUnmet(subject, stayed, write)));
 }
 
-type Doubt = Omit<DoubtfulKey, 'atLeader' | 'atFollowers'>;
+type UnmetWrite = Omit<IndeterminateKey, 'atLeader' | 'atFollowers'>;
 
 /** Writes a key that has the value `before`, and then some new ones. */
-async function writeUnmet(subject: Subject, doubted: string, before: unknown): Promise<Doubt[]> {
-  const attempt = async (key: string, was: unknown): Promise<Doubt> => {
+async function writeUnmet(subject: SystemUnderTest, unmetKey: string, before: unknown): Promise<UnmetWrite[]> {
+  const attempt = async (key: string, was: unknown): Promise<UnmetWrite> => {
     const tried = subject.value();
     return { key, before: was, tried, reply: await subject.api.write(subject.leader, key, tried) };
   };
-  const first = await attempt(doubted, before);
+  const first = await attempt(unmetKey, before);
   return [first, ...(await Promise.all(subject.keys('doubtful', UNMET_WRITES - 1).map((key) => attempt(key, null))))];
 }
 
 async function watchReturn(
-  subject: Subject,
+  subject: SystemUnderTest,
   stopped: readonly LabNode[],
   { written, had, gone, deletes, writes }: { written: Expected; had: Expected; gone: Expected } & Pick<ReturnOfNodes, 'deletes' | 'writes'>,
   startedMs: Ms,
@@ -181,14 +186,14 @@ async function watchReturn(
 }
 
 /** Waits until the leader and the followers that stayed up agree, at most as long as replication may take. */
-async function settleDoubt(subject: Subject, stayed: readonly LabNode[], doubt: Doubt): Promise<DoubtfulKey> {
+async function readBackUnmet(subject: SystemUnderTest, stayed: readonly LabNode[], write: UnmetWrite): Promise<IndeterminateKey> {
   const { api, leader, pace } = subject;
   const look = async () => {
-    const atLeader = await api.read(leader, doubt.key);
-    return { ...doubt, atLeader, atFollowers: await Promise.all(stayed.map((peer) => api.read(peer, doubt.key))) };
+    const atLeader = await api.read(leader, write.key);
+    return { ...write, atLeader, atFollowers: await Promise.all(stayed.map((peer) => api.read(peer, write.key))) };
   };
-  const isSettled = ({ atLeader, atFollowers }: DoubtfulKey) => atFollowers.every((reading) => isSame(reading, atLeader));
-  return askUntil(look, isSettled, subject.patience(pace.settleMs));
+  const isSettled = ({ atLeader, atFollowers }: IndeterminateKey) => atFollowers.every((reading) => isSame(reading, atLeader));
+  return pollFor(look, isSettled, subject.pollOptions(pace.settleMs));
 }
 
 export function isSame(a: Reading, b: Reading): boolean {

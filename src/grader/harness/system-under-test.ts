@@ -6,7 +6,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
-import { askUntil, type Patience, until } from '../../io/wait.ts';
+import { type PollOptions, pollFor, until } from '../../io/wait.ts';
 import { Api, type Reading, type Reply, shows } from '../../labs/api/client.ts';
 import type { ExchangeSettings } from '../../labs/api/exchange.ts';
 import { FIRST_PACE, type GradingPace } from '../../labs/polling-intervals.ts';
@@ -34,7 +34,7 @@ const WRITES_AT_ONCE = 4;
 const DOWN_MS = 20_000;
 const UP_MS = 60_000;
 
-export class Subject {
+export class SystemUnderTest {
   readonly target: GradedServers;
   readonly api: Api;
   readonly control: NodeControl | null;
@@ -158,7 +158,7 @@ export class Subject {
   }
 
   /** How servers are asked until they show something, for at most `withinMs`. */
-  patience(withinMs: Ms): Patience {
+  pollOptions(withinMs: Ms): PollOptions {
     return { withinMs, everyMs: FIRST_PAUSE_MS, slowingToMs: LAST_PAUSE_MS, signal: this.signal };
   }
 
@@ -171,7 +171,7 @@ export class Subject {
       pending = left;
       return left;
     };
-    return askUntil(differing, (left) => left.length === 0, this.patience(boundMs));
+    return pollFor(differing, (left) => left.length === 0, this.pollOptions(boundMs));
   }
 
   /** Reads the keys from all nodes at the same time, a few keys at once from each. */
@@ -202,7 +202,7 @@ export class Subject {
   /** Waits until the node answers or, with `isUp` false, no longer answers. Returns false if that did not happen in time. */
   async answers(peer: LabNode, isUp: boolean, boundMs: Ms): Promise<boolean> {
     const isSo = async () => ((await this.api.read(peer, this.key('ping'))).status !== null) === isUp;
-    return (await until(isSo, this.patience(boundMs))) !== null;
+    return (await until(isSo, this.pollOptions(boundMs))) !== null;
   }
 
   /** Stops nodes and waits until they are down. The caller must call `startStopped` in the end, also after an error. */

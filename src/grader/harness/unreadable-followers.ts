@@ -4,7 +4,7 @@
  */
 import { type LabExchange, wordsOf } from '../../labs/api/exchange.ts';
 import type { LabNode } from '../../labs/servers.ts';
-import type { Subject } from './system-under-test.ts';
+import type { SystemUnderTest } from './system-under-test.ts';
 
 export interface Unreadable {
   readonly peer: LabNode;
@@ -19,7 +19,7 @@ const REFUSALS = [401, 403, 405, 406, 421, 501, 503];
  * Returns the followers that seem to return no values. A follower that has shown one is not among them, whatever it answers here: some
  * servers answer an unknown key as they answer an unknown path.
  */
-export async function seeminglyUnreadable(subject: Subject, followers: readonly LabNode[]): Promise<readonly Unreadable[]> {
+export async function seeminglyUnreadable(subject: SystemUnderTest, followers: readonly LabNode[]): Promise<readonly Unreadable[]> {
   const found = await Promise.all(followers.map(async (peer) => ({ peer, why: await whyUnreadable(subject, peer) })));
   return found.flatMap(({ peer, why }) => (why === null ? [] : [{ peer, why }]));
 }
@@ -35,7 +35,7 @@ export function readsMissing(unreadable: readonly Unreadable[], followers: reado
   return `Not tested: ${who} no read endpoint that kvctl can use (${first.peer.name} ${first.why}). What they store cannot be observed.`;
 }
 
-async function whyUnreadable(subject: Subject, peer: LabNode): Promise<string | null> {
+async function whyUnreadable(subject: SystemUnderTest, peer: LabNode): Promise<string | null> {
   const { api } = subject;
   const read = await api.read(peer, subject.key('never'));
   const { status, method, url } = read;

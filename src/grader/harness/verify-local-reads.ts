@@ -12,7 +12,7 @@ import type { LabNode } from '../../labs/servers.ts';
 import type { SourceFile } from '../../labs/submission/source-settings.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { GradedServers } from './graded-servers.ts';
-import { Subject } from './system-under-test.ts';
+import { SystemUnderTest } from './system-under-test.ts';
 import { type WatchedWrite, watchWrite } from './watch-write.ts';
 
 const WRITES = 10;
@@ -28,7 +28,7 @@ type Witnesses = Pick<GradedServers, 'followers' | 'asksLeader'>;
  * Returns the followers with a read of their own data, or `asksLeader` if none is found. `texts` are the documentation and the sources, which
  * may name such a read; null if the user has described the reads. `subject` is only for this: its nodes may be stopped and started.
  */
-export async function ownWitnesses(subject: Subject, texts: readonly SourceFile[] | null): Promise<Witnesses> {
+export async function verifyLocalReads(subject: SystemUnderTest, texts: readonly SourceFile[] | null): Promise<Witnesses> {
   const { followers, control } = subject;
   const seen = followers.length === 0 ? null : await lookForDifference(subject);
   if (seen === null) return { followers };
@@ -51,9 +51,9 @@ interface SeenTogether {
 }
 
 /** Returns null as soon as a follower differs from the leader, or if writes fail. */
-async function lookForDifference({ target, leader, followers, signal }: Subject): Promise<SeenTogether | null> {
+async function lookForDifference({ target, leader, followers, signal }: SystemUnderTest): Promise<SeenTogether | null> {
   // The leader is watched like a follower.
-  const all = new Subject({ ...target, followers: [leader, ...followers] }, null, signal);
+  const all = new SystemUnderTest({ ...target, followers: [leader, ...followers] }, null, signal);
   const writes: WatchedWrite[] = [];
   while (writes.length < WRITES) {
     const write = await watchWrite(all);
@@ -73,7 +73,11 @@ function differs({ arrivals }: WatchedWrite): boolean {
   );
 }
 
-async function readWithoutLeader(subject: Subject, { key, value }: SeenTogether, texts: readonly SourceFile[] | null): Promise<Witnesses> {
+async function readWithoutLeader(
+  subject: SystemUnderTest,
+  { key, value }: SeenTogether,
+  texts: readonly SourceFile[] | null,
+): Promise<Witnesses> {
   const { api, leader, followers, signal } = subject;
   const [first] = followers as [LabNode, ...LabNode[]];
   try {

@@ -8,7 +8,7 @@ import { shows } from '../../labs/api/client.ts';
 import type { LabExchange } from '../../labs/api/exchange.ts';
 import type { LabNode } from '../../labs/servers.ts';
 import type { ArrivalWindow, TimedWrite } from '../inference/timed-write.ts';
-import type { Subject } from './system-under-test.ts';
+import type { SystemUnderTest } from './system-under-test.ts';
 
 export interface WatchedWrite extends TimedWrite {
   readonly key: string;
@@ -18,7 +18,7 @@ export interface WatchedWrite extends TimedWrite {
   readonly reads: readonly { readonly last: LabExchange | null; readonly first: LabExchange | null }[];
 }
 
-export async function watchWrite(subject: Subject): Promise<WatchedWrite> {
+export async function watchWrite(subject: SystemUnderTest): Promise<WatchedWrite> {
   const { api, leader, followers, pace, quorum, signal } = subject;
   const [key, value] = [subject.key('timed'), subject.value()];
   const startMs = performance.now();

@@ -12,12 +12,12 @@
  * delays are outside of a stated range (delay-range.ts).
  *
  * Reliability (test/grader/timing-odds.test.ts): by chance, the order is the same in all n writes that show one with probability 2^(1-n),
- * which is 6e-5 for LEAST_ORDERED. For slopes of independent delays to reach MOST_SLOPE takes more than four standard errors.
+ * which is 6e-5 for MIN_ORDERED. For slopes of independent delays to reach MAX_SLOPE takes more than four standard errors.
  */
 
 import { mean } from '../../bench/stats/statistics.ts';
 import { medianOf, quartileRangeOf, slopeOf } from './robust-stats.ts';
-import { isComplete, kthAfter, kthBy, LEAST_COMPLETE, middleOf, type TimedWrite, tooFew } from './timed-write.ts';
+import { isComplete, kthAfter, kthBy, MIN_COMPLETE, middleOf, type TimedWrite, tooFew } from './timed-write.ts';
 
 export type Sending =
   | { readonly kind: 'together'; readonly why: string }
@@ -31,13 +31,13 @@ export type Delays =
   | { readonly kind: 'unclear'; readonly why: string };
 
 /** The least number of writes in which two neighbouring followers clearly received it one after the other. */
-const LEAST_ORDERED = 15;
+const MIN_ORDERED = 15;
 /** The order of two followers counts as changing if it was reversed at least so often. */
-const LEAST_REVERSED = 2;
+const MIN_REVERSED = 2;
 /** If all arrivals are within this share of the first follower's time, the write cannot have been sent to one after the other. */
 const CLOSE_SHARE = 0.35;
-const LEAST_SLOPE = 0.65;
-const MOST_SLOPE = 0.35;
+const MIN_SLOPE = 0.65;
+const MAX_SLOPE = 0.35;
 /**
  * The spread between followers divided by the spread between writes: 0 for a shared delay, and about 1
  * for own delays (1.0 for two followers, 1.4 for five).
@@ -50,15 +50,15 @@ const APART_SHARE = 0.3;
 /** The followers' usual times must be this many times further apart than one follower's times are for these to be called fixed. */
 const FIXED_RATIO = 5;
 /** If one follower is the first in more than this share of the writes, its delay is not random for each write. */
-const MOST_FIRST_SHARE = 0.8;
+const MAX_FIRST_SHARE = 0.8;
 
 export function judgeSending(writes: readonly TimedWrite[]): Sending {
   const complete = writes.filter(isComplete);
   const followers = complete[0]?.arrivals.length ?? 0;
-  if (complete.length < LEAST_COMPLETE) return tooFew(writes);
+  if (complete.length < MIN_COMPLETE) return tooFew(writes);
   const order = orderOf(complete, followers);
   const neighbours = order.slice(1).map((later, index) => pairOf(complete, order[index] as number, later));
-  const isChanging = (pair: Pair) => pair.reversed >= LEAST_REVERSED && pair.ordered + pair.reversed >= LEAST_ORDERED;
+  const isChanging = (pair: Pair) => pair.reversed >= MIN_REVERSED && pair.ordered + pair.reversed >= MIN_ORDERED;
   if (neighbours.every(isChanging))
     return { kind: 'together', why: 'the followers get the writes in an order that changes from write to write' };
   const first = medianOf(complete.map(({ arrivals }) => Math.min(...arrivals.map(middleOf))));
@@ -67,12 +67,12 @@ export function judgeSending(writes: readonly TimedWrite[]): Sending {
   );
   if (spread <= CLOSE_SHARE * first)
     return { kind: 'together', why: `all followers have a write within ${spread.toFixed(0)} ms of each other` };
-  const fixed = neighbours.filter((pair) => pair.reversed === 0 && pair.ordered >= LEAST_ORDERED);
+  const fixed = neighbours.filter((pair) => pair.reversed === 0 && pair.ordered >= MIN_ORDERED);
   const slope = medianOf(fixed.map((pair) => pair.slope));
-  if (fixed.length === neighbours.length && slope >= LEAST_SLOPE) return { kind: 'one-by-one', order, of: complete.length };
+  if (fixed.length === neighbours.length && slope >= MIN_SLOPE) return { kind: 'one-by-one', order, of: complete.length };
   // Some followers always come in the same order, but the later one's time does not depend
   // on the earlier one's: they are just slow and fast.
-  if (neighbours.every((pair) => isChanging(pair) || (pair.ordered >= LEAST_ORDERED && pair.slope <= MOST_SLOPE)))
+  if (neighbours.every((pair) => isChanging(pair) || (pair.ordered >= MIN_ORDERED && pair.slope <= MAX_SLOPE)))
     return { kind: 'together', why: "no follower's time depends on another's" };
   return { kind: 'unclear', why: 'the followers get the writes too close together to see an order' };
 }
@@ -80,7 +80,7 @@ export function judgeSending(writes: readonly TimedWrite[]): Sending {
 export function judgeDelays(writes: readonly TimedWrite[]): Delays {
   const complete = writes.filter(isComplete);
   const followers = complete[0]?.arrivals.length ?? 0;
-  if (complete.length < LEAST_COMPLETE) return tooFew(writes);
+  if (complete.length < MIN_COMPLETE) return tooFew(writes);
   const rows = complete.map(({ arrivals }) => arrivals.map(middleOf));
   const widths = complete.flatMap(({ arrivals }) => arrivals.map(({ afterMs, byMs }) => byMs - afterMs));
   const widthMs = medianOf(widths);
@@ -109,7 +109,7 @@ export function judgeDelays(writes: readonly TimedWrite[]): Delays {
         .values()
         .map(({ length }) => length),
     );
-    if (apart.length >= complete.length / 3 && mostFirsts <= MOST_FIRST_SHARE * apart.length) return { kind: 'own' };
+    if (apart.length >= complete.length / 3 && mostFirsts <= MAX_FIRST_SHARE * apart.length) return { kind: 'own' };
     return {
       kind: 'unclear',
       why:

@@ -14,7 +14,7 @@
 
 import { mean } from '../../bench/stats/statistics.ts';
 import { cdfOf, type Distribution, quantileOf } from '../../lib/distribution.ts';
-import { isComplete, LEAST_COMPLETE, middleOf, type TimedWrite, tooFew } from './timed-write.ts';
+import { isComplete, MIN_COMPLETE, middleOf, type TimedWrite, tooFew } from './timed-write.ts';
 
 export type RangeVerdict =
   | { readonly kind: 'in-range'; readonly distance: number; readonly overheadMs: number }
@@ -25,8 +25,8 @@ export type RangeVerdict =
  * To pass, a range must be wider than this number of reads of a follower. Fewer are enough to fail, because
  * another distribution may be far away from the stated one.
  */
-const LEAST_READS_TO_PASS = 5;
-const LEAST_READS_TO_FAIL = 3;
+const MIN_READS_TO_PASS = 5;
+const MIN_READS_TO_FAIL = 3;
 /** A timer may be off by one millisecond in either direction, in ms. */
 const TIMER_MS = 1;
 /** Reading only every few milliseconds causes distances up to this by itself. */
@@ -36,7 +36,7 @@ const SHIFTS = 25;
 /** `overheadMs` is the most that a server and the network may add to a delay. */
 export function judgeRange(writes: readonly TimedWrite[], stated: Distribution, overheadMs: number): RangeVerdict {
   const complete = writes.filter(isComplete);
-  if (complete.length < LEAST_COMPLETE) return tooFew(writes);
+  if (complete.length < MIN_COMPLETE) return tooFew(writes);
   const arrivals = complete.flatMap((write) => write.arrivals);
   const widthMs = mean(arrivals.map(({ afterMs, byMs }) => byMs - afterMs));
   const rangeMs = quantileOf(stated, 0.95) - quantileOf(stated, 0.05);
@@ -45,14 +45,14 @@ export function judgeRange(writes: readonly TimedWrite[], stated: Distribution, 
     kind: 'unclear',
     why: `delays of ${size.toFixed(1)} ms are too small to be seen by reading every ${widthMs.toFixed(1)} ms`,
   };
-  if (size < LEAST_READS_TO_FAIL * widthMs) return tooSmall;
+  if (size < MIN_READS_TO_FAIL * widthMs) return tooSmall;
   const { certain, limit } = certainDistance(complete, stated, overheadMs);
   const middles = arrivals.map(middleOf).sort(ascending);
   if (certain > limit) {
     const at = (p: number) => middles[Math.floor(p * (middles.length - 1))] as number;
     return { kind: 'other', distance: certain, limit, middle: [at(0.05), at(0.95)] };
   }
-  if (size < LEAST_READS_TO_PASS * widthMs) return tooSmall;
+  if (size < MIN_READS_TO_PASS * widthMs) return tooSmall;
   const toleranceMs = widthMs / 2 + TIMER_MS;
   const fits = Array.from({ length: SHIFTS + 1 }, (_, index) => (overheadMs * index) / SHIFTS).map((shiftMs) => ({
     overheadMs: shiftMs,

@@ -10,22 +10,22 @@ export type CurveVerdict =
 
 type Curve = ReadonlyMap<number, number>;
 
-const LEAST_QUORUMS = 3;
+const MIN_QUORUMS = 3;
 /** A curve grows if its last value is greater than its first by this part of the greatest value, and is level below the second number. */
 const GROWS = 0.25;
 const LEVEL = 0.1;
 /** Where a measured latency is lower than at a smaller quorum by more than this part, the machine was too busy for a comparison. */
 const FALLS = 0.15;
 /** Latencies that grow with the quorum have at least this correlation with the measured ones. Means of few writes vary. */
-const LEAST_CORRELATION = 0.8;
+const MIN_CORRELATION = 0.8;
 /** With delays in a smaller range, in ms, the latency depends more on the machine than on the quorum. */
-const LEAST_SPREAD_MS = 20;
+const MIN_SPREAD_MS = 20;
 
 /** `spreadMs` is the range of the delays in the experiment; null if it is not known. */
 export function compareCurves(theirs: Curve, measured: Curve, spreadMs: Ms | null): CurveVerdict {
   const quorums = [...measured.keys()].filter((quorum) => theirs.has(quorum)).toSorted((a, b) => a - b);
-  if (quorums.length < LEAST_QUORUMS)
-    return { kind: 'unclear', why: `kvctl measured ${quorums.length} of its quorums, and needs ${LEAST_QUORUMS}.` };
+  if (quorums.length < MIN_QUORUMS)
+    return { kind: 'unclear', why: `kvctl measured ${quorums.length} of its quorums, and needs ${MIN_QUORUMS}.` };
   const [own, ours] = [theirs, measured].map((curve) => quorums.map((quorum) => curve.get(quorum) as number)) as [number[], number[]];
   const [growth, measuredGrowth] = [growthOf(own), growthOf(ours)];
   const isLevelHere = Math.abs(measuredGrowth) < LEVEL;
@@ -35,8 +35,8 @@ export function compareCurves(theirs: Curve, measured: Curve, spreadMs: Ms | nul
     return { kind: 'differs', why: 'Its latency grows with the quorum, and kvctl measured about the same latency at every quorum.' };
   if (isLevelHere) return { kind: 'fits' };
   const isLevel = growth < LEVEL;
-  if (!isLevel && correlationOf(own, ours) >= LEAST_CORRELATION) return { kind: 'fits' };
-  if (spreadMs === null || spreadMs < LEAST_SPREAD_MS) {
+  if (!isLevel && correlationOf(own, ours) >= MIN_CORRELATION) return { kind: 'fits' };
+  if (spreadMs === null || spreadMs < MIN_SPREAD_MS) {
     const delays =
       spreadMs === null ? 'The delays of the experiment are unknown' : `The delays in the Compose file differ by ${spreadMs} ms at most`;
     return { kind: 'unclear', why: `${delays}. With short delays, the latency depends more on the machine than on the quorum.` };

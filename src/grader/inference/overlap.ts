@@ -15,7 +15,7 @@ import type { AnsweredWrite } from './timed-write.ts';
 export type Overlap = 'together' | 'one-at-a-time' | 'unclear';
 
 /** One or two pairs could look as if they were handled together because a process stalled. */
-const LEAST_TOGETHER = 3;
+const MIN_TOGETHER = 3;
 
 /** Events that are less than `marginMs` apart may have happened in the other order. */
 export function judgeOverlap(pairs: readonly (readonly AnsweredWrite[])[], marginMs: number): Overlap {
@@ -24,7 +24,7 @@ export function judgeOverlap(pairs: readonly (readonly AnsweredWrite[])[], margi
     return { arrivedMs: firstArrival(first), answeredMs: first.answerMs, secondMs: firstArrival(second) };
   });
   const together = seen.filter(({ answeredMs, secondMs }) => secondMs < answeredMs - marginMs).length;
-  if (together >= LEAST_TOGETHER) return 'together';
+  if (together >= MIN_TOGETHER) return 'together';
   const waitingMs = medianOf(seen.map(({ arrivedMs, answeredMs }) => answeredMs - arrivedMs));
   const quickMs = percentile(Float64Array.from(seen, ({ arrivedMs }) => arrivedMs).sort(), 25);
   return together === 0 && waitingMs >= 2 * marginMs && quickMs <= waitingMs ? 'one-at-a-time' : 'unclear';

@@ -18,7 +18,7 @@
  */
 import { mean } from '../../bench/stats/statistics.ts';
 import { medianOf } from './robust-stats.ts';
-import { type AnsweredWrite, isAnswered, kthAfter, kthBy, ranksAtAnswer, type TimedWrite } from './timed-write.ts';
+import { type AnsweredWrite, isAnswered, kthAfter, kthBy, ranksAtResponse, type TimedWrite } from './timed-write.ts';
 
 /**
  * quorum: the leader waits for `by` more followers than the quorum, but for at least
@@ -82,23 +82,23 @@ const NAMES_BELOW = 0.01;
 /** Misses that differ by less count as equal, because timers count whole milliseconds. */
 const SAME_MS = 1;
 /** Upper limit for the weight of a miss in the fit, so that a single extreme write does not decide it. */
-const MOST_MISS_MS = 50;
+const MAX_MISS_MS = 50;
 /** A single proof could come from a follower that answers a read with slightly old data. */
-const LEAST_PROOFS = 2;
+const MIN_PROOFS = 2;
 const PROOF_SHARE = 0.1;
 /**
  * How many answers must have been too early if they came at random, and which part of that number may be. On a busy machine, a leader that
  * waits for no follower had more than that part in 404 measurements, simulated and real, or fewer expected ones. One that waits has none.
  */
-const LEAST_EXPECTED = 15;
-const MOST_EARLY = 0.05;
+const MIN_EXPECTED = 15;
+const MAX_EARLY = 0.05;
 /**
  * How long a correct server may take from the last acknowledgement that it needs to its
- * answer: this number of reads, but at least LEAST_SLOW_MS.
+ * answer: this number of reads, but at least MIN_SLOW_MS.
  */
 const READS_PER_ANSWER = 8;
-const LEAST_SLOW_MS = 30;
-const LEAST_SLOW_WRITES = 15;
+const MIN_SLOW_MS = 30;
+const MIN_SLOW_WRITES = 15;
 /**
  * A follower that is not watched would decide some of the writes, and the rule would miss these by more than this time. None of
  * 6,000 simulated correct servers with two to five followers, some of them not watched, was taken for one that counts no others.
@@ -106,14 +106,14 @@ const LEAST_SLOW_WRITES = 15;
  */
 const MISSED_MS = 5;
 const MISSED_SHARE = 0.05;
-const MOST_FOLLOWERS = 6;
+const MAX_FOLLOWERS = 6;
 
 /** `readMs` is how long a read took meanwhile, which shows how fast these servers can be at all. */
 export function diagnoseTiming<W extends TimedWrite>(writes: readonly W[], readMs: number): TimingDiagnosis<W> {
   const answered = writes.filter((write): write is W & AnsweredWrite => isAnswered(write));
   if (answered.length === 0) return { kind: 'unclear', why: 'no write was answered with success', rule: null };
   const followers = answered[0]?.arrivals.length ?? 0;
-  const slowMs = Math.max(LEAST_SLOW_MS, READS_PER_ANSWER * readMs);
+  const slowMs = Math.max(MIN_SLOW_MS, READS_PER_ANSWER * readMs);
   const slow = slowAcks(answered, slowMs);
   if (slow !== null) return slow;
   const known = answered.filter((write): write is Known<W> => write.quorum !== null && write.quorum > 0);
@@ -127,7 +127,7 @@ export function diagnoseTiming<W extends TimedWrite>(writes: readonly W[], readM
 
 function diagnoseKnown<W extends TimedWrite>(known: readonly Known<W>[], followers: number, slowMs: number): TimingDiagnosis<W> {
   const proofs = known.filter((write) => isEarly(write, write.quorum));
-  const isProven = proofs.length >= Math.max(LEAST_PROOFS, PROOF_SHARE * known.length);
+  const isProven = proofs.length >= Math.max(MIN_PROOFS, PROOF_SHARE * known.length);
   // No rule can be fitted to arrivals that were not observed.
   if (!known.some(({ arrivals }) => arrivals.some(({ byMs }) => Number.isFinite(byMs))))
     return isProven ? { kind: 'early', proofs, rule: null } : { kind: 'unclear', why: 'no write was seen at any follower', rule: null };
@@ -143,7 +143,7 @@ function diagnoseKnown<W extends TimedWrite>(known: readonly Known<W>[], followe
     // If the right rule explains the answers best, others than these followers may have made the quorum full.
     return { kind: 'early', proofs, rule, countsNoOthers: isExplained && !isRight(best.rule) };
   }
-  const countsNoOthers = isExplained && followers <= MOST_FOLLOWERS && !known.some((write) => isEarly(write, write.quorum));
+  const countsNoOthers = isExplained && followers <= MAX_FOLLOWERS && !known.some((write) => isEarly(write, write.quorum));
   const lateMs = (write: Known<W>) => write.answerMs - kthBy(write, write.quorum);
   const example = known.toSorted((a, b) => lateMs(b) - lateMs(a))[Math.floor(known.length / 4)] as Known<W>;
   if (best !== null && isRight(best.rule)) {
@@ -173,7 +173,7 @@ export function quorumRows(writes: readonly TimedWrite[]): QuorumRow[] {
       quorum,
       writes: rows.length,
       meanAnswerMs: mean(rows.map(({ answerMs }) => answerMs)),
-      meanRank: mean(rows.map(ranksAtAnswer).map(({ least, most }) => (least + most) / 2)),
+      meanRank: mean(rows.map(ranksAtResponse).map(({ least, most }) => (least + most) / 2)),
       early: quorum === null ? 0 : rows.filter((write) => isEarly(write, quorum)).length,
     };
   });
@@ -191,7 +191,7 @@ function isWaiting(writes: readonly Known<TimedWrite>[], lateMs: number): boolea
   const countBelow = (arrivalMs: number) => answers.filter((ms) => ms < arrivalMs).length;
   const expected = arrivals.reduce((sum, arrivalMs) => sum + countBelow(arrivalMs) / writes.length, 0);
   const early = arrivals.filter((arrivalMs, index) => arrivalMs > 0 && arrivalMs >= (answers[index] as number)).length;
-  return expected >= LEAST_EXPECTED && early <= MOST_EARLY * expected;
+  return expected >= MIN_EXPECTED && early <= MAX_EARLY * expected;
 }
 
 function isRight(rule: Rule): boolean {
@@ -230,7 +230,7 @@ function fitOf(rule: Rule, writes: readonly Known<TimedWrite>[], followers: numb
     return { fromMs: write.answerMs - kthBy(write, rank), toMs: write.answerMs - kthAfter(write, rank) };
   });
   const missesAt = (overheadMs: number) => bounds.map(({ fromMs, toMs }) => Math.max(0, overheadMs - toMs, fromMs - overheadMs));
-  const costOf = (overheadMs: number) => missesAt(overheadMs).reduce((sum, missMs) => sum + Math.min(MOST_MISS_MS, missMs), 0);
+  const costOf = (overheadMs: number) => missesAt(overheadMs).reduce((sum, missMs) => sum + Math.min(MAX_MISS_MS, missMs), 0);
   const candidates = bounds.map(({ fromMs, toMs }) => (Math.max(0, fromMs) + toMs) / 2).filter((ms) => ms > 0);
   let best = { overheadMs: 0, cost: costOf(0) };
   for (const overheadMs of candidates) {
@@ -272,7 +272,7 @@ function slowAcks<W extends TimedWrite>(answered: readonly (W & AnsweredWrite)[]
   const quorumOf = (write: TimedWrite) => write.quorum ?? 0;
   const [low, high] = [Math.min(...answered.map(quorumOf)), Math.max(...answered.map(quorumOf))];
   const top = answered.filter((write) => quorumOf(write) === high && Number.isFinite(kthBy(write, followers)));
-  if (top.length < LEAST_SLOW_WRITES) return null;
+  if (top.length < MIN_SLOW_WRITES) return null;
   const lateMs = (writes: readonly AnsweredWrite[]) => writes.map((write) => write.answerMs - kthBy(write, Math.max(1, quorumOf(write))));
   const answer = medianOf(top.map(({ answerMs }) => answerMs));
   const late = medianOf(top.map((write) => write.answerMs - kthBy(write, followers)));

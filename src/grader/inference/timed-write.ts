@@ -34,7 +34,7 @@ export function isComplete(write: TimedWrite): boolean {
 }
 
 /** The least number of writes that must have been seen at every follower for a judgement of the delays. */
-export const LEAST_COMPLETE = 20;
+export const MIN_COMPLETE = 20;
 
 export function tooFew(writes: readonly TimedWrite[]): { readonly kind: 'unclear'; readonly why: string } {
   const complete = writes.filter(isComplete).length;
@@ -55,7 +55,7 @@ export function kthBy(write: TimedWrite, k: number): number {
 }
 
 /** Returns how many followers had the write when it was answered, at least and at most. */
-export function ranksAtAnswer(write: AnsweredWrite): { readonly least: number; readonly most: number } {
+export function ranksAtResponse(write: AnsweredWrite): { readonly least: number; readonly most: number } {
   const count = (isSo: (arrival: ArrivalWindow) => boolean) => write.arrivals.filter(isSo).length;
   return { least: count(({ byMs }) => byMs <= write.answerMs), most: count(({ afterMs }) => afterMs < write.answerMs) };
 }

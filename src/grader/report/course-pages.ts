@@ -10,7 +10,7 @@ import { replaceWhole } from '../../io/draft.ts';
 import { fileError } from '../../io/file-error.ts';
 import { visible } from '../../lib/text.ts';
 
-const MOST_CHARACTERS = 60;
+const MAX_CHARACTERS = 60;
 const MARK = /\n<!-- kvctl check ([0-9a-f]{16}) -->\n$/;
 
 /**
@@ -105,7 +105,7 @@ function stemOf(name: string): string {
   return name
     .normalize('NFC')
     .replace(/[^\p{L}\p{M}\p{N}._-]+/gu, '-')
-    .slice(0, MOST_CHARACTERS);
+    .slice(0, MAX_CHARACTERS);
 }
 
 function isOwn(file: string): boolean {

@@ -6,7 +6,7 @@ import { formatDistribution } from '../../lib/distribution.ts';
 import { list } from '../../lib/text.ts';
 import type { Mapping } from '../../store/api/labs/dialect.ts';
 import type { Check, CheckVerdict, Figures } from '../harness/check.ts';
-import type { Subject } from '../harness/system-under-test.ts';
+import type { SystemUnderTest } from '../harness/system-under-test.ts';
 import type { CheckResult } from '../run-checks.ts';
 
 /** The JSON document, with members in snake_case. */
@@ -104,7 +104,7 @@ export interface RunFacts {
 const PARTS: readonly Check['part'][] = ['task', 'files', 'beyond'];
 const ORDER: readonly CheckVerdict[] = ['fail', 'unknown', 'pass'];
 
-export function reportOf(results: readonly CheckResult[], { target, originMs }: Subject, facts: RunFacts): GradeReport {
+export function reportOf(results: readonly CheckResult[], { target, originMs }: SystemUnderTest, facts: RunFacts): GradeReport {
   const { name, addresses, environment, lacks = [], settings = [], notGraded = [], compose } = facts;
   const addressOf = (url: string) => addresses.get(url) ?? url;
   const rowOf = (exchange: LabExchange): RequestRow => {
@@ -191,7 +191,7 @@ export function changesText({ fixed, broken }: Pick<Changes, 'fixed' | 'broken'>
 }
 
 /** Lists the values that kvctl started the leader with, because the student's file does not contain them. */
-export function settingsSentences({ target, quorumsSet }: Subject): string[] {
+export function settingsSentences({ target, quorumsSet }: SystemUnderTest): string[] {
   const { variables: [quorum, ...delays] = [], delay, refusals = [] } = target;
   const values = [
     ...(quorum === undefined || quorumsSet.size === 0 ? [] : [`${quorum} ${list([...quorumsSet].sort((a, b) => a - b).map(String))}`]),

@@ -75,7 +75,7 @@ export const NO_POINTS_LOST = 'An unknown result costs no points: it says what k
 export const FILES_COST_NOTHING = 'These results cost no points.';
 
 /** Returns the page of a submission that could not be graded. `root` is its directory. */
-export function troublePage(name: string, trouble: KvctlError, root: string): string {
+export function errorPage(name: string, trouble: KvctlError, root: string): string {
   return [
     `# ${markdownText(name)}`,
     `**It could not be graded.** That is the fault of ${markdownText(blameOf(trouble))}, it seems.`,

@@ -5,7 +5,7 @@
  * Invariant: the commands change no file of the submission.
  */
 import { stringify } from 'yaml';
-import { answerOf, assignments, changesBefore, curlOf, outcomeOf, preparationOf, type RequestRow } from '../../labs/api/exchange.ts';
+import { assignments, changesBefore, curlOf, outcomeOf, preparationOf, type RequestRow, responseTextOf } from '../../labs/api/exchange.ts';
 import type { ComposeStart } from '../../labs/submission/plan.ts';
 import { codeBlock } from '../../lib/markdown.ts';
 import { list, markdownText, shellWord, visible } from '../../lib/text.ts';
@@ -26,7 +26,7 @@ export interface AuthorsNodes {
 const OVERRIDE = 'check.override.yml';
 /** If kvctl sent a request this long after the one before, in ms, it was waiting for something. The commands wait as well, at most this long. */
 const LATER_MS = 1_000;
-const MOST_SECONDS = 15;
+const MAX_SECONDS = 15;
 /** How many new keys the script for races writes, and for how many seconds it then waits. */
 const RACES = 20;
 const REST_SECONDS = 5;
@@ -57,7 +57,7 @@ export function repeatRequests(rows: readonly RequestRow[], { compose }: Pick<Au
     const [first] = group as [RequestRow];
     const before = groups[index - 1]?.at(-1);
     const laterMs = before === undefined ? 0 : first.at_ms - before.at_ms - before.ms;
-    const pause = laterMs < LATER_MS ? '' : `sleep ${Math.min(MOST_SECONDS, Math.ceil(laterMs / 1000))}\n`;
+    const pause = laterMs < LATER_MS ? '' : `sleep ${Math.min(MAX_SECONDS, Math.ceil(laterMs / 1000))}\n`;
     const isAlone = group.length === 1;
     const commands = isAlone ? curlOf(first) : [...group.map((row) => `${curlOf(row)} &`), 'wait'].join('\n');
     const outcomes = isAlone ? markdownText(outcomeOf(first)) : outcomesOf(group);
@@ -79,7 +79,10 @@ export function repeatTimes(rows: readonly RequestRow[], nodes: AuthorsNodes, ex
     codeBlock(timeline(nodes), 'sh'),
     'kvctl saw, for example:',
     same
-      .map((row) => `- ${markdownText(`${answerOf(row)}, ${(row.at_ms + row.ms - first.at_ms).toFixed(0)} ms after the write was sent`)}`)
+      .map(
+        (row) =>
+          `- ${markdownText(`${responseTextOf(row)}, ${(row.at_ms + row.ms - first.at_ms).toFixed(0)} ms after the write was sent`)}`,
+      )
       .join('\n'),
   ];
 }

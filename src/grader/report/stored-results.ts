@@ -23,7 +23,7 @@ import type { Changes, GradeReport } from './document.ts';
 /** Raised by changes of the members that are read only in the present format. */
 const FORMAT = 1;
 /** How many results with different options are kept. */
-const MOST_RESULTS = 4;
+const MAX_RESULTS = 4;
 
 type Decided = Readonly<Record<string, 'pass' | 'fail'>>;
 
@@ -105,10 +105,10 @@ export class StoredResults {
     const result = {
       files: this.#files,
       options: this.#options,
-      ...('report' in compared ? compared : { trouble: troubleIn(compared.trouble) }),
+      ...('report' in compared ? compared : { trouble: storedError(compared.trouble) }),
     };
     const others = before?.format === FORMAT ? before.results.filter(({ options }) => options !== this.#options) : [];
-    const results = [result, ...others].slice(0, MOST_RESULTS);
+    const results = [result, ...others].slice(0, MAX_RESULTS);
     const basis: Basis = { files: this.#files, options: this.#conditions, graded_at: new Date().toISOString() };
     const decided = 'report' in outcome ? decidedIn(outcome.report) : {};
     const file: StoredFile = {
@@ -151,7 +151,7 @@ function mayChange(outcome: Outcome): boolean {
   return TEMPORARY.test(trouble.message) || !/^the submission$|^kvctl, which does not/.test(blameOf(trouble));
 }
 
-function troubleIn({ code, message, detail }: KvctlError): Trouble {
+function storedError({ code, message, detail }: KvctlError): Trouble {
   return { code, message, detail };
 }
 

@@ -6,7 +6,7 @@ import type { Submission } from '../../labs/submission/submission.ts';
 import type { HandedIn } from '../harness/graded-servers.ts';
 import { submittedFiles } from './generated-files.ts';
 import { DIRECTORY, IMAGES, NOT_PREPARED, PROGRAMS, planTest, type TestPlan, testFiles } from './integration-test.ts';
-import { latencyTables, TABLE_FILES } from './latency-table.ts';
+import { findLatencyTables, TABLE_FILES } from './latency-table.ts';
 import { plotFiles } from './manual-review.ts';
 
 /** How long a test may run, in ms, with the installation of what it needs. */
@@ -59,7 +59,7 @@ export function handedIn(root: string, submission: Submission): HandedIn {
   const like = (pattern: RegExp) => files.filter((file) => pattern.test(file));
   const test = planFor(submission, () => planTest(textsOf(root, testFiles(files)), textsOf(root, like(/(^|\/)package\.json$/))));
   return {
-    tables: textsOf(root, like(TABLE_FILES)).flatMap(latencyTables),
+    tables: textsOf(root, like(TABLE_FILES)).flatMap(findLatencyTables),
     plots: plotFiles(files),
     runs,
     test,

@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import type { SourceFile } from '../../labs/submission/source-settings.ts';
 
 /** Shorter programs may be the same by chance, or because the course gave them out. */
-const LEAST_CHARACTERS = 400;
+const MIN_CHARACTERS = 400;
 const SETTINGS = /dockerfile|\.(env|properties|ya?ml)$/i;
 const COMMENTS = /\/\*[\s\S]*?\*\/|"""[\s\S]*?"""|(^|\s)(#|\/\/).*$/gm;
 
@@ -14,7 +14,7 @@ const COMMENTS = /\/\*[\s\S]*?\*\/|"""[\s\S]*?"""|(^|\s)(#|\/\/).*$/gm;
 export function fingerprintOf(sources: readonly SourceFile[]): string | null {
   const parts = sources.filter(({ name }) => !SETTINGS.test(name)).map(({ text }) => text.replace(COMMENTS, '').replace(/\s+/g, ''));
   const whole = parts.filter((part) => part !== '').sort();
-  if (whole.join('').length < LEAST_CHARACTERS) return null;
+  if (whole.join('').length < MIN_CHARACTERS) return null;
   return createHash('sha256').update(whole.join('\n')).digest('hex');
 }
 

@@ -24,11 +24,11 @@ type Grid = readonly (readonly string[])[];
 
 /** Files that may have such a table. */
 export const TABLE_FILES = /(?<!package|package-lock|tsconfig)\.(csv|tsv|json|md|markdown)$/i;
-const LEAST_QUORUMS = 3;
+const MIN_QUORUMS = 3;
 /** No cluster of the course has more followers. */
-const MOST_QUORUM = 31;
+const MAX_QUORUM = 31;
 /** Deeper parts of a JSON document are not searched. */
-const MOST_DEEP = 6;
+const MAX_DEPTH = 6;
 const QUORUM = /^(write)?quorums?$|^wq?$|^[kq]$/;
 const LATENCY = /^(latenc(y|ies)|times?|durations?|responses?|rtt|ms|seconds|mean|avg|average|median|p50)$/;
 const MEAN = /^(mean|avg|average)$/;
@@ -54,7 +54,7 @@ const UNDECIDED = /^[1-9]\d{0,2}[.,]\d{3}$/;
 /** The line below the headings of a table in Markdown, without white space. */
 const RULE = /^\|?:?-+:?(\|:?-+:?)*\|?$/;
 
-export function latencyTables(file: SourceFile): LatencyTable[] {
+export function findLatencyTables(file: SourceFile): LatencyTable[] {
   return gridsIn(file).flatMap((grid) => {
     const found = latenciesIn(grid);
     return (found.length > 0 ? found : latenciesIn(transposed(grid))).map((table) => ({ name: file.name, ...table }));
@@ -62,7 +62,7 @@ export function latencyTables(file: SourceFile): LatencyTable[] {
 }
 
 function gridsIn({ name, text }: SourceFile): Grid[] {
-  if (/\.json$/i.test(name)) return [...gridsInValue(parseJson(text), MOST_DEEP)];
+  if (/\.json$/i.test(name)) return [...gridsInValue(parseJson(text), MAX_DEPTH)];
   return /\.[ct]sv$/i.test(name) ? [gridInCsv(text)] : gridsInMarkdown(text);
 }
 
@@ -99,7 +99,7 @@ function latenciesOf(
     const quorum = Number(/^\D*(\d+)/.exec(row[quorumAt] ?? '')?.[1] ?? Number.NaN);
     const cell = (row[column.index] ?? '').replace(/(?<=\d)[\s'’](?=\d{3}(?!\d))/g, '');
     const [, digits = '', exponent = '', own = unit] = VALUE.exec(cell) ?? [];
-    const isUsable = quorum >= 1 && quorum <= MOST_QUORUM && digits !== '';
+    const isUsable = quorum >= 1 && quorum <= MAX_QUORUM && digits !== '';
     return isUsable ? [{ quorum, digits, exponent, msOfUnit: MS_OF[own?.toLowerCase() ?? ''] }] : [];
   });
   const marks = new Set(found.flatMap(({ digits }) => decimalMark(digits) ?? []));
@@ -109,7 +109,7 @@ function latenciesOf(
     return { ...rest, latency: Number(`${whole.replace(/[.,]/g, '')}.${fraction}${exponent}`) };
   });
   const byQuorum = [...Map.groupBy(samples, ({ quorum }) => quorum)].toSorted(([a], [b]) => a - b);
-  if (byQuorum.length < LEAST_QUORUMS) return null;
+  if (byQuorum.length < MIN_QUORUMS) return null;
   const meanOf = (some: typeof samples) => some.reduce((sum, { latency, msOfUnit = 1 }) => sum + latency * msOfUnit, 0) / some.length;
   return {
     latencies: new Map(byQuorum.map(([quorum, some]) => [quorum, meanOf(some)])),
@@ -139,7 +139,7 @@ function wordsIn(heading: string): string[] {
 function transposed(grid: Grid): Grid {
   const width = Math.max(0, ...grid.map(({ length }) => length));
   // A table of single writes is long, and has no quorum for each column.
-  return width > MOST_QUORUM + 1 || grid.length > MOST_QUORUM
+  return width > MAX_QUORUM + 1 || grid.length > MAX_QUORUM
     ? []
     : Array.from({ length: width }, (_, index) => grid.map((row) => row[index] ?? ''));
 }
@@ -172,7 +172,7 @@ function* gridsInValue(value: unknown, deep: number): Iterable<Grid> {
   if (Array.isArray(value)) {
     yield gridOf(value);
     // The elements of a long list are samples.
-    if (value.length > MOST_QUORUM) return;
+    if (value.length > MAX_QUORUM) return;
   } else {
     const entries = Object.entries(value);
     // { "1": 12.5 }, { "quorum_1": { "mean": 12.5 } } or { "1": [12, 13] }

@@ -3,7 +3,7 @@
  * client, unless the body plainly says that the request failed, or is what this server says of keys without a value (acquaintance.ts).
  */
 
-import { askUntil, type Patience } from '../../io/wait.ts';
+import { type PollOptions, pollFor } from '../../io/wait.ts';
 import { parseJson } from '../../lib/text.ts';
 import { renderRequest } from '../../store/api/labs/call.ts';
 import type { DialectCall, Mapping, Template } from '../../store/api/labs/dialect.ts';
@@ -24,7 +24,7 @@ export interface Reading extends LabExchange {
 }
 
 /** Time limit of a read, in ms. It is shorter than that of a write, so that a hanging read does not hold up the run for long. */
-const MOST_READ_MS = 5_000;
+const MAX_READ_MS = 5_000;
 /** Statuses of a server that has no such path, or not with this method (RFC 9110). */
 export const NO_ROUTE = [404, 405, 501];
 export const NOT_READY = 503;
@@ -48,11 +48,11 @@ export class Api {
   }
 
   /** Writes, and does it again while a server that has just started says that it is not ready (RFC 9110: 503). */
-  writeOnceReady(peer: LabNode, key: string, value: unknown, patience: Patience): Promise<Reply> {
-    return askUntil(
+  writeOnceReady(peer: LabNode, key: string, value: unknown, pollOptions: PollOptions): Promise<Reply> {
+    return pollFor(
       () => this.write(peer, key, value),
       ({ status }) => status !== NOT_READY,
-      patience,
+      pollOptions,
     );
   }
 
@@ -62,14 +62,14 @@ export class Api {
 
   async read(peer: LabNode, key: string): Promise<Reading> {
     const { read = this.mapping.read } = peer;
-    const reading = readingOf(read, key, await this.send(peer, renderRequest(read, { key }), Math.min(MOST_READ_MS, this.#timeoutMs)));
+    const reading = readingOf(read, key, await this.send(peer, renderRequest(read, { key }), Math.min(MAX_READ_MS, this.#timeoutMs)));
     const isAbsent = reading.outcome === 'value' && this.#absent.has(withoutKey(reading.answer, key));
     return isAbsent ? { ...reading, outcome: 'absent' } : reading;
   }
 
   /** Reads until the answer fits or the time is over, and returns the last one. */
-  readUntil(peer: LabNode, key: string, fits: (reading: Reading) => boolean, patience: Patience): Promise<Reading> {
-    return askUntil(() => this.read(peer, key), fits, patience);
+  readUntil(peer: LabNode, key: string, fits: (reading: Reading) => boolean, pollOptions: PollOptions): Promise<Reading> {
+    return pollFor(() => this.read(peer, key), fits, pollOptions);
   }
 
   /** Sends any request, also one that a proper client would never send. */

@@ -30,7 +30,7 @@ interface RawAnswer {
   readonly location: string | undefined;
 }
 
-const MOST_BYTES = 64 * 2 ** 20;
+const MAX_BYTES = 64 * 2 ** 20;
 const REDIRECTS = [301, 302, 307, 308];
 /** Some servers compress without being asked to. */
 const DECODERS: Readonly<Record<string, (bytes: Buffer, options: { maxOutputLength: number }) => Promise<Buffer>>> = {
@@ -90,12 +90,12 @@ async function answerTo(
   let size = 0;
   for await (const chunk of response as AsyncIterable<Buffer>) {
     size += chunk.length;
-    if (size > MOST_BYTES) throw new Error(`more than ${MOST_BYTES / 2 ** 20} MB`);
+    if (size > MAX_BYTES) throw new Error(`more than ${MAX_BYTES / 2 ** 20} MB`);
     chunks.push(chunk);
   }
   const decode = DECODERS[response.headers['content-encoding']?.toLowerCase() ?? ''];
   const bytes = Buffer.concat(chunks);
-  const text = decode === undefined || size === 0 ? bytes : await decode(bytes, { maxOutputLength: MOST_BYTES });
+  const text = decode === undefined || size === 0 ? bytes : await decode(bytes, { maxOutputLength: MAX_BYTES });
   return { status: response.statusCode as number, text: text.toString(), location: response.headers.location };
 }
 

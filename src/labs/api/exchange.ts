@@ -138,10 +138,10 @@ export function curlOf(row: Pick<RequestRow, 'method' | 'url' | 'body' | 'conten
  * another program.
  */
 export function outcomeOf(row: RequestRow): string {
-  return `${answerOf(row)} after ${row.ms.toFixed(0)} ms`;
+  return `${responseTextOf(row)} after ${row.ms.toFixed(0)} ms`;
 }
 
 /** The same without the time. */
-export function answerOf(row: RequestRow): string {
+export function responseTextOf(row: RequestRow): string {
   return `${row.node}: ${row.status ?? 'no answer,'} ${visible(wordsOf(row))}`;
 }

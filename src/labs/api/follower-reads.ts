@@ -20,7 +20,7 @@ const ARRIVAL_MS = 5_000;
 const SEARCH_MS = 30_000;
 const READ_MS = 2_000;
 const PAUSE_MS = 50;
-const MOST_PATHS = 60;
+const MAX_PATHS = 60;
 const OK = { status: 200, body: null } as const;
 /** A curl command with the lines that continue it. */
 const CURL = /\bcurl\b(?:\\\r?\n|[^\n`])*/g;
@@ -28,7 +28,7 @@ const SENDS_DATA = /\s(-X\s*["']?(?!GET)[A-Z]|--request\s+["']?(?!GET)[A-Z]|-d\b
 const PLACEHOLDER = /^(<.*>|:\w+|\{.*\}|\$\{?\w+\}?|\(.*\))$/;
 
 /** Returns the followers, with their own read if they do not return a new value by the usual one. */
-export async function withOwnReads(
+export async function withFollowerReads(
   { leader, followers, mapping, timeoutMs }: Servers,
   files: readonly SourceFile[],
   signal: AbortSignal,
@@ -79,7 +79,7 @@ export function documentedReads(files: readonly SourceFile[]): DialectCall[] {
     return path === undefined ? [] : callsFor(path, true).map((call) => ({ ...call, ...more }));
   });
   const paths = files.flatMap(({ text }) => [...text.matchAll(/["'`\s](\/[\w./<>:{}$-]{1,80})(?=["'`?\s])/g)].map(([, path = '']) => path));
-  return [...shown, ...[...new Set(paths)].slice(0, MOST_PATHS).flatMap((path) => callsFor(path, false))];
+  return [...shown, ...[...new Set(paths)].slice(0, MAX_PATHS).flatMap((path) => callsFor(path, false))];
 }
 
 /** `isExample` says that the path may contain the key of an example. */

@@ -8,7 +8,7 @@
  * follower, the read has been seen to work there, too.
  */
 import { randomBytes } from 'node:crypto';
-import { askUntil, until } from '../../io/wait.ts';
+import { pollFor, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { callText, renderRequest } from '../../store/api/labs/call.ts';
 import type { DialectCall, Mapping, Template } from '../../store/api/labs/dialect.ts';
@@ -130,8 +130,8 @@ class Search {
   /** Sends a write, and repeats it while a leader that has just started says that it is not ready (RFC 9110: 503). */
   #sendOnceReady(call: DialectCall, values: { key: string; value: string }): Promise<LabExchange> {
     const write = () => this.#send(this.#leader, call, values, WRITE_MS);
-    const patience = { withinMs: this.#readyByMs - performance.now(), everyMs: PAUSE_MS, signal: this.#signal };
-    return askUntil(write, ({ status }) => status !== NOT_READY, patience);
+    const pollOptions = { withinMs: this.#readyByMs - performance.now(), everyMs: PAUSE_MS, signal: this.#signal };
+    return pollFor(write, ({ status }) => status !== NOT_READY, pollOptions);
   }
 
   /**

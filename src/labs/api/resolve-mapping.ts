@@ -4,10 +4,10 @@ import type { Mapping } from '../../store/api/labs/dialect.ts';
 import type { LabNode, LabServers } from '../servers.ts';
 import { filesIn, sourcesIn, textsOf } from '../submission/files.ts';
 import type { SourceFile } from '../submission/source-settings.ts';
-import { withOwnReads } from './follower-reads.ts';
+import { withFollowerReads } from './follower-reads.ts';
 import { readMapping } from './mapping-file.ts';
 import { describeMapping, recogniseApi } from './recognise-api.ts';
-import { getToKnow } from './verify-api.ts';
+import { verifyMapping } from './verify-api.ts';
 
 export interface CallOptions {
   /** The mapping file with the HTTP API of the servers; by default the API is detected. */
@@ -31,7 +31,7 @@ export async function learnCalls(
 ): Promise<KnownCalls> {
   const { mapping, followers } = await callsOf(nodes, options, texts, signal);
   const servers = { leader: nodes.leader, followers, mapping, timeoutMs: options.timeout };
-  return { mapping, followers, absent: await getToKnow(servers, options.mapping === undefined, signal) };
+  return { mapping, followers, absent: await verifyMapping(servers, options.mapping === undefined, signal) };
 }
 
 /** Does that as a step whose progress is shown. */
@@ -61,7 +61,7 @@ export async function callsOf(
     return { mapping, followers: followers.map((peer) => readAs(mapping, peer)) };
   }
   const mapping = await recogniseApi(leader, followers, signal);
-  const own = await withOwnReads({ leader, followers, mapping, timeoutMs }, texts, signal);
+  const own = await withFollowerReads({ leader, followers, mapping, timeoutMs }, texts, signal);
   const followerRead = own[0]?.read;
   return { mapping: followerRead === undefined ? mapping : { ...mapping, followerRead }, followers: own };
 }

@@ -31,8 +31,8 @@ export async function followersAmong(
   const api = new Api({ mapping, timeoutMs }, signal);
   const text = freshText('follower');
   await api.write(leader, text, text);
-  const patience = { withinMs: FOLLOWS_MS, everyMs: PAUSE_MS, signal };
-  const readings = await Promise.all(candidates.map((peer) => api.readUntil(peer, text, (reading) => shows(reading, text), patience)));
+  const pollOptions = { withinMs: FOLLOWS_MS, everyMs: PAUSE_MS, signal };
+  const readings = await Promise.all(candidates.map((peer) => api.readUntil(peer, text, (reading) => shows(reading, text), pollOptions)));
   return candidates.filter((_, index) => shows(readings[index] as Reading, text));
 }
 
@@ -40,7 +40,7 @@ export async function followersAmong(
  * Returns the answers of successful reads for keys that have no value, as `LabServers` has them. Throws `usage`, with the answer, if
  * the mapping does not fit. `isTried` says that its calls have been seen to work, so that a failure now is the server's.
  */
-export async function getToKnow(
+export async function verifyMapping(
   { leader, followers, mapping, timeoutMs }: Servers,
   isTried: boolean,
   signal: AbortSignal,

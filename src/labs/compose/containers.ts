@@ -8,7 +8,7 @@ import { statSync } from 'node:fs';
 import { PROJECT_LABEL } from '../../cluster/drivers/compose/containers.ts';
 import { type CommandOptions, docker, dockerInfo, composeText as runCompose } from '../../cluster/drivers/compose/docker.ts';
 import { projectNameOf, removeProject } from '../../cluster/drivers/compose/submission-projects.ts';
-import { pause, until } from '../../io/wait.ts';
+import { sleep, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
 import { failedStart } from '../grading-error.ts';
@@ -16,7 +16,7 @@ import type { ProgramRun } from '../servers.ts';
 import type { SubmissionOptions, SubmissionPlan, Tester } from '../submission/plan.ts';
 import { type Limits, LOGGING, limited, limitsFor, limitsReached, type Usage } from './limits.ts';
 import { type Copy, type Members, members } from './sandbox.ts';
-import { composeText } from './text.ts';
+import { formatComposeFile } from './text.ts';
 
 interface Container {
   readonly id: string;
@@ -35,13 +35,13 @@ const PAUSE_MS = 200;
 /** Docker says so if another program took a port since it was chosen. That is not a fault of the submission. */
 const PORT_TAKEN = /external connectivity|port is already allocated|ports are not available|bind host port/i;
 /** How often containers are started whose ports are taken. */
-const MOST_STARTS = 5;
+const MAX_STARTS = 5;
 /** Docker's last words after a failed build, which do not have the reason. */
 const SUMMARY = /failed to solve|did not complete successfully|returned a non-zero code|Service '.*' failed to build/i;
 const LOG_LINES = 15;
 /** Enough for the report of a failed test. */
 const PROGRAM_LINES = 60;
-const MOST_LOG_CHARACTERS = 4_000;
+const MAX_LOG_CHARACTERS = 4_000;
 /** The states in which a container has a process, or gets one again by itself. */
 const UP = ['running', 'restarting', 'paused'];
 /** What services of a Compose file use, and the file declares. */
@@ -143,7 +143,7 @@ export class Containers {
         await this.#tell(['up', '--detach', '--no-build', ...args], { signal: this.#signal, onLine });
         return;
       } catch (error) {
-        if (starts === MOST_STARTS || !(error instanceof KvctlError && PORT_TAKEN.test(error.message))) throw error;
+        if (starts === MAX_STARTS || !(error instanceof KvctlError && PORT_TAKEN.test(error.message))) throw error;
       }
       await this.remove(args);
       await makeRoom();
@@ -265,7 +265,7 @@ export class Containers {
     // docker-compose 1.29 begins with a line of its own.
     const output = logs.replace(/^Attaching to .*\n?/, '').trim();
     this.#note(service, { output });
-    return output.slice(-MOST_LOG_CHARACTERS);
+    return output.slice(-MAX_LOG_CHARACTERS);
   }
 
   /** Removes the data and the volumes of all that ran until now, so that the next start is like the first one. */
@@ -287,7 +287,7 @@ export class Containers {
       if (!(await remove())) return false;
       if (!this.#signal.aborted) return true;
       // After an interrupt the engine goes on for a while with what it was asked to start.
-      await pause(2 * PAUSE_MS);
+      await sleep(2 * PAUSE_MS);
       return remove();
     };
     if ((await until(attempt, { withinMs: REMOVE_MS, everyMs: 2 * PAUSE_MS })) !== null) return;
@@ -296,7 +296,7 @@ export class Containers {
 
   #tell(args: readonly string[], options: Partial<CommandOptions> = {}): Promise<string> {
     const inherits = this.#isTrusted ? 'all' : 'docker';
-    return runCompose(this.#project, composeText(this.#document), args, { timeoutMs: UP_MS, inherits, ...options });
+    return runCompose(this.#project, formatComposeFile(this.#document), args, { timeoutMs: UP_MS, inherits, ...options });
   }
 }
 

@@ -27,11 +27,11 @@ export interface Usage {
 }
 
 /** Ten followers, with some services beside them. */
-const MOST_CONTAINERS = 16;
+const MAX_CONTAINERS = 16;
 /** The share of the engine's memory that all containers get together, and of its processors that each can use. */
 const SHARE = 0.75;
-const MOST_MEMORY = 2 ** 30;
-const MOST_PROCESSES = 1000;
+const MAX_MEMORY = 2 ** 30;
+const MAX_PROCESSES = 1000;
 /** Above this part of a limit it counts as reached, because what is measured varies. */
 const NEAR = 0.95;
 /** What Docker keeps of a container's output. Only its last lines are ever shown. */
@@ -48,14 +48,14 @@ export function copiesOf({ deploy, scale }: Members): number {
 
 export function tooManyContainers(services: Members): string[] {
   const count = containersOf(services);
-  return count <= MOST_CONTAINERS ? [] : [`${count} containers, more than the limit of ${MOST_CONTAINERS}`];
+  return count <= MAX_CONTAINERS ? [] : [`${count} containers, more than the limit of ${MAX_CONTAINERS}`];
 }
 
 /** `engine` has the bytes of memory and the processors of the Docker engine. */
 export function limitsFor(services: Members, engine: Pick<Limits, 'memory' | 'processors'>): Limits {
   return {
-    memory: Math.min(MOST_MEMORY, Math.floor((SHARE * engine.memory) / containersOf(services))),
-    processes: MOST_PROCESSES,
+    memory: Math.min(MAX_MEMORY, Math.floor((SHARE * engine.memory) / containersOf(services))),
+    processes: MAX_PROCESSES,
     processors: SHARE * engine.processors,
   };
 }

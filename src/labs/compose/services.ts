@@ -65,12 +65,12 @@ const LEADER = /leader|master|primary/i;
 const FOLLOWER = /follower|replica|slave|secondary|backup|^f-?\d+$/i;
 /** Services that call a leader or a follower, and are named after it. */
 const CALLER = /(^|[-_.])(tests?|tester|client|bench\w*|load\w*|dashboard|monitor\w*|ui)([-_.\d]|$)/i;
-const MOST_PORTS = 4;
+const MAX_PORTS = 4;
 /** The course's task asks for this number of followers. */
 const TASK_FOLLOWERS = 5;
 
 /** `services` are those of a resolved Compose file, by name. */
-export function nodesOf(services: Members): Result<ComposeNodes> {
+export function findComposeNodes(services: Members): Result<ComposeNodes> {
   const cast = castOf(Object.entries(services).map(([name, each]) => serviceOf(name, members(each))));
   if (!cast.ok) return cast;
   const { leader, followers, unlisted, addresses, unwatched, doubt } = cast.value;
@@ -140,7 +140,7 @@ function unclearRoles(all: readonly Service[], leaders: readonly Service[], foll
 function nodeOf(service: Service, told: readonly number[], usual: readonly number[]): ComposeNode {
   const { name, published } = service;
   const own = service.ports.length === 0 ? usual : service.ports;
-  const ports = [...new Set([...told, ...own])].slice(0, MOST_PORTS);
+  const ports = [...new Set([...told, ...own])].slice(0, MAX_PORTS);
   const [first] = published.values();
   return { name, service: name, ports, url: urlOf(name, ports[0], published.get(ports[0] ?? 0) ?? first) };
 }

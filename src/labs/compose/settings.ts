@@ -34,7 +34,7 @@ const DELAY = /(^|_)(\w*DELAY|\w*LATENCY|LAG)(_|$)/i;
 /** Delays of something else than replication. */
 const OTHER_DELAY = /BACKOFF|RETRY|RETRIES|TIMEOUT|CONNECT|ELECTION|HEARTBEAT|START|SHUTDOWN|READ|POLL/i;
 /** A greater number must be milliseconds, because replicas are not delayed by that many seconds. */
-const MOST_SECONDS = 20;
+const MAX_SECONDS = 20;
 
 /**
  * Returns the leader's settings. `service` is the leader's, and `sources` are the variables that the submission's sources
@@ -88,7 +88,7 @@ function rangeOf(min: string | undefined, max: string | undefined): DelaySetting
 function unitOf(name: string, value: string | undefined): DelaySettings['unit'] {
   if (/_(MS|MILLIS\w*)$/i.test(name)) return 'ms';
   if (/_(S|SECS?|SECONDS)$/i.test(name)) return 's';
-  return Number(value) > MOST_SECONDS ? 'ms' : null;
+  return Number(value) > MAX_SECONDS ? 'ms' : null;
 }
 
 /** Returns the variables of a service, whose file has them as a list or by name. */

@@ -12,8 +12,8 @@ import { advised } from '../grading-error.ts';
 import { readable } from '../submission/files.ts';
 import { type Members, members } from './sandbox.ts';
 
-const MOST_ALIASES = 1000;
-const MOST_BYTES = 2 ** 20;
+const MAX_ALIASES = 1000;
+const MAX_BYTES = 2 ** 20;
 /**
  * What is a line feed for one parser and part of the line for another, so that a comment for this one is a setting for that one; and what
  * not all of them allow.
@@ -39,7 +39,7 @@ export function readComposeFile(file: string): Document {
     advised('usage', `${file}: expected a Compose file that can be checked before it runs, got ${why}`, '. Correct it, or say --trust');
   const found = readable(file, () => statSync(file, { throwIfNoEntry: false }));
   if (found?.isFile() !== true) throw refuse('no file');
-  if (found.size > MOST_BYTES) throw refuse(`${found.size} bytes`);
+  if (found.size > MAX_BYTES) throw refuse(`${found.size} bytes`);
   const text = decodeText(readable(file, () => readFileSync(file)));
   if (!text.ok) throw refuse(text.message);
   const [disputed] = DISPUTED.exec(text.value) ?? [];
@@ -55,7 +55,7 @@ export function readComposeFile(file: string): Document {
   });
   try {
     // An alias may contain itself, or so many others that the expanded file is too large.
-    document.toJS({ maxAliasCount: MOST_ALIASES });
+    document.toJS({ maxAliasCount: MAX_ALIASES });
   } catch (error) {
     throw refuse(error instanceof Error ? error.message : String(error));
   }
@@ -75,10 +75,10 @@ export function profilesIn(file: string): string[] {
 
 /** Parses what `docker compose config` prints. */
 export function parseResolved(text: string): Members {
-  return members(parse(text, { schema: 'failsafe', customTags: ['null', 'bool', NUMBER], maxAliasCount: MOST_ALIASES }));
+  return members(parse(text, { schema: 'failsafe', customTags: ['null', 'bool', NUMBER], maxAliasCount: MAX_ALIASES }));
 }
 
 /** Writes a Compose file. JSON leaves no doubt what is text. */
-export function composeText(document: Members): string {
+export function formatComposeFile(document: Members): string {
   return `${JSON.stringify(document, null, 2)}\n`;
 }

@@ -18,13 +18,13 @@ const OVERRIDES = ['compose.override.yml', 'compose.override.yaml', 'docker-comp
 const OTHER_FILES = /^(docker-)?compose[\w.-]*\.ya?ml$/i;
 const ARCHIVES = /\.(zip|rar|7z|tar|tgz|tar\.\w+)$/i;
 /** How many levels of directories are searched for a Compose file. */
-const MOST_DEEP = 2;
+const MAX_DEPTH = 2;
 const SOURCES =
   /\.(pyw?|[cm]?[jt]s|[jt]sx|go|java|kts?|scala|groovy|clj|rb|rs|cs|fs|vb|php|c|cc|cpp|cxx|h|hh|hpp|swift|dart|exs?|erl|hs|ml|lua|pl|pm|jl|r|zig|nim|env|sh|properties)$|^application[\w-]*\.ya?ml$|dockerfile/i;
-const MOST_SOURCES = 200;
-const MOST_FILES = 2_000;
-const MOST_SOURCE_BYTES = 256 * 1024;
-/** Packages of other people, which would use up MOST_SOURCES. */
+const MAX_SOURCES = 200;
+const MAX_FILES = 2_000;
+const MAX_SOURCE_BYTES = 256 * 1024;
+/** Packages of other people, which would use up MAX_SOURCES. */
 const PACKAGES = /^(node_modules|site-packages|__pycache__|vendor)$/;
 /** Every virtual environment of Python has it. */
 const PYTHON_ENVIRONMENT = 'pyvenv.cfg';
@@ -35,7 +35,7 @@ export function findComposeFile(root: string): string {
     throw new KvctlError('usage', `expected a directory with a Compose file, got ${root}`);
   readable(root, () => readdirSync(root));
   let directories = [root];
-  for (let depth = 0; depth <= MOST_DEEP; depth++) {
+  for (let depth = 0; depth <= MAX_DEPTH; depth++) {
     const found = directories.flatMap((directory) => firstOf(FILES, directory));
     if (found.length > 1)
       throw advised('usage', `expected one Compose file in ${root}, got ${found.join(', ')}`, ': name the directory of one');
@@ -69,7 +69,7 @@ export function overrideOf(file: string): string[] {
 /** Returns the submission's sources, and how its images are made: those next to the root first, as the author's own are. */
 export function sourcesIn(root: string): SourceFile[] {
   const sources = walk(root).filter(isSource);
-  const texts = sources.flatMap((file) => textsOf(root, [file])).take(MOST_SOURCES);
+  const texts = sources.flatMap((file) => textsOf(root, [file])).take(MAX_SOURCES);
   return texts.map(({ name, text }) => ({ name: basename(name), text })).toArray();
 }
 
@@ -80,7 +80,7 @@ export function isSource(file: string): boolean {
 
 /** Returns the paths of the submission's files, relative to its directory. */
 export function filesIn(root: string): string[] {
-  return walk(root).take(MOST_FILES).toArray();
+  return walk(root).take(MAX_FILES).toArray();
 }
 
 function* walk(root: string): Generator<string> {
@@ -134,7 +134,7 @@ function entriesOf(directory: string): Dirent[] {
 /** Returns null for a file that is large or cannot be read. */
 function sourceText(file: string): string | null {
   try {
-    return statSync(file).size > MOST_SOURCE_BYTES ? null : readFileSync(file, 'utf8');
+    return statSync(file).size > MAX_SOURCE_BYTES ? null : readFileSync(file, 'utf8');
   } catch {
     return null;
   }

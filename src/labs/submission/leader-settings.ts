@@ -26,8 +26,8 @@ export interface SubmittedSettings
 }
 
 /** The least and the most of the longest delay, in ms. A few hundred writes have to wait for it. */
-const LEAST_DELAY_MS = 150;
-const MOST_DELAY_MS = 1_000;
+const MIN_DELAY_MS = 150;
+const MAX_DELAY_MS = 1_000;
 /** By how much longer delays are longer. */
 const LONGER = 2.5;
 const READS = 20;
@@ -66,7 +66,7 @@ export async function leaderSettings(
       delayInOtherUnit: delay?.unit === null ? uniform(0, choice.unit === 's' ? maxMs / 1000 : 1000 * maxMs) : null,
       variables: [quorum.name, min, max],
       delayValues: variablesFor(choice),
-      withLongerDelays: () => settingsWith(Math.min(MOST_DELAY_MS, LONGER * maxMs)),
+      withLongerDelays: () => settingsWith(Math.min(MAX_DELAY_MS, LONGER * maxMs)),
     };
   };
   return settingsWith(await longestDelay([submission.leader, ...followers], mapping, signal));
@@ -94,5 +94,5 @@ async function longestDelay([leader, ...followers]: readonly LabNode[], mapping:
     readsMs.push(endMs - sentMs);
   }
   const quickReadMs = percentile(Float64Array.from(readsMs).sort(), 25);
-  return Math.min(MOST_DELAY_MS, Math.max(LEAST_DELAY_MS, visibleDelay(followers.length, quickReadMs)));
+  return Math.min(MAX_DELAY_MS, Math.max(MIN_DELAY_MS, visibleDelay(followers.length, quickReadMs)));
 }

@@ -143,9 +143,9 @@ export class LeaderStarter {
     if (outcome !== 'success') return null;
     if (endMs - sentMs >= SECOND_MS) return endMs - sentMs;
     // A leader that does not wait for its followers answers at once, whatever their delays.
-    const patience = { withinMs: SHOWN_MS, everyMs: PAUSE_MS / 10, signal: this.#signal };
+    const pollOptions = { withinMs: SHOWN_MS, everyMs: PAUSE_MS / 10, signal: this.#signal };
     const arrivals = this.#followers.map(async (peer) => {
-      const reading = await this.#api.readUntil(peer, key, (each) => shows(each, key), patience);
+      const reading = await this.#api.readUntil(peer, key, (each) => shows(each, key), pollOptions);
       return shows(reading, key) ? reading.endMs - sentMs : Infinity;
     });
     const first = Math.min(...(await Promise.all(arrivals)));
@@ -158,8 +158,8 @@ export class LeaderStarter {
     const attempt = async (): Promise<Result<Reply>> => {
       const started = await this.#submission.restartLeader(this.#variablesFor(quorum), this.#delays, this.#withFollowers);
       if (!started.ok) return fail(started.message);
-      const patience = { withinMs: this.#withFollowers ? READY_MS : ALONE_MS, everyMs: PAUSE_MS, signal: this.#signal };
-      return ok(await this.#api.writeOnceReady(this.#submission.leader, START_KEY, START_KEY, patience));
+      const pollOptions = { withinMs: this.#withFollowers ? READY_MS : ALONE_MS, everyMs: PAUSE_MS, signal: this.#signal };
+      return ok(await this.#api.writeOnceReady(this.#submission.leader, START_KEY, START_KEY, pollOptions));
     };
     let started = await attempt();
     if (started.ok && started.value.status === NOT_READY && !this.#withFollowers) {

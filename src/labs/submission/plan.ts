@@ -10,7 +10,7 @@ import type { Result } from '../../lib/result.ts';
 import { withoutAddresses } from '../compose/addresses.ts';
 import { tooManyContainers } from '../compose/limits.ts';
 import { type Copy, type Members, members, mountOf, refusedReads, type SandboxedFile, sandboxedFile } from '../compose/sandbox.ts';
-import { type ComposeNodes, nodesOf, type PublishedPort, publishedPorts } from '../compose/services.ts';
+import { type ComposeNodes, findComposeNodes, type PublishedPort, publishedPorts } from '../compose/services.ts';
 import { type ComposeSettings, settingsOf } from '../compose/settings.ts';
 import { parseResolved, profilesIn, readComposeFile } from '../compose/text.ts';
 import { advised } from '../grading-error.ts';
@@ -139,7 +139,7 @@ async function readWith(profiles: readonly string[], files: readonly string[], o
   const limits = { timeoutMs: CONFIG_MS, signal, environment, inherits: isTrusted ? 'all' : 'none' } as const;
   const text = await compose({ project: 'kvctl-check', file }, [...more, 'config'], limits).catch(withCause);
   const resolved = parseResolved(text);
-  return { resolved, profiles, nodes: nodesOf(members(resolved['services'])) };
+  return { resolved, profiles, nodes: findComposeNodes(members(resolved['services'])) };
 }
 
 /**

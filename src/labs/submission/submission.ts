@@ -8,7 +8,7 @@ import { resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { abandonedProjects, removeProject } from '../../cluster/drivers/compose/submission-projects.ts';
 import { isPortFree } from '../../cluster/drivers/ports.ts';
-import { pause, until } from '../../io/wait.ts';
+import { sleep, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import type { Ms } from '../../lib/units.ts';
@@ -29,11 +29,11 @@ import { planSubmission, type SubmissionOptions, type SubmissionPlan, type Teste
  * programs do.
  */
 const READY_MS = 60_000;
-const MOST_READY_MS = 240_000;
+const MAX_READY_MS = 240_000;
 const PAUSE_MS = 200;
 const ANSWER_MS = 3_000;
 /** A program that was seen so often between two starts ends by itself, again and again. */
-const MOST_RESTARTS = 3;
+const MAX_RESTARTS = 3;
 /** The ports that the nodes get: none that systems give to outgoing connections, which could have taken it when a node is started again. */
 const FIRST_PORT = 20_000;
 const LAST_PORT = 32_000;
@@ -173,8 +173,8 @@ export class Submission {
     // works everywhere.
     await this.#containers.remove(services);
     const scope = withFollowers ? [] : ['--no-deps'];
-    await this.#containers.start([...scope, ...services], () => pause(5 * PAUSE_MS));
-    const answers = await Promise.all(peers.map((peer) => this.#answering([peer], MOST_RESTARTS)));
+    await this.#containers.start([...scope, ...services], () => sleep(5 * PAUSE_MS));
+    const answers = await Promise.all(peers.map((peer) => this.#answering([peer], MAX_RESTARTS)));
     return answers.find((answer) => !answer.ok) ?? ok(null);
   }
 
@@ -290,7 +290,7 @@ export class Submission {
       await this.limitsReached();
       const { where, mayStart } = this.#containers.isFull ? { where: '', mayStart: false } : await this.#whereItListens(node);
       const seconds = Math.round((performance.now() - startMs) / 1000);
-      if (mayStart && 1000 * seconds < MOST_READY_MS) continue;
+      if (mayStart && 1000 * seconds < MAX_READY_MS) continue;
       const what = `nothing spoke HTTP on its port ${node.ports.join(' or ')} for ${seconds} s${where}`;
       const doubt = mayStart ? ', so it hangs, or this machine may be too slow for it' : '';
       throw failedStart(mayStart ? 'slow' : 'program', await this.#failureText(node, `${what}${doubt}`));

@@ -11,7 +11,7 @@ import { followersOf } from './state.ts';
 
 /** Writes a second that the clients can be set to. Simulated nodes share one thread with the picture of them. */
 const RATES = [0, 1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000, 10_000];
-const MOST_SIMULATED = 100;
+const MAX_SIMULATED = 100;
 
 export function picture(shown: ShownWithCluster, matrix: Matrix, controls: Controls): VNode {
   const { feed, cluster, nowMs } = shown;
@@ -37,7 +37,7 @@ function clients({ cluster, source }: ShownWithCluster, controls: Controls): VNo
   const writesPerSecond = source === 'simulated' ? rate : cluster.writesPerSecond;
   const delays = new Map(followersOf(cluster).map(({ id, delay }) => [id, delay === null ? '0' : formatDistribution(delay)]));
   const [delay = '', ...others] = new Set(delays.values());
-  const most = source === 'simulated' ? MOST_SIMULATED : Number.POSITIVE_INFINITY;
+  const most = source === 'simulated' ? MAX_SIMULATED : Number.POSITIVE_INFINITY;
   const higher = RATES.find((each) => each > rate && each <= most) ?? rate;
   const lower = RATES.findLast((each) => each < rate) ?? rate;
   const withoutLeader = rate === 0 ? 'no writes' : 'all fail';

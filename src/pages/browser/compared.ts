@@ -27,7 +27,7 @@ export interface Compared {
 
 const COLUMNS = 12;
 /** Number of columns before the first lost write: fewer if many writes are lost. */
-const [FEWEST_KEPT, MOST_KEPT] = [3, 5];
+const [FEWEST_KEPT, MAX_KEPT] = [3, 5];
 
 type Led = ClusterLine & { readonly cluster: ShownCluster };
 
@@ -41,7 +41,7 @@ export function compare(first: Feed, other: Feed, quorum: number): Compared | nu
   const lost = all[firstLost];
   if (lost === undefined) return null;
   const last = all.findLastIndex(({ fate }) => fate === 'lost') + 1;
-  const kept = Math.min(MOST_KEPT, Math.max(FEWEST_KEPT, COLUMNS - (last - firstLost)));
+  const kept = Math.min(MAX_KEPT, Math.max(FEWEST_KEPT, COLUMNS - (last - firstLost)));
   const from = Math.max(0, firstLost - kept);
   const columns = all.slice(from, Math.min(last, from + COLUMNS));
   const sinceMs = beginOf(first, cluster);

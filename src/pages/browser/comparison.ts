@@ -10,7 +10,7 @@ import { roleOf } from './nodes.ts';
 import type { Controls, ShownWithCluster } from './shown.ts';
 
 /** More quorums than these cannot be chosen here. */
-const MOST_CHOICES = 8;
+const MAX_CHOICES = 8;
 
 export interface Comparison {
   readonly finding: string;
@@ -117,7 +117,7 @@ function choices({ cluster, source }: ShownWithCluster, { runs }: Compared, { co
       : button({ class: isEnough ? 'main' : '', onClick: () => adopt(second.quorum) }, `Continue from here with ${second.quorum}`),
     ...higher
       .filter((quorum) => quorum !== second.quorum)
-      .slice(0, MOST_CHOICES)
+      .slice(0, MAX_CHOICES)
       .map((quorum) => button({ class: !isEnough && quorum === next ? 'main' : '', onClick: () => compareWith(quorum) }, `Try ${quorum}`)),
     button({ onClick: () => tell({ kind: 'set', change: { replay: null } }) }, 'Back to the first run'),
   );

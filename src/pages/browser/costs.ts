@@ -6,10 +6,10 @@
 import { expectedKth } from '../../bench/stats/order-statistic.ts';
 import type { ShownCluster, ShownWrite } from '../../cluster/model/dashboard-protocol.ts';
 import { reachedFrom } from '../../cluster/model/diagnosis.ts';
-import { answerTime } from '../../cluster/model/write-trace.ts';
+import { responseTime } from '../../cluster/model/write-trace.ts';
 import { quorumLimit, traitsOf } from '../../databases/traits.ts';
 import { type Distribution, quantileOf } from '../../lib/distribution.ts';
-import { mayBeAway, survivedFailures } from '../../lib/majority.ts';
+import { survivedFailures, toleratedOutages } from '../../lib/majority.ts';
 import type { Ms } from '../../lib/units.ts';
 import { type Feed, followersOf } from './state.ts';
 
@@ -50,7 +50,7 @@ export function costsOf(feed: Feed, cluster: ShownCluster): readonly Cost[] {
   const needsMajority = traitsOf(cluster.store).successor !== 'any';
   return Array.from({ length: most + 1 }, (_, quorum) => {
     const isPossible = quorum <= there.length;
-    const taken = writes.map((write) => answerTime(write, quorum)).filter(Number.isFinite);
+    const taken = writes.map((write) => responseTime(write, quorum)).filter(Number.isFinite);
     const isMeasured = isPossible && taken.length > 0 && taken.length >= writes.length * ENOUGH;
     return {
       quorum,
@@ -59,7 +59,7 @@ export function costsOf(feed: Feed, cluster: ShownCluster): readonly Cost[] {
       drawnMs: isMeasured ? mean(writes.map((write) => drawnDelay(write, ids, quorum))) : null,
       predictedMs: predictedMs(cluster, quorum),
       copies: quorum + 1,
-      mayBeDown: mayBeAway(quorum, followers.length),
+      mayBeDown: toleratedOutages(quorum, followers.length),
       safeFailoverAfter: survivedFailures(quorum, followers.length, needsMajority),
     };
   });

@@ -2,11 +2,11 @@
 
 import type { PageAction } from '../../cluster/model/action.ts';
 import { formatAction } from '../../cluster/model/action-text.ts';
-import type { ActionAnswer, Line } from '../../cluster/model/dashboard-protocol.ts';
+import type { ActionResponse, DashboardLine } from '../../cluster/model/dashboard-protocol.ts';
 import { LineSplitter } from '../../lib/line-splitter.ts';
 import type { Ms } from '../../lib/units.ts';
 import { countAgain } from './replay.ts';
-import type { Way } from './start.ts';
+import type { PageMode } from './start.ts';
 import type { PageConnection, PageEvent } from './state.ts';
 
 /** The delay of the picture. By then the acks have arrived, so nothing has to be corrected. */
@@ -24,11 +24,11 @@ function headers(): Record<string, string> {
   return { authorization: `Bearer ${sessionStorage.getItem('token') ?? ''}` };
 }
 
-async function act(action: PageAction): Promise<ActionAnswer> {
+async function act(action: PageAction): Promise<ActionResponse> {
   try {
     const body = JSON.stringify({ command: formatAction(action) });
     const response = await fetch('/actions', { method: 'POST', headers: { ...headers(), 'content-type': 'application/json' }, body });
-    return (await response.json()) as ActionAnswer;
+    return (await response.json()) as ActionResponse;
   } catch {
     const message = 'No response from the dashboard. The action may or may not have happened: check the cluster, then try again.';
     return { ok: false, command: null, error: 'unreachable', message };
@@ -69,7 +69,7 @@ async function readStream(): Promise<PageConnection> {
       if (done) return 'ended';
       clearTimeout(silence);
       silence = setTimeout(end, SILENCE_MS);
-      for (const line of splitter.push(value)) if (line !== '') hear(JSON.parse(line) as Line);
+      for (const line of splitter.push(value)) if (line !== '') hear(JSON.parse(line) as DashboardLine);
     }
   } finally {
     clearTimeout(silence);
@@ -77,7 +77,7 @@ async function readStream(): Promise<PageConnection> {
   }
 }
 
-function hear(line: Line): void {
+function hear(line: DashboardLine): void {
   if (line.kind === 'time') {
     // A line that was late says too little, so the greatest offset is right; it is lowered slowly, in case that the clocks drift.
     const now = line.atMs - performance.now();
@@ -94,7 +94,7 @@ function takeToken(): void {
   history.replaceState(null, '', location.pathname);
 }
 
-export function dashboardWay(): Way {
+export function dashboardMode(): PageMode {
   addEventListener('hashchange', takeToken);
   takeToken();
   return {

@@ -2,7 +2,7 @@
 
 import { nodesOf } from '../../cluster/model/action.ts';
 import type { ShownCluster, ShownNode } from '../../cluster/model/dashboard-protocol.ts';
-import { bringBack, isThere, type Remedy, type Return, troubleOf } from '../../cluster/model/diagnosis.ts';
+import { bringBack, diagnose, isThere, type Remedy, type Return } from '../../cluster/model/diagnosis.ts';
 import { quorumLimit, traitsOf } from '../../databases/traits.ts';
 import { meanOf } from '../../lib/distribution.ts';
 import { majorityOf } from '../../lib/majority.ts';
@@ -78,7 +78,7 @@ function noLeader({ cluster, feed, nowMs, source }: FactsOfCluster): PageHeadlin
   const finding = 'No leader: every write fails.';
   if (last === undefined) return alarm(finding, 'The nodes have just started and are looking for each other.');
   if (isThere(last)) return alarm(finding, sayReturned(last.id, nodes));
-  const { there, ways } = troubleOf(cluster) ?? { there: 0, ways: [] };
+  const { there, ways } = diagnose(cluster) ?? { there: 0, ways: [] };
   const steps = ways.flat();
   if (steps.some((step) => step.kind === 'wait')) {
     if (failoverMs === 0) return alarm(finding, `${last.id} is ${last.condition}. The other nodes elect a new leader.`);
@@ -130,7 +130,7 @@ function sayReturned(leader: string, nodes: readonly ShownNode[]): string {
 }
 
 function tooFew(cluster: ShownCluster): PageHeadline | null {
-  const trouble = troubleOf(cluster);
+  const trouble = diagnose(cluster);
   if (trouble === null) return null;
   if (isLeaderCut(cluster)) {
     const { leader, failoverMs } = cluster;
@@ -216,7 +216,7 @@ function newLeader({ feed, cluster, source }: FactsOfCluster): PageHeadline | nu
   const lost = cluster.lost ?? 0;
   if (atMs - began.atMs > NEWS_MS) return null;
   if (lost > 0) return newsOfLoss(feed, { ...began, cluster: began.cluster }, lost, source);
-  if (troubleOf(cluster) !== null || isLeaderCut(cluster)) return null;
+  if (diagnose(cluster) !== null || isLeaderCut(cluster)) return null;
   const isAgain = before.lastLeader === cluster.leader;
   const loss = lossOf(cluster, source);
   const old = cluster.nodes.find(({ id }) => id === before.lastLeader);

@@ -3,8 +3,8 @@
 import type { ClusterLook, LeaderLook, NodeLook } from '../../cluster/model/dashboard-feed.ts';
 import type { CoreNode } from '../../cluster/simulation/stepped-cluster.ts';
 import type { TimedCluster } from '../../cluster/simulation/timed-cluster.ts';
-import type { NodeStatus, TraceAnswer } from '../../store/api/api.ts';
-import { networkOf, replicasOf, traceItem } from '../../store/api/from-core.ts';
+import type { NodeStatus, TraceResponse } from '../../store/api/api.ts';
+import { replicasOf, toNetworkResponse, toTraceItem } from '../../store/api/from-core.ts';
 import { formatVersion, parseVersion, ZERO } from '../../store/core/version.ts';
 
 /** As many as a node tells at once. */
@@ -26,7 +26,7 @@ export function lookAt(cluster: TimedCluster, name: string): ClusterLook {
     rate,
     lost: cluster.lost.length - cluster.lostBefore,
     leader: leader === null ? null : leaderLook(leader, core.now),
-    network: leader === null ? null : networkOf(leader.replica.network),
+    network: leader === null ? null : toNetworkResponse(leader.replica.network),
     nodes: core.nodes.map((node): NodeLook => {
       const [own, leaders] = [node.store.content(), leader?.store.content()];
       const isComparable = leaders !== undefined && formatVersion(node.store.head()) === formatVersion((leader as CoreNode).store.head());
@@ -67,8 +67,8 @@ export function traceOf(
   { replica }: CoreNode,
   { since, stride }: { readonly since: string; readonly stride: number },
   now: number,
-): TraceAnswer {
+): TraceResponse {
   const followers = replica.status(now).leading?.followers.map(({ node }) => node) ?? [];
-  const items = replica.trace(parseVersion(since) ?? ZERO, TRACED, stride).map((row) => traceItem(row, followers));
+  const items = replica.trace(parseVersion(since) ?? ZERO, TRACED, stride).map((row) => toTraceItem(row, followers));
   return { now_ms: now, items, next: null };
 }

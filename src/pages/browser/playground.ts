@@ -4,7 +4,7 @@
  */
 
 import { formatAction } from '../../cluster/model/action-text.ts';
-import type { Line } from '../../cluster/model/dashboard-protocol.ts';
+import type { DashboardLine } from '../../cluster/model/dashboard-protocol.ts';
 import { Session } from '../../cluster/simulation/session.ts';
 import { formatRun, parseRun, type VirtualRun } from '../../cluster/simulation/session-text.ts';
 import { ASK_MS } from '../../cluster/simulation/timed-cluster.ts';
@@ -14,7 +14,7 @@ import type { Lesson } from '../../store/api/lesson.ts';
 import { addressOfPage, hasAddress, nameAddress, readHash, writeHash } from './address.ts';
 import { sessionAt, settle } from './lesson-run.ts';
 import { simulateAgain, withQuorum } from './replay.ts';
-import type { Moment, Way } from './start.ts';
+import type { Moment, PageMode } from './start.ts';
 import { type PageEvent, progressOf } from './state.ts';
 import { WatchedSession } from './watched-session.ts';
 
@@ -53,7 +53,7 @@ let isEmbedded = false;
 /** How many actions the present step of a lesson began with. */
 let taught = 0;
 
-function tellAll(lines: readonly Line[]): void {
+function tellAll(lines: readonly DashboardLine[]): void {
   for (const line of lines) tell(line);
 }
 
@@ -112,7 +112,7 @@ function nextTask(deeds: Session['deeds']): string | null {
   return done === 'quorum 1, kill n1' ? LAST_TASK : null;
 }
 
-function act(action: Parameters<Way['act']>[0], { nowMs, isStill }: Moment): ReturnType<Way['act']> {
+function act(action: Parameters<PageMode['act']>[0], { nowMs, isStill }: Moment): ReturnType<PageMode['act']> {
   return new Promise((resolve) => {
     const { session } = run;
     const doIt = (): void => {
@@ -209,7 +209,7 @@ function pastOf(nowMs: Ms): Pick<Session, 'settings' | 'deeds'> {
   return { settings, deeds: deeds.filter(({ atMs }) => atMs <= nowMs) };
 }
 
-export const playgroundWay: Way = {
+export const playgroundMode: PageMode = {
   source: 'simulated',
   listen: (to) => {
     tell = to;

@@ -8,7 +8,7 @@ import type { Controls, ShownWithCluster } from './shown.ts';
 import { isAsked } from './state.ts';
 
 /** More quorums stand side by side, and only the chosen one has its facts. */
-const MOST_ROWS = 8;
+const MAX_ROWS = 8;
 
 /** The columns beside the latency. */
 const FACTS = [
@@ -22,7 +22,7 @@ export function quorums(shown: ShownWithCluster, controls: Controls): VNode {
   const chosen = costs[shown.cluster.quorum];
   return el(
     'section',
-    { class: `quorums${costs.length > MOST_ROWS ? ' many' : ''}`, 'aria-label': 'Write quorum' },
+    { class: `quorums${costs.length > MAX_ROWS ? ' many' : ''}`, 'aria-label': 'Write quorum' },
     el('h2', { title: 'This number is the write quorum. The leader does not count.' }, 'wait for how many followers?'),
     el(
       'p',

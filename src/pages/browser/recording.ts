@@ -1,12 +1,12 @@
 /** Plays the last minutes of a real cluster again, which `kvctl dashboard --save` has kept. */
-import type { Line } from '../../cluster/model/dashboard-protocol.ts';
+import type { DashboardLine } from '../../cluster/model/dashboard-protocol.ts';
 import { countAgain } from './replay.ts';
-import type { Way } from './start.ts';
+import type { PageMode } from './start.ts';
 
 const NOTE = 'This is a recording of a real cluster. You can pause it and go back, but not change anything.';
 
 /** @param lines the oldest first, at least one */
-export function recordingWay(lines: readonly Line[]): Way {
+export function recordingMode(lines: readonly DashboardLine[]): PageMode {
   const [fromMs, toMs] = [lines[0]?.atMs ?? 0, lines.at(-1)?.atMs ?? 0];
   return {
     source: 'recorded',

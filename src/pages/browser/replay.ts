@@ -4,7 +4,7 @@
  */
 
 import type { ShownCluster, ShownWrite } from '../../cluster/model/dashboard-protocol.ts';
-import { answerTime } from '../../cluster/model/write-trace.ts';
+import { responseTime } from '../../cluster/model/write-trace.ts';
 import { Session } from '../../cluster/simulation/session.ts';
 import type { Ms } from '../../lib/units.ts';
 import { type Feed, FIRST_STATE, step } from './state.ts';
@@ -46,7 +46,7 @@ export function* countAgain(feed: Feed, quorum: number): Replaying {
   const writes = feed.writes.map((write): ShownWrite => {
     if (write.need >= quorum) return write;
     const { lostMs, ...kept } = write;
-    const endedMs = answerTime(write, quorum);
+    const endedMs = responseTime(write, quorum);
     if (!Number.isFinite(endedMs)) return { ...kept, need: quorum, ended: null, endedMs: null };
     return { ...kept, need: quorum, endedMs, ...(lostMs === undefined ? {} : { lostMs }) };
   });

@@ -4,7 +4,7 @@
  */
 import { render } from 'preact';
 import type { PageAction } from '../../cluster/model/action.ts';
-import type { ActionAnswer, ShownWrite } from '../../cluster/model/dashboard-protocol.ts';
+import type { ActionResponse, ShownWrite } from '../../cluster/model/dashboard-protocol.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Lesson } from '../../store/api/lesson.ts';
 import { compare } from './compared.ts';
@@ -31,12 +31,12 @@ export interface Moment {
 }
 
 /** How the page reaches a cluster. */
-export interface Way {
+export interface PageMode {
   readonly source: Source;
   /** Tells from now on what happens, in lines like those of the dashboard's stream. */
   readonly listen: (tell: (event: PageEvent) => void) => void;
   /** Never throws: what went wrong stands in the answer. A simulation goes back to the moment first. */
-  readonly act: (action: PageAction, moment: Moment) => Promise<ActionAnswer>;
+  readonly act: (action: PageAction, moment: Moment) => Promise<ActionResponse>;
   /**
    * Lets this much time go by, where time depends on the page, and returns the
    * newest moment that can be shown. The page asks before each picture.
@@ -64,7 +64,7 @@ const SHOWN_MS: Ms = 100;
 /** A screen reader is told the news at most this often. */
 const NEWS_MS: Ms = 5_000;
 /** A tab that was hidden, or a machine that slept, does not have to catch up. */
-const MOST_MS: Ms = 100;
+const MAX_MS: Ms = 100;
 /** A loss stops the time if it is seen this soon. */
 const FRESH_MS: Ms = 2_000;
 const COPIED_MS: Ms = 4_000;
@@ -83,7 +83,7 @@ const root = document.documentElement;
 const page = document.getElementById('page') as HTMLElement;
 const news = document.getElementById('news') as HTMLElement;
 
-let way: Way;
+let way: PageMode;
 let controls: Controls;
 let state: State = FIRST_STATE;
 let shown: Shown;
@@ -119,7 +119,7 @@ function tell(event: PageEvent): void {
 }
 
 /** Begins to show the cluster that this way leads to. To be called once. */
-export function start(to: Way): void {
+export function start(to: PageMode): void {
   way = to;
   const { link, adopt, showTask } = way;
   controls = {
@@ -229,7 +229,7 @@ function stepBy(by: -1 | 1): void {
 
 function passTime(): void {
   const realMs = performance.now();
-  const passedMs = Math.min(MOST_MS, realMs - drawnMs) * state.speed;
+  const passedMs = Math.min(MAX_MS, realMs - drawnMs) * state.speed;
   drawnMs = realMs;
   const { held, isStill, pending, computed, replay } = state;
   if (replay === null) replaying = null;

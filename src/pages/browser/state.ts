@@ -5,9 +5,9 @@
 
 import type { PageAction } from '../../cluster/model/action.ts';
 import type {
-  ActionAnswer,
+  ActionResponse,
   ClusterLine,
-  Line,
+  DashboardLine,
   MarkLine,
   RefusedWrite,
   ShownCluster,
@@ -99,14 +99,14 @@ export interface State {
 }
 
 export type PageEvent =
-  | Line
+  | DashboardLine
   | { readonly kind: 'connection'; readonly connection: PageConnection }
   /** Keeps the minute as it is known now, to look at it again from `nowMs` on. */
   | { readonly kind: 'hold'; readonly isStill: boolean; readonly nowMs: Ms }
   /** Shows the newest moment again, and lets time go by. */
   | { readonly kind: 'follow' }
   | { readonly kind: 'sent'; readonly action: PageAction }
-  | { readonly kind: 'answered'; readonly action: PageAction; readonly answer: ActionAnswer }
+  | { readonly kind: 'answered'; readonly action: PageAction; readonly answer: ActionResponse }
   /** Another past begins: everything that was told before is forgotten. */
   | { readonly kind: 'restart'; readonly spanMs?: Ms }
   | { readonly kind: 'set'; readonly change: Partial<Omit<State, 'feed' | 'held' | 'connection' | 'pending' | 'commands'>> };
@@ -184,7 +184,7 @@ function played({ frame }: State): State['frame'] {
   return frame === null ? null : 'running';
 }
 
-function withLine(feed: Feed, line: Exclude<Line, { kind: 'lesson' }>): Feed {
+function withLine(feed: Feed, line: Exclude<DashboardLine, { kind: 'lesson' }>): Feed {
   const atMs = Math.max(feed.atMs, line.atMs);
   const from = atMs - feed.spanMs;
   const isShown = (item: { readonly atMs: Ms }): boolean => item.atMs >= from;
@@ -231,7 +231,7 @@ function outlineOf({ cluster }: ClusterLine): string {
   return JSON.stringify(cluster, (name, value: unknown) => (PASSING.includes(name) ? undefined : value));
 }
 
-function answered(state: State, action: PageAction, answer: ActionAnswer): State {
+function answered(state: State, action: PageAction, answer: ActionResponse): State {
   const commands = answer.command === null ? state.commands : [answer.command, ...state.commands].slice(0, KEPT_COMMANDS);
   if (answer.ok) return { ...state, commands };
   if (action.kind === 'promote' && answer.error === 'not_lossless') return { ...state, question: action.nodes };

@@ -16,13 +16,13 @@ import type { Controls, Shown } from './shown.ts';
 import { isAsked, type State } from './state.ts';
 
 /** More nodes get a line instead of a box. */
-const MOST_BOXES = 13;
+const MAX_BOXES = 13;
 
 export function view(shown: Shown, matrix: Matrix, controls: Controls): VNode {
   const { state, cluster } = shown;
   const isLive = state.connection === 'live' || state.connection === 'connecting';
   const nodes = cluster?.nodes.length ?? 1;
-  const className = `page${nodes > MOST_BOXES ? ' crowded' : ''}${isLive ? '' : ' ended'}${state.progress === null ? '' : ' taught'}${state.frame === null ? '' : ` framed ${state.frame}`}`;
+  const className = `page${nodes > MAX_BOXES ? ' crowded' : ''}${isLive ? '' : ' ended'}${state.progress === null ? '' : ' taught'}${state.frame === null ? '' : ` framed ${state.frame}`}`;
   const known = cluster === null ? null : { ...shown, cluster };
   const compared = known === null ? null : comparison(known, controls);
   const parts = known === null ? [] : [picture(known, matrix, controls), quorums(known, controls), minute(known, controls)];

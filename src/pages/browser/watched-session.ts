@@ -1,7 +1,7 @@
 /** A simulated run, and what an observer tells of it: the same lines as those of a real cluster. */
 
-import { Feed } from '../../cluster/model/dashboard-feed.ts';
-import type { Line } from '../../cluster/model/dashboard-protocol.ts';
+import { DashboardFeed } from '../../cluster/model/dashboard-feed.ts';
+import type { DashboardLine } from '../../cluster/model/dashboard-protocol.ts';
 import type { Session } from '../../cluster/simulation/session.ts';
 import type { Ms } from '../../lib/units.ts';
 import { formatVersion } from '../../store/core/version.ts';
@@ -15,13 +15,13 @@ const KEPT_MS: Ms = 60_000;
 export class WatchedSession {
   readonly session: Session;
   readonly #name: string;
-  readonly #feed = new Feed();
+  readonly #feed = new DashboardFeed();
   #lookedMs: Ms = 0;
   /** Number of losses that were told. */
   #lost = 0;
 
   /** @param onLines receives what is seen when something is done to the cluster */
-  constructor(session: Session, name: string, onLines: (lines: readonly Line[]) => void = () => undefined) {
+  constructor(session: Session, name: string, onLines: (lines: readonly DashboardLine[]) => void = () => undefined) {
     this.session = session;
     this.#name = name;
     // What is done to the cluster may take the last acks with it.
@@ -33,7 +33,7 @@ export class WatchedSession {
   }
 
   /** Returns what has changed since the last look. */
-  look(): readonly Line[] {
+  look(): readonly DashboardLine[] {
     const { cluster, now } = this.session;
     const [feed, seen] = [this.#feed, lookAt(cluster, this.#name)];
     this.#lookedMs = now;
@@ -57,7 +57,7 @@ export class WatchedSession {
     return true;
   }
 
-  history(): readonly Line[] {
+  history(): readonly DashboardLine[] {
     return this.#feed.history(0, this.session.now);
   }
 }

@@ -8,7 +8,7 @@ import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
 import { restart } from '../../cluster/lifecycle/up-down-restart.ts';
 import { nodesOf, type PageAction } from '../../cluster/model/action.ts';
 import { delayAction, formatAction, parseAction } from '../../cluster/model/action-text.ts';
-import type { ActionAnswer } from '../../cluster/model/dashboard-protocol.ts';
+import type { ActionResponse } from '../../cluster/model/dashboard-protocol.ts';
 import { nameOption } from '../../cluster/spec/names.ts';
 import { linkChanges } from '../../cluster/spec/runtime-settings.ts';
 import { KvctlError } from '../../lib/errors.ts';
@@ -55,7 +55,7 @@ const older = z
 const request = z.union([z.strictObject({ command: z.string() }).transform(({ command }) => parseAction(command)), older]);
 
 /** Does what `body` asks for. Never throws what a person can do something about. */
-export async function perform(body: unknown, options: ActionsOptions): Promise<ActionAnswer> {
+export async function perform(body: unknown, options: ActionsOptions): Promise<ActionResponse> {
   const parsed = request.safeParse(body);
   const asked = parsed.success ? parsed.data : fail(`expected {"command": "kill n6"}, got ${JSON.stringify(body).slice(0, 200)}`);
   if (!asked.ok) return { ok: false, command: null, error: 'bad_request', message: asked.message };
@@ -82,7 +82,7 @@ function commandOf(action: ChangeOfCluster, { find, name }: ActionsOptions): str
   return `kvctl ${formatAction(action, option)}`;
 }
 
-async function writeOnce({ load, find }: ActionsOptions): Promise<ActionAnswer> {
+async function writeOnce({ load, find }: ActionsOptions): Promise<ActionResponse> {
   const written = await load.write();
   const cluster = find();
   if (written === null || cluster === null) {

@@ -17,12 +17,12 @@ import { examples, integer, pagePort, path, usage } from '../../cli/options/pars
 import { portTaken } from '../../cluster/drivers/ports.ts';
 import { type Cluster, discover, failoverMsOf } from '../../cluster/inspect/cluster-ref.ts';
 import { isRunning } from '../../cluster/inspect/liveness.ts';
-import { removeOwn, up } from '../../cluster/lifecycle/up-down-restart.ts';
-import { Feed } from '../../cluster/model/dashboard-feed.ts';
-import type { Line } from '../../cluster/model/dashboard-protocol.ts';
+import { removeTemporary, up } from '../../cluster/lifecycle/up-down-restart.ts';
+import { DashboardFeed } from '../../cluster/model/dashboard-feed.ts';
+import type { DashboardLine } from '../../cluster/model/dashboard-protocol.ts';
 import { nameOption } from '../../cluster/spec/names.ts';
 import { type ClusterSpecInput, parseSpec } from '../../cluster/spec/spec.ts';
-import { clusterPaths, requireOwnHome, stateHome } from '../../cluster/state/paths.ts';
+import { clusterPaths, requirePrivateHome, stateHome } from '../../cluster/state/paths.ts';
 import { readState } from '../../cluster/state/state-file.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import { nodeEntry } from '../../io/installation.ts';
@@ -78,17 +78,17 @@ export async function run(context: Context, options: DashboardOptions): Promise<
       : 'ending the dashboard; the cluster stays as it is now',
   );
   // Also tells a tab that had a lesson before that it is over.
-  const begun: Line = { kind: 'lesson', atMs: nowMs(), lesson: lesson?.lesson ?? null };
+  const begun: DashboardLine = { kind: 'lesson', atMs: nowMs(), lesson: lesson?.lesson ?? null };
   // Also ends what runs here if a part of it fails.
   const ending = new AbortController();
   signal.addEventListener('abort', () => ending.abort());
   if (signal.aborted) ending.abort();
-  const feed = new Feed();
-  const send = (lines: readonly Line[]) => {
+  const feed = new DashboardFeed();
+  const send = (lines: readonly DashboardLine[]) => {
     recording?.add(lines);
     server.send(lines);
   };
-  const onRefused = (write: Parameters<Feed['refuse']>[0][number]) => send(feed.refuse([write], nowMs()));
+  const onRefused = (write: Parameters<DashboardFeed['refuse']>[0][number]) => send(feed.refuse([write], nowMs()));
   // The number of lost writes is told before them, because the page stops to show them.
   const onLost = (versions: readonly string[]) => void observer.lookAgain().then(() => send(feed.lose(versions, nowMs())));
   const load = new Load(options.rate ?? lesson?.rate ?? (isOwn ? OWN_RATE : 0), () => observer.leaderUrl, onRefused, onLost);
@@ -114,7 +114,7 @@ export async function run(context: Context, options: DashboardOptions): Promise<
     await server.close();
     await recording?.save(out);
     if (readState(clusterPaths(name))?.owner?.pid === process.pid) {
-      for (const failure of await out.step(`removing cluster "${name}"`, () => removeOwn(name))) out.warn(failure);
+      for (const failure of await out.step(`removing cluster "${name}"`, () => removeTemporary(name))) out.warn(failure);
     }
   }
 }
@@ -131,7 +131,7 @@ export function describeCluster(name: string, isOwn: boolean, url?: string): str
 /** Begins to keep what pages are told. Throws before anything runs if it could not be written to that file. */
 async function record(
   file: string,
-): Promise<{ readonly add: (lines: readonly Line[]) => void; readonly save: (out: Context['out']) => Promise<void> }> {
+): Promise<{ readonly add: (lines: readonly DashboardLine[]) => void; readonly save: (out: Context['out']) => Promise<void> }> {
   // Most dashboards need none of this.
   const { mustTakePage, writePage } = await import('../../bench/run-folder/overwrite-guard.ts');
   const { Recording } = await import('./recording.ts');
@@ -200,7 +200,7 @@ async function chooseCluster(
   const spec = parseSpec({ ...lesson?.spec, name, port, settings: failoverSetting(failoverMs) });
   const start = () => up(spec, { isOwned: true, signal, entry: nodeEntry() });
   const { isAlreadyRunning } = await out.step(`starting cluster "${name}"`, start).catch(async (error: unknown) => {
-    if (signal.aborted) await removeOwn(name);
+    if (signal.aborted) await removeTemporary(name);
     throw error;
   });
   return { name, isOwn: !isAlreadyRunning, find: () => readState(clusterPaths(name)) };
@@ -216,7 +216,7 @@ async function listen(server: DashboardServer, wanted: number | undefined): Prom
 /** Returns the token of this user's pages. It stays the same, so that a tab goes on when the dashboard is started again. */
 function tokenOfPages(): string {
   const home = stateHome();
-  requireOwnHome(home);
+  requirePrivateHome(home);
   const file = join(home, 'dashboard-token');
   const known = existsSync(file) ? readFileSync(file, 'utf8').trim() : '';
   if (/^[0-9a-f]{48}$/.test(known)) return known;

@@ -5,9 +5,9 @@
 
 import { type Acknowledged, lostAmong } from '../../cluster/model/dashboard-feed.ts';
 import type { RefusedWrite } from '../../cluster/model/dashboard-protocol.ts';
-import { pause } from '../../io/wait.ts';
+import { sleep } from '../../io/wait.ts';
 import type { Ms } from '../../lib/units.ts';
-import { type LoadAnswer, LoadConnection, MAX_OPEN_LOOP_REQUESTS } from '../../store/client/load-client.ts';
+import { LoadConnection, type LoadResponse, MAX_OPEN_LOOP_REQUESTS } from '../../store/client/load-client.ts';
 
 export const MAX_RATE = 10_000;
 /** Timeout of a write. It is longer than the node's quorum timeout. */
@@ -61,13 +61,13 @@ export class Load {
       if (this.lost === 0 && this.#leaderUrl() !== this.#url) this.lost = null;
       dueMs = Math.max(dueMs, this.rate === 0 ? now : now - LATE_MS);
       for (; this.rate > 0 && dueMs <= now; dueMs += 1_000 / this.rate) void this.write();
-      await pause(this.rate === 0 ? STEP_MS : Math.min(STEP_MS, dueMs - now), signal);
+      await sleep(this.rate === 0 ? STEP_MS : Math.min(STEP_MS, dueMs - now), signal);
     }
     await Promise.all([...this.#free, ...this.#busy].map((connection) => connection.close()));
   }
 
   /** Sends one write. Returns null if too many are on their way already, or if no leader was ever seen. */
-  async write(): Promise<{ readonly key: string; readonly value: number; readonly answer: LoadAnswer } | null> {
+  async write(): Promise<{ readonly key: string; readonly value: number; readonly answer: LoadResponse } | null> {
     // While there is no leader, the writes go where the last leader was, as those of any client would.
     const url = this.#leaderUrl() ?? this.#url;
     if (url !== this.#url) {

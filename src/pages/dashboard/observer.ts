@@ -7,22 +7,22 @@
  */
 
 import { accessTo, type Cluster, failoverMsOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
-import { leaderOf, whyNobodyTakesOver } from '../../cluster/inspect/find-leader.ts';
+import { explainMissingFailover, leaderOf } from '../../cluster/inspect/find-leader.ts';
 import { candidacyOf, failuresOf, type InspectedNode, inspectNodes } from '../../cluster/inspect/node-reports.ts';
-import type { ClusterLook, Feed, NodeLook } from '../../cluster/model/dashboard-feed.ts';
-import type { Line } from '../../cluster/model/dashboard-protocol.ts';
+import type { ClusterLook, DashboardFeed, NodeLook } from '../../cluster/model/dashboard-feed.ts';
+import type { DashboardLine } from '../../cluster/model/dashboard-protocol.ts';
 import type { Candidacy } from '../../cluster/model/diagnosis.ts';
-import { pause } from '../../io/wait.ts';
+import { sleep } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
-import type { DumpHeader, NetworkAnswer, NodeStatus } from '../../store/api/api.ts';
+import type { DumpHeader, NetworkResponse, NodeStatus } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 
 const LOOK_MS: Ms = 250;
 const THOROUGH_MS: Ms = 1_000;
 const CALL_MS: Ms = 1_000;
 /** For how long the last answer of a running node counts, so that a busy machine does not make nodes come and go. */
-const PATIENCE_MS: Ms = 3_000;
+const TIMEOUT_MS: Ms = 3_000;
 /** How long a node may ask the others before it says whether it could lead. */
 const CANDIDACY_MS: Ms = 30_000;
 const CANDIDACY_AGAIN_MS: Ms = 5_000;
@@ -30,13 +30,13 @@ const CANDIDACY_AGAIN_MS: Ms = 5_000;
 export interface ObserverOptions {
   /** Returns the cluster as it is known now; null if there is none. */
   readonly find: () => Cluster | null;
-  readonly feed: Feed;
+  readonly feed: DashboardFeed;
   /** Writes per second that the dashboard sends. */
   readonly rate: () => number;
   /** See `ShownCluster`. */
   readonly lost: () => number | null;
   /** Receives every new line, in order. */
-  readonly onLines: (lines: readonly Line[]) => void;
+  readonly onLines: (lines: readonly DashboardLine[]) => void;
 }
 
 type NodeAnswer = NodeStatus & { readonly answeredMs: Ms };
@@ -65,7 +65,7 @@ export class Observer {
   #thoroughMs = 0;
   readonly #answers = new Map<string, NodeAnswer>();
   readonly #dumps = new Map<string, DumpHeader>();
-  #network: NetworkAnswer | null = null;
+  #network: NetworkResponse | null = null;
   #leader: NodeAnswer | null = null;
   #candidacies: Candidacies | null = null;
   /** Nodes that answer, but take nothing more until they are started again. */
@@ -85,7 +85,7 @@ export class Observer {
     while (!signal.aborted) {
       const begunMs = nowMs();
       await this.#lookNext();
-      await pause(Math.max(0, begunMs + LOOK_MS - nowMs()), signal);
+      await sleep(Math.max(0, begunMs + LOOK_MS - nowMs()), signal);
     }
     await this.#client.close();
   }
@@ -151,7 +151,7 @@ export class Observer {
     const reached = reachedBy(this.#leader);
     const nodes = this.#processes.map(({ id, process, isDisconnected }): NodeLook => {
       const answer = this.#answers.get(id);
-      const isRecent = nowMs() - (answer?.answeredMs ?? 0) < PATIENCE_MS;
+      const isRecent = nowMs() - (answer?.answeredMs ?? 0) < TIMEOUT_MS;
       const hasAnswered = reached.includes(id) || isRecent;
       const isAnswering = hasAnswered && !this.#failed.has(id);
       return {
@@ -185,8 +185,8 @@ export class Observer {
   /** True if a node may still take over by itself. */
   get #hasSuccessor(): boolean {
     if (this.#leader !== null) return false;
-    const recent = [...this.#answers.values()].filter(({ answeredMs }) => nowMs() - answeredMs < PATIENCE_MS);
-    return recent.some(({ failover }) => failover) && whyNobodyTakesOver(recent) === null;
+    const recent = [...this.#answers.values()].filter(({ answeredMs }) => nowMs() - answeredMs < TIMEOUT_MS);
+    return recent.some(({ failover }) => failover) && explainMissingFailover(recent) === null;
   }
 
   /** Another cluster of the same name has another token. */
@@ -218,7 +218,7 @@ export class Observer {
   }
 
   #openLeader(running: readonly InspectedNode[]): NodeAnswer | null {
-    const recent = running.flatMap(({ id }) => this.#answers.get(id) ?? []).filter(({ answeredMs }) => nowMs() - answeredMs < PATIENCE_MS);
+    const recent = running.flatMap(({ id }) => this.#answers.get(id) ?? []).filter(({ answeredMs }) => nowMs() - answeredMs < TIMEOUT_MS);
     const leader = leaderOf(recent);
     return leader?.phase === 'open' ? leader : null;
   }

@@ -3,7 +3,7 @@
  * last state.
  */
 
-import type { Line, RefusedWrite, ShownWrite } from '../../cluster/model/dashboard-protocol.ts';
+import type { DashboardLine, RefusedWrite, ShownWrite } from '../../cluster/model/dashboard-protocol.ts';
 import type { Ms } from '../../lib/units.ts';
 
 const KEPT_MS: Ms = 5 * 60_000;
@@ -11,11 +11,11 @@ const KEPT_MS: Ms = 5 * 60_000;
 const KEPT_WRITES = 30_000;
 
 export class Recording {
-  #lines: Line[] = [];
+  #lines: DashboardLine[] = [];
   readonly #writes = new Map<string, ShownWrite>();
   #refused: RefusedWrite[] = [];
 
-  add(lines: readonly Line[]): void {
+  add(lines: readonly DashboardLine[]): void {
     for (const line of lines) {
       if (line.kind === 'writes') {
         for (const write of line.writes) this.#writes.set(write.version, write);
@@ -27,9 +27,11 @@ export class Recording {
   }
 
   /** Returns all lines, the oldest first. */
-  get lines(): readonly Line[] {
-    const writes = [...this.#writes.values()].map((write): Line => ({ kind: 'writes', atMs: write.atMs, writes: [write], refused: [] }));
-    const refused = this.#refused.map((write): Line => ({ kind: 'writes', atMs: write.atMs, writes: [], refused: [write] }));
+  get lines(): readonly DashboardLine[] {
+    const writes = [...this.#writes.values()].map(
+      (write): DashboardLine => ({ kind: 'writes', atMs: write.atMs, writes: [write], refused: [] }),
+    );
+    const refused = this.#refused.map((write): DashboardLine => ({ kind: 'writes', atMs: write.atMs, writes: [], refused: [write] }));
     return [...this.#lines, ...writes, ...refused].sort((a, b) => a.atMs - b.atMs);
   }
 

@@ -20,7 +20,7 @@ import { PassThrough } from 'node:stream';
 import Router from '@koa/router';
 import Koa, { type Context } from 'koa';
 import bodyParser from 'koa-bodyparser';
-import type { ActionAnswer, Line } from '../../cluster/model/dashboard-protocol.ts';
+import type { ActionResponse, DashboardLine } from '../../cluster/model/dashboard-protocol.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
 import { nowMs } from './observer.ts';
@@ -29,9 +29,9 @@ import { readPage } from './page.ts';
 export interface ServerOptions {
   readonly token: string;
   /** Returns the lines for a page that knows everything up to `sinceMs`. */
-  readonly history: (sinceMs: Ms) => readonly Line[];
+  readonly history: (sinceMs: Ms) => readonly DashboardLine[];
   /** Does what the body of the request asks for. */
-  readonly act: (body: unknown) => Promise<ActionAnswer>;
+  readonly act: (body: unknown) => Promise<ActionResponse>;
 }
 
 const HOST = '127.0.0.1';
@@ -83,7 +83,7 @@ export class DashboardServer {
   }
 
   /** Sends the lines to all readers of the stream. */
-  send(lines: readonly Line[]): void {
+  send(lines: readonly DashboardLine[]): void {
     if (lines.length === 0 || this.#readers.size === 0) return;
     const text = textOf(lines);
     for (const reader of this.#readers) {
@@ -115,7 +115,7 @@ export class DashboardServer {
     } catch (thrown) {
       const { code, message, status } = asRefusal(thrown);
       context.status = status;
-      context.body = { ok: false, command: null, error: code, message } satisfies ActionAnswer;
+      context.body = { ok: false, command: null, error: code, message } satisfies ActionResponse;
     }
   }
 
@@ -180,7 +180,7 @@ function isSame(given: string, expected: string): boolean {
   return one.length === other.length && timingSafeEqual(one, other);
 }
 
-function textOf(lines: readonly Line[]): string {
+function textOf(lines: readonly DashboardLine[]): string {
   return lines.map((line) => `${JSON.stringify(line)}\n`).join('');
 }
 

@@ -16,7 +16,7 @@ const MAX_OFFSET_MS = 100 * 24 * 3_600_000;
 
 const versionText = z.string().check(z.regex(/^\d+\.\d+$/));
 
-export const writeAnswer = z.object({
+export const writeResponse = z.object({
   key: z.string(),
   /** The stored value; only in the response to a PUT. */
   value: z.optional(z.unknown()),
@@ -33,9 +33,9 @@ export const writeAnswer = z.object({
   /** Members of the request's body that mean nothing; only if there are any. */
   ignored: z.optional(z.array(z.string())),
 });
-export type WriteAnswer = z.infer<typeof writeAnswer>;
+export type WriteResponse = z.infer<typeof writeResponse>;
 
-export const readAnswer = z.object({
+export const readResponse = z.object({
   key: z.string(),
   value: z.unknown(),
   version: versionText,
@@ -45,16 +45,16 @@ export const readAnswer = z.object({
   /** How many writes this node lacks, as far as it knows; only with `read=local`. */
   lag_records: z.optional(z.nullable(z.int())),
 });
-export type ReadAnswer = z.infer<typeof readAnswer>;
+export type ReadResponse = z.infer<typeof readResponse>;
 
-export const listAnswer = z.object({
+export const listResponse = z.object({
   items: z.array(z.object({ key: z.string(), value: z.unknown(), version: versionText })),
   /** The value of `after` that requests the next page; null on the last page. */
   next: z.nullable(z.string()),
 });
-export type ListAnswer = z.infer<typeof listAnswer>;
+export type ListResponse = z.infer<typeof listResponse>;
 
-export const healthAnswer = z.object({
+export const healthResponse = z.object({
   status: z.literal('ok'),
   role: z.enum(['leader', 'follower']),
   node_id: z.string(),
@@ -95,10 +95,10 @@ const followerLog = z.object({
 export type FollowerLog = z.infer<typeof followerLog>;
 
 /** `GET /admin/connections` of a gateway: how many connections were made to the addresses of `kvctl env`. */
-export const roleConnectionsAnswer = z.object({ leader: z.int(), replica: z.int() });
+export const roleConnectionsResponse = z.object({ leader: z.int(), replica: z.int() });
 
 /** `GET /admin/log-status` and `POST /catch-up`, which only the gateway of a database has. */
-export const logStatusAnswer = z.object({ followers: z.array(followerLog) });
+export const logStatusResponse = z.object({ followers: z.array(followerLog) });
 export const MAX_LOG_WAIT_MS = 86_400_000;
 
 const engineFacts = z.object({
@@ -166,9 +166,9 @@ export const nodeStatus = z.object({
 });
 export type NodeStatus = z.infer<typeof nodeStatus>;
 
-export const replicaStatusAnswer = z.object({ node: z.string(), epoch: z.int(), head: versionText, replicas: z.array(replicaStatus) });
+export const replicaStatusResponse = z.object({ node: z.string(), epoch: z.int(), head: versionText, replicas: z.array(replicaStatus) });
 
-export const quorumAnswer = z.object({ write_quorum: z.int(), previous: z.int() });
+export const quorumResponse = z.object({ write_quorum: z.int(), previous: z.int() });
 export const quorumRequest = z.strictObject({ write_quorum: z.int(), force: z.optional(z.boolean()) });
 
 /** The body of `POST /admin/promote`, which makes the node the leader. */
@@ -185,7 +185,7 @@ export const promoteRequest = z.strictObject({
   timeout_ms: z.optional(z.int().check(z.gte(1), z.lte(600_000))),
 });
 export type PromoteRequest = z.infer<typeof promoteRequest>;
-export const promoteAnswer = z.object({
+export const promoteResponse = z.object({
   node: z.string(),
   dry_run: z.boolean(),
   epoch: z.int(),
@@ -199,7 +199,7 @@ export const promoteAnswer = z.object({
   recovered: z.int(),
   write_quorum: z.int(),
 });
-export type PromoteAnswer = z.infer<typeof promoteAnswer>;
+export type PromoteResponse = z.infer<typeof promoteResponse>;
 
 export const rolledBackItem = z.object({
   key: z.string(),
@@ -224,7 +224,7 @@ export type RolledBackItem = z.infer<typeof rolledBackItem>;
 export const rolledBackHeader = z.object({ node: z.string() });
 /** The body of `POST /admin/rolled-back`: how many of the node's `unseen_rollbacks` an operator has seen, the oldest first. */
 export const seenRequest = z.strictObject({ seen: z.int().check(z.gte(0)) });
-export const seenAnswer = z.object({ node: z.string(), unseen_rollbacks: z.int() });
+export const seenResponse = z.object({ node: z.string(), unseen_rollbacks: z.int() });
 
 /** `in` if no message from the other node arrives; `out` if no message to it leaves. */
 const oneWay = z.nullable(z.enum(['in', 'out']));
@@ -242,13 +242,13 @@ const linkSetting = z.object({
  * The response to `GET /admin/network` and `POST /admin/network`: this
  * node's settings of its simulated network, by the id of the other node.
  */
-export const networkAnswer = z.object({
+export const networkResponse = z.object({
   seed: z.int(),
   /** Number of writes accepted since the seed was set. The next write gets the delays with this index. */
   writes_since_seed: z.int(),
   nodes: z.record(z.string(), linkSetting),
 });
-export type NetworkAnswer = z.infer<typeof networkAnswer>;
+export type NetworkResponse = z.infer<typeof networkResponse>;
 const linkChange = z
   .strictObject({
     delay: z.optional(z.string()),
@@ -273,7 +273,7 @@ export const networkRequest = z.strictObject({
 export type NetworkRequest = z.infer<typeof networkRequest>;
 
 /** The response to `GET /admin/faults` and `POST /admin/faults`. Only a node that was started with FAULT_INJECTION=on has these calls. */
-export const faultsAnswer = z.object({
+export const faultsResponse = z.object({
   node: z.string(),
   clock_offset_ms: z.number(),
   /** The node's wall clock including the injected offset, in ms of Unix time. */
@@ -282,7 +282,7 @@ export const faultsAnswer = z.object({
   disk_delay: z.optional(z.nullable(z.string())),
   storage_failure: z.nullable(z.string()),
 });
-export type FaultsAnswer = z.infer<typeof faultsAnswer>;
+export type FaultsResponse = z.infer<typeof faultsResponse>;
 /** The body of `POST /admin/faults`. Settings that are absent stay as they are. */
 export const faultsRequest = z.strictObject({
   clock_offset_ms: z.optional(z.int().check(z.gte(-MAX_OFFSET_MS), z.lte(MAX_OFFSET_MS))),
@@ -320,14 +320,14 @@ export type TraceItem = z.infer<typeof traceItem>;
  * The response to `GET /admin/trace?since=version&limit=&stride=`, the oldest write first. With `stride=n` it contains only
  * writes whose number (after the dot of the version) is a multiple of n, which makes watching a busy leader cheap.
  */
-export const traceAnswer = z.object({
+export const traceResponse = z.object({
   /** The leader's monotonic clock when it answered. Its zero is the start of the process. */
   now_ms: z.number(),
   items: z.array(traceItem),
   /** The `since` of the next page, or null on the last page. */
   next: z.nullable(versionText),
 });
-export type TraceAnswer = z.infer<typeof traceAnswer>;
+export type TraceResponse = z.infer<typeof traceResponse>;
 
 /**
  * The first line of `GET /dump`; each further line is a `dumpRow`. With

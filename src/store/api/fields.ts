@@ -70,7 +70,7 @@ export function encodeQuorum(setting: QuorumSetting | null): { readonly quorum: 
 /** @param setAt for messages of an older kvctl, which do not say it */
 export function readQuorum(body: Fields, setAt: Version): QuorumSetting {
   const quorum = readInteger(body, 'quorum');
-  return { quorum, setAt: body.quorumSetAt === undefined ? setAt : readVersion(body, 'quorumSetAt') };
+  return { quorum, setAt: body.quorumSetAt === undefined ? setAt : readVersionField(body, 'quorumSetAt') };
 }
 
 export function parse(text: string): unknown {
@@ -105,7 +105,7 @@ export function readInteger(body: Fields, name: string): number {
   return value;
 }
 
-export function readVersion(body: Fields, name: string): Version {
+export function readVersionField(body: Fields, name: string): Version {
   const parsed = parseVersion(readString(body, name));
   if (parsed === null) throw wrong(`a version (epoch.seq) as ${name}`, body[name]);
   return parsed;
@@ -144,9 +144,9 @@ function wrong(expected: string, got: unknown): KvctlError {
   return new KvctlError('bad_request', message);
 }
 
-export function readPage(value: unknown): PageHeader {
+export function readPageHeader(value: unknown): PageHeader {
   const body = readFields(value);
-  return { since: readVersion(body, 'since'), coversTo: readVersion(body, 'covers_to'), head: readVersion(body, 'head') };
+  return { since: readVersionField(body, 'since'), coversTo: readVersionField(body, 'covers_to'), head: readVersionField(body, 'head') };
 }
 
 export function readHistory(value: unknown): OpenedEpochs {

@@ -5,7 +5,7 @@ import type { Network } from '../core/network.ts';
 import type { Status } from '../core/status.ts';
 import type { TraceRow } from '../core/trace.ts';
 import { formatVersion } from '../core/version.ts';
-import type { NetworkAnswer, ReplicaStatus, TraceItem } from './api.ts';
+import type { NetworkResponse, ReplicaStatus, TraceItem } from './api.ts';
 
 /** Returns one entry for each follower, or none if this node is not the leader. */
 export function replicasOf({ leading, members }: Status): ReplicaStatus[] {
@@ -25,7 +25,7 @@ export function replicasOf({ leading, members }: Status): ReplicaStatus[] {
 }
 
 /** @param followers their ids, in the order of the row */
-export function traceItem(row: TraceRow, followers: readonly string[]): TraceItem {
+export function toTraceItem(row: TraceRow, followers: readonly string[]): TraceItem {
   const entries = row.followers.map(({ delayMs, sentMs, ackedMs }, index) => [
     followers[index],
     { delay_ms: delayMs, sent_ms: sentMs, acked_ms: ackedMs },
@@ -41,7 +41,7 @@ export function traceItem(row: TraceRow, followers: readonly string[]): TraceIte
   };
 }
 
-export function networkOf(network: Network): NetworkAnswer {
+export function toNetworkResponse(network: Network): NetworkResponse {
   const nodes = [...network.settings].map(([node, { delay, loss, cut }]) => [
     node,
     {

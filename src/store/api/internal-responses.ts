@@ -6,7 +6,7 @@
 import { unreachable } from '../../lib/assert.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { jsonStart } from '../../lib/text.ts';
-import type { LeaderContact, PeerAnswer, Refusal, ReplicateAnswer } from '../core/message.ts';
+import type { LeaderContact, PeerResponse, Rejection, ReplicateResponse } from '../core/message.ts';
 import { formatVersion, ZERO } from '../core/version.ts';
 import {
   encodePage,
@@ -17,18 +17,18 @@ import {
   readFields,
   readInteger,
   readName,
-  readPage,
+  readPageHeader,
   readPeers,
   readQuorum,
   readRows,
   readString,
   readSuspects,
-  readVersion,
+  readVersionField,
   withRecords,
 } from './fields.ts';
 
 /** Encodes every answer except refusals, which are sent as errors; see `errorOf`. */
-export function encodeAnswer(answer: Exclude<PeerAnswer, Refusal>): string {
+export function encodeResponse(answer: Exclude<PeerResponse, Rejection>): string {
   switch (answer.t) {
     case 'replicated':
       return JSON.stringify(replicatedFields(answer));
@@ -52,22 +52,22 @@ export function encodeAnswer(answer: Exclude<PeerAnswer, Refusal>): string {
 }
 
 /** Encodes the answer to one line of a replication stream, without the line feed. */
-export function encodeStreamAnswer(order: number, answer: PeerAnswer): string {
-  const text = answer.t === 'refused' ? JSON.stringify(errorOf(answer).toBody()) : encodeAnswer(answer);
+export function encodeStreamResponse(order: number, answer: PeerResponse): string {
+  const text = answer.t === 'refused' ? JSON.stringify(rejectionError(answer).toBody()) : encodeResponse(answer);
   return `{"order":${order},${text.slice(1)}`;
 }
 
-export function errorOf({ code, message, epoch }: Refusal): KvctlError {
+export function rejectionError({ code, message, epoch }: Rejection): KvctlError {
   return new KvctlError(code, message, { epoch });
 }
 
 /** Parses a line of a replication stream. Throws `bad_request` if it is not an answer. */
-export function decodeStreamAnswer(text: string): { readonly order: number; readonly answer: PeerAnswer } {
+export function decodeStreamResponse(text: string): { readonly order: number; readonly answer: PeerResponse } {
   const body = readFields(parse(text));
   return { order: readInteger(body, 'order'), answer: answerIn(body) };
 }
 
-function replicatedFields(answer: ReplicateAnswer): object {
+function replicatedFields(answer: ReplicateResponse): object {
   const { t, incarnation, start, watermark, cursor, movedInEpoch, kMin, isBlank, isCounted, newest, changes } = answer;
   return {
     t,
@@ -85,19 +85,19 @@ function replicatedFields(answer: ReplicateAnswer): object {
 }
 
 /** Throws `bad_request` if the text is not an answer of the protocol. */
-export function decodeAnswer(text: string): PeerAnswer {
+export function decodeResponse(text: string): PeerResponse {
   return answerIn(readFields(parse(text)));
 }
 
-function answerIn(body: Fields): PeerAnswer {
+function answerIn(body: Fields): PeerResponse {
   if (body.t === 'replicated') return replicated(body);
   if (body.t === 'installed') {
     const answer = replicated(readFields(body.answer));
-    return { t: 'installed', answer, suspects: readSuspects(body.suspects), checkedTo: readVersion(body, 'checkedTo') };
+    return { t: 'installed', answer, suspects: readSuspects(body.suspects), checkedTo: readVersionField(body, 'checkedTo') };
   }
   if (body.t === 'changes') {
     const start = body.start === undefined ? {} : { start: readInteger(body, 'start') };
-    return { t: 'rows', page: readPage(body.page), rows: readRows(body.records), ...start };
+    return { t: 'rows', page: readPageHeader(body.page), rows: readRows(body.records), ...start };
   }
   if (body.t === 'standing') {
     return {
@@ -109,7 +109,7 @@ function answerIn(body: Fields): PeerAnswer {
       isBlank: body.isBlank === true,
       promisedEpoch: readInteger(body, 'promisedEpoch'),
       promisedTo: body.promisedTo === null ? null : readString(body, 'promisedTo'),
-      watermark: readVersion(body, 'watermark'),
+      watermark: readVersionField(body, 'watermark'),
       // An older kvctl does not say it.
       quorum: body.quorumSetAt === undefined ? null : readQuorum(body, ZERO),
       kMin: body.kMin === null ? null : readInteger(body, 'kMin'),
@@ -138,18 +138,18 @@ function contactIn({ contact }: Fields): { readonly contact?: LeaderContact } {
   return contact === 'heard' || contact === 'missed' || contact === 'candidate' ? { contact } : {};
 }
 
-function replicated(body: Fields): ReplicateAnswer {
+function replicated(body: Fields): ReplicateResponse {
   return {
     t: 'replicated',
     incarnation: readString(body, 'incarnation'),
     start: readInteger(body, 'start'),
-    watermark: readVersion(body, 'watermark'),
-    cursor: readVersion(body, 'cursor'),
+    watermark: readVersionField(body, 'watermark'),
+    cursor: readVersionField(body, 'cursor'),
     movedInEpoch: readInteger(body, 'cursorEpoch'),
     kMin: body.kMin === null ? null : readInteger(body, 'kMin'),
     isBlank: body.isBlank === true,
     isCounted: body.isCounted === true,
-    newest: readVersion(body, 'newest'),
+    newest: readVersionField(body, 'newest'),
     changes: readInteger(body, 'changes'),
   };
 }

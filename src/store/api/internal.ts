@@ -23,13 +23,13 @@ import {
   readInteger,
   readMembers,
   readName,
-  readPage,
+  readPageHeader,
   readPeers,
   readQuorum,
   readRows,
   readString,
   readStrings,
-  readVersion,
+  readVersionField,
   withRecords,
 } from './fields.ts';
 import { integerParameter, parseQuery } from './query.ts';
@@ -106,13 +106,13 @@ export function decodeReplicate(text: string): ReplicateRequest {
     t: 'replicate',
     ...address(body),
     order: readInteger(body, 'order'),
-    head: readVersion(body, 'head'),
-    committedThrough: readVersion(body, 'committedThrough'),
+    head: readVersionField(body, 'head'),
+    committedThrough: readVersionField(body, 'committedThrough'),
     quorum: readQuorum(body, { epoch: readInteger(body, 'epoch'), seq: 0 }),
     kMin: readInteger(body, 'kMin'),
     peers: body.peers === null ? null : readPeers(body.peers),
     records: readRows(body.records),
-    page: body.page === null ? null : readPage(body.page),
+    page: body.page === null ? null : readPageHeader(body.page),
     history: body.history === null ? null : readHistory(body.history),
   };
 }
@@ -146,7 +146,7 @@ export function decodeInstall(text: string): PeerRequest {
     t: 'install',
     ...address(body),
     history: readHistory(body.history),
-    after: readVersion(body, 'after'),
+    after: readVersionField(body, 'after'),
     rows,
   };
 }

@@ -6,8 +6,8 @@
 export const ENGINES = ['postgres', 'redis', 'etcd', 'mariadb'] as const;
 export type EngineName = (typeof ENGINES)[number];
 
-export const OWN_STORES = ['sqlite', 'memory'] as const;
-export const STORES = [...OWN_STORES, ...ENGINES] as const;
+export const BUILTIN_STORES = ['sqlite', 'memory'] as const;
+export const STORES = [...BUILTIN_STORES, ...ENGINES] as const;
 export type StoreName = (typeof STORES)[number];
 
 /** The databases that kvctl can measure where they run already. It cannot start those that are not engines. */
@@ -15,7 +15,7 @@ export const MEASURED_DATABASES = [...ENGINES, 'mysql'] as const;
 export type DatabaseName = (typeof MEASURED_DATABASES)[number];
 
 /** What can be measured: also `lab`, a program that is neither kvctl nor one of these databases. */
-export const MEASURED_STORES = [...OWN_STORES, ...MEASURED_DATABASES, 'lab'] as const;
+export const MEASURED_STORES = [...BUILTIN_STORES, ...MEASURED_DATABASES, 'lab'] as const;
 export type MeasuredStore = (typeof MEASURED_STORES)[number];
 
 export function isEngine(store: string): store is EngineName {

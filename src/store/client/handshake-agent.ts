@@ -2,7 +2,7 @@
 import http from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { type ExpectedNode, introduce } from '../handshake/handshake.ts';
+import { type ExpectedNode, handshake } from '../handshake/handshake.ts';
 
 /** A node that kvctl started. */
 export interface KnownNode {
@@ -32,7 +32,7 @@ export function expectedAt(url: string, token: string, { nodes = [], areContaine
   return { token, url, node: node?.id ?? null, pid: node?.pid, isTrusted: () => areContainers, mayLackToken: !isKnown, timeoutMs };
 }
 
-export class IntroducedAgent extends http.Agent {
+export class HandshakeAgent extends http.Agent {
   readonly #expected: ExpectedNode;
   readonly #authorizations = new WeakMap<Duplex, string | null>();
 
@@ -57,7 +57,7 @@ export class IntroducedAgent extends http.Agent {
     };
     socket.once('error', fail);
     socket.once('connect', () => {
-      introduce(socket, this.#expected).then(({ authorization }) => {
+      handshake(socket, this.#expected).then(({ authorization }) => {
         socket.off('error', fail);
         this.#authorizations.set(socket, authorization);
         callback(null, socket);

@@ -16,42 +16,42 @@ import {
   type Dump,
   type DumpHeader,
   dumpHeader,
-  type FaultsAnswer,
   type FaultsRequest,
+  type FaultsResponse,
   type FollowerLog,
-  faultsAnswer,
-  healthAnswer,
-  type ListAnswer,
-  listAnswer,
-  logStatusAnswer,
-  type NetworkAnswer,
+  faultsResponse,
+  healthResponse,
+  type ListResponse,
+  listResponse,
+  logStatusResponse,
   type NetworkRequest,
+  type NetworkResponse,
   type NodeStatus,
-  networkAnswer,
+  networkResponse,
   nodeStatus,
-  type PromoteAnswer,
   type PromoteRequest,
-  promoteAnswer,
-  quorumAnswer,
-  type ReadAnswer,
+  type PromoteResponse,
+  promoteResponse,
+  quorumResponse,
+  type ReadResponse,
   type RolledBackItem,
-  readAnswer,
-  replicaStatusAnswer,
-  roleConnectionsAnswer,
+  readResponse,
+  replicaStatusResponse,
+  roleConnectionsResponse,
   rolledBackHeader,
   rolledBackItem,
-  seenAnswer,
+  seenResponse,
   type TraceItem,
-  traceAnswer,
-  type WriteAnswer,
-  writeAnswer,
+  traceResponse,
+  type WriteResponse,
+  writeResponse,
 } from '../api/api.ts';
 import { DIALECT_HEADER, NATIVE } from '../api/dialect-header.ts';
 import { keyPath } from '../api/key.ts';
 import { textOf } from './body.ts';
 import type { ReceivedDump } from './dump.ts';
-import { type Access, expectedAt, IntroducedAgent } from './handshake-agent.ts';
-import { type Call, errorOf, failureOf, parseAnswer } from './response.ts';
+import { type Access, expectedAt, HandshakeAgent } from './handshake-agent.ts';
+import { type Call, errorOf, failureOf, parseResponse } from './response.ts';
 
 export interface KvClientOptions extends Access {
   /**
@@ -112,7 +112,7 @@ export class KvClient {
   readonly #access: Access;
   readonly #agent = new http.Agent(AGENT_OPTIONS);
   /** By the URL of a node. */
-  readonly #introduced = new Map<string, IntroducedAgent>();
+  readonly #introduced = new Map<string, HandshakeAgent>();
   /** Loaded when it is needed, see `#sendSecurely`. */
   #got: Promise<GotClient> | null = null;
 
@@ -122,24 +122,24 @@ export class KvClient {
   }
 
   /** `valueText` is the value as JSON text, which is sent as it is. */
-  put(url: string, key: string, valueText: string, options: WriteOptions = {}): Promise<WriteAnswer> {
+  put(url: string, key: string, valueText: string, options: WriteOptions = {}): Promise<WriteResponse> {
     const path = keyPath(key) + writeQuery(options);
-    return this.#call({ method: 'PUT', url, path }, writeAnswer, `{"value":${valueText}}`, options.timeoutMs);
+    return this.#call({ method: 'PUT', url, path }, writeResponse, `{"value":${valueText}}`, options.timeoutMs);
   }
 
-  del(url: string, key: string, options: WriteOptions = {}): Promise<WriteAnswer> {
+  del(url: string, key: string, options: WriteOptions = {}): Promise<WriteResponse> {
     const path = keyPath(key) + writeQuery(options);
-    return this.#call({ method: 'DELETE', url, path }, writeAnswer, undefined, options.timeoutMs);
+    return this.#call({ method: 'DELETE', url, path }, writeResponse, undefined, options.timeoutMs);
   }
 
-  get(url: string, key: string, options: ReadOptions = {}): Promise<ReadAnswer> {
+  get(url: string, key: string, options: ReadOptions = {}): Promise<ReadResponse> {
     const query = queryText({ read: options.read, min_version: options.minVersion, timeout_ms: options.timeoutMs });
-    return this.#call({ method: 'GET', url, path: keyPath(key) + query }, readAnswer, undefined, options.timeoutMs);
+    return this.#call({ method: 'GET', url, path: keyPath(key) + query }, readResponse, undefined, options.timeoutMs);
   }
 
   /** Returns one page, in the order of the keys' UTF-8 bytes. To get the next page, use `next` as `after`. */
-  list(url: string, options: ListOptions = {}): Promise<ListAnswer> {
-    return this.#call({ method: 'GET', url, path: `/kv${queryText({ ...options })}` }, listAnswer);
+  list(url: string, options: ListOptions = {}): Promise<ListResponse> {
+    return this.#call({ method: 'GET', url, path: `/kv${queryText({ ...options })}` }, listResponse);
   }
 
   /** Returns all rows of the node at one moment, with tombstones. */
@@ -171,33 +171,33 @@ export class KvClient {
   async dumpHeader(url: string): Promise<DumpHeader> {
     const call: Call = { method: 'GET', url, path: '/dump?rows=0' };
     const body = await this.#stream(call);
-    return parseAnswer(call, 200, await textOf(body).catch(throwAs(call)), dumpHeader);
+    return parseResponse(call, 200, await textOf(body).catch(throwAs(call)), dumpHeader);
   }
 
-  health(url: string): Promise<z.infer<typeof healthAnswer>> {
-    return this.#call({ method: 'GET', url, path: '/health' }, healthAnswer);
+  health(url: string): Promise<z.infer<typeof healthResponse>> {
+    return this.#call({ method: 'GET', url, path: '/health' }, healthResponse);
   }
 
   status(url: string): Promise<NodeStatus> {
     return this.#call({ method: 'GET', url, path: '/status' }, nodeStatus);
   }
 
-  quorum(url: string): Promise<z.infer<typeof quorumAnswer>> {
-    return this.#call({ method: 'GET', url, path: '/admin/quorum' }, quorumAnswer);
+  quorum(url: string): Promise<z.infer<typeof quorumResponse>> {
+    return this.#call({ method: 'GET', url, path: '/admin/quorum' }, quorumResponse);
   }
 
   /** Changes the write quorum. It takes effect when a majority has stored it, or at once with `force`. */
-  setQuorum(url: string, writeQuorum: number, options: { force?: boolean } = {}): Promise<z.infer<typeof quorumAnswer>> {
+  setQuorum(url: string, writeQuorum: number, options: { force?: boolean } = {}): Promise<z.infer<typeof quorumResponse>> {
     const change = { write_quorum: writeQuorum, ...options };
-    return this.#call({ method: 'POST', url, path: '/admin/quorum' }, quorumAnswer, JSON.stringify(change));
+    return this.#call({ method: 'POST', url, path: '/admin/quorum' }, quorumResponse, JSON.stringify(change));
   }
 
   /**
    * Makes the node the leader and returns when its epoch is open. With
    * `dry_run`, returns what would happen. Throws `not_lossless` or `not_open`.
    */
-  promote(url: string, request: PromoteRequest): Promise<PromoteAnswer> {
-    return this.#call({ method: 'POST', url, path: '/admin/promote' }, promoteAnswer, JSON.stringify(request), request.timeout_ms);
+  promote(url: string, request: PromoteRequest): Promise<PromoteResponse> {
+    return this.#call({ method: 'POST', url, path: '/admin/promote' }, promoteResponse, JSON.stringify(request), request.timeout_ms);
   }
 
   /** Yields the rows that the node gave up when it joined a newer leader, the oldest first. The caller may stop at any time. */
@@ -218,47 +218,47 @@ export class KvClient {
   }
 
   /** Ends the node's warning about its oldest `unseen_rollbacks`. */
-  markRollbacksSeen(url: string, seen: number): Promise<z.infer<typeof seenAnswer>> {
-    return this.#call({ method: 'POST', url, path: '/admin/rolled-back' }, seenAnswer, JSON.stringify({ seen }));
+  markRollbacksSeen(url: string, seen: number): Promise<z.infer<typeof seenResponse>> {
+    return this.#call({ method: 'POST', url, path: '/admin/rolled-back' }, seenResponse, JSON.stringify({ seen }));
   }
 
-  network(url: string): Promise<NetworkAnswer> {
-    return this.#call({ method: 'GET', url, path: '/admin/network' }, networkAnswer);
+  network(url: string): Promise<NetworkResponse> {
+    return this.#call({ method: 'GET', url, path: '/admin/network' }, networkResponse);
   }
 
   /** Changes the given settings of the simulated network. Setting the seed starts all sequences of delays again. */
-  setNetwork(url: string, change: NetworkRequest): Promise<NetworkAnswer> {
-    return this.#call({ method: 'POST', url, path: '/admin/network' }, networkAnswer, JSON.stringify(change));
+  setNetwork(url: string, change: NetworkRequest): Promise<NetworkResponse> {
+    return this.#call({ method: 'POST', url, path: '/admin/network' }, networkResponse, JSON.stringify(change));
   }
 
   /** Returns which faults are injected into a node that was started with FAULT_INJECTION=on. */
-  faults(url: string): Promise<FaultsAnswer> {
-    return this.#call({ method: 'GET', url, path: '/admin/faults' }, faultsAnswer);
+  faults(url: string): Promise<FaultsResponse> {
+    return this.#call({ method: 'GET', url, path: '/admin/faults' }, faultsResponse);
   }
 
   /** Injects faults into a node that was started with FAULT_INJECTION=on. */
-  setFaults(url: string, change: FaultsRequest): Promise<FaultsAnswer> {
-    return this.#call({ method: 'POST', url, path: '/admin/faults' }, faultsAnswer, JSON.stringify(change));
+  setFaults(url: string, change: FaultsRequest): Promise<FaultsResponse> {
+    return this.#call({ method: 'POST', url, path: '/admin/faults' }, faultsResponse, JSON.stringify(change));
   }
 
-  replicaStatus(url: string): Promise<z.infer<typeof replicaStatusAnswer>> {
-    return this.#call({ method: 'GET', url, path: '/admin/replica-status' }, replicaStatusAnswer);
+  replicaStatus(url: string): Promise<z.infer<typeof replicaStatusResponse>> {
+    return this.#call({ method: 'GET', url, path: '/admin/replica-status' }, replicaStatusResponse);
   }
 
   /** Waits until the followers of a database have applied the log that the leader has now, at most for `waitMs`. */
   async logStatus(url: string, waitMs: number, signal: AbortSignal): Promise<readonly FollowerLog[]> {
     const path = `/admin/log-status${queryText({ wait_ms: waitMs })}`;
-    return (await this.#call({ method: 'GET', url, path, signal }, logStatusAnswer, undefined, waitMs + this.#timeoutMs)).followers;
+    return (await this.#call({ method: 'GET', url, path, signal }, logStatusResponse, undefined, waitMs + this.#timeoutMs)).followers;
   }
 
   /** The same, but throws `not_caught_up` if a running follower has not. */
   async catchUp(url: string, timeoutMs: number, signal: AbortSignal): Promise<void> {
     const path = `/catch-up${queryText({ timeout_ms: timeoutMs })}`;
-    await this.#call({ method: 'POST', url, path, signal }, logStatusAnswer, undefined, timeoutMs + this.#timeoutMs);
+    await this.#call({ method: 'POST', url, path, signal }, logStatusResponse, undefined, timeoutMs + this.#timeoutMs);
   }
 
-  roleConnections(url: string): Promise<z.infer<typeof roleConnectionsAnswer>> {
-    return this.#call({ method: 'GET', url, path: '/admin/connections' }, roleConnectionsAnswer);
+  roleConnections(url: string): Promise<z.infer<typeof roleConnectionsResponse>> {
+    return this.#call({ method: 'GET', url, path: '/admin/connections' }, roleConnectionsResponse);
   }
 
   /** Returns all writes newer than `since` (`epoch.seq`) that are still in the node's trace, the oldest first. */
@@ -267,7 +267,7 @@ export class KvClient {
     let next: string | null = since;
     while (next !== null) {
       const path: string = `/admin/trace${queryText({ since: next, limit: TRACE_PAGE })}`;
-      const page: z.infer<typeof traceAnswer> = await this.#call({ method: 'GET', url, path }, traceAnswer);
+      const page: z.infer<typeof traceResponse> = await this.#call({ method: 'GET', url, path }, traceResponse);
       for (const item of page.items) items.push(item);
       next = page.next;
     }
@@ -275,8 +275,8 @@ export class KvClient {
   }
 
   /** Returns one page of the trace, with every `stride`-th write. */
-  traceSample(url: string, since: string, stride: number): Promise<z.infer<typeof traceAnswer>> {
-    return this.#call({ method: 'GET', url, path: `/admin/trace${queryText({ since, stride })}` }, traceAnswer);
+  traceSample(url: string, since: string, stride: number): Promise<z.infer<typeof traceResponse>> {
+    return this.#call({ method: 'GET', url, path: `/admin/trace${queryText({ since, stride })}` }, traceResponse);
   }
 
   /** Ends the calls that are under way. Nothing else needs it: idle connections close by themselves, and keep no process alive. */
@@ -289,7 +289,7 @@ export class KvClient {
   async #call<T>(call: Call, schema: z.ZodMiniType<T>, body?: string, nodeTimeoutMs?: number): Promise<T> {
     const timeoutMs = nodeTimeoutMs === undefined ? this.#timeoutMs : Math.max(this.#timeoutMs, nodeTimeoutMs + ANSWER_GRACE_MS);
     const response = await this.#send(call, { request: timeoutMs }, body).finally(() => call.signal?.throwIfAborted());
-    return parseAnswer(call, response.statusCode, await textOf(response.body).catch(throwAs(call)), schema);
+    return parseResponse(call, response.statusCode, await textOf(response.body).catch(throwAs(call)), schema);
   }
 
   /** Returns the body of a success as a stream, which fails when nothing more has come for too long. */
@@ -310,7 +310,7 @@ export class KvClient {
    */
   #sendPlainly(call: Call, { request: wholeMs, socket: silentMs }: Delays, body: string | undefined): Promise<Begun> {
     return new Promise((resolve, reject) => {
-      const agent = this.#needsIntroduction(call) ? this.#introducedAt(call.url) : null;
+      const agent = this.#needsHandshake(call) ? this.#verifiedAt(call.url) : null;
       // The path is sent as it is. A URL object would remove dots, and turn one key into another (api/key.ts).
       const options = { method: call.method, path: call.path, agent: agent ?? this.#agent, headers: headersOf(body), signal: call.signal };
       const request = http.request(call.url, options);
@@ -363,14 +363,14 @@ export class KvClient {
   }
 
   /** Users who name a node by its address may write there without a token, so it is up to them who gets the value. */
-  #needsIntroduction(call: Call): boolean {
+  #needsHandshake(call: Call): boolean {
     const { token = null, nodes } = this.#access;
     return token !== null && (isAdmin(call) || (call.method === 'PUT' && nodes !== undefined));
   }
 
-  #introducedAt(url: string): IntroducedAgent {
+  #verifiedAt(url: string): HandshakeAgent {
     const expected = expectedAt(url, this.#access.token ?? '', this.#access, this.#timeoutMs);
-    const agent = this.#introduced.get(url) ?? new IntroducedAgent(expected, AGENT_OPTIONS);
+    const agent = this.#introduced.get(url) ?? new HandshakeAgent(expected, AGENT_OPTIONS);
     this.#introduced.set(url, agent);
     return agent;
   }

@@ -13,7 +13,7 @@ import { DIALECT_HEADER, NATIVE } from '../api/dialect-header.ts';
 import type { Sample } from './sample.ts';
 
 /** The result of one request. `startMs` and `endMs` are times of `performance.now()`. */
-export type LoadAnswer = Omit<Sample, 'quorum' | 'index' | 'phase' | 'op' | 'key' | 'intendedMs'>;
+export type LoadResponse = Omit<Sample, 'quorum' | 'index' | 'phase' | 'op' | 'key' | 'intendedMs'>;
 
 // Only kvctl's own API returns version and acks of every write, so it is requested even if the node serves another one.
 const HEADERS = [DIALECT_HEADER, NATIVE];
@@ -32,8 +32,8 @@ export interface LoadClient {
   /** Makes the connection, so that the first measured request does not have to. */
   open(): Promise<void>;
   /** The quorum is null for that of the cluster. */
-  put(key: string, valueText: string, quorum: number | null): Promise<LoadAnswer>;
-  get(key: string): Promise<LoadAnswer>;
+  put(key: string, valueText: string, quorum: number | null): Promise<LoadResponse>;
+  get(key: string): Promise<LoadResponse>;
   /** A request that is under way ends as unanswered. */
   close(): Promise<void>;
 }
@@ -41,7 +41,7 @@ export interface LoadClient {
 export class LoadConnection implements LoadClient {
   readonly #client: Client;
   readonly #handler: Dispatcher.DispatchHandler;
-  #resolve: ((answer: LoadAnswer) => void) | null = null;
+  #resolve: ((answer: LoadResponse) => void) | null = null;
   #startMs = 0;
   #status = 0;
   #serverTiming = '';
@@ -71,16 +71,16 @@ export class LoadConnection implements LoadClient {
   }
 
   /** Writes a key, which must need no encoding. The value is JSON text; a quorum of null is that of the cluster. */
-  put(key: string, valueText: string, quorum: number | null): Promise<LoadAnswer> {
+  put(key: string, valueText: string, quorum: number | null): Promise<LoadResponse> {
     return this.send('PUT', `/kv/${key}${quorum === null ? '' : `?quorum=${quorum}`}`, `{"value":${valueText}}`);
   }
 
-  get(key: string): Promise<LoadAnswer> {
+  get(key: string): Promise<LoadResponse> {
     return this.send('GET', `/kv/${key}`, null);
   }
 
   /** Sends a request and never rejects. The caller must wait for the result before it sends the next one. `path` is sent as it is. */
-  send(method: 'GET' | 'PUT', path: string, body: string | null): Promise<LoadAnswer> {
+  send(method: 'GET' | 'PUT', path: string, body: string | null): Promise<LoadResponse> {
     return new Promise((resolve) => {
       this.#resolve = resolve;
       this.#status = 0;
@@ -143,7 +143,7 @@ export class LoadConnection implements LoadClient {
     this.#answer({ startMs: this.#startMs, endMs: performance.now(), ...unanswered });
   }
 
-  #answer(answer: LoadAnswer): void {
+  #answer(answer: LoadResponse): void {
     const resolve = this.#resolve;
     this.#resolve = null;
     resolve?.(answer);

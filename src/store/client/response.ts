@@ -8,7 +8,7 @@ import type * as z from 'zod/mini';
 import { API_ERRORS, type ApiErrorCode, INTERNAL_ERRORS, type InternalErrorCode, KvctlError } from '../../lib/errors.ts';
 import { parseJson } from '../../lib/text.ts';
 import { errorBody } from '../api/api.ts';
-import { StrangerError } from '../handshake/handshake.ts';
+import { UnverifiedPeerError } from '../handshake/handshake.ts';
 
 /** The call, as it is named in error messages. */
 export interface Call {
@@ -21,7 +21,7 @@ export interface Call {
 }
 
 /** Returns the parsed body of a success. For any other status, throws the error that the node reported. */
-export function parseAnswer<T>(call: Call, status: number, body: string, schema: z.ZodMiniType<T>): T {
+export function parseResponse<T>(call: Call, status: number, body: string, schema: z.ZodMiniType<T>): T {
   if (status < 200 || status > 299) throw errorOf(call, status, body);
   const parsed = schema.safeParse(parseJson(body));
   if (parsed.success) return parsed.data;
@@ -37,7 +37,7 @@ export function errorOf(call: Call, status: number, body: string): KvctlError {
 /** Returns the error for a call without a response. `cause` is what the socket or the HTTP client threw. */
 export function failureOf(call: Call, cause: unknown): KvctlError {
   if (cause instanceof KvctlError) return cause;
-  if (cause instanceof StrangerError) {
+  if (cause instanceof UnverifiedPeerError) {
     const message = `${call.method} ${call.path}: ${cause.message}. Nothing was sent to it: \`kvctl status\` shows which nodes run.`;
     return new KvctlError('unreachable', message, { url: call.url, method: call.method, path: call.path }, cause);
   }
@@ -54,7 +54,8 @@ export function failureOf(call: Call, cause: unknown): KvctlError {
 /** Returns true if no node listens at the address. The request was then never sent, so a write certainly did not happen. */
 export function isRefusedConnection({ code, cause }: KvctlError): boolean {
   return (
-    code === 'unreachable' && (cause instanceof StrangerError || (cause as NodeJS.ErrnoException | undefined)?.code === 'ECONNREFUSED')
+    code === 'unreachable' &&
+    (cause instanceof UnverifiedPeerError || (cause as NodeJS.ErrnoException | undefined)?.code === 'ECONNREFUSED')
   );
 }
 

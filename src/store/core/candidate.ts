@@ -8,7 +8,7 @@
  */
 import type { Ms } from '../../lib/units.ts';
 import type { Leader, LeaderSettings } from './leader.ts';
-import type { NodeId, PeerAnswer, PromoteInput, PromoteResult, PromoteSuccess, Purpose, WriteFailure } from './message.ts';
+import type { NodeId, PeerResponse, PromoteInput, PromoteResult, PromoteSuccess, Purpose, WriteFailure } from './message.ts';
 import { Opening, type OpeningParts } from './opening.ts';
 import { refuseQuorum } from './quorum.ts';
 import { purposeOf } from './responders.ts';
@@ -146,7 +146,7 @@ export class Candidate {
     return why;
   }
 
-  answered(request: number, answer: PeerAnswer): void {
+  answered(request: number, answer: PeerResponse): void {
     this.#opening?.answered(request, answer, this.#parts.host.now());
   }
 

@@ -24,7 +24,7 @@ export interface FailoverStatus {
  */
 const MISSED_SHARE = 0.5;
 /** How often the leader speaks, and how much time counts at once, as shares of the timeout. */
-const WORD_SHARE = 0.25;
+const HEARTBEAT_FRACTION = 0.25;
 /** A node that lets another one go first waits for this share of the timeout longer. */
 const HEAD_START_SHARE = 0.5;
 /**
@@ -35,7 +35,7 @@ const AT_ONCE_SHARE = 0.1;
 /** Number of timeouts after its last leader during which the others do not interrupt a candidate. After that it may be stuck. */
 const CANDIDATE_TIMEOUTS = 5;
 
-export class LeaderWatch {
+export class ElectionTimer {
   readonly timeoutMs: Ms;
   /** See `FailoverStatus`. */
   waitingFor: string | null = null;
@@ -94,7 +94,7 @@ export class LeaderWatch {
   /** @param isStoring true while the disk of this node works, so that the leader may wait for an answer */
   count(now: Ms, isStoring: boolean): void {
     if (this.#countedAt === null) this.#heardAt = now;
-    else if (!isStoring) this.#silentMs += Math.min(now - this.#countedAt, this.timeoutMs * WORD_SHARE);
+    else if (!isStoring) this.#silentMs += Math.min(now - this.#countedAt, this.timeoutMs * HEARTBEAT_FRACTION);
     this.#countedAt = now;
   }
 
@@ -117,7 +117,7 @@ export class LeaderWatch {
   }
 
   wakeAt(): Ms {
-    const pauseMs = (this.timeoutMs * WORD_SHARE) / 2;
+    const pauseMs = (this.timeoutMs * HEARTBEAT_FRACTION) / 2;
     return (this.#countedAt ?? 0) + (this.#leftMs > 0 ? Math.min(this.#leftMs, pauseMs) : pauseMs);
   }
 
@@ -147,7 +147,7 @@ export class LeaderWatch {
  * it can reach, and notices as soon as they that it is cut off.
  */
 export function withFailover<Limits extends LinkLimits & { readonly aloneMs: Ms }>(limits: Limits, timeoutMs: Ms): Limits {
-  const pauseMs = timeoutMs * WORD_SHARE;
+  const pauseMs = timeoutMs * HEARTBEAT_FRACTION;
   const [heartbeatMs, backoffMaxMs] = [Math.min(limits.heartbeatMs, pauseMs), Math.min(limits.backoffMaxMs, pauseMs)];
   return { ...limits, heartbeatMs, backoffMaxMs, aloneMs: timeoutMs };
 }

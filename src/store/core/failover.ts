@@ -4,7 +4,7 @@
  */
 import type { Ms } from '../../lib/units.ts';
 import type { Candidate, Wish } from './candidate.ts';
-import { type FailoverStatus, LeaderWatch } from './election-timer.ts';
+import { ElectionTimer, type FailoverStatus } from './election-timer.ts';
 import type { Follower } from './follower.ts';
 import type { Leader } from './leader.ts';
 import type { LeaderContact, LeaderHeader, LookRequest, PromoteResult } from './message.ts';
@@ -26,14 +26,14 @@ interface FailoverParts {
 
 export class Failover {
   readonly #parts: FailoverParts;
-  readonly #watch: LeaderWatch;
+  readonly #watch: ElectionTimer;
   #isShuttingDown = false;
   /** Until then, a leader that shuts down waits for its successor. */
   #leavesAt: Ms = Number.NEGATIVE_INFINITY;
 
   constructor(parts: FailoverParts) {
     this.#parts = parts;
-    this.#watch = new LeaderWatch(parts.timeoutMs, parts.seed, parts.follower.nodeId);
+    this.#watch = new ElectionTimer(parts.timeoutMs, parts.seed, parts.follower.nodeId);
   }
 
   status(now: Ms, isLeading: boolean): FailoverStatus {

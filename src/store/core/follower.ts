@@ -12,9 +12,9 @@ import type {
   Host,
   InstallRequest,
   NodePosition,
-  PeerAnswer,
-  ReplicateAnswer,
+  PeerResponse,
   ReplicateRequest,
+  ReplicateResponse,
   Rows,
   RowsRequest,
 } from './message.ts';
@@ -362,7 +362,7 @@ export class Follower {
   }
 
   /** Returns what this node answers its leader. Only durable data count, because the leader will take them for acked. */
-  #replicateAnswer(): ReplicateAnswer {
+  #replicateAnswer(): ReplicateResponse {
     const { isBlank } = this;
     const { watermark, cursor, movedInEpoch, kMin, changes } = this.position;
     const { incarnation, start } = this.#self;
@@ -440,7 +440,7 @@ class RequestQueue {
     this.#aside = null;
   }
 
-  respond(id: number, message: PeerAnswer): void {
+  respond(id: number, message: PeerResponse): void {
     const at = this.#queue.findIndex((queued) => queued.id === id);
     if (at !== -1) this.#queue.splice(at, 1);
     if (this.#aside?.id === id) this.#aside = null;

@@ -4,7 +4,7 @@
  * Invariant: a node is complete only when all rows that it has to hand over are durable here.
  */
 import type { Follower } from './follower.ts';
-import type { Host, NodeId, NodePosition, RowsAnswer } from './message.ts';
+import type { Host, NodeId, NodePosition, RowsResponse } from './message.ts';
 import { isNewer, maxVersion, type Version } from './version.ts';
 
 interface PromisedNode {
@@ -15,7 +15,7 @@ interface PromisedNode {
 
 interface Page {
   readonly node: NodeId;
-  readonly answer: RowsAnswer;
+  readonly answer: RowsResponse;
 }
 
 export class Gathering {
@@ -44,7 +44,7 @@ export class Gathering {
   }
 
   /** A page from a node whose promise was forgotten is worth nothing. */
-  addPage(node: NodeId, answer: RowsAnswer): void {
+  addPage(node: NodeId, answer: RowsResponse): void {
     if (this.#promised.has(node)) this.#pages.push({ node, answer });
   }
 

@@ -13,14 +13,14 @@ import type { Follower } from './follower.ts';
 import { Link, type LinkContext, type LinkLimits, type LinkOwner } from './link.ts';
 import type {
   Host,
-  InstallAnswer,
+  InstallResponse,
   LeaderHeader,
   NodeId,
   PageHeader,
-  PeerAnswer,
+  PeerResponse,
   PutInput,
   QuorumOutcome,
-  ReplicateAnswer,
+  ReplicateResponse,
   Rows,
   WriteFailure,
 } from './message.ts';
@@ -271,7 +271,7 @@ export class Leader implements LinkOwner {
    * Handles the answer of a follower.
    * @returns the newer epoch that the follower has promised to another node, or null
    */
-  receive(node: NodeId, request: number, message: PeerAnswer, now: Ms): number | null {
+  receive(node: NodeId, request: number, message: PeerResponse, now: Ms): number | null {
     const link = this.#linkTo(node);
     if (message.t === 'replicated') this.answered(link, request, message, now);
     else if (message.t === 'installed') this.#installed(link, request, message, now);
@@ -294,7 +294,7 @@ export class Leader implements LinkOwner {
     this.#failed(link, request, now);
   }
 
-  answered(link: Link, request: number, answer: ReplicateAnswer, now: Ms): void {
+  answered(link: Link, request: number, answer: ReplicateResponse, now: Ms): void {
     const wasUp = link.isUp;
     // If it reports fewer changes than before, it learns from the next message that its data are an older copy.
     this.#node.learn(link.node, answer);
@@ -479,7 +479,7 @@ export class Leader implements LinkOwner {
     return link;
   }
 
-  #installed(link: Link, request: number, answer: InstallAnswer, now: Ms): void {
+  #installed(link: Link, request: number, answer: InstallResponse, now: Ms): void {
     const wasUp = link.isUp;
     link.installed(request, answer, now);
     if (!wasUp) this.#acks.countLinks(now);

@@ -14,7 +14,7 @@
 
 import { Numbered } from '../../lib/numbered.ts';
 import type { Ms } from '../../lib/units.ts';
-import type { Host, InstallAnswer, NodeId, PageHeader, RecordPage, ReplicateAnswer, Rows } from './message.ts';
+import type { Host, InstallResponse, NodeId, PageHeader, RecordPage, ReplicateResponse, Rows } from './message.ts';
 import type { Network } from './network.ts';
 import type { KvRecord, OpenedEpochs } from './record.ts';
 import { Install, isWithinHistory } from './rollback.ts';
@@ -26,10 +26,10 @@ type LinkState = 'probe' | 'install' | 'catch-up' | 'stream';
 /**
  * A page is one commit of the follower, which rewrites up to a disk page for each row. The cost per row stays the same only if pages
  * grow with the table, so a page has this share of the rows sent so far. Reading a large page delays clients, so pages grow only while
- * none writes, and at most by the factor `MOST_PAGE_GROWTH`.
+ * none writes, and at most by the factor `MAX_PAGE_GROWTH`.
  */
 const PAGE_SHARE = 0.25;
-const MOST_PAGE_GROWTH = 8;
+const MAX_PAGE_GROWTH = 8;
 
 interface InFlight {
   readonly records: readonly KvRecord[];
@@ -173,7 +173,7 @@ export class Link {
     this.#send(rows, page, now);
   }
 
-  installed(request: number, answer: InstallAnswer, now: Ms): void {
+  installed(request: number, answer: InstallResponse, now: Ms): void {
     if (this.answered(request, answer.answer, now) === null) return;
     const keys = this.#install.takeSuspects(answer);
     if (keys.length === 0) this.#catchUpFrom(answer.answer);
@@ -181,7 +181,7 @@ export class Link {
   }
 
   /** Returns what the request carried, or null if its answer acks nothing. */
-  answered(request: number, answer: ReplicateAnswer, now: Ms): InFlight | null {
+  answered(request: number, answer: ReplicateResponse, now: Ms): InFlight | null {
     const sent = this.#inFlight.take(request);
     if (sent === undefined) return null;
     this.isUp = true;
@@ -196,11 +196,11 @@ export class Link {
     }
     this.incarnation = answer.incarnation;
     // A follower that hears from a leader which does not know its start only tells that. What it was to hear comes again.
-    const isIntroduction = this.start !== answer.start;
-    if (isIntroduction) this.#timer.sendSoon();
+    const isHandshake = this.start !== answer.start;
+    if (isHandshake) this.#timer.sendSoon();
     this.start = answer.start;
     // It may not have promised the epoch yet, and take writes of an older one until it has. Before the first epoch there was none.
-    const mayMove = isIntroduction && answer.watermark.epoch !== this.#epoch && this.#epoch > 1;
+    const mayMove = isHandshake && answer.watermark.epoch !== this.#epoch && this.#epoch > 1;
     this.isBlank = answer.isBlank;
     this.isCounted = answer.isCounted;
     // Two requests in flight may be answered in either order.
@@ -235,7 +235,7 @@ export class Link {
   #pumpCatchUp(now: Ms, durable: Version): void {
     const until = minVersion(this.#queue.before(this.#epoch) ?? durable, durable);
     const { pageRows, batchBytes: maxBytes } = this.#limits;
-    const limit = Math.min(Math.max(pageRows, Math.floor(this.#idleRows * PAGE_SHARE)), pageRows * MOST_PAGE_GROWTH);
+    const limit = Math.min(Math.max(pageRows, Math.floor(this.#idleRows * PAGE_SHARE)), pageRows * MAX_PAGE_GROWTH);
     // The first page is sent even if it is empty, because it tells the follower up to where it must catch up.
     if (!this.#hasPaged || isNewer(until, this.#cursor))
       this.sendPage(this.#host.scan({ since: this.#cursor, until, limit, maxBytes }), now);
@@ -251,13 +251,13 @@ export class Link {
     if (this.#timer.mustSend || now >= this.#timer.heartbeatAt) this.#sendEmpty(now);
   }
 
-  #found(answer: ReplicateAnswer): void {
+  #found(answer: ReplicateResponse): void {
     if (answer.watermark.epoch === this.#epoch || isWithinHistory(answer.watermark, answer.newest, this.#leader.history))
       this.#catchUpFrom(answer);
     else this.#become('install');
   }
 
-  #catchUpFrom({ cursor, movedInEpoch, watermark }: ReplicateAnswer): void {
+  #catchUpFrom({ cursor, movedInEpoch, watermark }: ReplicateResponse): void {
     // A cursor counts only in the epoch in which it was moved.
     this.#become('catch-up', movedInEpoch === this.#epoch ? maxVersion(cursor, watermark) : watermark);
   }

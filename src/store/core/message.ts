@@ -78,7 +78,7 @@ export type Input =
   | { readonly t: 'storeFailed'; readonly reason: string }
   | { readonly t: 'hardSaved'; readonly token: number }
   | { readonly t: 'request'; readonly id: number; readonly message: PeerRequest }
-  | { readonly t: 'answer'; readonly request: number; readonly message: PeerAnswer }
+  | { readonly t: 'answer'; readonly request: number; readonly message: PeerResponse }
   /** No answer will come: the connection was refused, reset or partitioned, or the call timed out. */
   | { readonly t: 'failed'; readonly request: number; readonly reason: string }
   | { readonly t: 'setQuorum'; readonly id: number; readonly quorum: number; readonly isForced: boolean }
@@ -194,7 +194,7 @@ export type Effect =
   /** Call the node, then report `answer` or `failed` once, with the same request number. */
   | { readonly t: 'send'; readonly to: NodeId; readonly request: number; readonly message: PeerRequest }
   /** Answer a request of another node. Everything that the answer reports is durable already. */
-  | { readonly t: 'respond'; readonly id: number; readonly message: PeerAnswer }
+  | { readonly t: 'respond'; readonly id: number; readonly message: PeerResponse }
   /** Answer a client's write. This happens exactly once per `put`, unless the client has `left`. */
   | { readonly t: 'reply'; readonly id: number; readonly result: WriteSuccess | WriteFailure }
   | { readonly t: 'quorumReply'; readonly id: number; readonly result: QuorumOutcome }
@@ -267,7 +267,7 @@ export interface PageHeader {
 }
 
 /** Sent when everything in the request is durable. */
-export interface ReplicateAnswer {
+export interface ReplicateResponse {
   readonly t: 'replicated';
   readonly incarnation: string;
   /** See `RunningIdentity`. */
@@ -309,9 +309,9 @@ export interface Suspect {
 }
 
 /** The rows of the request are durable. If there are no more suspects, the follower can be caught up. */
-export interface InstallAnswer {
+export interface InstallResponse {
   readonly t: 'installed';
-  readonly answer: ReplicateAnswer;
+  readonly answer: ReplicateResponse;
   readonly suspects: readonly Suspect[];
   /** Every suspect up to this version is named. */
   readonly checkedTo: Version;
@@ -329,7 +329,7 @@ export interface RowsRequest {
   readonly maxBytes: number;
 }
 
-export interface RowsAnswer {
+export interface RowsResponse {
   readonly t: 'rows';
   readonly page: PageHeader;
   readonly rows: readonly KvRecord[];
@@ -412,7 +412,7 @@ export interface NodePosition {
  */
 export type LeaderContact = 'heard' | 'missed' | 'candidate';
 
-export interface Refusal {
+export interface Rejection {
   readonly t: 'refused';
   readonly code: 'stale_epoch' | 'wrong_lineage' | 'wrong_incarnation' | 'not_in_epoch' | 'storage_failed';
   /** The epoch that the refusing node has promised. */
@@ -421,7 +421,7 @@ export interface Refusal {
 }
 
 export type PeerRequest = ReplicateRequest | InstallRequest | LookRequest | FenceRequest | RowsRequest;
-export type PeerAnswer = ReplicateAnswer | InstallAnswer | NodePosition | RowsAnswer | Refusal;
+export type PeerResponse = ReplicateResponse | InstallResponse | NodePosition | RowsResponse | Rejection;
 
 /** Rows by their keys; null means that the key has no row. */
 export type Rows = ReadonlyMap<string, KvRecord | null>;

@@ -9,8 +9,8 @@ import type { Follower } from './follower.ts';
 import { Gathering } from './gathering.ts';
 import { Inquiry } from './inquiry.ts';
 import type { LeaderLimits, LeaderSettings } from './leader.ts';
-import type { FenceRequest, Host, LookRequest, NodeId, NodePosition, PeerAnswer, Purpose, Refusal, RowsRequest } from './message.ts';
-import { USUAL_QUORUM } from './quorum.ts';
+import type { FenceRequest, Host, LookRequest, NodeId, NodePosition, PeerResponse, Purpose, Rejection, RowsRequest } from './message.ts';
+import { DEFAULT_WRITE_QUORUM } from './quorum.ts';
 import type { OpenedEpoch, Position, QuorumSetting, RunningIdentity } from './record.ts';
 import {
   type Assessment,
@@ -38,7 +38,7 @@ import { maxVersion, type Version } from './version.ts';
 const SKIPPED_EPOCHS = 1_000;
 
 /** After these refusals the candidate looks again: the node has promised a newer epoch, or has restarted. */
-const LOOK_AGAIN: ReadonlySet<Refusal['code']> = new Set(['stale_epoch', 'wrong_incarnation'] as const);
+const LOOK_AGAIN: ReadonlySet<Rejection['code']> = new Set(['stale_epoch', 'wrong_incarnation'] as const);
 
 export interface CandidateConfig extends RunningIdentity {
   /** The id for the lineage if this is a birth. */
@@ -158,7 +158,7 @@ export class Opening {
     this.#isAbandoned = true;
   }
 
-  answered(request: number, answer: PeerAnswer, now: Ms): void {
+  answered(request: number, answer: PeerResponse, now: Ms): void {
     const asked = this.#inquiry.take(request);
     // Once the epoch is won, no answer changes that.
     if (asked === undefined || this.phase === 'storing') return;
@@ -219,7 +219,7 @@ export class Opening {
     const { quorum: known, kMin } = this.assessment;
     if (purpose.quorum === null && known !== null) return known;
     // Data of an older kvctl have no quorum yet. The environment then still has the one in force.
-    const quorum = purpose.quorum ?? config.quorum ?? kMin ?? USUAL_QUORUM;
+    const quorum = purpose.quorum ?? config.quorum ?? kMin ?? DEFAULT_WRITE_QUORUM;
     return { quorum: Math.min(quorum, this.#others.length), setAt: { epoch: this.epoch, seq: 0 } };
   }
 

@@ -7,11 +7,11 @@
 import { Numbered } from '../../lib/numbered.ts';
 import { Prng } from '../../lib/prng.ts';
 import type { Ms } from '../../lib/units.ts';
-import type { Effect, Host, NodeId, PeerAnswer, PeerRequest, Rows, StoredRows } from './message.ts';
+import type { Effect, Host, NodeId, PeerRequest, PeerResponse, Rows, StoredRows } from './message.ts';
 
 /** A part that sends requests to other nodes. Each of them is answered or fails once. */
 export interface OperationCaller {
-  answered(request: number, answer: PeerAnswer): void;
+  answered(request: number, answer: PeerResponse): void;
   failed(request: number, reason: string): void;
 }
 
@@ -60,7 +60,7 @@ export class Operations {
     return request;
   }
 
-  answered(request: number, answer: PeerAnswer): void {
+  answered(request: number, answer: PeerResponse): void {
     this.#calls.take(request)?.answered(request, answer);
   }
 

@@ -14,7 +14,7 @@ import type {
   LeaderHeader,
   NodeId,
   NodePosition,
-  Refusal,
+  Rejection,
   ReplicateRequest,
   RowsRequest,
 } from './message.ts';
@@ -36,7 +36,7 @@ type Decision =
   | 'blank'
   /** This promise must be made durable. Then the node decides again. */
   | { readonly t: 'promise'; readonly state: HardState }
-  | Refusal;
+  | Rejection;
 
 /** What a node has stored of itself. */
 export interface DurableState {
@@ -86,11 +86,11 @@ export function isCurrent(message: SerialRequest, self: RunningIdentity, { promi
   return message.start === self.start && (message.epoch > promisedEpoch || (message.epoch === promisedEpoch && promisedTo !== self.nodeId));
 }
 
-export function refuse({ hard }: DurableState, code: Refusal['code'], message: string): Refusal {
+export function refuse({ hard }: DurableState, code: Rejection['code'], message: string): Rejection {
   return { t: 'refused', code, epoch: hard?.promisedEpoch ?? 0, message };
 }
 
-function refuseOther(promised: DurableState, { nodeId, incarnation }: RunningIdentity, meant: string | null): Refusal {
+function refuseOther(promised: DurableState, { nodeId, incarnation }: RunningIdentity, meant: string | null): Rejection {
   return refuse(promised, 'wrong_incarnation', `${nodeId} is incarnation ${incarnation}, not ${meant}`);
 }
 
@@ -149,11 +149,11 @@ function isForOther({ incarnation }: SerialRequest, self: RunningIdentity): bool
   return incarnation !== null && incarnation !== self.incarnation;
 }
 
-function refuseLineage(promised: DurableState, { nodeId }: RunningIdentity, lineage: string): Refusal {
+function refuseLineage(promised: DurableState, { nodeId }: RunningIdentity, lineage: string): Rejection {
   return refuse(promised, 'wrong_lineage', `${nodeId} belongs to lineage ${lineage}`);
 }
 
-function refuseStale(promised: DurableState, { nodeId }: RunningIdentity, { from, epoch }: SerialRequest): Refusal {
+function refuseStale(promised: DurableState, { nodeId }: RunningIdentity, { from, epoch }: SerialRequest): Rejection {
   const { hard } = promised;
   const text = `${nodeId} promised epoch ${hard?.promisedEpoch} to ${hard?.promisedTo}, and ${from} asks for epoch ${epoch}`;
   return refuse(promised, 'stale_epoch', text);

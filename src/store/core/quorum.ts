@@ -14,7 +14,7 @@ import type { QuorumSetting } from './record.ts';
 import { isNewer, type Version } from './version.ts';
 
 /** The default write quorum, for clusters with at least this many followers. */
-export const USUAL_QUORUM = 3;
+export const DEFAULT_WRITE_QUORUM = 3;
 
 /** Largest number of followers. The acks of a write are kept as bits of one word. */
 export const MAX_FOLLOWERS = 31;

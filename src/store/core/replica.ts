@@ -25,8 +25,8 @@ import type {
   LookRequest,
   NodeId,
   NodePosition,
-  PeerAnswer,
   PeerRequest,
+  PeerResponse,
   PromoteResult,
   QuorumOutcome,
   StoredRows,
@@ -364,7 +364,7 @@ export class Replica {
     this.#note('info', 'named', { name: nodeId });
   }
 
-  #recoveryAnswered(request: number, message: PeerAnswer): void {
+  #recoveryAnswered(request: number, message: PeerResponse): void {
     const { follower } = this;
     const state = message.t === 'standing' ? follower.recovery?.answered(request, message) : undefined;
     if (message.t !== 'standing') follower.recovery?.failed(request);

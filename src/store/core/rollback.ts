@@ -6,7 +6,7 @@
  * differ, the node keeps its own row in the rollback file and takes over the leader's. MongoDB calls this "rollback via refetch".
  * See docs/protocol.md, "Followers that were away".
  */
-import type { InstallAnswer, InstallRequest, Rows, StoredRows, Suspect } from './message.ts';
+import type { InstallRequest, InstallResponse, Rows, StoredRows, Suspect } from './message.ts';
 import { type KvRecord, type OpenedEpoch, type OpenedEpochs, type Position, type Replacement, sizeOf } from './record.ts';
 import { compareVersions, isNewer, maxVersion, minVersion, type Version, ZERO } from './version.ts';
 
@@ -25,7 +25,7 @@ interface RollbackCommit {
 }
 
 /** What the answer to an install request names. */
-export type SuspectPage = Pick<InstallAnswer, 'suspects' | 'checkedTo'>;
+export type SuspectPage = Pick<InstallResponse, 'suspects' | 'checkedTo'>;
 
 /**
  * The follower's side. The watermark falls in the same commit as the first
@@ -114,7 +114,7 @@ export class Install {
   #checkedTo: Version = ZERO;
 
   /** Returns the keys whose rows are needed next. If there are none, the follower has no more suspects. */
-  takeSuspects({ suspects, checkedTo }: InstallAnswer): readonly string[] {
+  takeSuspects({ suspects, checkedTo }: InstallResponse): readonly string[] {
     this.#suspects = suspects;
     this.#checkedTo = checkedTo;
     return suspects.map(({ key }) => key);

@@ -8,23 +8,23 @@
  */
 import type { Socket } from 'node:net';
 import type { buildConnector } from 'undici';
-import { type ExpectedNode, type Introduced, introduce } from './handshake.ts';
+import { type ExpectedNode, handshake, type VerifiedPeer } from './handshake.ts';
 
 export class NewProcessError extends Error {}
 
-export class IntroducedConnections {
+export class VerifiedConnections {
   /** The header Authorization for the next request; null before the first connection. */
   authorization: string | null = null;
   readonly #open: buildConnector.connector;
   readonly #expected: ExpectedNode;
-  readonly #onIntroduced: (introduced: Introduced) => void;
+  readonly #onVerified: (introduced: VerifiedPeer) => void;
   /** Connections whose first request had the wrong headers. The next requests use them. */
   #spare: Socket[] = [];
 
-  constructor(open: buildConnector.connector, expected: ExpectedNode, onIntroduced: (introduced: Introduced) => void = () => {}) {
+  constructor(open: buildConnector.connector, expected: ExpectedNode, onVerified: (introduced: VerifiedPeer) => void = () => {}) {
     this.#open = open;
     this.#expected = expected;
-    this.#onIntroduced = onIntroduced;
+    this.#onVerified = onVerified;
   }
 
   /** The option `connect` of the pool. */
@@ -63,8 +63,8 @@ export class IntroducedConnections {
   }
 
   async #introduce(socket: Socket): Promise<void> {
-    const introduced = await introduce(socket, this.#expected);
-    this.#onIntroduced(introduced);
+    const introduced = await handshake(socket, this.#expected);
+    this.#onVerified(introduced);
     this.authorization = introduced.authorization;
   }
 }

@@ -31,7 +31,7 @@ export interface ExpectedNode {
   readonly timeoutMs: Ms;
 }
 
-export interface Introduced {
+export interface VerifiedPeer {
   /**
    * The header Authorization for requests on this connection; null for a node without a token. It contains the token itself only
    * for a trusted program, or one that was started with it.
@@ -42,19 +42,19 @@ export interface Introduced {
 }
 
 /** The program did not show that it knows the token, so nothing secret was sent to it. */
-export class StrangerError extends Error {}
+export class UnverifiedPeerError extends Error {}
 
 /** Longest answer in bytes, many times that of a status. */
 const MAX_BYTES = 1024 * 1024;
 
 /**
- * Uses a new connection, and leaves it as new. Throws a StrangerError, `unauthorized`, or a connection error; the caller then
+ * Uses a new connection, and leaves it as new. Throws a UnverifiedPeerError, `unauthorized`, or a connection error; the caller then
  * closes it.
  */
-export async function introduce(socket: Socket, expected: ExpectedNode): Promise<Introduced> {
+export async function handshake(socket: Socket, expected: ExpectedNode): Promise<VerifiedPeer> {
   const { token, url, node, pid = null, isTrusted } = expected;
   const isHere = isLocal(socket);
-  const withToken: Introduced = { authorization: `Bearer ${token}`, isProven: false };
+  const withToken: VerifiedPeer = { authorization: `Bearer ${token}`, isProven: false };
   const name = node ?? 'a node of the cluster';
   const challenge = newChallenge();
   const { status, body } = await ask(socket, `${PROOF_PATH}?challenge=${challenge}${node === null ? '' : `&node=${node}`}`, expected);
@@ -64,11 +64,12 @@ export async function introduce(socket: Socket, expected: ExpectedNode): Promise
     if (authorization !== null) return { authorization, isProven: true };
     // Then the token came from the user, too.
     if (expected.mayLackToken) throw new KvctlError('unauthorized', `expected the token of the cluster at ${url}, got another token`);
-    throw new StrangerError(`expected ${name} at ${url}, got a program that does not know the cluster's token`);
+    throw new UnverifiedPeerError(`expected ${name} at ${url}, got a program that does not know the cluster's token`);
   }
   const { error, message } = (parseJson(body) ?? {}) as Readonly<Record<'error' | 'message', unknown>>;
-  if (typeof error !== 'string' || typeof message !== 'string') throw new StrangerError(`expected ${name} at ${url}, got another program`);
-  if (error !== 'not_found') throw new StrangerError(message);
+  if (typeof error !== 'string' || typeof message !== 'string')
+    throw new UnverifiedPeerError(`expected ${name} at ${url}, got another program`);
+  if (error !== 'not_found') throw new UnverifiedPeerError(message);
   // What a released node says of itself is only a hint where to look.
   const told = isHere
     ? (parseJson((await ask(socket, '/status', expected)).body) as { readonly pid?: unknown } | null | undefined)?.pid
@@ -78,7 +79,7 @@ export async function introduce(socket: Socket, expected: ExpectedNode): Promise
   }
   if (isTrusted(isHere)) return withToken;
   const why = "which cannot prove that it knows the cluster's token: start the node again with this kvctl";
-  throw new StrangerError(`expected ${name} at ${url}, got an older kvctl or another program, ${why}`);
+  throw new UnverifiedPeerError(`expected ${name} at ${url}, got an older kvctl or another program, ${why}`);
 }
 
 /** Sends a GET without anything secret. Throws if the response is not complete in time, or does not come from a node. */
@@ -91,11 +92,12 @@ function ask(socket: Socket, path: string, { url, host, timeoutMs }: ExpectedNod
       end();
     };
     const fail = (error: Error) => settle(() => reject(error));
-    const close = () => fail(new StrangerError(`expected an answer from ${url}, got a connection that was closed`));
+    const close = () => fail(new UnverifiedPeerError(`expected an answer from ${url}, got a connection that was closed`));
     const read = () => {
       for (let chunk: Buffer | null = socket.read(); chunk !== null; chunk = socket.read()) bytes = Buffer.concat([bytes, chunk]);
       const answer = parseResponse(bytes);
-      if (answer === 'invalid' || bytes.length > MAX_BYTES) fail(new StrangerError(`expected a kvctl node at ${url}, got another program`));
+      if (answer === 'invalid' || bytes.length > MAX_BYTES)
+        fail(new UnverifiedPeerError(`expected a kvctl node at ${url}, got another program`));
       else if (answer !== 'incomplete') settle(() => resolve(answer));
     };
     const timer = setTimeout(() => fail(new Error('no answer in time')), timeoutMs);

@@ -17,7 +17,7 @@ import { BrokenRequests } from './broken-requests.ts';
 import { createServer } from './builtin.ts';
 import { fail, type NodeContext, type NodeParts } from './context.ts';
 import { DialectRoutes, isNative } from './dialect.ts';
-import { hotRoutes, isForStream, maxBodyBytes, streamReceiver } from './fast-path.ts';
+import { fastPathRoutes, isForStream, maxBodyBytes, streamReceiver } from './fast-path.ts';
 import { inOrder } from './in-order.ts';
 import { asKvctlError, nativeErrorFormat, sendError } from './response.ts';
 import { adminRoutes, faultRoutes } from './routes/admin.ts';
@@ -56,7 +56,7 @@ export function createApp(parts: NodeParts): Server {
   const broken = new BrokenRequests(formatError);
   const checkHost = hostChecker(config, () => runtime.replica.members);
   const callback = koaApp(node, prover, dialect).callback();
-  const hot = hotRoutes(node);
+  const hot = fastPathRoutes(node);
   const serveNow = (request: IncomingMessage, response: ServerResponse) => {
     response.on('timeout', endUnread);
     const { url = '' } = request;

@@ -24,7 +24,7 @@ import {
 } from '../api/settings.ts';
 import type { LeaderLimits } from '../core/leader.ts';
 import type { LinkSetting } from '../core/network.ts';
-import { isValidQuorum, MAX_FOLLOWERS, USUAL_QUORUM } from '../core/quorum.ts';
+import { DEFAULT_WRITE_QUORUM, isValidQuorum, MAX_FOLLOWERS } from '../core/quorum.ts';
 import type { Member } from '../core/record.ts';
 import { FAILPOINTS, type Failpoint, parseNth } from './failpoints.ts';
 import { DISK_FAULTS, type DiskFault } from './store/disk-fault.ts';
@@ -229,7 +229,7 @@ class Reader {
   /** A follower that does not know the other nodes cannot hold the quorum against their number: then null unless the variable is set. */
   quorum(followers: number, isNumberKnown: boolean): number | null {
     if (!isNumberKnown && !this.#env['WRITE_QUORUM']) return null;
-    const quorum = this.integer('WRITE_QUORUM', Math.min(USUAL_QUORUM, followers), 0, Number.MAX_SAFE_INTEGER);
+    const quorum = this.integer('WRITE_QUORUM', Math.min(DEFAULT_WRITE_QUORUM, followers), 0, Number.MAX_SAFE_INTEGER);
     if (isNumberKnown && !isValidQuorum(quorum, followers))
       this.mistake('WRITE_QUORUM', `an integer from 0 to ${followers}, the number of followers`, `${quorum}`);
     return quorum;

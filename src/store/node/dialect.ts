@@ -13,7 +13,7 @@ import type { Ms } from '../../lib/units.ts';
 import { DIALECT_HEADER, NATIVE } from '../api/dialect-header.ts';
 import { checkedKey } from '../api/key.ts';
 import { callText, matchPath, matchRequest, successTemplate } from '../api/labs/call.ts';
-import { type Dialect, type DialectAnswer, type DialectCall, PLACEHOLDERS } from '../api/labs/dialect.ts';
+import { type Dialect, type DialectCall, type DialectResponse, PLACEHOLDERS } from '../api/labs/dialect.ts';
 import { type Bindings, type Piece, piecesOf, renderPieces, type Texts } from '../api/labs/template.ts';
 import { storedText } from '../api/value.ts';
 import type { WriteSuccess } from '../core/message.ts';
@@ -200,7 +200,7 @@ export class DialectRoutes {
   }
 
   #formatError(error: KvctlError, call: DialectCall | null): ReturnType<ErrorFormat> {
-    const promised: DialectAnswer | undefined = {
+    const promised: DialectResponse | undefined = {
       not_leader: call?.notLeader,
       quorum_not_met: call?.quorumNotMet,
       key_not_found: call?.keyNotFound,

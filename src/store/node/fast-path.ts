@@ -6,7 +6,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { addAbortSignal } from 'node:stream';
 import { decodeReplicate, FROM_HEADER, INTERNAL_PATHS, MAX_ROWS_BYTES, STREAM_PROTOCOL } from '../api/internal.ts';
-import { encodeStreamAnswer } from '../api/internal-responses.ts';
+import { encodeStreamResponse } from '../api/internal-responses.ts';
 import { KEY_PREFIX, keyInUrl } from '../api/key.ts';
 import { parseWriteBody } from '../api/value.ts';
 import type { WriteSuccess } from '../core/message.ts';
@@ -16,7 +16,7 @@ import { withAddress } from './addressed.ts';
 import type { NodeConfig } from './config.ts';
 import { errorFor, fail, type NodeContext } from './context.ts';
 import { send, sendError } from './response.ts';
-import { answerPeer } from './routes/internal.ts';
+import { respondToPeer } from './routes/internal.ts';
 import { ignoredMembers, parseWriteOptions, riskOf, serverTiming, writeError } from './routes/write.ts';
 
 /** A body may be several times as long as its value, because its characters may be written as escapes. */
@@ -33,7 +33,16 @@ const STREAM_IDLE_MS = 65_000;
 
 const STREAM_ACCEPTED = `HTTP/1.1 101 Switching Protocols\r\nconnection: upgrade\r\nupgrade: ${STREAM_PROTOCOL}\r\n\r\n`;
 
-export function hotRoutes({ config, nodeName, runtime, authorize, checkReceiver, bodies, peerBodies, log }: NodeContext): RouteHandler {
+export function fastPathRoutes({
+  config,
+  nodeName,
+  runtime,
+  authorize,
+  checkReceiver,
+  bodies,
+  peerBodies,
+  log,
+}: NodeContext): RouteHandler {
   const maxBody = maxBodyBytes(config);
 
   const put = (request: IncomingMessage, response: ServerResponse, url: string) => {
@@ -69,7 +78,7 @@ export function hotRoutes({ config, nodeName, runtime, authorize, checkReceiver,
         runtime.request(message, (answer) => {
           // The request was read to its end, so only destroying the response closes the connection.
           if (runtime.replica.network.dropIfCut('out', from)) response.destroy();
-          else answerPeer(response, answer);
+          else respondToPeer(response, answer);
         });
       } catch (thrown) {
         fail(response, thrown, log);
@@ -118,7 +127,7 @@ export function streamReceiver({ runtime, authorize, checkReceiver, peerBodies, 
       if (closeIfCut('in')) return;
       const message = withAddress(decodeReplicate(text), request);
       runtime.request(message, (answer) => {
-        if (!closeIfCut('out')) socket.write(`${encodeStreamAnswer(message.order, answer)}\n`);
+        if (!closeIfCut('out')) socket.write(`${encodeStreamResponse(message.order, answer)}\n`);
       });
     };
     peerBodies.readLines(socket, MAX_ROWS_BYTES, take, (thrown) => {

@@ -10,10 +10,10 @@ import type { Socket } from 'node:net';
 import buildConnector from 'undici/lib/core/connect.js';
 import Pool from 'undici/lib/dispatcher/pool.js';
 import { encodeRequest, FROM_HEADER, INTERNAL_PATHS, MAX_ROWS_BYTES, STREAM_PROTOCOL, TO_HEADER } from '../api/internal.ts';
-import { decodeAnswer } from '../api/internal-responses.ts';
-import type { NodeId, PeerAnswer, PeerRequest } from '../core/message.ts';
+import { decodeResponse } from '../api/internal-responses.ts';
+import type { NodeId, PeerRequest, PeerResponse } from '../core/message.ts';
 import type { Member } from '../core/record.ts';
-import { IntroducedConnections, NewProcessError } from '../handshake/connections.ts';
+import { NewProcessError, VerifiedConnections } from '../handshake/connections.ts';
 import { ReplicationStream } from './replication-stream.ts';
 
 export interface PeersOptions {
@@ -38,7 +38,7 @@ interface Peer {
   readonly pool: Pool;
   readonly headers: readonly string[];
   /** Null without a token, and if the address is one of https: then the certificate shows who answers. */
-  readonly connections: IntroducedConnections | null;
+  readonly connections: VerifiedConnections | null;
   stream: ReplicationStream | null;
   /** True while a stream is open or being opened, and for good if the node does not offer any. */
   hasStream: boolean;
@@ -77,7 +77,7 @@ export class Peers {
   }
 
   /** Calls back exactly once. */
-  call(to: NodeId, message: PeerRequest, done: (answer: PeerAnswer | null, reason: string) => void): void {
+  call(to: NodeId, message: PeerRequest, done: (answer: PeerResponse | null, reason: string) => void): void {
     const peer = this.#peer(to);
     if (peer === null) {
       setImmediate(() => done(null, `the address of ${to} is not known`));
@@ -91,7 +91,7 @@ export class Peers {
     this.#send(peer, message, isForStream, done);
   }
 
-  #send(peer: Peer, message: PeerRequest, isForStream: boolean, done: (answer: PeerAnswer | null, reason: string) => void): void {
+  #send(peer: Peer, message: PeerRequest, isForStream: boolean, done: (answer: PeerResponse | null, reason: string) => void): void {
     const chunks: Buffer[] = [];
     const maxBytes = message.t === 'rows' ? MAX_ROWS_BYTES : MAX_ANSWER_BYTES;
     let bytes = 0;
@@ -192,7 +192,7 @@ export class Peers {
     return peer;
   }
 
-  #introduced(to: NodeId, url: string, token: string, open: ReturnType<typeof buildConnector>): IntroducedConnections {
+  #introduced(to: NodeId, url: string, token: string, open: ReturnType<typeof buildConnector>): VerifiedConnections {
     const { knowsEveryNode, requestTimeoutMs, warn } = this.#options;
     let isReported = false;
     // Otherwise a cluster on several machines could not be updated one node after the other.
@@ -204,7 +204,7 @@ export class Peers {
       return true;
     };
     const host = knowsEveryNode ? undefined : 'localhost';
-    return new IntroducedConnections(open, { token, url, node: to, host, isTrusted, timeoutMs: requestTimeoutMs }, ({ isProven }) => {
+    return new VerifiedConnections(open, { token, url, node: to, host, isTrusted, timeoutMs: requestTimeoutMs }, ({ isProven }) => {
       if (isProven) this.#proven.add(to);
     });
   }
@@ -221,10 +221,10 @@ function close({ pool, stream, connections }: Peer): Promise<void> {
   return pool.destroy();
 }
 
-function finish(text: string, done: (answer: PeerAnswer | null, reason: string) => void): void {
-  let answer: PeerAnswer;
+function finish(text: string, done: (answer: PeerResponse | null, reason: string) => void): void {
+  let answer: PeerResponse;
   try {
-    answer = decodeAnswer(text);
+    answer = decodeResponse(text);
   } catch (error) {
     done(null, (error as Error).message);
     return;

@@ -11,14 +11,14 @@ import type { Socket } from 'node:net';
 import { Numbered } from '../../lib/numbered.ts';
 import type { Ms } from '../../lib/units.ts';
 import { encodeRequest } from '../api/internal.ts';
-import { decodeStreamAnswer } from '../api/internal-responses.ts';
-import type { PeerAnswer, ReplicateRequest } from '../core/message.ts';
+import { decodeStreamResponse } from '../api/internal-responses.ts';
+import type { PeerResponse, ReplicateRequest } from '../core/message.ts';
 import { Bodies } from './body.ts';
 
 /** Largest line of a follower, in bytes. */
 const MAX_ANSWER_BYTES = 64 * 1024;
 
-type Done = (answer: PeerAnswer | null, reason: string) => void;
+type Done = (answer: PeerResponse | null, reason: string) => void;
 
 export class ReplicationStream {
   readonly #socket: Socket;
@@ -67,7 +67,7 @@ export class ReplicationStream {
   }
 
   #take(text: string): void {
-    const { order, answer } = decodeStreamAnswer(text);
+    const { order, answer } = decodeStreamResponse(text);
     const done = this.#waiting.take(order);
     this.#deadline.refresh();
     done?.(answer, '');

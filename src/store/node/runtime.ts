@@ -15,8 +15,8 @@ import { Drive } from '../core/drive.ts';
 import type {
   Effect,
   Input,
-  PeerAnswer,
   PeerRequest,
+  PeerResponse,
   PromoteInput,
   PromoteResult,
   QuorumOutcome,
@@ -80,7 +80,7 @@ export class Runtime {
   readonly #quorums = new Numbered<(result: QuorumOutcome) => void>();
   readonly #promotions = new Numbered<(result: PromoteResult) => void>();
   readonly #reads = new Numbered<(result: ReadOutcome) => void>();
-  readonly #requests = new Numbered<(result: PeerAnswer) => void>();
+  readonly #requests = new Numbered<(result: PeerResponse) => void>();
   readonly #drive: Drive;
   #isTurnScheduled = false;
   readonly #stop = new AbortController();
@@ -171,7 +171,7 @@ export class Runtime {
   }
 
   /** Handles a request of another node. Calls back when everything that the answer reports is durable. */
-  request(message: PeerRequest, done: (answer: PeerAnswer) => void): void {
+  request(message: PeerRequest, done: (answer: PeerResponse) => void): void {
     if ('members' in message) this.#parts.peers.learn(message.members);
     const id = ++this.#ids;
     this.#requests.set(id, done);

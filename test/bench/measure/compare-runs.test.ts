@@ -51,7 +51,7 @@ test('comparisons.txt', async () => {
 test('a change in an unreliable row is not called insignificant', () => {
   const [a, b] = [rowsOf('{}'), rowsOf('{ overheadMs: 43 }')];
   const unreliable = (rows: readonly ComparedRowData[], ...names: readonly string[]) =>
-    rows.map((row) => ({ ...row, isDoubted: names.includes(row.row) }));
+    rows.map((row) => ({ ...row, isUnreliable: names.includes(row.row) }));
   expect(comparisonSentence(compareRows(a, unreliable(b, 'quorum=1', 'quorum=3'), 0.01))).toBe(
     'The mean latency is not compared, because run b is unreliable.',
   );

@@ -13,7 +13,7 @@ const runOf = (waits: readonly number[], prng: Prng, slowerMs = 0): ComparedRowD
     {
       row: 'quorum=3',
       writes,
-      isDoubted: false,
+      isUnreliable: false,
       shares: { failed: { hits: waits.filter(() => prng.next() < 0.03).length, trials: waits.length } },
     },
   ];
@@ -45,7 +45,7 @@ test('equal runs that a machine slowed at other moments are hardly ever better o
         if (prng.next() < 0.1) slowMs = prng.next() < 0.3 ? 50 * prng.next() : 0;
         return { delayMs: null, latencyMs: 10 + slowMs + prng.next() };
       });
-      return [{ row: 'quorum=1', writes, isDoubted: false, shares: {} }];
+      return [{ row: 'quorum=1', writes, isUnreliable: false, shares: {} }];
     });
     return compareRows(a!, b!, 0.01);
   });

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { forecast, heldAt, type NotedWrite, traceOf } from '../../../src/bench/measure/forecast-from-lag.ts';
-import { answerTime } from '../../../src/cluster/model/write-trace.ts';
+import { forecast, heldAt, type ObservedWrite, traceFromLag } from '../../../src/bench/measure/forecast-from-lag.ts';
+import { responseTime } from '../../../src/cluster/model/write-trace.ts';
 
 /** A write that took 2 ms alone, and these times to reach n2 and n3. */
-function noted(index: number, near: number | null, far: number | null): NotedWrite {
+function noted(index: number, near: number | null, far: number | null): ObservedWrite {
   const times = { intendedMs: index * 100, startMs: index * 100, endMs: index * 100 + 2 };
   const unknown = { acks: null, storeMs: null, quorumMs: null, floorMs: null };
   const answer = { ok: true, status: 200, error: null, version: `1.${index + 1}`, ...unknown };
@@ -11,7 +11,7 @@ function noted(index: number, near: number | null, far: number | null): NotedWri
   return { sample, lags: new Map(Object.entries({ n2: near, n3: far })) };
 }
 
-const latencies = (writes: readonly NotedWrite[], quorum: number) =>
+const latencies = (writes: readonly ObservedWrite[], quorum: number) =>
   forecast(writes, quorum).map(({ ok, startMs, endMs }) => (ok ? endMs - startMs : null));
 
 test('a quorum adds the k-th fastest replica of each write, whichever that is', () => {
@@ -21,7 +21,7 @@ test('a quorum adds the k-th fastest replica of each write, whichever that is', 
     [22, 52],
     [62, 92],
   ]);
-  expect(traceOf(writes).map((write) => [1, 2].map((quorum) => answerTime(write, quorum)))).toEqual([
+  expect(traceFromLag(writes).map((write) => [1, 2].map((quorum) => responseTime(write, quorum)))).toEqual([
     [22, 62],
     [52, 92],
   ]);

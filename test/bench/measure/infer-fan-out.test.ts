@@ -1,6 +1,6 @@
 /** Leaders that send their writes in each usual way are simulated write by write, on idle and on busy machines. */
 import { expect, test } from 'vitest';
-import { type SendingEvidence, sendingOf, type Way } from '../../../src/bench/measure/infer-fan-out.ts';
+import { type FanOutEvidence, type FanOutStrategy, inferFanOut } from '../../../src/bench/measure/infer-fan-out.ts';
 import type { Distribution } from '../../../src/lib/distribution.ts';
 import { Prng } from '../../../src/lib/prng.ts';
 
@@ -22,7 +22,7 @@ interface Leader {
 const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
 const atOnce: Leader['arrivals'] = (delays) => delays;
 const inTurn: Leader['arrivals'] = (delays) => delays.map((_, index) => sum(delays.slice(0, index + 1)));
-const LEADERS: Readonly<Record<Way, Leader>> = {
+const LEADERS: Readonly<Record<FanOutStrategy, Leader>> = {
   quorum: { arrivals: atOnce, waitsFor: (quorum) => quorum },
   'one fewer': { arrivals: atOnce, waitsFor: (quorum) => quorum - 1 },
   all: { arrivals: atOnce, waitsFor: () => FOLLOWERS.length },
@@ -41,7 +41,7 @@ interface Circumstances {
   readonly isBusy?: boolean;
 }
 
-function simulate(leader: Leader, prng: Prng, circumstances: Circumstances = {}): SendingEvidence {
+function simulate(leader: Leader, prng: Prng, circumstances: Circumstances = {}): FanOutEvidence {
   const { quorums = ALL_QUORUMS, costMs = () => 5, underLoad = (ms) => ms, isBusy = false } = circumstances;
   const write = (quorum: number) => {
     const arrivals = leader.arrivals(FOLLOWERS.map(() => LONGEST_MS * prng.next()));
@@ -58,12 +58,12 @@ function simulate(leader: Leader, prng: Prng, circumstances: Circumstances = {})
 }
 
 /** Returns the names that were given in all seeds, and the share of the seeds that gave one. */
-function namesOf(evidenceOf: (prng: Prng, seed: number) => SendingEvidence): { readonly names: string[]; readonly share: number } {
-  const found = Array.from({ length: SEEDS }, (_, seed) => sendingOf(evidenceOf(new Prng(seed), seed))).filter((each) => each !== null);
+function namesOf(evidenceOf: (prng: Prng, seed: number) => FanOutEvidence): { readonly names: string[]; readonly share: number } {
+  const found = Array.from({ length: SEEDS }, (_, seed) => inferFanOut(evidenceOf(new Prng(seed), seed))).filter((each) => each !== null);
   return { names: [...new Set(found.map(({ way, isQueued }) => `${way}${isQueued ? ', queued' : ''}`))], share: found.length / SEEDS };
 }
 
-const WAYS = Object.keys(LEADERS) as Way[];
+const WAYS = Object.keys(LEADERS) as FanOutStrategy[];
 
 test.each(WAYS)('the way "%s" is named on an idle machine, from three quorums', (way) => {
   const { names, share } = namesOf((prng, seed) => simulate(LEADERS[way], prng, { quorums: [1, 3, 5], costMs: () => 1 + (seed % 3) * 25 }));
@@ -88,8 +88,8 @@ test.each(['quorum', 'all', 'one first', 'in turn'] as const)('the way "%s" is n
 
 test('a single load that a busy machine slows down by seconds does not hide the way', () => {
   const costMs = (quorum: number): number => (quorum === 3 ? 2_000 : 5);
-  expect(sendingOf(simulate(LEADERS.all, new Prng(1), { costMs, isBusy: true }))).toEqual({ way: 'all', isQueued: false });
-  expect(sendingOf(simulate(LEADERS.all, new Prng(1), { costMs }))).toBeNull();
+  expect(inferFanOut(simulate(LEADERS.all, new Prng(1), { costMs, isBusy: true }))).toEqual({ way: 'all', isQueued: false });
+  expect(inferFanOut(simulate(LEADERS.all, new Prng(1), { costMs }))).toBeNull();
 });
 
 test('a correct leader is never given a fault, whatever a busy machine adds to its loads', () => {
@@ -102,23 +102,23 @@ test('a correct leader is never given a fault, whatever a busy machine adds to i
 
 test('a leader with ten threads for its messages has the latencies of another way, which its single writes contradict', () => {
   const evidence = simulate(LEADERS.quorum, new Prng(1), { underLoad: () => 2_500 });
-  expect(sendingOf({ ...evidence, single: null })?.way).toBe('all in turn');
-  expect(sendingOf(evidence)).toBeNull();
+  expect(inferFanOut({ ...evidence, single: null })?.way).toBe('all in turn');
+  expect(inferFanOut(evidence)).toBeNull();
 });
 
 test('a leader that ignores the delays is not said to respond too early', () => {
-  expect(sendingOf(simulate({ ...LEADERS.quorum, arrivals: (delays) => delays.map(() => 0) }, new Prng(1)))).toBeNull();
+  expect(inferFanOut(simulate({ ...LEADERS.quorum, arrivals: (delays) => delays.map(() => 0) }, new Prng(1)))).toBeNull();
 });
 
 test('latencies that two ways explain equally well name neither', () => {
   // With twenty followers, waiting for one more adds only a tenth of the mean delay.
   const delays = Array.from({ length: 20 }, () => DELAYS[0] as Distribution);
   const means = [1, 3, 5].map((quorum) => ({ quorum, meanMs: (LONGEST_MS * quorum) / 21, isBusy: false }));
-  expect(sendingOf({ means, delays, inFlight: 1, single: null })).toBeNull();
+  expect(inferFanOut({ means, delays, inFlight: 1, single: null })).toBeNull();
 });
 
 test('too few quorums, or a program that takes much time itself, name no way', () => {
-  expect(sendingOf(simulate(LEADERS['in turn'], new Prng(1), { quorums: [1, 2, 3] }))).not.toBeNull();
-  expect(sendingOf(simulate(LEADERS['in turn'], new Prng(1), { quorums: [1, 2] }))).toBeNull();
-  expect(sendingOf(simulate(LEADERS.quorum, new Prng(1), { quorums: [1, 2, 3], costMs: () => LONGEST_MS / 2 }))).toBeNull();
+  expect(inferFanOut(simulate(LEADERS['in turn'], new Prng(1), { quorums: [1, 2, 3] }))).not.toBeNull();
+  expect(inferFanOut(simulate(LEADERS['in turn'], new Prng(1), { quorums: [1, 2] }))).toBeNull();
+  expect(inferFanOut(simulate(LEADERS.quorum, new Prng(1), { quorums: [1, 2, 3], costMs: () => LONGEST_MS / 2 }))).toBeNull();
 });

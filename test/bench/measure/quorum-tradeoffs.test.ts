@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { withAnswers } from '../../../src/bench/measure/add-tradeoffs.ts';
-import { answerOf, databaseSettings, type MeasuredCost } from '../../../src/bench/measure/quorum-tradeoffs.ts';
+import { addTradeoffs } from '../../../src/bench/measure/add-tradeoffs.ts';
+import { computeTradeoffs, databaseSettings, type MeasuredCost } from '../../../src/bench/measure/quorum-tradeoffs.ts';
 import { recommend } from '../../../src/bench/measure/recommendation.ts';
-import type { Answer, RunResult } from '../../../src/bench/measure/result-schema.ts';
+import type { QuorumTradeoffs, RunResult } from '../../../src/bench/measure/result-schema.ts';
 import { slowFollower } from '../../../src/bench/measure/slow-follower.ts';
 import { Prng } from '../../../src/lib/prng.ts';
 import type { StoreName } from '../../../src/store/api/store.ts';
@@ -11,11 +11,11 @@ import { expectPlay } from '../../support/play.ts';
 import { makeBench } from '../report/bench-fixture.ts';
 import { makeRun } from '../report/run-fixture.ts';
 
-type Quorum = Answer['quorums'][number];
+type Quorum = QuorumTradeoffs['quorums'][number];
 
 /** Returns what the second of two quorums costs more. */
 function moreOf(...costs: readonly MeasuredCost[]): NonNullable<Quorum['more']> {
-  return answerOf({ source: 'measured', followers: 3, costs })!.quorums[1]!.more!;
+  return computeTradeoffs({ source: 'measured', followers: 3, costs })!.quorums[1]!.more!;
 }
 
 /**
@@ -60,13 +60,13 @@ describe('the interval of what a quorum costs more', () => {
 
   test.each([false, true])(
     'holds it, too, where the machine is slower at one of the quorums, whether that was noticed or not (%s)',
-    (isDoubted) => {
+    (isUnreliable) => {
       const prng = new Prng(7);
       const held = Array.from({ length: 1_000 }, () => {
         const [one, two] = measuredCosts(100, prng) as [MeasuredCost, MeasuredCost];
         const busierMs = 20 * prng.next() - 10;
         const latencies = two.latencies.map((latency) => latency! + busierMs);
-        return moreOf(one, { ...two, latencies, isDoubted });
+        return moreOf(one, { ...two, latencies, isUnreliable: isUnreliable });
       }).filter(({ ci95_ms }) => ci95_ms![0] <= 10 && 10 <= ci95_ms![1]);
       expect(held.length / 1_000).toBeGreaterThan(0.93);
     },
@@ -99,7 +99,7 @@ describe('a difference', () => {
     const slower = { quorum: 2, latencies: one.latencies.map((ms) => ms! + 5) };
     expect(moreOf(unknown, slower)).toMatchObject({ basis: 'loads', verdict: 'more' });
     expect(moreOf({ ...slower, quorum: 1 }, { ...unknown, quorum: 2 }).verdict).toBe('less');
-    expect(moreOf(unknown, { ...slower, isDoubted: true }).verdict).toBe('undecided');
+    expect(moreOf(unknown, { ...slower, isUnreliable: true }).verdict).toBe('undecided');
   });
 });
 
@@ -110,7 +110,7 @@ test.each([
   ['sqlite', [null, 3, 3, 3]],
 ] as const)('what each of three followers more buys: a failover without loss needs N - k + 1 of them, and with %s %j', (store, needed) => {
   const costs = [3, 0, 2, 1].map((quorum) => ({ quorum, forecastMs: 10 * quorum }));
-  const answer = answerOf({ source: 'model', followers: 3, costs, store })!;
+  const answer = computeTradeoffs({ source: 'model', followers: 3, costs, store })!;
   const bought = answer.quorums.map(({ quorum, may_be_away: away, lost_alone: lost }) => [quorum, away, lost]);
   expect(bought).toEqual([
     [0, 3, 1],
@@ -138,8 +138,8 @@ describe('of a run', () => {
   const { result: answered, samples } = makeBench({ quorums: [1, 3, 2], delay: '0-200', followers: 3 });
   const { answer: _, ...result } = answered;
   const run = makeRun({ sweeps: [] }).result;
-  const answerFrom = (requests: readonly (Sample & { row: string })[]): Answer => {
-    const { sweeps }: RunResult = withAnswers(
+  const answerFrom = (requests: readonly (Sample & { row: string })[]): QuorumTradeoffs => {
+    const { sweeps }: RunResult = addTradeoffs(
       { ...run, sweeps: [result] },
       Map.groupBy(requests, ({ row }) => row),
     );
@@ -174,7 +174,7 @@ describe('of a run', () => {
     const about = { address: 'db1', version: '18', replicas: [], topology, forecast: [1], compared: [], commit_levels: [], limits: [] };
     const sweeps = [{ ...result, cluster: { ...result.cluster, store: 'postgres' as const } }];
     const all = Map.groupBy(samples, ({ row }) => row);
-    const { source, recommended, quorums, advice } = withAnswers({ ...run, database: about, sweeps }, all).sweeps[0]!.answer!;
+    const { source, recommended, quorums, advice } = addTradeoffs({ ...run, database: about, sweeps }, all).sweeps[0]!.answer!;
     expect([source, recommended, advice?.chosen?.setting]).toEqual(['forecast', 1, { quorum: 1, replicas: ['n3', 'n4'] }]);
     const settings = { postgresql: "synchronous_standby_names = 'ANY 1 (s2, s3)'" };
     expect(quorums[0]).toMatchObject({ ms: advice?.chosen?.ms, may_be_away: 1, survives: 1, settings });
@@ -194,7 +194,7 @@ test('noise never raises the recommended quorum, and quorums that are really ali
   const chosenAt = (noiseMs: number) => {
     const latencies = () => Array.from({ length: 60 }, () => 100 + noiseMs * (prng.next() - 0.5));
     const costs = [2, 3].map((quorum) => ({ quorum, latencies: latencies() }));
-    return recommend(answerOf({ source: 'measured', followers: 5, costs })!)!.chosen.quorum;
+    return recommend(computeTradeoffs({ source: 'measured', followers: 5, costs })!)!.chosen.quorum;
   };
   expect(new Set(Array.from({ length: 200 }, () => chosenAt(150)))).toEqual(new Set([2]));
   expect(new Set(Array.from({ length: 200 }, () => chosenAt(2)))).toEqual(new Set([3]));
@@ -210,7 +210,7 @@ test('answers.txt', async () => {
       const [quorum, forecastMs] = word.split('=').map(Number) as [number, number];
       return Number.isNaN(forecastMs) ? { quorum, latencies: [null] } : { quorum, forecastMs };
     });
-    const answer = answerOf({ source: 'model', followers: 5, costs, store: store as StoreName });
+    const answer = computeTradeoffs({ source: 'model', followers: 5, costs, store: store as StoreName });
     if (answer === null) return 'no choice';
     const found = recommend(answer);
     const steps = answer.quorums.flatMap(({ quorum, more }) =>

@@ -7,14 +7,14 @@ import { expect, test } from 'vitest';
 import type { QuorumResult, StalePoint } from '../../../src/bench/measure/result-schema.ts';
 import { judge, type Lookup, parseThreshold, type Vocabulary } from '../../../src/bench/measure/threshold.ts';
 import {
-  PARITY_FIGURES,
-  parityFigures,
-  ROW_FIGURES,
-  rowFigures,
-  STALE_FIGURES,
-  staleFigures,
-  WAIT_FIGURES,
-  waitFigures,
+  PARITY_METRICS,
+  parityMetrics,
+  ROW_METRICS,
+  rowMetrics,
+  STALE_METRICS,
+  staleMetrics,
+  WAIT_METRICS,
+  waitMetrics,
 } from '../../../src/bench/measure/threshold-metrics.ts';
 import type { ParityRow } from '../../../src/cluster/model/parity-schema.ts';
 import { parityRow } from '../../support/parity-row.ts';
@@ -32,28 +32,28 @@ const EVIDENCE = {
   atLastAck: replicas('lag', 'match'),
   settled: replicas('match'),
 };
-const rowOf = (row: QuorumResult): Lookup => rowFigures({ row, latencies: [], atLastAck: [], settled: [] });
+const rowOf = (row: QuorumResult): Lookup => rowMetrics({ row, latencies: [], atLastAck: [], settled: [] });
 const LEADER = { lag_records: 3, lag_ms: 4.5, up: 2, streaming: 1, waiting_writes: 0, leader: 'open' };
 const SILENT = { lag_records: null, lag_ms: null, up: null, streaming: null, waiting_writes: null, leader: 'none' };
 
 /** A test calls this itself, or `npm run test:mutants` would not count what it runs. */
 const subjects = (): Readonly<Record<string, readonly [Vocabulary, Lookup]>> => ({
-  row: [ROW_FIGURES, rowFigures({ ...EVIDENCE, row: { ...ROW, lost: 2, gap: { ms: 400, at_ms: 5, is_over: true } } })],
-  'row-down': [ROW_FIGURES, rowFigures({ ...EVIDENCE, row: { ...ROW, gap: { ms: 1483.7, at_ms: 500, is_over: false } } })],
-  'row-without-success': [ROW_FIGURES, rowOf(FAILED)],
+  row: [ROW_METRICS, rowMetrics({ ...EVIDENCE, row: { ...ROW, lost: 2, gap: { ms: 400, at_ms: 5, is_over: true } } })],
+  'row-down': [ROW_METRICS, rowMetrics({ ...EVIDENCE, row: { ...ROW, gap: { ms: 1483.7, at_ms: 500, is_over: false } } })],
+  'row-without-success': [ROW_METRICS, rowOf(FAILED)],
   'row-without-requests': [
-    ROW_FIGURES,
+    ROW_METRICS,
     rowOf({ ...FAILED, requests: 0, fails: 0, gap: null, replication_samples: 0, replication_unacked: 0 }),
   ],
-  stale: [STALE_FIGURES, staleFigures(POINT)],
-  'stale-without-reads': [STALE_FIGURES, staleFigures({ ...POINT, reads: 0, stale: 0, share: null, ci95: null, model: null })],
-  replicas: [PARITY_FIGURES, parityFigures(replicas('match', 'lag', 'lag', 'unreachable', 'unknown'))],
-  'replicas-wrong': [PARITY_FIGURES, parityFigures(replicas('match', 'unreachable', 'mismatch'))],
-  'replicas-late': [PARITY_FIGURES, parityFigures(replicas('match', 'lag'))],
-  'replicas-away': [PARITY_FIGURES, parityFigures(replicas('unreachable', 'unknown'))],
-  'replicas-none': [PARITY_FIGURES, parityFigures([])],
-  leader: [WAIT_FIGURES, waitFigures(LEADER)],
-  'leader-silent': [WAIT_FIGURES, waitFigures(SILENT)],
+  stale: [STALE_METRICS, staleMetrics(POINT)],
+  'stale-without-reads': [STALE_METRICS, staleMetrics({ ...POINT, reads: 0, stale: 0, share: null, ci95: null, model: null })],
+  replicas: [PARITY_METRICS, parityMetrics(replicas('match', 'lag', 'lag', 'unreachable', 'unknown'))],
+  'replicas-wrong': [PARITY_METRICS, parityMetrics(replicas('match', 'unreachable', 'mismatch'))],
+  'replicas-late': [PARITY_METRICS, parityMetrics(replicas('match', 'lag'))],
+  'replicas-away': [PARITY_METRICS, parityMetrics(replicas('unreachable', 'unknown'))],
+  'replicas-none': [PARITY_METRICS, parityMetrics([])],
+  leader: [WAIT_METRICS, waitMetrics(LEADER)],
+  'leader-silent': [WAIT_METRICS, waitMetrics(SILENT)],
 });
 
 const textOf = (value: unknown) => (typeof value === 'number' ? `${Number(value.toPrecision(6))}` : (value ?? 'nothing'));

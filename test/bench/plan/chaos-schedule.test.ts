@@ -4,7 +4,7 @@
  */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { meantFor, planSchedule, type Schedule, type ScheduleOptions } from '../../../src/bench/plan/chaos-schedule.ts';
+import { type ChaosSchedule, meantFor, planSchedule, type ScheduleOptions } from '../../../src/bench/plan/chaos-schedule.ts';
 import { describeAction, FAULT_KINDS, type FaultKind } from '../../../src/cluster/model/action.ts';
 import { nodeIds } from '../../../src/cluster/spec/spec.ts';
 import { expectPlay } from '../../support/play.ts';
@@ -14,7 +14,7 @@ const OPTIONS: ScheduleOptions = {
   ...{ promotesAlone: false, failoverMs: 0, returnMs: 1_000 },
 };
 
-function schedule(wish: Partial<ScheduleOptions> = {}): Schedule {
+function schedule(wish: Partial<ScheduleOptions> = {}): ChaosSchedule {
   const planned = planSchedule({ ...OPTIONS, ...wish });
   if (!planned.ok) throw new Error(planned.message);
   return planned.value;

@@ -1,7 +1,7 @@
 // Benchmarks for tests of the report. A small simulation of clients, delays and acks produces samples and traces, and the room measure/
 // summarises them as it does for real runs. `override` changes single figures for cases that are hard to simulate.
 
-import { withAnswer } from '../../../src/bench/measure/add-tradeoffs.ts';
+import { addSweepTradeoffs } from '../../../src/bench/measure/add-tradeoffs.ts';
 import { counterfactual } from '../../../src/bench/measure/counterfactual.ts';
 import type { BenchResult, Parameter, ParityColumn, QuorumResult } from '../../../src/bench/measure/result-schema.ts';
 import { overlappingQuorums } from '../../../src/bench/measure/row-reliability.ts';
@@ -120,7 +120,7 @@ export function makeSweep(lab: SweptLab): MadeBench {
   };
   const samples = runs.flatMap(({ row, samples }) => samples.map((sample) => ({ ...sample, row: row.row })));
   return {
-    result: withAnswer(
+    result: addSweepTradeoffs(
       result,
       Map.groupBy(samples, ({ row }) => row),
     ),

@@ -1,5 +1,5 @@
 // Durability runs with exactly the expected results, except for what a test changes.
-import { type DurabilityTrial, durabilityOf, WAYS } from '../../../src/bench/measure/durability.ts';
+import { type DurabilityTrial, durabilityOf, PROMOTION_MODES } from '../../../src/bench/measure/durability.ts';
 import type { DurabilityResult } from '../../../src/bench/measure/result-schema.ts';
 
 export interface DurabilityLab {
@@ -22,7 +22,7 @@ export function makeTrials(quorum: number, lab: DurabilityLab = {}): DurabilityT
   const { followers = 5, trials = 20, lostSafely = 0, seed = 1, overheadMs = 2 } = lab;
   const lostAlone = lab.lostAlone ?? Math.round((trials * (followers - quorum)) / followers);
   return Array.from({ length: trials }, (_, trial) => trial).flatMap((trial) =>
-    WAYS.map((way): DurabilityTrial => {
+    PROMOTION_MODES.map((way): DurabilityTrial => {
       const isLost = trial < (way === 'alone' ? lostAlone : lostSafely);
       const fate = quorum === 0 && way === 'safe' ? 'refused' : isLost ? 'lost' : 'kept';
       return {

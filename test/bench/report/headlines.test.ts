@@ -3,10 +3,10 @@
  * plays/headlines.txt has those of benchmarks.
  */
 import { expect, test } from 'vitest';
-import { answerOf, type QuorumCost } from '../../../src/bench/measure/quorum-tradeoffs.ts';
+import { computeTradeoffs, type QuorumCost } from '../../../src/bench/measure/quorum-tradeoffs.ts';
 import type { RunResult } from '../../../src/bench/measure/result-schema.ts';
 import { documentOf } from '../../../src/bench/report/document.ts';
-import { explainAnswer } from '../../../src/bench/report/explain/recommendation.ts';
+import { explainRecommendation } from '../../../src/bench/report/explain/recommendation.ts';
 import { reportHtml, reportMarkdown } from '../../../src/bench/report/files.ts';
 import { headlineOf, withHeadline } from '../../../src/bench/report/headline.ts';
 import type { StoreName } from '../../../src/store/api/store.ts';
@@ -70,9 +70,9 @@ test.each<[StoreName, number, number]>([
   ['redis', 4, 2],
 ])('the recommended quorum of %s with %d followers is %d', (name, followers, wanted) => {
   const costs = Array.from({ length: followers + 1 }, (_, quorum): QuorumCost => ({ quorum, forecastMs: 100 * quorum }));
-  const answer = answerOf({ source: 'model', followers, costs, store: name })!;
+  const answer = computeTradeoffs({ source: 'model', followers, costs, store: name })!;
   expect(answer.recommended).toBe(wanted);
-  expect(explainAnswer(answer).text).toContain(
+  expect(explainRecommendation(answer).text).toContain(
     name === 'redis' ? ', estimated from the delays alone.' : ' plus disk syncs, estimated from the delays.',
   );
 });

@@ -14,7 +14,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'vitest';
 import { packageRoot } from '#entry';
-import { withAnswer, withAnswers } from '../../../src/bench/measure/add-tradeoffs.ts';
+import { addSweepTradeoffs, addTradeoffs } from '../../../src/bench/measure/add-tradeoffs.ts';
 import type { BenchResult, DatabaseResult, Parameter, QuorumResult } from '../../../src/bench/measure/result-schema.ts';
 import { candidatesTable, linesText } from '../../../src/bench/report/advice-tables.ts';
 import { benchTable } from '../../../src/bench/report/bench-tables.ts';
@@ -30,7 +30,7 @@ import { workloadText } from '../../../src/bench/report/sweep.ts';
 import { type Facts, factsOf } from '../../../src/bench/report/sweep-analysis.ts';
 import { mainColumns } from '../../../src/bench/report/table.ts';
 import { terminalChart } from '../../../src/bench/report/terminal-chart.ts';
-import { answerTable } from '../../../src/bench/report/tradeoff-tables.ts';
+import { tradeoffTable } from '../../../src/bench/report/tradeoff-tables.ts';
 import type { Topology } from '../../../src/databases/advice/topology.ts';
 import type { StoreName } from '../../../src/store/api/store.ts';
 import { expectPlay } from '../../support/play.ts';
@@ -98,7 +98,7 @@ function inZones({ result, samples }: MadeBench, zones: readonly string[] | unde
   if (zones === undefined) return result;
   const { answer: _, cluster, ...others } = result;
   const nodes = cluster.nodes.map((node, i) => ({ ...node, zone: zones[i] }));
-  return withAnswer(
+  return addSweepTradeoffs(
     { ...others, cluster: { ...cluster, nodes } },
     Map.groupBy(samples, ({ row }) => row),
   );
@@ -119,7 +119,7 @@ function existing(options: Options, isAboutSettings: boolean): string {
   };
   const { result, samples } = sweepOf(options);
   const { answer: _, ...sweep } = result;
-  const run = withAnswers(
+  const run = addTradeoffs(
     { ...NOTHING, kind: 'bench', sweeps: [sweep], database },
     Map.groupBy(samples, ({ row }) => row),
   );
@@ -189,7 +189,7 @@ const TEXTS: Readonly<Record<string, (facts: Facts) => string | null>> = {
   doubts: ({ result }) => mainColumns(benchTable(result)).notes.join('\n') || null,
   workload: ({ result }) => workloadText(result),
   answer: ({ result }) =>
-    result.answer === undefined ? null : markdownTable(answerTable(result.answer, result, true), true).replace(/\n\n/g, '\n'),
+    result.answer === undefined ? null : markdownTable(tradeoffTable(result.answer, result, true), true).replace(/\n\n/g, '\n'),
   terminal: (facts) => terminalChart(facts, 80),
 };
 

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'vitest';
 import { packageRoot } from '#entry';
-import { withAnswers } from '../../../src/bench/measure/add-tradeoffs.ts';
+import { addTradeoffs } from '../../../src/bench/measure/add-tradeoffs.ts';
 import type { DatabaseResult, RunResult } from '../../../src/bench/measure/result-schema.ts';
 import { type Chart, UPRIGHT_TITLE } from '../../../src/bench/report/charts/chart.ts';
 import { timeChart } from '../../../src/bench/report/charts/time.ts';
@@ -77,7 +77,7 @@ test('the report of an existing database, and of a comparison of databases', () 
   // Other reports have the other explanations.
   const comparison = textOf({ ...input.result, kind: 'run', sweeps: compared }).replace(/^- \*\*(?!PostgreSQL|Delays).*\n/gm, '');
   const sweeps = input.result.sweeps.map((sweep) => ({ ...sweep, answer: { ...sweep.answer!, advice: undefined } }));
-  expectGolden(`${TESTDATA}/databases.md`, `${textOf(withAnswers({ ...input.result, sweeps, database }, new Map()))}\n${comparison}`);
+  expectGolden(`${TESTDATA}/databases.md`, `${textOf(addTradeoffs({ ...input.result, sweeps, database }, new Map()))}\n${comparison}`);
 });
 
 test('the outline of each report: what it begins with, and its sections with their tables', async () => {

@@ -13,7 +13,7 @@ interface Kept {
   readonly outcome?: object | undefined;
 }
 
-const VERBS = { bench: 'bench', run: 'run lab-2', durability: 'bench --durability', chaos: 'chaos' } as const;
+const COMMANDS = { bench: 'bench', run: 'run lab-2', durability: 'bench --durability', chaos: 'chaos' } as const;
 
 /** Creates `dir` if necessary. */
 export async function writeRunFolder(dir: string, { result, samples, trace, trials = [], environment, outcome }: Kept): Promise<void> {
@@ -21,7 +21,7 @@ export async function writeRunFolder(dir: string, { result, samples, trace, tria
   await run.writeJson(RUN_FILES.spec, { seed: 1 });
   await run.writeJson(RUN_FILES.environment, environment ?? { kvctl: '0.1.0', node: 'v24.0.0', processors: '2 x a test' });
   const ended = { ended_at: '2025-11-21T01:46:01Z', exit_code: 0, error: null, remarks: [] };
-  const command = `kvctl ${VERBS[result.kind]} --seed 1`;
+  const command = `kvctl ${COMMANDS[result.kind]} --seed 1`;
   const begun = { format: RUN_FORMAT, ending: 'complete', command, started_at: '2025-11-21T01:45:01Z' };
   await run.writeJson(RUN_FILES.outcome, { ...begun, ...ended, ...outcome });
   await run.writeJson(RUN_FILES.summary, result);

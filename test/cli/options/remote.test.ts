@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
 import { selectRemote } from '../../../src/cli/options/remote.ts';
 import { createProgram } from '../../../src/cli/program.ts';
-import { VERBS } from '../../../src/commands.ts';
+import { COMMANDS } from '../../../src/commands.ts';
 import { makeHome } from '../../cluster/sandbox.ts';
 
 const LEADER = 'http://127.0.0.1:8000';
@@ -12,11 +12,11 @@ afterEach(() => vi.unstubAllEnvs());
 /** Returns the cluster that options and variables select for the verb. */
 async function selectedFor(words: readonly string[], variables: Readonly<Record<string, string>> = {}, verb = 'get') {
   for (const name of ['KVCTL_NAME', 'KVCTL_LEADER', 'KVCTL_TOKEN', 'KVCTL_NODE_URLS']) vi.stubEnv(name, variables[name]);
-  const program = createProgram(VERBS);
+  const program = createProgram(COMMANDS);
   // `ls` is used because it takes no arguments.
   program.commands.find((command) => command.name() === 'ls')?.action(() => {});
   program.parse(['ls', ...words], { from: 'user' });
-  return selectRemote(program, VERBS[verb]!);
+  return selectRemote(program, COMMANDS[verb]!);
 }
 
 test('the cluster is what stands on the command line, if a variable says otherwise', async () => {
@@ -42,6 +42,6 @@ test('addresses of nodes add up, over commas, repetition and the variable', asyn
 
 test('verbs that work on processes and files of this machine refuse an address, and no other verb does', async () => {
   const refused: string[] = [];
-  for (const verb of Object.keys(VERBS)) await selectedFor(['--leader', LEADER], {}, verb).catch(() => refused.push(verb));
+  for (const verb of Object.keys(COMMANDS)) await selectedFor(['--leader', LEADER], {}, verb).catch(() => refused.push(verb));
   expect(refused).toEqual(['up', 'down', 'restart', 'ls', 'logs', 'token', 'exec', 'env', 'run', 'chaos', 'kill', 'pause', 'resume']);
 });

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { choosePorts, isPortFree, seldomUsedPort } from '../../../src/cluster/drivers/ports.ts';
-import { isAnswered } from '../../../src/io/listening.ts';
+import { isListening } from '../../../src/io/listening.ts';
 import { freePorts, occupy } from '../sandbox.ts';
 
 const none = new Map<number, string>();
@@ -20,7 +20,7 @@ test('a server that is too busy to accept a connection does not answer, and has 
   // The system accepts two connections for it.
   const waiting = [1, 2].map(() => connect(port, '127.0.0.1').on('error', () => undefined));
   await Promise.all(waiting.map((socket) => once(socket, 'connect')));
-  expect([await isAnswered(port), await isPortFree(port)]).toEqual([false, false]);
+  expect([await isListening(port), await isPortFree(port)]).toEqual([false, false]);
 });
 
 test('a busy port in the block that was asked for is an error that names the owner', async () => {

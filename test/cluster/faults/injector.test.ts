@@ -8,7 +8,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { resolveEntry } from '#entry';
 import type { Episode } from '../../../src/bench/plan/chaos-schedule.ts';
 import { Nemesis } from '../../../src/bench/testbeds/cluster/nemesis.ts';
-import { openOwnCluster } from '../../../src/bench/testbeds/cluster/open-cluster.ts';
+import { startTemporaryCluster } from '../../../src/bench/testbeds/cluster/open-cluster.ts';
 import { FaultInjector } from '../../../src/cluster/faults/injector.ts';
 import { type Action, describeAction, type FaultKind, TRAITS } from '../../../src/cluster/model/action.ts';
 import { parseSpec } from '../../../src/cluster/spec/spec.ts';
@@ -55,7 +55,7 @@ test('each action says what became of it, and its setting stays in force until a
   writeFileSync(join(home.path, 'older.mjs'), OLDER);
   const { signal } = new AbortController();
   const spec = parseSpec({ followers: 2, quorum: 1, delay: '1', port: await freePorts(3), settings: { FAULT_INJECTION: 'on' } });
-  const cluster = Object.assign(await openOwnCluster(spec, { signal, entry: join(home.path, 'older.mjs') }), { entry: undefined });
+  const cluster = Object.assign(await startTemporaryCluster(spec, { signal, entry: join(home.path, 'older.mjs') }), { entry: undefined });
   const { client, nodes } = cluster;
   let injector: FaultInjector;
 

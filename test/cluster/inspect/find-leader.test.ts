@@ -1,6 +1,6 @@
 /** Who leads, by what the nodes say of themselves and of each other. */
 import { expect, onTestFinished, test } from 'vitest';
-import { certainLeader, findLeader, isReplaced, leaderOf, whyNobodyTakesOver } from '../../../src/cluster/inspect/find-leader.ts';
+import { certainLeader, explainMissingFailover, findLeader, isReplaced, leaderOf } from '../../../src/cluster/inspect/find-leader.ts';
 import type { NodeStatus } from '../../../src/store/api/api.ts';
 import { answerJson, scriptedPeer } from '../../store/client/scripted-peer.ts';
 import { FOLLOWS, STREAMS } from '../answers.ts';
@@ -73,9 +73,9 @@ test('a hanging node causes no delay, and a wrong node or another server does no
 
 test('a missing failover is reported only after every candidate has reported its reason', () => {
   const failover = (waiting_for: string | null) => ({ failover: { timeout_ms: 1_000, missing_ms: 2_000, waiting_for } });
-  expect(whyNobodyTakesOver([says('n2', failover('too few')), says('n3', failover(null))])).toBeNull();
-  expect(whyNobodyTakesOver([says('n2', failover('too few')), says('n3', { ...failover(null), is_blank: true })])).toBe('too few');
-  expect(whyNobodyTakesOver([])).toBeNull();
+  expect(explainMissingFailover([says('n2', failover('too few')), says('n3', failover(null))])).toBeNull();
+  expect(explainMissingFailover([says('n2', failover('too few')), says('n3', { ...failover(null), is_blank: true })])).toBe('too few');
+  expect(explainMissingFailover([])).toBeNull();
 });
 
 test.each<[string, string[], number, string | null]>([
@@ -88,5 +88,5 @@ test.each<[string, string[], number, string | null]>([
   ['all are dead', [], 1, 'no node runs'],
 ])('with local processes, the command does not wait until the nodes have looked for a leader: %s', (_name, running, quorum, why) => {
   const answers = running.map((id) => follows(id, 'n1', 1, { k_min: quorum }));
-  expect(whyNobodyTakesOver(answers, running)).toBe(why);
+  expect(explainMissingFailover(answers, running)).toBe(why);
 });

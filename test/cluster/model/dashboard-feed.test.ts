@@ -10,8 +10,8 @@
  *   refuse N, lose VERSIONS, history SINCE
  */
 import { test } from 'vitest';
-import { type ClusterLook, Feed, type NodeLook } from '../../../src/cluster/model/dashboard-feed.ts';
-import type { Line, ShownCluster, ShownNode } from '../../../src/cluster/model/dashboard-protocol.ts';
+import { type ClusterLook, DashboardFeed, type NodeLook } from '../../../src/cluster/model/dashboard-feed.ts';
+import type { DashboardLine, ShownCluster, ShownNode } from '../../../src/cluster/model/dashboard-protocol.ts';
 import { formatDistribution } from '../../../src/lib/distribution.ts';
 import type { TraceItem } from '../../../src/store/api/api.ts';
 import { expectPlay } from '../../support/play.ts';
@@ -73,7 +73,7 @@ function clusterText({ nodes, leader, lastLeader, epoch, quorum, writesPerSecond
   return [`${led}, epoch ${epoch}, quorum ${quorum}${load}`, ...unusual].join('; ');
 }
 
-function lineText(line: Line): string {
+function lineText(line: DashboardLine): string {
   if (line.kind === 'mark') return `mark: ${line.text}`;
   if (line.kind === 'cluster') return line.cluster === null ? 'no cluster' : clusterText(line.cluster);
   if (line.kind !== 'writes') return '';
@@ -85,7 +85,7 @@ function lineText(line: Line): string {
   return [...(writes.length > 4 ? [...writes.slice(0, 1), `${writes.length - 1} more`] : writes), ...refused].join('; ');
 }
 
-function does(feed: Feed, text: string): readonly Line[] | string {
+function does(feed: DashboardFeed, text: string): readonly DashboardLine[] | string {
   const [at = '', what = '', ...words] = text.split(' ');
   const atMs = T + Number(at);
   if (what === 'see') return feed.see(words[0] === 'gone' ? null : lookOf(words), atMs);
@@ -104,7 +104,7 @@ function does(feed: Feed, text: string): readonly Line[] | string {
 
 test('feed.txt', async () => {
   await expectPlay('test/cluster/model/plays/feed.txt', async (input) => {
-    const feed = new Feed();
+    const feed = new DashboardFeed();
     const [last = ''] = input
       .split(' | ')
       .map((text) => does(feed, text))

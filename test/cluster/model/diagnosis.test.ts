@@ -3,7 +3,7 @@
  * leader are `safe`, `unsafe` or `impossible` to promote.
  */
 import { test } from 'vitest';
-import { type Candidacy, type NodeCondition, type SeenCluster, sayTrouble, troubleOf } from '../../../src/cluster/model/diagnosis.ts';
+import { type Candidacy, diagnose, formatDiagnosis, type NodeCondition, type SeenCluster } from '../../../src/cluster/model/diagnosis.ts';
 import type { StoreName } from '../../../src/store/api/store.ts';
 import { expectPlay, wordsOf } from '../../support/play.ts';
 
@@ -24,9 +24,9 @@ test('each command that is named works (failures 107, 189)', async () => {
     const leader = said.has('leaderless') ? null : 'n1';
     const [quorum, store] = [Number(said.get('quorum') ?? 3), (said.get('store') ?? 'sqlite') as StoreName];
     const cluster: SeenCluster = { nodes, leader, lastLeader: 'n1', quorum, store, ...(said.has('failover') && { hasSuccessor: true }) };
-    const trouble = troubleOf(cluster);
+    const trouble = diagnose(cluster);
     if (trouble === null) return 'nothing';
-    const { finding, advice } = sayTrouble(cluster, trouble, { option: ' -n lab', hasProcesses: true });
+    const { finding, advice } = formatDiagnosis(cluster, trouble, { option: ' -n lab', hasProcesses: true });
     return `${finding} | ${advice}`;
   });
 });

@@ -1,12 +1,12 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { Comparison, haveSameContent, parityTotals, sameRow, unreachableRow } from '../../../src/cluster/model/replica-diff.ts';
+import { haveSameContent, parityTotals, ReplicaComparison, sameRow, unreachableRow } from '../../../src/cluster/model/replica-diff.ts';
 import type { Dump } from '../../../src/store/api/api.ts';
 
 /** Rows in the form `key: [version, value]`; a null value is a tombstone. */
 type Rows = Record<string, readonly [version: string, value: string | null]>;
 
-type Row = Parameters<Comparison['leaderHas']>;
+type Row = Parameters<ReplicaComparison['leaderHas']>;
 
 const DIGEST = '0123456789abcdef0123456789abcdef';
 
@@ -31,7 +31,7 @@ function dump(rows: Rows, header: Partial<Dump> = {}): Dump {
 
 /** Gives the rows of both sides in turn, as they arrive if both are read at the same pace. */
 function compare(leader: Dump, follower: Dump) {
-  const comparison = new Comparison(leader, follower);
+  const comparison = new ReplicaComparison(leader, follower);
   const [ofLeader, ofFollower] = [leader, follower].map(({ rows }) =>
     [...rows].map(([key, { value, version }]) => [key, { version, content: value }] as const),
   ) as [Row[], Row[]];

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { counterfactual } from '../../../src/bench/measure/counterfactual.ts';
-import { answerTime, replicationTimes, type WriteTrace } from '../../../src/cluster/model/write-trace.ts';
+import { replicationTimes, responseTime, type WriteTrace } from '../../../src/cluster/model/write-trace.ts';
 
 function write(storedMs: number | null, ...ackedMs: (number | null)[]): WriteTrace {
   const followers = Object.fromEntries(ackedMs.map((acked, i) => [`n${i + 2}`, { delayMs: acked ?? 0, sentMs: acked, ackedMs: acked }]));
@@ -19,7 +19,7 @@ test('a write is acknowledged at the first moment with its own copy and k acks, 
       const first = moments.find(
         (now) => item.storedMs !== null && item.storedMs <= now && acks.filter((ack) => ack !== null && ack <= now).length >= k,
       );
-      expect(answerTime(item, k)).toBe(first ?? Infinity);
+      expect(responseTime(item, k)).toBe(first ?? Infinity);
     }),
   );
 });

@@ -110,16 +110,16 @@ test('a node that answers, but does not give its data, is unknown and not unreac
 test('a node is waited for as long as its answer grows, however long that takes', async () => {
   const leader = await node({ id: 'n1' });
   const text = await (await fetch(`${leader.url}/dump?rows=0`)).text();
-  const patienceMs = 1_000;
+  const timeoutMs = 1_000;
   const slow = await node({ id: 'n2' }, (response) => {
     const beganMs = performance.now();
     const timer = setInterval(() => {
-      if (performance.now() - beganMs < 2 * patienceMs) return response.write('\n');
+      if (performance.now() - beganMs < 2 * timeoutMs) return response.write('\n');
       clearInterval(timer);
       return response.end(text.replace('n1', 'n2'));
     }, 50);
   });
-  const client = clientWithin(patienceMs);
+  const client = clientWithin(timeoutMs);
   expect(await compareDigests(client, { leader, followers: [slow] })).toMatchObject([{ node: 'n2', status: 'match' }]);
 });
 
@@ -129,7 +129,7 @@ function leaderThatSays(replicas: Readonly<Record<string, { readonly lag: number
   return node({ id: 'n1', replicas: rows });
 }
 
-const PATIENCE_MS = 300;
+const TIMEOUT_MS = 300;
 
 test.each([
   ['a node that is gone and behind', { n2: { lag: 0, isUp: true }, n3: { lag: 2, isUp: false } }, ['n3'], false],
@@ -142,7 +142,7 @@ test.each([
   const leader = await leaderThatSays(replicas);
   const client = clientWithin(5_000);
   const followers = Object.keys(replicas).map((id) => ({ id, url: 'http://127.0.0.1:1' }));
-  const settling = await waitForParity({ client, leader, followers }, PATIENCE_MS, new AbortController().signal, new Set(gone));
+  const settling = await waitForParity({ client, leader, followers }, TIMEOUT_MS, new AbortController().signal, new Set(gone));
   expect(settling.settleMs).toBeNull();
   const looks = leader.seen.filter(({ target }) => target === '/admin/replica-status').length;
   expect(looks > 1).toBe(isWaitedFor);

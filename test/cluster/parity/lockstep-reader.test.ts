@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Pace } from '../../../src/cluster/parity/lockstep-reader.ts';
+import { Lockstep } from '../../../src/cluster/parity/lockstep-reader.ts';
 
 async function* batches(count: number, silentAfter = Number.POSITIVE_INFINITY): AsyncGenerator<number> {
   for (let i = 0; i < count; i += 1) {
@@ -9,7 +9,7 @@ async function* batches(count: number, silentAfter = Number.POSITIVE_INFINITY): 
 }
 
 test('a stream waits for a slower one, but not for one that is silent', async () => {
-  const pace = new Pace();
+  const pace = new Lockstep();
   const read = [0, 0, 0];
   let farthest = 0;
   const count = (stream: number) => () => {

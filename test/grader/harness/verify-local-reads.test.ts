@@ -2,8 +2,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { gradeServers } from '../../../src/grader/grade-submission.ts';
-import { Subject } from '../../../src/grader/harness/system-under-test.ts';
-import { ownWitnesses } from '../../../src/grader/harness/verify-local-reads.ts';
+import { SystemUnderTest } from '../../../src/grader/harness/system-under-test.ts';
+import { verifyLocalReads } from '../../../src/grader/harness/verify-local-reads.ts';
 import { chosenChecks } from '../../../src/grader/run-checks.ts';
 import type { LabNode, NodeControl } from '../../../src/labs/servers.ts';
 import { type Answer, type Request, startStore, USUAL, usual } from '../../labs/small-store.ts';
@@ -62,8 +62,8 @@ test.each([
   ['that respond late show their own data', { delays: 'after' }, SOURCES, undefined, undefined],
 ] as const)('followers %s', { timeout: 30_000 }, async (_what, kind, texts, path, asksLeader) => {
   const { servers, control, found, signal } = await start(kind);
-  const subject = new Subject({ ...servers, mapping: USUAL }, control, signal);
-  const witnesses = await ownWitnesses(subject, texts);
+  const subject = new SystemUnderTest({ ...servers, mapping: USUAL }, control, signal);
+  const witnesses = await verifyLocalReads(subject, texts);
   expect(witnesses.followers.map(({ read }) => read?.path)).toEqual([path, path]);
   expect(witnesses.asksLeader).toBe(asksLeader);
   // The leader alone, and then the others with it.
@@ -72,7 +72,9 @@ test.each([
 
 test('a leader is not stopped if its followers get the writes later', async () => {
   const { servers, control, found, signal } = await start({ delays: 'before' });
-  expect(await ownWitnesses(new Subject({ ...servers, mapping: USUAL }, control, signal), [])).toEqual({ followers: servers.followers });
+  expect(await verifyLocalReads(new SystemUnderTest({ ...servers, mapping: USUAL }, control, signal), [])).toEqual({
+    followers: servers.followers,
+  });
   expect(found.stops).toBe(0);
 });
 

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { dockerError } from '../../../src/cluster/drivers/compose/docker.ts';
 import { namesOf, Pages } from '../../../src/grader/report/course-pages.ts';
 import { withReason } from '../../../src/labs/compose/containers.ts';
-import { blameOf, failedStart, forStudent, inItsWords, troubleOf } from '../../../src/labs/grading-error.ts';
+import { blameOf, failedStart, forStudent, gradingErrorOf, inItsWords } from '../../../src/labs/grading-error.ts';
 import { findComposeFile } from '../../../src/labs/submission/files.ts';
 import { KvctlError } from '../../../src/lib/errors.ts';
 import { directoryWith } from '../../labs/directory.ts';
@@ -90,12 +90,12 @@ test.each([
 });
 
 test('an error that kvctl does not know is a bug of its own, and one submission’s trouble like any other', () => {
-  expect(troubleOf(new TypeError('x is not a function'))).toMatchObject({
+  expect(gradingErrorOf(new TypeError('x is not a function'))).toMatchObject({
     code: 'internal',
     message: expect.stringMatching(/^unexpected error: x is not a function\nthis is a bug in kvctl/),
   });
   const known = new KvctlError('usage', 'expected x');
-  expect(troubleOf(known)).toBe(known);
+  expect(gradingErrorOf(known)).toBe(known);
 });
 
 test('errors have the addresses of the submission’s own file, and no advice for clusters of kvctl', () => {

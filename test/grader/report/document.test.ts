@@ -6,9 +6,9 @@ import { exitCodeOf } from '../../../src/grader/command/check.ts';
 import { showAll } from '../../../src/grader/command/view.ts';
 import { type Check, type CheckFinding, doesNotApply, failed, pass, unknown } from '../../../src/grader/harness/check.ts';
 import type { GradedServers } from '../../../src/grader/harness/graded-servers.ts';
-import { Subject } from '../../../src/grader/harness/system-under-test.ts';
+import { SystemUnderTest } from '../../../src/grader/harness/system-under-test.ts';
 import { type GradeReport, reportOf } from '../../../src/grader/report/document.ts';
-import { troublePage } from '../../../src/grader/report/markdown.ts';
+import { errorPage } from '../../../src/grader/report/markdown.ts';
 import { requirementsPage } from '../../../src/grader/report/requirements.ts';
 import type { CheckResult } from '../../../src/grader/run-checks.ts';
 import type { ComposeNode } from '../../../src/labs/compose/services.ts';
@@ -20,7 +20,7 @@ import { expectGolden } from '../../support/golden.ts';
 
 const leader = { name: 'leader', url: 'http://127.0.0.1:1' };
 const TARGET: GradedServers = { mapping: LAB_1, leader, followers: [], quorum: 1, delay: null, isDurable: false, timeoutMs: 1 };
-const subjectOf = (more: Partial<GradedServers> = {}) => new Subject({ ...TARGET, ...more }, null, new AbortController().signal);
+const subjectOf = (more: Partial<GradedServers> = {}) => new SystemUnderTest({ ...TARGET, ...more }, null, new AbortController().signal);
 
 const CHECK = { title: 'A title', about: 'Why.', needs: [], run: async () => pass('') } as const;
 const resultOf = (id: string, finding: CheckFinding, more: Partial<Check> = {}): CheckResult => ({
@@ -119,7 +119,7 @@ test('what is checked is listed before the first run', () => {
 
 test('only the page of a submission that did not start has the command that starts it', () => {
   const errors = [failedStart('build', 'no such file'), new KvctlError('usage', 'no Compose file')];
-  expect(errors.map((error) => troublePage('anna', error, 'anna').replace(/^# anna\n\n.*\n\n/, ''))).toEqual([
+  expect(errors.map((error) => errorPage('anna', error, 'anna').replace(/^# anna\n\n.*\n\n/, ''))).toEqual([
     '```text\nno such file\n```\n\nTo repeat it, run this in the directory of the Compose file:\n\n```sh\ndocker compose up --build\n```\n\n',
     '```text\nno Compose file\n```\n\n',
   ]);

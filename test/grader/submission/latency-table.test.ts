@@ -1,7 +1,7 @@
 /** Latencies by write quorum, as submissions save them. */
 import { expect, test } from 'vitest';
 import { verdictOn } from '../../../src/grader/checks/deliverables.ts';
-import { type LatencyTable, latencyTables } from '../../../src/grader/submission/latency-table.ts';
+import { findLatencyTables, type LatencyTable } from '../../../src/grader/submission/latency-table.ts';
 
 const ROWS = [1, 2, 3].map((quorum) => [quorum, 10 * quorum] as const);
 const JSON_ROWS = ROWS.map(([quorum, mean]) => ({ quorum, mean, p95: 99 }));
@@ -22,7 +22,7 @@ test.each([
   ['a.json', JSON.stringify({ '1': [5, 15], '2': [20], '3': [30] }), false],
   ['a.json', JSON.stringify({ quorums: [1, 2, 3], avg_latencies: [10, 20, 30] }), false],
 ])('%s with %j has the latencies', (name, text, isInMs) => {
-  const [table] = latencyTables({ name, text });
+  const [table] = findLatencyTables({ name, text });
   expect(table).toEqual({ name, column: null, latencies: new Map(ROWS), isInMs, isAmbiguous: false });
 });
 
@@ -35,12 +35,12 @@ test.each([
   ['a.json', '{"1": null, "2": {}, "3": "x"}'],
   ['README.md', '| Quorum | Latency |\n|---|---|\n| one | fast |'],
 ])('%s with %j has none', (name, text) => {
-  expect(latencyTables({ name, text })).toEqual([]);
+  expect(findLatencyTables({ name, text })).toEqual([]);
 });
 
 const tableOf = (...cells: readonly string[]) => {
   const rows = cells.map((cell, index) => `| ${index + 1} | ${cell} |`);
-  return latencyTables({ name: 'README.md', text: ['| Quorum | Mean (ms) |', '|---|---|', ...rows].join('\n') })[0] as LatencyTable;
+  return findLatencyTables({ name: 'README.md', text: ['| Quorum | Mean (ms) |', '|---|---|', ...rows].join('\n') })[0] as LatencyTable;
 };
 
 test.each([
@@ -61,7 +61,7 @@ test.each([
 
 test('each latency of a table counts, because the first one may be that of the replication', () => {
   const text = 'Quorum,Avg Repl Latency (ms),Median (ms),Max (ms),Client Mean (ms)\n1,50,9,99,10\n2,51,19,99,20\n3,50,29,99,30\n';
-  const tables = latencyTables({ name: 'a.csv', text });
+  const tables = findLatencyTables({ name: 'a.csv', text });
   expect(tables.map(({ column }) => column)).toEqual(['Avg Repl Latency (ms)', 'Client Mean (ms)', 'Median (ms)']);
   expect([...(tables[1]?.latencies.values() ?? [])]).toEqual([10, 20, 30]);
 });
@@ -74,5 +74,5 @@ test('an analysis fails only if its numbers can be read in one way', () => {
   expect(kindOf('1015.3', '760.1', '512.4')).toBe('differs');
   expect(kindOf('1,015', '760', '512')).toBe('unclear');
   const text = 'quorum,latency_ms\n1,512.4\n2,760.1\n3,1,015.3';
-  expect(verdictOn(latencyTables({ name: 'a.csv', text })[0] as LatencyTable, measured, 1000).kind).toBe('unclear');
+  expect(verdictOn(findLatencyTables({ name: 'a.csv', text })[0] as LatencyTable, measured, 1000).kind).toBe('unclear');
 });

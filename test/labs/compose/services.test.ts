@@ -7,14 +7,14 @@
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import type { Members } from '../../../src/labs/compose/sandbox.ts';
-import { nodesOf } from '../../../src/labs/compose/services.ts';
+import { findComposeNodes } from '../../../src/labs/compose/services.ts';
 import { settingsOf } from '../../../src/labs/compose/settings.ts';
 import { variablesNamed } from '../../../src/labs/submission/source-settings.ts';
 import { LAB_NAMES, readLabText } from '../../support/lab-compose.ts';
 import { expectPlay } from '../../support/play.ts';
 
 function nodesText(services: Members): string {
-  const nodes = nodesOf(services);
+  const nodes = findComposeNodes(services);
   if (!nodes.ok) return nodes.message;
   const { leader, followers, unlisted, unwatched, doubt } = nodes.value;
   const textOf = (some: readonly (typeof leader)[]) =>
@@ -56,7 +56,7 @@ test('settings.txt', async () => {
 });
 
 test.each(LAB_NAMES)('the nodes of %s are told apart by its own variables', (lab) => {
-  const nodes = nodesOf((parse(readLabText(lab)) as { services: Members }).services);
+  const nodes = findComposeNodes((parse(readLabText(lab)) as { services: Members }).services);
   const names = nodes.ok ? [nodes.value.leader, ...nodes.value.followers].map(({ name }) => name) : nodes.message;
   expect(names).toEqual(['leader', 'follower1', 'follower2', 'follower3', 'follower4', 'follower5']);
 });

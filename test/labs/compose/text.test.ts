@@ -1,12 +1,12 @@
 /** What an author wrote as text stays text, whichever version of YAML reads it. */
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { composeText, parseResolved } from '../../../src/labs/compose/text.ts';
+import { formatComposeFile, parseResolved } from '../../../src/labs/compose/text.ts';
 
 const TEXTS = ['', ...'yes no on off 12:30 1_000 10:00:00 2026-12-20 0755 0x1f 1e3 1.10 ~ null true 5$$'.split(' ')];
 
 test('texts reach Compose as the author wrote them', () => {
-  const text = composeText({ services: { a: { environment: TEXTS } } });
+  const text = formatComposeFile({ services: { a: { environment: TEXTS } } });
   for (const version of ['1.1', '1.2'] as const) expect(parse(text, { version })).toEqual({ services: { a: { environment: TEXTS } } });
 });
 

@@ -4,7 +4,7 @@
  */
 import type { BrowserContextOptions, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { Line } from '../../../src/cluster/model/dashboard-protocol.ts';
+import type { DashboardLine } from '../../../src/cluster/model/dashboard-protocol.ts';
 import { DashboardServer } from '../../../src/pages/dashboard/server.ts';
 import { freePorts } from '../../cluster/sandbox.ts';
 import { useBrowser } from '../e2e/browser.ts';
@@ -15,10 +15,10 @@ const TOKEN = 'a'.repeat(48);
 const WINDOWS = ['320x640', '390x844', '768x1024', '810x1080', '960x1000', '1280x720'];
 const PROJECTORS = ['1024x640', '1280x720', '1920x950'];
 
-type State = (nowMs: number) => readonly Line[];
+type State = (nowMs: number) => readonly DashboardLine[];
 const delaysOf = (max: number) =>
   NODES.map((id) => makeNode(id, { behind: 12, delay: id === 'n1' ? null : { kind: 'uniform', min: 0, max } }));
-const written = (nowMs: number, delays: readonly number[]): Line => {
+const written = (nowMs: number, delays: readonly number[]): DashboardLine => {
   const writes = Array.from({ length: 50 }, (_, seq) => ({
     ...makeWrite(seq, nowMs - 20_000 + seq * 300, delays),
     version: `12.${123_400 + seq}`,

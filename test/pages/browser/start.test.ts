@@ -61,7 +61,7 @@ test('start.txt', { timeout: 120_000 }, async () => {
     listen: () => said.push(news.textContent),
     replay: async () => {
       const { start } = await import('../../../src/pages/browser/start.ts');
-      start((await import('../../../src/pages/browser/recording.ts')).recordingWay(minute as never));
+      start((await import('../../../src/pages/browser/recording.ts')).recordingMode(minute as never));
     },
   };
   await expectPlay('test/pages/browser/testdata/start.txt', async (input) => {
@@ -89,7 +89,7 @@ test('stream.txt', async () => {
     const lines = new ReadableStream({ start: (controller) => (stream = controller) });
     return { status, ok: status === 200, body: lines };
   });
-  const way = (await import('../../../src/pages/browser/dashboard.ts')).dashboardWay();
+  const way = (await import('../../../src/pages/browser/dashboard.ts')).dashboardMode();
   const inputs: Readonly<Record<string, (argument: string) => unknown>> = {
     listen: () => way.listen((event) => said.push(Object.values(event).join(' '))),
     status: (text) => (status = Number(text)),

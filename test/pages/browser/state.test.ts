@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ActionAnswer } from '../../../src/cluster/model/dashboard-protocol.ts';
+import type { ActionResponse } from '../../../src/cluster/model/dashboard-protocol.ts';
 import { shownFeed, step } from '../../../src/pages/browser/state.ts';
 import { after, clusterLine, makeWrite, writesLine } from './lines.ts';
 
@@ -61,7 +61,12 @@ test('a minute that is held stays as it is while the stream goes on', () => {
 });
 
 test('a promotion that may lose writes becomes a question, and any other refusal a sentence', () => {
-  const refused = (error: string): ActionAnswer => ({ ok: false, command: 'kvctl promote n3', error, message: 'expected 4 nodes, got 3' });
+  const refused = (error: string): ActionResponse => ({
+    ok: false,
+    command: 'kvctl promote n3',
+    error,
+    message: 'expected 4 nodes, got 3',
+  });
   const action = { kind: 'promote', nodes: 'n3' } as const;
   const asked = after({ kind: 'answered', action, answer: refused('not_lossless') });
   expect([asked.question, asked.failure]).toEqual(['n3', null]);
@@ -81,6 +86,6 @@ test('the last ten commands are kept, the newest first', () => {
 test('of an action that failed, the page advises nothing that it has no button for', () => {
   const action = { kind: 'quorum', quorum: 1 } as const;
   const message = 'the quorum is still 3: a change needs a majority, 4 nodes, and had 3 in time; start the other nodes, or use force';
-  const answer: ActionAnswer = { ok: false, command: null, error: 'quorum_not_met', message };
+  const answer: ActionResponse = { ok: false, command: null, error: 'quorum_not_met', message };
   expect(after({ kind: 'sent', action }, { kind: 'answered', action, answer }).failure).toMatch(/in time; start the other nodes$/);
 });

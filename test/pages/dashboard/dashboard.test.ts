@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { down, up } from '../../../src/cluster/lifecycle/up-down-restart.ts';
-import type { ActionAnswer, Line, ShownCluster } from '../../../src/cluster/model/dashboard-protocol.ts';
+import type { ActionResponse, DashboardLine, ShownCluster } from '../../../src/cluster/model/dashboard-protocol.ts';
 import { parseSpec } from '../../../src/cluster/spec/spec.ts';
 import { formatDistribution } from '../../../src/lib/distribution.ts';
 import { LineSplitter } from '../../../src/lib/line-splitter.ts';
@@ -52,7 +52,7 @@ function textOf({ leader, isForced, lost, quorum, rate, nodes }: ShownCluster): 
   return `${leader} leads${more}: ${each.join(', ')}`;
 }
 
-const writesOf = (lines: readonly Line[]) => lines.flatMap((line) => (line.kind === 'writes' ? line.writes : []));
+const writesOf = (lines: readonly DashboardLine[]) => lines.flatMap((line) => (line.kind === 'writes' ? line.writes : []));
 
 test('the stream shows what each action has done, and the saved page has it, too', { timeout: 120_000 }, async () => {
   const home = new Home();
@@ -64,7 +64,7 @@ test('the stream shows what each action has done, and the saved page has it, too
   const [port, file] = [await freePorts(1), join(home.path, 'saved.html')];
   const before = process.listeners('SIGINT');
   const ended = runHere(home, ['dashboard', '-n', 'lab', '--port', `${port}`, '--save', file]);
-  const lines: Line[] = [];
+  const lines: DashboardLine[] = [];
   const cluster = () => lines.findLast((line) => line.kind === 'cluster')?.cluster;
   let token = '';
   try {
@@ -75,13 +75,13 @@ test('the stream shows what each action has done, and the saved page has it, too
     const { body: stream } = await fetch(`${origin}/stream`, { headers });
     const splitter = new LineSplitter({ isStrict: true });
     void (async () => {
-      for await (const piece of stream ?? []) lines.push(...splitter.push(piece).map((line) => JSON.parse(line) as Line));
+      for await (const piece of stream ?? []) lines.push(...splitter.push(piece).map((line) => JSON.parse(line) as DashboardLine));
     })().catch(() => {});
     await until('all nodes are equal', () => cluster()?.nodes.every(({ isEqual }) => isEqual) ?? false);
     let shown = '';
     for (const [body, answer, after = shown] of ACTIONS) {
       const response = await fetch(`${origin}/actions`, { method: 'POST', headers, body: JSON.stringify(body) });
-      const { command, ...rest } = (await response.json()) as ActionAnswer;
+      const { command, ...rest } = (await response.json()) as ActionResponse;
       expect(`${command}${rest.ok ? '' : `: ${rest.message}`}`.replace(/^kvctl (\w+) -n lab/, '$1')).toBe(answer);
       if (rest.ok && rest.version !== null)
         await until('the write is shown', () => writesOf(lines).some(({ version }) => version === rest.version));
@@ -102,14 +102,14 @@ test('the stream shows what each action has done, and the saved page has it, too
   const withLesson = await runHere(home, ['dashboard', '--lesson', 'holes', '--leader', `http://127.0.0.1:${port}`]);
   expect(withLesson.stderr).toContain('--lesson: expected no --leader, because a lesson gets a cluster of its own\n');
   const [, recorded = ''] = /id="recording">(.*?)<\/script>/.exec(readFileSync(file, 'utf8')) ?? [];
-  const saved = JSON.parse(recorded) as Line[];
+  const saved = JSON.parse(recorded) as DashboardLine[];
   expect(writesOf(saved).find(({ version }) => version === '1.1')).toMatchObject({ need: 0, lostMs: expect.any(Number) });
   const marks = ['n3 paused', 'n3 resumed', 'n2 cut off', 'n2 connected again', 'delay 9 of n2', 'quorum 2 → 0', 'n1 stopped', 'n2 leads'];
   expect(saved.flatMap((line) => (line.kind === 'mark' ? [line.text] : []))).toEqual(expect.arrayContaining(marks));
 });
 
 test('a recording has the last five minutes: the cluster as it was then, and the writes', () => {
-  const [recording, cluster] = [new Recording(), (atMs: number): Line => ({ kind: 'cluster', atMs, cluster: null })];
+  const [recording, cluster] = [new Recording(), (atMs: number): DashboardLine => ({ kind: 'cluster', atMs, cluster: null })];
   const [write, refusal] = [(atMs: number) => ({ version: `1.${atMs}`, atMs }) as never, (atMs: number) => ({ atMs }) as never];
   const line = { kind: 'writes', atMs: 10, writes: [write(9), write(10)], refused: [refusal(9), refusal(10)] } as const;
   recording.add([cluster(1), cluster(10), line, cluster(12), { kind: 'time', atMs: 300_010 }]);

@@ -1,6 +1,6 @@
 /** Who may see a cluster by the dashboard, and who may break it: a request for each way in that a stranger could try. */
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import type { Line } from '../../../src/cluster/model/dashboard-protocol.ts';
+import type { DashboardLine } from '../../../src/cluster/model/dashboard-protocol.ts';
 import { DashboardServer } from '../../../src/pages/dashboard/server.ts';
 import { freePorts } from '../../cluster/sandbox.ts';
 import { type Call, call, JSON_BODY } from '../../support/raw-http.ts';
@@ -8,7 +8,7 @@ import { type Call, call, JSON_BODY } from '../../support/raw-http.ts';
 const TOKEN = 'a'.repeat(48);
 const BEARER = { authorization: `Bearer ${TOKEN}` };
 const KILL = '{"do":"kill","node":"n6"}';
-const LINE: Line = { kind: 'time', atMs: 1 };
+const LINE: DashboardLine = { kind: 'time', atMs: 1 };
 
 describe('the dashboard', () => {
   let port = 0;

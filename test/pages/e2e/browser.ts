@@ -7,7 +7,7 @@ import { CHROME, hasBrowser, requireBrowser } from '../../support/require.ts';
 
 export const FILE = pathToFileURL(PLAYGROUND_FILE).href;
 /** Longer than a busy machine needs for a few steps. */
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 /** Starts a browser for the tests of a file. `complaints` has what a page of `open` said on its console, and each request that left it. */
 export function useBrowser() {
@@ -27,7 +27,7 @@ export function useBrowser() {
     const context = await browser.newContext({ viewport: { width: 1280, height: 720 }, reducedMotion: 'reduce', ...options });
     onTestFinished(() => context.close());
     const page = await context.newPage();
-    page.setDefaultTimeout(PATIENCE_MS);
+    page.setDefaultTimeout(TIMEOUT_MS);
     page.on('pageerror', (error) => complaints.push(String(error)));
     return page;
   }
@@ -67,7 +67,7 @@ export async function findNews(page: Page, what: RegExp): Promise<void> {
     await followAgain(page);
     return false;
   };
-  await until(`the page has said ${what}`, isFound, PATIENCE_MS, 500);
+  await until(`the page has said ${what}`, isFound, TIMEOUT_MS, 500);
 }
 
 /** Lets a paused page show the newest moment. */

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { clusterStatus } from '../../../src/cluster/inspect/status.ts';
 import { up } from '../../../src/cluster/lifecycle/up-down-restart.ts';
-import type { ActionAnswer, Line, ShownCluster, ShownWrite } from '../../../src/cluster/model/dashboard-protocol.ts';
+import type { ActionResponse, DashboardLine, ShownCluster, ShownWrite } from '../../../src/cluster/model/dashboard-protocol.ts';
 import { parseSpec } from '../../../src/cluster/spec/spec.ts';
 import { clusterPaths } from '../../../src/cluster/state/paths.ts';
 import { listNames, loadState, writeState } from '../../../src/cluster/state/state-file.ts';
@@ -18,11 +18,11 @@ import { homeOfTest, sharedHome } from '../../e2e/home-per-test.ts';
 import { urlOf } from './url-of.ts';
 
 /** Longer than a busy machine needs to start a node and to tell of it. */
-const PATIENCE_MS = 40_000;
+const TIMEOUT_MS = 40_000;
 
 /** A process of `kvctl dashboard` whose stream is read. */
 class Dashboard {
-  readonly lines: Line[] = [];
+  readonly lines: DashboardLine[] = [];
   /** Is filled by `interrupt`. */
   stderr = '';
   readonly #child: ChildProcess;
@@ -47,7 +47,8 @@ class Dashboard {
     const splitter = new LineSplitter({ isStrict: true });
     try {
       const response = await fetch(`${this.#origin}/stream`, { headers: this.#headers });
-      for await (const piece of response.body ?? []) this.lines.push(...splitter.push(piece).map((line) => JSON.parse(line) as Line));
+      for await (const piece of response.body ?? [])
+        this.lines.push(...splitter.push(piece).map((line) => JSON.parse(line) as DashboardLine));
     } catch {
       // The dashboard has ended.
     }
@@ -67,13 +68,13 @@ class Dashboard {
     return writes.findLast((write) => write.version === version);
   }
 
-  async act(action: object): Promise<ActionAnswer> {
+  async act(action: object): Promise<ActionResponse> {
     const response = await fetch(`${this.#origin}/actions`, { method: 'POST', headers: this.#headers, body: JSON.stringify(action) });
-    return (await response.json()) as ActionAnswer;
+    return (await response.json()) as ActionResponse;
   }
 
   async marked(text: string): Promise<void> {
-    await until(`the stream says ${JSON.stringify(text)}`, () => this.marks.includes(text), PATIENCE_MS);
+    await until(`the stream says ${JSON.stringify(text)}`, () => this.marks.includes(text), TIMEOUT_MS);
   }
 
   /** Returns the exit code. */
@@ -95,13 +96,13 @@ test('beside a cluster that is stopped it makes one, which others can use, write
   const [own = ''] = listNames(home.path);
   const pids = loadState(own, home.path).nodes.flatMap(({ pid }) => pid ?? []);
   expect(pids.map((pid) => findProcess(pid) !== null)).toEqual(Array(6).fill(true));
-  await until('a write was answered and has reached everybody', () => isWhole(dashboard.write('1.1')), PATIENCE_MS);
+  await until('a write was answered and has reached everybody', () => isWhole(dashboard.write('1.1')), TIMEOUT_MS);
   expect(dashboard.cluster).toMatchObject({ isOwn: true, leader: 'n1', quorum: 3, rate: 5 });
   expect(await home.kvctl(['quorum', '5', '-n', own])).toMatchObject({ exitCode: 0 });
   await dashboard.marked('quorum 3 → 5');
   expect(await home.kvctl(['quorum', '4', '-n', own])).toMatchObject({ exitCode: 0 });
   expect(await dashboard.act({ do: 'kill', node: 'n1' })).toMatchObject({ ok: true });
-  await until('another node leads', () => !['n1', null, undefined].includes(dashboard.cluster?.leader), PATIENCE_MS);
+  await until('another node leads', () => !['n1', null, undefined].includes(dashboard.cluster?.leader), TIMEOUT_MS);
   expect(dashboard.cluster).toMatchObject({ failoverMs: 2000, hasSuccessor: false, isForced: false });
   expect(await dashboard.interrupt()).toBe(105);
   expect(dashboard.stderr).toContain(`interrupted: removing the temporary cluster "${own}"`);
@@ -114,13 +115,13 @@ test('after a forced promotion it reports that none of its writes is lost, and C
   await up(parseSpec({ followers: 4, quorum: 1, delay: '0', port: await freePorts(5) }), { home: home.path });
   const dashboard = await Dashboard.start(home);
   await dashboard.act({ do: 'write' });
-  await until('the write has reached everybody', () => isWhole(dashboard.write('1.1')), PATIENCE_MS);
+  await until('the write has reached everybody', () => isWhole(dashboard.write('1.1')), TIMEOUT_MS);
   expect(await home.kvctl(['kill', 'n1,n2'])).toMatchObject({ exitCode: 0 });
   expect(await home.kvctl(['promote', 'n3', '--force'])).toMatchObject({ exitCode: 0 });
-  await until('n3 leads', () => dashboard.cluster?.leader === 'n3', PATIENCE_MS);
+  await until('n3 leads', () => dashboard.cluster?.leader === 'n3', TIMEOUT_MS);
   expect(dashboard.cluster).toMatchObject({ isForced: true, lost: null });
   await dashboard.act({ do: 'write' });
-  await until('n3 was asked for the write', () => dashboard.cluster?.lost === 0, PATIENCE_MS);
+  await until('n3 was asked for the write', () => dashboard.cluster?.lost === 0, TIMEOUT_MS);
 
   expect(await dashboard.interrupt()).toBe(105);
   expect(dashboard.stderr).toContain('interrupted: ending the dashboard; the cluster stays as it is now\n');
@@ -149,7 +150,7 @@ describe('on a cluster that runs', () => {
       const child = home.start(['dashboard', '--open', '--port', `${await freePorts(1)}`, '-o', 'json'], { env });
       const ended = finished(child);
       try {
-        await until('the browser is called', () => existsSync(given), PATIENCE_MS);
+        await until('the browser is called', () => existsSync(given), TIMEOUT_MS);
         const address = readFileSync(given, 'utf8');
         const answer = await fetch(address, { redirect: 'manual' });
         child.kill('SIGINT');
@@ -163,12 +164,12 @@ describe('on a cluster that runs', () => {
   );
 
   test('it sends nothing unless it is asked', async () => {
-    await until('three seconds have passed', () => dashboard.lines.filter(({ kind }) => kind === 'time').length > 3, PATIENCE_MS);
+    await until('three seconds have passed', () => dashboard.lines.filter(({ kind }) => kind === 'time').length > 3, TIMEOUT_MS);
     expect(dashboard.lines.flatMap((line) => (line.kind === 'writes' ? line.writes : []))).toEqual([]);
-    const { version, command } = (await dashboard.act({ do: 'write' })) as Extract<ActionAnswer, { ok: true }>;
+    const { version, command } = (await dashboard.act({ do: 'write' })) as Extract<ActionResponse, { ok: true }>;
     expect([version, command]).toEqual(['1.1', 'kvctl put dashboard-1 1']);
     expect(await home.kvctl(['get', 'dashboard-1'])).toMatchObject({ stdout: '1\n' });
-    await until('the write has reached everybody', () => isWhole(dashboard.write('1.1')), PATIENCE_MS);
+    await until('the write has reached everybody', () => isWhole(dashboard.write('1.1')), TIMEOUT_MS);
     expect(dashboard.write('1.1')).toMatchObject({ need: 2, ended: 'ok' });
   });
 
@@ -178,17 +179,17 @@ describe('on a cluster that runs', () => {
     await client.setFaults(nodes[1]?.url ?? '', { disk: 'fail-write' }).finally(() => client.close());
     await dashboard.act({ do: 'write' });
     const condition = () => dashboard.cluster?.nodes.find(({ id }) => id === 'n2')?.condition;
-    await until('n2 is shown as unreachable', () => condition() === 'unreachable', PATIENCE_MS);
+    await until('n2 is shown as unreachable', () => condition() === 'unreachable', TIMEOUT_MS);
     expect(await dashboard.act({ do: 'restart', node: 'n2' })).toEqual(done('kvctl restart n2'));
-    await until('n2 is back', () => condition() === 'running', PATIENCE_MS);
+    await until('n2 is back', () => condition() === 'running', TIMEOUT_MS);
   });
 
   test('the load is as high as it was asked for, and ends', async () => {
     expect(await dashboard.act({ do: 'rate', rate: 40 })).toEqual(done('kvctl dashboard --rate 40'));
-    await until('writes come', () => (dashboard.cluster?.writesPerSecond ?? 0) > 20, PATIENCE_MS);
+    await until('writes come', () => (dashboard.cluster?.writesPerSecond ?? 0) > 20, TIMEOUT_MS);
     await dashboard.act({ do: 'rate', rate: 0 });
-    await until('no more come', () => dashboard.cluster?.writesPerSecond === 0, PATIENCE_MS);
-    await until('all nodes are equal', () => dashboard.cluster?.nodes.every(({ isEqual }) => isEqual) ?? false, PATIENCE_MS);
+    await until('no more come', () => dashboard.cluster?.writesPerSecond === 0, TIMEOUT_MS);
+    await until('all nodes are equal', () => dashboard.cluster?.nodes.every(({ isEqual }) => isEqual) ?? false, TIMEOUT_MS);
   });
 });
 

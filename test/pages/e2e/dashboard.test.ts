@@ -20,7 +20,7 @@ import { urlOf } from './url-of.ts';
 
 const WIDE = { width: 1280, height: 720 };
 /** Longer than a busy machine needs to start a node and to tell of it. */
-const PATIENCE_MS = 40_000;
+const TIMEOUT_MS = 40_000;
 
 describe('the dashboard', () => {
   const home = sharedHome();
@@ -86,7 +86,7 @@ describe('the dashboard', () => {
   async function stopWrites(): Promise<void> {
     const fewer = tab.getByRole('button', { name: 'Fewer writes per second' });
     const isOff = () => fewer.press('Enter').then(async () => (await fewer.getAttribute('aria-disabled')) === 'true');
-    await until('the load is off', isOff, PATIENCE_MS);
+    await until('the load is off', isOff, TIMEOUT_MS);
     await expect.poll(() => textOf('.clients .box p')).toBe('0 writes/s');
   }
   /** The headline may change before the action is answered. */
@@ -121,7 +121,7 @@ describe('the dashboard', () => {
     const controls = async () => (await tab.locator('body').ariaSnapshot()).match(/(?:button|slider) "[^"]*"/g);
     await expect.poll(() => textOf('#news')).toMatch(/^A write waits for 3 of 5 followers: \d+ ms on average/);
     const [told, named, shown] = [await textOf('#news'), await controls(), await textOf('h1')];
-    await until('the page shows another time', async () => (await textOf('h1')) !== shown, PATIENCE_MS);
+    await until('the page shows another time', async () => (await textOf('h1')) !== shown, TIMEOUT_MS);
     expect([await textOf('#news'), await controls()]).toEqual([told, named]);
     // The focus returns to the button that opened the help.
     await tab.getByRole('button', { name: 'Help' }).press('Enter');

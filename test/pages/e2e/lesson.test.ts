@@ -7,7 +7,7 @@ import { findNews, useBrowser } from './browser.ts';
 import { urlOf } from './url-of.ts';
 
 /** Longer than a busy machine needs to start nodes and to look at them. */
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 const { newPage } = useBrowser();
 
 test('with a quorum of 1, writes that two nodes have acknowledged are lost', async () => {
@@ -52,7 +52,7 @@ test('with a quorum of 1, writes that two nodes have acknowledged are lost', asy
     return stdout.match(/"1\.\d+"/g) ?? [];
   };
   // The client of each write that n2 had was told that it is stored.
-  await until('n2 has given up the last write of each key', async () => (await givenUp('n2')).length >= 5, PATIENCE_MS);
+  await until('n2 has given up the last write of each key', async () => (await givenUp('n2')).length >= 5, TIMEOUT_MS);
   const lost = await givenUp('n2');
-  await until('n1 has given them up, too', async () => new Set(await givenUp('n1')).isSupersetOf(new Set(lost)), PATIENCE_MS);
+  await until('n1 has given them up, too', async () => new Set(await givenUp('n1')).isSupersetOf(new Set(lost)), TIMEOUT_MS);
 });

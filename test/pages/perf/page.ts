@@ -15,7 +15,7 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import autocannon from 'autocannon';
 import { chromium } from 'playwright-core';
-import type { Line } from '../../../src/cluster/model/dashboard-protocol.ts';
+import type { DashboardLine } from '../../../src/cluster/model/dashboard-protocol.ts';
 import { LineSplitter } from '../../../src/lib/line-splitter.ts';
 import { median, WRITE_CONNECTIONS, withCluster } from '../../perf/cluster.ts';
 
@@ -99,7 +99,7 @@ async function read(url: string): Promise<{ readonly shown: number; readonly end
   const splitter = new LineSplitter({ isStrict: true });
   const versions = new Set<string>();
   curl.stdout.on('data', (piece: Buffer) => {
-    for (const line of splitter.push(piece).map((text) => JSON.parse(text) as Line)) {
+    for (const line of splitter.push(piece).map((text) => JSON.parse(text) as DashboardLine)) {
       if (line.kind === 'writes') for (const { version } of line.writes) versions.add(version);
     }
   });

@@ -10,7 +10,7 @@ import { parseArgs } from 'node:util';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { chromium } from 'playwright-core';
-import { Feed } from '../../../src/cluster/model/dashboard-feed.ts';
+import { DashboardFeed } from '../../../src/cluster/model/dashboard-feed.ts';
 import { Session } from '../../../src/cluster/simulation/session.ts';
 import { parseRun } from '../../../src/cluster/simulation/session-text.ts';
 import { lookAt, traceOf } from '../../../src/pages/browser/look.ts';
@@ -24,7 +24,7 @@ const RUNS = [
 const SECONDS = 5;
 const LOOKS_PER_MINUTE = 600;
 const EARLY_MINUTES = 10;
-const MOST_GROWTH = 1.1;
+const MAX_GROWTH = 1.1;
 const CHROME = process.env.CHROME_PATH ?? '/usr/bin/chromium';
 
 const { values: options } = parseArgs({ options: { minutes: { type: 'string', default: '60' } } });
@@ -63,7 +63,7 @@ const heapMb = () => {
 const run = parseRun('followers=5 rate=12');
 if (!run.ok) throw new Error(run.message);
 const session = new Session(run.value.settings);
-const feed = new Feed();
+const feed = new DashboardFeed();
 const begunMs = performance.now();
 let earlyMb = 0;
 for (let minute = 1; minute <= Number(options.minutes); minute += 1) {
@@ -79,5 +79,5 @@ for (let minute = 1; minute <= Number(options.minutes); minute += 1) {
 }
 const [lateMb, faster] = [heapMb(), session.now / (performance.now() - begunMs)];
 process.stdout.write(
-  `heap after ${EARLY_MINUTES} minutes ${earlyMb.toFixed(1)} MB, after ${options.minutes} ${lateMb.toFixed(1)} MB (goal at most ${MOST_GROWTH} times: ${judge(lateMb <= MOST_GROWTH * earlyMb)}); time went by ${faster.toFixed(0)} times as fast\n`,
+  `heap after ${EARLY_MINUTES} minutes ${earlyMb.toFixed(1)} MB, after ${options.minutes} ${lateMb.toFixed(1)} MB (goal at most ${MAX_GROWTH} times: ${judge(lateMb <= MAX_GROWTH * earlyMb)}); time went by ${faster.toFixed(0)} times as fast\n`,
 );

@@ -5,7 +5,7 @@
 import { Follower } from '../../../src/store/core/follower.ts';
 import { Leader } from '../../../src/store/core/leader.ts';
 import { Link } from '../../../src/store/core/link.ts';
-import type { Effect, Input, PeerAnswer, ReplicateAnswer } from '../../../src/store/core/message.ts';
+import type { Effect, Input, PeerResponse, ReplicateResponse } from '../../../src/store/core/message.ts';
 import { Network } from '../../../src/store/core/network.ts';
 import { type PendingWrite, PendingWrites } from '../../../src/store/core/pending-writes.ts';
 import { Recovery } from '../../../src/store/core/promise.ts';
@@ -67,7 +67,7 @@ export function effects(name: string, change: (effect: Effect, replica: Replica)
 }
 
 /** Changes what a replica answers another. */
-function answers(name: string, change: (answer: PeerAnswer, replica: Replica) => PeerAnswer): Mutant {
+function answers(name: string, change: (answer: PeerResponse, replica: Replica) => PeerResponse): Mutant {
   return effects(name, (effect, replica) => (effect.t === 'respond' ? { ...effect, message: change(effect.message, replica) } : effect));
 }
 
@@ -131,7 +131,7 @@ export const MUTANTS: readonly Mutant[] = [
     'the leader takes the cursor for the watermark',
     Leader.prototype,
     'answered',
-    (right, link, request, answer: ReplicateAnswer, now) => right(link, request, { ...answer, watermark: answer.cursor }, now),
+    (right, link, request, answer: ReplicateResponse, now) => right(link, request, { ...answer, watermark: answer.cursor }, now),
   ),
   mutant('the ack of a stream record is lent to older versions', Link.prototype, 'answered', (right, ...args) => {
     const sent = right(...args);

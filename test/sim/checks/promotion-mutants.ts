@@ -2,7 +2,7 @@
 import { Follower } from '../../../src/store/core/follower.ts';
 import { Leader } from '../../../src/store/core/leader.ts';
 import type { Link } from '../../../src/store/core/link.ts';
-import type { Effect, Input, NodePosition, PeerAnswer } from '../../../src/store/core/message.ts';
+import type { Effect, Input, NodePosition, PeerResponse } from '../../../src/store/core/message.ts';
 import { Opening, type WonEpoch } from '../../../src/store/core/opening.ts';
 import { Recovery } from '../../../src/store/core/promise.ts';
 import { Replica } from '../../../src/store/core/replica.ts';
@@ -20,7 +20,7 @@ function opened(name: string, change: (opened: WonEpoch) => WonEpoch): Mutant {
 }
 
 /** Changes what a candidate hears. */
-function heard(name: string, change: (answer: PeerAnswer, replica: Replica) => PeerAnswer): Mutant {
+function heard(name: string, change: (answer: PeerResponse, replica: Replica) => PeerResponse): Mutant {
   return mutant(name, Replica.prototype, 'step', function (right, now, input: Input) {
     return right(now, input.t === 'answer' ? { ...input, message: change(input.message, this) } : input);
   });
@@ -40,7 +40,7 @@ export const PROMOTION_MUTANTS: readonly Mutant[] = [
     'the best single node is taken instead of all together',
     Opening.prototype,
     'answered',
-    function (right, request, answer: PeerAnswer, now) {
+    function (right, request, answer: PeerResponse, now) {
       const isLater = answer.t === 'rows' && hasRows.has(this);
       if (answer.t === 'rows' && answer.rows.length > 0) hasRows.add(this);
       right(request, isLater ? { ...answer, rows: [] } : answer, now);
@@ -91,7 +91,7 @@ export const PROMOTION_MUTANTS: readonly Mutant[] = [
   mutant('a node has no commit mark', Disk.prototype, 'syncMark', function () {
     this.markedChanges = 0;
   }),
-  mutant('a restarted leader gathers nothing', Opening.prototype, 'answered', function (right, request, answer: PeerAnswer, now) {
+  mutant('a restarted leader gathers nothing', Opening.prototype, 'answered', function (right, request, answer: PeerResponse, now) {
     if (answer.t !== 'rows' || this.assessment.losslessForQuorum > 0) return right(request, answer, now);
     right(request, { ...answer, rows: [] }, now);
   }),

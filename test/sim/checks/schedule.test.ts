@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { onGrid, Schedule } from '../../../src/cluster/simulation/event-queue.ts';
+import { EventQueue, onGrid } from '../../../src/cluster/simulation/event-queue.ts';
 
 test('events happen by their time, and those of one time in the order in which they were asked for', () => {
-  const schedule = new Schedule();
+  const schedule = new EventQueue();
   const seen: string[] = [];
   schedule.push(5, () => seen.push('c'));
   schedule.push(1, () => {

@@ -3,19 +3,19 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { KvctlError } from '../../../src/lib/errors.ts';
 import { decodeFence, decodeInstall, decodeLook, decodeReplicate, decodeRows, encodeRequest } from '../../../src/store/api/internal.ts';
-import { decodeAnswer, encodeAnswer } from '../../../src/store/api/internal-responses.ts';
+import { decodeResponse, encodeResponse } from '../../../src/store/api/internal-responses.ts';
 import type {
   FenceRequest,
-  InstallAnswer,
   InstallRequest,
+  InstallResponse,
   LookRequest,
   NodePosition,
-  PeerAnswer,
   PeerRequest,
-  ReplicateAnswer,
+  PeerResponse,
   ReplicateRequest,
-  RowsAnswer,
+  ReplicateResponse,
   RowsRequest,
+  RowsResponse,
 } from '../../../src/store/core/message.ts';
 import type { KvRecord } from '../../../src/store/core/record.ts';
 import type { Version } from '../../../src/store/core/version.ts';
@@ -82,7 +82,7 @@ const rowsAbove: fc.Arbitrary<RowsRequest> = fc.record({
   ...{ t: fc.constant('rows'), from: fc.constant('n3'), lineage: wellFormed, epoch: fc.constant(7), incarnation: wellFormed },
   ...{ since: version, limit: fc.integer({ min: 1, max: 1000 }), maxBytes: fc.integer({ min: 1, max: 1000 }) },
 });
-const replicated: fc.Arbitrary<ReplicateAnswer> = fc.record({
+const replicated: fc.Arbitrary<ReplicateResponse> = fc.record({
   t: fc.constant('replicated'),
   incarnation: anyText,
   start: count,
@@ -95,13 +95,13 @@ const replicated: fc.Arbitrary<ReplicateAnswer> = fc.record({
   newest: version,
   changes: count,
 });
-const installed: fc.Arbitrary<InstallAnswer> = fc.record({
+const installed: fc.Arbitrary<InstallResponse> = fc.record({
   t: fc.constant('installed'),
   answer: replicated,
   suspects: fc.array(fc.record({ key: anyText, version }), { maxLength: 5 }),
   checkedTo: version,
 });
-const rows: fc.Arbitrary<RowsAnswer> = fc.record(
+const rows: fc.Arbitrary<RowsResponse> = fc.record(
   { t: fc.constant('rows'), page, rows: fc.array(record, { maxLength: 5 }), start: count },
   { requiredKeys: ['t', 'page', 'rows'] },
 );
@@ -153,9 +153,9 @@ describe('an internal message', () => {
 
   test('that answers comes out as it went in', () => {
     fc.assert(
-      fc.property(fc.oneof(replicated, standing, installed, rows), (answer: PeerAnswer) => {
+      fc.property(fc.oneof(replicated, standing, installed, rows), (answer: PeerResponse) => {
         if (answer.t === 'refused') return;
-        expect(decodeAnswer(encodeAnswer(answer))).toEqual(answer);
+        expect(decodeResponse(encodeResponse(answer))).toEqual(answer);
       }),
     );
   });
@@ -169,7 +169,7 @@ const BODIES: Readonly<Record<string, readonly [text: string, decode: (text: str
   rows: ['', (query) => decodeRows('n1', query)],
   answer: [
     '{"t":"replicated","incarnation":"i","start":1,"watermark":"1.1","cursor":"1.1","cursorEpoch":1,"kMin":null,"newest":"1.1","changes":1}',
-    decodeAnswer,
+    decodeResponse,
   ],
 };
 
@@ -199,12 +199,12 @@ test('internal.txt', () =>
 
 test('answers keep the names that other versions of kvctl know', () => {
   const [known = ''] = BODIES['answer'] ?? [];
-  expect(JSON.parse(encodeAnswer(decodeAnswer(known) as ReplicateAnswer))).toEqual({
+  expect(JSON.parse(encodeResponse(decodeResponse(known) as ReplicateResponse))).toEqual({
     ...JSON.parse(known),
     isBlank: false,
     isCounted: false,
   });
   const at = { epoch: 1, seq: 2 };
-  const encoded = JSON.parse(encodeAnswer({ t: 'rows', page: { since: at, coversTo: at, head: at }, rows: [] }));
+  const encoded = JSON.parse(encodeResponse({ t: 'rows', page: { since: at, coversTo: at, head: at }, rows: [] }));
   expect(encoded).toEqual({ t: 'changes', page: { since: '1.2', covers_to: '1.2', head: '1.2' }, records: [] });
 });

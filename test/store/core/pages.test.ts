@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { PROMPT } from '../../../src/cluster/simulation/new-replica.ts';
 import { LIMITS } from '../../../src/cluster/simulation/stepped-cluster.ts';
 import { Link } from '../../../src/store/core/link.ts';
-import type { ReplicateAnswer } from '../../../src/store/core/message.ts';
+import type { ReplicateResponse } from '../../../src/store/core/message.ts';
 import { Network } from '../../../src/store/core/network.ts';
 import type { Version } from '../../../src/store/core/version.ts';
 import { MemoryStore } from '../../../src/store/node/store/memory.ts';
@@ -11,7 +11,7 @@ import { idleHost } from './replicas.ts';
 
 const ROWS = 1_000;
 const at = (seq: number): Version => ({ epoch: 1, seq });
-const EMPTY: ReplicateAnswer = {
+const EMPTY: ReplicateResponse = {
   t: 'replicated',
   incarnation: 'n2-now',
   start: 1,

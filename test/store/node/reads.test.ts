@@ -1,6 +1,6 @@
 /** Reads that wait: for a version, for a majority, and for a client that leaves. plays/reads.txt has the usual ones. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { ReadAnswer, WriteAnswer } from '../../../src/store/api/api.ts';
+import type { ReadResponse, WriteResponse } from '../../../src/store/api/api.ts';
 import { runHere } from '../../cli/here.ts';
 import { Home } from '../../cli/kvctl.ts';
 import { until } from '../../cluster/sandbox.ts';
@@ -20,7 +20,7 @@ afterAll(() => cluster[Symbol.asyncDispose]());
 const [LEADER, SLOW] = [0, 2] as const;
 const read = (node: number, path: string) => call(cluster.nodes[node]?.port ?? 0, { path });
 const write = async (key: string, value: unknown, query = '') =>
-  expectOk<WriteAnswer>(await put(cluster.leader.port, `/kv/${key}${query}`, JSON.stringify({ value }))).version;
+  expectOk<WriteResponse>(await put(cluster.leader.port, `/kv/${key}${query}`, JSON.stringify({ value }))).version;
 
 /** Cuts these followers off from the leader, or ends that. */
 const cut = async (is_partitioned: boolean, ...followers: readonly string[]) => {
@@ -38,7 +38,7 @@ test('a write whose client is gone goes on: it is committed, and everywhere (fai
   expectError(await read(LEADER, '/kv/left'), 'key_not_found');
   client.close();
   await until('it is committed', isThere('/kv/left'));
-  expect(expectOk<ReadAnswer>(await read(SLOW, '/kv/left'))).toMatchObject({ value: 'alone', node: 'n3' });
+  expect(expectOk<ReadResponse>(await read(SLOW, '/kv/left'))).toMatchObject({ value: 'alone', node: 'n3' });
   expect(client.answers).toEqual([]);
 });
 

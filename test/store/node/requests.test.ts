@@ -4,7 +4,7 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { ApiErrorCode } from '../../../src/lib/errors.ts';
-import type { ReadAnswer, WriteAnswer } from '../../../src/store/api/api.ts';
+import type { ReadResponse, WriteResponse } from '../../../src/store/api/api.ts';
 import { encodeRequest, INTERNAL_PATHS } from '../../../src/store/api/internal.ts';
 import type { FenceRequest, ReplicateRequest } from '../../../src/store/core/message.ts';
 import { until } from '../../cluster/sandbox.ts';
@@ -62,10 +62,10 @@ describe('data', () => {
       ' ',
     );
     for (const [index, path] of raw.entries()) {
-      const written = expectOk<WriteAnswer>(await put(port, `/kv/${path}`, `{"value":${index}}`));
+      const written = expectOk<WriteResponse>(await put(port, `/kv/${path}`, `{"value":${index}}`));
       expect(written).toMatchObject({ key: decodeURIComponent(path), value: index });
     }
-    for (const [index, path] of raw.entries()) expect(expectOk<ReadAnswer>(await get(`/kv/${path}`)).value).toBe(index);
+    for (const [index, path] of raw.entries()) expect(expectOk<ReadResponse>(await get(`/kv/${path}`)).value).toBe(index);
     await settled();
     const lines = await dumped(port);
     expect(lines).toHaveLength(raw.length);
@@ -87,14 +87,14 @@ describe('data', () => {
     const largest = 'x'.repeat(MIB - 2);
     expectOk(await put(port, '/kv/large', JSON.stringify({ value: largest })));
     await settled();
-    for (const node of cluster.nodes) expect(expectOk<ReadAnswer>(await get('/kv/large?read=local', node.port)).value).toBe(largest);
+    for (const node of cluster.nodes) expect(expectOk<ReadResponse>(await get('/kv/large?read=local', node.port)).value).toBe(largest);
     const { detail } = expectError(await put(port, '/kv/large', JSON.stringify({ value: `${largest}x` })), 'too_large');
     expect(detail).toEqual({ bytes: MIB + 1, max_bytes: MIB });
   });
 
   test('is accepted as UTF-16 only with its mark (failures 46, 52)', async () => {
     expectError(await put(port, '/kv/marked', Buffer.from('{"value":1}', 'utf16le')), 'bad_request');
-    expect(expectOk<WriteAnswer>(await put(port, '/kv/marked', Buffer.from('\uFEFF{"value":"é"}', 'utf16le'))).value).toBe('é');
+    expect(expectOk<WriteResponse>(await put(port, '/kv/marked', Buffer.from('\uFEFF{"value":"é"}', 'utf16le'))).value).toBe('é');
     expectOk(await admin('/admin/quorum', '\uFEFF{"write_quorum":1}'));
   });
 });

@@ -7,14 +7,14 @@ import { type RealNode, TOKEN } from '../../support/real-node.ts';
 
 /** Longer than any test, so a response proves that the request did not wait for it. */
 const ENDLESS = '3600s';
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 const client = new KvClient({ token: TOKEN });
 
 test.each(['sqlite', 'memory'] as const)(
   'a quorum hides the slow disk of a follower, and none that of the leader, with data in %s (failures 35, 36)',
   async (store) => {
-    const environment = { FAULT_INJECTION: 'on', QUORUM_TIMEOUT_MS: `${PATIENCE_MS}` };
+    const environment = { FAULT_INJECTION: 'on', QUORUM_TIMEOUT_MS: `${TIMEOUT_MS}` };
     await using cluster = await startHere({ followers: 2, quorum: 1, store, environment });
     const { leader } = cluster;
     const slow = cluster.follower(1);
@@ -25,7 +25,7 @@ test.each(['sqlite', 'memory'] as const)(
     expect(acks).toBe(1);
     expect((await slow.status())?.keys, 'what is not durable yet is not there').toBe(0);
 
-    const waiting = client.put(leader.url, 'key', '"seen"', { quorum: 2, timeoutMs: PATIENCE_MS });
+    const waiting = client.put(leader.url, 'key', '"seen"', { quorum: 2, timeoutMs: TIMEOUT_MS });
     await until('it waits', async () => (await leader.status())?.waiting_writes === 1);
     expect(await slowDown(slow, null)).toMatchObject({ disk_delay: null });
     expect((await waiting).follower_acks).toBe(2);

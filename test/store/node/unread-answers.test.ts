@@ -1,7 +1,7 @@
 /** Responses of several MB from a node as a process: how much of its memory and files a client can take that does not read them. */
 import { existsSync, readdirSync, readlinkSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { ListAnswer } from '../../../src/store/api/api.ts';
+import type { ListResponse } from '../../../src/store/api/api.ts';
 import { until } from '../../cluster/sandbox.ts';
 import { expectError, expectOk } from '../../support/expect-error.ts';
 import { type Answer, call, put, RawConnection, requestText } from '../../support/raw-http.ts';
@@ -52,7 +52,7 @@ test('a node lists 6 MB in pages of bounded size (failure 69)', async () => {
   for (let after: string | null = ''; after !== null; ) {
     const answer = await get(`/kv?limit=1000&after=${after}`, at);
     expect(answer.text.length).toBeLessThan(2 * MIB);
-    const { items, next } = expectOk<ListAnswer>(answer);
+    const { items, next } = expectOk<ListResponse>(answer);
     listed.push(...items.map(({ key }) => key));
     after = next;
   }

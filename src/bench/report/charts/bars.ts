@@ -143,11 +143,11 @@ function stackedBars(facts: Facts, width: number, segments: readonly Segment[], 
   };
 }
 
-function throughputFinding({ measured, result: { sweep }, isDoubtful, name }: Facts): string {
+function throughputFinding({ measured, result: { sweep }, isUnreliable, name }: Facts): string {
   const [first, last] = [measured[0], measured.at(-1)];
   if (first === undefined || last === undefined) return 'No write succeeded';
   const isSame = Math.abs(last.writes_per_s - first.writes_per_s) <= NEARLY_EQUAL * first.writes_per_s;
-  if (isSame || isDoubtful || typeof first.x === 'string') return `Throughput by ${PARAMETERS[sweep.parameter].noun}`;
+  if (isSame || isUnreliable || typeof first.x === 'string') return `Throughput by ${PARAMETERS[sweep.parameter].noun}`;
   return `Throughput: ${figure(first.writes_per_s)} writes/s at ${name([first])}, ${figure(last.writes_per_s)} at ${name([last])}`;
 }
 

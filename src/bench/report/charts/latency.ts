@@ -1,7 +1,7 @@
 /** The line chart of latency against the write quorum, or against another parameter of a sweep. */
 import { capitalised } from '../../../lib/text.ts';
 import { halfInterval } from '../../measure/metrics.ts';
-import { sayStep } from '../explain/latency.ts';
+import { describeStep } from '../explain/latency.ts';
 import { ms, short } from '../format.ts';
 import { PARAMETERS, workloadText } from '../sweep.ts';
 import type { Facts, MeasuredRow } from '../sweep-analysis.ts';
@@ -112,7 +112,7 @@ const MAX_NAME = 26;
 /** Returns the title of the chart. It doubts what the conclusion of the text doubts. */
 export function latencyFinding(facts: Facts): string {
   const finding = findingOf(facts);
-  return facts.isDoubtful ? `Inconclusive: ${finding.charAt(0).toLowerCase()}${finding.slice(1)}` : finding;
+  return facts.isUnreliable ? `Inconclusive: ${finding.charAt(0).toLowerCase()}${finding.slice(1)}` : finding;
 }
 
 function findingOf(facts: Facts): string {
@@ -138,7 +138,7 @@ function findingAcross(facts: Facts, first: MeasuredRow, last: MeasuredRow): str
 }
 
 function quorumFinding(facts: Facts, first: MeasuredRow, last: MeasuredRow): string {
-  if (facts.trend === 'rising' && facts.largestStep !== null) return capitalised(sayStep(facts.largestStep));
+  if (facts.trend === 'rising' && facts.largestStep !== null) return capitalised(describeStep(facts.largestStep));
   if (facts.exception !== null) return findingAcross(facts, first, last);
   switch (facts.trend) {
     case 'rising':

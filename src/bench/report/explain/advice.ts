@@ -1,12 +1,12 @@
 /** The advice for a database in words. Each sentence repeats members of an evaluation (databases/advice/evaluate.ts). */
 import { isConnected } from '../../../databases/advice/evaluate.ts';
-import type { Advice, Evaluation, Replica, Topology } from '../../../databases/advice/topology.ts';
+import type { Advice, Evaluation, Topology, TopologyReplica } from '../../../databases/advice/topology.ts';
 import { count, list } from '../../../lib/text.ts';
-import type { Answer } from '../../measure/result-schema.ts';
+import type { QuorumTradeoffs } from '../../measure/result-schema.ts';
 import { ms } from '../format.ts';
 
 /** Returns the first sentence and the others. `basis` says what an estimate leaves out. */
-export function explainChoice(answer: Answer, chosen: Evaluation, basis: string): readonly string[] {
+export function explainChoice(answer: QuorumTradeoffs, chosen: Evaluation, basis: string): readonly string[] {
   const { advice, source, quorums } = answer;
   if (advice === undefined) return [];
   const { quorum, replicas: ids } = chosen.setting;
@@ -54,7 +54,7 @@ function zoneTexts({ zones }: Evaluation): readonly string[] {
 }
 
 /** The evaluation takes a replica that is not connected for one that can be promoted, which kvctl has not seen. */
-function assumptionTexts({ setting, safe_failover_after: failures }: Evaluation, replicas: readonly Replica[]): readonly string[] {
+function assumptionTexts({ setting, safe_failover_after: failures }: Evaluation, replicas: readonly TopologyReplica[]): readonly string[] {
   const absent = replicas.filter(({ id, condition }) => condition === 'not connected' && setting.replicas.includes(id));
   if (absent.length === 0 || failures === 0) return [];
   return [`The failover is safe only if ${namesOf(absent)} can be promoted on return; kvctl could not check that.`];
@@ -79,7 +79,7 @@ function presentTexts({ present, lines }: Advice): readonly string[] {
   ];
 }
 
-const CONDITIONS: Readonly<Record<Exclude<Replica['condition'], 'streaming' | 'no standby'>, string>> = {
+const CONDITIONS: Readonly<Record<Exclude<TopologyReplica['condition'], 'streaming' | 'no standby'>, string>> = {
   delayed: 'Applying writes with a delay, so not counted for a failover',
   'not applying': 'Not applying writes, or with a delay, so not counted for a failover',
   filtered: 'Applying only some writes because of a replication filter, so not counted for a failover',
@@ -95,6 +95,6 @@ function conditionTexts({ replicas }: Pick<Topology, 'replicas'>): readonly stri
 }
 
 /** Names can occur twice, and ids cannot. */
-function namesOf(replicas: readonly Replica[]): string {
+function namesOf(replicas: readonly TopologyReplica[]): string {
   return list(replicas.map(({ id, name }) => (name === id ? id : `${name} (${id})`)));
 }

@@ -1,6 +1,6 @@
 /** Sentences about a real database: what its locks cost, and how its delays differ from those of kvctl's own store. */
 
-import { recordOf, traitsOf } from '../../../databases/traits.ts';
+import { descriptorOf, traitsOf } from '../../../databases/traits.ts';
 import { list } from '../../../lib/text.ts';
 import { STORES } from '../../../store/api/store.ts';
 import type { BenchResult, RunResult } from '../../measure/result-schema.ts';
@@ -20,7 +20,7 @@ export function explainRowLocks({ measured, result, name }: Facts): string | nul
 }
 
 export function explainSurprises({ result }: Facts): string | null {
-  const surprises = recordOf(result.cluster.store)?.report.surprises ?? [];
+  const surprises = descriptorOf(result.cluster.store)?.report.surprises ?? [];
   return surprises.length === 0 ? null : surprises.join(' ');
 }
 
@@ -50,11 +50,11 @@ export function engineFinding(result: RunResult): string {
   if (common.size === 0) return 'No quorum was measured on more than one database, so there is nothing to compare';
   const quorum = Math.max(...common);
   const costs = measured.flatMap(({ name, rows }) => rows.filter((row) => row.quorum === quorum).map((row) => ({ name, row })));
-  const isDoubtful = ({ row }: (typeof costs)[number]) => row.verdict !== 'ok';
-  const isAll = costs.every(isDoubtful);
+  const isUnreliable = ({ row }: (typeof costs)[number]) => row.verdict !== 'ok';
+  const isAll = costs.every(isUnreliable);
   const texts = costs.map((cost) => {
-    const doubt = !isAll && isDoubtful(cost) ? ' (inconclusive)' : '';
-    return `${ms(cost.row.avg_latency_ms ?? 0)} on ${cost.name}${doubt}`;
+    const caveat = !isAll && isUnreliable(cost) ? ' (inconclusive)' : '';
+    return `${ms(cost.row.avg_latency_ms ?? 0)} on ${cost.name}${caveat}`;
   });
   return `${isAll ? 'Inconclusive: a' : 'A'} write with quorum ${quorum} takes ${list(texts)}`;
 }

@@ -5,11 +5,11 @@ import { type Facts, type MeasuredRow, NEARLY_EQUAL, type SweepStep } from '../s
 
 /** Returns how the latency changes, and then what limits that statement: failed writes, exceptions, and rows that were left out. */
 export function explainConclusion(facts: Facts): readonly [string, ...string[]] {
-  const { rows, measured, compared, isDoubtful, name } = facts;
+  const { rows, measured, compared, isUnreliable, name } = facts;
   const [fails, requests] = [rows.reduce((sum, row) => sum + row.fails, 0), rows.reduce((sum, row) => sum + row.requests, 0)];
   const others = measured.filter((row) => !compared.includes(row));
   return [
-    isDoubtful ? `Inconclusive: ${conclusion(facts)}` : capitalised(conclusion(facts)),
+    isUnreliable ? `Inconclusive: ${conclusion(facts)}` : capitalised(conclusion(facts)),
     ...(fails === 0 || measured.length === 0 ? [] : [`${fails} of ${count(requests, 'write')} failed.`]),
     ...exceptionText(facts),
     ...quorumText(facts),
@@ -67,14 +67,14 @@ function expectation({ changeMs, noiseMs, expectedChangeMs, ends }: Facts): stri
 }
 
 /** Returns a clause like `quorum 5 usually waits for n6, and takes 553 ms more than quorum 4`. */
-export function sayStep({ from, to, changeMs, waitsFor }: SweepStep): string {
+export function describeStep({ from, to, changeMs, waitsFor }: SweepStep): string {
   return `quorum ${to} ${waitsFor === null ? '' : `usually waits for ${waitsFor}, and `}takes ${ms(changeMs)} more than quorum ${from}`;
 }
 
 /** Explains the rise by the order of the delays, if the latencies were those of the delays: at least their floor, and close to it. */
-export function explainRise({ trend, expectsRise, compared, isQuorumSweep, isDoubtful }: Facts): string | null {
+export function explainRise({ trend, expectsRise, compared, isQuorumSweep, isUnreliable }: Facts): string | null {
   const followsDelays = compared.every(({ overhead_ms: overhead }) => overhead !== null && overhead.mean >= 0);
-  if (!isQuorumSweep || trend !== 'rising' || !expectsRise || isDoubtful || !followsDelays) return null;
+  if (!isQuorumSweep || trend !== 'rising' || !expectsRise || isUnreliable || !followsDelays) return null;
   return (
     'The leader sends a write to all followers at once, and acknowledges it when k of them have stored it. ' +
     'So at quorum k, a write waits for the k-th smallest of its delays.'

@@ -35,7 +35,7 @@ export function explainFailures({ rows }: Facts): string | null {
 }
 
 /** Returns the reasons why rows are inconclusive, each with the rows that it concerns. */
-export function explainDoubts({ rows, name }: Facts): string[] {
+export function explainCaveats({ rows, name }: Facts): string[] {
   const all = new Set(rows.flatMap(({ reasons }) => reasons));
   return [...all].map((reason) => `${capitalised(name(rows.filter(({ reasons }) => reasons.includes(reason))))}: ${reason}.`);
 }

@@ -3,7 +3,7 @@ import { traitsOf } from '../../../databases/traits.ts';
 import { majorityOf } from '../../../lib/majority.ts';
 import { count } from '../../../lib/text.ts';
 import { isSlower, type Recommendation, recommend } from '../../measure/recommendation.ts';
-import type { Answer } from '../../measure/result-schema.ts';
+import type { QuorumTradeoffs } from '../../measure/result-schema.ts';
 import { ms, quorums } from '../format.ts';
 import { explainChoice, explainObstacle } from './advice.ts';
 
@@ -14,14 +14,14 @@ export interface Headline {
   readonly reason: string;
 }
 
-type ExplainedQuorum = Answer['quorums'][number];
+type ExplainedQuorum = QuorumTradeoffs['quorums'][number];
 /** A quorum with what it costs more than the one before. */
 type QuorumStep = ExplainedQuorum & { readonly more: NonNullable<ExplainedQuorum['more']> };
 
 /** One follower is named if it makes a step this many times as expensive as all others. */
 const EXPENSIVE = 1.5;
 
-export function explainAnswer(answer: Answer): Headline {
+export function explainRecommendation(answer: QuorumTradeoffs): Headline {
   const { advice } = answer;
   const basis = answer.source === 'model' ? basisOf(answer) : '';
   if (advice !== undefined) {
@@ -51,7 +51,7 @@ export function explainAnswer(answer: Answer): Headline {
 }
 
 /** The delays of an estimate leave out what the disks take. */
-function basisOf({ store = 'sqlite' }: Answer): string {
+function basisOf({ store = 'sqlite' }: QuorumTradeoffs): string {
   return traitsOf(store).isDurable ? ' plus disk syncs, estimated from the delays' : ', estimated from the delays alone';
 }
 
@@ -60,7 +60,7 @@ function toleratedFailures({ may_be_away: mayBeDown, survives = 0 }: ExplainedQu
   return Math.min(mayBeDown, survives);
 }
 
-function toleranceText({ quorums: all }: Answer, chosen: ExplainedQuorum): string {
+function toleranceText({ quorums: all }: QuorumTradeoffs, chosen: ExplainedQuorum): string {
   const tolerated = toleratedFailures(chosen);
   if (tolerated === 0) {
     return chosen.survives === 0 ? 'It allows no safe failover.' : 'It does not tolerate the failure of a follower.';
@@ -72,7 +72,7 @@ function toleranceText({ quorums: all }: Answer, chosen: ExplainedQuorum): strin
   return `${isLowest ? lowest : 'It tolerates'} ${failures}: writes can go on, and a failover loses no acknowledged write.`;
 }
 
-function alikeText({ source }: Answer, { alike }: Recommendation): string {
+function alikeText({ source }: QuorumTradeoffs, { alike }: Recommendation): string {
   if (alike.length === 0) return '';
   const same = source === 'model' ? 'takes about as long as' : 'took about as long as';
   return `It ${same} ${quorums(alike.map(({ quorum }) => quorum))}, and keeps more copies.`;
@@ -80,7 +80,7 @@ function alikeText({ source }: Answer, { alike }: Recommendation): string {
 
 /** Explains why the last column of the table stops growing. */
 function higherText(
-  { quorums: all, followers, elects_by_majority: elects = true }: Answer,
+  { quorums: all, followers, elects_by_majority: elects = true }: QuorumTradeoffs,
   { quorum, survives = 0 }: ExplainedQuorum,
 ): string {
   const isAtLimit = elects && survives === followers + 1 - majorityOf(followers + 1);
@@ -89,7 +89,7 @@ function higherText(
 }
 
 /** Names the follower that makes one step far more expensive than all others. */
-function slowFollowerText({ quorums: all }: Answer): string {
+function slowFollowerText({ quorums: all }: QuorumTradeoffs): string {
   const steps = all.filter((quorum): quorum is QuorumStep => quorum.more !== null);
   const [first, second] = steps.toSorted((a, b) => b.more.ms - a.more.ms);
   if (first === undefined || first.waits_for == null || !isSlower(first)) return '';
@@ -98,7 +98,7 @@ function slowFollowerText({ quorums: all }: Answer): string {
 }
 
 /** A leader and all followers in its zone fail together. */
-function zoneText(answer: Answer, { quorum }: ExplainedQuorum): string {
+function zoneText(answer: QuorumTradeoffs, { quorum }: ExplainedQuorum): string {
   const { leader_zone: zone, followers, elects_by_majority: elects = true } = answer;
   if (zone === undefined) return '';
   const failure = `the failure of zone ${zone.name}`;

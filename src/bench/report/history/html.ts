@@ -7,14 +7,14 @@
  */
 import type { Judgement, ShownOperation, ShownOperations, ShownOrder, ShownViolation } from '../../../history/judgement.ts';
 import { capitalised, visible } from '../../../lib/text.ts';
-import { escapeHtml, figure, page, paragraph, section, table } from '../html.ts';
+import { escapeHtml, figureElement, page, paragraph, section, table } from '../html.ts';
 import { type ColumnDefinition, type Table, tableOf } from '../table.ts';
 import { findingText, wrongRead } from './finding.ts';
 import { conclusionText, judgesTable, missingOrders, momentText, orderText, orderTitle, processText, violationTitle } from './text.ts';
 
 /** Limits that keep the page small. The JSON document has everything. */
-const MOST_VIOLATIONS = 20;
-const MOST_BARS = 200;
+const MAX_VIOLATIONS = 20;
+const MAX_BARS = 200;
 const LEGEND =
   'In the pictures a lane is a client and a bar an operation, from its call to its completion. ' +
   'What counts is the order of these moments, so they are not to scale. ' +
@@ -39,7 +39,7 @@ export function historyHtml(judgement: Judgement, name: string): string {
 /** Returns the operations of every violation, or the orders that explain all answers, and the keys that could not be judged. */
 export function judgementDetails(judgement: Judgement): string {
   const { violations, undecided, orders, time_unit: unit } = judgement;
-  const shown = violations.slice(0, MOST_VIOLATIONS);
+  const shown = violations.slice(0, MAX_VIOLATIONS);
   const more = violations.length - shown.length;
   const missing = missingOrders(judgement, orders.length);
   return [
@@ -58,9 +58,9 @@ export function judgementDetails(judgement: Judgement): string {
 function violationSection(violation: ShownViolation, index: number, unit: Judgement['time_unit']): string {
   const title = violationTitle(violation);
   const picture =
-    violation.operations.length > MOST_BARS
+    violation.operations.length > MAX_BARS
       ? paragraph(`Too many operations for a picture (${violation.operations.length}).`, 'small')
-      : `<div class="timeline">${figure(timelineSvg(violation, unit, [], wrongRead(violation)), `violation-${index}`, `${title}. ${violation.why}`)}</div>`;
+      : `<div class="timeline">${figureElement(timelineSvg(violation, unit, [], wrongRead(violation)), `violation-${index}`, `${title}. ${violation.why}`)}</div>`;
   return section(
     capitalised(title),
     paragraph(`${capitalised(visible(violation.why))}.`),
@@ -72,7 +72,7 @@ function violationSection(violation: ShownViolation, index: number, unit: Judgem
 
 function orderSection(order: ShownOrder, index: number, unit: Judgement['time_unit']): string {
   const [title, text] = [orderTitle(order), visible(orderText(order))];
-  const picture = figure(timelineSvg(order, unit, order.order), `order-${index}`, `${title}. ${text}`);
+  const picture = figureElement(timelineSvg(order, unit, order.order), `order-${index}`, `${title}. ${text}`);
   return section(capitalised(title), paragraph(`${capitalised(text)}.`), `<div class="timeline">${picture}</div>`);
 }
 
@@ -114,8 +114,8 @@ const ROW = 34;
 const BAR = 24;
 const AXIS = 30;
 /** Bounds of the distance between two moments, in px. */
-const LEAST_STEP = 34;
-const MOST_STEP = 90;
+const MIN_STEP = 34;
+const MAX_STEP = 90;
 const PAGE = 930;
 const CHARACTER = 6.7;
 const LONGEST_LABEL = 40;
@@ -198,7 +198,7 @@ function momentsOf(operations: readonly ShownOperation[]): Moment[] {
 /** Returns the position of each moment and of the right end, in px, so far apart that every label fits its bar. */
 function positionsOf(operations: readonly ShownOperation[], moments: number): number[] {
   const even = Math.floor((PAGE - GUTTER - RIGHT) / moments);
-  const steps = Array.from({ length: moments }, () => Math.max(LEAST_STEP, Math.min(MOST_STEP, even)));
+  const steps = Array.from({ length: moments }, () => Math.max(MIN_STEP, Math.min(MAX_STEP, even)));
   const spans = operations.map(({ call, end, text }) => ({
     from: call,
     to: end ?? moments,

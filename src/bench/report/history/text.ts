@@ -76,7 +76,7 @@ export function processText({ process }: ShownOperation): string {
 
 /** Largest number of characters between two moments. */
 const WIDEST_STEP = 6;
-const MOST_OPERATIONS = 40;
+const MAX_OPERATIONS = 40;
 
 export interface ViolationText {
   readonly title: string;
@@ -90,7 +90,7 @@ export interface ViolationText {
  * @param width in characters
  */
 export function violationText(violation: ShownViolation, width: number): ViolationText {
-  const shown = violation.operations.slice(0, MOST_OPERATIONS);
+  const shown = violation.operations.slice(0, MAX_OPERATIONS);
   const more = violation.operations.length - shown.length;
   const labels = columns(
     shown.map((operation) => [`  line ${operation.line}`, `client ${processText(operation)}`, operation.text, detailsText(operation)]),

@@ -25,7 +25,7 @@ export function newPrefix(): string {
 }
 
 /** Removes the keys that begin with `prefix`, by default those of all runs. Returns a message if some remain. */
-export async function removeOwnKeys({ client, leader, store }: KeyPlace, prefix: string = OWN_PREFIX): Promise<string[]> {
+export async function removeBenchmarkKeys({ client, leader, store }: KeyPlace, prefix: string = OWN_PREFIX): Promise<string[]> {
   const deadlineMs = performance.now() + REMOVE_MS;
   // A delete that waits for no follower does not wait for the simulated delays either.
   const options = traitsOf(store).canSkipQuorum ? { quorum: 0 } : {};

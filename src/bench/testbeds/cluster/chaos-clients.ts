@@ -11,7 +11,7 @@
 import { closeSync, openSync, writeSync } from 'node:fs';
 import type { NodeAddress } from '../../../cluster/state/state-file.ts';
 import { formatEvent, type HistoryAction, type HistoryEvent } from '../../../history/event.ts';
-import { pause } from '../../../io/wait.ts';
+import { sleep } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { Prng } from '../../../lib/prng.ts';
 import { KvClient, type ReadOptions } from '../../../store/client/kv-client.ts';
@@ -117,7 +117,7 @@ export class Clients {
     while (await this.#mayGoOn()) {
       const type = await this.#request(process);
       if (type === 'info') process += clients;
-      if (type !== 'ok') await pause(AFTER_FAILURE_MS, signal);
+      if (type !== 'ok') await sleep(AFTER_FAILURE_MS, signal);
     }
   }
 
@@ -129,7 +129,7 @@ export class Clients {
     const { rate, nowMs, signal } = this.#options;
     const slotMs = Math.max(nowMs(), this.#nextSlotMs);
     this.#nextSlotMs = slotMs + 1000 / rate;
-    await pause(Math.max(0, slotMs - nowMs()), signal);
+    await sleep(Math.max(0, slotMs - nowMs()), signal);
     return !this.#isStopping && !signal.aborted;
   }
 

@@ -6,12 +6,12 @@ import { isDeepStrictEqual } from 'node:util';
 import { tryCompareReplicas, waitForParity } from '../../../cluster/parity/compare-replicas.ts';
 import { idsOf } from '../../../cluster/spec/selector.ts';
 import type { NodeAddress } from '../../../cluster/state/state-file.ts';
-import { askUntil, pause } from '../../../io/wait.ts';
+import { pollFor, sleep } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { KvClient } from '../../../store/client/kv-client.ts';
 import type { StepOutcome } from '../../execute/execute-plan.ts';
 import { judge } from '../../measure/threshold.ts';
-import { type WaitFigures, waitFigures } from '../../measure/threshold-metrics.ts';
+import { type WaitMetrics, waitMetrics } from '../../measure/threshold-metrics.ts';
 import type { DataExpectation, DataStep, ParityStep, WaitStep } from '../../plan/plan.ts';
 import type { StepContext } from './step-context.ts';
 
@@ -24,7 +24,7 @@ export async function runDataStep(context: StepContext, step: DataStep): Promise
   const node = nodeOf(context, step.node);
   const client = step.kind === 'get' ? new KvClient({ timeoutMs: READ_MS }) : context.cluster.client;
   const fits = (answer: DataAnswer) => meets(answer, step.expect) || context.signal.aborted;
-  const answer = await askUntil(() => ask(client, step, node), fits, { withinMs: step.withinMs, everyMs: POLL_MS });
+  const answer = await pollFor(() => ask(client, step, node), fits, { withinMs: step.withinMs, everyMs: POLL_MS });
   const [isMet, got] = [meets(answer, step.expect), describeAnswer(answer)];
   context.recorder.expected(step.step, describeExpectation(step.expect), got, isMet);
   return { isMet, detail: got };
@@ -79,25 +79,25 @@ function nodeOf({ cluster }: StepContext, selector: string): NodeAddress {
 /** Timeout of a status request. A leader that is paused accepts the connection but never answers. */
 const ANSWER_MS = 1_000;
 /** The figures of a leader that does not answer. */
-const NOTHING: WaitFigures = { lag_records: null, lag_ms: null, up: null, streaming: null, waiting_writes: null, leader: 'none' };
+const NOTHING: WaitMetrics = { lag_records: null, lag_ms: null, up: null, streaming: null, waiting_writes: null, leader: 'none' };
 
 export async function runWaitStep(context: StepContext, step: WaitStep): Promise<StepOutcome> {
   const { signal, recorder } = context;
   const { until: threshold, withinMs } = step;
   if (threshold === null) {
-    await pause(withinMs, signal);
+    await sleep(withinMs, signal);
     return { isMet: true, detail: '' };
   }
   const beganMs = performance.now();
   const client = new KvClient({ timeoutMs: ANSWER_MS });
-  const judged = async () => judge(threshold, waitFigures(await look(context, client, step.nodes)));
-  const { got, isMet } = await askUntil(judged, (seen) => seen.isMet || signal.aborted, { withinMs, everyMs: POLL_MS });
+  const judged = async () => judge(threshold, waitMetrics(await look(context, client, step.nodes)));
+  const { got, isMet } = await pollFor(judged, (seen) => seen.isMet || signal.aborted, { withinMs, everyMs: POLL_MS });
   const tookMs = Math.round(performance.now() - beganMs);
   recorder.expected(step.step, threshold.text, got, isMet);
   return { isMet, detail: isMet ? `after ${tookMs} ms` : `still ${got ?? 'unknown'} after ${tookMs} ms` };
 }
 
-async function look({ cluster, injector }: StepContext, client: KvClient, selector: string): Promise<WaitFigures> {
+async function look({ cluster, injector }: StepContext, client: KvClient, selector: string): Promise<WaitMetrics> {
   await injector.noticeLeader();
   const status = await client.status(cluster.leader.url).catch(() => null);
   if (status === null) return NOTHING;

@@ -18,7 +18,7 @@ import { until } from '../../../io/wait.ts';
 import { delaysOf } from '../../../lib/delay-plan.ts';
 import { formatDistribution } from '../../../lib/distribution.ts';
 import { KvctlError } from '../../../lib/errors.ts';
-import type { NodeStatus, PromoteAnswer, WriteAnswer } from '../../../store/api/api.ts';
+import type { NodeStatus, PromoteResponse, WriteResponse } from '../../../store/api/api.ts';
 import type { DurabilityTrial } from '../../measure/durability.ts';
 import type { DurabilityStep, PlannedTrial } from '../../plan/plan.ts';
 import type { StepContext } from './step-context.ts';
@@ -27,7 +27,7 @@ import type { StepContext } from './step-context.ts';
 const WARM_UP_WRITES = 20;
 const FAILPOINT: NodeEnvironments = { n1: { FAILPOINT: `after-reply:${WARM_UP_WRITES + 1}` } };
 /** How long to wait at most for any single condition, such as all links streaming or n1 having ended. */
-const PATIENCE_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 const POLL_MS = 5;
 
 /** Returns a sentence about the lost writes, or null if the run was interrupted. */
@@ -108,7 +108,7 @@ class Trial {
    * Restarts n1 and makes it the leader again. If the promotion was refused, n1 still is the leader; then this returns whether it has the
    * write, otherwise null.
    */
-  async #restore(promotion: PromoteAnswer | null): Promise<boolean | null> {
+  async #restore(promotion: PromoteResponse | null): Promise<boolean | null> {
     this.#tell('starting n1 again');
     await start(this.#context, promotion?.missing ?? []);
     if (promotion === null) return this.#isAt(this.#leader, 'committed');
@@ -141,7 +141,7 @@ class Trial {
     return all.every(({ watermark, k_min }) => watermark === head && k_min === this.#planned.quorum);
   }
 
-  async #writeAndDie(): Promise<{ readonly answer: WriteAnswer; readonly latencyMs: number }> {
+  async #writeAndDie(): Promise<{ readonly answer: WriteResponse; readonly latencyMs: number }> {
     const { client, name, store } = this.#context.cluster;
     const state = loadState(name);
     const living = (await observeNodes(state)).filter(({ node }) => node.id === this.#leader.id);
@@ -178,7 +178,7 @@ class Trial {
   }
 
   /** Promotes the follower. Returns null if the node refused, because an acknowledged write could have been lost. */
-  async #promote(): Promise<PromoteAnswer | null> {
+  async #promote(): Promise<PromoteResponse | null> {
     const { quorum, way } = this.#planned;
     const alone = way === 'alone' ? ({ force: true, gather: 'none' } as const) : {};
     try {
@@ -191,9 +191,9 @@ class Trial {
 
   /** Waits until the condition holds. A call that throws counts as false. Throws `not_ready` when the time is over. */
   async #until(what: string, isSo: () => Promise<boolean>): Promise<void> {
-    const patience = { withinMs: PATIENCE_MS, everyMs: POLL_MS, signal: this.#context.signal };
-    const held = await until(() => isSo().catch(() => false), patience);
-    if (held === null) throw new KvctlError('not_ready', `expected ${what} within ${PATIENCE_MS / 1000} s`);
+    const pollOptions = { withinMs: TIMEOUT_MS, everyMs: POLL_MS, signal: this.#context.signal };
+    const held = await until(() => isSo().catch(() => false), pollOptions);
+    if (held === null) throw new KvctlError('not_ready', `expected ${what} within ${TIMEOUT_MS / 1000} s`);
   }
 }
 

@@ -13,7 +13,7 @@ export interface TimedChange<Settings> {
   readonly found: Settings;
 }
 
-export interface Part<Settings> extends TimedChange<Settings> {
+export interface LoadSegment<Settings> extends TimedChange<Settings> {
   readonly toMs: Ms;
   /** Their times count from the beginning of the part. */
   readonly samples: readonly Sample[];
@@ -21,11 +21,11 @@ export interface Part<Settings> extends TimedChange<Settings> {
 }
 
 /** Returns no parts if nothing changed during the load. A write belongs to the part in which it was due. */
-export function partsOf<Settings>(
+export function segmentsOf<Settings>(
   initial: Settings,
   changes: readonly TimedChange<Settings>[],
   load: { readonly samples: readonly Sample[]; readonly trace: readonly WriteTrace[]; readonly elapsedMs: Ms },
-): readonly Part<Settings>[] {
+): readonly LoadSegment<Settings>[] {
   const last = load.samples.reduce((latest, { phase, intendedMs }) => (phase === 'load' ? Math.max(latest, intendedMs) : latest), 0);
   const effective = changes.filter(({ fromMs }) => fromMs <= last);
   if (effective.length === 0) return [];

@@ -27,7 +27,7 @@ const MANY_THROTTLED = 0.05;
 const GENERATOR = 'load generator';
 
 /** Returns null if the nodes are elsewhere. */
-export async function lookAtMachine({ nodes, isHere }: Pick<ExperimentCluster, 'nodes' | 'isHere'>): Promise<MachineTimes | null> {
+export async function readMachineTimes({ nodes, isHere }: Pick<ExperimentCluster, 'nodes' | 'isHere'>): Promise<MachineTimes | null> {
   if (!isHere) return null;
   const client = new KvClient({ timeoutMs: ANSWER_MS });
   const ask = async ({ id, url }: ExperimentCluster['nodes'][number]) => {

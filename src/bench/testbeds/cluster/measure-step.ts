@@ -11,7 +11,7 @@ import { toWriteTrace, type WriteTrace } from '../../../cluster/model/write-trac
 import type { NodeAddress } from '../../../cluster/state/state-file.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 import { formatMs, type Ms } from '../../../lib/units.ts';
-import type { NetworkAnswer, NodeStatus } from '../../../store/api/api.ts';
+import type { NetworkResponse, NodeStatus } from '../../../store/api/api.ts';
 import { latencyOf, measured, type Sample } from '../../../store/client/sample.ts';
 import { LostWrites } from '../../measure/lost-writes.ts';
 import type { QuorumResult } from '../../measure/result-schema.ts';
@@ -21,8 +21,8 @@ import { parityFromTrace } from '../../measure/trace-parity.ts';
 import { isOpenLoop } from '../../plan/load.ts';
 import { changesSettings, type MeasureStep, partName, type TimedAction } from '../../plan/plan.ts';
 import { type Connect, connectorOf, MovingTarget } from '../../workload/connect.ts';
-import { type Part, partsOf } from './load-segments.ts';
-import { lookAtMachine, othersBetween, throttlingBetween } from './machine-load.ts';
+import { type LoadSegment, segmentsOf } from './load-segments.ts';
+import { othersBetween, readMachineTimes, throttlingBetween } from './machine-load.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
 import { type RowParity, readReplicas, readWhenInSync, rowParity } from './row-parity.ts';
 import { type Conditions, changesSince, readConditions, settingsFor } from './settings-in-force.ts';
@@ -170,8 +170,8 @@ function resultsOf(context: StepContext, step: MeasureStep, findings: Findings, 
   };
   const changes = [...after.changes, ...reasons];
   const row = summariseQuorum({ ...common, ...heard, ...settingsFor(found), row: step.step, samples: raw.samples, changes, lost });
-  const parts = step.isSplit ? partsOf(found, load.settings, { ...raw, elapsedMs: load.elapsedMs }) : [];
-  const resultOf = (part: Part<Conditions>): QuorumResult => {
+  const parts = step.isSplit ? segmentsOf(found, load.settings, { ...raw, elapsedMs: load.elapsedMs }) : [];
+  const resultOf = (part: LoadSegment<Conditions>): QuorumResult => {
     const isLast = part === parts.at(-1);
     return summariseQuorum({
       ...common,
@@ -204,8 +204,8 @@ async function applySettings({ cluster, injector }: StepContext, { set }: Measur
 /** What is compared with the state after the load. */
 interface Before {
   readonly leader: NodeAddress;
-  readonly network: NetworkAnswer;
-  readonly machine: Awaited<ReturnType<typeof lookAtMachine>>;
+  readonly network: NetworkResponse;
+  readonly machine: Awaited<ReturnType<typeof readMachineTimes>>;
   readonly status: NodeStatus;
 }
 
@@ -214,7 +214,7 @@ async function lookBefore({ cluster, plan }: StepContext): Promise<Before> {
   // Setting the seed makes write i of every row draw the same delays. The warm-up must come before, because the order of its writes
   // varies.
   const network = await client.setNetwork(leader.url, { seed: plan.seed });
-  const machine = await lookAtMachine(cluster);
+  const machine = await readMachineTimes(cluster);
   return { leader, network, machine, status: await client.status(leader.url) };
 }
 
@@ -246,7 +246,7 @@ async function lookAfter(context: StepContext, step: MeasureStep, { found, leade
   context.progress({ phase: 'settling', text: 'waiting until the replicas are in sync' });
   await load.actions;
   const final = await readWhenInSync(context, found.delays);
-  const machine = await lookAtMachine(cluster);
+  const machine = await readMachineTimes(cluster);
   return {
     changes,
     throttling: throttlingBetween(before.machine, machine),

@@ -11,12 +11,12 @@ import { type Action, describeAction, TRAITS } from '../../../cluster/model/acti
 import { until } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { ChaosFault } from '../../measure/result-schema.ts';
-import { type Episode, type Fault, meantFor, type Schedule } from '../../plan/chaos-schedule.ts';
+import { type ChaosSchedule, type Episode, type Fault, meantFor } from '../../plan/chaos-schedule.ts';
 
 interface NemesisOptions {
   readonly cluster: InjectedCluster;
   readonly injector: FaultInjector;
-  readonly schedule: Schedule;
+  readonly schedule: ChaosSchedule;
   /** The node that leads by the schedule, if another one may have taken over by itself meanwhile; null: the schedule knows who leads. */
   readonly plannedLeader: string | null;
   /** Returns the time since the load began, in ms. */
@@ -27,7 +27,7 @@ interface NemesisOptions {
 }
 
 /** How long a fault waits for what prevents it, before it is left out. */
-const PATIENCE_MS = 2_000;
+const TIMEOUT_MS = 2_000;
 const POLL_MS = 20;
 
 export class Nemesis {
@@ -71,7 +71,7 @@ export class Nemesis {
         took_effect: tookEffect,
         effect,
       });
-    const obstacle = await this.#untilPossible(fault, atMs + PATIENCE_MS);
+    const obstacle = await this.#untilPossible(fault, atMs + TIMEOUT_MS);
     if (obstacle !== null) {
       keep(null, null, obstacle, false);
       return;

@@ -12,9 +12,9 @@ import { seldomUsedPort } from '../../../cluster/drivers/ports.ts';
 import { observeNodes } from '../../../cluster/drivers/select-driver.ts';
 import type { InjectedCluster } from '../../../cluster/faults/injector.ts';
 import { accessTo, type Cluster, failoverMsOf, optionOf, storeOf } from '../../../cluster/inspect/cluster-ref.ts';
-import { notChanged, waysBack } from '../../../cluster/inspect/liveness.ts';
+import { recoveryHints, rethrowWithHint } from '../../../cluster/inspect/liveness.ts';
 import { lookForLeader, requireLeader } from '../../../cluster/inspect/resolve-nodes.ts';
-import { removeOwn, up, type WaitOptions } from '../../../cluster/lifecycle/up-down-restart.ts';
+import { removeTemporary, up, type WaitOptions } from '../../../cluster/lifecycle/up-down-restart.ts';
 import { linksFrom } from '../../../cluster/spec/runtime-settings.ts';
 import type { ClusterSpec } from '../../../cluster/spec/spec.ts';
 import type { ClusterState, NodeAddress } from '../../../cluster/state/state-file.ts';
@@ -22,11 +22,11 @@ import { traitsOf } from '../../../databases/traits.ts';
 import { type Distribution, parseDistribution } from '../../../lib/distribution.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { majorityOf } from '../../../lib/majority.ts';
-import type { NetworkAnswer, NetworkRequest } from '../../../store/api/api.ts';
+import type { NetworkRequest, NetworkResponse } from '../../../store/api/api.ts';
 import type { StoreName } from '../../../store/api/store.ts';
 import { KvClient } from '../../../store/client/kv-client.ts';
 import type { ClusterView } from '../../plan/plan.ts';
-import { newPrefix, removeOwnKeys } from './benchmark-keys.ts';
+import { newPrefix, removeBenchmarkKeys } from './benchmark-keys.ts';
 
 /** How long a node may take to report its settings, in ms. */
 const ANSWER_MS = 5_000;
@@ -58,7 +58,7 @@ export interface ExperimentCluster extends InjectedCluster {
 /** The quorum, the delays and losses, and the seed of a cluster. */
 export interface RunSettings {
   readonly quorum: number;
-  readonly network: NetworkAnswer;
+  readonly network: NetworkResponse;
 }
 
 export interface OpenOptions extends Pick<WaitOptions, 'entry' | 'waitTimeoutMs' | 'onStep'> {
@@ -66,13 +66,13 @@ export interface OpenOptions extends Pick<WaitOptions, 'entry' | 'waitTimeoutMs'
 }
 
 /** Starts a cluster for the experiment. Throws what `up` throws; then nothing is left except the logs that the error names. */
-export async function openOwnCluster(spec: ClusterSpec, options: OpenOptions): Promise<ExperimentCluster> {
+export async function startTemporaryCluster(spec: ClusterSpec, options: OpenOptions): Promise<ExperimentCluster> {
   let state: ClusterState;
   try {
     ({ state } = await up(spec, { ...options, isOwned: true, firstPort: seldomUsedPort() }));
   } catch (error) {
     // The logs of a start that the user interrupted are not needed.
-    if (options.signal.aborted) await removeOwn(spec.name);
+    if (options.signal.aborted) await removeTemporary(spec.name);
     throw error;
   }
   const { entry, waitTimeoutMs } = options;
@@ -91,7 +91,7 @@ export async function openOwnCluster(spec: ClusterSpec, options: OpenOptions): P
     leader: nodes[0] as NodeAddress,
     keyPrefix: '',
     requireRestorable: async () => undefined,
-    close: () => removeOwn(spec.name),
+    close: () => removeTemporary(spec.name),
   });
 }
 
@@ -112,7 +112,7 @@ export async function openRunningCluster(cluster: Cluster): Promise<ExperimentCl
     access,
     store: storeOf(cluster),
     isHere: cluster.target === 'local' && !traitsOf(storeOf(cluster)).hasGateway,
-    isFar: cluster.target === 'remote',
+    isRemote: cluster.target === 'remote',
     mayChangeLeader: true,
     client,
     nodes: cluster.nodes.map(({ id, url }) => ({ id, url })),
@@ -124,7 +124,7 @@ export async function openRunningCluster(cluster: Cluster): Promise<ExperimentCl
       if (set === null) await forgetRun(cluster);
       const leader = await findLeader(cluster).catch(() => opened.leader);
       // Before the seed is restored, because the delays that follow depend on the number of writes since then.
-      const remaining = await removeOwnKeys({ client, leader, store: opened.store }, opened.keyPrefix);
+      const remaining = await removeBenchmarkKeys({ client, leader, store: opened.store }, opened.keyPrefix);
       const failures = set === null ? remaining : [...remaining, ...(await restore({ cluster, client, leader }, before, set))];
       await client.close();
       return failures;
@@ -145,7 +145,7 @@ export async function restoreAfterKilled(cluster: Cluster): Promise<string[] | n
     const leader = await findLeader(cluster);
     return [
       ...(await restore({ cluster, client, leader }, before, null)),
-      ...(await removeOwnKeys({ client, leader, store: storeOf(cluster) })),
+      ...(await removeBenchmarkKeys({ client, leader, store: storeOf(cluster) })),
     ];
   } finally {
     await client.close();
@@ -159,7 +159,7 @@ async function requireMajority(cluster: Cluster, client: KvClient, leader: NodeA
   const there = 1 + replicas.filter(({ is_up }) => is_up).length;
   const majority = majorityOf(cluster.nodes.length);
   if (there >= majority) return;
-  const back = cluster.target === 'remote' ? [] : waysBack(cluster.name, await observeNodes(cluster));
+  const back = cluster.target === 'remote' ? [] : recoveryHints(cluster.name, await observeNodes(cluster));
   // Where too few followers are left for that quorum, its writes would fail.
   const ways = [...back, ...(quorum < there ? [`measure only the quorum that it has, with \`--quorums ${quorum}\``] : [])];
   const found = `expected ${majority} of ${cluster.nodes.length} nodes to answer, but only ${there} answered`;
@@ -242,7 +242,8 @@ async function restore({ cluster, client, leader }: LedCluster, before: Settings
     const { write_quorum: now } = await client.quorum(leader.url);
     if (now === before.quorum) return;
     if (set !== null && now !== set.quorum) failures.push(`another client set quorum ${now} during the run, so it stays`);
-    else await setMeasuredQuorum(client, leader.url, before.quorum).catch((error: unknown) => notChanged(error, cluster, before.quorum));
+    else
+      await setMeasuredQuorum(client, leader.url, before.quorum).catch((error: unknown) => rethrowWithHint(error, cluster, before.quorum));
   };
   // A node that is promoted after the leader died keeps the quorum of the experiment.
   const remedy = `; once a node leads, type \`kvctl quorum${optionOf(cluster)} ${before.quorum}\``;
@@ -268,14 +269,14 @@ async function restore({ cluster, client, leader }: LedCluster, before: Settings
   return failures;
 }
 
-type Link = NetworkAnswer['nodes'][string];
+type Link = NetworkResponse['nodes'][string];
 
 function isSameLink(a: Link, b: Link): boolean {
   return a.delay === b.delay && a.loss === b.loss;
 }
 
 /** Partitions are left out: an experiment on a running cluster makes none, so any change of them was made by another user. */
-export function settingsOf(network: NetworkAnswer): NetworkRequest {
+export function runSettingsOf(network: NetworkResponse): NetworkRequest {
   const nodes = Object.entries(network.nodes).map(([id, { delay, loss }]) => [id, { delay, loss }] as const);
   return { seed: network.seed, nodes: Object.fromEntries(nodes) };
 }

@@ -23,13 +23,13 @@ const MAX_KEYS = 5;
 const MAX_REASONS = 20;
 
 /** One comparison of the replicas, with its times on the clock of the run. */
-export interface Reading {
+export interface ReplicaReading {
   readonly rows: readonly ParityRow[];
   readonly beganMs: Ms;
   readonly endedMs: Ms;
 }
 
-export interface FinalReading extends Pick<Reading, 'rows' | 'endedMs'> {
+export interface FinalReading extends Pick<ReplicaReading, 'rows' | 'endedMs'> {
   /** When all followers were first seen in sync; null if they were not. */
   readonly inSyncMs: Ms | null;
 }
@@ -48,7 +48,7 @@ export function settleTimeoutMs(delays: ReadonlyMap<string, Distribution>): Ms {
   return SETTLE_MS + Math.max(0, ...[...delays.values()].map((distribution) => quantileOf(distribution, 0.9999)));
 }
 
-export async function readReplicas({ cluster, nowMs }: StepContext): Promise<Reading> {
+export async function readReplicas({ cluster, nowMs }: StepContext): Promise<ReplicaReading> {
   const beganMs = nowMs();
   const rows = await tryCompareReplicas(cluster.client, cluster);
   return { rows, beganMs, endedMs: nowMs() };
@@ -63,7 +63,7 @@ export async function readWhenInSync(context: StepContext, delays: ReadonlyMap<s
 
 interface Evidence {
   readonly load: TimedLoad;
-  readonly first: Reading;
+  readonly first: ReplicaReading;
   readonly final: FinalReading;
   /** Null if the trace does not cover the load. */
   readonly traced: TraceParity | null;

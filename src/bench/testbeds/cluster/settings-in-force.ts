@@ -3,9 +3,9 @@ import { isDeepStrictEqual } from 'node:util';
 import { traitsOf } from '../../../databases/traits.ts';
 import { formatDelayMap, formatDelays } from '../../../lib/delay-plan.ts';
 import type { Distribution } from '../../../lib/distribution.ts';
-import type { NetworkAnswer } from '../../../store/api/api.ts';
+import type { NetworkResponse } from '../../../store/api/api.ts';
 import type { ClusterFacts } from '../../execute/recorder.ts';
-import { distributionOf, type ExperimentCluster, settingsOf } from './open-cluster.ts';
+import { distributionOf, type ExperimentCluster, runSettingsOf } from './open-cluster.ts';
 
 /** The settings in force, according to the leader. */
 export interface Conditions {
@@ -49,13 +49,13 @@ export async function readConditions(cluster: ExperimentCluster, down: ReadonlyS
 }
 
 /** Returns what another user has changed since these settings were in force. */
-export async function changesSince(cluster: ExperimentCluster, { quorum, up }: Conditions, network: NetworkAnswer): Promise<string[]> {
+export async function changesSince(cluster: ExperimentCluster, { quorum, up }: Conditions, network: NetworkResponse): Promise<string[]> {
   const [{ quorum: now, up: upNow }, networkNow] = await Promise.all([readConditions(cluster), cluster.client.network(cluster.leader.url)]);
   const returned = [...upNow.keys()].filter((id) => !up.has(id));
   const gone = [...up.keys()].filter((id) => !upNow.has(id));
   return [
     ...(now === quorum ? [] : [`the write quorum was changed meanwhile, from ${quorum} to ${now}`]),
-    ...(isDeepStrictEqual(settingsOf(networkNow), settingsOf(network)) ? [] : ['the simulated network was changed meanwhile']),
+    ...(isDeepStrictEqual(runSettingsOf(networkNow), runSettingsOf(network)) ? [] : ['the simulated network was changed meanwhile']),
     ...(returned.length === 0 ? [] : [`${returned.join(', ')} came back meanwhile`]),
     ...(gone.length === 0 ? [] : [`${gone.join(', ')} went away meanwhile`]),
   ];

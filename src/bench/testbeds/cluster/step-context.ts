@@ -3,15 +3,15 @@
 import type { FaultInjector, Performed } from '../../../cluster/faults/injector.ts';
 import { type Action, describeAction } from '../../../cluster/model/action.ts';
 import { traitsOf } from '../../../databases/traits.ts';
-import { askUntil } from '../../../io/wait.ts';
+import { pollFor } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { promotionOf } from '../../../lib/majority.ts';
 import type { StoreName } from '../../../store/api/store.ts';
 import type { Sample } from '../../../store/client/sample.ts';
-import type { Run } from '../../execute/execute-plan.ts';
+import type { PlanRun } from '../../execute/execute-plan.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
 
-export interface StepContext extends Run {
+export interface StepContext extends PlanRun {
   readonly cluster: ExperimentCluster;
   readonly injector: FaultInjector;
   /** The keys that earlier loads of this run have written to this cluster. */
@@ -37,7 +37,7 @@ export function whyRefused(nodes: number, store: StoreName, down: number, quorum
 export async function perform({ cluster, injector, recorder, signal, nowMs }: StepContext, action: Action): Promise<string> {
   // A node that has just come back may be refused at first.
   const hasWorked = ({ nodes }: Performed) => action.kind !== 'promote' || nodes.includes(cluster.leader.id) || signal.aborted;
-  const performed = await askUntil(() => injector.perform(action), hasWorked, { withinMs: PROMOTE_MS, everyMs: POLL_MS });
+  const performed = await pollFor(() => injector.perform(action), hasWorked, { withinMs: PROMOTE_MS, everyMs: POLL_MS });
   if (!hasWorked(performed)) {
     const why = whyRefused(cluster.nodes.length, cluster.store, injector.unavailable.size, injector.quorum);
     throw new KvctlError('not_ready', `expected ${describeAction(action)} to work, but it was refused for ${PROMOTE_MS / 1000} s: ${why}`);

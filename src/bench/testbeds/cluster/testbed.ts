@@ -4,9 +4,9 @@
  */
 
 import { FaultInjector } from '../../../cluster/faults/injector.ts';
-import type { NetworkAnswer } from '../../../store/api/api.ts';
+import type { NetworkResponse } from '../../../store/api/api.ts';
 import type { Sample } from '../../../store/client/sample.ts';
-import type { Run, StepOutcome, Testbed } from '../../execute/execute-plan.ts';
+import type { PlanRun, StepOutcome, Testbed } from '../../execute/execute-plan.ts';
 import { type ExperimentPlan, type RebuildStep, rowsOf, type Step } from '../../plan/plan.ts';
 import { runChaosStep } from './chaos-step.ts';
 import { runDataStep, runParityStep, runWaitStep } from './data-steps.ts';
@@ -27,8 +27,8 @@ export class ClusterTestbed implements Testbed {
   #cluster: ExperimentCluster | null;
   #injector: FaultInjector | null = null;
   /** The network as this run set it; null before. */
-  #network: NetworkAnswer | null = null;
-  #run: Run | null = null;
+  #network: NetworkResponse | null = null;
+  #run: PlanRun | null = null;
   /** What could not be removed of clusters that were replaced. */
   readonly #failures: string[] = [];
   readonly #writtenKeys = new Set<string>();
@@ -43,7 +43,7 @@ export class ClusterTestbed implements Testbed {
     this.#openCluster = openCluster;
   }
 
-  async prepare(run: Run): Promise<void> {
+  async prepare(run: PlanRun): Promise<void> {
     this.#run = run;
     const { plan, signal, recorder } = run;
     const cluster = this.#cluster as ExperimentCluster;
@@ -56,7 +56,7 @@ export class ClusterTestbed implements Testbed {
     await this.#warmUp(cluster, run);
   }
 
-  async carryOut(step: Step, run: Run): Promise<StepOutcome | null> {
+  async carryOut(step: Step, run: PlanRun): Promise<StepOutcome | null> {
     if (step.kind === 'cluster') return this.#rebuild(step, run);
     const injector = this.#injector as FaultInjector;
     const context: StepContext = {
@@ -106,7 +106,7 @@ export class ClusterTestbed implements Testbed {
     return failures;
   }
 
-  async #rebuild(step: RebuildStep, run: Run): Promise<StepOutcome> {
+  async #rebuild(step: RebuildStep, run: PlanRun): Promise<StepOutcome> {
     this.#failures.push(...(await this.close(false)));
     run.recorder.marks.endAll(run.nowMs());
     const cluster = await this.#openCluster(step);
@@ -116,7 +116,7 @@ export class ClusterTestbed implements Testbed {
     return { isMet: true, detail: step.title };
   }
 
-  async #warmUp(cluster: ExperimentCluster, run: Run): Promise<void> {
+  async #warmUp(cluster: ExperimentCluster, run: PlanRun): Promise<void> {
     const samples = await warmUpCluster(cluster, run);
     run.recorder.warmedUp(samples.length);
     this.#writtenKeys.clear();

@@ -1,6 +1,6 @@
 /** Sends the load of a row, and carries out the planned actions meanwhile. */
 import { idsOf } from '../../../cluster/spec/selector.ts';
-import { pause } from '../../../io/wait.ts';
+import { sleep } from '../../../io/wait.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { MAX_OPEN_LOOP_REQUESTS } from '../../../store/client/load-client.ts';
 import type { Sample } from '../../../store/client/sample.ts';
@@ -102,7 +102,7 @@ async function carryOut(
   const busy = new Map<string, Promise<unknown>>();
   const endings = await Promise.allSettled(
     during.map(async ({ atMs, action }) => {
-      await pause(Math.max(0, originMs + atMs - performance.now()), signal);
+      await sleep(Math.max(0, originMs + atMs - performance.now()), signal);
       if (signal.aborted) return;
       const nodes = 'nodes' in action ? idsOf(context.cluster, action.nodes) : [];
       const before = nodes.map((id) => busy.get(id));

@@ -3,13 +3,13 @@
 import { waitForParity } from '../../../cluster/parity/compare-replicas.ts';
 import type { ReplicaStatus } from '../../../store/api/api.ts';
 import type { Sample } from '../../../store/client/sample.ts';
-import type { Run } from '../../execute/execute-plan.ts';
+import type { PlanRun } from '../../execute/execute-plan.ts';
 import { LAB_LOAD } from '../../plan/load.ts';
 import { rowsOf } from '../../plan/plan.ts';
 import { warmUpOf } from '../../plan/warm-up.ts';
 import { connectorOf } from '../../workload/connect.ts';
 import { type LoadSpec, runLoad } from '../../workload/load-generator.ts';
-import { type ExperimentCluster, settingsOf } from './open-cluster.ts';
+import { type ExperimentCluster, runSettingsOf } from './open-cluster.ts';
 import { settleTimeoutMs } from './row-parity.ts';
 import { readConditions } from './settings-in-force.ts';
 
@@ -35,7 +35,7 @@ const SILENT_MS = 1_200;
 type SendWrites = (load: Required<Pick<LoadSpec, 'writes' | 'connections' | 'requestQuorum'>>) => Promise<void>;
 
 /** Returns the requests that were made, when all followers have their writes and the delays are as before. */
-export async function warmUpCluster(cluster: ExperimentCluster, run: Run): Promise<readonly Sample[]> {
+export async function warmUpCluster(cluster: ExperimentCluster, run: PlanRun): Promise<readonly Sample[]> {
   const { plan, signal } = run;
   const { writes, keepsDelays } = warmUpOf(plan, cluster.store);
   if (writes === 0) return [];
@@ -43,7 +43,7 @@ export async function warmUpCluster(cluster: ExperimentCluster, run: Run): Promi
   const { concurrency, keys, valueBytes } = rowsOf(plan)[0]?.load ?? LAB_LOAD;
   const { client, leader, keyPrefix } = cluster;
   const { delays, quorum } = await readConditions(cluster);
-  const before = settingsOf(await client.network(leader.url));
+  const before = runSettingsOf(await client.network(leader.url));
   const connect = await connectorOf(cluster, { quorum, delays: [] });
   let samples: readonly Sample[] = [];
   const onSample = (done: number): void => run.progress({ phase: 'warmup', done: samples.length + done });

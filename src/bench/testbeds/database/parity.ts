@@ -7,7 +7,7 @@ import type { ParityRow, ParityTotals } from '../../../cluster/model/parity-sche
 import { parityTotals } from '../../../cluster/model/replica-diff.ts';
 import type { ExistingReplica, Lags } from '../../../databases/existing.ts';
 import type { Ms } from '../../../lib/units.ts';
-import { type NotedWrite, waitFor } from '../../measure/forecast-from-lag.ts';
+import { type ObservedWrite, waitFor } from '../../measure/forecast-from-lag.ts';
 import type { QuorumResult } from '../../measure/result-schema.ts';
 
 export interface DatabaseParity {
@@ -19,7 +19,7 @@ export interface DatabaseParity {
 }
 
 /** Returns the parity after single writes, from the time that each replica took to store the last one. */
-export function parityOfLastWrite(replicas: readonly ExistingReplica[], writes: readonly NotedWrite[], quorum: number): DatabaseParity {
+export function parityOfLastWrite(replicas: readonly ExistingReplica[], writes: readonly ObservedWrite[], quorum: number): DatabaseParity {
   const last = writes.findLast((write) => write.sample.ok && waitFor(write, quorum) !== null);
   const ackMs = last === undefined ? null : waitFor(last, quorum);
   const lags = replicas.map(({ id }) => last?.lags.get(id) ?? null);

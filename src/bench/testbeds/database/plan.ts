@@ -15,10 +15,10 @@ import { DEFAULT_WARM_UP_WRITES } from '../../plan/warm-up.ts';
  * - `waited`: the server itself waits
  * - `level`: commits with the server's own settings, for example at a level of PostgreSQL's `synchronous_commit`
  */
-export type MeasuringWay = 'noted' | 'forecast' | 'observed' | 'waited' | 'level';
+export type MeasuringMethod = 'noted' | 'forecast' | 'observed' | 'waited' | 'level';
 
 export interface DatabaseStep extends MeasureStep {
-  readonly way: MeasuringWay;
+  readonly way: MeasuringMethod;
 }
 
 export interface DatabasePlan extends ExperimentPlan {
@@ -29,7 +29,7 @@ export interface DatabasePlan extends ExperimentPlan {
 
 interface DatabasePlanOptions {
   readonly found: FoundDatabase;
-  readonly rows: readonly { readonly quorum: number; readonly way: MeasuringWay }[];
+  readonly rows: readonly { readonly quorum: number; readonly way: MeasuringMethod }[];
   /** Levels of `synchronous_commit` to measure as well. */
   readonly levels: readonly string[];
   readonly load: LoadOptions;
@@ -97,17 +97,17 @@ export function spaceProblem({ space }: Pick<FoundDatabase, 'space'>, { steps, i
 }
 
 /** The number of single writes that are followed to each replica before a load of several at a time. */
-export const NOTED_WRITES = 50;
+export const OBSERVED_WRITES = 50;
 
-/** Returns true if the step begins with `NOTED_WRITES` single writes, provided that the server reports when replicas have them. */
-export function hasNotedWrites({ way, quorum }: DatabaseStep): boolean {
+/** Returns true if the step begins with `OBSERVED_WRITES` single writes, provided that the server reports when replicas have them. */
+export function forecastsFromLag({ way, quorum }: DatabaseStep): boolean {
   return quorum === 0 && (way === 'observed' || way === 'waited');
 }
 
 function describeUnmeasured({ initialWarmUp: writes, steps }: DatabasePlan): string[] {
   return [
     writes === 0 ? 'none' : `${count(writes, 'unmeasured write')} before each load (--initial-warmup 0 turns it off)`,
-    ...(steps.some(hasNotedWrites) ? [`up to ${NOTED_WRITES} single writes before quorum 0, to measure the lag of each replica`] : []),
+    ...(steps.some(forecastsFromLag) ? [`up to ${OBSERVED_WRITES} single writes before quorum 0, to measure the lag of each replica`] : []),
   ];
 }
 

@@ -1,13 +1,13 @@
 /** Makes the part of a result that only a run on an existing database has, from its writes. */
 
 import type { Topology } from '../../../databases/advice/topology.ts';
-import type { OwnDatabase } from '../../../databases/existing.ts';
+import type { ExternalDatabase } from '../../../databases/existing.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 import { Prng } from '../../../lib/prng.ts';
 import { percentile } from '../../../lib/quantile.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { latencyOf, type Sample } from '../../../store/client/sample.ts';
-import { forecast, heldAt, type NotedWrite } from '../../measure/forecast-from-lag.ts';
+import { forecast, heldAt, type ObservedWrite } from '../../measure/forecast-from-lag.ts';
 import type { DatabaseResult } from '../../measure/result-schema.ts';
 import { LAB_LOAD } from '../../plan/load.ts';
 import { keyOf } from '../../plan/mix.ts';
@@ -34,7 +34,7 @@ export function levelOf(level: string, samples: readonly Sample[]): Level {
 }
 
 interface Findings {
-  readonly noted: readonly NotedWrite[];
+  readonly noted: readonly ObservedWrite[];
   readonly levels: readonly Level[];
   /** The ids of the replicas that did not apply a write of the run in time. */
   readonly notApplying: readonly string[];
@@ -42,7 +42,7 @@ interface Findings {
 
 export function databaseResult(
   plan: DatabasePlan,
-  { found, stages }: OwnDatabase,
+  { found, stages }: ExternalDatabase,
   { noted, levels, notApplying }: Findings,
 ): DatabaseResult {
   const { address, version, replicas, limits, outage, risk, waitsFor } = found;
@@ -93,7 +93,7 @@ function completed({ primary, replicas, ...others }: Topology, { zones = {} }: D
 }
 
 /** A benchmark with one write at a time meets no row lock, and the load of an application does. */
-function rowLocks(plan: DatabasePlan, noted: readonly NotedWrite[], quorums: readonly number[]): Pick<DatabaseResult, 'row_locks'> {
+function rowLocks(plan: DatabasePlan, noted: readonly ObservedWrite[], quorums: readonly number[]): Pick<DatabaseResult, 'row_locks'> {
   const load = plan.steps[0]?.load ?? LAB_LOAD;
   const writers = Math.max(load.concurrency, LAB_LOAD.concurrency);
   const prng = new Prng(plan.seed).fork('load').fork('keys');

@@ -1,18 +1,18 @@
 /** Carries out the steps of a plan on an existing database. Closing the database removes what the run wrote. */
 
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
-import { type Lags, type OwnDatabase, requireWritable } from '../../../databases/existing.ts';
+import { type ExternalDatabase, type Lags, requireWritable } from '../../../databases/existing.ts';
 import { formatDelays } from '../../../lib/delay-plan.ts';
 import type { Distribution } from '../../../lib/distribution.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { Prng } from '../../../lib/prng.ts';
 import { count } from '../../../lib/text.ts';
 import type { Ms } from '../../../lib/units.ts';
-import type { LoadAnswer, LoadClient } from '../../../store/client/load-client.ts';
+import type { LoadClient, LoadResponse } from '../../../store/client/load-client.ts';
 import { latencyOf, measured, type Sample } from '../../../store/client/sample.ts';
-import type { Run, StepOutcome, Testbed } from '../../execute/execute-plan.ts';
+import type { PlanRun, StepOutcome, Testbed } from '../../execute/execute-plan.ts';
 import type { ClusterFacts } from '../../execute/recorder.ts';
-import { atQuorum, forecast, type NotedWrite, traceOf, waitFor } from '../../measure/forecast-from-lag.ts';
+import { atQuorum, forecast, type ObservedWrite, traceFromLag, waitFor } from '../../measure/forecast-from-lag.ts';
 import type { QuorumResult, RunResult } from '../../measure/result-schema.ts';
 import { summariseQuorum } from '../../measure/summarize-row.ts';
 import { connectionsOf, durationOf, isOpenLoop, totalWrites } from '../../plan/load.ts';
@@ -21,7 +21,7 @@ import type { Step } from '../../plan/plan.ts';
 import { mean, summarise } from '../../stats/statistics.ts';
 import { type LoadOutcome, runLoad } from '../../workload/load-generator.ts';
 import { type DatabaseParity, parityAfterLoad, parityOfLastWrite } from './parity.ts';
-import { type DatabasePlan, type DatabaseStep, hasNotedWrites, MAX_SPACE, NOTED_WRITES } from './plan.ts';
+import { type DatabasePlan, type DatabaseStep, forecastsFromLag, MAX_SPACE, OBSERVED_WRITES } from './plan.ts';
 import { databaseResult, type Level, levelOf } from './result.ts';
 
 /** How much further a replica may fall behind during a load, because other clients need it, too. */
@@ -34,24 +34,24 @@ const COST_MS: Ms = 20;
 export class DatabaseTestbed implements Testbed {
   readonly isDisposable = false;
   readonly #plan: DatabasePlan;
-  readonly #database: OwnDatabase;
+  readonly #database: ExternalDatabase;
   readonly #levels: Level[] = [];
   /** Aborts when the user interrupts the run, or when the server rejects a request. */
   #signal: AbortSignal;
   /** The writes that waited for no replica, with the time until each replica had stored them. */
-  #noted: readonly NotedWrite[] = [];
+  #noted: readonly ObservedWrite[] = [];
   /** Null until the server was asked. */
   #notApplying: readonly string[] | null = null;
   #written = 0;
   #isOpen = true;
 
-  constructor(plan: DatabasePlan, database: OwnDatabase) {
+  constructor(plan: DatabasePlan, database: ExternalDatabase) {
     this.#plan = plan;
     this.#database = database;
     this.#signal = database.refusal.signal;
   }
 
-  async prepare({ recorder, signal }: Run): Promise<void> {
+  async prepare({ recorder, signal }: PlanRun): Promise<void> {
     this.#signal = AbortSignal.any([signal, this.#database.refusal.signal]);
     recorder.cluster = this.#facts();
     // The server may have changed since the run was planned.
@@ -64,7 +64,7 @@ export class DatabaseTestbed implements Testbed {
     return (step as DatabaseStep).way === 'forecast' && this.#noted.length > 0;
   }
 
-  async carryOut(step: Step, run: Run): Promise<StepOutcome | null> {
+  async carryOut(step: Step, run: PlanRun): Promise<StepOutcome | null> {
     try {
       await this.#do(step as DatabaseStep, run);
     } catch (thrown) {
@@ -92,7 +92,7 @@ export class DatabaseTestbed implements Testbed {
     return this.#database.close();
   }
 
-  async #do(step: DatabaseStep, run: Run): Promise<void> {
+  async #do(step: DatabaseStep, run: PlanRun): Promise<void> {
     const beganMs = run.nowMs();
     switch (step.way) {
       case 'noted':
@@ -108,8 +108,8 @@ export class DatabaseTestbed implements Testbed {
       case 'observed':
       case 'waited':
         // The times of single writes are known only without others beside them.
-        if (hasNotedWrites(step) && this.#database.lags !== undefined)
-          await this.#note({ ...step, load: { ...step.load, writes: NOTED_WRITES, durationMs: null } }, run);
+        if (forecastsFromLag(step) && this.#database.lags !== undefined)
+          await this.#note({ ...step, load: { ...step.load, writes: OBSERVED_WRITES, durationMs: null } }, run);
         return this.#load(step, run);
       case 'level':
         return this.#measureLevel(step, run);
@@ -117,8 +117,8 @@ export class DatabaseTestbed implements Testbed {
   }
 
   /** Makes one write at a time, each when all replicas have stored the one before, so that the times belong to a single write. */
-  async #note(step: DatabaseStep, run: Run): Promise<void> {
-    const noted: NotedWrite[] = [];
+  async #note(step: DatabaseStep, run: PlanRun): Promise<void> {
+    const noted: ObservedWrite[] = [];
     this.#noted = noted;
     await this.#oneByOne(step, run, this.#database.writer(0), async (sample) => {
       const lags = await this.#lags(sample.ok);
@@ -135,7 +135,7 @@ export class DatabaseTestbed implements Testbed {
   /** Sends the writes on one connection, those of the warm-up first. Each is passed to `take` before the next, until it returns false. */
   async #oneByOne(
     { load }: DatabaseStep,
-    { progress, recorder }: Run,
+    { progress, recorder }: PlanRun,
     writer: LoadClient,
     take: (sample: Sample) => Promise<boolean>,
   ): Promise<void> {
@@ -171,18 +171,18 @@ export class DatabaseTestbed implements Testbed {
     }
   }
 
-  async #forecast(step: DatabaseStep, run: Run, beganMs: Ms): Promise<void> {
+  async #forecast(step: DatabaseStep, run: PlanRun, beganMs: Ms): Promise<void> {
     const samples = forecast(this.#noted, step.quorum);
     await this.#keep(step, run, {
       samples,
-      trace: traceOf(this.#noted),
+      trace: traceFromLag(this.#noted),
       beganMs,
       parity: parityOfLastWrite(this.#database.found.replicas, this.#noted, step.quorum),
       load: { busy: 0, stillMs: 0, elapsedMs: samples.at(-1)?.endMs ?? 0, offeredMs: null, dropped: 0 },
     });
   }
 
-  async #load(step: DatabaseStep, run: Run): Promise<void> {
+  async #load(step: DatabaseStep, run: PlanRun): Promise<void> {
     const beganMs = run.nowMs();
     const { load, quorum } = step;
     const connect = () => this.#connect(step);
@@ -237,7 +237,7 @@ export class DatabaseTestbed implements Testbed {
   }
 
   /** Gives a successful write the next version, because databases have none. */
-  #numbered(answer: LoadAnswer): LoadAnswer {
+  #numbered(answer: LoadResponse): LoadResponse {
     if (answer.ok) this.#written += 1;
     return answer.ok ? { ...answer, version: `1.${this.#written}` } : answer;
   }
@@ -246,7 +246,7 @@ export class DatabaseTestbed implements Testbed {
   async #guarded<T>(quorum: number, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const before = await this.#database.standing();
     const stop = new AbortController();
-    const troubleOf = ({ connected, behindBytes, freeBytes }: Awaited<ReturnType<OwnDatabase['standing']>>): string | null => {
+    const troubleOf = ({ connected, behindBytes, freeBytes }: Awaited<ReturnType<ExternalDatabase['standing']>>): string | null => {
       if (connected !== null && connected < quorum)
         return `quorum ${quorum} needs ${count(quorum, 'connected replica')}, and there ${connected === 1 ? 'is' : 'are'} ${connected}`;
       if ((behindBytes ?? 0) > (before.behindBytes ?? 0) + MAX_BEHIND_BYTES)
@@ -276,7 +276,7 @@ export class DatabaseTestbed implements Testbed {
     }
   }
 
-  async #measureLevel(step: DatabaseStep, run: Run): Promise<void> {
+  async #measureLevel(step: DatabaseStep, run: PlanRun): Promise<void> {
     const writer = this.#database.writerAt?.(step.value);
     if (writer === undefined) throw new Error(`expected a database with the level ${step.value}`);
     const samples: Sample[] = [];
@@ -291,7 +291,7 @@ export class DatabaseTestbed implements Testbed {
     this.#levels.push(levelOf(step.value, samples));
   }
 
-  async #keep(step: DatabaseStep, run: Run, { parity, load, ...found }: DatabaseFinding): Promise<void> {
+  async #keep(step: DatabaseStep, run: PlanRun, { parity, load, ...found }: DatabaseFinding): Promise<void> {
     const { samples, trace } = found;
     if (this.#signal.aborted && !measured(samples, 'put').some(({ ok }) => ok)) {
       await run.keep({ row: step.step, samples, trace });

@@ -7,7 +7,7 @@
  * - Pairs of writes share a key, and the followers are read meanwhile. A follower that shows the leader's final value and ends with the
  *   other one has applied them in another order than the leader.
  */
-import { pause, until } from '../../../io/wait.ts';
+import { sleep, until } from '../../../io/wait.ts';
 import { Api, shows } from '../../../labs/api/client.ts';
 import type { Lab } from '../../../labs/lab.ts';
 import type { LabNode } from '../../../labs/servers.ts';
@@ -49,7 +49,7 @@ export async function findCause(lab: Lab, quorum: number | null, signal: AbortSi
   for (let first = 0; first < PAIRS; first += WATCHED) {
     const keys = paired.slice(first, first + WATCHED);
     const twice = keys.flatMap((key) => ['a', 'b'].map((suffix) => ({ key, value: `${key}${suffix}` })));
-    const writing = writer.writeAll(twice, twice.length).then(() => pause(arrivalMs, signal));
+    const writing = writer.writeAll(twice, twice.length).then(() => sleep(arrivalMs, signal));
     for (const each of await valuesSeen(api, followers, keys, writing)) seen.add(each);
   }
 
@@ -80,7 +80,7 @@ async function valuesSeen(api: Api, followers: readonly LabNode[], keys: readonl
   const watch = async (node: LabNode): Promise<void> => {
     while (isWriting) {
       for (const key of keys) seen.add(sighting(node.name, key, textOf(await api.read(node, key))));
-      await pause(POLL_MS);
+      await sleep(POLL_MS);
     }
   };
   const written = writing.finally(() => {

@@ -24,9 +24,9 @@ type Difference = Pick<ParityReason, 'key' | 'leader' | 'replica'> & {
 };
 
 /** The most keys, reasons and writes that a result lists. */
-const MOST_KEYS = 5;
-const MOST_REASONS = 20;
-const MOST_WRITES = 8;
+const MAX_KEYS = 5;
+const MAX_REASONS = 20;
+const MAX_WRITES = 8;
 
 /** Compares all followers. `isSettled` is true if what they lack now will not arrive any more. */
 export async function compareFollowers(
@@ -87,7 +87,7 @@ const REASONS = { missing: 'lost-update', stale: 'lost-update', extra: 'phantom'
 
 function rowOf(node: LabNode, readings: readonly Reading[], differences: readonly Difference[], isSettled: boolean): ParityRow {
   const counted = (kind: Difference['kind']) => differences.filter((each) => each.kind === kind).length;
-  const reasons = differences.slice(0, MOST_REASONS).map(({ key, leader, replica, kind }) => {
+  const reasons = differences.slice(0, MAX_REASONS).map(({ key, leader, replica, kind }) => {
     const reason = isSettled || kind === 'corrupt' ? REASONS[kind] : ('lag' as const);
     return { key, leader, replica, reason };
   });
@@ -98,7 +98,7 @@ function rowOf(node: LabNode, readings: readonly Reading[], differences: readonl
     stale: counted('stale'),
     extra: counted('extra'),
     corrupt: counted('corrupt'),
-    keys: reasons.slice(0, MOST_KEYS).map(({ key }) => key),
+    keys: reasons.slice(0, MAX_KEYS).map(({ key }) => key),
     reasons,
     compared_by: 'rows' as const,
     altered: [],
@@ -115,7 +115,7 @@ function rowOf(node: LabNode, readings: readonly Reading[], differences: readonl
 function historyOf(node: string, { key, values: [leader, follower] }: Difference, writes: readonly LabWrite[]) {
   const inOrder = writes.toSorted((a, b) => a.sentMs - b.sentMs);
   // The follower's value can be a much older one.
-  const last = inOrder.filter(({ value }, index) => value === follower || index >= inOrder.length - MOST_WRITES);
+  const last = inOrder.filter(({ value }, index) => value === follower || index >= inOrder.length - MAX_WRITES);
   const originMs = last[0]?.sentMs ?? 0;
   return {
     node,

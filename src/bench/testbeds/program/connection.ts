@@ -4,7 +4,7 @@
  */
 import { Api, type Reading, type Reply } from '../../../labs/api/client.ts';
 import type { Lab } from '../../../labs/lab.ts';
-import type { LoadAnswer, LoadClient } from '../../../store/client/load-client.ts';
+import type { LoadClient, LoadResponse } from '../../../store/client/load-client.ts';
 
 export class LabConnection implements LoadClient {
   readonly #api: Api;
@@ -21,12 +21,12 @@ export class LabConnection implements LoadClient {
 
   async open(): Promise<void> {}
 
-  async put(key: string, valueText: string): Promise<LoadAnswer> {
+  async put(key: string, valueText: string): Promise<LoadResponse> {
     const value: unknown = JSON.parse(valueText);
     return this.#answer(this.#api.write(this.#leader, this.#nameOf(key), value), ({ outcome }) => outcome === 'success');
   }
 
-  async get(key: string): Promise<LoadAnswer> {
+  async get(key: string): Promise<LoadResponse> {
     const isRead = ({ outcome }: Reading) => outcome === 'value' || outcome === 'absent';
     return this.#answer(this.#api.read(this.#leader, this.#nameOf(key)), isRead);
   }
@@ -35,7 +35,7 @@ export class LabConnection implements LoadClient {
     this.#ending.abort();
   }
 
-  async #answer<T extends Reply | Reading>(asked: Promise<T>, isSuccess: (answer: T) => boolean): Promise<LoadAnswer> {
+  async #answer<T extends Reply | Reading>(asked: Promise<T>, isSuccess: (answer: T) => boolean): Promise<LoadResponse> {
     const startMs = performance.now();
     const unknown = { version: null, acks: null, storeMs: null, quorumMs: null, floorMs: null };
     try {

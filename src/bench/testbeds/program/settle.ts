@@ -1,6 +1,6 @@
 /** Compares the followers of the user's own program with its leader after a load, until they are in sync or stop changing. */
 import type { ParityRow } from '../../../cluster/model/parity-schema.ts';
-import { askUntil } from '../../../io/wait.ts';
+import { pollFor } from '../../../io/wait.ts';
 import type { Lab } from '../../../labs/lab.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { QuorumResult } from '../../measure/result-schema.ts';
@@ -45,10 +45,10 @@ export async function settle(
     return reading;
   };
   const isStill = ({ afterMs, sinceMs }: Reading): boolean => afterMs - sinceMs > QUIET_MS + 2 * lab.longestDelayMs;
-  const patience = { withinMs: SETTLE_MS, everyMs: POLL_MS, slowingToMs: SLOW_POLL_MS, signal };
+  const pollOptions = { withinMs: SETTLE_MS, everyMs: POLL_MS, slowingToMs: SLOW_POLL_MS, signal };
   try {
     const isOver = (reading: Reading): boolean => areInSync(reading) || isStill(reading);
-    const found = await askUntil(() => read(false), isOver, patience);
+    const found = await pollFor(() => read(false), isOver, pollOptions);
     // A follower that still changes is late, and not wrong.
     if (!areInSync(found) && isStill(found)) await read(true);
   } catch (error) {

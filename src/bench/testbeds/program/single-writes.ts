@@ -9,13 +9,13 @@ import { freshPrefix, Writer } from './writes.ts';
 
 export const SINGLE_WRITES = 12;
 /** No further write begins after this time. */
-const MOST_MS = 20_000;
+const MAX_MS = 20_000;
 
 /** Throws if it is interrupted. */
 export async function writeSingly(lab: Pick<Lab, 'servers'>, quorum: number, signal: AbortSignal): Promise<SingleWrites> {
   const { followers } = lab.servers;
   const [writer, api, prefix] = [new Writer(lab, signal), new Api(lab.servers, signal), freshPrefix()];
-  const endMs = performance.now() + MOST_MS;
+  const endMs = performance.now() + MAX_MS;
   const writes: SingleWrites['writes'][number][] = [];
   while (writes.length < SINGLE_WRITES && performance.now() < endMs) {
     const key = `${prefix}single${writes.length}`;

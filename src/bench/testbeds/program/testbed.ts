@@ -1,20 +1,20 @@
 /** Carries out the steps of a plan on the user's own program: sets each quorum, sends the load, and compares the replicas. */
 import { parityTotals } from '../../../cluster/model/replica-diff.ts';
-import { pause } from '../../../io/wait.ts';
+import { sleep } from '../../../io/wait.ts';
 import { describeMapping } from '../../../labs/api/recognise-api.ts';
 import type { Lab } from '../../../labs/lab.ts';
 import { formatDistribution } from '../../../lib/distribution.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { latencyOf, measured } from '../../../store/client/sample.ts';
-import type { Run, StepOutcome, Testbed } from '../../execute/execute-plan.ts';
+import type { PlanRun, StepOutcome, Testbed } from '../../execute/execute-plan.ts';
 import type { ClusterFacts } from '../../execute/recorder.ts';
-import { LEAST_ROWS, type SingleWrites } from '../../measure/infer-fan-out.ts';
+import { MIN_ROWS, type SingleWrites } from '../../measure/infer-fan-out.ts';
 import { judgedByCurve } from '../../measure/program-curve.ts';
 import type { BenchResult, LabResult, QuorumResult, RunResult } from '../../measure/result-schema.ts';
 import { summariseQuorum } from '../../measure/summarize-row.ts';
 import type { MeasureStep, Step } from '../../plan/plan.ts';
 import { foundMissing } from '../../report/program-differences.ts';
-import { lookAtMachine, othersBetween } from '../cluster/machine-load.ts';
+import { othersBetween, readMachineTimes } from '../cluster/machine-load.ts';
 import { type CauseExperiment, findCause } from './cause-experiment.ts';
 import { delaysOf, sendLoad } from './load.ts';
 import { settle } from './settle.ts';
@@ -47,11 +47,11 @@ export class LabTestbed implements Testbed {
     this.#lab = lab;
   }
 
-  async prepare({ recorder }: Run): Promise<void> {
+  async prepare({ recorder }: PlanRun): Promise<void> {
     recorder.cluster = this.#facts();
   }
 
-  async carryOut(step: Step, run: Run): Promise<StepOutcome | null> {
+  async carryOut(step: Step, run: PlanRun): Promise<StepOutcome | null> {
     if (step.kind !== 'measure') throw new Error('expected a plan that only measures');
     const { quorum } = step;
     run.progress({ phase: 'acting', text: `setting quorum ${quorum}` });
@@ -100,9 +100,9 @@ export class LabTestbed implements Testbed {
   }
 
   /** Makes the writes that explain a row. They come after its load and its comparison, so that they change neither. */
-  async #investigate({ step, quorum }: MeasureStep, { plan, signal, progress }: Run): Promise<void> {
+  async #investigate({ step, quorum }: MeasureStep, { plan, signal, progress }: PlanRun): Promise<void> {
     try {
-      if (this.#single === undefined && quorum > 0 && this.#lab.delay !== null && plan.steps.length >= LEAST_ROWS) {
+      if (this.#single === undefined && quorum > 0 && this.#lab.delay !== null && plan.steps.length >= MIN_ROWS) {
         progress({ phase: 'acting', text: 'making single writes' });
         this.#single = await writeSingly(this.#lab, quorum, signal);
       }
@@ -123,7 +123,7 @@ export class LabTestbed implements Testbed {
     return second === undefined && (first.quorum === followers || (quorum === followers && foundMissing(first)));
   }
 
-  async #measure(step: MeasureStep, run: Run): Promise<QuorumResult | null> {
+  async #measure(step: MeasureStep, run: PlanRun): Promise<QuorumResult | null> {
     const { quorum } = step;
     const others = await othersInQuiet(run.signal);
     const beganMs = run.nowMs();
@@ -164,7 +164,7 @@ export class LabTestbed implements Testbed {
   }
 
   /** Records that the program does not take this quorum. */
-  #notSet(step: MeasureStep, run: Run, why: string): QuorumResult {
+  #notSet(step: MeasureStep, run: PlanRun, why: string): QuorumResult {
     const facts = this.#facts();
     const { followers } = this.#lab.servers;
     const summary = summariseQuorum({
@@ -221,7 +221,7 @@ const NO_LOAD = {
 
 /** Returns the share of the machine's processors that are busy while no load is sent; null if that is not known. */
 async function othersInQuiet(signal: AbortSignal): Promise<number | null> {
-  const before = await lookAtMachine({ nodes: [], isHere: true });
-  await pause(QUIET_MS, signal);
-  return othersBetween(before, await lookAtMachine({ nodes: [], isHere: true }));
+  const before = await readMachineTimes({ nodes: [], isHere: true });
+  await sleep(QUIET_MS, signal);
+  return othersBetween(before, await readMachineTimes({ nodes: [], isHere: true }));
 }

@@ -5,7 +5,7 @@
  * shown, continues when a container is started again, and shows no line twice.
  */
 
-import { pause } from '../../../io/wait.ts';
+import { sleep } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { ClusterState, NodeState, ObservedNode } from '../../state/state-file.ts';
 import type { LogView } from '../driver.ts';
@@ -80,7 +80,7 @@ async function follow(
       // The container was removed meanwhile; there may soon be another one.
       if (!signal.aborted && !(error instanceof KvctlError && error.code === 'node_failed')) throw error;
     }
-    await pause(AGAIN_MS, signal);
+    await sleep(AGAIN_MS, signal);
   }
 }
 

@@ -10,7 +10,7 @@ import { DATABASES } from '../../../databases/databases.ts';
 import { EXEC_VARIABLE } from '../../../databases/exec.ts';
 import { ownersIn } from '../../../databases/gateway/owners.ts';
 import { findProgram } from '../../../databases/programs.ts';
-import { isAnswered } from '../../../io/listening.ts';
+import { isListening } from '../../../io/listening.ts';
 import { findChildren, sameProcess, signalProcess } from '../../../io/process.ts';
 import { until } from '../../../io/wait.ts';
 import { KvctlError, NODE_EXIT_PORT_TAKEN } from '../../../lib/errors.ts';
@@ -154,8 +154,8 @@ export async function untilListening(
 ): Promise<void> {
   if (gateway === null) return;
   const log = `${logRoot}/${GATEWAY}.log`;
-  const isListening = async () => (await Promise.all(nodes.map(({ port }) => isAnswered(port)))).every(Boolean);
-  const seen = await until(async () => (await gateway.exit()) ?? ((await isListening()) && 'listening'), {
+  const areListening = async () => (await Promise.all(nodes.map(({ port }) => isListening(port)))).every(Boolean);
+  const seen = await until(async () => (await gateway.exit()) ?? ((await areListening()) && 'listening'), {
     withinMs: GATEWAY_MS,
     everyMs: POLL_MS,
   });

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import type { EtcdEngine } from '../../../databases/etcd/engine.ts';
 import { ownersIn } from '../../../databases/gateway/owners.ts';
 import { traitsOf } from '../../../databases/traits.ts';
-import { until, untilItWorks } from '../../../io/wait.ts';
+import { retryUntilSuccess, until } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { majorityOf } from '../../../lib/majority.ts';
 import { nameOption } from '../../spec/names.ts';
@@ -77,7 +77,7 @@ export async function startRefilled(
  * connected for 5 s.
  */
 async function renew({ name }: ClusterState, ids: readonly string[], work: () => Promise<void>): Promise<void> {
-  await untilItWorks(work, { withinMs: ELECTION_MS, everyMs: POLL_MS }).catch((cause: Error) => {
+  await retryUntilSuccess(work, { withinMs: ELECTION_MS, everyMs: POLL_MS }).catch((cause: Error) => {
     const message =
       `expected the members of etcd to take ${ids.join(', ')} in again, but they answer: ` +
       `${cause.message}; \`kvctl restart${nameOption(name)} ${ids.join(',')}\` tries again`;
@@ -105,7 +105,7 @@ async function findMajority(
   state: ClusterState,
   paths: ClusterPaths,
   ids: readonly string[],
-  patienceMs: number,
+  timeoutMs: number,
 ): Promise<{ readonly etcd: EtcdEngine; readonly asked: number }> {
   const { EtcdEngine } = await import('../../../databases/etcd/engine.ts');
   const { nodes } = planOf(state, paths);
@@ -121,7 +121,7 @@ async function findMajority(
     silent = others.filter((_, index) => !answers[index]);
     return others.length - silent.length >= majority && (others.find((_, index) => answers[index]) ?? null);
   };
-  const asked = await until(findOne, { withinMs: patienceMs, everyMs: POLL_MS });
+  const asked = await until(findOne, { withinMs: timeoutMs, everyMs: POLL_MS });
   if (asked === null) throw tooFew(state, ids, majority, silent);
   return { etcd, asked };
 }

@@ -5,20 +5,28 @@
  * A session cannot turn off the waiting of a server that is semi-synchronous already. There the server's own measurement of that
  * wait is moved from the commit to the times of the replicas.
  */
-import { pause } from '../../../io/wait.ts';
+import { sleep } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { Address } from '../../address.ts';
-import { CONNECT_MS, type FoundDatabase, type Lags, type OwnDatabase, openError, Refusal, type Standing } from '../../existing.ts';
+import {
+  CONNECT_MS,
+  ConnectFailure,
+  type ExternalDatabase,
+  type FoundDatabase,
+  type Lags,
+  openError,
+  type ServerStatus,
+} from '../../existing.ts';
 import { hasErrno } from '../connection.ts';
-import type { ReplicaStatus } from './dialect.ts';
+import type { SqlReplicaStatus } from './dialect.ts';
 import { Login } from './login.ts';
-import { Line } from './reconnecting-client.ts';
-import type { Arrival } from './replica.ts';
+import { ReconnectingClient } from './reconnecting-client.ts';
+import type { CommitArrival } from './replica.ts';
 import { ScratchTable } from './scratch-table.ts';
 import { countersOf } from './semi-sync.ts';
 import { type Survey, survey } from './survey.ts';
-import { type Commit, MariadbWriter, type WriterOptions } from './writer.ts';
+import { MariadbWriter, type TimedCommit, type WriterOptions } from './writer.ts';
 
 /** How long it may take to read the primary and to log in to the replicas. */
 const SURVEY_MS = 4 * CONNECT_MS;
@@ -29,16 +37,16 @@ const STOPPED_WAITING =
   'the server stopped waiting for replicas during the run. ' +
   'Commits of all clients are unprotected until a replica has caught up: check the replicas';
 
-export class MariadbDatabase implements OwnDatabase {
+export class MariadbDatabase implements ExternalDatabase {
   readonly found: FoundDatabase;
   readonly levels: readonly string[];
-  readonly refusal = new Refusal();
+  readonly refusal = new ConnectFailure();
   readonly stages = new Map<string, { written: Ms[]; replayed: Ms[] }>();
   readonly #login: Login;
   readonly #survey: Survey;
   readonly #table: ScratchTable;
   readonly #writers = new Set<MariadbWriter>();
-  #last: Commit | null = null;
+  #last: TimedCommit | null = null;
   #isPrepared = false;
 
   private constructor(login: Login, surveyed: Survey) {
@@ -53,7 +61,7 @@ export class MariadbDatabase implements OwnDatabase {
   /** Reads, and changes nothing. Throws `unreachable`, `usage`, and `not_ready` for a server that takes no writes. */
   static async open(address: Address): Promise<MariadbDatabase> {
     const login = new Login(address);
-    const line = new Line(() => login.toPrimary());
+    const line = new ReconnectingClient(() => login.toPrimary());
     try {
       return new MariadbDatabase(login, await line.use((primary) => survey(primary, login, address), SURVEY_MS));
     } catch (error) {
@@ -76,7 +84,7 @@ export class MariadbDatabase implements OwnDatabase {
   }
 
   writer(): MariadbWriter {
-    const onCommit = (commit: Commit): void => {
+    const onCommit = (commit: TimedCommit): void => {
       this.#last = commit;
     };
     return this.#writer({ wait: this.found.alwaysWaits ? 'subtracted' : null, onCommit: this.stages.size === 0 ? null : onCommit });
@@ -107,11 +115,11 @@ export class MariadbDatabase implements OwnDatabase {
     });
     await Promise.race([enough.promise, Promise.all(followed)]);
     const found = new Map(lags);
-    if (wanted === undefined) await pause(REST_MS, signal);
+    if (wanted === undefined) await sleep(REST_MS, signal);
     return found;
   }
 
-  async standing(): Promise<Standing> {
+  async standing(): Promise<ServerStatus> {
     if (this.stages.size === 0) return { connected: null, behindBytes: null };
     const all = await Promise.all(this.#survey.replicas.map(({ replica }) => replica.status().catch(() => null)));
     const connected = all.filter((status) => status !== null);
@@ -128,7 +136,7 @@ export class MariadbDatabase implements OwnDatabase {
   /** A link that stalls while the server is idle shows only when a commit times out. Returns false if that is unknown. */
   async #hasStoppedWaiting(): Promise<boolean> {
     if (!this.#survey.isWaiting) return false;
-    const line = new Line(() => this.#login.toPrimary());
+    const line = new ReconnectingClient(() => this.#login.toPrimary());
     const counters = await line.use(countersOf).catch(() => null);
     line.close();
     return counters?.isWaiting === false;
@@ -143,13 +151,13 @@ export class MariadbDatabase implements OwnDatabase {
 }
 
 /** A replica that had the commit when it was first asked got it during the wait of the server, or within one round trip. */
-function lagOf({ endMs, waitMs }: Commit, { atMs, isEarly }: Arrival): Ms {
+function lagOf({ endMs, waitMs }: TimedCommit, { atMs, isEarly }: CommitArrival): Ms {
   const afterMs = atMs - endMs;
   return isEarly ? Math.max(waitMs ?? 0, afterMs) : (waitMs ?? 0) + afterMs;
 }
 
 /** A lower bound if the replica receives another file of the log than it applies. */
-function unappliedBytes(status: ReplicaStatus): number {
+function unappliedBytes(status: SqlReplicaStatus): number {
   const isSameFile = status['master_log_file'] === status['relay_master_log_file'];
   return Number(status['read_master_log_pos']) - (isSameFile ? Number(status['exec_master_log_pos']) : 0);
 }

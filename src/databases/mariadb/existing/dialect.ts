@@ -9,16 +9,16 @@ import { WRITE_MS } from '../../existing.ts';
 import type { Connection, Value } from '../connection.ts';
 
 /** A row of `show replica status`, with the older words master and slave in its names. */
-export type ReplicaStatus = Readonly<Record<string, string | number | null>>;
+export type SqlReplicaStatus = Readonly<Record<string, string | number | null>>;
 
 /** A commit of the primary. */
-export interface Mark {
-  readonly isReceived: (status: ReplicaStatus) => boolean;
+export interface CommitPosition {
+  readonly isReceived: (status: SqlReplicaStatus) => boolean;
   /** Returns when a replica has applied the commit, with true, or when the time is over. */
-  readonly untilApplied: (replica: Connection, status: ReplicaStatus) => Promise<boolean>;
+  readonly untilApplied: (replica: Connection, status: SqlReplicaStatus) => Promise<boolean>;
 }
 
-export interface Dialect {
+export interface SqlDialect {
   readonly name: 'mariadb' | 'mysql';
   readonly listReplicas: string;
   readonly replicaStatus: string;
@@ -27,13 +27,13 @@ export interface Dialect {
   readonly listing: string;
   readonly monitoring: string;
   /** Returns the last commit of a connection; in MySQL, of the server. */
-  readonly markOf: (writer: Connection) => Promise<Mark>;
+  readonly markOf: (writer: Connection) => Promise<CommitPosition>;
 }
 
 const WAIT_S: Ms = WRITE_MS / 1_000;
 
 /** @param variables of the primary */
-export function dialectOf(variables: ReadonlyMap<string, string>): Dialect {
+export function dialectOf(variables: ReadonlyMap<string, string>): SqlDialect {
   const version = variables.get('version') ?? '';
   if (version.includes('MariaDB')) {
     return {
@@ -60,8 +60,8 @@ export function dialectOf(variables: ReadonlyMap<string, string>): Dialect {
 }
 
 /** For a MariaDB with a replica that follows by file and position. It costs each write another question. */
-export function withPositions(dialect: Dialect): Dialect {
-  const markOf = async (writer: Connection): Promise<Mark> => {
+export function withPositions(dialect: SqlDialect): SqlDialect {
+  const markOf = async (writer: Connection): Promise<CommitPosition> => {
     const mark = await dialect.markOf(writer);
     const end = await writer.show(`status like 'binlog_snapshot%'`);
     const [file = '', position] = [end.get('binlog_snapshot_file'), Number(end.get('binlog_snapshot_position'))];
@@ -70,24 +70,24 @@ export function withPositions(dialect: Dialect): Dialect {
   return { ...dialect, markOf };
 }
 
-function hasRead(status: ReplicaStatus, file: string, position: number): boolean {
+function hasRead(status: SqlReplicaStatus, file: string, position: number): boolean {
   const numberOf = (name: unknown): number => Number(`${name}`.split('.').at(-1));
   const filesAhead = numberOf(status['master_log_file']) - numberOf(file);
   return filesAhead > 0 || (filesAhead === 0 && Number(status['read_master_log_pos']) >= position);
 }
 
 /** Returns a row with the names that both servers had before MySQL 8.0.22, in lower case. */
-export function withOldNames(row: ReplicaStatus): ReplicaStatus {
+export function withOldNames(row: SqlReplicaStatus): SqlReplicaStatus {
   const oldName = (name: string): string => name.toLowerCase().replace('source', 'master').replace('replica_', 'slave_');
   return Object.fromEntries(Object.entries(row).map(([name, value]) => [oldName(name), value]));
 }
 
 /** A replica that connects by file and position does not report which GTIDs it has received, only those that it has applied. */
-async function mariadbMark(writer: Connection): Promise<Mark> {
+async function mariadbMark(writer: Connection): Promise<CommitPosition> {
   const gtid = `${await resultOf(writer, '@@last_gtid')}`;
   const [domain, , number] = gtid.split('-');
   const isLater = ([own, , last]: readonly string[]): boolean => own === domain && Number(last) >= Number(number);
-  const positionsOf = (status: ReplicaStatus): string[][] => {
+  const positionsOf = (status: SqlReplicaStatus): string[][] => {
     const gtids = `${status['gtid_io_pos']},${status['gtid_slave_pos']}`.split(',');
     return gtids.map((each) => each.trim().split('-'));
   };
@@ -97,7 +97,7 @@ async function mariadbMark(writer: Connection): Promise<Mark> {
   };
 }
 
-async function mysqlMark(writer: Connection, uuid: string): Promise<Mark> {
+async function mysqlMark(writer: Connection, uuid: string): Promise<CommitPosition> {
   const lastIn = (set: unknown): number => Number(new RegExp(`${uuid}(?:[:-]\\d+)*[:-](\\d+)`).exec(`${set}`)?.[1] ?? 0);
   const number = lastIn(await resultOf(writer, '@@global.gtid_executed'));
   return {
@@ -107,7 +107,7 @@ async function mysqlMark(writer: Connection, uuid: string): Promise<Mark> {
 }
 
 /** For a MySQL without GTIDs, which is the default of MySQL 8. */
-async function positionMark(writer: Connection, logStatus: string): Promise<Mark> {
+async function positionMark(writer: Connection, logStatus: string): Promise<CommitPosition> {
   const [{ File: file = '', Position: position = 0 } = {}] = await writer.query<{ File?: string; Position?: number }>(logStatus);
   return {
     isReceived: (status) => hasRead(status, file, position),

@@ -1,12 +1,12 @@
 /** Finds the replicas of a primary and logs in to them. For each one that cannot be measured, it returns why, and what to do. */
 import { KvctlError } from '../../../lib/errors.ts';
 import { list } from '../../../lib/text.ts';
-import type { Replica as TopologyReplica } from '../../advice/topology.ts';
+import type { TopologyReplica as TopologyReplica } from '../../advice/topology.ts';
 import type { ExistingReplica } from '../../existing.ts';
 import { type Connection, hasErrno } from '../connection.ts';
-import { type Dialect, type ReplicaStatus, withOldNames } from './dialect.ts';
+import { type SqlDialect, type SqlReplicaStatus, withOldNames } from './dialect.ts';
 import { ACCESS_DENIED, DEFAULT_PORT, type Login, nameOf, type Place, reasonOf } from './login.ts';
-import { Replica } from './replica.ts';
+import { ReplicaPoller } from './replica.ts';
 
 /** What a replica reports of itself. */
 export interface ReplicaFacts extends Readonly<Pick<TopologyReplica, 'name' | 'condition' | 'semi_sync_variable'>> {
@@ -14,7 +14,7 @@ export interface ReplicaFacts extends Readonly<Pick<TopologyReplica, 'name' | 'c
 }
 
 export interface FoundReplica extends ExistingReplica, ReplicaFacts {
-  readonly replica: Replica;
+  readonly replica: ReplicaPoller;
   /** True if a MariaDB follows by file and position, and so does not report the GTIDs that it has received. */
   readonly lacksGtids: boolean;
 }
@@ -30,7 +30,7 @@ export interface FoundReplicas {
 export interface Primary {
   readonly connection: Connection;
   readonly login: Login;
-  readonly dialect: Dialect;
+  readonly dialect: SqlDialect;
   readonly serverId: number;
   /** The user as statements name it. */
   readonly account: string;
@@ -77,7 +77,7 @@ export async function findReplicas(primary: Primary, named: readonly Place[] | n
 
 async function listedBy(primary: Primary): Promise<{ readonly places: readonly Place[]; readonly remarks: readonly string[] }> {
   const { connection, dialect, login, account } = primary;
-  const rows = await connection.query<ReplicaStatus>(dialect.listReplicas).catch((error: unknown) => {
+  const rows = await connection.query<SqlReplicaStatus>(dialect.listReplicas).catch((error: unknown) => {
     if (hasErrno(error, NO_PRIVILEGE, ACCESS_DENIED)) return null;
     throw error;
   });
@@ -100,7 +100,7 @@ type Visit = (Omit<FoundReplica, 'id'> & { readonly serverId: string }) | { read
 
 async function visit(primary: Primary, place: Place): Promise<Visit> {
   const name = nameOf(place);
-  const replica = new Replica(() => primary.login.toReplica(place), primary.dialect, primary.serverId);
+  const replica = new ReplicaPoller(() => primary.login.toReplica(place), primary.dialect, primary.serverId);
   try {
     const channels = await replica.channels();
     if (channels.length === 0) throw new Error('it is not a replica');
@@ -118,7 +118,7 @@ async function visit(primary: Primary, place: Place): Promise<Visit> {
   }
 }
 
-function conditionOf(channel: ReplicaStatus): ReplicaFacts['condition'] {
+function conditionOf(channel: SqlReplicaStatus): ReplicaFacts['condition'] {
   if (channel['slave_io_running'] !== 'Yes') return 'not connected';
   if (channel['slave_sql_running'] === 'No') return 'not applying';
   if (Object.entries(channel).some(([column, value]) => FILTER.test(column) && value)) return 'filtered';
@@ -126,7 +126,7 @@ function conditionOf(channel: ReplicaStatus): ReplicaFacts['condition'] {
 }
 
 /** A replica that has not connected since its start does not report the id of its source. */
-function otherCondition(channels: readonly ReplicaStatus[]): ReplicaFacts['condition'] {
+function otherCondition(channels: readonly SqlReplicaStatus[]): ReplicaFacts['condition'] {
   return channels.every((channel) => channel['slave_io_running'] === 'Yes') ? 'cascading' : 'not connected';
 }
 

@@ -6,7 +6,7 @@ import type { Connection } from '../connection.ts';
 
 export class LateError extends Error {}
 
-export class Line {
+export class ReconnectingClient {
   readonly #open: () => Promise<Connection>;
   #connection: Promise<Connection> | null = null;
   #isClosed = false;

@@ -3,16 +3,16 @@
  * Polling is as inexact as the way to the replica is long, so a second connection waits on the replica until it has applied the
  * commit. The earlier response counts. Both include the way back, as an acknowledgement does.
  */
-import { pause } from '../../../io/wait.ts';
+import { sleep } from '../../../io/wait.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { within } from '../../engine.ts';
 import { WRITE_MS } from '../../existing.ts';
-import { SharedQuestion } from '../../single-flight.ts';
+import { SingleFlight } from '../../single-flight.ts';
 import type { Connection } from '../connection.ts';
-import { type Dialect, type Mark, type ReplicaStatus, withOldNames } from './dialect.ts';
-import { Line } from './reconnecting-client.ts';
+import { type CommitPosition, type SqlDialect, type SqlReplicaStatus, withOldNames } from './dialect.ts';
+import { ReconnectingClient } from './reconnecting-client.ts';
 
-export interface Arrival {
+export interface CommitArrival {
   /** By `performance.now()`. */
   readonly atMs: Ms;
   /** True if the replica had the commit when it was first asked. */
@@ -27,12 +27,12 @@ const RECENT = 10;
 /** After this number of misses in a row, no write waits for a replica until it is back. */
 const MAX_MISSED = 3;
 
-export class Replica {
-  readonly #polling: Line;
-  readonly #waiting: Line;
+export class ReplicaPoller {
+  readonly #polling: ReconnectingClient;
+  readonly #waiting: ReconnectingClient;
   readonly #replicaStatus: string;
-  readonly #status: SharedQuestion<ReplicaStatus | null>;
-  #last: ReplicaStatus = {};
+  readonly #status: SingleFlight<SqlReplicaStatus | null>;
+  #last: SqlReplicaStatus = {};
   /** The waits for commits to be applied. Behind two others, one would return too late to tell anything. */
   #waits = 0;
   #missed = 0;
@@ -40,11 +40,11 @@ export class Replica {
   #recent: readonly Ms[] = [];
 
   /** @param primary the `server_id` of the primary, because a replica may follow several */
-  constructor(open: () => Promise<Connection>, { replicaStatus }: Dialect, primary: number) {
+  constructor(open: () => Promise<Connection>, { replicaStatus }: SqlDialect, primary: number) {
     this.#replicaStatus = replicaStatus;
-    this.#polling = new Line(open);
-    this.#waiting = new Line(open);
-    this.#status = new SharedQuestion(async () => {
+    this.#polling = new ReconnectingClient(open);
+    this.#waiting = new ReconnectingClient(open);
+    this.#status = new SingleFlight(async () => {
       const own = (await this.channels()).find((row) => row['master_server_id'] === primary && row['slave_io_running'] === 'Yes');
       this.#last = own ?? this.#last;
       return own ?? null;
@@ -52,8 +52,8 @@ export class Replica {
   }
 
   /** Returns one row for each source that the server is configured to follow. */
-  async channels(): Promise<readonly ReplicaStatus[]> {
-    return (await this.#polling.use((replica) => replica.query<ReplicaStatus>(this.#replicaStatus))).map(withOldNames);
+  async channels(): Promise<readonly SqlReplicaStatus[]> {
+    return (await this.#polling.use((replica) => replica.query<SqlReplicaStatus>(this.#replicaStatus))).map(withOldNames);
   }
 
   /** Returns whether its connection is semi-synchronous, which a changed variable does not affect; null if it does not report that. */
@@ -64,7 +64,7 @@ export class Replica {
   }
 
   /** Returns null unless the server is connected to the primary. */
-  status(): Promise<ReplicaStatus | null> {
+  status(): Promise<SqlReplicaStatus | null> {
     return this.#status.ask();
   }
 
@@ -75,8 +75,8 @@ export class Replica {
   }
 
   /** Returns when the replica had received the commit; null if it is disconnected, or takes longer than `WRITE_MS`. */
-  async follow(mark: Mark, signal: AbortSignal, onApplied: (arrival: Arrival) => void): Promise<Arrival | null> {
-    const received = Promise.withResolvers<Arrival | null>();
+  async follow(mark: CommitPosition, signal: AbortSignal, onApplied: (arrival: CommitArrival) => void): Promise<CommitArrival | null> {
+    const received = Promise.withResolvers<CommitArrival | null>();
     const beganMs = performance.now();
     const dueMs = beganMs + (this.#recent.length === 0 ? 0 : DUE * Math.min(...this.#recent));
     let [isEarly, isOver] = [true, false];
@@ -86,13 +86,13 @@ export class Replica {
       onApplied(arrival);
       received.resolve(arrival);
     };
-    const poll = async (): Promise<Arrival | null> => {
+    const poll = async (): Promise<CommitArrival | null> => {
       while (!isOver && !signal.aborted) {
         const status = await this.status().catch(() => null);
         if (status === null) break;
         if (mark.isReceived(status)) return { atMs: performance.now(), isEarly };
         isEarly = false;
-        await pause(Math.max(POLL_MS, dueMs - performance.now()), signal);
+        await sleep(Math.max(POLL_MS, dueMs - performance.now()), signal);
       }
       return null;
     };
@@ -113,7 +113,7 @@ export class Replica {
     this.#waiting.close();
   }
 
-  async #untilApplied(mark: Mark): Promise<boolean> {
+  async #untilApplied(mark: CommitPosition): Promise<boolean> {
     if (this.#waits >= 2) return false;
     this.#waits += 1;
     const isApplied = await this.#waiting.use((replica) => mark.untilApplied(replica, this.#last), 3 * WRITE_MS).catch(() => false);

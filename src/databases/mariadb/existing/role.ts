@@ -5,7 +5,7 @@
 import { KvctlError } from '../../../lib/errors.ts';
 import { list, visible } from '../../../lib/text.ts';
 import { hasErrno } from '../connection.ts';
-import { type ReplicaStatus, withOldNames } from './dialect.ts';
+import { type SqlReplicaStatus, withOldNames } from './dialect.ts';
 import { NO_PRIVILEGE, type Primary } from './find-replicas.ts';
 
 export const ROLE_VARIABLES = ['read_only', 'wsrep_on', 'group_replication_group_name'];
@@ -19,7 +19,7 @@ export const ROLE_VARIABLES = ['read_only', 'wsrep_on', 'group_replication_group
 export async function requirePrimary(server: Primary, variables: ReadonlyMap<string, string>, shown: string): Promise<string | null> {
   const group = groupOf(variables);
   if (group !== null) throw new KvctlError('not_ready', `${shown} belongs to ${group}, which kvctl cannot measure`);
-  const channels = await server.connection.query<ReplicaStatus>(server.dialect.replicaStatus).catch((error: unknown) => {
+  const channels = await server.connection.query<SqlReplicaStatus>(server.dialect.replicaStatus).catch((error: unknown) => {
     if (hasErrno(error, NO_PRIVILEGE)) return null;
     throw error;
   });
@@ -35,7 +35,7 @@ function groupOf(variables: ReadonlyMap<string, string>): string | null {
 }
 
 /** A stopped channel counts, because it can be started again. */
-function replicaError(channels: readonly ReplicaStatus[], shown: string): KvctlError {
+function replicaError(channels: readonly SqlReplicaStatus[], shown: string): KvctlError {
   const sources = list(channels.map((channel) => visible(`${channel['master_host']}:${channel['master_port']}`)));
   const isStopped = channels.every((channel) => channel['slave_io_running'] === 'No' && channel['slave_sql_running'] === 'No');
   const hint = isStopped ? '. Its replication is stopped. If it was promoted, `RESET REPLICA ALL` removes the configuration' : '';

@@ -4,13 +4,13 @@
  * A table remains only if the primary fails first.
  */
 import { randomBytes } from 'node:crypto';
-import { untilItWorks } from '../../../io/wait.ts';
+import { retryUntilSuccess } from '../../../io/wait.ts';
 import { within } from '../../engine.ts';
 import { NAME, WRITE_MS } from '../../existing.ts';
 import { type Connection, isRejected } from '../connection.ts';
-import type { Dialect } from './dialect.ts';
+import type { SqlDialect } from './dialect.ts';
 import type { Login } from './login.ts';
-import { Line } from './reconnecting-client.ts';
+import { ReconnectingClient } from './reconnecting-client.ts';
 
 const OWN_NAME = new RegExp(`^${NAME}_[0-9a-f]{8}$`);
 /** Longer than any run, in s. */
@@ -26,12 +26,12 @@ interface GuardedTable {
 
 export class ScratchTable {
   readonly #login: Login;
-  readonly #dialect: Dialect;
+  readonly #dialect: SqlDialect;
   readonly #made: GuardedTable[] = [];
   #present: Promise<GuardedTable> | null = null;
   #isClosed = false;
 
-  constructor(login: Login, dialect: Dialect) {
+  constructor(login: Login, dialect: SqlDialect) {
     this.#login = login;
     this.#dialect = dialect;
   }
@@ -50,7 +50,7 @@ export class ScratchTable {
   /** Creates the table. Throws unless this user may also use it, which EXPLAIN shows without a write. */
   async check(): Promise<void> {
     const name = await this.name();
-    const line = new Line(() => this.#login.toPrimary());
+    const line = new ReconnectingClient(() => this.#login.toPrimary());
     const insert = `insert into ${name} values ('', '', 1) on duplicate key update writes = writes + 1`;
     await line.use((primary) => primary.query(`explain ${insert}`)).finally(() => line.close());
   }
@@ -63,9 +63,9 @@ export class ScratchTable {
     const drop = `drop table if exists ${this.#made.map(({ name }) => name).join(', ')}`;
     for (const { holder } of this.#made) holder.close();
     // After a failover, the address leads to a server that has the table and no guard.
-    const line = new Line(() => this.#login.toPrimary());
+    const line = new ReconnectingClient(() => this.#login.toPrimary());
     try {
-      await untilItWorks(() => line.use((primary) => primary.query(drop)), RETURN);
+      await retryUntilSuccess(() => line.use((primary) => primary.query(drop)), RETURN);
       return [];
     } catch (error) {
       return [`could not check that the table of this run is gone (${(error as Error).message}): \`${drop}\` removes it`];

@@ -7,17 +7,17 @@ import type { Address } from '../../address.ts';
 import { type FoundDatabase, NAME } from '../../existing.ts';
 import { traitsOf } from '../../traits.ts';
 import { type Connection, hasErrno } from '../connection.ts';
-import { type Dialect, dialectOf, type ReplicaStatus, withPositions } from './dialect.ts';
+import { dialectOf, type SqlDialect, type SqlReplicaStatus, withPositions } from './dialect.ts';
 import { type FoundReplica, findReplicas, NO_PRIVILEGE, type Primary, parsePlaces } from './find-replicas.ts';
 import type { Login } from './login.ts';
 import { ROLE_VARIABLES, requirePrimary } from './role.ts';
 import { leftoversOn } from './scratch-table.ts';
 import { checkCommits, remarksOn, riskOf, semiSyncOf } from './semi-sync.ts';
-import { SERVICE_VARIABLES, topologyOf } from './topology.ts';
+import { mariadbTopology, SERVICE_VARIABLES } from './topology.ts';
 
 export interface Survey {
   readonly found: FoundDatabase;
-  readonly dialect: Dialect;
+  readonly dialect: SqlDialect;
   readonly account: string;
   /** True if commits wait for replicas now. */
   readonly isWaiting: boolean;
@@ -59,7 +59,7 @@ export async function survey(connection: Connection, login: Login, address: Addr
     version,
     address: address.shown,
     replicas: replicas.map(({ id, name, state }) => ({ id, name, state })),
-    topology: topologyOf(seen, semiSync, variables),
+    topology: mariadbTopology(seen, semiSync, variables),
     hidesReplicas: remarks.length > 0,
     settings: semiSync.settings,
     limits: [...remarks, ...remarksOn(semiSync), ...(distanceMs > FAR_MS && replicas.length > 0 ? [far] : []), ...leftovers],
@@ -76,7 +76,7 @@ export async function survey(connection: Connection, login: Login, address: Addr
 }
 
 /** Returns the name of the server with its version. */
-function requireVersion(variables: ReadonlyMap<string, string>, { name }: Dialect, { shown }: Address): string {
+function requireVersion(variables: ReadonlyMap<string, string>, { name }: SqlDialect, { shown }: Address): string {
   const { title } = traitsOf(name);
   const number = (variables.get('version') ?? '').replace(/-.*/, '');
   if (!isAtLeast(number, LEAST[name]))
@@ -106,7 +106,7 @@ async function logObstacleOf(
   variables: ReadonlyMap<string, string>,
 ): Promise<string | null> {
   if (variables.get('log_bin') !== 'ON') return 'the server has no binary log (log_bin), which replicas need, so only quorum 0 is measured';
-  const rows = await connection.query<ReplicaStatus>(dialect.logStatus).catch((error: unknown) => {
+  const rows = await connection.query<SqlReplicaStatus>(dialect.logStatus).catch((error: unknown) => {
     if (hasErrno(error, NO_PRIVILEGE)) return null;
     throw error;
   });

@@ -1,6 +1,6 @@
 /** The topology of an existing MariaDB or MySQL, from what the primary and each replica report. */
 import { count } from '../../../lib/text.ts';
-import type { Replica, Topology } from '../../advice/topology.ts';
+import type { Topology, TopologyReplica } from '../../advice/topology.ts';
 import { managedObstacle } from '../../existing.ts';
 import type { FoundReplicas } from './find-replicas.ts';
 import type { SemiSync } from './semi-sync.ts';
@@ -10,7 +10,7 @@ const MANAGED = ['aurora_version', 'cloudsql_iam_authentication', 'aad_auth_only
 export const SERVICE_VARIABLES: readonly string[] = ['basedir', ...MANAGED];
 
 /** @param variables of the primary */
-export function topologyOf(found: FoundReplicas, semiSync: SemiSync, variables: ReadonlyMap<string, string>): Topology {
+export function mariadbTopology(found: FoundReplicas, semiSync: SemiSync, variables: ReadonlyMap<string, string>): Topology {
   const all = [...found.replicas, ...found.disconnected].map((facts, index) => ({ ...facts, id: `n${index + 2}` }));
   const obstacle = obstacleOf(found, semiSync, variables);
   const members = all.filter(({ isSemiSync, condition }) => isSemiSync && condition !== 'cascading');
@@ -18,7 +18,7 @@ export function topologyOf(found: FoundReplicas, semiSync: SemiSync, variables: 
     source: 'observed',
     primary: { is_persistent: true, ...(semiSync.prefix === '' ? {} : { semi_sync_variable: `${semiSync.prefix}enabled` }) },
     replicas: all.map(
-      ({ id, name, condition, semi_sync_variable: variable }): Replica => ({
+      ({ id, name, condition, semi_sync_variable: variable }): TopologyReplica => ({
         id,
         name,
         condition,

@@ -1,16 +1,16 @@
 /** A connection that writes to an existing MariaDB or MySQL, one commit at a time. */
 import type { Ms } from '../../../lib/units.ts';
-import type { LoadAnswer, LoadClient } from '../../../store/client/load-client.ts';
-import { type Refusal, timed } from '../../existing.ts';
+import type { LoadClient, LoadResponse } from '../../../store/client/load-client.ts';
+import { type ConnectFailure, timed } from '../../existing.ts';
 import { type Connection, hasErrno, isRejected } from '../connection.ts';
-import type { Dialect, Mark } from './dialect.ts';
+import type { CommitPosition, SqlDialect } from './dialect.ts';
 import type { Login } from './login.ts';
-import { LateError, Line } from './reconnecting-client.ts';
+import { LateError, ReconnectingClient } from './reconnecting-client.ts';
 import type { ScratchTable } from './scratch-table.ts';
 import { countersOf, waitBetween } from './semi-sync.ts';
 
-export interface Commit {
-  readonly mark: Mark;
+export interface TimedCommit {
+  readonly mark: CommitPosition;
   /** When the server responded, by `performance.now()`. */
   readonly endMs: Ms;
   /** How long the server itself has waited for replicas; null if it has not. */
@@ -19,13 +19,13 @@ export interface Commit {
 
 export interface WriterOptions {
   readonly login: Login;
-  readonly dialect: Dialect;
+  readonly dialect: SqlDialect;
   readonly table: ScratchTable;
-  readonly refusal: Refusal;
+  readonly refusal: ConnectFailure;
   /** On a server whose commits wait for replicas: whether the wait counts for the latency. Null on other servers. */
   readonly wait: 'included' | 'subtracted' | null;
   /** Gets each successful write just before its caller does; null if no replica is followed. */
-  readonly onCommit: ((commit: Commit) => void) | null;
+  readonly onCommit: ((commit: TimedCommit) => void) | null;
 }
 
 /** Of the server, of this user, and of this user's account. */
@@ -35,11 +35,11 @@ const PASSING = [1146, 1213];
 
 export class MariadbWriter implements LoadClient {
   readonly #options: WriterOptions;
-  readonly #line: Line;
+  readonly #line: ReconnectingClient;
 
   constructor(options: WriterOptions) {
     this.#options = options;
-    this.#line = new Line(async () => {
+    this.#line = new ReconnectingClient(async () => {
       const connection = await options.login.toPrimary();
       // The default of the server may be another, and then nothing would be committed.
       await connection.query('set autocommit = 1');
@@ -51,7 +51,7 @@ export class MariadbWriter implements LoadClient {
     await this.get('');
   }
 
-  put(key: string, valueText: string): Promise<LoadAnswer> {
+  put(key: string, valueText: string): Promise<LoadResponse> {
     return this.#answer(async (primary, table) => {
       const { dialect, wait, onCommit } = this.#options;
       // A write that changed nothing would not be replicated.
@@ -69,7 +69,7 @@ export class MariadbWriter implements LoadClient {
     });
   }
 
-  get(key: string): Promise<LoadAnswer> {
+  get(key: string): Promise<LoadResponse> {
     return this.#answer((primary, table) => timeOf(() => primary.execute(`select value from ${table} where name = ?`, [key])));
   }
 
@@ -78,7 +78,7 @@ export class MariadbWriter implements LoadClient {
   }
 
   /** Never rejects. An error that would come again ends the run. */
-  async #answer(work: (primary: Connection, table: string) => Promise<LoadAnswer>): Promise<LoadAnswer> {
+  async #answer(work: (primary: Connection, table: string) => Promise<LoadResponse>): Promise<LoadResponse> {
     const { table, refusal, wait } = this.#options;
     const startMs = performance.now();
     try {
@@ -95,7 +95,7 @@ export class MariadbWriter implements LoadClient {
 }
 
 /** Times one statement, without the questions before and after it. Rejects if the statement does. */
-async function timeOf(run: () => Promise<unknown>): Promise<LoadAnswer> {
+async function timeOf(run: () => Promise<unknown>): Promise<LoadResponse> {
   const startMs = performance.now();
   await run();
   return { ...(await timed(async () => ({}))), startMs };

@@ -53,7 +53,7 @@ export const PLACEHOLDERS = [
 ] as const;
 export type Placeholder = (typeof PLACEHOLDERS)[number];
 
-export interface DialectAnswer {
+export interface DialectResponse {
   /** HTTP status, from 200 to 599. */
   readonly status: number;
   /** Null if the API does not say what the body is. */
@@ -73,7 +73,7 @@ export interface DialectCall {
   readonly headers?: Readonly<Record<string, string>>;
   /** JSON body of the request; absent if there is none. */
   readonly body?: Template;
-  readonly ok: DialectAnswer;
+  readonly ok: DialectResponse;
   /**
    * Additional members that a kvctl node sends in the body of `ok`, because the lab's program sends them, too. Its documentation does not
    * mention them, so an implementation that is tested need not have them.
@@ -81,10 +81,10 @@ export interface DialectCall {
   readonly more?: { readonly [name: string]: Template };
   // The errors that the API documents. For an error that is absent, any status from 400 on is accepted; a kvctl node then sends `errorBody`
   // with the status of its own API (403, 503 or 404).
-  readonly notLeader?: DialectAnswer;
+  readonly notLeader?: DialectResponse;
   /** The response if too few followers acked the write in time. */
-  readonly quorumNotMet?: DialectAnswer;
-  readonly keyNotFound?: DialectAnswer;
+  readonly quorumNotMet?: DialectResponse;
+  readonly keyNotFound?: DialectResponse;
 }
 
 /** The calls that `kvctl check` needs to test an implementation. A mapping file describes them. */

@@ -1,9 +1,9 @@
 /** Lab 4 is a plain Python HTTP server. Its documentation names PUT, GET and DELETE by key, but not their responses. */
-import type { Dialect, DialectAnswer } from './dialect.ts';
+import type { Dialect, DialectResponse } from './dialect.ts';
 import type { LabEnvironment } from './lab-environment.ts';
 
-const KEY_NOT_FOUND: DialectAnswer = { status: 404, body: { error: 'key not found' } };
-const QUORUM_NOT_MET: DialectAnswer = {
+const KEY_NOT_FOUND: DialectResponse = { status: 404, body: { error: 'key not found' } };
+const QUORUM_NOT_MET: DialectResponse = {
   status: 500,
   body: { status: 'failed', reason: '{message}', acks: '{acks}', required_quorum: '{required}' },
 };

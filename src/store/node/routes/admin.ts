@@ -5,8 +5,8 @@ import type * as z from 'zod/mini';
 import { type Distribution, formatDistribution, parseDistribution } from '../../../lib/distribution.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { jsonStart } from '../../../lib/text.ts';
-import type { FaultsAnswer, FaultsRequest, NetworkRequest, quorumAnswer, replicaStatusAnswer, TraceAnswer } from '../../api/api.ts';
-import { networkOf, replicasOf, traceItem } from '../../api/from-core.ts';
+import type { FaultsRequest, FaultsResponse, NetworkRequest, quorumResponse, replicaStatusResponse, TraceResponse } from '../../api/api.ts';
+import { replicasOf, toNetworkResponse, toTraceItem } from '../../api/from-core.ts';
 import { integerParameter, parseQuery } from '../../api/query.ts';
 import type { LinkChange, LinkSetting } from '../../core/network.ts';
 import type { Status } from '../../core/status.ts';
@@ -26,7 +26,7 @@ export function adminRoutes(router: Router, { runtime, nodeName }: NodeContext):
 
   router.get('/admin/quorum', (context) => {
     const { quorum: current } = mustLead(runtime);
-    context.body = { write_quorum: current, previous: current } satisfies z.infer<typeof quorumAnswer>;
+    context.body = { write_quorum: current, previous: current } satisfies z.infer<typeof quorumResponse>;
   });
 
   router.post('/admin/quorum', async (context) => {
@@ -36,18 +36,18 @@ export function adminRoutes(router: Router, { runtime, nodeName }: NodeContext):
     const { write_quorum, force = false } = parseBody(quorumRequest, body, '{"write_quorum": 3}');
     const result = await runtime.setQuorum(write_quorum, force);
     if (!result.ok) throw writeError(result);
-    context.body = { write_quorum: result.quorum, previous: result.previous } satisfies z.infer<typeof quorumAnswer>;
+    context.body = { write_quorum: result.quorum, previous: result.previous } satisfies z.infer<typeof quorumResponse>;
   });
 
   router.get('/admin/network', (context) => {
-    context.body = networkOf(runtime.replica.network);
+    context.body = toNetworkResponse(runtime.replica.network);
   });
 
   router.post('/admin/network', async (context) => {
     const { networkRequest } = await schemas();
     const request = parseBody(networkRequest, context.request.body, '{"seed": 1, "nodes": {"n2": {"delay": "0-100"}}}');
     runtime.drive({ t: 'setNetwork', change: changeOf(request, runtime) });
-    context.body = networkOf(runtime.replica.network);
+    context.body = toNetworkResponse(runtime.replica.network);
   });
 
   router.get('/admin/replica-status', (context) => {
@@ -58,7 +58,7 @@ export function adminRoutes(router: Router, { runtime, nodeName }: NodeContext):
       epoch: status.epoch,
       head: formatVersion(status.head),
       replicas: replicasOf(status),
-    } satisfies z.infer<typeof replicaStatusAnswer>;
+    } satisfies z.infer<typeof replicaStatusResponse>;
   });
 
   router.get('/admin/trace', (context) => {
@@ -71,15 +71,15 @@ export function adminRoutes(router: Router, { runtime, nodeName }: NodeContext):
     const rows = replica.trace(since, count, step);
     const last = rows.at(-1);
     const isMore = rows.length === count && last !== undefined && last.version.seq < replica.head.seq;
-    const items = rows.map((row) => traceItem(row, followers));
+    const items = rows.map((row) => toTraceItem(row, followers));
     const next = isMore ? formatVersion(last.version) : null;
-    context.body = { now_ms: performance.now(), items, next } satisfies TraceAnswer;
+    context.body = { now_ms: performance.now(), items, next } satisfies TraceResponse;
   });
 }
 
 /** Adds the routes that shift the wall clock, and let the disk fail or be slow. They exist only with FAULT_INJECTION=on. */
 export function faultRoutes(router: Router, { runtime, nodeName }: NodeContext): void {
-  const faults = (): FaultsAnswer => ({
+  const faults = (): FaultsResponse => ({
     node: nodeName(),
     clock_offset_ms: wallClockOffset(),
     wall_clock_ms: Date.now(),

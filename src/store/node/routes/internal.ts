@@ -3,15 +3,15 @@ import type { ServerResponse } from 'node:http';
 import type Router from '@koa/router';
 import type { RouterContext } from '@koa/router';
 import { decodeFence, decodeInstall, decodeLook, decodeRows, FROM_HEADER, INTERNAL_PATHS, MAX_ROWS_BYTES } from '../../api/internal.ts';
-import { encodeAnswer, errorOf } from '../../api/internal-responses.ts';
-import type { PeerAnswer, PeerRequest } from '../../core/message.ts';
+import { encodeResponse, rejectionError } from '../../api/internal-responses.ts';
+import type { PeerRequest, PeerResponse } from '../../core/message.ts';
 import { withAddress } from '../addressed.ts';
 import type { NodeContext } from '../context.ts';
 import { send, sendError } from '../response.ts';
 
-export function answerPeer(response: ServerResponse, answer: PeerAnswer): void {
-  if (answer.t === 'refused') sendError(response, errorOf(answer));
-  else send(response, 200, encodeAnswer(answer));
+export function respondToPeer(response: ServerResponse, answer: PeerResponse): void {
+  if (answer.t === 'refused') sendError(response, rejectionError(answer));
+  else send(response, 200, encodeResponse(answer));
 }
 
 /** Largest body of such a request in bytes. It contains little more than the list of members. */
@@ -28,11 +28,11 @@ export function internalRoutes(router: Router, { runtime, checkReceiver, peerBod
     if (runtime.replica.network.dropIfCut('in', from)) return drop();
     const message = withAddress(await decode(context), context.req);
     checkReceiver(context.req);
-    const answer = await new Promise<PeerAnswer>((resolve) => runtime.request(message, resolve));
+    const answer = await new Promise<PeerResponse>((resolve) => runtime.request(message, resolve));
     if (runtime.replica.network.dropIfCut('out', from)) return drop();
-    if (answer.t === 'refused') throw errorOf(answer);
+    if (answer.t === 'refused') throw rejectionError(answer);
     context.type = 'application/json';
-    context.body = encodeAnswer(answer);
+    context.body = encodeResponse(answer);
   };
   const post = (path: string, decode: (text: string) => PeerRequest, maxBytes: number) =>
     router.post(

@@ -5,7 +5,7 @@ import { KvctlError } from '../../../lib/errors.ts';
 import type { DumpHeader, NodeStatus } from '../../api/api.ts';
 import { replicasOf } from '../../api/from-core.ts';
 import { parseQuery } from '../../api/query.ts';
-import { USUAL_QUORUM } from '../../core/quorum.ts';
+import { DEFAULT_WRITE_QUORUM } from '../../core/quorum.ts';
 import { formatVersion } from '../../core/version.ts';
 import type { NodeContext } from '../context.ts';
 import { METRICS_TYPE } from '../metrics.ts';
@@ -129,7 +129,7 @@ function statusOf({ runtime, config, nodeName, incarnation, notices }: NodeConte
     head: formatVersion(status.head),
     watermark: formatVersion(status.watermark),
     committed_through: formatVersion(status.committedThrough),
-    write_quorum: status.quorum ?? config.quorum ?? Math.min(USUAL_QUORUM, status.members.length - 1),
+    write_quorum: status.quorum ?? config.quorum ?? Math.min(DEFAULT_WRITE_QUORUM, status.members.length - 1),
     k_min: status.kMin,
     forced_epoch: status.forcedEpoch,
     failover: status.failover && {

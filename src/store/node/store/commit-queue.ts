@@ -5,27 +5,27 @@
  * loop continues, and the node treats this like a slow disk: it answers its clients in time.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { CommitRequest, WriterAnswer } from './sqlite-messages.ts';
-import type { Writer } from './sqlite-writer.ts';
+import type { CommitRequest, WriterResponse } from './sqlite-messages.ts';
+import type { SqliteWriter } from './sqlite-writer.ts';
 
 const RETRY_MS = 5;
 /** A lock that is held for longer than this is reported, in ms. */
 const LONG_MS = 1_000;
 
 export class CommitQueue {
-  readonly #writer: Writer;
+  readonly #writer: SqliteWriter;
   readonly #onLocked: (isLocked: boolean) => void;
   /** The last commit that waits, because the file is locked or another commit waits; null if none does. */
-  #last: Promise<WriterAnswer> | null = null;
+  #last: Promise<WriterResponse> | null = null;
   readonly #closing = new AbortController();
 
   /** @param onLocked called with true if a commit has waited for a second, and with false when it is done */
-  constructor(writer: Writer, onLocked: (isLocked: boolean) => void) {
+  constructor(writer: SqliteWriter, onLocked: (isLocked: boolean) => void) {
     this.#writer = writer;
     this.#onLocked = onLocked;
   }
 
-  commit(request: CommitRequest): WriterAnswer | Promise<WriterAnswer> {
+  commit(request: CommitRequest): WriterResponse | Promise<WriterResponse> {
     const first = this.#last === null ? this.#writer.commit(request) : null;
     if (first !== null && first.kind !== 'locked') return first;
     const answer = Promise.resolve(this.#last).then(() => this.#commit(request));
@@ -53,7 +53,7 @@ export class CommitQueue {
     this.#writer.close();
   }
 
-  async #commit(request: CommitRequest): Promise<WriterAnswer> {
+  async #commit(request: CommitRequest): Promise<WriterResponse> {
     const since = performance.now();
     let isReported = false;
     for (;;) {

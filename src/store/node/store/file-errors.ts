@@ -69,7 +69,7 @@ export function damageIn(message: string): { readonly finding: string; readonly 
 }
 
 /** Returns true if the file was locked by another program, so that nothing was read or written. */
-export function isBusy(error: unknown): boolean {
+export function isLockError(error: unknown): boolean {
   const code = codeOf(error);
   return code === BUSY || code === LOCKED;
 }

@@ -13,9 +13,9 @@ import { assert } from '../../../lib/assert.ts';
 import { CommitQueue } from './commit-queue.ts';
 import type { DiskFault } from './disk-fault.ts';
 import { openReader } from './sqlite-format.ts';
-import type { CommitRequest, WriterAnswer, WriterRequest } from './sqlite-messages.ts';
+import type { CommitRequest, WriterRequest, WriterResponse } from './sqlite-messages.ts';
 import { SqliteReader } from './sqlite-reader.ts';
-import { Writer } from './sqlite-writer.ts';
+import { SqliteWriter } from './sqlite-writer.ts';
 import { reasonOf, StoreError } from './store-error.ts';
 
 /**
@@ -35,7 +35,7 @@ const WORKER = import.meta.url.endsWith('.ts')
 /** After a writer thread could not be started, the next attempt comes with the first commit after this time, in ms. */
 const RETRY_MS = 1_000;
 
-type Persist = Extract<WriterAnswer, { kind: 'persisted' }>;
+type Persist = Extract<WriterResponse, { kind: 'persisted' }>;
 
 interface CommitWriter {
   /** Reads in the main thread. */
@@ -146,7 +146,7 @@ export class SqliteCommits {
 
 class InlineWriter implements CommitWriter {
   readonly reader: SqliteReader;
-  readonly #writer: Writer;
+  readonly #writer: SqliteWriter;
   readonly #queue: CommitQueue;
   onLocked: (isLocked: boolean) => void = () => {};
   /** Number of reasons to let other connections open the file. */
@@ -154,7 +154,7 @@ class InlineWriter implements CommitWriter {
   #isLocked = false;
 
   constructor(file: string, fault: DiskFault | null) {
-    this.#writer = new Writer(file, fault, false);
+    this.#writer = new SqliteWriter(file, fault, false);
     this.#queue = new CommitQueue(this.#writer, (isLocked) => this.onLocked(isLocked));
     this.reader = new SqliteReader(file, this.#writer.database, () => this.share());
   }
@@ -256,7 +256,7 @@ class WriterThread implements CommitWriter {
     const ready = answerOf(this.#worker, 'ready');
     this.#send({ kind: 'open', fault, isChecked });
     await ready;
-    this.#worker.on('message', (answer: WriterAnswer) => this.#settle(answer));
+    this.#worker.on('message', (answer: WriterResponse) => this.#settle(answer));
     try {
       this.#reader = new SqliteReader(this.#file, openReader(this.#file));
     } catch (error) {
@@ -301,7 +301,7 @@ class WriterThread implements CommitWriter {
     this.#worker.postMessage(request);
   }
 
-  #settle(answer: WriterAnswer): void {
+  #settle(answer: WriterResponse): void {
     if (answer.kind === 'persisted') this.#waiting.shift()?.resolve(answer);
     else if (answer.kind === 'waiting') this.onLocked(answer.isLocked);
     else this.#fail(failureIn(answer));
@@ -320,7 +320,7 @@ function answerOf(worker: Worker, kind: 'loaded' | 'ready'): Promise<void> {
     const ended = () => reject(new StoreError(`expected ${kind}, and the writer thread ended`));
     worker.once('error', reject);
     worker.once('exit', ended);
-    worker.once('message', (answer: WriterAnswer) => {
+    worker.once('message', (answer: WriterResponse) => {
       worker.off('error', reject);
       worker.off('exit', ended);
       if (answer.kind === kind) resolve();
@@ -329,6 +329,6 @@ function answerOf(worker: Worker, kind: 'loaded' | 'ready'): Promise<void> {
   });
 }
 
-function failureIn(answer: WriterAnswer): string {
+function failureIn(answer: WriterResponse): string {
   return 'message' in answer ? answer.message : `expected an answer to a commit, got ${answer.kind}`;
 }

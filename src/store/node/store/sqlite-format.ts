@@ -202,7 +202,7 @@ export function peersText(peers: ProgressTable): string {
  * Returns the columns of a position. This is the inverse of `positionIn`.
  * @param table the text of `position.peers`
  */
-export function columnsOf(position: Position, table: string): PositionRow {
+export function recordColumns(position: Position, table: string): PositionRow {
   const { watermark, cursor, movedInEpoch, quorum, kMin, changes } = position;
   const setting = quorum === null ? null : JSON.stringify(quorum);
   return [watermark.epoch, watermark.seq, cursor.epoch, cursor.seq, movedInEpoch, setting, kMin, changes, table];

@@ -35,7 +35,7 @@ export type WriterRequest =
   | { readonly kind: 'fault'; readonly fault: DiskFault | null }
   | { readonly kind: 'close' };
 
-export type WriterAnswer =
+export type WriterResponse =
   /** The thread runs, and has not touched the file yet. */
   | { readonly kind: 'loaded' }
   /** The file is open and has been checked. */

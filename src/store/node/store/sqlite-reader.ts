@@ -8,7 +8,7 @@ import type { DatabaseSync, StatementSync } from 'node:sqlite';
 import type { RecordPage, ScanRange } from '../../core/message.ts';
 import type { KvRecord } from '../../core/record.ts';
 import { maxVersion, type Version, ZERO } from '../../core/version.ts';
-import { isBusy, storageError } from './file-errors.ts';
+import { isLockError, storageError } from './file-errors.ts';
 import { compareKeys, successorOfPrefix } from './key-order.ts';
 import { cutPage, takeRows } from './page.ts';
 import {
@@ -130,13 +130,13 @@ export class SqliteReader {
     try {
       return read();
     } catch (error) {
-      if (isBusy(error)) return this.#readingPatiently(read);
+      if (isLockError(error)) return this.#readWithRetry(read);
       throw this.#report(error);
     }
   }
 
   /** The connection of a follower also writes, and so does not wait for locks by itself. */
-  #readingPatiently<T>(read: () => T): T {
+  #readWithRetry<T>(read: () => T): T {
     this.#database.exec(`PRAGMA busy_timeout = ${READ_TIMEOUT_MS}`);
     try {
       return read();
@@ -158,7 +158,7 @@ export class SqliteReader {
   #report(error: unknown): StoreError {
     const failure = storageError('read', this.#file, error);
     // Another program that has locked the file does no harm to the data.
-    if (!isBusy(error)) this.onUnreadable(failure);
+    if (!isLockError(error)) this.onUnreadable(failure);
     return failure;
   }
 }

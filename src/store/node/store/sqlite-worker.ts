@@ -1,19 +1,19 @@
 /** The writer thread. It waits for the disk, so that the node's event loop does not have to. */
 import { parentPort, workerData } from 'node:worker_threads';
 import { CommitQueue } from './commit-queue.ts';
-import type { CommitRequest, WriterAnswer, WriterRequest } from './sqlite-messages.ts';
-import { Writer } from './sqlite-writer.ts';
+import type { CommitRequest, WriterRequest, WriterResponse } from './sqlite-messages.ts';
+import { SqliteWriter } from './sqlite-writer.ts';
 import { reasonOf } from './store-error.ts';
 
 function serve(file: string): void {
   const port = parentPort;
   if (port === null) throw new Error('expected to run as a worker thread, got the main thread: this module is loaded by sqlite.ts');
-  const answer = (message: WriterAnswer) => port.postMessage(message);
-  let writer: Writer | null = null;
+  const answer = (message: WriterResponse) => port.postMessage(message);
+  let writer: SqliteWriter | null = null;
   let queue: CommitQueue | null = null;
   const open = ({ fault, isChecked }: Extract<WriterRequest, { kind: 'open' }>): void => {
     try {
-      writer = new Writer(file, fault, isChecked);
+      writer = new SqliteWriter(file, fault, isChecked);
       queue = new CommitQueue(writer, (isLocked) => answer({ kind: 'waiting', isLocked }));
       answer({ kind: 'ready' });
     } catch (error) {

@@ -13,7 +13,7 @@ import { checkFile } from './check.ts';
 import { checksumOf, minus, plus } from './checksum.ts';
 import { ContentDigest } from './digest.ts';
 import { type DiskFault, FaultyDisk } from './disk-fault.ts';
-import { isBusy, storageError } from './file-errors.ts';
+import { isLockError, storageError } from './file-errors.ts';
 import { sha256 } from './sha256.ts';
 import {
   CHECKPOINT_PAGES,
@@ -29,7 +29,7 @@ import {
   type StoredNode,
   WRITE_NODE,
 } from './sqlite-format.ts';
-import { type Columns, type CommitRequest, packRows, unpackRows, type WriterAnswer } from './sqlite-messages.ts';
+import { type Columns, type CommitRequest, packRows, unpackRows, type WriterResponse } from './sqlite-messages.ts';
 
 const UPDATE = 'UPDATE kv SET value = ?, epoch = ?, seq = ?, need = ?, timestamp_ms = ?, checksum = ? WHERE key = ?';
 const INSERT = 'INSERT INTO kv (value, epoch, seq, need, timestamp_ms, checksum, key) VALUES (?, ?, ?, ?, ?, ?, ?)';
@@ -48,7 +48,7 @@ interface CheckedRecord extends KvRecord {
   readonly checksum: number;
 }
 
-export class Writer {
+export class SqliteWriter {
   readonly database: DatabaseSync;
   readonly #begin: StatementSync;
   readonly #end: StatementSync;
@@ -86,14 +86,14 @@ export class Writer {
     this.#digest = new ContentDigest(sha256, this.#node.content);
   }
 
-  commit(request: CommitRequest): WriterAnswer {
+  commit(request: CommitRequest): WriterResponse {
     if (this.#failure !== null) return { kind: 'failed', message: this.#failure };
     try {
       this.#begin.run();
     } catch (error) {
       // Nothing was written. A transaction that has begun does not wait for locks any more, because only one connection writes at a time.
       const { message } = storageError('write', this.#file, error);
-      if (isBusy(error)) return { kind: 'locked', message };
+      if (isLockError(error)) return { kind: 'locked', message };
       this.#failure = message;
       return { kind: 'failed', message };
     }

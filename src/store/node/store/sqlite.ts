@@ -16,7 +16,7 @@ import type { DiskFault } from './disk-fault.ts';
 import { storageError } from './file-errors.ts';
 import { RollbackFile } from './rollback-file.ts';
 import { SqliteCommits } from './sqlite-commits.ts';
-import { columnsOf, DATA_FILE, historyRows, nameOpening, peersText, positionIn } from './sqlite-format.ts';
+import { DATA_FILE, historyRows, nameOpening, peersText, positionIn, recordColumns } from './sqlite-format.ts';
 import { packRows, unpackRows } from './sqlite-messages.ts';
 import { type DumpView, type Listing, type ListRange, newestPerKey, type Persisted, type RolledBack, type Store } from './store.ts';
 import type { StoreError } from './store-error.ts';
@@ -118,7 +118,7 @@ export class SqliteStore implements Store {
     const answer = await this.#commits.commit({
       kind: 'commit',
       rows: packRows(records),
-      position: position === undefined ? null : columnsOf(position, this.#peersText),
+      position: position === undefined ? null : recordColumns(position, this.#peersText),
       history,
       removed,
       previousOf,

@@ -10,7 +10,7 @@ import type { Chart } from '../../../../src/bench/report/charts/chart.ts';
 import { documentOf } from '../../../../src/bench/report/document.ts';
 import { reportHtml } from '../../../../src/bench/report/files.ts';
 import { historyHtml, judgementDetails } from '../../../../src/bench/report/history/html.ts';
-import { figure, type Pictures, page, table } from '../../../../src/bench/report/html.ts';
+import { figureElement, type Pictures, page, table } from '../../../../src/bench/report/html.ts';
 import type { ReportInput } from '../../../../src/bench/report/input.ts';
 import { renderSvg } from '../../../../src/bench/report/render/chart.ts';
 import { tableOf } from '../../../../src/bench/report/table.ts';
@@ -197,7 +197,7 @@ interface Box {
 test('a timeline leaves the letters of the chart beside it as they are', async (ctx) => {
   requireOrSkip(ctx, 'browser', hasBrowser, `no browser at ${CHROME}; set CHROME_PATH`);
   const [chart] = pageOf(makeBenchRun().input, '').charts;
-  const drawn = figure(await renderSvg(chart!.spec), 'chart', 'a chart');
+  const drawn = figureElement(await renderSvg(chart!.spec), 'chart', 'a chart');
   const file = new URL('../../../history/testdata/split-brain-bad.ndjson', import.meta.url);
   const parsed = parseHistory(readFileSync(file, 'utf8').split('\n'));
   if (!parsed.ok) throw new Error(parsed.message);

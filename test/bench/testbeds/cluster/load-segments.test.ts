@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { partsOf } from '../../../../src/bench/testbeds/cluster/load-segments.ts';
+import { segmentsOf } from '../../../../src/bench/testbeds/cluster/load-segments.ts';
 import type { Sample } from '../../../../src/store/client/sample.ts';
 
 const sampleAt = (ms: number, phase: Sample['phase'] = 'load') =>
@@ -9,7 +9,7 @@ const trace = samples.map(({ version }) => ({ version: version as string, need: 
 const load = { samples, trace, elapsedMs: 240 };
 
 test('each write belongs to the settings that were in force when it was due, and counts from the beginning of its part', () => {
-  const parts = partsOf('a', [{ fromMs: 100, found: 'b' }], load);
+  const parts = segmentsOf('a', [{ fromMs: 100, found: 'b' }], load);
   const texts = parts.map((part) => {
     const times = part.samples.map(({ index, intendedMs, startMs, endMs }) => `${index} at ${intendedMs}/${startMs}-${endMs}`);
     return `${part.found} ${part.fromMs}-${part.toMs}: ${times.join(', ')}; ${part.trace.map(({ version }) => version)}`;
@@ -21,6 +21,6 @@ test('each write belongs to the settings that were in force when it was due, and
 });
 
 test('a load is not split if nothing changed before its last write', () => {
-  expect(partsOf('a', [], load)).toEqual([]);
-  expect(partsOf('a', [{ fromMs: 191, found: 'b' }], load)).toEqual([]);
+  expect(segmentsOf('a', [], load)).toEqual([]);
+  expect(segmentsOf('a', [{ fromMs: 191, found: 'b' }], load)).toEqual([]);
 });
