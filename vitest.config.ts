@@ -1,6 +1,8 @@
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
+import { findChangedFiles } from './test/support/datadriven/changed.ts';
+import { ownersOf } from './test/support/datadriven/owner.ts';
 import SkipReporter from './test/support/skip-reporter.ts';
 
 // `npm test` runs the project `fast`: what computes only, and the main job on real processes, so that there is an answer within three minutes
@@ -65,6 +67,7 @@ export default defineConfig({
     reporters: ['default', new SkipReporter()],
     globalSetup: ['test/support/run-directory.ts'],
     setupFiles: ['test/support/programs.ts', 'test/support/property-seed.ts'],
+    watchTriggerPatterns: [{ pattern: /\/(golden|testdata)\//, testsToRun: ownersOf }],
     teardownTimeout: 30_000,
     slowTestThreshold: 2_000,
     // All test files of a worker share the modules that they import, which halves the processor time of those that only compute. So a module that tests have in
@@ -72,7 +75,7 @@ export default defineConfig({
     isolate: false,
     restoreMocks: true,
     // Node runs the sources itself, as in a checkout of kvctl. Vite's transformation takes a tenth more processor time.
-    experimental: { viteModuleRunner: false, nodeLoader: false },
+    experimental: { viteModuleRunner: false, nodeLoader: false, vcsProvider: { findChangedFiles } },
     // Longer than a busy machine needs, and shorter than the time of a test, so that what was expected is said.
     expect: { poll: { timeout: 50_000 } },
     sequence: { sequencer: LongestFirst },

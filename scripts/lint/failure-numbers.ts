@@ -7,7 +7,7 @@ export function wrongFailureNumbers(): string[] {
   const rows = [...textOf(TABLE).matchAll(/^\| (\d+) \|.*$/gm)].map(([row, number]) => ({ number: Number(number), row }));
   const misplaced = rows.filter(({ number }, index) => number <= (rows[index - 1]?.number ?? 0));
   const listed = new Set(rows.flatMap(({ number, row }) => filesIn(row).map((file) => `failure ${number} in ${file}`)));
-  const tests = filesLike('test/**/*.test.ts', 'test/**/testdata/*.txt');
+  const tests = filesLike('test/**/*.test.ts', 'test/**/testdata/*.txt', 'test/**/golden/**/*.txt');
   const titled = new Set(tests.flatMap((file) => numbersIn(file).map((number) => `failure ${number} in ${file}`)));
   return [
     ...misplaced.map(({ number }) => `${TABLE}: expected increasing numbers, but ${number} is not higher than the one before`),
@@ -21,7 +21,7 @@ function filesIn(row: string): string[] {
   return lastCell.match(/(?<=`)test\/[^`]+(?=`)/g) ?? [];
 }
 
-/** The title of a script of the core is its first line. */
+/** The title of a golden test is its first line. */
 function numbersIn(file: string): string[] {
   const text = textOf(file);
   const [firstLine = ''] = text.split('\n');

@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { API_ERRORS } from '../../src/lib/errors.ts';
 import { type NodeSetting, NUMBER_SETTINGS } from '../../src/store/api/settings.ts';
+import { isUpdating } from '../support/datadriven/golden-tests.ts';
 
 const HTTP = new URL('../../docs/http.md', import.meta.url);
 
@@ -31,7 +32,7 @@ describe('the documents', () => {
     const text = readFileSync(HTTP, 'utf8');
     const [before, rest] = text.split(open) as [string, string];
     const made = `${before}${open}${table.join('\n')}\n${rest.slice(rest.indexOf(`<!-- /${name} -->`))}`;
-    if (process.env.KVCTL_UPDATE_GOLDEN === '1') writeFileSync(HTTP, made);
+    if (isUpdating()) writeFileSync(HTTP, made);
     else expect(text).toBe(made);
   });
 });

@@ -7,11 +7,11 @@ import { join } from 'node:path';
 import { expect } from 'vitest';
 import { packageRoot } from '#entry';
 import { pollFor } from '../../src/io/wait.ts';
+import { isUpdating } from './datadriven/golden-tests.ts';
 import { expectPlay } from './play.ts';
 
 /** `npm run test:update` takes the result that an input has after the shorter time. */
-const IS_UPDATE = process.env.KVCTL_UPDATE_GOLDEN === '1';
-const PATIENCE = { withinMs: IS_UPDATE ? 3_000 : 40_000, everyMs: 10, slowingToMs: 100 };
+const patience = () => ({ withinMs: isUpdating() ? 3_000 : 40_000, everyMs: 10, slowingToMs: 100 });
 
 /** `run` returns a text, a value for JSON, or nothing. `steady` replaces what differs between runs. */
 export async function expectPatientPlay(file: string, run: (command: string) => unknown, steady: (text: string) => string): Promise<void> {
@@ -24,8 +24,8 @@ export async function expectPatientPlay(file: string, run: (command: string) => 
     const withResult = (result: unknown) => steady([...shown, ...(result === undefined ? [] : [textOf(result)])].join('\n'));
     for (const command of input.split(' && ')) {
       const isDone = (result: unknown) => !command.startsWith('soon ') || withResult(result) === expected;
-      const result = await pollFor(() => run(command.replace(/^soon /, '')), isDone, PATIENCE);
-      if (!IS_UPDATE && !isDone(result)) expect(withResult(result), `${file}: ${input}`).toBe(expected);
+      const result = await pollFor(() => run(command.replace(/^soon /, '')), isDone, patience());
+      if (!isUpdating() && !isDone(result)) expect(withResult(result), `${file}: ${input}`).toBe(expected);
       if (result !== undefined) shown.push(textOf(result));
     }
     return withResult(undefined) || 'ok';

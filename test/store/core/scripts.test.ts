@@ -2,6 +2,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { playScript } from '../../support/core-script.ts';
+import { isUpdating } from '../../support/datadriven/golden-tests.ts';
 
 const TESTDATA = fileURLToPath(new URL('testdata/', import.meta.url));
 
@@ -14,6 +15,6 @@ test.each(PLAYS)('%s happens as it is written: %s', (name) => {
   const path = `${TESTDATA}${name}`;
   const written = readFileSync(path, 'utf8');
   const happened = playScript(written);
-  if (process.env.KVCTL_UPDATE_GOLDEN === '1') writeFileSync(path, happened);
+  if (isUpdating()) writeFileSync(path, happened);
   else expect(happened).toBe(written);
 });
