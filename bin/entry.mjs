@@ -7,8 +7,10 @@
 // In a checkout, `kvctl` runs the build, too, because it starts in half the time. Invariant: it does so only if no file of src/ and no package
 // has changed since, and else it runs the sources. The nodes that it starts run from the same place as itself.
 // Everything else in a checkout, as the tests, uses the sources.
+//
+// This file and programs.mjs keep their paths, because a released command that runs during an upgrade looks for them there.
 
-import { ownCache } from './cache.cjs';
+import { ownCache } from './bootstrap/cache-dir.cjs';
 import { PROGRAMS } from './programs.mjs';
 
 // An `import` of these would read all their members, and so load much that most commands do not need.

@@ -1,5 +1,4 @@
-/** Finds mistakes in `.github`. GitHub reads these files only after a push. */
-import { registerHooks } from 'node:module';
+/** Finds mistakes in the issue form, which GitHub reads only after a push. */
 import { parse } from 'yaml';
 import * as z from 'zod';
 import { filesLike, textOf } from './project-files.ts';
@@ -23,19 +22,6 @@ const FORM = z.strictObject({
       'expected every id and label only once',
     ),
 });
-
-export async function invalidWorkflows(): Promise<string[]> {
-  // GitHub's parser imports JSON without the attribute that Node requires.
-  const hooks = registerHooks({
-    load: (url, context, next) => next(url, url.endsWith('.min.json') ? { ...context, importAttributes: { type: 'json' } } : context),
-  });
-  const { NoOperationTraceWriter, parseWorkflow } = await import('@actions/workflow-parser');
-  hooks.deregister();
-  return filesLike('.github/workflows/*.yml').flatMap((name) => {
-    const { context } = parseWorkflow({ name, content: textOf(name) }, new NoOperationTraceWriter());
-    return context.errors.getErrors().map(({ message }) => message);
-  });
-}
 
 export function invalidForms(): string[] {
   return filesLike('.github/ISSUE_TEMPLATE/bug.yml').flatMap((file) => {

@@ -60,7 +60,7 @@ export class Interrupts {
 
   /**
    * Treats the end of the parent like SIGTERM. A program that ends `npx kvctl` ends npm and its shell, and npm does not forward
-   * the signal. SIGKILL cannot be forwarded, and may end the process that runs kvctl with a newer Node (bin/start.cjs). In all
+   * the signal. SIGKILL cannot be forwarded, and may end the process that runs kvctl with a newer Node (bin/bootstrap/start.cjs). In all
    * other cases the end of the parent means nothing: `kvctl dashboard &` continues when its shell ends.
    */
   #endWithParent(): void {

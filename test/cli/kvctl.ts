@@ -1,11 +1,11 @@
-/** Runs the real command line, bin/kvctl, as a process with the Node version of the devDependencies. */
+/** Runs the real command line, bin/kvctl, as a process with the Node that runs the tests. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { packageRoot } from '#entry';
 
-export const NODE = join(packageRoot, 'node_modules', '.bin', 'node');
+export const NODE = process.execPath;
 export const KVCTL = join(packageRoot, 'bin', 'kvctl');
 
 /** The exit codes of a benchmark that worked: 5 if a busy machine disturbed the latencies. */

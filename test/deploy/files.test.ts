@@ -6,10 +6,6 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { IStatefulSet } from 'kubernetes-models/apps/v1';
-import type { INetworkPolicy } from 'kubernetes-models/networking.k8s.io/v1';
-import type { IPodDisruptionBudget } from 'kubernetes-models/policy/v1';
-import type { IService } from 'kubernetes-models/v1';
 import { afterAll, describe, expect, test } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { packageRoot } from '#entry';
@@ -58,9 +54,9 @@ const IMAGE = {
 
 // Both orchestrators read YAML 1.1.
 const kubernetesText = textOf('deploy/kubernetes.yaml');
-const objects = parseAllDocuments(kubernetesText, { version: '1.1' }).map((document) => document.toJS() as { readonly kind: string });
-const objectOf = <T>(kind: string) => objects.find((object) => object.kind === kind) as T;
-const statefulSet = objectOf<IStatefulSet>('StatefulSet');
+const objects = parseAllDocuments(kubernetesText, { version: '1.1' }).map((document) => document.toJS());
+const objectOf = (kind: string) => objects.find((object) => object.kind === kind);
+const statefulSet = objectOf('StatefulSet');
 const pod = statefulSet.spec?.template;
 const container = pod?.spec?.containers[0];
 const swarmText = textOf('deploy/swarm.yaml');
@@ -74,7 +70,7 @@ function pods(token: string): Container[] {
     const environment: Record<string, string> = {};
     for (const variable of container?.env ?? []) {
       const { fieldRef, secretKeyRef } = variable.valueFrom ?? {};
-      const value = (variable.value ?? '').replace(/\$\((\w+)\)/g, (whole, above: string) => environment[above] ?? whole);
+      const value = (variable.value ?? '').replace(/\$\((\w+)\)/g, (whole: string, above: string) => environment[above] ?? whole);
       environment[variable.name] = secretKeyRef ? token : fieldRef?.fieldPath === 'metadata.name' ? name : value;
     }
     return { address: `${name}.${statefulSet.spec?.serviceName}`, image: container?.image, environment, start: container?.args ?? [] };
@@ -152,8 +148,8 @@ describe.each([
 describe('deploy/kubernetes.yaml', () => {
   test('has names that belong to something: labels, ports, volumes, the Secret', () => {
     const labels = pod?.metadata?.labels;
-    const service = objectOf<IService>('Service');
-    const policy = objectOf<INetworkPolicy>('NetworkPolicy');
+    const service = objectOf('Service');
+    const policy = objectOf('NetworkPolicy');
     expect(objects).toHaveLength(4);
     expect([
       statefulSet.spec?.selector.matchLabels,
@@ -161,7 +157,7 @@ describe('deploy/kubernetes.yaml', () => {
       service.spec?.selector,
       policy.spec?.podSelector?.matchLabels,
       policy.spec?.egress?.[0]?.to?.[0]?.podSelector?.matchLabels,
-      objectOf<IPodDisruptionBudget>('PodDisruptionBudget').spec?.selector?.matchLabels,
+      objectOf('PodDisruptionBudget').spec?.selector?.matchLabels,
     ]).toEqual(Array(6).fill(labels));
     expect(service).toMatchObject({
       metadata: { name: statefulSet.spec?.serviceName },
@@ -176,7 +172,7 @@ describe('deploy/kubernetes.yaml', () => {
       { name: volumes[0], mountPath: '/data' },
       { name: volumes[1], mountPath: '/tmp' },
     ]);
-    const secret = container?.env?.find(({ name }) => name === 'CLUSTER_TOKEN')?.valueFrom?.secretKeyRef;
+    const secret = container?.env?.find(({ name }: { name: string }) => name === 'CLUSTER_TOKEN')?.valueFrom?.secretKeyRef;
     expect(kubernetesText).toContain(`kubectl create secret generic ${secret?.name} --from-file=${secret?.key}=`);
   });
 });

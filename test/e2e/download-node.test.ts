@@ -8,18 +8,8 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { packageRoot } from '#entry';
-import nodes from '../../bin/node/package.json' with { type: 'json' };
-import lock from '../../package-lock.json' with { type: 'json' };
 import { finished, Home } from '../cli/kvctl.ts';
 import { freePorts } from '../cluster/sandbox.ts';
-
-test('the checksums are those of the lock file', () => {
-  const locked = Object.keys(nodes.optionalDependencies).map((name) => [
-    name,
-    Reflect.get(lock.packages, `node_modules/${name}`).integrity,
-  ]);
-  expect(nodes.integrity).toEqual(Object.fromEntries(locked));
-});
 
 test('only a complete download with the right checksum stays, also after Ctrl-C and if two run at a time', async () => {
   using home = new Home();
@@ -36,10 +26,15 @@ test('only a complete download with the right checksum stays, also after Ctrl-C 
   const start = (name: string, integrity: string, port = (server.address() as AddressInfo).port) => {
     const args = JSON.stringify([{ name, version: '1.0.0', integrity }, cache, join(cache, 'done', 'node')]);
     const env = { PATH: process.env['PATH'], HOME: home.path, npm_config_registry: `http://127.0.0.1:${port}` };
-    return spawn(process.execPath, ['-e', `require('./bin/download-node.cjs').downloadNode(...${args})`], { cwd: packageRoot, env });
+    return spawn(process.execPath, ['-e', `require('./bin/bootstrap/download-node.cjs').downloadNode(...${args})`], {
+      cwd: packageRoot,
+      env,
+    });
   };
   expect((await finished(start('small', 'sha512-other'))).stderr).toContain('has a wrong checksum');
-  expect((await finished(start('small', right, await freePorts(1)))).stderr).toMatch(/npm could not download one \(.*ECONNREFUSED/);
+  expect((await finished(start('small', right, await freePorts(1)))).stderr).toMatch(
+    /npm could not download one \(.*ECONNREFUSED.*npm_config_registry/,
+  );
   const waiting = start('silent', right);
   await once(server, 'request');
   waiting.kill('SIGINT');

@@ -10,9 +10,10 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import autocannon from 'autocannon';
+import type * as Autocannon from 'autocannon';
 import { execa } from 'execa';
 import { packageRoot } from '#entry';
+import { autocannon } from './autocannon.ts';
 import { startBareCluster } from './bare.ts';
 import { median, withCleanup } from './cluster.ts';
 
@@ -72,7 +73,7 @@ await withCleanup(end, async () => {
   }
 });
 
-function requests(url: string, connections: number): autocannon.Options {
+function requests(url: string, connections: number): Autocannon.Options {
   const body = JSON.stringify({ value: 'value-of-16-byte' });
   const headers = { 'content-type': 'application/json' };
   return {

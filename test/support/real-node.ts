@@ -10,13 +10,13 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { compileCache, packageRoot, resolveEntry } from '#entry';
+import { compileCache, resolveEntry } from '#entry';
 import { type NodeStatus, nodeStatus } from '../../src/store/api/api.ts';
 import { DIALECT_HEADER, NATIVE } from '../../src/store/api/dialect-header.ts';
 import { freePorts, until } from '../cluster/sandbox.ts';
 import { killAtExit } from './kill-at-exit.ts';
 
-const NODE = join(packageRoot, 'node_modules', '.bin', 'node');
+const NODE = process.execPath;
 /** The only variables that a node inherits. A stray PORT or DELAY of the shell would change what is tested. */
 const INHERITED = ['PATH', 'HOME', 'TMPDIR', 'LANG'];
 /** With compiled modules a node starts in half the processor time, as it does for `kvctl up`. */

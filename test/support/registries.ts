@@ -5,7 +5,7 @@ import { writeFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream';
-import { packageRoot } from '#entry';
+import { installTools } from '../../tools/install.ts';
 import { freePorts, until } from '../cluster/sandbox.ts';
 
 export class Registries extends DisposableStack {
@@ -17,7 +17,7 @@ export class Registries extends DisposableStack {
     const url = execFileSync('npm', ['config', 'get', 'registry'], { encoding: 'utf8' }).trim();
     const packages = { kvctl: { access: '$all', publish: '$all' }, '**': { access: '$all', proxy: 'machine' } };
     const settings = { storage: join(directory, 'packages'), uplinks: { machine: { url } }, packages, web: { enable: false } };
-    const program = join(packageRoot, 'node_modules', '.bin', 'verdaccio');
+    const program = join(installTools('release'), '.bin', 'verdaccio');
     return this.#start([program, '--config'], join(directory, 'verdaccio.yaml'), (listen) => ({ ...settings, listen }));
   }
 

@@ -13,10 +13,11 @@ import { existsSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import autocannon from 'autocannon';
+import type * as Autocannon from 'autocannon';
 import { chromium } from 'playwright-core';
 import type { DashboardLine } from '../../../src/cluster/model/dashboard-protocol.ts';
 import { LineSplitter } from '../../../src/lib/line-splitter.ts';
+import { autocannon } from '../../perf/autocannon.ts';
 import { median, WRITE_CONNECTIONS, withCluster } from '../../perf/cluster.ts';
 
 const GOAL_RATIO = 0.95;
@@ -79,7 +80,7 @@ await withCluster({ followers: 5, quorum: 3, delay: '0', store: 'memory' }, asyn
   }
 });
 
-function putWithoutEnd(url: string): Promise<autocannon.Result> & Pick<autocannon.Instance, 'stop'> {
+function putWithoutEnd(url: string): Promise<Autocannon.Result> & Pick<Autocannon.Instance, 'stop'> {
   const requests = Array.from({ length: 10 }, (_, index) => ({
     method: 'PUT' as const,
     path: `/kv/key${index}`,

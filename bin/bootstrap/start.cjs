@@ -4,23 +4,20 @@
 const { closeSync, existsSync, fstatSync } = require('node:fs');
 const { dirname, join } = require('node:path');
 const { isatty } = require('node:tty');
+const { isNewEnough, newerNode, tooOldMessage } = require('./find-node.cjs');
 
-/** The oldest Node that runs kvctl, like `24.4.0`. */
-const OLDEST = require('../package.json').config.node;
-const ROOT = dirname(__dirname);
+const ROOT = dirname(dirname(__dirname));
 
 function start() {
   process.on('exit', leaveLostTerminal);
   if (isBare()) return refuse(`expected a clone with its packages, got one without: run \`npm ci --include=dev\` in ${ROOT}`);
   if (isNewEnough()) return run();
-  return require('./newer-node.cjs').newerNode().then(runWith, refuseOldNode);
+  return newerNode().then(runWith, refuseOldNode);
 }
 
 /** @param {Error} error says why a newer Node is not available */
 function refuseOldNode(error) {
-  const needed = OLDEST.split('.').slice(0, 2).join('.');
-  const found = `${process.version} (${process.execPath}), and ${error.message}`;
-  refuse(`expected Node.js >= ${needed}, got ${found}: install Node.js ${needed} or newer`);
+  refuse(tooOldMessage(error));
 }
 
 /**
@@ -43,12 +40,6 @@ function isBare() {
   return existsSync(join(ROOT, 'src', 'cli')) && !existsSync(join(ROOT, 'node_modules', 'commander'));
 }
 
-function isNewEnough() {
-  const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
-  const [oldestMajor = 0, oldestMinor = 0] = OLDEST.split('.').map(Number);
-  return major > oldestMajor || (major === oldestMajor && minor >= oldestMinor);
-}
-
 /** @param {string} message */
 function refuse(message) {
   process.stderr.write(`kvctl: ${message}\n`);
@@ -56,7 +47,7 @@ function refuse(message) {
 }
 
 async function run() {
-  const { compileCache, preferBuild, resolveEntry } = await import('./entry.mjs');
+  const { compileCache, preferBuild, resolveEntry } = await import('../entry.mjs');
   const cache = compileCache(process.env);
   if (cache !== null) require('node:module').enableCompileCache(cache);
   preferBuild();
@@ -70,7 +61,7 @@ async function run() {
  * @param {string} node
  */
 function runWith(node) {
-  const args = [join(__dirname, 'kvctl'), ...process.argv.slice(2)];
+  const args = [join(ROOT, 'bin', 'kvctl'), ...process.argv.slice(2)];
   if (process.execve !== undefined) {
     // Node warns that this function is experimental, which does not concern users of kvctl.
     process.removeAllListeners('warning');

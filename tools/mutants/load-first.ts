@@ -1,7 +1,7 @@
 /** Loads the modules with mistakes before the first test. Otherwise their constants would count as covered only by the test that happens to load them. */
 import { join } from 'node:path';
 import { inject } from 'vitest';
-import { packageRoot } from '#entry';
+import { packageRoot } from '../../bin/entry.mjs';
 import { PROGRAMS } from '../../bin/programs.mjs';
 
 /** Programs would start, and the modules of the page need a document. */

@@ -71,7 +71,10 @@ async function fetchProgram({ name, version, integrity }, directory, signal) {
   const options = { cwd: directory, signal };
   // Without this file, npm would use the settings of a project in a directory above.
   writeFileSync(join(directory, 'package.json'), '{}');
-  await run('npm could not download one', 'npm', ['pack', `${name}@${version}`, '--pack-destination=.', ...NPM_OPTIONS], options);
+  const args = ['pack', `${name}@${version}`, '--pack-destination=.', ...NPM_OPTIONS];
+  await run('npm could not download one', 'npm', args, options).catch((error) => {
+    throw new Error(`${error.message}. npm does not read a project's .npmrc for this; npm_config_registry selects another registry`);
+  });
   const archive = join(directory, `${name}-${version}.tgz`);
   const found = `sha512-${createHash('sha512').update(readFileSync(archive)).digest('base64')}`;
   if (found !== integrity) throw new Error(`the package ${name}@${version} of npm's registry has a wrong checksum`);

@@ -78,7 +78,7 @@ async function testAll(mutants: readonly Mutant[], { tests, jobs, constants }: O
       ({ fileName, location: { start, end } }) => `${fileName}:${start.line + 1}:${start.column}-${end.line + 1}:${end.column}`,
     ),
     testRunner: 'vitest',
-    vitest: { configFile: 'test/mutants/vitest.config.ts', related: true },
+    vitest: { configFile: 'tools/mutants/vitest.config.ts', related: true },
     coverageAnalysis: 'perTest',
     disableBail: tests,
     ignoreStatic: !constants,
