@@ -92,7 +92,7 @@ const PURE = [
 ];
 
 /** Pure parts that need no package either: mathematics has no dependencies. */
-const BARE = ['lib', 'history', 'store/core'];
+const BARE = ['lib', 'store/core'];
 
 const rows = Object.keys(TABLE);
 const modules = rows.filter((row) => !row.includes('/'));
@@ -173,7 +173,7 @@ export default {
     },
     {
       name: 'bare-needs-no-package',
-      comment: 'lib, history and the protocol need no package',
+      comment: 'lib and the protocol need no package',
       severity,
       from: { path: BARE.map(pattern) },
       to: { dependencyTypes: ['npm', 'npm-dev', 'npm-optional', 'npm-peer', 'npm-no-pkg'] },

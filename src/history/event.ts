@@ -3,11 +3,12 @@
  * appends one line per event, and a crash loses at most the last one. A recorder writes `invoke` before it sends
  * anything, and the completion after it has read the answer.
  *
- * This file only parses and prints lines; history.ts decides what a sequence of events means. The events are
+ * This file only validates and prints single events; read.ts decides what a sequence of events means. The events are
  * those of Jepsen (jepsen.history) with a `key` added.
  */
+import { Inexact } from '../lib/exact.ts';
 import { fail, ok, type Result } from '../lib/result.ts';
-import { jsonStart } from '../lib/text.ts';
+import { type Fields, isInteger, isPair, plainText, shortText } from './data.ts';
 
 const TYPES = ['invoke', 'ok', 'fail', 'info'] as const;
 const ACTIONS = ['read', 'write', 'cas', 'delete'] as const;
@@ -17,7 +18,7 @@ export type HistoryAction = (typeof ACTIONS)[number];
 export interface HistoryEvent {
   /** Position in the history, from 0. It replaces `time` in histories without times. */
   readonly index?: number;
-  /** Time in ns on one monotonic clock. Values above 2^53 are rounded, which can only make operations look more concurrent. */
+  /** Time in ns on one monotonic clock. */
   readonly time?: number;
   /** Identifies a client, which has at most one open operation. */
   readonly process: number | string;
@@ -33,16 +34,33 @@ export interface HistoryEvent {
   readonly error?: string;
 }
 
-/** A fault that was injected while the clients ran (process `nemesis`). It is not judged, only drawn beside the operations. */
-export interface HistoryMark {
-  readonly time: number;
-  readonly text: string;
+/** A recorded time. `remainder` orders the times that round to the same double, as nanoseconds since 1970 do. */
+export interface Time {
+  readonly rounded: number;
+  readonly remainder: number;
 }
 
-export type ParsedEvent =
-  | { readonly kind: 'event'; readonly event: HistoryEvent }
-  /** `time` is null if the line has neither a time nor an index. */
-  | { readonly kind: 'mark'; readonly time: number | null; readonly text: string };
+/** An event of a client, as it was read. null stands for a field that is absent. */
+export interface ClientEvent {
+  readonly index: number | null;
+  readonly time: Time | null;
+  readonly process: string;
+  readonly type: EventType;
+  readonly f: HistoryAction;
+  /** The key and the value as data, or undefined. */
+  readonly key: unknown;
+  readonly value: unknown;
+  readonly version: string | null;
+  readonly node: string | null;
+  readonly error: string | null;
+}
+
+/** An event of the process `nemesis`, which injects faults. */
+export interface NemesisEvent {
+  readonly index: number | null;
+  readonly time: Time | null;
+  readonly text: string;
+}
 
 /** Returns the event as a line that ends with a line feed. */
 export function formatEvent(event: HistoryEvent): string {
@@ -50,92 +68,93 @@ export function formatEvent(event: HistoryEvent): string {
   return `${JSON.stringify({ index, time, process, type, f, key, value, version, node, error })}\n`;
 }
 
-/** A list of events, or one that is spread over lines, is JSON but no history. */
-const ONE_A_LINE = "expected one event a line, got JSON in another form: `jq -c '.[]'` makes lines of a list, and `jq -c .` of events";
-
-/** The histories of Jepsen and of spreadsheets, which look like these at the beginning of a line. */
-const OTHER_FORMATS = [
-  [/^\s*(?:#jepsen|\{\s*:|\[\s*\{\s*:)/, 'EDN'],
-  [/^[\w" -]+(?:[,;\t][\w" -]*){2,}$/, 'CSV'],
-] as const;
-
-/** Parses a line and ignores unknown members. An error message does not contain the line's number. */
-export function parseEvent(line: string): Result<ParsedEvent> {
-  let members: Record<string, unknown>;
-  try {
-    members = JSON.parse(line) as Record<string, unknown>;
-  } catch (error) {
-    if (/^\s*[[{]\s*$/.test(line)) return fail(ONE_A_LINE);
-    const [, format] = OTHER_FORMATS.find(([form]) => form.test(line)) ?? [];
-    if (format !== undefined)
-      return fail(
-        `expected an event as JSON, got ${format}: convert it to a JSON object per line, with the fields of \`kvctl check-history --help\``,
-      );
-    return fail(`expected an event as JSON, got ${jsonStart(line)}: ${(error as Error).message}`);
-  }
-  if (Array.isArray(members)) return fail(ONE_A_LINE);
-  if (typeof members !== 'object' || members === null) {
-    return fail(`expected an event as a JSON object, got ${jsonStart(members)}`);
-  }
-  const mistake = numberMistake(members, 'time') ?? numberMistake(members, 'index');
-  if (mistake !== null) return fail(mistake);
-  return members['process'] === 'nemesis' ? ok(markOf(members)) : operationEvent(members);
+export function isNemesis({ process }: Fields): boolean {
+  return process === 'nemesis';
 }
 
-function operationEvent(members: Record<string, unknown>): Result<ParsedEvent> {
-  const { process, type, f, key, value } = members;
+export function parseNemesisEvent(fields: Fields): Result<NemesisEvent> {
+  const { f, value = null } = fields;
+  const mistake = orderMistake(fields);
+  if (mistake !== null) return fail(mistake);
+  const details = value === null ? '' : ` ${typeof value === 'string' ? value : shortText(value, 60)}`;
+  return ok({ ...orderOf(fields), text: (typeof f === 'string' ? f : 'fault') + details });
+}
+
+/** An error message does not contain the number of the line. */
+export function parseClientEvent(fields: Fields): Result<ClientEvent> {
+  const { process, type, f, key, value, version = null, node, error } = fields;
   const mistake =
-    (isProcess(process) ? null : expected('process', 'a number or a text', process)) ??
+    orderMistake(fields) ??
+    (typeof process === 'string' || isNumber(process) ? null : expected('process', 'a number or a string', process)) ??
     oneOf('type', TYPES, type) ??
     oneOf('f', ACTIONS, f) ??
-    (typeof key === 'string' ? null : expected('key', 'a text', key)) ??
-    textMistake(members, 'version') ??
-    textMistake(members, 'node') ??
-    textMistake(members, 'error') ??
-    valueMistake(type as EventType, f as HistoryAction, value, 'value' in members);
-  return mistake === null ? ok({ kind: 'event', event: eventOf(members) }) : fail(mistake);
+    // As a number, version 1.10 would be read as 1.1.
+    (version === null || typeof version === 'string' || isInteger(version)
+      ? null
+      : expected('version', 'an integer or a string', version)) ??
+    valueMistake(type as EventType, f as HistoryAction, value);
+  if (mistake !== null) return fail(mistake);
+  const { index, time } = orderOf(fields);
+  return ok({
+    index,
+    time,
+    process: processName(process),
+    type: type as EventType,
+    f: f as HistoryAction,
+    key: key ?? undefined,
+    value,
+    version: optionalText(version),
+    node: optionalText(node),
+    error: error === false ? null : optionalText(error),
+  });
 }
 
-/** null means "not given" in every member but `value`. */
-function eventOf(members: Record<string, unknown>): HistoryEvent {
-  const said = Object.entries(members).filter(([name, member]) => name === 'value' || member !== null);
-  return Object.fromEntries(said) as unknown as HistoryEvent;
+function optionalText(data: unknown): string | null {
+  return data === undefined || data === null ? null : plainText(data);
 }
 
-function markOf({ time, index, f, value }: Record<string, unknown>): ParsedEvent {
-  const what = typeof f === 'string' ? f : 'fault';
-  const details = value === undefined || value === null ? '' : ` ${typeof value === 'string' ? value : jsonStart(value, 40)}`;
-  return { kind: 'mark', time: (time ?? index ?? null) as number | null, text: what + details };
+/** Keeps the number 1 and the string "1" apart as two processes. */
+function processName(process: unknown): string {
+  return typeof process === 'string' && /^["\d.-]/.test(process) ? JSON.stringify(process) : plainText(process);
 }
 
-function isProcess(process: unknown): boolean {
-  return typeof process === 'string' || (typeof process === 'number' && Number.isFinite(process));
+function isNumber(data: unknown): boolean {
+  return typeof data === 'number' || (data instanceof Inexact && Number.isFinite(Number(data.source)));
 }
 
-function valueMistake(type: EventType, f: HistoryAction, value: unknown, isThere: boolean): string | null {
-  if (f === 'cas' && (type === 'invoke' || (isThere && value !== null))) {
-    if (!Array.isArray(value) || value.length !== 2) return expected('value', 'the [from, to] of a cas', value);
-  }
-  if (f === 'write' && type === 'invoke' && !isThere) return expected('value', 'what the write wrote', value);
-  if (f === 'read' && type === 'ok' && !isThere) return expected('value', 'what the read returned (null: the key is absent)', value);
-  return null;
+function orderMistake({ time = null, index = null }: Fields): string | null {
+  if (time !== null && !isNumber(time)) return expected('time', 'a number of nanoseconds', time);
+  return index === null || typeof index === 'number' ? null : expected('index', 'a number up to 2^53', index);
 }
 
-function numberMistake(members: Record<string, unknown>, name: string): string | null {
-  const member = members[name];
-  if (member === undefined || member === null || (typeof member === 'number' && Number.isFinite(member))) return null;
-  return expected(name, 'a number', member);
+function orderOf({ time = null, index = null }: Fields): Pick<ClientEvent, 'time' | 'index'> {
+  return { index: index as number | null, time: time === null ? null : timeOf(time as number | Inexact) };
 }
 
-function textMistake(members: Record<string, unknown>, name: string): string | null {
-  const member = members[name];
-  return member === undefined || member === null || typeof member === 'string' ? null : expected(name, 'a text', member);
+function timeOf(time: number | Inexact): Time {
+  if (typeof time === 'number') return { rounded: time, remainder: time % 1 };
+  const rounded = Number(time.source);
+  const [, sign, whole, fraction = ''] = /^(-?)(\d+)(\.\d+)?$/.exec(time.source) ?? [];
+  if (whole === undefined) return { rounded, remainder: rounded % 1 };
+  return { rounded, remainder: Number(BigInt(`${sign}${whole}`) - BigInt(Math.trunc(rounded))) + Number(`${sign}0${fraction}`) };
+}
+
+export function compareTimes(a: Time, b: Time): number {
+  return a.rounded - b.rounded || a.remainder - b.remainder;
+}
+
+function valueMistake(type: EventType, f: HistoryAction, value: unknown): string | null {
+  const needsPair = f === 'cas' && (type === 'invoke' || (type === 'ok' && value !== undefined && value !== null));
+  if (needsPair && !isPair(value)) return expected('value', '[from, to] for a cas', value);
+  if (value !== undefined) return null;
+  if (f === 'write' && type === 'invoke') return 'the write has no "value"';
+  return f === 'read' && type === 'ok' ? 'the read has no "value": record null if the key was absent' : null;
 }
 
 function oneOf(name: string, choices: readonly string[], got: unknown): string | null {
-  return choices.includes(got as string) ? null : expected(name, choices.join(', '), got);
+  return choices.includes(got as string) ? null : expected(name, `one of ${choices.join(', ')}`, got);
 }
 
 function expected(name: string, what: string, got: unknown): string {
-  return `expected ${name}: ${what}; got ${got === undefined ? 'none' : jsonStart(got)}`;
+  return got === undefined ? `the event has no "${name}"` : `"${name}": expected ${what}, got ${shortText(got)}`;
 }

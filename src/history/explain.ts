@@ -1,6 +1,6 @@
 /** Describes operations and violations in words, and as plain data from which they can be drawn. */
 import { visible } from '../lib/text.ts';
-import type { History, Operation, Value, Values } from './history.ts';
+import { ABSENT, type History, type HistoryMark, type Operation, type Value, type Values } from './history.ts';
 import type { ShownOperation, ShownOperations } from './judgement.ts';
 import { judgeLinearizability } from './linearizability.ts';
 import { demandOf, isProducer, isRefusal } from './model.ts';
@@ -29,15 +29,35 @@ export function explainUnlinearizable(part: readonly Operation[], all: readonly 
   const zones = judgeZones(part);
   if (zones.verdict === 'violation') return explainConflict(zones.conflict, all, values);
   const found = judgeLinearizability(part, { shortcuts: false, maxSteps: EXPLAIN_STEPS });
-  if (found.verdict !== 'violation') return 'no order of these operations gives every answer that was given';
+  if (found.verdict !== 'violation') return 'no order of these operations explains all responses';
   const { order, blocked } = found;
-  const before = order.length === 0 ? 'whatever comes first' : `however they are ordered, for example ${textsOf(order, values)}`;
-  return `${before}: ${operationText(blocked, values)} (line ${blocked.line}) cannot have happened before it ended`;
+  const after = order.length === 0 ? 'on an absent key' : `after ${textsOf(order, values)}, and every other order fails too`;
+  return `${operationText(blocked, values)} (line ${blocked.line}) is impossible ${after}`;
 }
 
 /** Looks for the common mistakes of recorders, and returns advice, or null. `all` are all operations of the key. */
 export function explainByRecorder(part: readonly Operation[], all: readonly Operation[], values: Values): string | null {
-  return explainByType(part, all, values) ?? explainByFailure(part, all, values);
+  return explainByType(part, all, values) ?? explainByFailure(part, all, values) ?? explainByEarlierData(part, all, values);
+}
+
+/** Finds a value that was seen before anything wrote it and before any write had ended: the store may not have been empty. */
+function explainByEarlierData(part: readonly Operation[], all: readonly Operation[], values: Values): string | null {
+  const updates = all.filter(({ f }) => f !== 'read');
+  for (const operation of part.filter(({ outcome }) => outcome === 'ok')) {
+    const seen = demandOf(operation);
+    if (seen === null || seen === ABSENT) continue;
+    const isFirst = updates.every(
+      ({ value, outcome, call, end }) => (value !== seen || call > operation.end) && (outcome !== 'ok' || end > operation.call),
+    );
+    if (isFirst)
+      return `keys must be absent at first: if this one already held ${valueText(seen, values)}, begin the history with a write of that value`;
+  }
+  return null;
+}
+
+/** Returns the last event of the nemesis before the operation ended. */
+export function faultBefore({ endedAt }: Operation, { marks }: History): HistoryMark | null {
+  return marks.findLast(({ time }) => endedAt !== null && time <= endedAt) ?? null;
 }
 
 /** Finds a text that was read where a number of the same digits was written, or the other way round: a store may answer in text. */
@@ -50,7 +70,7 @@ function explainByType(part: readonly Operation[], all: readonly Operation[], va
     if (alike !== undefined)
       return (
         `${valueText(alike.value, values)} was written (line ${alike.line}) and ${valueText(read.value, values)} was read: ` +
-        'a text and a number differ, so record both in the type that was written'
+        'a string and a number differ, so record both in the type that was written'
       );
   }
   return null;
@@ -72,10 +92,7 @@ function explainByFailure(part: readonly Operation[], all: readonly Operation[],
   if (mistaken === undefined) return null;
   const named = `${operationText(mistaken, values)} (line ${mistaken.line})`;
   const isIdle = isRefusal(mistaken) && verdictOf(part.filter((operation) => operation !== mistaken)) === 'ok';
-  const idle = isIdle
-    ? `${named} has no error, which says that it saw another value: ` +
-      'if it only did not happen, as in histories of Jepsen, give it an "error"; '
-    : '';
+  const idle = isIdle ? `${named} has no "error", which means that it found another value: add one if it failed for another reason; ` : '';
   return `${idle}if ${isIdle ? 'it' : named} was a timeout, record it as info, because it may have happened`;
 }
 
@@ -99,14 +116,14 @@ function explainConflict(conflict: Conflict, all: readonly Operation[], values: 
     }
     case 'both': {
       const [a, b] = conflict.zones;
-      return `the register held ${held(a, values)}, and ${held(b, values)}: it cannot have held both`;
+      return `the key must have held ${held(a, values)}, but also ${held(b, values)}`;
     }
     case 'within': {
       const { outer, inner } = conflict;
       const { lastCalled, firstEnded } = inner;
       return (
-        `the register held ${held(outer, values)}, ` +
-        `and in between ${valueText(inner.value, values)} for a moment (lines ${lastCalled?.line} to ${firstEnded?.endLine})`
+        `the key must have held ${held(outer, values)}, ` +
+        `but ${valueText(inner.value, values)} in between (lines ${lastCalled?.line} to ${firstEnded?.endLine})`
       );
     }
   }
@@ -115,7 +132,7 @@ function explainConflict(conflict: Conflict, all: readonly Operation[], values: 
 /** Describes for how long the register certainly held the zone's value. */
 function held({ value, firstEnded, lastCalled }: Zone, values: Values): string {
   const since = firstEnded === null ? 'the beginning' : `line ${firstEnded.endLine}`;
-  return `${valueText(value, values)} from ${since} to line ${lastCalled?.line} at least`;
+  return `${valueText(value, values)} from ${since} to line ${lastCalled?.line}`;
 }
 
 /** Returns the operations, given in the order of their calls, with positions that count only their own calls and ends. */

@@ -36,15 +36,16 @@ export function judgeMonotonicReads(operations: readonly Operation[]): Regressio
 /** `tells` selects the operations after which the client must not read anything older. */
 function firstRegression(operations: readonly Operation[], tells: (operation: Operation) => boolean): Regression | null {
   const ages = new Ages(operations);
+  let first: Regression | null = null;
   for (const session of Map.groupBy(operations, ({ process }) => process).values()) {
     const known = new Newest(ages);
     for (const operation of session) {
       const before = isAnswered(operation) ? known.missedBy(operation) : null;
-      if (before !== null) return { before, read: operation };
+      if (before !== null && (first === null || operation.end < first.read.end)) first = { before, read: operation };
       if (tells(operation)) known.add(operation);
     }
   }
-  return null;
+  return first;
 }
 
 function isAnswered({ f, outcome }: Operation): boolean {

@@ -2,12 +2,12 @@
  * Judges a recorded history: judgeHistory runs all judges and combines their results. Each key is judged alone, which is sound because
  * linearizability is local (Herlihy and Wing, 1990).
  *
- *   event.ts            parses and prints one line of a history
- *   history.ts          turns lines into operations
+ *   read.ts             turns a file into the operations of history.ts
  *   model.ts            the register with which the operations are compared
  *   linearizability.ts  decides linearizability by a search, whose memory is configurations.ts
  *   zones.ts            decides it a second time by another algorithm, where that applies
  *   guarantees.ts       checks read your writes, monotonic reads, lost acknowledged writes, and effects of failed writes
+ *   earliest.ts         finds the first violation of a key
  *   shrink.ts           finds a small part of the history that shows a violation
  *   explain.ts          puts violations into words; judgement.ts is the resulting document
  *
@@ -15,13 +15,14 @@
  * two judges of linearizability contradict each other, one of them has a bug, and the program ends.
  */
 import { assert } from '../lib/assert.ts';
-import { explainByRecorder, explainUnlinearizable, operationText, showOperations, valueText } from './explain.ts';
+import { list } from '../lib/text.ts';
+import { type EarliestViolation, earliestViolation } from './earliest.ts';
+import { explainByRecorder, explainUnlinearizable, faultBefore, operationText, showOperations, valueText } from './explain.ts';
 import { judgeAcknowledgedWrites, judgeDefiniteErrors, judgeMonotonicReads, judgeReadYourWrites, type Regression } from './guarantees.ts';
 import type { History, Operation, Values } from './history.ts';
 import { JUDGES, type Judgement, type JudgeName, type JudgeRow, type JudgeVerdict, type ShownOrder, type Verdict } from './judgement.ts';
 import { judgeLinearizability, type Linearizability } from './linearizability.ts';
 import { demandOf, isObservation, isRefusal, isRequired } from './model.ts';
-import { type Shrunk, shrink } from './shrink.ts';
 import { judgeZones } from './zones.ts';
 
 export interface JudgeOptions {
@@ -36,8 +37,8 @@ interface Case {
   readonly operations: readonly Operation[];
   readonly values: Values;
   readonly shouldStop: () => boolean;
-  /** The smallest part that shows that the key is not linearizable; null until it was looked for. */
-  smallest: Shrunk | null;
+  /** The smallest part that shows the earliest violation of linearizability; null until it was looked for. */
+  smallest: EarliestViolation | null;
 }
 
 interface Opinion {
@@ -46,6 +47,8 @@ interface Opinion {
   /** The operations that show the violation. `isSmallest` is true if none of them can be left out. */
   readonly evidence: readonly Operation[];
   readonly isSmallest: boolean;
+  /** The operation whose response completes the violation. */
+  readonly last: Operation | null;
 }
 
 interface CaseFinding extends Opinion {
@@ -71,7 +74,7 @@ export function judgeHistory(history: History, { only = JUDGES, shouldStop = () 
     ([key, own]): Case => ({ key, operations: own, values, shouldStop, smallest: null }),
   );
   const judges = JUDGES.filter((judge) => only.includes(judge));
-  const findings = findAll(cases, judges);
+  const findings = findAll(cases, judges).sort((a, b) => rankOf(a) - rankOf(b));
   const rows = judges.map((judge) =>
     rowOf(
       judge,
@@ -86,15 +89,23 @@ export function judgeHistory(history: History, { only = JUDGES, shouldStop = () 
     ops: operations.length,
     keys: cases.length,
     judges: rows,
-    violations: toShow(findings).map(({ judge, of, why, evidence, isSmallest }) => ({
+    violations: toShow(findings).map(({ judge, of, why, evidence, isSmallest, last }) => ({
       ...{ judge, key: of.key, why, ops: of.operations.length, is_smallest: isSmallest },
       hint: isSmallest ? explainByRecorder(evidence, of.operations, values) : null,
       ...showOperations(evidence, history),
+      fault_before: last === null ? null : faultBefore(last, history),
     })),
     orders: isLinearizable ? ordersOf(cases, history) : [],
     undecided: findings.filter(({ verdict }) => verdict === 'unknown').map(({ judge, of, why }) => ({ judge, key: of.key, why })),
     time_unit: history.hasTimes ? 'ns' : 'position',
+    assumptions: history.assumptions,
+    ignored_fields: history.ignoredFields,
   };
+}
+
+/** Violations are ordered by the time at which they became visible, and come before all other findings. */
+function rankOf({ last }: Opinion): number {
+  return last?.end ?? Number.MAX_SAFE_INTEGER;
 }
 
 /** Searches again for an order of the short keys, because the first search keeps no orders and the zones find none. */
@@ -137,28 +148,28 @@ const QUICK_JUDGES: Readonly<Record<Exclude<JudgeName, 'linearizability'>, (of: 
     const { write, read } = result;
     const why =
       `${operationText(write, values)}${atVersion(write)} (line ${write.line}) was acknowledged, ` +
-      `and when all was over ${valueText(read.value, values)}${atVersion(read)} was read (line ${read.line}), which is older`;
-    return violation(why, withWrites([write, read], operations));
+      `but a read after the last write returned the older value ${valueText(read.value, values)}${atVersion(read)} (line ${read.line})`;
+    return violation(why, withWrites([write, read], operations), read);
   },
   'definite-errors': ({ operations, values }) => {
     const resurrection = judgeDefiniteErrors(operations);
     if (resurrection === null) return OK;
     const { write, observer } = resurrection;
     const why =
-      `${operationText(write, values)} (line ${write.line}) failed for certain, ` +
-      `and ${operationText(observer, values)} (line ${observer.line}) saw its value`;
-    return violation(why, [write, observer]);
+      `${operationText(observer, values)} (line ${observer.line}) saw the value ` +
+      `of ${operationText(write, values)} (line ${write.line})`;
+    return violation(why, [write, observer], observer);
   },
 };
 
 const OK = opinion('ok', '');
 
 function opinion(verdict: Exclude<JudgeVerdict, 'violation'>, why: string): Opinion {
-  return { verdict, why, evidence: [], isSmallest: false };
+  return { verdict, why, evidence: [], isSmallest: false, last: null };
 }
 
-function violation(why: string, evidence: readonly Operation[]): Opinion {
-  return { verdict: 'violation', why, evidence: [...new Set(evidence)].sort((a, b) => a.call - b.call), isSmallest: true };
+function violation(why: string, evidence: readonly Operation[], last: Operation): Opinion {
+  return { verdict: 'violation', why, evidence: [...new Set(evidence)].sort((a, b) => a.call - b.call), isSmallest: true, last };
 }
 
 function judgeSession({ operations, values }: Case, regression: Regression | null): Opinion {
@@ -166,9 +177,9 @@ function judgeSession({ operations, values }: Case, regression: Regression | nul
   const { before, read } = regression;
   const known = `${operationText(before, values)}${atVersion(before)} (line ${before.line})`;
   const why =
-    `client ${read.process}, after its ${known}, ` +
-    `read ${valueText(read.value, values)}${atVersion(read)} (line ${read.line}), which is older`;
-  return violation(why, withWrites([before, read], operations));
+    `client ${read.process} read the older value ${valueText(read.value, values)}${atVersion(read)} (line ${read.line}) ` +
+    `after its ${known}`;
+  return violation(why, withWrites([before, read], operations), read);
 }
 
 function atVersion({ version }: Operation): string {
@@ -226,25 +237,24 @@ function assertAgreement(key: string, bySearch: Verdict | undefined, byZones: Ju
 
 function unlinearizable(of: Case): Opinion {
   of.smallest ??= smallestPart(of);
-  const { operations: evidence, isSmallest } = of.smallest;
+  const { operations: evidence, isSmallest, last } = of.smallest;
   const why = isSmallest
     ? explainUnlinearizable(evidence, of.operations, of.values)
-    : 'no order of these operations gives every answer that was given';
-  return { verdict: 'violation', why, evidence, isSmallest };
+    : 'no order of these operations explains all responses';
+  return { verdict: 'violation', why, evidence, isSmallest, last };
 }
 
 /**
  * Returns the smallest part of the key's operations that is not linearizable. The zones decide most
  * parts, because they are much faster than the search.
  */
-function smallestPart({ operations, shouldStop }: Case): Shrunk {
+function smallestPart({ operations, shouldStop }: Case): EarliestViolation {
   const isViolation = (part: readonly Operation[]): boolean => {
     const byZones = judgeZones(part).verdict;
     if (byZones !== 'not_applicable') return byZones === 'violation';
     return judgeLinearizability(part, { shouldStop, maxSteps: SHRINK_STEPS }).verdict === 'violation';
   };
-  const others = operations.filter((operation) => !isRefusal(operation));
-  return shrink(isViolation(others) ? others : operations, isViolation, shouldStop);
+  return earliestViolation(operations, isViolation, shouldStop);
 }
 
 /** Combines the verdicts on all keys: the worst one counts, and not_applicable only if it holds for every key. */
@@ -265,7 +275,8 @@ function conclude(
   const broken = new Set(
     rows.filter(({ verdict }) => verdict === 'violation').map(({ judge }) => (judge === 'zones' ? 'linearizability' : judge)),
   );
-  if (broken.size > 0) return { verdict: 'violation', why: `in violation of ${[...broken].join(', ')}` };
+  if (broken.size > 0)
+    return { verdict: 'violation', why: `the history fails the ${broken.size === 1 ? 'check' : 'checks'} ${list([...broken])}` };
   if (operations.length === 0) return { verdict: 'unknown', why: 'the history is empty' };
   const ofLinearizability = findings.filter(({ judge }) => judge === 'linearizability' || judge === 'zones');
   const decided = new Set(ofLinearizability.filter(({ verdict }) => verdict === 'ok').map(({ of }) => of));
@@ -276,9 +287,10 @@ function conclude(
     return { verdict: 'unknown', why: `linearizability of ${open.size} of the keys is not decided: ${reason}` };
   }
   if (!operations.some((each) => isRequired(each) && (isObservation(each) || demandOf(each) !== null))) {
-    return { verdict: 'unknown', why: 'nothing was read, so nothing could be found' };
+    return { verdict: 'unknown', why: 'the history has no read to check' };
   }
-  if (rows.every(({ verdict }) => verdict === 'not_applicable')) return { verdict: 'unknown', why: rows[0]?.why ?? 'no judge was asked' };
+  if (rows.every(({ verdict }) => verdict === 'not_applicable'))
+    return { verdict: 'unknown', why: rows[0]?.why ?? 'no check was selected' };
   return { verdict: 'ok', why: ofLinearizability.length > 0 ? 'every key is linearizable' : 'no violation was found' };
 }
 

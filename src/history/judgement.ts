@@ -26,6 +26,7 @@ export interface Judgement {
   readonly ops: number;
   readonly keys: number;
   readonly judges: readonly JudgeRow[];
+  /** The earliest first. */
   readonly violations: readonly ShownViolation[];
   /** For short keys an order that explains every answer. Empty unless the verdict is ok and linearizability was judged. */
   readonly orders: readonly ShownOrder[];
@@ -33,6 +34,9 @@ export interface Judgement {
   readonly undecided: readonly { readonly judge: JudgeName; readonly key: string; readonly why: string }[];
   /** The unit of every time in the document: `ns`, or `position` if the history has no times. */
   readonly time_unit: 'ns' | 'position';
+  /** What the reader assumed, and the fields that no check uses. Runs of earlier versions lack both. */
+  readonly assumptions?: readonly string[];
+  readonly ignored_fields?: readonly string[];
 }
 
 export interface JudgeRow {
@@ -61,6 +65,8 @@ export interface ShownViolation extends ShownOperations {
   readonly is_smallest: boolean;
   /** Advice on recording, if a common mistake of recorders would explain the violation; else null. */
   readonly hint: string | null;
+  /** The last event of the nemesis before the violation. Runs of earlier versions lack it. */
+  readonly fault_before?: { readonly time: number; readonly line: number; readonly text: string } | null;
 }
 
 /** All operations of a key, with an order that explains every answer. */

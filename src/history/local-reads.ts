@@ -3,7 +3,8 @@
  * write that began before the read ended, and that did not certainly fail.
  */
 import { ok, type Result } from '../lib/result.ts';
-import { ABSENT, type History, type Operation, parseHistory } from './history.ts';
+import { ABSENT, type History, type Operation } from './history.ts';
+import { parseHistory } from './read.ts';
 
 interface LocalReads {
   /** Number of reads that succeeded. */

@@ -25,7 +25,7 @@ describe('check-history', () => {
   });
 
   test('reads a JSON array as it reads a line for each event', async () => {
-    writeFileSync(there('list.json'), `\n [${readFileSync(testdata('late-write-bad'), 'utf8').trim().replaceAll('\n', ',\n')}]`);
+    writeFileSync(there('list.json'), ` [${readFileSync(testdata('late-write-bad'), 'utf8').trim().replaceAll('\n', ',\n')}]`);
     const { stdout } = await runHere(home, ['check-history', testdata('late-write-bad')]);
     expect(await runHere(home, ['check-history', there('list.json')])).toMatchObject({ exitCode: 3, stdout });
   });
@@ -48,6 +48,42 @@ describe('check-history', () => {
     expect(ran.exitCode).toBe(5);
     expect(ran.stdout).toMatch(/key "hard" is unknown: not decided in the time given \(\d+ steps of the search\)/);
     expect(ran.stdout).toMatch(/unknown: linearizability of 1 of the keys is not decided: .*\(5000 operations on 1 key\)\n$/);
+  });
+
+  test("reads Jepsen's history.edn, and names its assumptions, the ignored fields and the fault, also in the page", async () => {
+    const events = [
+      '{:type :invoke, :f :write, :value 1, :process 0}',
+      '{:type :ok, :f :write, :value 1, :process 0, :attempt 2}',
+      '{:type :info, :f :start-partition, :value nil, :process :nemesis}',
+      '{:type :invoke, :f :read, :value nil, :process 1}',
+      '{:type :ok, :f :read, :value nil, :process 1}',
+    ];
+    writeFileSync(there('history.edn'), events.join('\n'));
+    const ran = await runHere(home, ['check-history', there('history.edn'), '--only', 'linearizability', '--html', there('edn.html')]);
+    expect(ran.exitCode).toBe(3);
+    expect(ran.marked).toMatchInlineSnapshot(`
+      "! checking history.edn
+      ! no "time": events happened in the order of the file
+      ! no "key": all operations use one key, shown as "register"
+      ! warning: ignored field: "attempt"
+      Client 1 read an old value of "register".
+
+      check            verdict    keys ok  violated  unknown  not applicable
+      linearizability  violation        0         1        0               0
+
+      key "register" is not linearizable: its 2 operations show it
+        the key must have held null from the beginning to line 4, but 1 in between (lines 1 to 2)
+        last event of the nemesis before it: start-partition (line 3)
+
+        line 1  client 0  write 1    |-----|
+        line 4  client 1  read null              |-----|
+
+      violation: the history fails the check linearizability (2 operations on 1 key)
+      "
+    `);
+    const page = readFileSync(there('edn.html'), 'utf8');
+    for (const text of ['Ignored field: ', 'events happened in the order of the file', 'before it: start-partition (line 3)'])
+      expect(page).toContain(text);
   });
 
   test('writes a page', async () => {

@@ -198,5 +198,5 @@ export function historyOf(operations: readonly Operation[]): History {
   const values = new Values();
   const most = operations.reduce((found, each) => Math.max(found, each.value, each.from), 0);
   for (let value = 1; value <= most; value++) values.intern(value);
-  return { operations, marks: [], values, hasTimes: false };
+  return { operations, marks: [], values, hasTimes: false, assumptions: [], ignoredFields: [] };
 }

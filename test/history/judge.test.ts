@@ -92,7 +92,7 @@ describe('a judgement', () => {
       judges: Array(6).fill({ why: 'the history is empty' }),
     });
     const blind = randomHistory({ operations: 30, clients: 3, reads: 0 }, random);
-    expect(judgeHistory(historyOf(blind))).toMatchObject({ verdict: 'unknown', why: 'nothing was read, so nothing could be found' });
+    expect(judgeHistory(historyOf(blind))).toMatchObject({ verdict: 'unknown', why: 'the history has no read to check' });
   });
 
   test('asks only the judges that were named', () => {
@@ -100,6 +100,6 @@ describe('a judgement', () => {
     expect(judgement.judges.map((row) => row.judge)).toEqual(['zones', 'monotonic-reads']);
     // Only the zones were asked, and they cannot judge a cas.
     expect(judgement).toMatchObject({ verdict: 'unknown', why: 'linearizability of 3 of the keys is not decided: there is a cas' });
-    expect(judgeHistory(historyOf(keys.flat()), { only: [] })).toMatchObject({ verdict: 'unknown', why: 'no judge was asked' });
+    expect(judgeHistory(historyOf(keys.flat()), { only: [] })).toMatchObject({ verdict: 'unknown', why: 'no check was selected' });
   });
 });

@@ -5,8 +5,8 @@
  * Beside check-reads.ts, which believes versions: were those wrong in the same way as the answers, it would see nothing.
  */
 import { formatEvent, type HistoryEvent } from '../../src/history/event.ts';
-import { parseHistory } from '../../src/history/history.ts';
 import { judgeHistory } from '../../src/history/judge.ts';
+import { parseHistory } from '../../src/history/read.ts';
 import { assert } from '../../src/lib/assert.ts';
 import type { RegisterMistake, RegisterOp } from './check-reads.ts';
 

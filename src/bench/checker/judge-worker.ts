@@ -1,7 +1,8 @@
 /** The program of the thread that judge-thread.ts starts. It judges one history and posts one result. */
 import { parentPort, workerData } from 'node:worker_threads';
-import { linesOf, parseHistory } from '../../history/history.ts';
 import { judgeHistory } from '../../history/judge.ts';
+import { parseHistory } from '../../history/read.ts';
+import { linesOf } from '../../history/source.ts';
 import type { JudgeJob, JudgeReply } from './judge-thread.ts';
 
 function answer({ bytes, only, timeoutMs }: JudgeJob): JudgeReply {
@@ -17,7 +18,7 @@ function answerOrRefuse(job: JudgeJob): JudgeReply {
     return answer(job);
   } catch (error) {
     if (error instanceof TypeError && 'code' in error && error.code === 'ERR_ENCODING_INVALID_ENCODED_DATA') {
-      return { kind: 'refused', message: 'expected UTF-8, got bytes that are not' };
+      return { kind: 'refused', message: 'the file is not valid UTF-8: save or convert it as UTF-8' };
     }
     throw error;
   }

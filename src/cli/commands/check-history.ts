@@ -3,9 +3,11 @@ import { basename } from 'node:path';
 import type { Command } from 'commander';
 import { judgeInThread } from '../../bench/checker/judge-thread.ts';
 import { historyHtml } from '../../bench/report/history/html.ts';
+import { ignoredFieldsText } from '../../bench/report/history/text.ts';
 import { mustTakePage, writePage } from '../../bench/run-folder/overwrite-guard.ts';
 import { JUDGES, type JudgeName, type Verdict } from '../../history/judgement.ts';
 import { readFileWithin, readStream, textOf } from '../../io/incoming.ts';
+import { encodingOf } from '../../lib/decode.ts';
 import { EXIT } from '../../lib/errors.ts';
 import type { Context } from '../context.ts';
 import { durationOption, examples, path, someOf, usage } from '../options/parsers.ts';
@@ -25,13 +27,14 @@ const EXIT_OF: Readonly<Record<Verdict, number>> = { ok: EXIT.ok, violation: EXI
 
 const EXAMPLES = examples(
   'kvctl check-history history.ndjson',
+  'kvctl check-history store/latest/history.edn',
   'kvctl check-history history.ndjson --html history.html -o json',
   'zcat old.ndjson.gz | kvctl check-history - --timeout 5m',
 );
 
 export function describe(command: Command): void {
   command
-    .argument('<file>', 'a history: JSON events, one a line or as an array; - reads it from stdin')
+    .argument('<file>', "events in JSON, or Jepsen's history.edn; - reads stdin")
     .addOption(durationOption('--timeout <duration>', 'timeout of the checker; undecided results are unknown', DEFAULT_TIMEOUT_MS))
     .option('--only <checks>', 'run only these checks, for example linearizability,zones', someOf(JUDGES))
     .option('--html <file>', 'also write an HTML page with a timeline of each violation (or of a valid order if there is none)', path)
@@ -39,11 +42,13 @@ export function describe(command: Command): void {
       'after',
       `${EXAMPLES}
 
-An event: {"time":17000,"process":3,"type":"invoke","f":"write","key":"a","value":1}; time in ns of one monotonic clock; type \
-invoke, ok, fail (it certainly did not happen) or info (unknown); f read, write, cas (value: [from, to]) or delete. Optional: index, \
-time (on all lines or none), version, node, error. A key is absent at first, and read as null. A cas that fails without an error \
-found another value. Events of the process "nemesis" are shown in the timeline, not checked.
-Checkers: ${JUDGES.join(', ')}.
+An event: {"time":17000,"process":3,"type":"invoke","f":"write","key":"a","value":1}
+  time     nanoseconds of one clock; without it, the order of the file counts
+  type     invoke, ok, fail (did not happen) or info (outcome unknown)
+  f        read, write, cas (value: [from, to]) or delete
+  key      absent at first, and read as null; without it, there is one register
+Optional: index, version, node, error. Events of the process "nemesis" are shown, not checked.
+Checks: ${JUDGES.join(', ')}.
 Exit codes: 0 ok, 2 the file is not a valid history, 3 a violation, 5 unknown: not decided in time, or no read to check. Unknown does not mean passed.`,
     );
 }
@@ -54,9 +59,12 @@ export async function run(context: Context, options: CheckHistoryOptions, file: 
   if (html !== undefined) mustTakePage('--html', html, file);
   const bytes = await read(context, file);
   const name = file === '-' ? 'stdin' : basename(file);
-  const answer = await out.step(`judging ${name}`, () => judgeInThread({ bytes, only, timeoutMs }));
+  const answer = await out.step(`checking ${name}`, () => judgeInThread({ bytes, only, timeoutMs }));
   if (answer.kind === 'refused') throw usage(`${name}: ${answer.message}`);
   const { judgement } = answer;
+  for (const assumption of judgement.assumptions ?? []) out.note(assumption);
+  const ignored = ignoredFieldsText(judgement);
+  if (ignored !== null) out.warn(ignored);
   if (html !== undefined) await writePage('--html', html, historyHtml(judgement, name), context.signal);
   out.result(showJudgement(out, judgement));
   return EXIT_OF[judgement.verdict];
@@ -68,24 +76,6 @@ async function read({ stdin, out }: Context, file: string): Promise<Uint8Array> 
     file === '-'
       ? await readStream(stdin, 'the history from stdin', MAX_BYTES)
       : await readFileWithin(file, MAX_BYTES, `to read the history ${file}`);
-  // The judges read UTF-8, and say themselves where a line is not.
-  const utf8 = bytes[0] === 0xff || bytes[0] === 0xfe ? Buffer.from(textOf(bytes, file)) : bytes;
-  return isList(utf8) ? Buffer.from(linesOf(textOf(utf8, file), file)) : utf8;
-}
-
-const SPACES: readonly (number | undefined)[] = [0x20, 0x09, 0x0a, 0x0d, 0xef, 0xbb, 0xbf];
-
-/** Returns true if the text begins with `[`, as a JSON array does. An event begins with `{`. */
-function isList(bytes: Uint8Array): boolean {
-  return bytes[bytes.findIndex((byte) => !SPACES.includes(byte))] === 0x5b;
-}
-
-/** Returns the events of a JSON array, one a line. */
-function linesOf(text: string, file: string): string {
-  try {
-    return (JSON.parse(text) as unknown[]).map((event) => JSON.stringify(event)).join('\n');
-  } catch (error) {
-    const reason = (error as Error).message.replaceAll(/\s+/g, ' ');
-    throw usage(`${file}: expected a JSON array of events, or one event a line, got a text that begins with [: ${reason}`);
-  }
+  // The checker's thread decodes UTF-8 line by line.
+  return encodingOf(bytes) === 'utf-8' ? bytes : Buffer.from(textOf(bytes, file));
 }

@@ -1,9 +1,17 @@
 /** What the judges say of a history, as the command line prints it. */
 
 import { findingText } from '../../bench/report/history/finding.ts';
-import { conclusionText, judgesTable, missingOrders, orderText, orderTitle, violationText } from '../../bench/report/history/text.ts';
+import {
+  conclusionText,
+  faultText,
+  judgesTable,
+  missingOrders,
+  orderText,
+  orderTitle,
+  violationText,
+} from '../../bench/report/history/text.ts';
 import type { Judgement, Verdict } from '../../history/judgement.ts';
-import { capitalised } from '../../lib/text.ts';
+import { capitalised, count } from '../../lib/text.ts';
 import type { CommandResult, Output } from '../output/output.ts';
 
 /** Limits of the text. The JSON document has everything. */
@@ -24,7 +32,8 @@ function judgementText(out: Output, judgement: Judgement): string {
   const { verdict, violations, undecided, orders } = judgement;
   const shown = violations.slice(0, SHOWN_VIOLATIONS).map((violation) => {
     const { title, why, hint, chart } = violationText(violation, out.width);
-    return `${out.paint('bold', title)}\n  ${why}\n${hint === null ? '' : `  ${hint}\n`}\n${chart}`;
+    const remarks = [why, faultText(violation), hint].flatMap((text) => (text === null ? [] : [`  ${text}`]));
+    return [out.paint('bold', title), ...remarks, '', chart].join('\n');
   });
   const more = violations.length - shown.length;
   const open = undecided.slice(0, SHOWN_UNDECIDED).map(({ key, why }) => `key ${JSON.stringify(key)} is unknown: ${why}`);
@@ -34,7 +43,7 @@ function judgementText(out: Output, judgement: Judgement): string {
     ...(violations.length === 0 ? [] : [out.paint('bold', `${capitalised(findingText(judgement))}.`)]),
     out.reportTable(judgesTable(judgement)),
     ...shown,
-    ...(more > 0 ? [`… and ${more} more violations, all of them with -o json`] : []),
+    ...(more > 0 ? [`… and ${count(more, 'more violation')}; -o json lists all`] : []),
     ...(open.length > 0 ? [open.join('\n')] : []),
     ...followed.map((order) => `${out.paint('bold', orderTitle(order))}\n  ${orderText(order)}`),
     ...(missing === null ? [] : [missing]),

@@ -2,9 +2,9 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { historyHtml, timelineSvg } from '../../../src/bench/report/history/html.ts';
 import { orderText, violationText } from '../../../src/bench/report/history/text.ts';
-import { parseHistory } from '../../../src/history/history.ts';
 import { judgeHistory } from '../../../src/history/judge.ts';
 import type { Judgement, ShownOrder, ShownViolation } from '../../../src/history/judgement.ts';
+import { parseHistory } from '../../../src/history/read.ts';
 
 function judged(...lines: readonly (object | string)[]): Judgement {
   const parsed = parseHistory(lines.map((line) => (typeof line === 'string' ? line : JSON.stringify(line))));

@@ -6,14 +6,12 @@ import type { Judgement, ShownOperation, ShownViolation } from '../../../history
 import { visible } from '../../../lib/text.ts';
 import { conclusionText, processText } from './text.ts';
 
-/** Returns the finding of the first violation that has one, and the conclusion if there is none. */
+/** Returns the finding of the earliest violation, and the conclusion if there is none. */
 export function findingText(judgement: Judgement): string {
-  for (const violation of judgement.violations) {
-    const wrong = wrongRead(violation);
-    if (wrong !== null) return sentenceOf(wrong, violation);
-  }
   const [first] = judgement.violations;
-  return first === undefined ? conclusionText(judgement) : `no order of the operations on ${keyOf(first)} explains all answers`;
+  if (first === undefined) return conclusionText(judgement);
+  const wrong = wrongRead(first);
+  return wrong === null ? `no order of the operations on ${keyOf(first)} explains all answers` : sentenceOf(wrong, first);
 }
 
 /** Returns the read whose answer is wrong whatever the order was; null if the operations only contradict each other. */

@@ -10,7 +10,18 @@ import { capitalised, visible } from '../../../lib/text.ts';
 import { escapeHtml, figureElement, page, paragraph, section, table } from '../html.ts';
 import { type ColumnDefinition, type Table, tableOf } from '../table.ts';
 import { findingText, wrongRead } from './finding.ts';
-import { conclusionText, judgesTable, missingOrders, momentText, orderText, orderTitle, processText, violationTitle } from './text.ts';
+import {
+  conclusionText,
+  faultText,
+  ignoredFieldsText,
+  judgesTable,
+  missingOrders,
+  momentText,
+  orderText,
+  orderTitle,
+  processText,
+  violationTitle,
+} from './text.ts';
 
 /** Limits that keep the page small. The JSON document has everything. */
 const MAX_VIOLATIONS = 20;
@@ -30,6 +41,7 @@ export function historyHtml(judgement: Judgement, name: string): string {
     `<h1>${escapeHtml(capitalised(findingText(judgement)))}.</h1>`,
     judgement.violations.length === 0 ? '' : paragraph(capitalised(conclusionText(judgement)), 'finding'),
     '</header><main>',
+    ...sentences([...(judgement.assumptions ?? []), ignoredFieldsText(judgement)], 'small'),
     judgementDetails(judgement),
     section('Judges', table(judgesTable(judgement), 'One row per judge')),
     '</main>',
@@ -55,6 +67,10 @@ export function judgementDetails(judgement: Judgement): string {
   ].join('\n');
 }
 
+function sentences(texts: readonly (string | null)[], style?: string): string[] {
+  return texts.flatMap((text) => (text === null ? [] : [paragraph(`${capitalised(visible(text))}.`, style)]));
+}
+
 function violationSection(violation: ShownViolation, index: number, unit: Judgement['time_unit']): string {
   const title = violationTitle(violation);
   const picture =
@@ -64,7 +80,7 @@ function violationSection(violation: ShownViolation, index: number, unit: Judgem
   return section(
     capitalised(title),
     paragraph(`${capitalised(visible(violation.why))}.`),
-    violation.hint === null ? '' : paragraph(`${capitalised(visible(violation.hint))}.`),
+    ...sentences([faultText(violation), violation.hint]),
     picture,
     table(operationsTable(violation, unit), 'The operations, in the order of their calls', 'dense'),
   );

@@ -1,7 +1,7 @@
 /** Texts about a judged history: names of violations, the table of the judges, and timelines for the terminal. */
 
 import type { Judgement, JudgeName, JudgeRow, ShownOperation, ShownOrder, ShownViolation } from '../../../history/judgement.ts';
-import { count, displayWidth, visible } from '../../../lib/text.ts';
+import { count, displayWidth, jsonStart, visible } from '../../../lib/text.ts';
 import { formatMs } from '../../../lib/units.ts';
 import { type ColumnDefinition, type Table, tableOf } from '../table.ts';
 
@@ -23,6 +23,21 @@ export function violationTitle({ judge, key, operations, ops, is_smallest: isSma
       : `${count === 1 ? 'this' : 'these'} ${count} of its ${ops} operations`;
   const open = isSmallest ? '' : ' (perhaps fewer would; time ran out)';
   return `key ${visible(JSON.stringify(key))} ${BROKEN[judge]}: ${few} show${count === 1 ? 's' : ''} it${open}`;
+}
+
+/** Returns the last event of the nemesis before the violation, or null if there is none. */
+export function faultText({ fault_before: fault = null }: ShownViolation): string | null {
+  return fault === null ? null : `last event of the nemesis before it: ${visible(fault.text)} (line ${fault.line})`;
+}
+
+const MOST_FIELDS = 20;
+
+/** Names the fields that no check used; null if there are none. */
+export function ignoredFieldsText({ ignored_fields: fields = [] }: Judgement): string | null {
+  if (fields.length === 0) return null;
+  const names = fields.slice(0, MOST_FIELDS).map((name) => visible(jsonStart(name, 40)));
+  const more = fields.length > MOST_FIELDS ? ` and ${fields.length - MOST_FIELDS} more` : '';
+  return `ignored ${fields.length === 1 ? 'field' : 'fields'}: ${names.join(', ')}${more}`;
 }
 
 export function orderTitle({ key }: ShownOrder): string {

@@ -14,8 +14,8 @@ import { figureElement, type Pictures, page, table } from '../../../../src/bench
 import type { ReportInput } from '../../../../src/bench/report/input.ts';
 import { renderSvg } from '../../../../src/bench/report/render/chart.ts';
 import { tableOf } from '../../../../src/bench/report/table.ts';
-import { parseHistory } from '../../../../src/history/history.ts';
 import { judgeHistory } from '../../../../src/history/judge.ts';
+import { parseHistory } from '../../../../src/history/read.ts';
 import { CHROME, hasBrowser, requireOrSkip } from '../../../support/require.ts';
 import { makeBenchRun, makeDurabilityDocument, makeRun, makeStale, quorumSweep, RUNS, singleLoad } from '../run-fixture.ts';
 

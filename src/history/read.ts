@@ -1,0 +1,159 @@
+/**
+ * Reads a history in kvctl's format or in Jepsen's.
+ *
+ * Invariant: whatever the file leaves open is listed in `assumptions`, and whatever no check uses in `ignoredFields`.
+ */
+import type { RecordSyntax } from '../lib/records.ts';
+import { fail, ok, type Result } from '../lib/result.ts';
+import { count } from '../lib/text.ts';
+import { type Fields, isPair, parseJsonFields, shortText } from './data.ts';
+import { parseEdnFields } from './edn.ts';
+import { type ClientEvent, isNemesis, type NemesisEvent, parseClientEvent, parseNemesisEvent } from './event.ts';
+import { compareVersions } from './guarantees.ts';
+import type { History, HistoryMark } from './history.ts';
+import { ignoredFieldMistake, ignoredFieldsOf } from './ignored-fields.ts';
+import { hasKeysInValues, otherModelOf } from './jepsen.ts';
+import { OperationBuilder } from './operations.ts';
+import { findRecords, type Source } from './source.ts';
+
+/** Where the keys are: in the field `key`, in values of the form `[key value]`, or nowhere because there is one register. */
+type KeyPlace = 'field' | 'value' | 'none';
+/** What orders the events. */
+type Clock = 'time' | 'index' | 'line';
+
+const ONLY_KEY = 'register';
+const PARSERS: Readonly<Record<RecordSyntax, (text: string) => Result<Fields>>> = { json: parseJsonFields, edn: parseEdnFields };
+
+/** An error message names the line. */
+export function parseHistory(lines: Iterable<string>): Result<History> {
+  const source = findRecords(lines);
+  if (!source.ok) return source;
+  const { syntax, records, isRenumbered } = source.value;
+  const { keyPlace, parsed } = findKeys(source.value);
+  const reader = new Reader(keyPlace, syntax);
+  for (const [index, { text, line }] of records.entries()) {
+    const fields = parsed[index] ?? PARSERS[syntax](text);
+    const mistake = fields.ok ? reader.add(fields.value, line) : fields.message;
+    if (mistake !== null) return fail(`${isRenumbered ? 'event' : 'line'} ${line}: ${mistake}`);
+  }
+  return ok(reader.finish(isRenumbered));
+}
+
+/** Parses only as many records as are needed to find the keys, and returns them. */
+function findKeys({ syntax, records }: Source): { readonly keyPlace: KeyPlace; readonly parsed: readonly Result<Fields>[] } {
+  const parsed: Result<Fields>[] = [];
+  const calls: Fields[] = [];
+  for (const { text } of records) {
+    const fields = PARSERS[syntax](text);
+    parsed.push(fields);
+    if (!fields.ok) break;
+    if (isNemesis(fields.value)) continue;
+    if ((fields.value['key'] ?? null) !== null) return { keyPlace: 'field', parsed };
+    if (otherModelOf(fields.value) !== null) break;
+    if (fields.value['type'] === 'invoke') calls.push(fields.value);
+  }
+  return { keyPlace: hasKeysInValues(calls) ? 'value' : 'none', parsed };
+}
+
+class Reader {
+  readonly #keyPlace: KeyPlace;
+  /** In Jepsen, a failed operation only did not happen. In kvctl's format, a cas that fails without an error found another value. */
+  readonly #isJepsen: boolean;
+  readonly #builder = new OperationBuilder();
+  readonly #faults: { readonly event: NemesisEvent; readonly line: number; readonly timeBefore: number }[] = [];
+  readonly #ignoredFields = new Set<string>();
+  #clock: Clock | null = null;
+  #lastTime = 0;
+  #failedCasCount = 0;
+  #unorderedVersion: string | null = null;
+
+  constructor(keyPlace: KeyPlace, syntax: RecordSyntax) {
+    this.#keyPlace = keyPlace;
+    this.#isJepsen = syntax === 'edn' || keyPlace !== 'field';
+  }
+
+  /** Returns an error message, or null. */
+  add(fields: Fields, line: number): string | null {
+    if (isNemesis(fields)) {
+      const fault = parseNemesisEvent(fields);
+      if (fault.ok) this.#faults.push({ event: fault.value, line, timeBefore: this.#lastTime });
+      return fault.ok ? null : fault.message;
+    }
+    const model = otherModelOf(fields);
+    if (model !== null)
+      return `this is a history of ${model} ("f" is ${shortText(fields['f'])}); kvctl checks only registers, with read, write, cas and delete`;
+    const keyed = this.#withKey(fields);
+    const event = keyed.ok ? parseClientEvent(keyed.value) : keyed;
+    if (!event.ok) return event.message;
+    return this.#noteIgnored(fields, event.value) ?? this.#clockMistake(event.value) ?? this.#addEvent(event.value, line);
+  }
+
+  finish(isRenumbered: boolean): History {
+    const operations = this.#builder.finish();
+    const marks = this.#faults.map(({ event, line, timeBefore }): HistoryMark => {
+      const time = { time: event.time?.rounded, index: event.index, line }[this.#clock ?? 'line'];
+      return { time: time ?? timeBefore, line, text: event.text };
+    });
+    return {
+      operations,
+      marks: marks.sort((a, b) => a.time - b.time),
+      values: this.#builder.values,
+      hasTimes: this.#clock === 'time',
+      assumptions: operations.length === 0 ? [] : this.#assumptions(isRenumbered),
+      ignoredFields: [...this.#ignoredFields],
+    };
+  }
+
+  #withKey(fields: Fields): Result<Fields> {
+    const { type, f, value } = fields;
+    if (this.#keyPlace === 'none') return ok({ ...fields, key: ONLY_KEY });
+    if (this.#keyPlace === 'field')
+      return type === 'invoke' && (fields['key'] ?? null) === null ? fail('the event has no "key", but other events have one') : ok(fields);
+    if (isPair(value)) return ok({ ...fields, key: value[0] ?? 'null', value: value[1] });
+    const mayLackKey = type !== 'ok' || (f !== 'read' && (value ?? null) === null);
+    return mayLackKey ? ok(fields) : fail(`"value": expected [key, value] as in the invoke, got ${shortText(value)}`);
+  }
+
+  #noteIgnored(fields: Fields, { time }: ClientEvent): string | null {
+    for (const name of ignoredFieldsOf(fields)) {
+      if (this.#ignoredFields.has(name)) continue;
+      const mistake = ignoredFieldMistake(name, fields, { time: time === null, key: this.#keyPlace === 'none' });
+      if (mistake !== null) return mistake;
+      this.#ignoredFields.add(name);
+    }
+    return null;
+  }
+
+  #clockMistake({ time, index }: ClientEvent): string | null {
+    const withoutTime = index === null ? 'line' : 'index';
+    const clock = time === null ? withoutTime : 'time';
+    this.#clock ??= clock;
+    if (clock === this.#clock) return null;
+    const field = clock === 'time' || this.#clock === 'time' ? 'time' : 'index';
+    return clock === field
+      ? `the event has "${field}", but the events before it do not`
+      : `the event has no "${field}", but the events before it do`;
+  }
+
+  #addEvent(event: ClientEvent, line: number): string | null {
+    const time = event.time ?? { rounded: event.index ?? line, remainder: 0 };
+    this.#lastTime = time.rounded;
+    if (event.version !== null && compareVersions(event.version, '0') === null) this.#unorderedVersion ??= event.version;
+    const isFailedCas = this.#isJepsen && event.f === 'cas' && event.type === 'fail' && event.error === null;
+    if (isFailedCas) this.#failedCasCount += 1;
+    return this.#builder.add(isFailedCas ? { ...event, error: '' } : event, time, line);
+  }
+
+  #assumptions(isRenumbered: boolean): string[] {
+    const candidates: readonly (readonly [boolean, string])[] = [
+      [this.#clock === 'line', 'no "time": events happened in the order of the file'],
+      [this.#clock === 'index', 'no "time": events happened in the order of "index"'],
+      [this.#keyPlace === 'none', `no "key": all operations use one key, shown as "${ONLY_KEY}"`],
+      [this.#keyPlace === 'value', 'no "key": each value is [key, value], as in jepsen.independent'],
+      [this.#failedCasCount > 0, `as in Jepsen, a failed cas says nothing about the value (${count(this.#failedCasCount, 'operation')})`],
+      [this.#unorderedVersion !== null, `versions like ${shortText(this.#unorderedVersion, 40)} have no order, so they are not compared`],
+      [isRenumbered, 'several events share a line, so "line 7" means the 7th event'],
+    ];
+    return candidates.filter(([holds]) => holds).map(([, text]) => text);
+  }
+}
