@@ -7,6 +7,7 @@ import { leftOverNames } from '../cluster/state/state-file.ts';
 import { nodeEntry } from '../io/installation.ts';
 import type { ProgressOutput } from '../io/progress.ts';
 import { EXIT, type KvctlError } from '../lib/errors.ts';
+import { suggest } from '../lib/suggested-command.ts';
 import type { Sample } from '../store/client/sample.ts';
 import { type ExecuteOptions, executePlan, type PlanOutcome, type StepData, type Testbed } from './execute/execute-plan.ts';
 import { addTradeoffs } from './measure/add-tradeoffs.ts';
@@ -70,7 +71,7 @@ export async function measureRun(options: MeasureOptions, surroundings: RunConte
   const { plan } = options;
   for (const name of leftOverNames()) {
     // Such a cluster still uses the processors, which disturbs the measurement.
-    out.warn(`cluster "${name}" is left over from a run that was killed: \`kvctl down --purge -n ${name}\` removes it`);
+    out.warn(`cluster "${name}" is left over from a run that was killed: ${suggest('down --purge', ` -n ${name}`)} removes it`);
   }
   const folder = await openFolder(plan, options.out, surroundings.command);
   out.note(options.description.join('\n'));

@@ -1,6 +1,7 @@
 /** Turns anything that was thrown into a message and an exit code. A mistake in the command line also gets the usage line. */
 import { type Command, CommanderError } from 'commander';
 import { EXIT, KvctlError } from '../lib/errors.ts';
+import { suggest } from '../lib/suggested-command.ts';
 import { suggestionFor, withoutHarmfulSuggestion } from './suggestions.ts';
 
 export interface Failure {
@@ -66,7 +67,7 @@ function withoutPasswords(text: string): string {
 function parseMessage(thrown: CommanderError, command: Command): string {
   switch (thrown.code) {
     case 'commander.help':
-      return 'expected a command, got none; `kvctl --help` lists them';
+      return `expected a command, got none; ${suggest('--help')} lists them`;
     case 'commander.missingArgument':
       return (
         `expected ${argumentsOf(command)}, ` +

@@ -1,22 +1,29 @@
 /** The command line. command.ts explains how a command is written. */
+import type { EventEmitter } from 'node:events';
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import { keepModules } from '#entry';
 import { EXIT, KvctlError } from '../lib/errors.ts';
+import { programName, setInvocation } from '../lib/suggested-command.ts';
 import { visible } from '../lib/text.ts';
 import type { CommandEntry, CommandTable } from './command.ts';
+import { COMMAND_LIST, type CommandTraits } from './command-list.ts';
 import type { Context } from './context.ts';
 import { describeFailure, stackOf } from './errors.ts';
 import { selectRemote } from './options/remote.ts';
 import { printText, sanitize } from './output/terminal.ts';
 import { commandOptions, createProgram, type GlobalOptions } from './program.ts';
 import { Interrupts } from './signals.ts';
+import { afterDashes } from './suggestions.ts';
 
 /** Runs the words after `kvctl` and returns the exit code. Never throws. */
 export async function main(args: readonly string[], commands: CommandTable): Promise<number> {
   const interrupts = new Interrupts((text) => process.stderr.write(`${text}\n`));
   surviveClosedPipes(() => interrupts.stopWriting());
+  setInvocation({ program: typedProgram() });
   const program = createProgram(commands);
+  // Commander's own listener prints the version, so this one has to come first. Its types hide that a command is an EventEmitter.
+  (program as unknown as EventEmitter).prependListener('option:version', () => refuseVersionAsData(args));
   let command = program;
   let context: Context | undefined;
   let exitCode: number = EXIT.ok;
@@ -48,7 +55,21 @@ export async function main(args: readonly string[], commands: CommandTable): Pro
     }
     exitCode = failure.exitCode;
   }
+  setInvocation();
   return interrupts.isInterrupted ? EXIT.interrupted : exitCode;
+}
+
+/** `kvctl put flag -V` would print the version and succeed without a write. */
+function refuseVersionAsData(args: readonly string[]): void {
+  const at = args.findIndex((arg) => arg === '--version' || /^-q?V/.test(arg));
+  const name = args.slice(0, at).find((arg) => Object.hasOwn(COMMAND_LIST, arg)) ?? '';
+  if (!['put', 'get', 'del'].includes(name) || (args.length === 2 && args[at] === '--version')) return;
+  throw new KvctlError('usage', `${args[at]} is not an option of ${name} (${afterDashes(`${args[at]}`)})`);
+}
+
+/** After `npm ci`, `kvctl` is not on the PATH. npm sets this variable for all programs that it starts. */
+function typedProgram(): string {
+  return process.env['npm_config_user_agent'] === undefined ? 'kvctl' : 'npx kvctl';
 }
 
 /** Tries again if the first attempt failed because nodes of an older kvctl have lost their files (older-nodes.ts). */
@@ -58,7 +79,7 @@ async function afterUpgrade(
   attempt: () => Promise<number>,
 ): Promise<number> {
   if (!(error instanceof KvctlError) || error.code !== 'internal' || remote !== null) throw error;
-  const { restartOlderNodes: restartOlderNodes } = await import('../cluster/lifecycle/restart-after-upgrade.ts');
+  const { restartOlderNodes } = await import('../cluster/lifecycle/restart-after-upgrade.ts');
   const renewed = await out.step('looking for nodes of an older kvctl', () => restartOlderNodes(clusterName, signal));
   if (renewed.length === 0) throw error;
   out.note(`${renewed.join(', ')} ran an older kvctl, whose files an upgrade has removed: started again, with their data`);
@@ -73,7 +94,7 @@ function withHelp(args: readonly string[]): string[] {
 
 /** Prints one candidate per line, followed by a tab and its description. */
 async function printCandidates(words: readonly string[], commands: CommandTable): Promise<void> {
-  const { completionsFor: completionsFor } = await import('./completion.ts');
+  const { completionsFor } = await import('./completion.ts');
   const lines = (await completionsFor(words, commands)).map(({ text, description }) => `${visible(text)}\t${visible(description)}\n`);
   process.stdout.write(lines.join(''));
 }
@@ -85,7 +106,10 @@ async function createContext(program: Command, entry: CommandEntry, interrupts: 
   const remote = await selectRemote(program, entry);
   const named = globals.name === 'default' ? '' : ` -n ${globals.name}`;
   const cluster = remote === null ? named : ` --leader ${remote.url}`;
-  const options = { format: globals.output, color: globals.color, isQuiet: globals.quiet ?? false, isWide: globals.wide ?? false, cluster };
+  const traits = new Map<string, CommandTraits>(Object.entries(COMMAND_LIST));
+  const takesCluster = (name: string): boolean => traits.has(name) && traits.get(name)?.hasNoCluster !== true;
+  setInvocation({ program: programName(), clusterOptionFor: (name) => (takesCluster(name) ? cluster : '') });
+  const options = { format: globals.output, color: globals.color, isQuiet: globals.quiet ?? false, isWide: globals.wide ?? false };
   const out = new Output(options, process);
   const home = process.env['KVCTL_HOME'];
   if (home && !/^[/~]/.test(home)) out.note(`KVCTL_HOME is a relative path, which is ${resolve(home)} in this directory`);

@@ -2,6 +2,7 @@
 import { Command, Help, Option } from 'commander';
 import { parseName } from '../cluster/spec/names.ts';
 import { readVersion } from '../io/installation.ts';
+import { commandLine, programName, suggest } from '../lib/suggested-command.ts';
 import type { CommandTable } from './command.ts';
 import { choice, FORMATS, type Format } from './options/parsers.ts';
 import { addRemoteOptions, type RemoteOptions } from './options/remote.ts';
@@ -15,19 +16,19 @@ export interface GlobalOptions extends RemoteOptions {
   readonly wide?: boolean;
 }
 
-const INTRODUCTION = `\
+const introduction = (): string => `\
 kvctl runs a replicated key-value store on your own machine. You can change its write quorum at run time, and measure how much \
 latency each quorum adds and how many acknowledged writes it protects.
 
 Start one leader and five followers, write a key, and measure every write quorum:
-  kvctl up
-  kvctl put greeting hello
-  kvctl bench --quorums 1-5`;
+  ${commandLine('up')}
+  ${commandLine('put greeting hello')}
+  ${commandLine('bench --quorums 1-5')}`;
 
 /** Returns a program that throws its errors and does not print them. */
 export function createProgram(commands: CommandTable): Command {
-  const program = new Command('kvctl')
-    .description(INTRODUCTION)
+  const program = new Command(programName())
+    .description(introduction())
     .usage('COMMAND [options] [arguments]')
     .version(readVersion(), '-V, --version', 'print the version')
     .helpOption('-h, --help', 'show this help')
@@ -70,7 +71,7 @@ function nameOption(): Option {
  */
 function formatHelp(command: Command, help: Help): string {
   if (command.parent !== null)
-    return `${Help.prototype.formatHelp.call(help, command, help)}\nEvery command also takes -n, -o, -q and others: see \`kvctl --help\`\n`;
+    return `${Help.prototype.formatHelp.call(help, command, help)}\nEvery command also takes -n, -o, -q and others: see ${suggest('--help')}\n`;
   const commands = help.visibleCommands(command);
   const options = help.visibleOptions(command);
   const width = Math.max(...commands.map((subcommand) => subcommand.name().length), ...options.map((option) => option.flags.length));
@@ -88,12 +89,12 @@ function formatHelp(command: Command, help: Help): string {
     help,
   );
   return [
-    INTRODUCTION,
+    introduction(),
     '',
     ...groups,
     ...optionLines,
     `Usage: ${help.commandUsage(command)}`,
-    '       kvctl COMMAND --help describes a command',
+    `       ${commandLine('COMMAND --help')} describes a command`,
     '',
   ].join('\n');
 }

@@ -82,10 +82,20 @@ export function suggestionFor({ code, message }: CommanderError, command: Comman
   if (code === 'commander.unknownOption') {
     const flag = /'([^'=]+)/.exec(message)?.[1] ?? '';
     if (command.name() === 'up' && DETACH.includes(flag)) return 'leave it out: `up` returns when the cluster is ready';
-    return asQuestion(optionOf(flag, command));
+    return asQuestion(optionOf(flag, command)) ?? dashesHint(flag, command);
   }
   if (code === 'commander.excessArguments' && command.name() === 'put') return 'a value with spaces needs quotes around it';
   return null;
+}
+
+/** Any text can be a key or a value, so an unknown option of these commands may be one. */
+function dashesHint(flag: string, command: Command): string | null {
+  const isOfData = ['put', 'get', 'del', 'list'].includes(command.name());
+  return isOfData && !flag.startsWith('--') ? afterDashes(flag) : null;
+}
+
+export function afterDashes(word: string): string {
+  return `if ${word} is a key or a value, type -- before the arguments`;
 }
 
 /** Returns commander's message without its guesses by spelling that could do harm. */

@@ -14,6 +14,7 @@ import { sleep } from '../io/wait.ts';
 import { KvctlError } from '../lib/errors.ts';
 import { isAtLeast } from '../lib/program-version.ts';
 import { percentile } from '../lib/quantile.ts';
+import { suggest } from '../lib/suggested-command.ts';
 import { count } from '../lib/text.ts';
 import { formatMs } from '../lib/units.ts';
 import { ENGINES } from '../store/api/store.ts';
@@ -187,7 +188,7 @@ export function judgePorts(first: number, busy: readonly number[]): DoctorCheck 
     'ports',
     'ok',
     `of ports ${range} in use: ${owners.join(', ')}`,
-    '`kvctl up` picks the next free ports. Use --port to choose them yourself',
+    `${suggest('up')} picks the next free ports. Use --port to choose them yourself`,
     busy.length,
   );
 }
@@ -233,7 +234,12 @@ async function checkLeftovers(home: string): Promise<DoctorCheck[]> {
   const ofClusters = listNames(home).map(async (name): Promise<DoctorCheck[]> => {
     if (leftOver.includes(name))
       return [
-        check('leftovers', 'warn', `cluster "${name}" was made for a run that was killed`, `\`kvctl down --purge -n ${name}\` removes it`),
+        check(
+          'leftovers',
+          'warn',
+          `cluster "${name}" was made for a run that was killed`,
+          `${suggest('down --purge', ` -n ${name}`)} removes it`,
+        ),
       ];
     try {
       const state = readState(clusterPaths(name, home));
@@ -245,8 +251,8 @@ async function checkLeftovers(home: string): Promise<DoctorCheck[]> {
         return left === null ? [] : [check('leftovers', 'warn', `cluster "${name}": ${left.finding}`, left.advice)];
       }
       const advice =
-        `\`kvctl restart${nameOption(name)} ${dead.join(',')}\` starts them again, ` +
-        `\`kvctl down${nameOption(name)}\` ends the cluster (--purge removes its data)`;
+        `${suggest(`restart ${dead.join(',')}`, nameOption(name))} starts them again, ` +
+        `${suggest('down', nameOption(name))} ends the cluster (--purge removes its data)`;
       return [check('leftovers', 'warn', `cluster "${name}": ${dead.join(', ')} ended without \`kvctl down\``, advice, dead.length)];
     } catch (error) {
       const code = error instanceof KvctlError ? error.code : null;

@@ -1,5 +1,6 @@
 import { getSystemErrorMessage } from 'node:util';
 import { KvctlError } from '../lib/errors.ts';
+import { suggest } from '../lib/suggested-command.ts';
 
 /**
  * Returns the `io` error for a file that cannot be read or written: what was expected, what the system said, and what helps.
@@ -25,9 +26,9 @@ export function attempt<T>(expected: string, work: () => T, alternative = ''): T
 
 /** Returns what helps against an error of the system, or else the alternative. */
 export function adviceOn(code: string | undefined, alternative = ''): string {
-  return [REMEDIES[code ?? ''], alternative].filter(Boolean).join(', or ');
+  return [REMEDIES[code ?? '']?.(), alternative].filter(Boolean).join(', or ');
 }
 
-const FREE_SPACE = 'free some space on that disk (`kvctl down --purge` removes a cluster with its data)';
-const PERMIT = 'change its permissions';
-const REMEDIES: Readonly<Record<string, string>> = { ENOSPC: FREE_SPACE, EDQUOT: FREE_SPACE, EACCES: PERMIT, EPERM: PERMIT };
+const freeSpace = (): string => `free some space on that disk (${suggest('down --purge')} removes a cluster with its data)`;
+const permit = (): string => 'change its permissions';
+const REMEDIES: Readonly<Record<string, () => string>> = { ENOSPC: freeSpace, EDQUOT: freeSpace, EACCES: permit, EPERM: permit };

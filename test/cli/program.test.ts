@@ -1,6 +1,7 @@
-import { afterEach, expect, test, vi } from 'vitest';
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { createProgram } from '../../src/cli/program.ts';
 import { COMMANDS } from '../../src/commands.ts';
+import { setInvocation } from '../../src/lib/suggested-command.ts';
 import { expectGolden } from '../support/golden.ts';
 
 afterEach(() => vi.unstubAllEnvs());
@@ -26,7 +27,8 @@ test('docs/help.txt has the help of every command', async () => {
 });
 
 test('every help page says how to start kvctl, and fits a terminal of 80 columns with its examples', async () => {
-  vi.stubEnv('npm_config_user_agent', 'npm/11.0.0');
+  setInvocation({ program: 'npx kvctl' });
+  onTestFinished(() => setInvocation());
   const write = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
   const program = createProgram(COMMANDS);
   program.outputHelp();

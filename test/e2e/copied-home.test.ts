@@ -84,7 +84,7 @@ test('a copy of a cluster beside it in the same state directory is recognised to
   const before = await started('sqlite');
   const clusters = join(original.path, 'clusters');
   cpSync(join(clusters, 'default'), join(clusters, 'two'), { recursive: true });
-  const stderr = expect.stringContaining('`kvctl up --adopt -n two`');
+  const stderr = expect.stringContaining('`kvctl up -n two --adopt`');
   expect(await runHere(original, ['down', '-n', 'two'])).toMatchObject({ exitCode: 1, stderr });
   const adopted = await runHere(original, ['up', '--adopt', '-n', 'two', '--port', `${await freePorts(2)}`]);
   expect(adopted).toMatchObject(succeeded('cluster "two" is ready'));

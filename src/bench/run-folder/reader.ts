@@ -14,6 +14,7 @@ import { readFileWithin } from '../../io/incoming.ts';
 import { decodeText } from '../../lib/decode.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { LineSplitter } from '../../lib/line-splitter.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import { parseJson } from '../../lib/text.ts';
 import { sampleSchema } from '../../store/client/sample.ts';
 import { addTradeoffs } from '../measure/add-tradeoffs.ts';
@@ -56,12 +57,12 @@ export async function findRun(text: string | undefined): Promise<string> {
   if (text === undefined) {
     throw broken(
       LATEST,
-      `expected the last run at ${LATEST}, got none: \`kvctl bench\` and \`kvctl run\` keep theirs there, or name a folder`,
+      `expected the last run at ${LATEST}, got none: ${suggest('bench')} and ${suggest('run')} keep theirs there, or name a folder`,
     );
   }
   throw broken(
     text,
-    `expected the directory of a run, or a name below ${RUNS}/, got ${JSON.stringify(text)}: \`kvctl report --list\` lists them`,
+    `expected the directory of a run, or a name below ${RUNS}/, got ${JSON.stringify(text)}: ${suggest('report --list')} lists them`,
   );
 }
 

@@ -4,6 +4,7 @@ import { join, sep } from 'node:path';
 import { packageRoot } from '#entry';
 import { readFileWithin, textOf } from '../../io/incoming.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import { list } from '../../lib/text.ts';
 import { type LoadedScenario, loadScenario } from './loader.ts';
 
@@ -43,7 +44,7 @@ export async function readScenario(nameOrPath: string, overrides: readonly strin
     throw new KvctlError(
       'usage',
       `expected a scenario among ${names.join(', ')}, ` +
-        `or the path of a file, got ${JSON.stringify(nameOrPath)}; \`kvctl scenarios\` says what they show${guess}`,
+        `or the path of a file, got ${JSON.stringify(nameOrPath)}; ${suggest('scenarios')} says what they show${guess}`,
     );
   }
   const file = isPath ? nameOrPath : join(packageRoot, DIRECTORY, `${nameOrPath}.yaml`);
@@ -71,7 +72,7 @@ export function inFile(file: string, message: string): string {
 }
 
 async function readText(file: string, signal?: AbortSignal): Promise<string> {
-  const alternative = '`kvctl scenarios` lists those that come with kvctl';
+  const alternative = `${suggest('scenarios')} lists those that come with kvctl`;
   try {
     return textOf(await readFileWithin(file, MAX_BYTES, `a scenario file at ${file}`, { alternative, signal }), file);
   } catch (error) {

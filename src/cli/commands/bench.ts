@@ -25,6 +25,7 @@ import { parseDelays } from '../../lib/delay-plan.ts';
 import { EXIT } from '../../lib/errors.ts';
 import { hostsIn } from '../../lib/ping.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import { count } from '../../lib/text.ts';
 import { parseZones, type Zones } from '../../lib/zones.ts';
 import { BUILTIN_STORES } from '../../store/api/store.ts';
@@ -195,7 +196,7 @@ export async function run(context: Context, typed: TypedOptions, directory?: str
   if (program !== null) return benchLab(context, program, labOptions(options));
   if (options.restore && isAlone(options)) return restoreSettings(context);
   if (isInProgram())
-    context.out.note('this directory has a Compose file: `kvctl bench .` measures its program, and this run measures nodes of kvctl');
+    context.out.note(`this directory has a Compose file: ${suggest('bench .')} measures its program, and this run measures nodes of kvctl`);
   if (options.database !== undefined) return benchDatabase(context, databaseOptions(context, options, options.database));
   const { runs, isForecast, ...experiment } = await measurementOf(context, options);
   if (isForecast) {

@@ -6,6 +6,7 @@ import { clusterPaths } from '../../cluster/state/paths.ts';
 import { hasState, listNames, readState } from '../../cluster/state/state-file.ts';
 import { sameProcess } from '../../io/process.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
 import { examples, usage } from '../options/parsers.ts';
 
@@ -76,7 +77,7 @@ function sentence(name: string, { ended, isPurged, store }: DownOutcome): string
   if (store === null) return `no cluster "${name}" is known: nothing to stop${isPurged ? '; what was left of it is removed' : ''}`;
   const stopped = ended.length === 0 ? `cluster "${name}" was stopped already` : `cluster "${name}" is stopped (${ended.join(', ')})`;
   if (isPurged) return `${stopped}; its data is deleted`;
-  const up = `\`kvctl up${nameOption(name)}\``;
+  const up = suggest('up', nameOption(name));
   if (store === 'memory') return `${stopped}; its data was in memory, and ${up} starts it again without any`;
-  return `${stopped}; its data is kept: ${up} starts it again, \`kvctl down${nameOption(name)} --purge\` deletes the data`;
+  return `${stopped}; its data is kept: ${up} starts it again, ${suggest('down --purge', nameOption(name))} deletes the data`;
 }

@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { accessOf, connectionVariables, prepareApplication } from '../../cluster/admin/application.ts';
 import { loadState } from '../../cluster/state/state-file.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import { shellWord } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { examples, usage } from '../options/parsers.ts';
@@ -29,7 +30,7 @@ export async function run(context: Context, { admin: isAdmin = false }: EnvOptio
   const state = loadState(context.clusterName);
   const access = accessOf(state.spec.store);
   if (isAdmin && access === null)
-    throw usage('--admin: expected a cluster of PostgreSQL, MariaDB or Redis; `kvctl token` prints the token of others');
+    throw usage(`--admin: expected a cluster of PostgreSQL, MariaDB or Redis; ${suggest('token')} prints the token of others`);
   const { node: leader } = await chosenNodeOf(context);
   await prepareApplication(state, leader, CATCH_UP_MS, context.signal).catch((error: unknown) => {
     if (!(error instanceof KvctlError) || error.code !== 'not_caught_up') throw error;

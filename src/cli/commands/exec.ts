@@ -9,6 +9,7 @@ import { type ClusterSpec, followersNamed, parseSpec } from '../../cluster/spec/
 import { stateHome } from '../../cluster/state/paths.ts';
 import type { ClusterState, NodeAddress } from '../../cluster/state/state-file.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
 import { addClusterOptions, type ClusterOptions, specInputOf } from '../options/cluster.ts';
 import { examples, usage } from '../options/parsers.ts';
@@ -34,7 +35,7 @@ Other codes: 125 the cluster did not start, 126 the command cannot be run, 127 i
 function requirePlainCommand({ parent, args }: Command): void {
   const words: readonly string[] = (parent as (Command & { readonly rawArgs: string[] }) | null)?.rawArgs ?? [];
   const afterDashes = words.includes('--') ? words.length - words.indexOf('--') - 1 : 0;
-  if (afterDashes !== args.length) throw usage('expected -- before the command, as in `kvctl exec -- npm test`');
+  if (afterDashes !== args.length) throw usage(`expected -- before the command, as in ${suggest('exec -- npm test')}`);
   if (parent?.getOptionValueSource('name') === 'cli') throw usage('--name: expected none, because the cluster is temporary');
 }
 

@@ -3,6 +3,7 @@
  * remark shows the version for `kvctl put --if-version`.
  */
 import { type Command, Option } from 'commander';
+import { commandLine } from '../../lib/suggested-command.ts';
 import { shellWord } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { duration, examples, writtenVersion } from '../options/parsers.ts';
@@ -39,7 +40,7 @@ export async function run(context: Context, options: GetOptions, key: string): P
   const { client, node } = await chosenNodeOf(context, {
     selector: options.node,
     left,
-    readFrom: (id) => `kvctl get --node ${id} ${key.startsWith('-') ? '-- ' : ''}${shellWord(key)}`,
+    readFrom: (id) => commandLine(`get --node ${id} ${key.startsWith('-') ? '-- ' : ''}${shellWord(key)}`),
   });
   const answer = await client.get(node.url, key, { read, minVersion, timeoutMs: minVersion === undefined ? undefined : left() });
   const { value } = answer;

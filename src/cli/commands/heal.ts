@@ -6,6 +6,7 @@ import type { Command } from 'commander';
 import { heal } from '../../cluster/faults/partitions.ts';
 import { adviceFor, optionOf } from '../../cluster/inspect/cluster-ref.ts';
 import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
 import { examples } from '../options/parsers.ts';
 import { clusterOf, resolveGroups } from '../target.ts';
@@ -24,7 +25,9 @@ export async function run(context: Context, _options: object, selectors: readonl
   if (outcome.unreached.length > 0) {
     const ids = outcome.unreached.join(',');
     const why =
-      cluster.target === 'remote' ? `out of reach: ${adviceFor(outcome.unreached)}` : `paused: \`kvctl resume${optionOf(cluster)} ${ids}\``;
+      cluster.target === 'remote'
+        ? `out of reach: ${adviceFor(outcome.unreached)}`
+        : `paused: ${suggest(`resume ${ids}`, optionOf(cluster))}`;
     const who =
       outcome.unreached.length === 1 ? `${ids} keeps its own side, because it is` : `${ids} keep their own side, because they are`;
     context.out.warn(`${who} ${why}; then heal again`);

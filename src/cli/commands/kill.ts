@@ -6,6 +6,7 @@ import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
 import { nameOption } from '../../cluster/spec/names.ts';
 import { loadState } from '../../cluster/state/state-file.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
 import { examples, parsedBy } from '../options/parsers.ts';
 import { faultResult } from '../views/faults.ts';
@@ -28,7 +29,7 @@ export async function run(context: Context, options: KillOptions, selectors: rea
   const next = await successionWithout(state, ids);
   const signal = options.signal ?? 'SIGKILL';
   const outcomes = await context.out.step(`killing ${ids.join(', ')} (${signal})`, () => kill(name, ids, signal));
-  context.out.result(faultResult(name, outcomes, next, `start again: \`kvctl restart${nameOption(name)} ${ids.join(',')}\``));
+  context.out.result(faultResult(name, outcomes, next, `start again: ${suggest(`restart ${ids.join(',')}`, nameOption(name))}`));
 }
 
 /** Accepts `TERM`, `term` and `SIGTERM`. */

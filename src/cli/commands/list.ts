@@ -1,5 +1,6 @@
 /** `kvctl list [PREFIX]`: lists keys in the order of their UTF-8 bytes. */
 import { type Command, Option } from 'commander';
+import { commandLine, suggest } from '../../lib/suggested-command.ts';
 import { shellWord } from '../../lib/text.ts';
 import type { ListResponse, RolledBackItem } from '../../store/api/api.ts';
 import type { Context } from '../context.ts';
@@ -30,7 +31,7 @@ export function describe(command: Command): void {
 }
 
 export async function run(context: Context, options: ListFlags, prefix: string | undefined): Promise<void> {
-  const target = await chosenNodeOf(context, { selector: options.node, readFrom: (id) => `kvctl list --node ${id}` });
+  const target = await chosenNodeOf(context, { selector: options.node, readFrom: (id) => commandLine(`list --node ${id}`) });
   if (options.rolledBack) return listRolledBack(context, target, options, prefix);
   const isForPeople = context.out.isTty && context.out.format === 'table';
   const limit = options.limit ?? (isForPeople ? PAGE : Number.POSITIVE_INFINITY);
@@ -54,8 +55,10 @@ export async function run(context: Context, options: ListFlags, prefix: string |
     rest: () => ({ next }),
   });
   if (count === 0 && prefix?.endsWith('*'))
-    context.out.note(`no key begins with ${JSON.stringify(prefix)}: a prefix needs no *, \`kvctl list ${shellWord(prefix.slice(0, -1))}\``);
-  if (next !== null) context.out.note(`there are more keys: \`kvctl list ${nextPage(options, prefix, next)}\``);
+    context.out.note(
+      `no key begins with ${JSON.stringify(prefix)}: a prefix needs no *, ${suggest(`list ${shellWord(prefix.slice(0, -1))}`)}`,
+    );
+  if (next !== null) context.out.note(`there are more keys: ${suggest(`list ${nextPage(options, prefix, next)}`)}`);
 }
 
 /** Returns the options and the prefix that were given, so that the next page comes from the same node and is as long. */

@@ -1,6 +1,7 @@
 /** `kvctl ls`: lists the clusters that were started on this machine and not purged. */
 import type { Command } from 'commander';
 import { listClusters } from '../../cluster/inspect/status.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
 import { examples } from '../options/parsers.ts';
 
@@ -11,7 +12,7 @@ export function describe(command: Command): void {
 export async function run(context: Context): Promise<void> {
   const rows = await listClusters();
   const table = () => {
-    if (rows.length === 0) return 'no cluster is known: start one with `kvctl up`';
+    if (rows.length === 0) return `no cluster is known: start one with ${suggest('up')}`;
     // The column is only shown if clusters differ in it.
     const isMixed = rows.some(({ target }) => target !== 'local');
     const cells = rows.map((row) => [

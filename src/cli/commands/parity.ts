@@ -11,6 +11,7 @@ import { LOG_GRACE_MS, type LogParityRow, waitForLog, withLog } from '../../clus
 import { DEFAULT_SEED } from '../../cluster/spec/spec.ts';
 import { pollFor } from '../../io/wait.ts';
 import { EXIT } from '../../lib/errors.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import { count } from '../../lib/text.ts';
 import type { FollowerLog } from '../../store/api/api.ts';
 import { isEngine } from '../../store/api/store.ts';
@@ -83,7 +84,7 @@ export async function run(context: Context, options: ParityOptions, directory?: 
   if (isDatabase(target.cluster) && rows.some(({ log }) => log === undefined))
     context.out.note("only kvctl's keys were compared, because the cluster was started by an earlier version of kvctl");
   for (const node of new Set(rows.flatMap(({ altered }) => altered))) {
-    const command = target.cluster.target === 'remote' ? '' : ` with \`kvctl restart${optionOf(target.cluster)} ${node} --purge\``;
+    const command = target.cluster.target === 'remote' ? '' : ` with ${suggest(`restart ${node} --purge`, optionOf(target.cluster))}`;
     context.out.warn(
       `the rows of ${node} do not fit the digest that it keeps of them: they were changed on disk behind the node. ` +
         `Remove its data${command}, and the others fill it again`,

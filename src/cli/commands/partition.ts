@@ -4,6 +4,7 @@ import { disconnect, partition } from '../../cluster/faults/partitions.ts';
 import { optionOf } from '../../cluster/inspect/cluster-ref.ts';
 import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
 import { loadState } from '../../cluster/state/state-file.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
 import { examples, usage } from '../options/parsers.ts';
 import { clusterOf, resolveGroups } from '../target.ts';
@@ -39,7 +40,7 @@ export async function run(context: Context, options: PartitionOptions, selectors
     const state = loadState(name);
     const ids = await resolveNodes(state, selectors.join(','));
     const outcomes = await context.out.step(`taking ${ids.join(', ')} off the network`, () => disconnect(name, ids));
-    return context.out.result(faultResult(name, outcomes, `undo: \`kvctl heal${optionOf(state)}\``));
+    return context.out.result(faultResult(name, outcomes, `undo: ${suggest('heal', optionOf(state))}`));
   }
   const cluster = await clusterOf(context);
   const groups = await resolveGroups(cluster, selectors);
@@ -47,7 +48,7 @@ export async function run(context: Context, options: PartitionOptions, selectors
   const outcome = await context.out.step(`cutting ${selectors.join(' from ')}`, () => partition(cluster, groups, { change }));
   if (cluster.target === 'remote' && outcome.unreached.length > 0)
     context.out.note(`${outcome.unreached.join(', ')}: out of reach, so only the other side is cut`);
-  context.out.result(partitionResult(cluster.name, outcome, change, `undo: \`kvctl heal${optionOf(cluster)}\``));
+  context.out.result(partitionResult(cluster.name, outcome, change, `undo: ${suggest('heal', optionOf(cluster))}`));
 }
 
 /** Throws `usage` if --one-way does not fit the other options and arguments. */

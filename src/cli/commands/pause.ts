@@ -6,6 +6,7 @@ import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
 import { nameOption } from '../../cluster/spec/names.ts';
 import { namesGroup } from '../../cluster/spec/selector.ts';
 import { loadState } from '../../cluster/state/state-file.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
 import { examples } from '../options/parsers.ts';
 import { faultResult } from '../views/faults.ts';
@@ -25,6 +26,6 @@ export async function run(context: Context, _options: object, selectors: readonl
     pause(name, ids, { leavesStopped: namesGroup(selectors.join(',')) }),
   );
   const paused = outcomes.filter(({ after }) => after === 'paused').map(({ node }) => node);
-  const undo = paused.length === 0 ? null : `resume: \`kvctl resume${nameOption(name)} ${paused.join(',')}\``;
+  const undo = paused.length === 0 ? null : `resume: ${suggest(`resume ${paused.join(',')}`, nameOption(name))}`;
   context.out.result(faultResult(name, outcomes, next, undo));
 }

@@ -9,6 +9,7 @@ import { diagnoseNodes } from '../../cluster/inspect/advice.ts';
 import { optionOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
 import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
 import { traitsOf } from '../../databases/traits.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import { count } from '../../lib/text.ts';
 import type { PromoteResponse } from '../../store/api/api.ts';
 import type { StoreName } from '../../store/api/store.ts';
@@ -51,7 +52,7 @@ export async function run(context: Context, options: PromoteOptions, selector: s
   const target = await chosenNodeOf(context, { selector, left: () => waitTimeout + GRACE_MS });
   const { client, node, cluster } = target;
   const request = { dry_run: dryRun, force, gather, timeout_ms: waitTimeout, ...(quorum === undefined ? {} : { quorum }) };
-  if (!dryRun) context.setInterruptMessage(`interrupted: the promotion may go on; \`kvctl status${optionOf(cluster)}\` shows who leads`);
+  if (!dryRun) context.setInterruptMessage(`interrupted: the promotion may go on; ${suggest('status', optionOf(cluster))} shows who leads`);
   const [{ phase }, answer] = await context.out.step(
     `${dryRun ? 'looking around from' : 'promoting'} ${node.id}`,
     async () => [await client.status(node.url), await promote({ ...target, signal: context.signal }, request)] as const,
@@ -75,7 +76,7 @@ function adviceOnCopies({ dry_run: isDryRun, missing, responders }: PromoteRespo
   const { title, copiesOldLeader } = traitsOf(store);
   if (!copiesOldLeader || isDryRun || missing.length === 0) return [];
   return [
-    `${title}'s old primary follows only with a new copy of the data: \`kvctl restart ${missing.join(',')}\` makes one`,
+    `${title}'s old primary follows only with a new copy of the data: ${suggest(`restart ${missing.join(',')}`)} makes one`,
     ...(responders.length === 1 ? ['while no follower runs, REPLICA_DATABASE_URL leads to the leader'] : []),
   ];
 }
@@ -92,7 +93,7 @@ function describeAnswer(
   const given = answer.gather === 'none' || missing.length === 0 ? `${node} lacks` : `only ${missing.join(', ')} had`;
   const fate = traitsOf(answer.store).hasGateway
     ? 'a node discards them without a record when it rejoins'
-    : '`kvctl list --rolled-back --node NODE` shows what a node kept of them';
+    : `${suggest('list --rolled-back --node NODE')} shows what a node kept of them`;
   const lines = [
     paint('bold', isDryRun && !wasLeader ? `${node} could lead` : leads),
     `${responders.length} of ${nodes} nodes answered with their data: ` +

@@ -7,6 +7,7 @@ import { openRun, RunDirectory } from '../../bench/run-folder/layout.ts';
 import { mustTakeReport } from '../../bench/run-folder/overwrite-guard.ts';
 import { findRun, listRuns, RUNS, readRun } from '../../bench/run-folder/reader.ts';
 import { reportPath, writeReport } from '../../bench/run-folder/write-report.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
 import { openPage } from '../open-page.ts';
 import { examples, path, usage } from '../options/parsers.ts';
@@ -62,7 +63,7 @@ async function printRuns({ out }: Context, options: ReportOptions, named: string
   if (other !== undefined) throw usage(`--list: expected nothing beside it, got ${other}`);
   const runs = await listRuns(RUNS);
   const table = () => {
-    if (runs.length === 0) return `no run is below ${RUNS}/: \`kvctl bench\` and \`kvctl run\` keep theirs there`;
+    if (runs.length === 0) return `no run is below ${RUNS}/: ${suggest('bench')} and ${suggest('run')} keep theirs there`;
     const cells = runs.map(({ run, ending, exit_code: code, command }) => [run, code === null ? ending : `${ending}, ${code}`, command]);
     return out.table(['run', 'ending, exit code', 'command'], cells);
   };

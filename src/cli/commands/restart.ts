@@ -8,6 +8,7 @@ import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
 import { DEFAULT_WAIT_MS, restart } from '../../cluster/lifecycle/up-down-restart.ts';
 import { nameOption } from '../../cluster/spec/names.ts';
 import { loadState } from '../../cluster/state/state-file.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
 import { duration, examples } from '../options/parsers.ts';
 
@@ -28,7 +29,7 @@ export function describe(command: Command): void {
 
 export async function run(context: Context, options: RestartFlags, selectors: readonly string[]): Promise<void> {
   const name = context.clusterName;
-  context.setCleanUpMessage(`some nodes may have been restarted; \`kvctl status${nameOption(name)}\` shows their state`);
+  context.setCleanUpMessage(`some nodes may have been restarted; ${suggest('status', nameOption(name))} shows their state`);
   const ids = selectors.length === 0 ? null : await resolveNodes(loadState(name), selectors.join(','));
   const { waitTimeout: waitTimeoutMs, purge = false, force = false } = options;
   const nodes = await context.out.step(`restarting ${ids?.join(', ') ?? 'what is stopped or has failed'}`, (progress) =>
@@ -46,7 +47,7 @@ export async function run(context: Context, options: RestartFlags, selectors: re
     const line = `${node} runs again at ${url}${pid === null ? '' : ` (pid ${pid})`}`;
     return removed === null ? line : `${line}; its data was removed, ${removed}, and the leader fills it again`;
   });
-  const nothing = `no node is stopped or has failed; to restart one that runs, name it: \`kvctl restart${nameOption(name)} n2\``;
+  const nothing = `no node is stopped or has failed; to restart one that runs, name it: ${suggest('restart n2', nameOption(name))}`;
   context.out.result({ table: () => lines.join('\n') || nothing, json: { name, nodes: rows }, rows });
   for (const warning of await rollbackWarnings(loadState(name), context.signal)) context.out.warn(warning);
 }

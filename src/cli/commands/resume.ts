@@ -6,6 +6,7 @@ import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
 import { nameOption } from '../../cluster/spec/names.ts';
 import { namesGroup } from '../../cluster/spec/selector.ts';
 import { loadState } from '../../cluster/state/state-file.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
 import { examples } from '../options/parsers.ts';
 import { faultResult } from '../views/faults.ts';
@@ -23,7 +24,7 @@ export async function run(context: Context, _options: object, selectors: readonl
     resume(name, ids, { leavesStopped: namesGroup(selectors.join(',')) }),
   );
   const stopped = outcomes.flatMap(({ node, after }) => (after === 'stopped' ? [node] : []));
-  const advice = stopped.length === 0 ? null : `start again: \`kvctl restart${nameOption(name)} ${stopped.join(',')}\``;
+  const advice = stopped.length === 0 ? null : `start again: ${suggest(`restart ${stopped.join(',')}`, nameOption(name))}`;
   context.out.result(faultResult(name, outcomes, advice));
   for (const warning of await rollbackWarnings(loadState(name), context.signal)) context.out.warn(warning);
 }

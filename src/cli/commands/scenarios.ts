@@ -4,6 +4,7 @@ import type { Command } from 'commander';
 import { formatEstimate } from '../../bench/plan/plan.ts';
 import { readScenario, SCENARIO_SCHEMA, scenarioNames } from '../../bench/scenario/files.ts';
 import { planScenario } from '../../bench/scenario/plan-scenario.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import { oneLine } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { examples } from '../options/parsers.ts';
@@ -42,7 +43,7 @@ export async function run({ out }: Context): Promise<void> {
   const table = () => GROUPS.flatMap((group) => [out.paint('bold', `${group}:`), ...(groups.get(group) ?? []).map(lineOf)]).join('\n');
   out.result({ table, json: { schema: SCENARIO_SCHEMA, scenarios: rows }, rows });
   out.note(
-    `\n\`kvctl run NAME\` runs one, and with --dry-run only shows its plan; for one of your own copy a file of ${dirname(SCENARIO_SCHEMA)}`,
+    `\n${suggest('run NAME')} runs one, and with --dry-run only shows its plan; for one of your own copy a file of ${dirname(SCENARIO_SCHEMA)}`,
   );
 }
 

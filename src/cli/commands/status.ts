@@ -7,6 +7,7 @@ import { formatRollbacks } from '../../cluster/inspect/rollbacks.ts';
 import { type ClusterStatus, clusterStatus, conditionOfRow, type NodeRow } from '../../cluster/inspect/status.ts';
 import type { DiagnosisText } from '../../cluster/model/diagnosis.ts';
 import { sleep } from '../../io/wait.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import { formatMs } from '../../lib/units.ts';
 import { damageIn } from '../../store/node/store/file-errors.ts';
 import type { Context } from '../context.ts';
@@ -188,15 +189,15 @@ function remarks(status: ClusterStatus, hasAdvice: boolean): string[] {
       .map(({ node }) => node);
   const waiting = reasons(status, hasAdvice);
   const cuts = new Set(nodes.flatMap(({ node, cut_from }) => cut_from?.map((other) => [node, other].sort().join('-')) ?? []));
-  if (cuts.size > 0) waiting.push(`cut: ${[...cuts].join(', ')}; \`kvctl heal\` mends them`);
+  if (cuts.size > 0) waiting.push(`cut: ${[...cuts].join(', ')}; ${suggest('heal')} mends them`);
   if (target === 'remote') {
     const away = those('unreachable');
     return away.length === 0 ? waiting : [...waiting, `unreachable from here: ${away.join(',')}; ${adviceFor(away)}`];
   }
   const elsewhere = those('elsewhere').join(',');
   if (elsewhere !== '')
-    return [`elsewhere: ${elsewhere} started on ${host}: run kvctl there; if they have ended, \`kvctl restart\` goes on here`];
-  if (nodes.every(({ state }) => state === 'stopped')) return [...waiting, 'stopped: `kvctl up` starts it again'];
+    return [`elsewhere: ${elsewhere} started on ${host}: run kvctl there; if they have ended, ${suggest('restart')} goes on here`];
+  if (nodes.every(({ state }) => state === 'stopped')) return [...waiting, `stopped: ${suggest('up')} starts it again`];
   const advice = {
     stopped: 'restart',
     failed: 'restart',
@@ -208,7 +209,7 @@ function remarks(status: ClusterStatus, hasAdvice: boolean): string[] {
     ...waiting,
     ...Object.entries(advice).flatMap(([condition, command]) => {
       const ids = those(condition);
-      return ids.length === 0 ? [] : [`${condition}: \`kvctl ${command} ${ids.join(',')}\``];
+      return ids.length === 0 ? [] : [`${condition}: ${suggest(`${command} ${ids.join(',')}`)}`];
     }),
   ];
 }

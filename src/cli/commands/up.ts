@@ -16,6 +16,7 @@ import { type ClusterSpec, DEFAULT_BASE_PORT, DEFAULT_DELAY, DEFAULT_FOLLOWERS }
 import { clusterPaths } from '../../cluster/state/paths.ts';
 import { hasState, isStateLost, readState } from '../../cluster/state/state-file.ts';
 import { quorumLimit } from '../../databases/traits.ts';
+import { commandLine, suggest } from '../../lib/suggested-command.ts';
 import { formatMs } from '../../lib/units.ts';
 import type { Context } from '../context.ts';
 import { addClusterOptions, type ClusterOptions, specInputOf } from '../options/cluster.ts';
@@ -119,8 +120,8 @@ function describeOutcome(
   // Quorum and delays may have changed since a running cluster was started.
   const head = isAlreadyRunning ? 'is already running' : `is ready after ${formatMs(tookMs)}: ${describeSpec(state.spec)}`;
   const faults = [
-    ...(stopped.length === 0 ? [] : [`but ${stopped.join(', ')} stopped: start with \`kvctl restart${name} ${stopped.join(',')}\``]),
-    ...(paused.length === 0 ? [] : [`but ${paused.join(', ')} paused: resume with \`kvctl resume${name} ${paused.join(',')}\``]),
+    ...(stopped.length === 0 ? [] : [`but ${stopped.join(', ')} stopped: start with ${suggest(`restart ${stopped.join(',')}`, name)}`]),
+    ...(paused.length === 0 ? [] : [`but ${paused.join(', ')} paused: resume with ${suggest(`resume ${paused.join(',')}`, name)}`]),
   ];
   return [
     paint('bold', `cluster "${state.name}" ${head}`),
@@ -130,11 +131,11 @@ function describeOutcome(
     `  data ${describeData(spec, state)}`,
     '',
     'next:',
-    `  kvctl put${name} greeting hello`,
-    `  kvctl status${name}`,
-    `  kvctl bench${name} --quorums ${suggestedQuorums(spec)}`,
-    ...(client === undefined ? [] : [`  eval "$(kvctl env${name})" && ${client}`]),
-    `stop: kvctl down${name}${spec.store === 'memory' ? '' : '   (its data stays; --purge removes it)'}`,
+    `  ${commandLine('put greeting hello', name)}`,
+    `  ${commandLine('status', name)}`,
+    `  ${commandLine(`bench --quorums ${suggestedQuorums(spec)}`, name)}`,
+    ...(client === undefined ? [] : [`  eval "$(${commandLine('env', name)})" && ${client}`]),
+    `stop: ${commandLine('down', name)}${spec.store === 'memory' ? '' : '   (its data stays; --purge removes it)'}`,
   ].join('\n');
 }
 

@@ -12,6 +12,7 @@ import { clusterPaths } from '../../cluster/state/paths.ts';
 import { readState } from '../../cluster/state/state-file.ts';
 import { sameProcess } from '../../io/process.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
 import { usage } from '../options/parsers.ts';
 import { clusterOf } from '../target.ts';
@@ -99,6 +100,6 @@ function requireFit(cluster: Cluster, { followers, store, port, target: wanted }
   const advice =
     target === 'remote'
       ? `${leave}, or omit --leader to use a temporary cluster`
-      : `${leave}, stop it with \`kvctl down\`, or choose another name with -n to use a temporary cluster`;
+      : `${leave}, stop it with ${suggest('down')}, or choose another name with -n to use a temporary cluster`;
   throw new KvctlError('cluster_differs', `cluster "${name}" runs, and ${found.join('; ')}: ${advice}`, { name, differences: found });
 }

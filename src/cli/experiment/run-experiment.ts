@@ -5,10 +5,10 @@ import { type MeasuredRun, type MeasureOptions, measureRun } from '../../bench/r
 import { reportPath } from '../../bench/run-folder/write-report.ts';
 import { withoutPassword } from '../../databases/address.ts';
 import { EXIT } from '../../lib/errors.ts';
+import { programName } from '../../lib/suggested-command.ts';
 import { shellWord } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { openPage } from '../open-page.ts';
-import { commandName } from '../output/terminal.ts';
 import { showRun } from '../views/run.ts';
 import { showExperiment } from '../views/run-progress.ts';
 
@@ -51,7 +51,7 @@ function commandOf(args: readonly string[], seed: number): string {
   // An address may have a password.
   const database = lastValueOf(args, '--database');
   const address = database === undefined ? [] : ['--database', withoutPassword(database)];
-  return [commandName(), ...[...others, ...address, '--seed', `${seed}`].map(shellWord)].join(' ');
+  return [programName(), ...[...others, ...address, '--seed', `${seed}`].map(shellWord)].join(' ');
 }
 
 /** Returns the last value that an option was given, which is the one that holds. */

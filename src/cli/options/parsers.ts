@@ -3,6 +3,7 @@ import { homedir } from 'node:os';
 import { InvalidArgumentError, Option } from 'commander';
 import { KvctlError } from '../../lib/errors.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
+import { programName } from '../../lib/suggested-command.ts';
 import { parseDuration } from '../../lib/units.ts';
 
 /** A parser as commander takes it: `command.option(flags, description, parser)`. Wrong text ends kvctl with exit code 2. */
@@ -117,7 +118,7 @@ export function choice(
 
 /** Returns the examples for the end of a command's help. */
 export function examples(...lines: readonly string[]): string {
-  return `\nExamples:\n${lines.map((line) => `  ${line}`).join('\n')}`;
+  return `\nExamples:\n${lines.map((line) => `  ${line.replace(/(?<![\w./-])kvctl(?= )/g, programName())}`).join('\n')}`;
 }
 
 /** The formats of -o. `table` is for people, the others are for programs and documents. */

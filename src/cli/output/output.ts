@@ -19,8 +19,6 @@ export interface OutputOptions {
   readonly isQuiet: boolean;
   /** True if tables, also those in Markdown, are to have all their columns. */
   readonly isWide?: boolean;
-  /** The options that chose the cluster, as in `TextOptions`. */
-  readonly cluster?: string;
 }
 
 /** The result of a command in all formats. Only the requested one is computed. */
@@ -68,7 +66,6 @@ export class Output {
   readonly isTty: boolean;
   readonly #paintNote: Paint;
   readonly #progress: ProgressStyle;
-  readonly #cluster: string;
   readonly #stdout: NodeJS.WriteStream;
   readonly #stderr: NodeJS.WriteStream;
   #hasResult = false;
@@ -86,7 +83,6 @@ export class Output {
     const isLive = stderr.isTTY === true && stderr.columns > 0 && !isStill;
     const mode = isLive ? 'live' : 'plain';
     this.#progress = { mode: options.isQuiet ? 'silent' : mode, paint: this.#paintNote, stderr };
-    this.#cluster = options.cluster ?? '';
     this.#stdout = stdout;
     this.#stderr = stderr;
   }
@@ -103,7 +99,7 @@ export class Output {
     // A file gets CSV with the very text that was stored; JSON and Markdown have no control characters.
     const stored = this.format === 'csv' ? 'value' : 'data';
     const content = this.format === 'table' ? result.content : stored;
-    if (content === undefined) printText(this.#stdout, text, { cluster: this.#cluster });
+    if (content === undefined) printText(this.#stdout, text);
     else this.#stdout.write(content === 'value' && !this.isTty ? text : sanitize(text));
   }
 
@@ -165,7 +161,7 @@ export class Output {
   /** Prints one line of a result without end, as of `logs --follow`. */
   line(text: string): void {
     this.#hasResult = true;
-    if (this.format === 'table') printText(this.#stdout, `${text}\n`, { cluster: this.#cluster });
+    if (this.format === 'table') printText(this.#stdout, `${text}\n`);
     else this.#stdout.write(sanitize(`${text}\n`));
   }
 
@@ -240,7 +236,7 @@ export class Output {
   }
 
   #say(text: string): void {
-    printText(this.#stderr, `${text}\n`, { cluster: this.#cluster });
+    printText(this.#stderr, `${text}\n`);
   }
 
   #render(result: CommandResult): string {

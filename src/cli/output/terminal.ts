@@ -1,5 +1,5 @@
 /**
- * Text on its way to the terminal: colours, control characters, commands, and line breaks.
+ * Text on its way to the terminal: colours, control characters and line breaks.
  *
  * Much of what kvctl prints was written by others, such as keys, values and messages of servers. It could contain codes that control the
  * terminal. All output passes `sanitize`, which makes such characters visible, also in pipes, and lets only the colours of `painter`
@@ -8,7 +8,7 @@
 import { stripVTControlCharacters, styleText } from 'node:util';
 import { Help } from 'commander';
 import { displayWidth, visible, visibleLines } from '../../lib/text.ts';
-import { COMMAND_LIST, type CommandTraits } from '../command-list.ts';
+import { COMMAND_LIST } from '../command-list.ts';
 
 export type ColorMode = 'auto' | 'always' | 'never';
 export type Style = Parameters<typeof styleText>[0];
@@ -71,12 +71,7 @@ function isSet(value: string | undefined): boolean {
   return value !== undefined && value !== '';
 }
 
-const COMMAND_TRAITS: readonly (readonly [string, CommandTraits])[] = Object.entries(COMMAND_LIST);
-const ON_A_CLUSTER = COMMAND_TRAITS.flatMap(([name, { hasNoCluster }]) => (hasNoCluster ? [] : [name])).join('|');
 const COMMAND = `kvctl(?= (?:${Object.keys(COMMAND_LIST).join('|')}|COMMAND|--help)(?![\\w-]))`;
-const COMMANDS = new RegExp(`(?<!npx |[\\w./-])${COMMAND}`, 'g');
-/** A command at the beginning of a line or in backticks that does not name its cluster. */
-const WITHOUT_CLUSTER = new RegExp(`(?<=\`|^ *)kvctl (?:${ON_A_CLUSTER})(?![\\w-]|[^\`\\n]* (?:-n|--leader) )`, 'gm');
 /** Lines that people copy into a shell or a configuration file, where a line feed would end the command. */
 const COMMAND_LINE = new RegExp(`^\\s*(?:curl|echo|-H|ALTER SYSTEM|synchronous_standby_names =|(?:npx )?${COMMAND}) `);
 const QUOTED_COMMAND = /`(?:kvctl|npx) [^`]*`/g;
@@ -88,31 +83,11 @@ const help = Object.assign(new Help(), { displayWidth });
 interface TextOptions {
   /** Number of columns; by default that of the terminal. If stdout is not a terminal, lines are not wrapped. */
   readonly width?: number;
-  /**
-   * The options that chose the cluster, with a space before them, like ` -n two`. They are added to the commands that the text mentions.
-   */
-  readonly cluster?: string;
 }
 
-/**
- * Returns the command by which this user starts kvctl. After `npm ci` it is `npx kvctl`, because `kvctl` is not on the PATH. npm sets this
- * variable for all programs that it starts.
- */
-export function commandName(): string {
-  return process.env['npm_config_user_agent'] === undefined ? 'kvctl' : 'npx kvctl';
-}
-
-/**
- * Writes a text for people. All messages pass through here: commands get the form that this user has to type, and lines break
- * between words.
- */
-export function printText(
-  stream: NodeJS.WriteStream,
-  text: string,
-  { width = stream.isTTY ? stream.columns : 0, cluster = '' }: TextOptions = {},
-): void {
-  const typed = text.replace(WITHOUT_CLUSTER, (command) => command + cluster).replace(COMMANDS, commandName());
-  const lines = sanitize(typed).split('\n');
+/** Writes a text for people. All messages pass through here, and lines break between words. */
+export function printText(stream: NodeJS.WriteStream, text: string, { width = stream.isTTY ? stream.columns : 0 }: TextOptions = {}): void {
+  const lines = sanitize(text).split('\n');
   stream.write((width > 0 ? lines.map((line) => wrap(line, width)) : lines).join('\n'));
 }
 

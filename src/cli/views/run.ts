@@ -34,6 +34,7 @@ import { terminalChart } from '../../bench/report/terminal-chart.ts';
 import { settingsTable } from '../../bench/report/tradeoff-tables.ts';
 import { RUN_FILES } from '../../bench/run-folder/layout.ts';
 import { reportPath } from '../../bench/run-folder/write-report.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import { markdownText } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import type { CommandResult, Output } from '../output/output.ts';
@@ -117,7 +118,7 @@ function conclusionText(out: Output, result: RunResult): string[] {
 function filesText({ result, folder, hasReport }: RunView): string {
   const history = result.chaos === null ? [] : [`history   ${join(folder, RUN_FILES.history)}`];
   if (hasReport) return [...history, `report    ${reportPath(folder)}`, `pictures  ${join(folder, 'charts')}`].join('\n');
-  const advice = hasFindings(result) ? `: \`kvctl report ${folder}\` draws its report` : '';
+  const advice = hasFindings(result) ? `: ${suggest(`report ${folder}`)} draws its report` : '';
   return [...history, `run       ${folder}${advice}`].join('\n');
 }
 

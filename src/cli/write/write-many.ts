@@ -10,6 +10,7 @@ import { openStream } from '../../io/incoming.ts';
 import { sleep } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { parseExactly } from '../../lib/exact.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import { count } from '../../lib/text.ts';
 import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import { parseBody, storedText } from '../../store/api/value.ts';
@@ -80,7 +81,7 @@ function entryOf(text: string, place: string): Pick<Entry, 'key' | 'valueText'> 
     return { key, valueText: storedText(value, NUMBER_SETTINGS.MAX_VALUE_BYTES.max) };
   } catch (error) {
     const message = (error as Error).message.replace('a JSON body like', 'an object per line like');
-    throw new KvctlError('usage', `${place}: ${message}; \`kvctl list -o ndjson\` prints such a file`, {}, error);
+    throw new KvctlError('usage', `${place}: ${message}; ${suggest('list -o ndjson')} prints such a file`, {}, error);
   }
 }
 

@@ -4,6 +4,7 @@ import { failoverMsOf, optionOf } from '../../cluster/inspect/cluster-ref.ts';
 import { requireLeader } from '../../cluster/inspect/resolve-nodes.ts';
 import { sleep } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { commandLine, suggest } from '../../lib/suggested-command.ts';
 import { shellWord } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import type { WriteResponse } from '../../store/api/api.ts';
@@ -16,9 +17,9 @@ import { awaitLeader, type ChosenNode, leaderWaitOptions } from '../target.ts';
 /** The pause before a write is made again at the next leader, in ms. */
 export const RETRY_MS = 100;
 
-const OLDER_NODE =
+const olderNodeMessage = (): string =>
   'expected a leader that can compare versions, but it runs an older kvctl, which has written nothing: ' +
-  '`kvctl restart all`, where its cluster runs, starts the nodes with this one';
+  `${suggest('restart all', '')}, where its cluster runs, starts the nodes with this one`;
 
 export interface WriteCommandOptions {
   readonly quorum?: number;
@@ -55,8 +56,8 @@ export async function timedWrite(
   const { cluster } = chosen;
   const caveat = 'the write may or may not happen, so read the key before you write again\n';
   const option = optionOf(cluster);
-  const read = `kvctl get${option} ${key.startsWith('-') ? '-- ' : ''}${shellWord(key)}`;
-  const look = `\`kvctl status${option}\` shows who is away, \`${read}\` what the key holds`;
+  const read = commandLine(`get ${key.startsWith('-') ? '-- ' : ''}${shellWord(key)}`, option);
+  const look = `${suggest('status', option)} shows who is away, \`${read}\` what the key holds`;
   context.setInterruptMessage(`interrupted: ${caveat}${look}`);
   let startMs = performance.now();
   const endMs = startMs + (left() ?? leaderWaitOptions(cluster));
@@ -86,7 +87,7 @@ export async function timedWrite(
       throw new KvctlError(error.code, `${error.message}\n\`${read} -o json\` shows value and version`, error.detail, error);
     // It refuses what it does not know.
     if (error.code === 'bad_request' && error.message.endsWith('got "if_version"'))
-      throw new KvctlError(error.code, OLDER_NODE, error.detail, error);
+      throw new KvctlError(error.code, olderNodeMessage(), error.detail, error);
     if (error.definite || isRefusedConnection(error)) throw error;
     // The node's own message says this already.
     const isSaid = error.code === 'quorum_not_met';

@@ -3,6 +3,7 @@ import { APPLICATION, type ApplicationAccess, applicationPassword, type Endpoint
 import { DATABASES } from '../../databases/databases.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import type { Ms } from '../../lib/units.ts';
 import { isEngine, type StoreName } from '../../store/api/store.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
@@ -49,7 +50,7 @@ export async function prepareApplication(state: ClusterState, leader: NodeAddres
   await client.roleConnections(leader.url).catch((error: unknown) => {
     if (!(error instanceof KvctlError) || error.code !== 'not_found') throw error;
     const option = nameOption(state.name);
-    const advice = `\`kvctl down${option}\` and \`kvctl up${option}\` restart it with its data`;
+    const advice = `${suggest('down', option)} and ${suggest('up', option)} restart it with its data`;
     throw new KvctlError('not_ready', `cluster "${state.name}" was started by an earlier version of kvctl: ${advice}`);
   });
   const isCreated = await access.create?.(rolePortsOf(state).leader, state.token).catch((cause: Error) => {

@@ -6,6 +6,7 @@
  */
 
 import { isThisMachine, sameProcess, thisProcess } from '../../io/process.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { accessTo, type Cluster, optionOf } from '../inspect/cluster-ref.ts';
 import { lookForLeader } from '../inspect/resolve-nodes.ts';
@@ -75,7 +76,7 @@ export async function leftByRun(cluster: Cluster): Promise<{ readonly finding: s
   if (left.length === 0) return null;
   return {
     finding: `a \`kvctl bench\` was killed and left ${left.join(' and ')}`,
-    advice: `\`kvctl bench --restore${optionOf(cluster)}\` restores the settings`,
+    advice: `${suggest('bench --restore', optionOf(cluster))} restores the settings`,
   };
 }
 

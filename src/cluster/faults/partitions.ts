@@ -7,6 +7,7 @@
  */
 
 import { KvctlError } from '../../lib/errors.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { recorded } from '../admin/change-settings.ts';
 import { accessTo, adviceFor, type Cluster, REMOTE_RESPONSE_TIMEOUT_MS, type RemoteCluster, reach } from '../inspect/cluster-ref.ts';
@@ -179,6 +180,6 @@ async function isReached(cluster: RemoteCluster, id: string): Promise<boolean> {
 
 function offNetwork(name: string, ids: readonly string[]): KvctlError {
   const what = `expected ${ids.join(', ')} to be on the network, to change their connections, but it was taken off`;
-  const remedy = `put it back with \`kvctl heal${nameOption(name)} ${ids.join(',')}\``;
+  const remedy = `put it back with ${suggest(`heal ${ids.join(',')}`, nameOption(name))}`;
   return new KvctlError('node_failed', `${what}: ${remedy}`, { nodes: ids });
 }

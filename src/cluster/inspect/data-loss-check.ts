@@ -8,6 +8,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { traitsOf } from '../../databases/traits.ts';
 import { majorityOf } from '../../lib/majority.ts';
+import { commandLine, suggest } from '../../lib/suggested-command.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
 import { HardStateFile } from '../../store/node/store/hard-state.ts';
 import { DATA_FILE } from '../../store/node/store/sqlite-format.ts';
@@ -41,7 +42,9 @@ export async function riskOfEmptying(state: ClusterState, ids: readonly string[]
   const leader = await openLeader(state);
   if (leader === null) return risk(`a leader that fills ${ids.join(', ')} again, but there is no leader: ${await adviceOnLeader(state)}`);
   if (ids.includes(leader.node)) {
-    return risk(`followers, but ${leader.node} leads: make another node lead first, with \`kvctl promote${nameOption(state.name)} NODE\``);
+    return risk(
+      `followers, but ${leader.node} leads: make another node lead first, with ${suggest('promote NODE', nameOption(state.name))}`,
+    );
   }
   const { holders, silent } = await lookAtOthers(state, ids, leader);
   const majority = majorityOf(state.nodes.length);
@@ -54,7 +57,7 @@ export async function riskOfEmptying(state: ClusterState, ids: readonly string[]
   }
   const answering = holders.filter((id) => !silent.includes(id));
   if (silent.length === 0 || answering.length >= majorityOf(state.nodes.length - 1)) return null;
-  const restart = (nodes: readonly string[]) => `kvctl restart${nameOption(state.name)} ${nodes.join(',')}`;
+  const restart = (nodes: readonly string[]) => commandLine(`restart ${nodes.join(',')}`, nameOption(state.name));
   const [names, all] = [silent.join(', '), state.nodes.map(({ id }) => id).filter((id) => ids.includes(id) || silent.includes(id))];
   const damaged = `if the data of ${names} are damaged, too, fill all of them again with \`${restart(all)} --purge --force\``;
   return risk(

@@ -1,5 +1,6 @@
 /** Tells whether the nodes of a cluster run, and what to type if they do not. */
 import { KvctlError } from '../../lib/errors.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import { bringBack, formatRemedy } from '../model/diagnosis.ts';
 import { nameOption } from '../spec/names.ts';
@@ -38,11 +39,11 @@ export function recoveryHints(name: string, observed: readonly ObservedNode[]): 
  */
 export async function rethrowWithHint(error: unknown, cluster: Cluster, quorum: number): Promise<never> {
   if (error instanceof KvctlError && error.code === 'deposed') {
-    const again = `ask the next leader with \`kvctl quorum${optionOf(cluster)} ${quorum}\``;
+    const again = `ask the next leader with ${suggest(`quorum ${quorum}`, optionOf(cluster))}`;
     throw new KvctlError(error.code, `${error.message}: ${again}`, error.detail, error);
   }
   if (!(error instanceof KvctlError) || error.code !== 'quorum_not_met') throw error;
   const back = cluster.target === 'remote' ? [] : recoveryHints(cluster.name, await observeNodes(cluster));
-  const ways = [...back, `change it anyway with \`kvctl quorum${optionOf(cluster)} ${quorum} --force\``];
+  const ways = [...back, `change it anyway with ${suggest(`quorum ${quorum} --force`, optionOf(cluster))}`];
   throw new KvctlError(error.code, `${error.message}\n${ways.join(', or ')}`, error.detail, error);
 }

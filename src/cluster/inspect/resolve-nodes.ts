@@ -1,5 +1,6 @@
 /** Finds out which nodes of a cluster a selector means. */
 import { KvctlError } from '../../lib/errors.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import { nameOption } from '../spec/names.ts';
@@ -49,7 +50,7 @@ export async function requireLeader(cluster: Cluster, { leader, answers }: Leade
     throw new KvctlError('unreachable', `expected to reach ${silent.id} at ${silent.url}, ${why}`, { node: silent.id });
   }
   const asked = cluster.nodes.flatMap(({ id }) => (answers.some(({ node }) => node === id) ? [id] : []));
-  const what = `none of the nodes that answer (${asked.join(', ')}) leads: \`kvctl status${optionOf(cluster)}\` shows what each says`;
+  const what = `none of the nodes that answer (${asked.join(', ')}) leads: ${suggest('status', optionOf(cluster))} shows what each says`;
   throw new KvctlError('node_failed', `expected a leader, but ${what}`, { asked });
 }
 
@@ -74,9 +75,10 @@ async function whyNoLeader(cluster: ClusterState): Promise<string> {
   const observed = await observeNodes(cluster);
   if (observed.some(({ state }) => state === 'elsewhere'))
     return `its nodes were started on ${cluster.machine.host}: run this command there`;
-  if (observed.every(({ state }) => state === 'stopped')) return `it is stopped: \`kvctl up${nameOption(cluster.name)}\` starts it again`;
+  if (observed.every(({ state }) => state === 'stopped'))
+    return `it is stopped: ${suggest('up', nameOption(cluster.name))} starts it again`;
   if (lacksGateway(cluster))
-    return `kvctl's own process in front of the database has ended: \`kvctl restart${nameOption(cluster.name)}\` starts it again`;
+    return `kvctl's own process in front of the database has ended: ${suggest('restart', nameOption(cluster.name))} starts it again`;
   const { adviceOnLeader } = await import('./advice.ts');
   return `no running node leads: ${await adviceOnLeader(cluster)}`;
 }

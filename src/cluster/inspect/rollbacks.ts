@@ -4,6 +4,7 @@
  */
 import { traitsOf } from '../../databases/traits.ts';
 import { pollFor } from '../../io/wait.ts';
+import { commandLine } from '../../lib/suggested-command.ts';
 import { count } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
@@ -18,7 +19,7 @@ const POLL_MS: Ms = 25;
 
 /** Returns the warning about a node's `unseen_rollbacks`. */
 export function formatRollbacks(cluster: Cluster, node: string, unseen: number): string {
-  const command = `kvctl list${optionOf(cluster)} --rolled-back --node ${node}`;
+  const command = commandLine(`list --rolled-back --node ${node}`, optionOf(cluster));
   return `${node} rolled back ${count(unseen, 'write')} that may have been acknowledged; \`${command}\` shows ${unseen === 1 ? 'it' : 'them'}`;
 }
 

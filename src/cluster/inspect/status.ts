@@ -3,6 +3,7 @@
  */
 
 import { traitsOf } from '../../databases/traits.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import type { NetworkResponse, NodeStatus } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
@@ -71,7 +72,7 @@ export interface NodeRow extends Pick<InspectedNode, 'url' | 'pid' | 'data_dir' 
 
 /** How long a local node may take to answer, in ms, so that `status` prints within a second even if a node hangs. */
 const ANSWER_MS = 800;
-const OFF_NETWORK = 'it was taken off the network (`kvctl heal` puts it back)';
+const offNetwork = (): string => `it was taken off the network (${suggest('heal')} puts it back)`;
 
 /** Returns the status of all nodes. Never throws because nodes are dead, paused or silent. */
 export async function clusterStatus(cluster: Cluster): Promise<ClusterStatus> {
@@ -227,7 +228,7 @@ function rowOf(
     ...(link?.is_behind && { is_behind: true }),
     lag_ms: isLeader ? 0 : (link?.lag_ms ?? null),
     cut_from: cutFrom,
-    waiting_for: isDisconnected ? OFF_NETWORK : (failure ?? answer?.waiting_for ?? null),
+    waiting_for: isDisconnected ? offNetwork() : (failure ?? answer?.waiting_for ?? null),
     data_dir: data_dir ?? answer?.data_dir ?? null,
     log,
     is_blank: answer?.is_blank ?? null,

@@ -3,6 +3,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { basename } from 'node:path';
 import { processesUsing } from '../../io/directory-users.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import { shellWord } from '../../lib/text.ts';
 import { nameOption } from '../spec/names.ts';
 import type { ClusterPaths } from '../state/paths.ts';
@@ -23,7 +24,7 @@ export function requireNoOrphans(paths: ClusterPaths, { purge, isRecorded }: { p
     throw new KvctlError('node_failed', `${missing}, so it is unknown whether the data are in use: ${advice}`);
   }
   if (pids.length === 0) return;
-  const restore = hasNodeData(paths) ? `\`kvctl up${nameOption(basename(directory))}\` writes it again, or ` : '';
+  const restore = hasNodeData(paths) ? `${suggest('up', nameOption(basename(directory)))} writes it again, or ` : '';
   const message = `${missing}, and processes still use the cluster's files: ${restore}\`kill ${pids.join(' ')}\` ends them`;
   throw new KvctlError('node_failed', message, { pids });
 }

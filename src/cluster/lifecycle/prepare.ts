@@ -11,6 +11,7 @@ import { traitsOf } from '../../databases/traits.ts';
 import { makePrivateDirectory, removePath } from '../../io/private-files.ts';
 import { thisMachine, thisProcess } from '../../io/process.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import type { DriverOptions } from '../drivers/driver.ts';
 import { choosePorts, type PortOptions } from '../drivers/ports.ts';
 import { driverOf } from '../drivers/select-driver.ts';
@@ -57,8 +58,8 @@ export function requireSame(running: ClusterState, spec: ClusterSpec): void {
   const what = `cluster "${spec.name}" runs already, but not as asked`;
   const option = nameOption(spec.name);
   const advice =
-    `leave these options out, change quorum and delay while it runs (\`kvctl quorum${option}\`, ` +
-    `\`kvctl network${option}\`), stop it first with \`kvctl down${option}\``;
+    `leave these options out, change quorum and delay while it runs (${suggest('quorum', option)}, ` +
+    `${suggest('network', option)}), stop it first with ${suggest('down', option)}`;
   throw differs(spec.name, what, found, advice);
 }
 
@@ -68,7 +69,7 @@ export function requireSame(running: ClusterState, spec: ClusterSpec): void {
  */
 export async function reusableState(spec: ClusterSpec, paths: ClusterPaths): Promise<ClusterState | null> {
   const existing = readState(paths);
-  const advice = `remove that data with \`kvctl down --purge${nameOption(spec.name)}\``;
+  const advice = `remove that data with ${suggest('down --purge', nameOption(spec.name))}`;
   if (existing === null) {
     if (!hasFiles(paths)) return null;
     const keep = `keep it with \`mv ${paths.directory} ${paths.directory}-old\`, ${advice}`;

@@ -7,6 +7,7 @@ import { traitsOf } from '../../databases/traits.ts';
 import { isListening } from '../../io/listening.ts';
 import { sleep, until } from '../../io/wait.ts';
 import { KvctlError, NODE_EXIT_PORT_TAKEN } from '../../lib/errors.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import type { DriverOptions, NodeExit, StartedNode } from '../drivers/driver.ts';
@@ -229,7 +230,7 @@ async function tooLate(options: ReadinessOptions, { leader, missing, answers }: 
   const names = missing.map(({ id }) => id).join(', ');
   const seconds = options.timeoutMs / 1000;
   const why = (await isCutOff(options.state, first.id, leader))
-    ? `it runs, but is cut off from the leader; \`kvctl heal${nameOption(options.state.name)}\` connects them`
+    ? `it runs, but is cut off from the leader; ${suggest('heal', nameOption(options.state.name))} connects them`
     : ((await waitsFor(options.state, first.id)) ?? first.why);
   return notReady(
     options,

@@ -11,6 +11,7 @@ import { join } from 'node:path';
 import { attempt } from '../../io/file-error.ts';
 import { findProcess, thisMachine } from '../../io/process.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { HardStateFile } from '../../store/node/store/hard-state.ts';
 import type { DriverOptions } from '../drivers/driver.ts';
@@ -100,6 +101,6 @@ function unknownNodes({ directory, stateFile }: ClusterPaths): KvctlError {
   return new KvctlError(
     'io',
     `expected the addresses of the nodes in their data, because ${stateFile} cannot be read: ` +
-      `\`mv ${directory} ${directory}-old\` keeps the data, and \`kvctl up\` then starts a new cluster`,
+      `\`mv ${directory} ${directory}-old\` keeps the data, and ${suggest('up')} then starts a new cluster`,
   );
 }

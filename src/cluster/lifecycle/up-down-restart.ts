@@ -20,6 +20,7 @@ import { removePath } from '../../io/private-files.ts';
 import { type ProcessIdentity, thisMachine } from '../../io/process.ts';
 import { until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import { count } from '../../lib/text.ts';
 import { pushQuorum, pushSettings } from '../admin/change-settings.ts';
 import type { DriverOptions, StartOptions } from '../drivers/driver.ts';
@@ -219,7 +220,7 @@ export async function removeTemporary(name: string): Promise<string[]> {
   } catch (error) {
     return [
       `could not remove the cluster "${name}": ` +
-        `${error instanceof Error ? error.message : String(error)}; try \`kvctl down --purge -n ${name}\``,
+        `${error instanceof Error ? error.message : String(error)}; try ${suggest('down --purge', ` -n ${name}`)}`,
     ];
   }
 }
@@ -445,7 +446,7 @@ async function requireFreePorts(ports: readonly number[], timeoutMs: number, adv
 
 function adviceOnPort({ name, spec }: ClusterState): string | undefined {
   if (traitsOf(spec.store).storesPorts) return undefined;
-  return `stop that first, or move the stopped cluster with its data: \`kvctl up${nameOption(name)} --port PORT\``;
+  return `stop that first, or move the stopped cluster with its data: ${suggest('up --port PORT', nameOption(name))}`;
 }
 
 /** Removes the cluster's directory, even if the state file is missing. Throws `node_failed` if a process still uses the data. */

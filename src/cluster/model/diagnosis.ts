@@ -5,6 +5,7 @@
 
 import { traitsOf } from '../../databases/traits.ts';
 import { majorityOf } from '../../lib/majority.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import { type Action, nodesOf } from './action.ts';
 import { formatAction } from './action-text.ts';
@@ -302,33 +303,33 @@ export function formatRemedies(ways: Diagnosis['ways'], target: CommandsFor): st
 export function formatRemedy(step: Remedy, { option, hasProcesses }: CommandsFor): string {
   switch (step.kind) {
     case 'quorum':
-      return `lower the quorum with \`kvctl ${formatAction(step, option)}\``;
+      return `lower the quorum with ${suggest(formatAction(step), option)}`;
     case 'promote': {
       const risk = step.isForced ? ', which may lose acknowledged writes' : '';
-      return `make another node lead with \`kvctl ${formatAction(step, option)}\`${risk}`;
+      return `make another node lead with ${suggest(formatAction(step), option)}${risk}`;
     }
     case 'refill': {
       const command = formatAction({ kind: 'promote', nodes: step.nodes, isForced: true }, option);
-      return `make ${step.nodes} fill the others with \`kvctl ${command}\`, which may lose acknowledged writes`;
+      return `make ${step.nodes} fill the others with ${suggest(command, '')}, which may lose acknowledged writes`;
     }
     case 'purge': {
       const how = hasProcesses
-        ? `with \`kvctl restart${option} ${step.nodes} --purge${step.isForced ? ' --force' : ''}\``
+        ? `with ${suggest(`restart ${step.nodes} --purge${step.isForced ? ' --force' : ''}`, option)}`
         : 'where it runs';
       return `delete the damaged data of ${step.nodes.replaceAll(',', ', ')} ${how}`;
     }
     case 'accept':
-      return `accept the damaged data of ${step.nodes.replaceAll(',', ', ')} with \`kvctl restart${option} ${step.nodes} --force\`, which may return wrong values`;
+      return `accept the damaged data of ${step.nodes.replaceAll(',', ', ')} with ${suggest(`restart ${step.nodes} --force`, option)}, which may return wrong values`;
     case 'wait':
       return 'its nodes are about to replace the leader by themselves: ask again in a moment';
     case 'renew':
-      return `start it again with \`kvctl down${option}\` and \`kvctl up${option}\`: no node has data any more`;
+      return `start it again with ${suggest('down', option)} and ${suggest('up', option)}: no node has data any more`;
     case 'ask':
-      return `check whether a node can be promoted with \`kvctl promote${option} ${step.nodes} --dry-run\``;
+      return `check whether a node can be promoted with ${suggest(`promote ${step.nodes} --dry-run`, option)}`;
     default: {
       const [before, after] = { restart: ['start', ' again'], resume: ['resume', ''], heal: ['connect', ' again'] }[step.kind];
       const what = `${before} ${nodesOf(step)?.replaceAll(',', ', ')}${after}`;
-      return hasProcesses || step.kind === 'heal' ? `${what} with \`kvctl ${formatAction(step, option)}\`` : `${what} where it runs`;
+      return hasProcesses || step.kind === 'heal' ? `${what} with ${suggest(formatAction(step), option)}` : `${what} where it runs`;
     }
   }
 }

@@ -18,6 +18,7 @@ import { fileError } from '../../io/file-error.ts';
 import { ANOTHER_HOME, removePath, replaceFile } from '../../io/private-files.ts';
 import { findProcesses, isThisMachine, type ProcessIdentity, sameProcess } from '../../io/process.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { commandLine, suggest } from '../../lib/suggested-command.ts';
 import { parseJson } from '../../lib/text.ts';
 import { STORES } from '../../store/api/store.ts';
 import { nameOption, TARGETS } from '../spec/names.ts';
@@ -139,7 +140,7 @@ export function loadState(name: string, home = stateHome()): ClusterState {
   if (state !== null) return state;
   const others = listNames(home);
   const known = others.length === 0 ? '' : ` (known: ${others.join(', ')}; choose one by -n)`;
-  throw new KvctlError('no_cluster', `no cluster "${name}" is known${known}: start one with \`kvctl up${nameOption(name)}\``, {
+  throw new KvctlError('no_cluster', `no cluster "${name}" is known${known}: start one with ${suggest('up', nameOption(name))}`, {
     name,
     known: others,
   });
@@ -157,7 +158,7 @@ export function readState(paths: ClusterPaths): ClusterState | null {
   throw new KvctlError(
     'cluster_differs',
     `cluster "${name}" in ${paths.home} is a copy of ${found.original}: ` +
-      `start it as a separate cluster with \`kvctl up --adopt${option}\`, or delete the copy with \`kvctl down --purge${option}\``,
+      `start it as a separate cluster with ${suggest('up --adopt', option)}, or delete the copy with ${suggest('down --purge', option)}`,
     { name, original: found.original },
   );
 }
@@ -272,7 +273,7 @@ function refuse(paths: ClusterPaths, text: string, cause: unknown): never {
       'io',
       `the state file ${stateFile} has format ${format}, and this kvctl knows ${SCHEMA_VERSION}: use the kvctl that wrote it`,
     );
-  const command = `kvctl up${nameOption(basename(directory))}`;
+  const command = commandLine('up', nameOption(basename(directory)));
   const advice = hasNodeData(paths)
     ? `\`${command}\` writes it again from the data of the nodes, and restarts them`
     : `\`mv ${directory} ${directory}-old\` keeps what is there, and \`${command}\` then starts a new cluster`;

@@ -6,6 +6,7 @@
 import type { Socket } from 'node:net';
 import { buildConnector } from 'undici';
 import { KvctlError } from '../../lib/errors.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import { compareKeys, successorOfPrefix } from '../../store/node/store/key-order.ts';
 import {
   type AcknowledgedWrite,
@@ -104,7 +105,7 @@ export class EtcdEngine implements Engine {
     try {
       if (leader !== node) await this.#call(leader, 'maintenance/transfer-leadership', { targetID: this.#members[node] });
     } catch (cause) {
-      const message = `expected the leader to hand over, but it does not: etcd elects the next leader by itself, and \`kvctl status\` tells which`;
+      const message = `expected the leader to hand over, but it does not: etcd elects the next leader by itself, and ${suggest('status')} tells which`;
       throw new KvctlError('not_open', message, {}, cause);
     }
     this.primary = node;

@@ -8,6 +8,7 @@ import { dirname, join } from 'node:path';
 import type { Log } from '../../io/log.ts';
 import { sleep } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import { count } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { NodeStatus, ReplicaStatus } from '../../store/api/api.ts';
@@ -180,7 +181,7 @@ export class Gateway {
     const why = (cause as Error).message;
     const message = this.engine.isAnswer(cause)
       ? `expected ${this.title} of ${id} to do this, but it answered: ${why}`
-      : `expected ${this.title} of ${id} to answer, but it does not (${why}): \`kvctl status\` tells whether it runs`;
+      : `expected ${this.title} of ${id} to answer, but it does not (${why}): ${suggest('status')} tells whether it runs`;
     return new KvctlError('storage_failed', message, { node: id }, cause);
   }
 

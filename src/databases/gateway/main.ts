@@ -5,6 +5,7 @@
 
 import { openLog } from '../../io/log.ts';
 import { NODE_EXIT_PORT_TAKEN } from '../../lib/errors.ts';
+import { setInvocation } from '../../lib/suggested-command.ts';
 import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import type { EngineName } from '../../store/api/store.ts';
 import { DATABASES } from '../databases.ts';
@@ -72,6 +73,8 @@ async function main(): Promise<void> {
   const members = setting('NODES')
     .split(',')
     .map((entry) => ({ id: entry.slice(0, entry.indexOf('=')), url: entry.slice(entry.indexOf('=') + 1) }));
+  const cluster = process.env['MANAGED_CLUSTER'] ?? 'default';
+  if (cluster !== 'default') setInvocation({ clusterOptionFor: () => ` -n ${cluster}` });
   const log = openLog(() => 'gateway', 'info');
   const ports = portsOf('ENGINE_PORTS');
   const linkPorts = portsOf('LINK_PORTS');

@@ -5,6 +5,7 @@
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { type PollOptions, retryUntilSuccess, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { PromoteRequest, PromoteResponse } from '../../store/api/api.ts';
 import { keepsAllWrites, losslessQuorum } from '../../store/core/durability.ts';
@@ -134,7 +135,7 @@ async function replacePrimary(gateway: Gateway, node: number, source: number, de
   const { engine, network } = gateway;
   const { termFile } = gateway.config;
   if (gateway.isPromoting)
-    throw new KvctlError('not_open', 'expected one promotion at a time: ask again when `kvctl status` shows a leader');
+    throw new KvctlError('not_open', `expected one promotion at a time: ask again when ${suggest('status')} shows a leader`);
   const wasOpen = gateway.isOpen;
   gateway.isPromoting = true;
   gateway.isOpen = false;

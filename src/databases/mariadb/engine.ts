@@ -4,6 +4,8 @@
  * After 10 s without an acknowledgement, the server reports success without a warning, and stops waiting until a replica has
  * caught up. So a write counts as acknowledged only if the server is semi-synchronous after the commit.
  */
+
+import { suggest } from '../../lib/suggested-command.ts';
 import type { Ms } from '../../lib/units.ts';
 import {
   asJson,
@@ -117,7 +119,7 @@ export class MariadbEngine implements Engine {
     if (quorum === usual) return null;
     return (
       'MariaDB has one quorum for all writes (rpl_semi_sync_master_enabled): ' +
-      `expected ${usual}, got ${quorum}; \`kvctl quorum ${quorum}\` changes it`
+      `expected ${usual}, got ${quorum}; ${suggest(`quorum ${quorum}`)} changes it`
     );
   }
 
@@ -198,7 +200,7 @@ export class MariadbEngine implements Engine {
     const { link } = await this.#connections.ask(node, roleOf);
     if (link?.state !== 'failed') return null;
     const id = `n${node + 1}`;
-    return `${id} cannot apply the log (${link.error}): \`kvctl restart ${id} --purge\` gives it all data again`;
+    return `${id} cannot apply the log (${link.error}): ${suggest(`restart ${id} --purge`)} gives it all data again`;
   }
 
   close(): void {

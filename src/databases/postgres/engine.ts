@@ -9,6 +9,7 @@
 import { type Client, DatabaseError } from 'pg';
 import { sleep } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import type { Ms } from '../../lib/units.ts';
 import {
   asJson,
@@ -135,7 +136,7 @@ export class PostgresEngine implements Engine {
     if (quorum === usual || quorum === 0) return null;
     return (
       'PostgreSQL has one quorum for all writes (synchronous_standby_names): ' +
-      `expected ${usual} or 0, got ${quorum}; \`kvctl quorum ${quorum}\` changes it`
+      `expected ${usual} or 0, got ${quorum}; ${suggest(`quorum ${quorum}`)} changes it`
     );
   }
 
@@ -285,7 +286,7 @@ select pg_is_in_recovery() as "isReplica", exists (select from pg_stat_wal_recei
     const begin = Number.parseInt(name.slice(0, 8), 16) * 2 ** 32 + Number.parseInt(name.slice(8), 16) * size;
     const [id, primary] = [`n${node + 1}`, `n${this.primary + 1}`];
     if (replica.position >= begin) return null;
-    return `${primary} has removed the log that ${id} lacks: \`kvctl restart ${id} --purge\` gives it a new copy of the data`;
+    return `${primary} has removed the log that ${id} lacks: ${suggest(`restart ${id} --purge`)} gives it a new copy of the data`;
   }
 
   #standbyNames(quorum: number): string {

@@ -21,6 +21,7 @@ import { makePrivateDirectory, removePath } from '../../io/private-files.ts';
 import { findProcess, readText } from '../../io/process.ts';
 import { retryUntilSuccess } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import type { ExecCommand } from '../exec.ts';
 import { findProgram } from '../programs.ts';
 import type { Server, ServerNode } from '../server.ts';
@@ -155,7 +156,8 @@ async function preparePostgres(nodes: readonly ServerNode[], primary: ServerNode
   if (!isStarting && !(isOwn() && (await isListening(Number(primary.environment['PORT']))))) {
     const ids = outdated.map(({ id }) => id).join(', ');
     const message =
-      `expected ${primary.id} to run, because ${ids} needs a copy of its data: ` + `start it first, with \`kvctl restart ${primary.id}\``;
+      `expected ${primary.id} to run, because ${ids} needs a copy of its data: ` +
+      `start it first, with ${suggest(`restart ${primary.id}`)}`;
     throw new KvctlError('node_failed', message);
   }
   await Promise.all(outdated.map((node) => copyPrimary(node, primary, !isStarting)));

@@ -13,6 +13,7 @@ import { nameOption } from '../../cluster/spec/names.ts';
 import { linkChanges } from '../../cluster/spec/runtime-settings.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { fail } from '../../lib/result.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import type { Ms } from '../../lib/units.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { type Load, MAX_RATE } from './load.ts';
@@ -104,7 +105,8 @@ async function carryOut(action: ChangeOfCluster, options: ActionsOptions): Promi
     return null;
   }
   const cluster = find();
-  if (cluster === null) throw new KvctlError('no_cluster', `expected a cluster that runs: start one with \`kvctl up${nameOption(name)}\``);
+  if (cluster === null)
+    throw new KvctlError('no_cluster', `expected a cluster that runs: start one with ${suggest('up', nameOption(name))}`);
   const client = new KvClient({ ...accessTo(cluster), timeoutMs: PROMOTE_MS + GRACE_MS });
   const at = (id: string | null | undefined): ChangedAt => {
     const node = cluster.nodes.find((each) => each.id === id);

@@ -28,6 +28,7 @@ import { traitsOf } from '../../databases/traits.ts';
 import { nodeEntry } from '../../io/installation.ts';
 import { replaceFile } from '../../io/private-files.ts';
 import { formatDelays } from '../../lib/delay-plan.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import type { Lesson } from '../../store/api/lesson.ts';
 import { PLAYGROUND_FILE } from '../playground-file.ts';
 import { perform } from './actions.ts';
@@ -186,7 +187,7 @@ async function chooseCluster(
   if (lesson === null && state !== null && (await isRunning(state))) {
     if (failoverMs !== undefined && failoverMs !== failoverMsOf(state)) {
       const why = `cluster "${clusterName}" runs already, ${failoverMsOf(state) === 0 ? 'without it' : `with ${failoverMsOf(state)}ms`}`;
-      throw usage(`--failover: ${why}: leave the option away, or stop the cluster first with \`kvctl down${nameOption(clusterName)}\``);
+      throw usage(`--failover: ${why}: leave the option away, or stop the cluster first with ${suggest('down', nameOption(clusterName))}`);
     }
     const { title, onlyQuorum } = traitsOf(state.spec.store);
     if (onlyQuorum !== null)

@@ -6,6 +6,7 @@
  */
 import type * as z from 'zod/mini';
 import { API_ERRORS, type ApiErrorCode, INTERNAL_ERRORS, type InternalErrorCode, KvctlError } from '../../lib/errors.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import { parseJson } from '../../lib/text.ts';
 import { errorBody } from '../api/api.ts';
 import { UnverifiedPeerError } from '../handshake/handshake.ts';
@@ -38,14 +39,14 @@ export function errorOf(call: Call, status: number, body: string): KvctlError {
 export function failureOf(call: Call, cause: unknown): KvctlError {
   if (cause instanceof KvctlError) return cause;
   if (cause instanceof UnverifiedPeerError) {
-    const message = `${call.method} ${call.path}: ${cause.message}. Nothing was sent to it: \`kvctl status\` shows which nodes run.`;
+    const message = `${call.method} ${call.path}: ${cause.message}. Nothing was sent to it: ${suggest('status')} shows which nodes run.`;
     return new KvctlError('unreachable', message, { url: call.url, method: call.method, path: call.path }, cause);
   }
   const isOnlyV6 = /^https?:\/\/localhost[:/]/.test(`${call.url}/`) && (cause as { readonly address?: string } | null)?.address === '::1';
   const reason = `${reasonOf(cause)}${isOnlyV6 ? ' at ::1, the only address of localhost here (try 127.0.0.1)' : ''}`;
   return new KvctlError(
     'unreachable',
-    `${call.method} ${call.path}: expected an answer from ${call.url}, got ${reason}. Is the node running? \`kvctl status\` tells.`,
+    `${call.method} ${call.path}: expected an answer from ${call.url}, got ${reason}. Is the node running? ${suggest('status')} tells.`,
     { url: call.url, method: call.method, path: call.path, reason },
     cause,
   );

@@ -6,6 +6,7 @@
  * same rule, and Flexible Paxos explains it. See docs/protocol.md, "Opening an epoch".
  */
 import { majorityOf } from '../../lib/majority.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import { keepsAllWrites, losslessQuorum } from './durability.ts';
 import type { LeaderContact, NodeId, NodePosition, Purpose } from './message.ts';
 import { isOlderCopy } from './promise.ts';
@@ -235,7 +236,7 @@ export function dataAtBirth(lineage: string, positions: readonly NodePosition[])
     .map((position) => position.node)
     .sort();
   const found = `this node holds no data, but ${who.join(', ')} ${who.length === 1 ? 'does' : 'do'}`;
-  return notOpen(`${found}: an empty leader must not lead them; make one of them lead with \`kvctl promote ${who[0]}\``);
+  return notOpen(`${found}: an empty leader must not lead them; make one of them lead with ${suggest(`promote ${who[0]}`)}`);
 }
 
 /** Returns a node that belongs to another cluster, if one answered. */

@@ -8,6 +8,7 @@ import type { Duplex } from 'node:stream';
 import Router from '@koa/router';
 import Koa from 'koa';
 import { KvctlError } from '../../lib/errors.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import { DIALECTS } from '../api/labs/all.ts';
 import { PROOF_PATH, Prover } from '../handshake/proof.ts';
 import { receiverCheck } from './addressed.ts';
@@ -216,7 +217,7 @@ function dialectHint(path: string, ownTitle?: string): string {
     .filter(({ title, write, read, dump }) => title !== ownTitle && [write, read, dump].some((call) => call && matches(call.path)))
     .map(({ name }) => name);
   if (names.length === 0) return '';
-  return `. This path exists with DIALECT=${names.join(' or ')}: \`kvctl up --set DIALECT=${names[0]}\``;
+  return `. This path exists with DIALECT=${names.join(' or ')}: ${suggest(`up --set DIALECT=${names[0]}`)}`;
 }
 
 /**

@@ -5,6 +5,7 @@
 // This import must be the first one, so that no other module can keep a reference to the original `Date`.
 import './wall-clock.ts';
 
+import { setInvocation } from '../../lib/suggested-command.ts';
 import { parseEnvironment } from './config.ts';
 import { startNode } from './node.ts';
 
@@ -19,6 +20,8 @@ async function main(): Promise<void> {
     process.exitCode = 2;
     return;
   }
+  const cluster = parsed.config.managedCluster ?? 'default';
+  if (cluster !== 'default') setInvocation({ clusterOptionFor: () => ` -n ${cluster}` });
   const { fatal, shutDown } = await startNode(parsed.config, process.exit);
   process.on('uncaughtException', fatal);
   process.on('unhandledRejection', fatal);

@@ -38,7 +38,7 @@ export function watchedContext(signal = new AbortController().signal) {
     forwardSignals() {},
     stdin: process.stdin,
   };
-  return { context, said: () => stderr.told.text.replaceAll('npx kvctl', 'kvctl').trimEnd() };
+  return { context, said: () => stderr.told.text.trimEnd() };
 }
 
 /** Returns what `kvctl bench` would do with these words. */

@@ -10,12 +10,11 @@ interface Terminal {
   readonly color?: ColorMode;
   readonly isTty?: boolean;
   readonly columns?: number;
-  readonly cluster?: string;
   readonly env?: NodeJS.ProcessEnv;
 }
 
 /** Returns an Output with streams that record what is written to them. */
-function outputOn({ format = 'table', color = 'auto', isTty = false, columns, cluster = '', env = {} }: Terminal = {}) {
+function outputOn({ format = 'table', color = 'auto', isTty = false, columns, env = {} }: Terminal = {}) {
   const written = { stdout: '', stderr: '' };
   const stream = (name: 'stdout' | 'stderr') => {
     const write = (chunk: Buffer, _encoding: string, done: () => void) => {
@@ -24,7 +23,7 @@ function outputOn({ format = 'table', color = 'auto', isTty = false, columns, cl
     };
     return Object.assign(new Writable({ write }), { isTTY: isTty, columns }) as unknown as NodeJS.WriteStream & { fd: 1 };
   };
-  const out = new Output({ format, color, isQuiet: false, cluster }, { stdout: stream('stdout'), stderr: stream('stderr') as never, env });
+  const out = new Output({ format, color, isQuiet: false }, { stdout: stream('stdout'), stderr: stream('stderr') as never, env });
   return { out, written };
 }
 
@@ -60,7 +59,7 @@ describe('a line that is too long for the terminal', () => {
   function shown(text: string, isTty = true): string[] {
     const { out, written } = outputOn({ isTty, columns: 60 });
     out.note(text);
-    return written.stderr.trimEnd().replaceAll('npx kvctl', 'kvctl').split('\n');
+    return written.stderr.trimEnd().split('\n');
   }
 
   test('is broken between words and goes on below its second column, but no command that can be copied is broken', () => {
@@ -77,7 +76,7 @@ describe('a line that is too long for the terminal', () => {
   test('is unchanged in a pipe, and if it is a stored value', () => {
     const text = 'more and more `kvctl status` '.repeat(9).trimEnd();
     expect(shown(text, false)).toEqual([text]);
-    const { out, written } = outputOn({ isTty: true, columns: 60, cluster: ' -n two' });
+    const { out, written } = outputOn({ isTty: true, columns: 60 });
     out.result({ table: () => text, json: {}, content: 'data' });
     expect(written.stdout).toBe(`${text}\n`);
   });

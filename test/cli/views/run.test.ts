@@ -22,7 +22,7 @@ function printed(result: RunResult, format: Format, columns?: number, options = 
   const [color, isWide] = [options.includes('--color') ? 'always' : 'never', options.includes('--wide')] as const;
   const out = new Output({ format, color, isQuiet: false, isWide }, { stdout, stderr: process.stderr, env: {} });
   out.result(showRun(out, { result, folder: '/runs/x', hasReport: !options.includes('--no-report') }));
-  return told.text.replaceAll('npx kvctl', 'kvctl');
+  return told.text;
 }
 
 const SMALL = { writes: 20, delay: '0-200' };

@@ -22,6 +22,7 @@ import { traitsOf } from '../../../databases/traits.ts';
 import { type Distribution, parseDistribution } from '../../../lib/distribution.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { majorityOf } from '../../../lib/majority.ts';
+import { suggest } from '../../../lib/suggested-command.ts';
 import type { NetworkRequest, NetworkResponse } from '../../../store/api/api.ts';
 import type { StoreName } from '../../../store/api/store.ts';
 import { KvClient } from '../../../store/client/kv-client.ts';
@@ -205,8 +206,9 @@ async function findLeader(cluster: Cluster): Promise<NodeAddress> {
   if (leader?.phase === 'open' && node !== undefined) return { id: node.id, url: node.url };
   if (cluster.target === 'remote') await requireLeader(cluster, found);
   const what = leader === null ? 'there is no leader' : `its leader ${leader.node} is ${leader.phase}`;
-  const status = `\`kvctl status${optionOf(cluster)}\` shows why`;
-  const advice = cluster.target === 'remote' ? status : `${status}, \`kvctl down${optionOf(cluster)}\` lets bench use a temporary cluster`;
+  const status = `${suggest('status', optionOf(cluster))} shows why`;
+  const advice =
+    cluster.target === 'remote' ? status : `${status}, ${suggest('down', optionOf(cluster))} lets bench use a temporary cluster`;
   throw new KvctlError('not_ready', `cluster "${cluster.name}" runs, but ${what}: expected an open leader; ${advice}`);
 }
 
@@ -246,7 +248,7 @@ async function restore({ cluster, client, leader }: LedCluster, before: Settings
       await setMeasuredQuorum(client, leader.url, before.quorum).catch((error: unknown) => rethrowWithHint(error, cluster, before.quorum));
   };
   // A node that is promoted after the leader died keeps the quorum of the experiment.
-  const remedy = `; once a node leads, type \`kvctl quorum${optionOf(cluster)} ${before.quorum}\``;
+  const remedy = `; once a node leads, type ${suggest(`quorum ${before.quorum}`, optionOf(cluster))}`;
   await attempt(`quorum ${before.quorum}`, restoreQuorum, remedy);
   const restoreNetwork = async () => {
     const now = await client.network(leader.url);

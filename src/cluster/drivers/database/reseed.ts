@@ -13,6 +13,7 @@ import { traitsOf } from '../../../databases/traits.ts';
 import { retryUntilSuccess, until } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { majorityOf } from '../../../lib/majority.ts';
+import { suggest } from '../../../lib/suggested-command.ts';
 import { nameOption } from '../../spec/names.ts';
 import type { NodePlan } from '../../spec/node-plan.ts';
 import { planOf } from '../../spec/node-plan.ts';
@@ -80,7 +81,7 @@ async function renew({ name }: ClusterState, ids: readonly string[], work: () =>
   await retryUntilSuccess(work, { withinMs: ELECTION_MS, everyMs: POLL_MS }).catch((cause: Error) => {
     const message =
       `expected the members of etcd to take ${ids.join(', ')} in again, but they answer: ` +
-      `${cause.message}; \`kvctl restart${nameOption(name)} ${ids.join(',')}\` tries again`;
+      `${cause.message}; ${suggest(`restart ${ids.join(',')}`, nameOption(name))} tries again`;
     throw new KvctlError('node_failed', message, { nodes: ids }, cause);
   });
 }
@@ -90,10 +91,10 @@ function requireOtherPrimary(state: ClusterState, paths: ClusterPaths, ids: read
   if (!ids.includes(id)) return;
   const others = state.nodes.flatMap((node) => (ids.includes(node.id) ? [] : node.id));
   const option = nameOption(state.name);
-  const start = `if that does not run, \`kvctl restart${option} ${others.join(',')}\` starts it`;
+  const start = `if that does not run, ${suggest(`restart ${others.join(',')}`, option)} starts it`;
   const message =
     `expected a primary that gives ${id} a copy of its data, but ${id} is the primary: ` +
-    `make another node lead first, with \`kvctl promote${option} ${others[0]}\` (${start})`;
+    `make another node lead first, with ${suggest(`promote ${others[0]}`, option)} (${start})`;
   throw new KvctlError('node_failed', message, { node: id });
 }
 
@@ -132,11 +133,11 @@ function tooFew({ name, nodes }: ClusterState, ids: readonly string[], majority:
   const others = nodes.length - ids.length;
   const [why, advice] =
     others >= majority
-      ? [`${away} does not answer`, `start it first, with \`kvctl restart${option} ${away}\``]
+      ? [`${away} does not answer`, `start it first, with ${suggest(`restart ${away}`, option)}`]
       : [
           `this leaves only ${others}`,
           others === 1 && nodes.length === 2
-            ? `recreate a cluster of two with \`kvctl down --purge${option}\` and \`kvctl up${option}\``
+            ? `recreate a cluster of two with ${suggest('down --purge', option)} and ${suggest('up', option)}`
             : 'name fewer nodes at a time',
         ];
   const message =

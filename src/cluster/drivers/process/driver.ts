@@ -6,6 +6,7 @@ import { removePath } from '../../../io/private-files.ts';
 import { findProcess, type ProcessIdentity, signalProcess } from '../../../io/process.ts';
 import { until } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
+import { suggest } from '../../../lib/suggested-command.ts';
 import { HardStateFile } from '../../../store/node/store/hard-state.ts';
 import type { ClusterPlan } from '../../spec/node-plan.ts';
 import { type ObservedNode, observe } from '../../state/state-file.ts';
@@ -31,7 +32,7 @@ export const localDriver: Driver = {
     const ids = nodes.map(({ node }) => node.id).join(', ');
     throw new KvctlError(
       'usage',
-      `--disconnect: expected a cluster of containers (\`kvctl up --target compose\`), but "${name}" runs as processes, ` +
+      `--disconnect: expected a cluster of containers (${suggest('up --target compose')}), but "${name}" runs as processes, ` +
         `which share one network: leave the option away, and ${ids} will be cut off by the nodes' own tables`,
     );
   },
@@ -85,7 +86,7 @@ async function kill(observed: readonly ObservedNode[], signal: NodeJS.Signals): 
   const [left] = await untilGone(living, signal === 'SIGKILL' ? KILL_MS : GRACE_MS);
   if (left === undefined) return;
   const node = observed.find(({ identity }) => identity?.pid === left.pid);
-  const why = node?.state === 'paused' ? 'it is paused: `kvctl resume` it, or leave -s away' : 'leave -s away to kill it for certain';
+  const why = node?.state === 'paused' ? `it is paused: ${suggest('resume')} it, or leave -s away` : 'leave -s away to kill it for certain';
   throw new KvctlError('node_failed', `expected ${node?.node.id} (pid ${left.pid}) to end on ${signal}, but it is still there: ${why}`, {
     pid: left.pid,
   });

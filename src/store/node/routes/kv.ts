@@ -2,6 +2,7 @@
 import type { ServerResponse } from 'node:http';
 import type Router from '@koa/router';
 import { KvctlError } from '../../../lib/errors.ts';
+import { suggest } from '../../../lib/suggested-command.ts';
 import { keyInUrl, MAX_KEY_BYTES } from '../../api/key.ts';
 import { integerParameter, parseQuery, READ_MODES, wordParameter } from '../../api/query.ts';
 import type { WriteFailure, WriteSuccess } from '../../core/message.ts';
@@ -103,7 +104,7 @@ async function reach(
   const [node, version] = [nodeName(), formatVersion(wanted.version)];
   if (!waitingReads.isServed(wanted) && isLeftBehind(runtime, wanted.version)) {
     const found = `${version} is not a version of the lineage that ${node} belongs to`;
-    const reason = 'it was rolled back after a failover (`kvctl list --rolled-back` shows what is kept of it)';
+    const reason = `it was rolled back after a failover (${suggest('list --rolled-back')} shows what is kept of it)`;
     const message = `${found}: ${reason}, so read without min_version before you retry`;
     throw new KvctlError('rolled_back', message, { min_version: version });
   }

@@ -3,6 +3,7 @@
  */
 import { accessSync, closeSync, constants, openSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { commandLine } from '../../../lib/suggested-command.ts';
 import { reasonOf, StoreError } from './store-error.ts';
 
 /** Thrown if stored data are not what the node wrote. The message completes the sentence "the data are damaged: …". */
@@ -96,7 +97,7 @@ export function nodeOf(directory: string): NodeWords {
       refill: `Stop the node, remove ${directory} and start it, ${again}`,
       accept: '',
     };
-  const command = `kvctl restart${cluster === 'default' ? '' : ` -n ${cluster}`} ${node}`;
+  const command = commandLine(`restart ${node}`, cluster === 'default' ? '' : ` -n ${cluster}`);
   return {
     name: node,
     restart: `run \`${command}\``,
