@@ -27,7 +27,7 @@ function escaped(character: string): string {
 // biome-ignore lint/suspicious/noControlCharactersInRegex: it is what colours are made of
 const COLOR = /\u001b\[[\d;]*m/g;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: ASCII is a range of those too
-export const ASCII = /^[\u0000-\u007f]*$/;
+const ASCII = /^[\u0000-\u007f]*$/;
 const MARKS = /[\p{Mn}\p{Me}\p{Cf}]/gu;
 const WIDE =
   /^(?![\uff61-\uffdc])(?:[\p{Script=Han}\p{Script=Hiragana}\p{Script=Katakana}\p{Script=Hangul}\u3000-\u303e\uff01-\uff60\uffe0-\uffe6]|\p{Emoji_Presentation}|.\ufe0f)/u;

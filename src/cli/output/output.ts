@@ -2,16 +2,17 @@
  * Prints what a command has to say: its result on stdout, in the format of -o, and everything else on stderr. Commands never write to either
  * directly, so that scripts can rely on both.
  */
-import CliTable from 'cli-table3';
+
 import { fitTable, headingLines, type Table as ReportTable, splitTable } from '../../bench/report/table.ts';
 import type { ProgressText } from '../../io/progress.ts';
 import { type CsvRow, cellText, columnsOf, toCsv } from '../../lib/csv.ts';
 import type { KvctlError } from '../../lib/errors.ts';
 import { markdownRows } from '../../lib/markdown.ts';
-import { ASCII, displayWidth, markdownText } from '../../lib/text.ts';
+import { markdownText } from '../../lib/text.ts';
 import type { Format } from '../options/parsers.ts';
 import { type ProgressStyle, runSteps, type ShownStep } from './progress.ts';
-import { type ColorMode, colorCodesOf, type Paint, painter, printText, sanitize, visibleCell, wantsColor } from './terminal.ts';
+import { type Cell, GAP, layOutTable, type PrintedColumn } from './table.ts';
+import { type ColorMode, type Paint, painter, printText, sanitize, wantsColor } from './terminal.ts';
 
 export interface OutputOptions {
   readonly format: Format;
@@ -129,9 +130,9 @@ export class Output {
         case 'md':
           return linesFrom(withLineFeed(toMarkdown(rows)), isFirst ? 0 : 2);
         case 'table': {
-          const table = layTable(columns, items.map(cells), this.paint, widths);
+          const table = layOutTable(columns, items.map(cells), this.paint, widths);
           widths = table.widths;
-          return linesFrom(withLineFeed(table.text), isFirst ? 0 : 1);
+          return linesFrom(withLineFeed(table.lines.join('\n')), isFirst ? 0 : 1);
         }
       }
     };
@@ -186,7 +187,7 @@ export class Output {
 
   /** Returns a table as text, for Result.table. A column whose heading begins with `>` is aligned to the right. */
   table(columns: readonly PrintedColumn[], rows: readonly (readonly Cell[])[]): string {
-    return layTable(columns, rows, this.paint).text;
+    return layOutTable(columns, rows, this.paint).lines.join('\n');
   }
 
   /**
@@ -261,62 +262,6 @@ function withLineFeed(text: string): string {
   return text === '' || text.endsWith('\n') ? text : `${text}\n`;
 }
 
-/** A heading. If it begins with `>`, the column is aligned to the right. */
-export type PrintedColumn = string;
-export type Cell = string | number | boolean | null | undefined;
-
-const GAP = 2;
-
-const BORDERS = ['top', 'bottom', 'mid', 'left', 'right'].flatMap((side) => [side, `${side}-left`, `${side}-mid`, `${side}-right`]);
-const WITHOUT_LINES = { ...Object.fromEntries(BORDERS.map((border) => [border, ''])), middle: ' '.repeat(GAP) };
-
-/** Number of rows that are laid out at a time, because the time that cli-table3 takes grows with their square. */
-const CHUNK = 200;
-
-/**
- * Replaces each colour code while cli-table3 lays out the table, because it would change the codes. The character has no width and is in no
- * cell.
- */
-const CODE = '\u0001';
-/**
- * Stands for each column of a cell with other characters than those of ASCII, because cli-table3 counts the columns of many scripts wrongly,
- * and would cut their texts.
- */
-const COLUMN = '\ue000';
-
-/**
- * Returns the table without a line feed at its end, and the widths of its columns, which are at least `least`. Cells may contain
- * colours of `paint`; null is shown as `-`.
- */
-function layTable(
-  columns: readonly PrintedColumn[],
-  rows: readonly (readonly Cell[])[],
-  paint: Paint,
-  least: readonly number[] = [],
-): { readonly text: string; readonly widths: readonly number[] } {
-  const head = columns.map((column) => paint('bold', visibleCell(column.replace(/^>/, ''))));
-  const cells = [head, ...rows.map((row) => row.map(tableCell))];
-  const isPlain = (cell: string) => ASCII.test(cell);
-  const codes = cells.flat().filter(isPlain).flatMap(colorCodesOf);
-  const others = cells.flat().filter((cell) => !isPlain(cell));
-  const stand = (cell: string) =>
-    isPlain(cell) ? colorCodesOf(cell).reduce((text, code) => text.replace(code, CODE), cell) : COLUMN.repeat(displayWidth(cell));
-  const colWidths = columns.map((_, column) =>
-    cells.reduce((most, row) => Math.max(most, displayWidth(row[column] ?? '')), least[column] ?? 0),
-  );
-  const colAligns = columns.map((column) => (column.startsWith('>') ? 'right' : 'left'));
-  const lines: string[] = [];
-  for (let from = 0; from < cells.length; from += CHUNK) {
-    const style = { head: [], border: [], 'padding-left': 0, 'padding-right': 0 };
-    const table = new CliTable({ chars: WITHOUT_LINES, colWidths, colAligns, style });
-    table.push(...cells.slice(from, from + CHUNK).map((row) => row.map(stand)));
-    lines.push(...table.toString().split('\n'));
-  }
-  const text = lines.map((line) => line.trimEnd()).join('\n');
-  const colored = text.replaceAll(CODE, () => codes.shift() ?? '');
-  return { text: colored.replaceAll(new RegExp(`${COLUMN}+`, 'g'), () => others.shift() ?? ''), widths: colWidths };
-}
-
 /** Returns the text without its first lines. */
 function linesFrom(text: string, first: number): string {
   let at = 0;
@@ -326,10 +271,6 @@ function linesFrom(text: string, first: number): string {
 
 function indented(text: string, by: number): string {
   return text.replaceAll(/^/gm, ' '.repeat(by));
-}
-
-function tableCell(cell: Cell): string {
-  return cell === null || cell === undefined ? '-' : visibleCell(String(cell));
 }
 
 /**

@@ -55,11 +55,6 @@ export function visibleCell(text: string): string {
   return mapParts(text, visible, (code) => code);
 }
 
-/** Returns the colour codes in a painted text, in their order. */
-export function colorCodesOf(text: string): readonly string[] {
-  return text.split(SIGNED).filter((_, index) => index % 2 === 1);
-}
-
 function mapParts(text: string, ofText: (part: string) => string, ofCode: (code: string) => string): string {
   return text
     .split(SIGNED)

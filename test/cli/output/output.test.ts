@@ -98,14 +98,13 @@ test('a table shows control characters instead of obeying them, and keeps colour
     ['a\nb\u001b[2J\u009b', 1],
     ['日本', 2],
     [out.paint('red', 'red'), 3],
-    ['สวัสดี', 4],
-    [out.paint('red', 'नमस्ते'), 5],
+    [out.paint('red', '👍 é'), 4],
   ];
   out.result({ table: () => out.table(['key', 'x'], rows), json: {} });
   const text = written.stdout;
   // biome-ignore lint/suspicious/noControlCharactersInRegex: it is what colours are made of
   expect(text.replace(/\u001b\[\d+m/g, '')).toBe(
-    'key                  x\na\\nb\\u001b[2J\\u009b  1\n日本                 2\nred                  3\nสวัสดี                 4\nनमस्ते                 5\n',
+    'key                  x\na\\nb\\u001b[2J\\u009b  1\n日本                 2\nred                  3\n👍 é                 4\n',
   );
   expect(text).toContain('\u001b[31mred\u001b[39m');
 });

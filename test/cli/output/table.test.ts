@@ -1,0 +1,44 @@
+import { stripVTControlCharacters } from 'node:util';
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { layOutTable } from '../../../src/cli/output/table.ts';
+import { painter, sanitize, visibleCell } from '../../../src/cli/output/terminal.ts';
+
+const plain = painter(false);
+const paint = painter(true);
+
+test('no text is cut, in any script, and colours do not change the layout', () => {
+  const text = fc.string({
+    unit: fc.oneof(fc.string({ unit: 'grapheme', maxLength: 1 }), fc.constantFrom('ส', 'ั', '日', '👩‍👧', '\u001b[31m')),
+  });
+  fc.assert(
+    fc.property(fc.array(text, { minLength: 1, maxLength: 4 }), (texts) => {
+      const linesWith = (style: (text: string) => string) =>
+        layOutTable(
+          ['text', 'end'],
+          texts.map((text) => [style(text), '|']),
+          plain,
+        ).lines.map(sanitize);
+      const lines = linesWith((text) => text);
+      for (const [row, text] of texts.entries()) expect(lines[row + 1]).toContain(visibleCell(text));
+      expect(linesWith((text) => paint('red', text)).map((line) => stripVTControlCharacters(line))).toEqual(lines);
+    }),
+  );
+});
+
+test('a value of a megabyte is shown whole', () => {
+  const value = '日本'.repeat(170_000);
+  expect(layOutTable(['key', 'value'], [['a', value]], plain).lines).toEqual(['key  value', `a    ${value}`]);
+});
+
+test('the last of thousands of rows widens the columns of the first', () => {
+  const rows = [...Array.from({ length: 2_500 }, () => ['a', 1]), ['the longest', 1_000]];
+  const { lines } = layOutTable(['key', '>n'], rows, plain);
+  expect(lines).toHaveLength(2_502);
+  expect([lines[0], lines[1], lines.at(-1)]).toEqual(['key             n', 'a               1', 'the longest  1000']);
+});
+
+test('a later page keeps the widths of the earlier one', () => {
+  const { widths } = layOutTable(['key', 'n'], [['日本語', 1]], plain);
+  expect(layOutTable(['key', 'n'], [['a', 2]], plain, widths).lines).toEqual(['key     n', 'a       2']);
+});
