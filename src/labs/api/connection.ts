@@ -9,10 +9,10 @@
  * that moment. Others answer 40 ms late on a reused connection, because they send an answer in two packets and wait for the first
  * to be acknowledged.
  */
-import { type IncomingMessage, request as openHttp } from 'node:http';
-import { request as openHttps } from 'node:https';
+
 import { promisify } from 'node:util';
 import { brotliDecompress, gunzip, inflate } from 'node:zlib';
+import { sendRequest } from '../../io/http.ts';
 import type { RenderedRequest } from '../../store/api/labs/call.ts';
 import { reasonOf } from '../../store/client/response.ts';
 import type { LabNode } from '../servers.ts';
@@ -67,28 +67,18 @@ async function answerTo(
   { method, target, body, contentType, headers }: NodeRequest,
   signal: AbortSignal,
 ): Promise<RawAnswer> {
-  const { protocol, hostname, port } = new URL(peer.url);
-  const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    const open = protocol === 'https:' ? openHttps : openHttp;
-    const sent = open({
-      host: hostname.replace(/^\[|\]$/g, ''),
-      port,
-      method,
-      path: target,
-      headers: { Accept: '*/*', ...(body === null ? {} : { 'Content-Type': contentType }), ...headers },
-      agent: false,
-      // Clients accept the small mistakes of hand-written servers, like a line feed without a carriage return.
-      insecureHTTPParser: true,
-      signal,
-    });
-    sent
-      .once('response', resolve)
-      .on('error', reject)
-      .end(body ?? undefined);
+  const response = await sendRequest(peer.url, {
+    method,
+    path: target,
+    headers: { Accept: '*/*', ...(body === null ? {} : { 'Content-Type': contentType ?? 'application/json' }), ...headers },
+    body: body ?? undefined,
+    agent: { http: false, https: false },
+    isLenient: true,
+    signal,
   });
-  const chunks: Buffer[] = [];
+  const chunks: Uint8Array[] = [];
   let size = 0;
-  for await (const chunk of response as AsyncIterable<Buffer>) {
+  for await (const chunk of response.body) {
     size += chunk.length;
     if (size > MAX_BYTES) throw new Error(`more than ${MAX_BYTES / 2 ** 20} MB`);
     chunks.push(chunk);
@@ -96,7 +86,7 @@ async function answerTo(
   const decode = DECODERS[response.headers['content-encoding']?.toLowerCase() ?? ''];
   const bytes = Buffer.concat(chunks);
   const text = decode === undefined || size === 0 ? bytes : await decode(bytes, { maxOutputLength: MAX_BYTES });
-  return { status: response.statusCode as number, text: text.toString(), location: response.headers.location };
+  return { status: response.statusCode, text: text.toString(), location: response.headers.location };
 }
 
 /** Returns the target with or without a slash at the end of its path if that is where the redirect leads, else null. */

@@ -56,7 +56,10 @@ export class HandshakeAgent extends http.Agent {
       callback(error, socket);
     };
     socket.once('error', fail);
+    const timer = setTimeout(() => socket.destroy(new Error('no answer in time')), this.#expected.timeoutMs).unref();
+    socket.once('close', () => clearTimeout(timer));
     socket.once('connect', () => {
+      clearTimeout(timer);
       handshake(socket, this.#expected).then(({ authorization }) => {
         socket.off('error', fail);
         this.#authorizations.set(socket, authorization);

@@ -1,17 +1,14 @@
 /**
  * The HTTP client for single calls to nodes. Benchmarks use load-client.ts, which is faster.
  *
- * Each call sends exactly one request: nothing is tried again, no redirect is followed, and no proxy
- * variable is read. If the response to a write is lost, the call throws `unreachable`, which is
+ * Each call sends exactly one request: see io/http.ts. If the response to a write is lost, the call throws `unreachable`, which is
  * indefinite. Responses are read as streams, so that their size can be limited (body.ts).
  */
 
-import { once } from 'node:events';
 import http from 'node:http';
-import type Https from 'node:https';
-import { Readable } from 'node:stream';
-import type { Delays, Got } from 'got';
+import https from 'node:https';
 import type * as z from 'zod/mini';
+import { type HttpRequest, type HttpResponse, sendRequest } from '../../io/http.ts';
 import {
   type Dump,
   type DumpHeader,
@@ -97,12 +94,6 @@ const TRACE_PAGE = 500;
 /** Asks for kvctl's own API, because the node may serve that of a lab. */
 const NATIVELY = { [DIALECT_HEADER]: NATIVE };
 
-/** A response, whose body has yet to be read. */
-interface Begun {
-  readonly statusCode: number;
-  readonly body: AsyncIterable<Uint8Array>;
-}
-
 /**
  * Every call takes the base URL of a node, and throws only KvctlErrors. Admin calls, and writes to a cluster that kvctl started,
  * reach only programs that know the cluster's token.
@@ -110,11 +101,9 @@ interface Begun {
 export class KvClient {
   readonly #timeoutMs: number;
   readonly #access: Access;
-  readonly #agent = new http.Agent(AGENT_OPTIONS);
+  readonly #agents = { http: new http.Agent(AGENT_OPTIONS), https: new https.Agent(AGENT_OPTIONS) };
   /** By the URL of a node. */
-  readonly #introduced = new Map<string, HandshakeAgent>();
-  /** Loaded when it is needed, see `#sendSecurely`. */
-  #got: Promise<GotClient> | null = null;
+  readonly #handshakeAgents = new Map<string, HandshakeAgent>();
 
   constructor(options: KvClientOptions = {}) {
     this.#timeoutMs = options.timeoutMs ?? 30_000;
@@ -145,14 +134,14 @@ export class KvClient {
   /** Returns all rows of the node at one moment, with tombstones. */
   async dump(url: string): Promise<Dump> {
     const call: Call = { method: 'GET', url, path: '/dump?tombstones=1' };
-    const [body, { parseDump }] = await Promise.all([this.#stream(call), import('./dump.ts')]);
+    const [{ body }, { parseDump }] = await Promise.all([this.#stream(call), import('./dump.ts')]);
     return parseDump(body).catch(throwAs(call));
   }
 
   /** Does the same as `dump`, but yields the rows while they arrive. */
   async openDump(url: string): Promise<ReceivedDump> {
     const call: Call = { method: 'GET', url, path: '/dump?tombstones=1' };
-    const [body, { openDump }] = await Promise.all([this.#stream(call), import('./dump.ts')]);
+    const [{ body, close }, { openDump }] = await Promise.all([this.#stream(call), import('./dump.ts')]);
     const dump = await openDump(body).catch(throwAs(call));
     async function* batches() {
       try {
@@ -161,7 +150,7 @@ export class KvClient {
         throw failureOf(call, error);
       }
     }
-    return { ...dump, batches: batches(), end: () => void (body instanceof Readable && body.destroy()) };
+    return { ...dump, batches: batches(), end: close };
   }
 
   /**
@@ -170,7 +159,7 @@ export class KvClient {
    */
   async dumpHeader(url: string): Promise<DumpHeader> {
     const call: Call = { method: 'GET', url, path: '/dump?rows=0' };
-    const body = await this.#stream(call);
+    const { body } = await this.#stream(call);
     return parseResponse(call, 200, await textOf(body).catch(throwAs(call)), dumpHeader);
   }
 
@@ -203,7 +192,7 @@ export class KvClient {
   /** Yields the rows that the node gave up when it joined a newer leader, the oldest first. The caller may stop at any time. */
   async *rolledBack(url: string): AsyncGenerator<RolledBackItem> {
     const call: Call = { method: 'GET', url, path: '/admin/rolled-back' };
-    const [body, { linesOf, parseLine }] = await Promise.all([this.#stream(call), import('./lines.ts')]);
+    const [{ body }, { linesOf, parseLine }] = await Promise.all([this.#stream(call), import('./lines.ts')]);
     let isBegun = false;
     try {
       for await (const line of linesOf(body)) {
@@ -281,8 +270,7 @@ export class KvClient {
 
   /** Ends the calls that are under way. Nothing else needs it: idle connections close by themselves, and keep no process alive. */
   async close(): Promise<void> {
-    for (const agent of [this.#agent, ...this.#introduced.values()]) agent.destroy();
-    (await this.#got)?.httpsAgent.destroy();
+    for (const agent of [...Object.values(this.#agents), ...this.#handshakeAgents.values()]) agent.destroy();
   }
 
   /** `body` is JSON text. `nodeTimeoutMs` is the time that the node was given for the call. */
@@ -292,74 +280,28 @@ export class KvClient {
     return parseResponse(call, response.statusCode, await textOf(response.body).catch(throwAs(call)), schema);
   }
 
-  /** Returns the body of a success as a stream, which fails when nothing more has come for too long. */
-  async #stream(call: Call): Promise<AsyncIterable<Uint8Array>> {
-    const response = await this.#send(call, { connect: this.#timeoutMs, socket: this.#timeoutMs });
-    if (response.statusCode === 200) return response.body;
+  /** Returns a success. Reading its body fails when nothing more has come for too long. */
+  async #stream(call: Call): Promise<HttpResponse> {
+    const response = await this.#send(call, { socket: this.#timeoutMs });
+    if (response.statusCode === 200) return response;
     throw errorOf(call, response.statusCode, await textOf(response.body).catch(throwAs(call)));
   }
 
-  #send(call: Call, timeout: Delays, body?: string): Promise<Begun> {
-    return call.url.startsWith('http:') ? this.#sendPlainly(call, timeout, body) : this.#sendSecurely(call, timeout, body);
+  #send(call: Call, timeout: NonNullable<HttpRequest['timeout']>, body?: string): Promise<HttpResponse> {
+    const { method, path, signal } = call;
+    const headers = { ...NATIVELY, ...(body === undefined ? {} : { 'content-type': 'application/json' }) };
+    const request: HttpRequest = { method, path, headers, body, agent: this.#agents, timeout, signal };
+    return sendRequest(call.url, this.#authenticated(call, request)).catch(throwAs(call));
   }
 
-  /**
-   * Sends the request over node:http alone, because loading got takes longer than Node needs to start. Resolves when the response
-   * begins. If the time is over before its end, reading the body fails.
-   * @param request limits the time until the end of the response, `socket` that without any data
-   */
-  #sendPlainly(call: Call, { request: wholeMs, socket: silentMs }: Delays, body: string | undefined): Promise<Begun> {
-    return new Promise((resolve, reject) => {
-      const agent = this.#needsHandshake(call) ? this.#verifiedAt(call.url) : null;
-      // The path is sent as it is. A URL object would remove dots, and turn one key into another (api/key.ts).
-      const options = { method: call.method, path: call.path, agent: agent ?? this.#agent, headers: headersOf(body), signal: call.signal };
-      const request = http.request(call.url, options);
-      let response: http.IncomingMessage | undefined;
-      const giveUp = () => (response ?? request).destroy(new Error('no answer in time'));
-      const timer = setTimeout(giveUp, wholeMs ?? silentMs);
-      request.on('response', (begun) => {
-        response = begun;
-        if (wholeMs === undefined) {
-          clearTimeout(timer);
-          begun.setTimeout(silentMs ?? 0, giveUp);
-        }
-        // The code that reads the body receives the error, too. Without this handler, an error before that would end the process.
-        begun.on('error', () => undefined);
-        resolve({ statusCode: begun.statusCode ?? 0, body: begun });
-      });
-      request.on('error', (error) => reject(failureOf(call, error)));
-      request.on('close', () => clearTimeout(timer));
-      if (agent === null) request.end(body);
-      else {
-        request.on('socket', (socket) => {
-          const authorization = agent.authorizationOn(socket);
-          if (isAdmin(call) && authorization !== null) request.setHeader('authorization', authorization);
-          request.end(body);
-        });
-      }
-    });
-  }
-
-  /** Does the same over https, where a certificate shows who answers. */
-  async #sendSecurely(call: Call, timeout: Delays, body: string | undefined): Promise<Begun> {
-    this.#got ??= loadGot();
-    const { got, https } = await this.#got;
-    const { token = null } = this.#access;
-    const request = got.stream(call.url, {
-      method: call.method,
-      // The path is sent as it is, as in `#sendPlainly`.
-      request: (url, options) => https.request(url, { ...options, path: call.path }),
-      timeout,
-      signal: call.signal,
-      headers: { ...headersOf(body), ...(token !== null && isAdmin(call) ? { authorization: `Bearer ${token}` } : {}) },
-      ...(body === undefined ? {} : { body }),
-    });
-    // As in `#sendPlainly`, an error while the body is not being read would end the process.
-    request.on('error', () => undefined);
-    // Without this, got would wait for a body.
-    if (call.method === 'DELETE') request.end();
-    const [response] = await once(request, 'response').catch(throwAs(call));
-    return { statusCode: response.statusCode, body: request };
+  /** Over HTTPS, the certificate identifies the node, so it gets the token. Over HTTP, the node must first prove that it knows it. */
+  #authenticated(call: Call, request: HttpRequest): HttpRequest {
+    if (!this.#needsHandshake(call)) return request;
+    const adminHeaders = (authorization: string | null) => (isAdmin(call) && authorization !== null ? { authorization } : {});
+    if (call.url.startsWith('https:'))
+      return { ...request, headers: { ...request.headers, ...adminHeaders(`Bearer ${this.#access.token}`) } };
+    const agent = this.#verifiedAt(call.url);
+    return { ...request, agent: { http: agent }, headersOn: (socket) => adminHeaders(agent.authorizationOn(socket)) };
   }
 
   /** Users who name a node by its address may write there without a token, so it is up to them who gets the value. */
@@ -370,31 +312,14 @@ export class KvClient {
 
   #verifiedAt(url: string): HandshakeAgent {
     const expected = expectedAt(url, this.#access.token ?? '', this.#access, this.#timeoutMs);
-    const agent = this.#introduced.get(url) ?? new HandshakeAgent(expected, AGENT_OPTIONS);
-    this.#introduced.set(url, agent);
+    const agent = this.#handshakeAgents.get(url) ?? new HandshakeAgent(expected, AGENT_OPTIONS);
+    this.#handshakeAgents.set(url, agent);
     return agent;
   }
 }
 
 function isAdmin({ path }: Call): boolean {
   return path.startsWith('/admin/');
-}
-
-function headersOf(body: string | undefined): Readonly<Record<string, string>> {
-  return { ...NATIVELY, ...(body === undefined ? {} : { 'content-type': 'application/json' }) };
-}
-
-interface GotClient {
-  readonly got: Got;
-  readonly https: typeof Https;
-  readonly httpsAgent: Https.Agent;
-}
-
-async function loadGot(): Promise<GotClient> {
-  const [{ default: got }, { default: https }] = await Promise.all([import('got'), import('node:https')]);
-  const httpsAgent = new https.Agent(AGENT_OPTIONS);
-  const options = { agent: { https: httpsAgent }, retry: { limit: 0 }, followRedirect: false, throwHttpErrors: false, decompress: false };
-  return { got: got.extend(options), https, httpsAgent };
 }
 
 function throwAs(call: Call): (error: unknown) => never {

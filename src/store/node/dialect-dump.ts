@@ -3,6 +3,7 @@
  * them. The text is written while the data are read, so that they need not fit into memory.
  */
 
+import { Client, errors } from 'undici';
 import type { Ms } from '../../lib/units.ts';
 import { type Piece, renderPieces, type Texts } from '../api/labs/template.ts';
 import type { KvRecord } from '../core/record.ts';
@@ -82,19 +83,21 @@ async function* followersText(followers: readonly FollowerDump[]): AsyncIterable
 }
 
 /** Returns the follower's data as a stream, or an Error. */
-function ask(method: 'GET' | 'HEAD', { url, path, headers, timeoutMs }: DumpRequest): Promise<AsyncIterable<string> | Error> {
-  const { request } = process.getBuiltinModule(url.startsWith('https:') ? 'node:https' : 'node:http');
-  return new Promise((resolve) => {
-    const sent = request(`${url}${path}`, { method, agent: false, headers, timeout: timeoutMs }, (response) => {
-      const { statusCode, headers: got } = response;
-      if (statusCode === 200 && /^application\/json\b/.test(got['content-type'] ?? '')) return resolve(response.setEncoding('utf8'));
-      sent.destroy();
-      resolve(
-        new Error(`expected its data as JSON, got status ${statusCode} and ${got['content-type']}: give every node the same DIALECT`),
-      );
-    });
-    sent.on('timeout', () => sent.destroy(new Error(`expected an answer within ${timeoutMs} ms, got none`)));
-    sent.on('error', resolve);
-    sent.end();
-  });
+async function ask(method: 'GET' | 'HEAD', { url, path, headers, timeoutMs }: DumpRequest): Promise<AsyncIterable<string> | Error> {
+  const client = new Client(url, { connectTimeout: timeoutMs, headersTimeout: timeoutMs, bodyTimeout: timeoutMs });
+  try {
+    const { statusCode, headers: got, body } = await client.request({ method, path, headers, reset: true });
+    const type = got['content-type'];
+    if (statusCode !== 200 || !/^application\/json\b/.test(`${type}`)) {
+      body.on('error', () => undefined);
+      throw new Error(`expected its data as JSON, got status ${statusCode} and ${type}: give every node the same DIALECT`);
+    }
+    // This waits for the end of the response.
+    void client.close();
+    return body.setEncoding('utf8');
+  } catch (error) {
+    await client.destroy();
+    const isLate = error instanceof errors.HeadersTimeoutError || error instanceof errors.ConnectTimeoutError;
+    return isLate ? new Error(`expected an answer within ${timeoutMs} ms, got none`) : (error as Error);
+  }
 }

@@ -1,0 +1,100 @@
+/**
+ * Sends a single HTTP or HTTPS request with got. Nothing is tried again, no redirect is followed, and no proxy variable is read.
+ *
+ * Invariant: the path and the names of headers are sent exactly as given. Errors are those of the socket or the agent, without got's
+ * wrapper, which contains the request and so its token.
+ */
+import { once } from 'node:events';
+import http from 'node:http';
+import https from 'node:https';
+import type { Socket } from 'node:net';
+import got, { type Agents, type Delays, type Method, type PlainResponse, RequestError } from 'got';
+
+type Headers = Readonly<Record<string, string>>;
+
+export interface HttpRequest {
+  readonly method: Method;
+  /** Path and query. */
+  readonly path: string;
+  readonly headers: Headers;
+  readonly body?: string | undefined;
+  readonly agent: Agents;
+  /** In ms: `request` until the end of the response, `socket` without any data. */
+  readonly timeout?: Pick<Delays, 'request' | 'socket'>;
+  readonly signal?: AbortSignal | undefined;
+  /** Accepts the small mistakes of hand-written servers, like a line feed without a carriage return. */
+  readonly isLenient?: boolean;
+  /** Returns headers that depend on the connection. The request is then not written before the agent has one. */
+  readonly headersOn?: ((socket: Socket) => Headers) | undefined;
+}
+
+/** A response whose body has yet to be read. */
+export interface HttpResponse {
+  readonly statusCode: number;
+  readonly headers: http.IncomingHttpHeaders;
+  /** A stream, so that the reader can limit its size. */
+  readonly body: AsyncIterable<Uint8Array>;
+  /** Ends a response that is not read to its end. */
+  readonly close: () => void;
+}
+
+const client = got.extend({
+  retry: { limit: 0 },
+  followRedirect: false,
+  throwHttpErrors: false,
+  decompress: false,
+  // Node reports a response that ends early, as a connection that was reset.
+  strictContentLength: false,
+  headers: { 'user-agent': undefined },
+});
+
+/** Resolves when the response begins. If the timeout or the signal comes later, reading the body fails. */
+export async function sendRequest(origin: string, request: HttpRequest): Promise<HttpResponse> {
+  const { method, headers, body, agent, timeout = {}, signal } = request;
+  const stream = client.stream(origin, {
+    method,
+    headers,
+    agent,
+    timeout,
+    signal,
+    ...(body === undefined ? {} : { body, allowGetBody: true }),
+    request: (url, options) => open(url, options, request),
+  });
+  // The reader of the body receives the error, too. Without this handler, an error before that would end the process.
+  stream.on('error', () => undefined);
+  // Otherwise got waits for a body.
+  if (body === undefined && method !== 'GET') stream.end();
+  const [response] = (await once(stream, 'response').catch(throwCause)) as [PlainResponse];
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    try {
+      yield* stream;
+    } catch (error) {
+      throwCause(error);
+    }
+  }
+  return { statusCode: response.statusCode, headers: response.headers, body: chunks(), close: () => void stream.destroy() };
+}
+
+/** Undoes what got normalises: a URL removes dots from a path, which turns one key into another, and small servers expect `Content-Length`. */
+function open(url: URL, options: http.RequestOptions, request: HttpRequest): http.ClientRequest | Promise<http.ClientRequest> {
+  const names = ['Content-Length', ...Object.keys(request.headers)];
+  const asGiven = (name: string) => names.find((given) => given.toLowerCase() === name) ?? name;
+  const opened = (url.protocol === 'https:' ? https : http).request(url, {
+    ...options,
+    path: request.path,
+    headers: Object.fromEntries(Object.entries(options.headers ?? {}).map(([name, value]) => [asGiven(name), value])),
+    // Until the connection is made, the agent's short timeout for idle connections would apply.
+    timeout: request.timeout?.socket,
+    insecureHTTPParser: request.isLenient ?? false,
+  });
+  const { headersOn } = request;
+  if (headersOn === undefined) return opened;
+  // got does not listen to a request that it has given up meanwhile.
+  opened.on('error', () => undefined);
+  return once(opened, 'socket').then(([socket]) => opened.setHeaders(new Map(Object.entries(headersOn(socket)))));
+}
+
+function throwCause(error: unknown): never {
+  if (!(error instanceof RequestError)) throw error;
+  throw error.cause instanceof Error ? error.cause : Object.assign(new Error(error.message), { code: error.code });
+}
