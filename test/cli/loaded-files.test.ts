@@ -18,14 +18,10 @@ await import(process.argv[1]);
 process.stdout.write(JSON.stringify(files));
 `;
 
-test.each([
-  ['cli/commands/put', 44],
-  ['cli/commands/get', 41],
-  ['pages/dashboard/command', 88],
-])('%s.ts loads at most %i files of ours', async (name, most) => {
-  const module = join(packageRoot, 'src', `${name}.ts`);
+test.each(['put', 'get', 'status', 'parity'])('`kvctl %s` loads neither the benchmark nor the code for programs of users', async (name) => {
+  const module = join(packageRoot, 'src', 'cli', 'commands', `${name}.ts`);
   const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', PROGRAM, module]);
   const files: string[] = JSON.parse(stdout);
-  expect(files).toContain(`${name}.ts`);
-  expect(files.length, files.join('\n')).toBeLessThanOrEqual(most);
+  expect(files).toContain(`cli/commands/${name}.ts`);
+  expect(files.filter((file) => /^(bench\/(run-experiment|execute|testbeds)|labs\/(lab|submission))\b/.test(file))).toEqual([]);
 });

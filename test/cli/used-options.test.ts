@@ -3,7 +3,7 @@ import { Command } from 'commander';
 import { expect, test } from 'vitest';
 import * as bench from '../../src/cli/commands/bench.ts';
 import * as run from '../../src/cli/commands/run.ts';
-import { programOf } from '../../src/cli/experiment/bench-program.ts';
+import { programOf } from '../../src/cli/options/program.ts';
 import { sharedHome } from '../e2e/home-per-test.ts';
 import { expectPlay } from '../support/play.ts';
 import { watchedContext } from './experiment/watched.ts';

@@ -16,10 +16,9 @@ import { count } from '../../lib/text.ts';
 import type { FollowerLog } from '../../store/api/api.ts';
 import { isEngine } from '../../store/api/store.ts';
 import type { Context } from '../context.ts';
-import { type Program, type ProgramOptions, programOf } from '../experiment/bench-program.ts';
-import { compareProgram } from '../experiment/parity-program.ts';
 import { collectPeers } from '../options/external-servers.ts';
 import { duration, examples, path, usage } from '../options/parsers.ts';
+import { type Program, type ProgramOptions, programOf } from '../options/program.ts';
 import { type ChosenNode, chosenNodeOf } from '../target.ts';
 
 interface ParityOptions extends Pick<ProgramOptions, 'follower' | 'mapping' | 'trust'> {
@@ -101,6 +100,8 @@ export async function run(context: Context, options: ParityOptions, directory?: 
 async function parityOfProgram(context: Context, { wait, full, ...options }: ParityOptions, program: Program): Promise<number> {
   if (wait !== undefined || full !== undefined)
     throw usage(`--${wait === undefined ? 'full' : 'wait'}: expected none with a program of your own, which is always compared to the end`);
+  // It loads the benchmark, the reports and the sandbox.
+  const { compareProgram } = await import('../experiment/parity-program.ts');
   const { rows, run: ran, settings, explanation } = await compareProgram(context, program, options, DEFAULT_SEED);
   const { out } = context;
   // The numbers of the writes are kvctl's own, so the story of one key says more.

@@ -7,9 +7,7 @@ import { checkLoad, type LoadOptions } from '../../bench/plan/load.ts';
 import type { MeasureOptions } from '../../bench/run-experiment.ts';
 import { describeLab, type LabPlan, type LabPlanOptions, planLab } from '../../bench/testbeds/program/plan.ts';
 import { LabTestbed } from '../../bench/testbeds/program/testbed.ts';
-import type { RemoteAddress } from '../../cluster/inspect/cluster-ref.ts';
 import { ASSIGNED_DELAY, type Lab, type LabOptions, openLab, readLab, startLab } from '../../labs/lab.ts';
-import type { LabNode } from '../../labs/servers.ts';
 import type { DelayRange, FileSettings } from '../../labs/submission/file-settings.ts';
 import { parseDistribution } from '../../lib/distribution.ts';
 import { EXIT } from '../../lib/errors.ts';
@@ -17,23 +15,11 @@ import { count } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { runningServers } from '../options/external-servers.ts';
 import { type RowLimit, withLimits } from '../options/fail-on.ts';
-import { flagOf, orUsage, usage } from '../options/parsers.ts';
+import { orUsage, usage } from '../options/parsers.ts';
+import type { Program, ProgramOptions } from '../options/program.ts';
 import { afterwards } from '../views/plan.ts';
 import { runRepeatedly } from './repeat-runs.ts';
 import { type ExperimentOptions, runExperiment } from './run-experiment.ts';
-
-/** The options that describe the program. */
-export interface ProgramOptions {
-  readonly mapping?: string;
-  readonly trust?: boolean;
-  readonly follower?: readonly LabNode[];
-  readonly quorumCmd?: string;
-  /** The same as a single one of `quorums`. */
-  readonly quorum?: number;
-  readonly quorums: readonly number[] | null;
-  /** As in `--delay`. */
-  readonly delay: string | null;
-}
 
 export interface LabBenchOptions extends ProgramOptions, Pick<ExperimentOptions, 'out' | 'openReport'> {
   readonly load: LoadOptions;
@@ -46,25 +32,6 @@ export interface LabBenchOptions extends ProgramOptions, Pick<ExperimentOptions,
 
 /** After this time a request counts as unanswered, in ms. */
 const TIMEOUT_MS = 30_000;
-
-/** A directory with a Compose file, or servers that already run. */
-export type Program = { readonly root: string } | { readonly remote: RemoteAddress };
-
-/** Returns the program to measure instead of a cluster of kvctl; null if none is named. Throws `usage`. */
-export function programOf({ remote }: Context, options: Partial<ProgramOptions>, directory: string | undefined): Program | null {
-  const { follower, quorumCmd } = options;
-  if (directory !== undefined) {
-    if (remote !== null) throw usage(`expected --leader URL or a directory, got both: ${directory}`);
-    const strange = follower === undefined ? quorumCmd && '--quorum-cmd' : '--follower';
-    if (strange) throw usage(`${strange}: expected only with --leader URL, because the Compose file names the servers`);
-    return { root: directory };
-  }
-  if (follower !== undefined && remote !== null) return { remote };
-  const lonely = (['follower', 'quorumCmd', 'quorum', 'mapping', 'trust'] as const).find((name) => options[name] !== undefined);
-  if (lonely === undefined) return null;
-  const place = lonely === 'follower' ? '--leader URL' : 'a directory, or --leader URL --follower URL';
-  throw usage(`${flagOf(lonely)}: expected only with ${place}, for a program of your own`);
-}
 
 /** Returns the exit code. Throws `usage`, `node_failed` and `no_engine`. */
 export async function benchLab(context: Context, program: Program, options: LabBenchOptions): Promise<number> {

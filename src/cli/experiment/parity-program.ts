@@ -14,7 +14,8 @@ import { formatDistribution } from '../../lib/distribution.ts';
 import { Prng } from '../../lib/prng.ts';
 import { count, list, visible } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
-import { type Program, type ProgramOptions, planProgram } from './bench-program.ts';
+import type { Program, ProgramOptions } from '../options/program.ts';
+import { planProgram } from './bench-program.ts';
 
 /** Enough that writes of the same key are often concurrent, which shows followers that keep the wrong one. */
 const WRITES = 200;
