@@ -28,9 +28,9 @@ function outputOf(shell: string, ...args: readonly string[]): string {
  * Returns what bash offers at the end of a line.
  * @param words the line as bash splits it
  */
-async function offered(words: readonly string[]): Promise<string[]> {
+async function offered(words: readonly string[], setUp = 'compopt() { echo "compopt $*"; }'): Promise<string[]> {
   const program = `${await scriptFor('bash')}
-compopt() { echo "compopt $*"; }
+${setUp}
 COMP_WORDS=(${words.map((word) => `'${word}'`).join(' ')})
 COMP_CWORD=$((\${#COMP_WORDS[@]} - 1))
 "$(complete -p kvctl | sed 's/.*-F \\([^ ]*\\) .*/\\1/')"
@@ -45,6 +45,11 @@ test.each<[string, string[], string[]]>([
   ['choices, whatever stands before them', ['kvctl', 'get', '$HOME', '--read', 'l'], ['local', 'linearizable']],
 ])('bash, having read its script offers %s', async (_name, words, expected) => {
   expect(new Set(await offered(words))).toEqual(new Set(expected));
+});
+
+test('bash without compopt, as on macOS, offers file names', async () => {
+  const setUp = `enable -n compopt 2>/dev/null || true; cd '${home.path}'; touch 'a token'`;
+  expect(await offered(['kvctl', 'status', '--token-file', 'a'], setUp)).toEqual(['a token']);
 });
 
 test('zsh reads its script, and offers node names', async (ctx) => {

@@ -12,7 +12,7 @@ export function describe(command: Command): void {
   command.addArgument(new Argument('<shell>', 'the shell').choices(['bash', 'zsh', 'fish'])).addHelpText(
     'after',
     `${examples(
-      'source <(kvctl completion bash)',
+      'eval "$(kvctl completion bash)"',
       'source <(kvctl completion zsh)',
       'kvctl completion fish > ~/.config/fish/completions/kvctl.fish',
     )}\n\nAdd the first or second command to ~/.bashrc or ~/.zshrc to keep it. \
@@ -24,17 +24,21 @@ export async function run(context: Context, _options: object, shell: Shell): Pro
   context.out.result({ table: () => SCRIPTS[shell], json: { shell, script: SCRIPTS[shell] }, content: 'value' });
 }
 
-/** bash splits words at `=`, which candidates.ts takes into account. `:files` asks the shell to complete file names. */
+/** bash splits words at `=`, which candidates.ts takes into account. `:files` asks the shell to complete file names. bash 3.2 of macOS has no `compopt`. */
 const BASH = `\
 # kvctl completion for bash
 _kvctl() {
   local line
   COMPREPLY=()
   while IFS=$'\\t' read -r line _; do
-    if [[ $line == :files ]]; then compopt -o default; return; fi
+    if [[ $line == :files ]]; then
+      if type compopt &>/dev/null; then compopt -o default; return; fi
+      while IFS= read -r line; do COMPREPLY+=("$line"); done < <(compgen -f -- "\${COMP_WORDS[COMP_CWORD]}")
+      return
+    fi
     COMPREPLY+=("$line")
   done < <("\${COMP_WORDS[0]}" __complete "\${COMP_WORDS[@]:1:COMP_CWORD}" 2>/dev/null)
-  if [[ \${#COMPREPLY[@]} -eq 1 && \${COMPREPLY[0]} == *[,=] ]]; then compopt -o nospace; fi
+  if [[ \${#COMPREPLY[@]} -eq 1 && \${COMPREPLY[0]} == *[,=] ]] && type compopt &>/dev/null; then compopt -o nospace; fi
 }
 complete -F _kvctl kvctl
 `;
