@@ -1,5 +1,5 @@
 // Makes dist/: the programs of kvctl, each with the packages that it needs. So an installed kvctl brings no tree of packages, and starts
-// quickly. npm runs this after `npm ci`, before `npm pack`, and when it installs kvctl from git.
+// quickly. Packages are bundled as they are: nothing edits them.
 //
 //   node scripts/build.mjs            also: npm run build
 //   node scripts/build.mjs TARGET     only what the image of a node has, into the directory TARGET (Dockerfile)
@@ -26,13 +26,11 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs';
-import { createRequire, isBuiltin } from 'node:module';
+import { createRequire } from 'node:module';
 import { basename, dirname, join, relative } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { PROGRAMS } from '../bin/programs.mjs';
-
-/** @typedef {Pick<import('rolldown').PluginContext, 'getModuleInfo' | 'getModuleIds'>} Graph */
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const dist = join(root, 'dist');
@@ -46,9 +44,6 @@ const NODE = ['node/main', 'node/store/sqlite-worker'];
 
 /** What runs for long, so that an upgrade may come meanwhile. */
 const SINGLE_FILES = Object.keys(PROGRAMS).filter((program) => program !== COMMAND_LINE);
-
-/** The commands that users often type one after the other. */
-const QUICK_COMMANDS = ['put', 'get', 'del', 'list', 'status', 'quorum'];
 
 /** The files of packages that are read and not imported, as `resolveAsset` names them. */
 const ASSETS = ['dejavu-fonts-ttf/ttf/DejaVuSansCondensed.ttf', 'dejavu-fonts-ttf/ttf/DejaVuSansCondensed-Bold.ttf'];
@@ -67,106 +62,6 @@ const KEPT_MS = 24 * 3_600_000;
 
 /** Some file systems note the time of a change in steps of two seconds. */
 const COARSEST_MS = 2_000;
-
-/** Modules of Node that take long to load, and that a quick command seldom needs. */
-const LATE_BUILTINS = ['node:child_process', 'node:crypto', 'node:fs/promises', 'node:sqlite'];
-
-/** The chunks with what each quick command loads; see `writePrograms`. */
-const QUICK_CHUNKS = ['start', 'ask'];
-
-/** Returns functions and classes of a module, which load it when they are first used. */
-const late = `const late = (load) => new Proxy({}, {
-  get: (_, name) => new Proxy(function () {}, {
-    get: (_, member) => load()[name][member],
-    apply: (_, self, args) => Reflect.apply(load()[name], self, args),
-    construct: (_, args) => Reflect.construct(load()[name], args),
-  }),
-});`;
-
-/**
- * @param {string} chunk
- * @param {string} builtin
- */
-function isLate(chunk, builtin) {
-  return QUICK_CHUNKS.includes(chunk) && LATE_BUILTINS.includes(builtin);
-}
-
-/**
- * Takes the modules of Node itself without `import`, which reads all members of such a module. Some of them load others when they are read, like
- * an HTTP client and web cryptography, and kvctl uses none of these.
- * @type {import('rolldown').Plugin}
- */
-const lightBuiltins = {
-  name: 'light-builtins',
-  renderChunk(code, { name }) {
-    const light = code.replaceAll(
-      /^import (?:([^"'{]+?) from |(?:([\w$]+), )?\{([^}]*)\} from )?"([^"]+)";$/gm,
-      (line, whole, main, names, from) => {
-        if (!isBuiltin(from)) return line;
-        const builtin = `globalThis.process.getBuiltinModule("${from}")`;
-        const taken = isLate(name, from) ? `late(() => ${builtin})` : builtin;
-        const defaults = (whole ?? main)?.replace('* as ', '');
-        const members = names?.replaceAll(' as ', ': ').replace(/\bdefault: ([\w$]+),?/, '');
-        return [
-          ...(defaults === undefined ? [] : [`const ${defaults} = ${taken};`]),
-          ...(members === undefined ? [] : [`const {${members}} = ${taken};`]),
-        ].join(' ');
-      },
-    );
-    return light.includes('late(() => ') ? `${late}\n${light}` : light;
-  },
-};
-
-/** Of all media types, a node sends or takes only these. */
-const MEDIA_TYPES = [
-  'application/json',
-  'application/octet-stream',
-  'application/x-ndjson',
-  'application/x-www-form-urlencoded',
-  'multipart/form-data',
-  'text/html',
-  'text/plain',
-];
-
-/** Bodies are read as UTF-8, which Node can do; see co-body. */
-const UTF_8_ONLY = `exports.getDecoder = (encoding) => {
-  if (!/^utf-?8$/i.test(encoding)) throw new Error("Encoding not recognized: '" + encoding + "'");
-  const decoder = new TextDecoder();
-  return { write: (chunk) => decoder.decode(chunk, { stream: true }), end: () => decoder.decode() };
-};`;
-
-/**
- * Leaves out of a node what its packages bring along and it never uses, because a sixth of the processor time of its start went there: the tables of
- * all character sets and media types, and HTTP/2, which no node speaks to another.
- * @type {import('rolldown').Plugin}
- */
-const slimPackages = {
-  name: 'slim-packages',
-  load(id) {
-    const file = id.replaceAll('\\', '/');
-    if (file.endsWith('/iconv-lite/lib/index.js')) return UTF_8_ONLY;
-    if (!file.endsWith('/mime-db/db.json')) return null;
-    const all = JSON.parse(readFileSync(id, 'utf8'));
-    return JSON.stringify(Object.fromEntries(MEDIA_TYPES.map((type) => [type, all[type]])));
-  },
-  transform(code, id) {
-    // What undici itself takes where Node has no HTTP/2.
-    return id.endsWith('client-h2.js') ? code.replace("require('node:http2')", '{ constants: {} }') : null;
-  },
-};
-
-/**
- * src/cli/output/output.ts gives cli-table3 only characters of one column, and control characters of none. The package that it would measure them with
- * needs longer to compile its list of emojis than the table takes.
- * @type {import('rolldown').Plugin}
- */
-const plainWidths = {
-  name: 'plain-widths',
-  transform(code, id) {
-    if (!id.replaceAll('\\', '/').endsWith('/cli-table3/src/utils.js')) return null;
-    return code.replace("require('string-width')", String.raw`(text) => text.replace(/[\x00-\x1f\x7f]/g, '').length`);
-  },
-};
 
 async function build() {
   // An installed package has a build, and no sources.
@@ -205,7 +100,7 @@ async function writeImage(target) {
   mkdirSync(programs, { recursive: true });
   if (existsSync(join(root, 'src', 'store', 'node'))) {
     const files = [];
-    for (const program of NODE) files.push(...(await bundle(programs, [program], false)));
+    for (const program of NODE) files.push(...(await bundle(programs, program)));
     writeFileSync(join(target, 'LICENSES.txt'), licencesOf(files));
   } else {
     const { directory } = JSON.parse(readFileSync(join(dist, 'build.json'), 'utf8'));
@@ -230,15 +125,8 @@ async function writeImage(target) {
  * @returns {Promise<string[]>}
  */
 async function writePrograms(directory) {
-  /** Modules that are always loaded at the start, or by every quick command, go into one chunk each: a file takes longer to find than to run. */
-  const chunks = new Map();
-  const groups = [{ debugName: 'chunks', name: (/** @type {string} */ id) => chunks.get(id) ?? null }];
-  const files = await bundle(directory, [COMMAND_LINE], { groups, includeDependenciesRecursively: false }, (graph) => {
-    const commands = QUICK_COMMANDS.map((verb) => join(root, 'src', 'cli', 'commands', `${verb}.ts`));
-    for (const id of loadedWith(graph, [...commands, join(root, 'src', 'cli', 'output', 'output.ts')])) chunks.set(id, 'ask');
-    for (const id of loadedWith(graph, [sourceOf(COMMAND_LINE)])) chunks.set(id, 'start');
-  });
-  for (const program of SINGLE_FILES) files.push(...(await bundle(directory, [program], false)));
+  const files = await bundle(directory, COMMAND_LINE);
+  for (const program of SINGLE_FILES) files.push(...(await bundle(directory, program)));
   mkdirSync(join(directory, 'assets'));
   for (const asset of ASSETS) {
     const file = require.resolve(asset);
@@ -251,35 +139,24 @@ async function writePrograms(directory) {
 /**
  * Returns the files that were bundled.
  * @param {string} directory
- * @param {readonly string[]} programs
- * @param {NonNullable<import('rolldown').OutputOptions['codeSplitting']>} codeSplitting false for a single file, in which parts still run only when they are needed
- * @param {(graph: Graph) => void} [onGraph] called before the chunks are made
+ * @param {string} program
  * @returns {Promise<string[]>}
  */
-async function bundle(directory, programs, codeSplitting, onGraph) {
+async function bundle(directory, program) {
   const { rolldown } = await import('rolldown');
-  // Several versions of this package would come along, each with its own list of all media types, which takes a tenth of a node's start to read.
-  const alias = { 'mime-types': createRequire(require.resolve('koa')).resolve('mime-types') };
   /** @type {string[]} */
   const files = [];
   const made = await rolldown({
     cwd: root,
-    input: Object.fromEntries(programs.map((program) => [nameOf(program), sourceOf(program)])),
+    input: { [nameOf(program)]: sourceOf(program) },
     platform: 'node',
     external: NOT_BUNDLED,
-    resolve: { alias },
     preserveEntrySignatures: 'allow-extension',
-    // undici's own name for a build without its second, experimental parser.
-    transform: { define: { esbuildDetection: 'true' } },
     plugins: [
-      lightBuiltins,
-      plainWidths,
-      ...(NODE.includes(programs[0] ?? '') ? [slimPackages] : []),
       {
-        name: 'graph',
+        name: 'list-files',
         buildEnd() {
           files.push(...this.getModuleIds());
-          onGraph?.(this);
         },
       },
     ],
@@ -290,7 +167,7 @@ async function bundle(directory, programs, codeSplitting, onGraph) {
     dir: directory,
     entryFileNames: '[name].js',
     chunkFileNames: '[name]-[hash].js',
-    codeSplitting,
+    codeSplitting: program === COMMAND_LINE,
     // Node says nothing of old functions that packages call, but takes a package in a program for the program.
     banner: ({ isEntry }) => (isEntry ? 'process.noDeprecation = true;' : ''),
     // With any other character, the text of a program takes twice the memory.
@@ -313,18 +190,6 @@ function sourceOf(program) {
  */
 function nameOf(program) {
   return program.endsWith('-worker') ? basename(program) : program.replaceAll('/', '-');
-}
-
-/**
- * Returns the modules that are loaded with these, and themselves.
- * @param {Graph} graph
- * @param {readonly string[]} modules
- * @returns {Set<string>}
- */
-function loadedWith(graph, modules) {
-  const found = new Set(modules);
-  for (const id of found) for (const next of graph.getModuleInfo(id)?.importedIds ?? []) found.add(next);
-  return found;
 }
 
 /** @param {string} directory */

@@ -1,6 +1,7 @@
 // A checkout runs its build only as long as no source has changed.
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, readdirSync, readFileSync, statSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
+import { isBuiltin } from 'node:module';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { packageRoot } from '#entry';
@@ -70,7 +71,11 @@ test('what a cluster runs names no other file of the build, so that it runs on w
     'databases-gateway-main',
   ]) {
     const text = readFileSync(join(checkout, 'dist', directory, `${program}.js`), 'utf8');
-    expect(text.match(/(?:^import .*|^} from .*|\bimport\(['"`][^)]*\))$/gm) ?? [], program).toEqual([]);
+    const imported = [...text.matchAll(/(?:^import (?:.* from )?|^} from |\bimport\()["'`]([^"'`]+)/gm)].map(([, name = '']) => name);
+    expect(
+      imported.filter((name) => !isBuiltin(name)),
+      program,
+    ).toEqual([]);
   }
 });
 

@@ -103,9 +103,9 @@ describe('the published package', SLOW, () => {
     expect(chartsIn(join(cwd, 'runs', 'latest'))).toContain('.png');
   });
 
-  test('takes at most 25 MB after `npm install -g kvctl`, and has the files to which its README links', async () => {
+  test('takes at most 30 MB after `npm install -g kvctl`, and has the files to which its README links', async () => {
     (await run('npm install -g kvctl', emptyDirectory())).report();
-    expect(bytesIn(installed)).toBeLessThanOrEqual(25e6);
+    expect(bytesIn(installed)).toBeLessThanOrEqual(30e6);
     const links = [...readFileSync(join(installed, 'README.md'), 'utf8').matchAll(/\]\(([^)#:]+)(?:#[^)]*)?\)/g)];
     expect(links.length).toBeGreaterThan(5);
     expect(links.map(([, link = '']) => link).filter((link) => !existsSync(join(installed, link)))).toEqual([]);

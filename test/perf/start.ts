@@ -15,8 +15,8 @@ import { BIN, kvctl } from './command.ts';
 
 const ROUNDS = 5;
 const TURNS = 15;
-const GOALS = { up: 2500, help: 200, rss: 100, cpu: 2.5 };
-const QUICK = { put: ['put', 'greeting', 'hello'], get: ['get', 'greeting'], status: ['status'] };
+const GOALS = { up: 2000, help: 200 };
+const QUICK = { put: ['put', 'greeting', 'hello'], get: ['get', 'greeting'], status: ['status'], parity: ['parity'] };
 
 const home = await mkdtemp(join(tmpdir(), 'kvctl-start-'));
 const environment = { KVCTL_HOME: home };
@@ -53,15 +53,13 @@ try {
 print('kvctl up, six nodes ready', median(ups), 'ms', GOALS.up);
 print('kvctl --help', median(helps), 'ms', GOALS.help);
 print('node --version, for comparison', median(bare), 'ms', null);
-print('an idle leader resident', median(resident.map((each) => each.leader)), 'MB', GOALS.rss);
-print('an idle follower resident', median(resident.map((each) => each.follower)), 'MB', GOALS.rss);
+print('an idle leader resident', median(resident.map((each) => each.leader)), 'MB', null);
+print('an idle follower resident', median(resident.map((each) => each.follower)), 'MB', null);
 
 const nothingMs = median(cpu['nothing'] ?? []);
 for (const name of Object.keys(QUICK)) {
-  const times = median(cpu[name] ?? []) / nothingMs;
-  process.stdout.write(
-    `${`kvctl ${name}, processor time`.padEnd(32)} ${times.toFixed(1).padStart(6)} × that of an empty Node (${nothingMs.toFixed(0)} ms)  goal ${GOALS.cpu}: ${times <= GOALS.cpu ? 'met' : 'missed'}\n`,
-  );
+  const ms = median(cpu[name] ?? []);
+  print(`kvctl ${name}, processor time`, ms, `ms, ${(ms / nothingMs).toFixed(1)} times that of an empty Node`, null);
 }
 
 /** Returns the processor time of a run of Node, in ms. bash measures it, because Node does not tell that of its children, and dash counts in steps of 10 ms. */

@@ -2,7 +2,7 @@
  * The HTTP server of a node. It handles the two most frequent routes itself
  * (hot.ts), those of a lab by dialect.ts, and all others by a Koa application.
  */
-import type { IncomingMessage, Server, ServerResponse } from 'node:http';
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import Router from '@koa/router';
@@ -15,7 +15,6 @@ import { receiverCheck } from './addressed.ts';
 import { authorizer, hostChecker, needsToken, proofFor } from './auth.ts';
 import { Bodies, mediaTypeError } from './body.ts';
 import { BrokenRequests } from './broken-requests.ts';
-import { createServer } from './builtin.ts';
 import { fail, type NodeContext, type NodeParts } from './context.ts';
 import { DialectRoutes, isNative } from './dialect.ts';
 import { fastPathRoutes, isForStream, maxBodyBytes, streamReceiver } from './fast-path.ts';

@@ -4,13 +4,14 @@
  * Requests of administrators and other nodes need the cluster's token. In addition, the header Host must name this node. Otherwise any web
  * page could call it from a visitor's browser, by letting its own domain point to 127.0.0.1 (DNS rebinding).
  */
+
+import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { KvctlError } from '../../lib/errors.ts';
 import { quorumCurl, tokenExpression } from '../api/curl.ts';
 import { parseQuery } from '../api/query.ts';
 import type { Member } from '../core/record.ts';
 import { NO_TOKEN, type Prover } from '../handshake/proof.ts';
-import { createHash, timingSafeEqual } from './builtin.ts';
 import type { NodeConfig } from './config.ts';
 
 export type Authorize = (request: IncomingMessage) => void;

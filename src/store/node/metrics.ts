@@ -1,9 +1,6 @@
 /** Prometheus metrics of a node. Their names, units and labels must not change, because users' dashboards depend on them. */
 import { monitorEventLoopDelay } from 'node:perf_hooks';
-import Counter from 'prom-client/lib/counter.js';
-import Gauge from 'prom-client/lib/gauge.js';
-import Histogram from 'prom-client/lib/histogram.js';
-import Registry from 'prom-client/lib/registry.js';
+import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { Clock } from '../../io/clock.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { ReplicaStatus } from '../api/api.ts';

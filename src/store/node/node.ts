@@ -2,6 +2,8 @@
  * Builds a node from its configuration: core, store, clock, connections and HTTP server. main.ts runs one as a process; tests
  * also run several in their own.
  */
+
+import { randomBytes, randomInt, randomUUID } from 'node:crypto';
 import { statSync } from 'node:fs';
 import type { Server } from 'node:http';
 import { join } from 'node:path';
@@ -14,7 +16,6 @@ import type { NodeId } from '../core/message.ts';
 import { EMPTY_POSITION, type HardState, type Member } from '../core/record.ts';
 import { Replica } from '../core/replica.ts';
 import { createApp } from './app.ts';
-import { randomBytes, randomInt, randomUUID } from './builtin.ts';
 import type { NodeConfig } from './config.ts';
 import { ConfiguredQuorum } from './configured-quorum.ts';
 import { Failpoints } from './failpoints.ts';

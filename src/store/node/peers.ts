@@ -6,9 +6,7 @@
  * (store/handshake).
  */
 import type { Socket } from 'node:net';
-// Only these parts are imported. undici's main module also loads fetch, WebSocket and caches, which take 9 MB in each node.
-import buildConnector from 'undici/lib/core/connect.js';
-import Pool from 'undici/lib/dispatcher/pool.js';
+import { buildConnector, Pool } from 'undici';
 import { encodeRequest, FROM_HEADER, INTERNAL_PATHS, MAX_ROWS_BYTES, STREAM_PROTOCOL, TO_HEADER } from '../api/internal.ts';
 import { decodeResponse } from '../api/internal-responses.ts';
 import type { NodeId, PeerRequest, PeerResponse } from '../core/message.ts';

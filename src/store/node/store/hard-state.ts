@@ -8,6 +8,7 @@
  * Each start of the node is an "opening" of the data file, and gets a random name. The data file has the name of the last opening, and this
  * file has the last two. If they do not match, one of the files is a copy from another time.
  */
+import { randomUUID } from 'node:crypto';
 import { open, readFile, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { HardState } from '../../core/record.ts';
@@ -15,9 +16,6 @@ import { withText } from './checksum.ts';
 import { syncDirectory, untilFilesOpen } from './directory.ts';
 import { damaged, nodeOf, storageError } from './file-errors.ts';
 import { reasonOf, StoreError } from './store-error.ts';
-
-/** An ES import would load all of WebCrypto into every node; see node/builtin.ts. */
-const { randomUUID } = process.getBuiltinModule('node:crypto');
 
 const HARD_STATE_FILE = 'hard-state.json';
 
