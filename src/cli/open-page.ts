@@ -1,6 +1,8 @@
 /** Shows a page in the user's browser. */
-import { spawn } from 'node:child_process';
+
 import { resolve } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { execa } from 'execa';
 import type { Context } from './context.ts';
 
 const OPENERS: Partial<Record<NodeJS.Platform, readonly [command: string, ...args: string[]]>> = {
@@ -20,19 +22,11 @@ export async function openPage({ out, signal }: Context, page: string, shown = p
   const { outlivingCommand } = await import('../io/outliving-command.ts');
   const [command, ...options] = OPENERS[process.platform] ?? ['xdg-open'];
   const [file, ...args] = outlivingCommand([command, ...options, URL.canParse(page) ? page : resolve(page)]);
-  const isOpened = await new Promise<boolean>((settled) => {
-    // The browser must outlive kvctl, and its many messages must not appear on stderr. It starts in another directory, because it
-    // would keep the present one from being unmounted.
-    const opener = spawn(file, args, { detached: true, stdio: 'ignore', cwd: '/' });
-    const timer = setTimeout(() => settled(true), FAILURE_MS);
-    const settle = (isOpened: boolean) => {
-      clearTimeout(timer);
-      settled(isOpened);
-    };
-    opener.on('error', () => settle(false));
-    // xdg-open says by its exit code that it found no browser.
-    opener.on('exit', (code) => settle(code === 0));
-    opener.unref();
-  });
+  // The browser must outlive kvctl, and its many messages must not appear on stderr. It starts in another directory, because it
+  // would keep the present one from being unmounted.
+  const opener = execa(file, args, { detached: true, stdio: 'ignore', cwd: '/', reject: false });
+  // xdg-open says by its exit code that it found no browser.
+  const isOpened = await Promise.race([opener.then(({ failed }) => !failed), delay(FAILURE_MS, true, { ref: false })]);
+  opener.nodeChildProcess.unref();
   if (!isOpened) out.warn(`nothing on this machine opens pages: open ${shown} yourself`);
 }

@@ -12,6 +12,8 @@ export interface ExecCommand {
   readonly user: { readonly uid: number; readonly gid: number } | null;
   /** The directory to open as stdin; null for none. */
   readonly stdin: string | null;
+  /** Variables in addition to those of every node. */
+  readonly environment?: Readonly<Record<string, string>>;
 }
 
 /** The variable with the command as JSON text. */
@@ -19,7 +21,7 @@ export const EXEC_VARIABLE = 'KVCTL_EXEC';
 
 const { [EXEC_VARIABLE]: text = '', ...environment } = process.env;
 if (text !== '') {
-  const { file, args, user, stdin } = JSON.parse(text) as ExecCommand;
+  const { file, args, user, stdin, environment: added } = JSON.parse(text) as ExecCommand;
   if (stdin !== null) {
     closeSync(0);
     // A new file gets the lowest number that is free.
@@ -31,5 +33,5 @@ if (text !== '') {
     process.setuid?.(user.uid);
   }
   process.chdir('/');
-  process.execve?.(file, [file, ...args], environment);
+  process.execve?.(file, [file, ...args], { ...environment, ...added });
 }

@@ -1,9 +1,9 @@
 /** Finds the programs of engines on this machine. kvctl installs none: it says which package has them. */
 
-import { spawnSync } from 'node:child_process';
 import { accessSync, constants, existsSync, readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { delimiter, dirname, join } from 'node:path';
+import { execaSync } from 'execa';
 import { KvctlError } from '../lib/errors.ts';
 import { isAtLeast } from '../lib/program-version.ts';
 import type { EngineName } from '../store/api/store.ts';
@@ -65,7 +65,7 @@ const versions = new Map<string, string | null>();
 function askVersion(file: string): string | null {
   const known = versions.get(file);
   if (known !== undefined) return known;
-  const { stdout } = spawnSync(file, ['--version'], { encoding: 'utf8', timeout: 5_000 });
+  const { stdout } = execaSync(file, ['--version'], { reject: false, timeout: 5_000 });
   const text = stdout?.trim() || null;
   versions.set(file, text);
   return text;

@@ -7,9 +7,10 @@
  * A zombie counts as gone once its last thread has ended: it has no port and no file open, and in a container it may never be reaped.
  * Before that, other threads of the dying process may still hold its ports.
  */
-import { spawnSync } from 'node:child_process';
+
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { execaSync } from 'execa';
 
 export interface ProcessIdentity {
   readonly pid: number;
@@ -46,7 +47,7 @@ export function isThisMachine({ host, id }: Machine): boolean {
 let hardware: string | undefined;
 
 function hardwareId(): string {
-  hardware ??= parseHardware(spawnSync('ioreg', ['-rd1', '-c', 'IOPlatformExpertDevice'], { encoding: 'utf8' }).stdout ?? '');
+  hardware ??= parseHardware(execaSync('ioreg', ['-rd1', '-c', 'IOPlatformExpertDevice'], { reject: false }).stdout ?? '');
   return hardware;
 }
 
@@ -90,7 +91,7 @@ export function signalProcess(identity: ProcessIdentity, signal: NodeJS.Signals)
 export function findChildren(parent: number, hasProc = process.platform === 'linux'): ProcessFound[] {
   const pids = hasProc
     ? readText(`/proc/${parent}/task/${parent}/children`).trim().split(' ').filter(Boolean).map(Number)
-    : (spawnSync('ps', ['-A', '-o', 'pid=', '-o', 'ppid='], { encoding: 'utf8' }).stdout ?? '')
+    : (execaSync('ps', ['-A', '-o', 'pid=', '-o', 'ppid='], { reject: false }).stdout ?? '')
         .split('\n')
         .map((line) => line.trim().split(/\s+/).map(Number))
         .flatMap(([pid, ppid]) => (pid !== undefined && ppid === parent ? pid : []));
@@ -129,10 +130,11 @@ export function readText(path: string): string {
 function runPs(pids: readonly number[]): (ProcessFound | null)[] {
   if (pids.length === 0) return [];
   // Each column needs its own -o, because BSD's ps takes everything after a "=" as the column's title. Exit code 1 means that some pid
-  // does not exist. This uses spawnSync because loading execa would double the start time of `status` and `ls`.
-  const { stdout } = spawnSync('ps', ['-o', 'pid=', '-o', 'state=', '-o', 'lstart=', '-p', pids.join(',')], {
-    encoding: 'utf8',
+  // does not exist.
+  const { stdout } = execaSync('ps', ['-o', 'pid=', '-o', 'state=', '-o', 'lstart=', '-p', pids.join(',')], {
+    reject: false,
     env: { PATH: process.env['PATH'], LC_ALL: 'C', TZ: 'UTC0' },
+    extendEnv: false,
   });
   return (stdout ?? '').split('\n').map(parsePsLine);
 }

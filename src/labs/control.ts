@@ -5,10 +5,11 @@
  * A command runs in a session of its own, so Ctrl-C does not reach it, and a command that restores something is not cut short. Its output
  * goes to a temporary file, because programs that it leaves running (`server &`) may go on writing there.
  */
-import { spawn } from 'node:child_process';
+
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { execa } from 'execa';
 import { outlivingCommand } from '../io/outliving-command.ts';
 import { KvctlError } from '../lib/errors.ts';
 import type { LabNode, NodeControl } from './servers.ts';
@@ -39,16 +40,12 @@ export async function runCommand(command: string): Promise<void> {
   const output = openSync(file, 'a+');
   try {
     const [shell, ...args] = outlivingCommand(['/bin/sh', '-c', command]);
-    const child = spawn(shell, args, { detached: true, stdio: ['ignore', output, output] });
-    const ended = new Promise<string | null>((resolve) => {
-      child.once('error', (error) => resolve(error.message));
-      // The event `close` would never come if the command started a server in the background, which keeps the output open.
-      child.once('exit', (exitCode, signal) => resolve(exitCode === 0 ? null : `exit ${exitCode ?? signal}`));
-    });
-    const timer = setTimeout(() => child.pid !== undefined && process.kill(-child.pid, 'SIGKILL'), COMMAND_MS);
-    const mistake = await ended;
-    clearTimeout(timer);
-    if (mistake === null) return;
+    // With a file as output, execa does not wait for a server that the command started in the background.
+    const stdio = ['ignore', output as 3, output as 3] as const;
+    const options = { timeout: COMMAND_MS, killSignal: 'SIGKILL', killDescendants: true } as const;
+    const { failed, exitCode, signal, originalMessage } = await execa(shell, args, { ...options, detached: true, stdio, reject: false });
+    if (!failed) return;
+    const mistake = (exitCode ?? signal) === undefined ? originalMessage : `exit ${exitCode ?? signal}`;
     const said = readFileSync(file, 'utf8').trim().slice(-SHOWN_CHARACTERS);
     throw new KvctlError('node_failed', `expected \`${command}\` to succeed, got ${mistake}${said === '' ? '' : `: ${said}`}`);
   } finally {

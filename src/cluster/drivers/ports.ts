@@ -4,9 +4,10 @@
  * A port is free if nothing answers there and this process could listen on it. Both are tested, because macOS lets a program listen on
  * 127.0.0.1 while another listens on all addresses, and because a port may be in use by a socket that does not listen.
  */
-import { spawnSync } from 'node:child_process';
+
 import { readdirSync, readlinkSync } from 'node:fs';
 import { createServer } from 'node:net';
+import { execaSync } from 'execa';
 import { isListening } from '../../io/listening.ts';
 import { readText } from '../../io/process.ts';
 import { KvctlError } from '../../lib/errors.ts';
@@ -126,7 +127,7 @@ function openFiles(pid: string): string[] {
 
 /** lsof's `-Fpc` prints one field per line, `p<pid>` before `c<command>`. */
 function ownerByLsof(port: number): PortOwner | null {
-  const { stdout } = spawnSync('lsof', ['-nP', `-iTCP:${port}`, '-sTCP:LISTEN', '-Fpc'], { encoding: 'utf8' });
+  const { stdout } = execaSync('lsof', ['-nP', `-iTCP:${port}`, '-sTCP:LISTEN', '-Fpc'], { reject: false });
   const pid = /^p(\d+)$/m.exec(stdout ?? '')?.[1];
   const command = /^c(.+)$/m.exec(stdout ?? '')?.[1];
   return pid === undefined ? null : { pid: Number(pid), command: command ?? 'a process' };

@@ -2,18 +2,16 @@
  * How the servers of MariaDB are configured and started. Each one starts read-only and follows no other; the engine gives it its
  * role (roles.ts). None needs a copy of another one's files, because all keep their whole binary log.
  */
-import { execFile } from 'node:child_process';
+
 import { existsSync, realpathSync, renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
+import { execa } from 'execa';
 import { makePrivateDirectory, removePath, replaceFile } from '../../io/private-files.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { applicationPassword } from '../application.ts';
 import { findProgram } from '../programs.ts';
 import type { Server, ServerNode } from '../server.ts';
 import { startStatements } from './schema.ts';
-
-const run = promisify(execFile);
 
 const INSTALLER = 'mariadb-install-db';
 /** It has the password, so other users must not be able to read it. A command line would be visible to all users. */
@@ -115,13 +113,23 @@ async function createDatabases(nodes: readonly ServerNode[]): Promise<void> {
   try {
     // The installer is a shell script that splits paths at blanks.
     const options = ['--no-defaults', '--datadir=./', '--tmpdir=./', ...INSTALL_OPTIONS];
-    await run(findInstaller(), options, { cwd: first, env: { PATH: process.env['PATH'] } });
-    await Promise.all(others.map((draft) => run('cp', ['-Rp', first, draft])));
+    await execa(findInstaller(), options, { cwd: first, env: { PATH: process.env['PATH'] }, extendEnv: false, stdin: 'ignore' });
+    await Promise.all(others.map((draft) => execa('cp', ['-Rp', first, draft])));
   } catch (cause) {
     const message = `expected to create the data of ${nodes.map(({ id }) => id).join(', ')}, but ${(cause as Error).message.trim()}`;
-    throw new KvctlError('node_failed', message, {}, cause);
+    throw new KvctlError('node_failed', message + appArmorAdvice(dirname(first)), {}, cause);
   }
   for (const node of nodes) renameSync(`${dataDirOf(node)}.draft`, dataDirOf(node));
+}
+
+/** Packages of Ubuntu 26.04 and Debian 14 bring a profile that confines the server to its usual directories. */
+export function appArmorAdvice(directory: string, profiles = '/etc/apparmor.d'): string {
+  if (!existsSync(join(profiles, 'mariadbd'))) return '';
+  const rule = `"${directory}/**" rwk,`;
+  return (
+    `\nAppArmor may have denied the access. Add the line \`${rule}\` to ${profiles}/local/mariadbd and run ` +
+    `\`sudo apparmor_parser -r ${profiles}/mariadbd\`, or use \`--target compose\`.`
+  );
 }
 
 /** Packages have it in `bin`, and the archives of MariaDB in `scripts`. */

@@ -1,5 +1,5 @@
 /** How the servers of PostgreSQL are configured and started: their data directories, their configuration, their command. */
-import { execFile, spawn } from 'node:child_process';
+
 import {
   appendFileSync,
   chmodSync,
@@ -14,7 +14,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
+import { execa } from 'execa';
 import type { Client } from 'pg';
 import { isListening } from '../../io/listening.ts';
 import { makePrivateDirectory, removePath } from '../../io/private-files.ts';
@@ -28,8 +28,6 @@ import type { Server, ServerNode } from '../server.ts';
 import { isControlFileWhole, recoveryBeginOf } from './control-file.ts';
 import { removeSegment } from './shared-memory.ts';
 
-const run = promisify(execFile);
-
 /** How long a primary may take to answer, in ms: a frozen one never does. */
 const CONNECT_MS = 10_000;
 /** For how long a copy of a running primary that fails is begun again, and the pause before that, in ms. */
@@ -37,6 +35,9 @@ const COPY_AGAIN_MS = 3_000;
 const COPY_PAUSE_MS = 200;
 
 type User = NonNullable<ExecCommand['user']>;
+
+/** Without a valid locale, PostgreSQL on macOS ends with "postmaster became multithreaded during startup". Its databases use none. */
+const LOCALE = { LC_ALL: 'C' };
 
 const POSTGRES_DATA = '/var/lib/postgresql/data';
 
@@ -73,7 +74,7 @@ export const postgresServer: Server = {
     const user = postgresUser();
     const dataDir = user === null ? dataDirOf(node) : '/proc/self/fd/0';
     const args = ['-D', dataDir, '-p', `${node.environment['PORT']}`];
-    return { file: findProgram('postgres'), args, user, stdin: user === null ? null : dataDirOf(node) };
+    return { file: findProgram('postgres'), args, user, stdin: user === null ? null : dataDirOf(node), environment: LOCALE };
   },
   adopt: async (node) => {
     const dataDir = dataDirOf(node);
@@ -84,7 +85,7 @@ export const postgresServer: Server = {
     // Not every way to copy keeps the mode and the owner, without which PostgreSQL does not start.
     chmodSync(dataDir, 0o700);
     const user = postgresUser();
-    if (user !== null) await run('chown', ['-R', `${user.uid}:${user.gid}`, dataDir]);
+    if (user !== null) await execa('chown', ['-R', `${user.uid}:${user.gid}`, dataDir]);
   },
   dataIn: 'PG_VERSION',
   removeRemains: removeSegment,
@@ -235,7 +236,7 @@ async function copyOnce(node: ServerNode, primary: ServerNode, isRunning: boolea
   const client = isRunning ? await connectTo(primary) : null;
   try {
     await client?.query(`select pg_backup_start('kvctl', fast => true)`);
-    await run('cp', ['-Rp', dataDirOf(primary), draft]);
+    await execa('cp', ['-Rp', dataDirOf(primary), draft]);
     if (!isControlFileWhole(draft)) throw new Error('its file global/pg_control was written meanwhile');
     const answer = await client?.query<{ labelfile: string }>('select labelfile from pg_backup_stop(wait_for_archive => false)');
     if (answer !== undefined) writeAsUser(join(draft, 'backup_label'), answer.rows[0]?.labelfile ?? '', postgresUser());
@@ -275,21 +276,18 @@ async function initialize(directory: string, password: string, user: User | null
   const file = join(dirname(realpathSync(findProgram('postgres'))), 'initdb');
   const files = user === null ? [] : [openSync(directory, 'r'), openSync(password, 'r')];
   const [data, secret] = user === null ? [directory, password] : ['/proc/self/fd/3', '/proc/self/fd/4'];
-  const child = spawn(file, ['--username=postgres', ...INITDB_OPTIONS, `--pwfile=${secret}`, `--pgdata=${data}`], {
+  const child = execa(file, ['--username=postgres', ...INITDB_OPTIONS, `--pwfile=${secret}`, `--pgdata=${data}`], {
     cwd: '/',
-    env: { PATH: process.env['PATH'] },
-    stdio: ['ignore', 'ignore', 'pipe', ...files],
-    ...(user ?? {}),
+    env: { PATH: process.env['PATH'], ...LOCALE },
+    extendEnv: false,
+    stdio: ['ignore', 'ignore', 'pipe', ...(files as 3[])],
+    reject: false,
+    ...user,
   });
   for (const open of files) closeSync(open);
-  let message = '';
-  child.stderr?.setEncoding('utf8').on('data', (text: string) => {
-    message += text;
-  });
-  const end = await new Promise<number | string | null>((resolve) =>
-    child.once('error', (error) => resolve(error.message)).once('close', resolve),
-  );
-  if (end !== 0) throw new KvctlError('node_failed', `expected ${file} to succeed, but it ended with ${end}: ${message.trim()}`);
+  const { failed, exitCode, signal, originalMessage, stderr } = await child;
+  if (!failed) return;
+  throw new KvctlError('node_failed', `expected ${file} to succeed, but it ended with ${exitCode ?? signal ?? originalMessage}: ${stderr}`);
 }
 
 /** Returns the user that PostgreSQL runs as; null: the present one. Throws `no_engine` for root without such a user. */

@@ -3,8 +3,9 @@
  * the same directory removes it. macOS has room for 32, so those of removed clusters would finally keep every PostgreSQL of the
  * machine from starting.
  */
-import { spawnSync } from 'node:child_process';
+
 import { join } from 'node:path';
+import { execaSync } from 'execa';
 import { readText } from '../../io/process.ts';
 
 export interface Segment {
@@ -20,12 +21,12 @@ export function removeSegment(dataDir: string): void {
   const [key, id] = (readText(join(dataDir, 'postmaster.pid')).split('\n')[6] ?? '').trim().split(/\s+/);
   if (key === undefined || id === undefined) return;
   const isOurs = (segment: Segment) => segment.id === Number(id) && segment.key === Number(BigInt.asIntN(32, BigInt(key)));
-  if (findSegments().some((segment) => isOurs(segment) && segment.attached === 0)) spawnSync('ipcrm', ['-m', id]);
+  if (findSegments().some((segment) => isOurs(segment) && segment.attached === 0)) execaSync('ipcrm', ['-m', id], { reject: false });
 }
 
 export function findSegments(): Segment[] {
   if (process.platform === 'linux') return parseProcSegments(readText('/proc/sysvipc/shm'));
-  return parseIpcs(spawnSync('ipcs', ['-m', '-o'], { encoding: 'utf8' }).stdout ?? '');
+  return parseIpcs(execaSync('ipcs', ['-m', '-o'], { reject: false }).stdout ?? '');
 }
 
 /** Parses /proc/sysvipc/shm as proc(5) describes it. */

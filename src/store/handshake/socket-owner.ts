@@ -5,6 +5,7 @@
  * Only the named process is examined. The system shows it only to root and to the user of the process, so other users do not
  * accept it. Linux has it in /proc; on macOS, `lsof` and `ps` report it.
  */
+import { execFile } from 'node:child_process';
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import type { Socket } from 'node:net';
 
@@ -118,7 +119,6 @@ function targetOf(link: string): string {
 }
 
 function outputOf(command: string, args: readonly string[]): Promise<string> {
-  return new Promise((resolve) => {
-    process.getBuiltinModule('node:child_process').execFile(command, args, (_error, stdout) => resolve(stdout));
-  });
+  // Not execa, which every node would have to contain for this one call on macOS.
+  return new Promise((resolve) => execFile(command, args, (_error, stdout) => resolve(stdout)));
 }

@@ -5,8 +5,10 @@
  * must not be interrupted runs in a process group of its own, so that Ctrl-C in the terminal reaches only kvctl.
  * Otherwise half of a `compose up` would go on inside Docker.
  */
+
 import { existsSync } from 'node:fs';
 import { basename, delimiter, join } from 'node:path';
+import { execa } from 'execa';
 import { KvctlError } from '../../../lib/errors.ts';
 
 export interface CommandOptions {
@@ -165,7 +167,6 @@ interface DockerOutcome {
 }
 
 async function outcomeOf([file = '', ...args]: readonly string[], options: CommandOptions): Promise<DockerOutcome> {
-  const { execa } = await import('execa');
   const { timeoutMs, signal, environment = {}, inherits = 'all', onLine, input, into } = options;
   const output = into === undefined ? 'pipe' : (into as 3);
   const child = execa(file, args, {

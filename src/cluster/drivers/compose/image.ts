@@ -4,9 +4,11 @@
  * Invariant: images of equal names have equal contents. The name holds a hash of everything that the Dockerfile copies, so an image is
  * built again only when the sources change, and a container never runs other code than the kvctl that started it.
  */
+
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
+import { execa } from 'execa';
 import { packageRoot } from '#entry';
 import type { DriverOptions } from '../driver.ts';
 import { IMAGE } from './compose-file.ts';
@@ -61,10 +63,14 @@ export async function ensureImage({ signal, onStep }: DriverOptions, root: strin
 
 /** Returns the files of the image as a tar archive, because Docker may see other files than this process. */
 async function archiveOf(root: string): Promise<Uint8Array> {
-  const { execa } = await import('execa');
-  // On macOS tar would add a file of attributes to each.
+  // On macOS, tar would store extended attributes in a file and a header of their own. Docker then takes the archive for a Dockerfile.
+  const options = process.platform === 'darwin' ? ['--no-xattrs'] : [];
   const env = { COPYFILE_DISABLE: '1' };
-  const { stdout } = await execa('tar', ['-cf', '-', '-C', root, ...filesOf(root)], { encoding: 'buffer', stdin: 'ignore', env });
+  const { stdout } = await execa('tar', [...options, '-cf', '-', '-C', root, ...filesOf(root)], {
+    encoding: 'buffer',
+    stdin: 'ignore',
+    env,
+  });
   return stdout;
 }
 
@@ -85,7 +91,6 @@ export async function pullImage(name: string, { signal, onStep }: DriverOptions)
  * because build arguments stay in the image's history.
  */
 async function registryArgument(): Promise<string[]> {
-  const { execa } = await import('execa');
   const { stdout } = await execa('npm', ['config', 'get', 'registry'], {
     reject: false,
     timeout: NPM_MS,

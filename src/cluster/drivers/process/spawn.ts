@@ -7,10 +7,10 @@
  * A node does not inherit the environment of the shell. A stray PORT, DELAY or NODE_OPTIONS would make a cluster that the next command
  * could not start again, and a process that runs for days should not hold the shell's secrets.
  */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
+
 import { closeSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
+import { execa } from 'execa';
 import { compileCache, resolveEntry } from '#entry';
 import { makePrivateDirectory, openForAppending } from '../../../io/private-files.ts';
 import { findProcess, findProcesses, type ProcessIdentity, signalProcess } from '../../../io/process.ts';
@@ -42,21 +42,26 @@ export async function spawnNode(command: NodeCommand, note: (identity: ProcessId
   let end: NodeExit | null = null;
   try {
     const program = command.entry ?? resolveEntry('node/main');
-    const child = spawn(process.execPath, [...NODE_FLAGS, resolveEntry('cluster/launcher'), program], {
+    const child = execa(process.execPath, [...NODE_FLAGS, resolveEntry('cluster/launcher'), program], {
       detached: true,
-      stdio: ['ignore', log, log, 'pipe'],
+      // execa takes any descriptor, although its types end at 9.
+      stdio: ['ignore', log as 3, log as 3, 'pipe'],
       cwd: command.cwd,
       env: nodeEnvironment(command.environment),
+      extendEnv: false,
+      buffer: false,
+      reject: false,
     });
-    child.unref();
-    child.once('exit', (exitCode, signal) => {
+    const { pid, nodeChildProcess } = child;
+    if (pid === undefined) {
+      const { originalMessage, cause } = await child;
+      throw new KvctlError('node_failed', `expected ${command.id} to start with ${process.execPath}, got ${originalMessage}`, {}, cause);
+    }
+    nodeChildProcess.unref();
+    void child.then(({ exitCode = null, signal = null }) => {
       end = { exitCode, signal };
     });
-    await once(child, 'spawn').catch((cause: Error) => {
-      throw new KvctlError('node_failed', `expected ${command.id} to start with ${process.execPath}, got ${cause.message}`, {}, cause);
-    });
-    const pid = child.pid as number;
-    const pipe = child.stdio[3] as Duplex;
+    const pipe = nodeChildProcess.stdio[3] as Duplex;
     // The process may have been killed already.
     pipe.on('error', () => {});
     try {
