@@ -8,6 +8,9 @@ import { packageRoot } from '#entry';
 import { NODE } from '../cli/kvctl.ts';
 import { sharedHome } from './home-per-test.ts';
 
+/** The client of Redis imports this for a command that kvctl does not use. */
+const OPTIONAL = '@node-rs/xxhash';
+
 const checkout = sharedHome().path;
 
 function node(...args: string[]): string {
@@ -73,7 +76,7 @@ test('what a cluster runs names no other file of the build, so that it runs on w
     const text = readFileSync(join(checkout, 'dist', directory, `${program}.js`), 'utf8');
     const imported = [...text.matchAll(/(?:^import (?:.* from )?|^} from |\bimport\()["'`]([^"'`]+)/gm)].map(([, name = '']) => name);
     expect(
-      imported.filter((name) => !isBuiltin(name)),
+      imported.filter((name) => !isBuiltin(name) && name !== OPTIONAL),
       program,
     ).toEqual([]);
   }
