@@ -6,7 +6,8 @@ import { isRefusedConnection } from '../../../src/store/client/response.ts';
 import { until } from '../../cluster/sandbox.ts';
 import { allOf } from '../../support/all-of.ts';
 import { failureOf } from '../../support/failure-of.ts';
-import { expand, expectPlay } from '../../support/play.ts';
+import { type Command, command, flag, number } from '../../support/datadriven/command.ts';
+import { goldenTests } from '../../support/datadriven/golden-tests.ts';
 import { answerJson, knowing, type Script, type ScriptedPeer, scriptedPeer } from './scripted-peer.ts';
 
 async function peer(script: Script): Promise<ScriptedPeer> {
@@ -21,28 +22,39 @@ function client(options: ConstructorParameters<typeof KvClient>[0] = {}): KvClie
   return made;
 }
 
-test('responses.txt', () =>
-  expectPlay('test/store/client/responses.txt', async (input) => {
-    const [, method = '', response = ''] = /^(\w+) gets (.*)$/.exec(expand(input).replace('HEADER', JSON.stringify(header))) ?? [];
-    const [, status, body = ''] = /^(\d+) (.*)$/s.exec(response.replaceAll('⏎', '\n')) ?? [];
-    const { url, seen } = await peer((_request, answer) => {
-      const { socket } = answer;
-      if (status === undefined) socket?.end(response.replace('nothing', '').replaceAll('⏎', '\r\n'));
-      else answer.writeHead(Number(status), { 'content-length': Buffer.byteLength(body), 'retry-after': '0' }).end(body);
-    });
-    const calls: Record<string, () => Promise<unknown>> = {
-      put: () => client().put(url, 'k', '1'),
-      dump: async () => [...(await client().dump(url)).rows],
-      rolledBack: () => allOf(client().rolledBack(url)),
-      secret: () => client({ token: 'secret', nodes: [{ id: 'n1', url }] }).put(url, 'k', '"precious"'),
-      admin: () => client({ token: 'secret' }).setQuorum(url, 1),
-    };
-    const failure = (error: KvctlError) => `${error.code}${isRefusedConnection(error) ? ', not sent' : ''}: ${error.message}`;
-    const result = await calls[method]?.().then(JSON.stringify, failure);
-    expect(JSON.stringify(seen)).not.toMatch(/secret|precious|quorum/);
-    expect(new Set(seen.map(({ target }) => target)).size, 'nothing is sent twice').toBe(seen.length);
-    return `${result}`.replaceAll(url, 'URL');
-  }));
+const header = { node: 'n1', lineage: 'l', epoch: 1, head: '1.3', watermark: '1.3', count: 2, digest: '0'.repeat(32) };
+
+/** Makes a call to a peer that responds with the body of the step. */
+const respondedTo = (call: (kv: KvClient, url: string) => Promise<unknown>, isNodeKnown = true): Command =>
+  command({
+    options: { status: number.optional(), token: flag },
+    body: 'optional',
+    run: async ({ status, token, body }) => {
+      const bytes = body.replaceAll('\n', '').replaceAll('\\r\\n', '\r\n').replace(/(?<=\})\\n/g, '\n');
+      const { url, seen } = await peer((_request, response) => {
+        if (status === undefined) response.socket?.end(bytes);
+        else response.writeHead(status, { 'content-length': Buffer.byteLength(bytes), 'retry-after': '0' }).end(bytes);
+      });
+      const kv = client(token ? { token: 'secret', ...(isNodeKnown ? { nodes: [{ id: 'n1', url }] } : {}) } : {});
+      const output = await call(kv, url).then(
+        (value) => ({ status: null, text: JSON.stringify(value) }),
+        (error: KvctlError) => ({ status: `error ${error.code}${isRefusedConnection(error) ? ', not sent' : ''}`, text: error.message }),
+      );
+      if (token) expect(JSON.stringify(seen)).not.toMatch(/secret|precious|quorum/);
+      expect(new Set(seen.map(({ target }) => target)).size, 'nothing is sent twice').toBe(seen.length);
+      return { ...output, text: output.text.replaceAll(url, 'http://peer') };
+    },
+  });
+
+goldenTests(import.meta, () => ({
+  names: { $HEADER: JSON.stringify(header) },
+  commands: {
+    put: respondedTo((kv, url) => kv.put(url, 'k', '"precious"')),
+    dump: respondedTo(async (kv, url) => [...(await kv.dump(url)).rows]),
+    'rolled-back': respondedTo((kv, url) => allOf(kv.rolledBack(url))),
+    'set-quorum': respondedTo((kv, url) => kv.setQuorum(url, 1), false),
+  },
+}));
 
 const written = { key: 'k', value: 1, version: '1.7', follower_acks: 3, required: 3, quorum_met: true, node: 'n1' };
 const quorum = { write_quorum: 3, previous: 3, status: 'ok', role: 'leader', node_id: 'n1', epoch: 1 };
@@ -110,8 +122,6 @@ test('the trace is read over all its pages', async () => {
   });
   expect((await client().trace(node.url, '1.0')).map((entry) => entry.version)).toEqual(['1.1', '1.2', '1.3']);
 });
-
-const header = { node: 'n1', lineage: 'l', epoch: 1, head: '1.3', watermark: '1.3', count: 2, digest: '0'.repeat(32) };
 
 test('a dump header is asked for without rows, and of a dump the digest must fit its rows', async () => {
   const digest = createHash('sha256').update('a\0{"x":1.0}\x001.1').digest('hex').slice(0, 32);

@@ -1,57 +1,69 @@
-/** What a node makes of its environment, as a play: the mistakes, or the settings that differ from those of a leader of four nodes. */
-import { test } from 'vitest';
+/** What a node makes of its environment: the mistakes, or the settings that differ from those of a leader of four nodes. */
+import { expect } from 'vitest';
+import { z } from 'zod';
 import { formatDistribution } from '../../../src/lib/distribution.ts';
 import { type NodeConfig, parseEnvironment } from '../../../src/store/node/config.ts';
-import { type LabName, readLab } from '../../support/lab-compose.ts';
+import { assignmentsOf, command, type Output, text } from '../../support/datadriven/command.ts';
+import { goldenTests } from '../../support/datadriven/golden-tests.ts';
+import { LAB_NAMES, readLab } from '../../support/lab-compose.ts';
 import { configOf } from '../../support/node-config.ts';
-import { expand, expectPlay, wordsOf } from '../../support/play.ts';
 
-/** `leader` stands for these variables. */
-const LEADER = { ROLE: 'leader', NODES: [1, 2, 3, 4].map((index) => `n${index}=http://127.0.0.1:${7999 + index}`).join(',') };
-/** The variables of the container image (Dockerfile). `lab-1 follower1` stands for them and for those of that service. */
+type Texts = Readonly<Record<string, string>>;
+
+const NODES = [1, 2, 3, 4].map((index) => `n${index}=http://127.0.0.1:${7999 + index}`).join(',');
+const LEADER = { ROLE: 'leader', NODES };
+/** The variables of the container image (Dockerfile). */
 const IMAGE = { HOST: '0.0.0.0', DATA_DIR: '/data' };
 
-/** Returns the settings by their names, each as text. */
-function settingsOf(
-  { dialect, seed, limits, members, network, usualLink, publicUrls, ...rest }: NodeConfig,
-  hasSeed = false,
-): Record<string, string> {
+function textOf(value: unknown): string {
+  if (Array.isArray(value)) return value.join(',') || 'none';
+  return typeof value === 'object' ? JSON.stringify(value) : `${value}`;
+}
+
+function settingsOf({ dialect, seed, limits, members, network, usualLink, publicUrls, ...rest }: NodeConfig, hasSeed = false): Texts {
   const delays = [...network].map(([id, { delay }]) => `${id}=${formatDistribution(delay)}`);
   const usual = formatDistribution(usualLink.delay);
-  const others = delays.filter((text) => !text.endsWith(`=${usual}`));
-  const named = { members: members.map(({ id, url }) => `${id}=${url}`), publicUrls: [...publicUrls].map((pair) => pair.join('=')) };
   const all = {
     dialect: dialect?.name ?? 'native',
-    ...named,
+    members: members.map(({ id, url }) => `${id}=${url}`),
+    publicUrls: [...publicUrls].map((pair) => pair.join('=')),
     seed: hasSeed ? seed : 'random',
-    delay: [usual, ...others],
+    delay: [usual, ...delays.filter((delay) => !delay.endsWith(`=${usual}`))],
     ...rest,
     ...limits,
   };
-  return Object.fromEntries(
-    Object.entries(all).map(([name, value]) => [
-      name,
-      Array.isArray(value) ? value.join(',') : typeof value === 'object' ? JSON.stringify(value) : `${value}`,
-    ]),
-  );
+  return Object.fromEntries(Object.entries(all).map(([name, value]) => [name, textOf(value)]));
 }
 
-test('environment', async () => {
-  const usual = settingsOf(configOf(LEADER));
-  await expectPlay('test/store/node/plays/environment.txt', async (input) => {
-    const [first = '', ...others] = wordsOf(expand(input));
-    const isService = first.startsWith('lab-');
-    const shorthand = first === 'leader' ? LEADER : isService ? readLab(first as LabName).find(({ name }) => name === others[0]) : null;
-    const base = shorthand === null ? {} : isService ? { ...IMAGE, ...(shorthand as { environment: object }).environment } : LEADER;
-    const more = [...(shorthand === null ? [first] : []), ...(isService ? [] : others)];
-    const parsed = parseEnvironment({ ...base, ...Object.fromEntries(more.map((word) => word.split(/=(.*)/s, 2))) });
-    if ('mistakes' in parsed) return parsed.mistakes.join('\n');
-    const { nodeId, members } = parsed.config;
-    /** These follow from others, unless they say something else. */
-    const usually = { ...usual, label: nodeId, dataDir: `data/${nodeId}`, publicUrl: members.find(({ id }) => id === nodeId)?.url };
-    const settings = Object.entries(settingsOf(parsed.config, / SEED=\S/.test(input))).filter(
-      ([name, text]) => input === 'leader' || usually[name as keyof typeof usually] !== text,
-    );
-    return settings.map(([name, text]) => `${name} ${text || 'none'}`).join('; ') || 'nothing else';
-  });
-});
+const DEFAULTS = settingsOf(configOf(LEADER));
+
+const linesOf = (settings: readonly (readonly string[])[]): string => settings.map((pair) => pair.join(': ')).join('\n');
+
+function resultOf(environment: Texts): Output | string {
+  const parsed = parseEnvironment(environment);
+  if ('mistakes' in parsed) {
+    for (const mistake of parsed.mistakes) expect(mistake, 'a mistake is one line that names its variable').toMatch(/^[A-Z_]+[:,] .*$/);
+    return { status: 'refused', text: parsed.mistakes.join('\n') };
+  }
+  const { nodeId, members } = parsed.config;
+  // These usually follow from other settings.
+  const usual: Texts = { ...DEFAULTS, dataDir: `data/${nodeId}`, publicUrl: `${members.find(({ id }) => id === nodeId)?.url}` };
+  const settings = settingsOf(parsed.config, Boolean(environment['SEED']));
+  return linesOf(Object.entries(settings).filter(([name, value]) => usual[name] !== value));
+}
+
+goldenTests(import.meta, () => ({
+  names: { $NODES: NODES },
+  commands: {
+    defaults: command({ run: () => linesOf(Object.entries(DEFAULTS)) }),
+    node: command({ rest: 'VARIABLE=VALUE', run: ({ rest }) => resultOf(assignmentsOf(rest)) }),
+    leader: command({ rest: 'VARIABLE=VALUE', run: ({ rest }) => resultOf({ ...LEADER, ...assignmentsOf(rest) }) }),
+    service: command({
+      args: { lab: z.enum(LAB_NAMES), name: text },
+      run: ({ lab, name }) => {
+        const service = readLab(lab).find((each) => each.name === name) ?? expect.fail(`${lab} has no service ${name}`);
+        return resultOf({ ...IMAGE, ...service.environment });
+      },
+    }),
+  },
+}));

@@ -30,6 +30,9 @@ export const SYSTEM_ERRORS: readonly Mask[] = [
   ['text', /(?<=self.signed certificate|does not match certificate).*/g],
 ];
 
+/** Labs 4 and 5 show the time of a write as its version. */
+export const LAB_RESPONSES: readonly Mask[] = [['number', /(?<="version":)\d{10,}/g]];
+
 /** The keys and tables of a run, and errors whose words differ between the versions of a database. */
 export const DATABASE_RUN: readonly Mask[] = [
   ['id', /(?<=kvctl_bench[_:/])[\da-f]{8}/g],
