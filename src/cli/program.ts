@@ -61,7 +61,8 @@ export function commandOptions(program: Command, subcommand: Command): object {
 
 /** An empty KVCTL_NAME counts as not set. */
 function nameOption(): Option {
-  const option = new Option('-n, --name <cluster>', 'the cluster').default('default').argParser(parseName);
+  const parse = (name: string): string => parseName(name, name === process.env['KVCTL_NAME'] ? 'KVCTL_NAME' : '--name');
+  const option = new Option('-n, --name <cluster>', 'the cluster').default('default').argParser(parse);
   return process.env['KVCTL_NAME'] === '' ? option : option.env('KVCTL_NAME');
 }
 

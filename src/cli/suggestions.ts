@@ -76,7 +76,7 @@ export function suggestionFor({ code, message }: CommanderError, command: Comman
   const dashed = command.args.find((arg) => LONG_DASH.test(arg));
   if (dashed !== undefined) {
     const dash = /^[^\w]*\w$/u.test(dashed) ? '-' : '--';
-    return `${dashed} begins with the long dash of a text program: type ${dashed.replace(LONG_DASH, dash)}`;
+    return `${dashed} begins with a long dash (copied from a document): type ${dashed.replace(LONG_DASH, dash)}`;
   }
   if (code === 'commander.unknownCommand') return asQuestion(commandFor(`${command.args[0]}`.toLowerCase(), command));
   if (code === 'commander.unknownOption') {

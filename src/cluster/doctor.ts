@@ -200,8 +200,8 @@ async function checkDocker(): Promise<DoctorCheck> {
     await requireFittingCompose();
     return check('docker', 'ok', `Docker ${engine} answers, with Compose ${version} (\`${command.join(' ')}\`)`, null);
   } catch (error) {
-    const advice = 'nothing, unless you want containers: local clusters do without it';
-    return check('docker', 'ok', `no containers: ${error instanceof Error ? error.message : String(error)}`, advice);
+    const reason = error instanceof Error ? error.message : String(error);
+    return check('docker', 'ok', 'not usable; local clusters do not need it', `for containers: ${reason}`);
   }
 }
 
@@ -258,7 +258,7 @@ async function checkLeftovers(home: string): Promise<DoctorCheck[]> {
       const code = error instanceof KvctlError ? error.code : null;
       // The message about a copy names the original, and says itself what to do.
       if (code === 'cluster_differs') return [check('leftovers', 'warn', (error as KvctlError).message, null)];
-      const advice = code === 'no_engine' ? 'its containers cannot be looked at' : 'remove what is named there';
+      const advice = code === 'no_engine' ? 'start Docker to inspect its containers' : null;
       return [check('leftovers', 'warn', error instanceof Error ? error.message : String(error), advice)];
     }
   });

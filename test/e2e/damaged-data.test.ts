@@ -75,7 +75,8 @@ test('with two damaged followers, all advice names the same commands, and they l
   expect(commandsIn((await kvctl('status')).stdout)).toEqual([purge, promote]);
   for (const words of ['restart n2 --purge', 'restart n2 --force'])
     expect(commandsIn((await kvctl(words)).stderr)).toEqual([purge, promote]);
-  const { stderr } = await kvctl(purge);
+  const { exitCode, stderr } = await kvctl(purge);
+  expect(exitCode, 'the advised command succeeds').toBe(0);
   expect(stderr).toContain('--force continues, and loses writes that only n2, n3 had');
   expect(commandsIn(stderr)).toEqual([promote]);
   expect(await kvctl(promote)).toMatchObject({ exitCode: 0 });

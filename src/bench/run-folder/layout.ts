@@ -157,7 +157,7 @@ async function takeDirectory(dir: string): Promise<string> {
   try {
     await mkdir(dir, { recursive: true });
     const kept = (await readdir(dir)).find((file) => Object.values<string>(RUN_FILES).includes(file));
-    if (kept !== undefined) throw new Error(`a directory that holds ${kept} already, as of an earlier run`);
+    if (kept !== undefined) throw new Error(`a directory with the ${kept} of an earlier run`);
     const probe = draftOf(join(dir, 'probe'));
     await writeFile(probe, '', { flag: 'wx' });
     await rm(probe);

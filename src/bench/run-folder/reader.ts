@@ -111,18 +111,14 @@ function checkDocument<T>(dir: string, file: string, value: unknown, schema: z.Z
   const parsed = schema.safeParse(value);
   if (parsed.success) return parsed.data;
   const path = join(dir, file);
-  throw broken(
-    path,
-    `expected ${path} as this kvctl writes it, got something else (${firstIssue(parsed.error)}): ` +
-      'run it again, or open its report.html, which needs no kvctl',
-  );
+  throw broken(path, `cannot read ${path} (${firstIssue(parsed.error)}): repeat the run, or open its report.html in a browser`);
 }
 
 /** Returns the path of the first mistake and what is wrong there. */
 function firstIssue({ issues: [issue] }: z.ZodError): string {
   if (issue === undefined) return 'something is wrong';
   const where = issue.path.map((part) => (typeof part === 'number' ? `[${part}]` : `.${String(part)}`)).join('');
-  return `${where.replace(/^\./, '') || 'the whole'}: ${issue.message}`;
+  return `${where.replace(/^\./, '') || 'the document'}: ${issue.message.replace(/^Invalid input: /, '').replace('received undefined', 'but it is missing')}`;
 }
 
 /**
@@ -149,7 +145,7 @@ async function readRecords<T>(dir: string, file: string, schema: z.ZodType<T>, r
     if (torn !== null) throw broken(path, `expected one JSON document per line in ${path}, got something else in line ${torn}`);
     const value = parseJson(line);
     if (value === undefined) torn = number;
-    else records.push(checkDocument(dir, `${file}, line ${number},`, value, schema));
+    else records.push(checkDocument(dir, `${file}, line ${number}`, value, schema));
   };
   const lines = new LineSplitter({ isStrict: true });
   try {
@@ -161,7 +157,7 @@ async function readRecords<T>(dir: string, file: string, schema: z.ZodType<T>, r
     take(endOf(lines));
   } catch (error) {
     if (!isNoText(error)) throw error;
-    throw broken(path, `expected text in UTF-8 in ${path}, got bytes that are none after line ${number}`, error);
+    throw broken(path, `expected text in UTF-8 in ${path}, got invalid bytes after line ${number}`, error);
   } finally {
     await handle.close();
   }

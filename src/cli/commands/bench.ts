@@ -377,7 +377,7 @@ async function planOf(context: Context, options: BenchOptions): Promise<Pick<Exp
   const { title, onlyQuorum } = traitsOf(store);
   const only = onlyQuorum === null ? null : [onlyQuorum(followersOf({ cluster }))];
   if (only !== null && quorums !== null && `${quorums}` !== `${only}`) {
-    const advice = 'leave --quorums away, and measure several numbers of followers with --followers 2,4,6';
+    const advice = 'omit --quorums, and measure several numbers of followers with --followers 2,4,6';
     throw usage(`--quorums: expected ${only}, because ${title} always waits for a majority, got ${quorums}: ${advice}`);
   }
   // With one follower, the choice is between asynchronous and synchronous replication.
@@ -416,8 +416,8 @@ function sizesPlan({ remote }: Context, options: BenchOptions, load: LoadOptions
   const [store = 'sqlite'] = storesOf(engine === undefined ? [] : [engine]);
   const { title, onlyQuorum } = traitsOf(store);
   if (onlyQuorum === null || remote !== null) {
-    const why = 'whose quorum follows from their number; for other clusters a scenario can sweep it';
-    throw usage(`--followers: expected one number, or --engine etcd, ${why}`);
+    const why = 'use a scenario with `sweep: { followers: [2, 4] }` to compare other clusters';
+    throw usage(`--followers takes several numbers only with --engine etcd: ${why}`);
   }
   if (quorums !== undefined) throw usage(`--quorums: expected none, because ${title} always waits for a majority`);
   const spec = parseSpec({ ...clusterOptions({ ...options, followers: sizes.slice(0, 1) }), name: temporaryName('bench') });
@@ -444,12 +444,13 @@ function durabilityPlan({ remote }: Context, { quorums, trials = DEFAULT_TRIALS,
     throw usage('--durability: expected no --leader, because it kills the leader of a cluster of its own');
   }
   const spec = parseSpec({ delay: DURABILITY_DELAY, ...clusterOptions(options), name: temporaryName('durability') });
-  if (traitsOf(spec.store).successor === 'elected' || (options.engine?.length ?? 0) > 1) {
-    const why = 'a replica is promoted whatever it has, and etcd allows that of none';
-    throw usage(`--engine: expected one of ${PROMOTING_ENGINES.join(', ')} with --durability, got ${options.engine}: ${why}`);
+  if ((options.engine?.length ?? 0) > 1) throw usage(`--durability measures one engine at a time, got --engine ${options.engine}`);
+  if (traitsOf(spec.store).successor === 'elected') {
+    const why = `${options.engine} cannot promote a member that lacks writes`;
+    throw usage(`--durability cannot be used with --engine ${options.engine}, because ${why}: use one of ${PROMOTING_ENGINES.join(', ')}`);
   }
   if (spec.target !== 'local') {
-    const why = 'a node dies by a variable of its process';
+    const why = 'kvctl can crash only a local process in the middle of a write';
     throw usage(`--durability: expected --target local, got ${spec.target}: ${why}`);
   }
   return orUsage(planDurability({ spec, quorums: quorums ?? null, trials }));
@@ -463,7 +464,7 @@ function refuseLoad({ writes, duration, rate, concurrency, initialWarmup, ...opt
   );
   const [first] = [...given, ...defaults];
   if (first !== undefined)
-    throw usage(`${flagOf(first)}: expected none with --durability, where a trial is one write; --trials says how many`);
+    throw usage(`${flagOf(first)}: expected none with --durability, because each trial is one write: set their number with --trials`);
 }
 
 function loadOf(options: Omit<BenchOptions, 'failOn'>): LoadOptions {

@@ -59,7 +59,8 @@ export async function run(context: Context, { minChange, failOn }: Options, name
   if (a.result.kind !== b.result.kind) throw usage(`expected two runs of the same kind, got ${kindOf(a)} and ${kindOf(b)}`);
   const [rowsA, rowsB] = [rowsOf(a), rowsOf(b)];
   const changes = compareRows(rowsA, rowsB, minChange);
-  if (changes.length === 0) throw usage(`expected runs with rows in common, got ${namesOf(rowsA)} and ${namesOf(rowsB)}`);
+  if (changes.length === 0)
+    throw usage(`the runs have no row in common: ${nameA} has ${namesOf(rowsA)}, but ${nameB} has ${namesOf(rowsB)}`);
   const limits = failOn.flatMap((limit) => {
     const results = judgeLimit(limit, changes);
     // A limit that applies to no row must not look like a success.

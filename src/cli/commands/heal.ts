@@ -29,7 +29,7 @@ export async function run(context: Context, _options: object, selectors: readonl
         ? `out of reach: ${adviceFor(outcome.unreached)}`
         : `paused: ${suggest(`resume ${ids}`, optionOf(cluster))}`;
     const who =
-      outcome.unreached.length === 1 ? `${ids} keeps its own side, because it is` : `${ids} keep their own side, because they are`;
+      outcome.unreached.length === 1 ? `${ids} may still drop messages, because it is` : `${ids} may still drop messages, because they are`;
     context.out.warn(`${who} ${why}; then heal again`);
   }
   context.out.result(healResult(cluster.name, outcome, selectors.length === 0));

@@ -5,6 +5,7 @@ import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
 import { linkChanges } from '../../cluster/spec/runtime-settings.ts';
 import { type DelayPlan, formatDelays, parseDelays } from '../../lib/delay-plan.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { count } from '../../lib/text.ts';
 import type { NetworkRequest, NetworkResponse } from '../../store/api/api.ts';
 import type { Context } from '../context.ts';
 import { examples, integer, parsedBy, share, usage } from '../options/parsers.ts';
@@ -92,7 +93,7 @@ function show(context: Context, network: NetworkResponse, selected: readonly str
     ['node', '>delay ms', '>loss', 'connection'],
     rows.map((row) => [row.node, row.delay, row.loss, linkCell(context, row)]),
   );
-  return `${table}\nseed ${network.seed}, ${network.writes_since_seed} writes drawn from it`;
+  return `${table}\nseed ${network.seed}, ${count(network.writes_since_seed, 'write')} since it was set`;
 }
 
 function linkCell({ out }: Context, { is_partitioned: isPartitioned, one_way: oneWay }: NetworkResponse['nodes'][string]): string {

@@ -36,7 +36,8 @@ export async function run(context: Context, options: PartitionOptions, selectors
   const name = context.clusterName;
   if (options.oneWay) mustBeOneWay(options, selectors);
   if (options.disconnect) {
-    if (context.remote !== null) throw usage('--disconnect: expected a cluster of this machine, got --leader: its containers are not ours');
+    if (context.remote !== null)
+      throw usage('--disconnect cannot be used with --leader, because it needs the containers of a cluster that kvctl started');
     const state = loadState(name);
     const ids = await resolveNodes(state, selectors.join(','));
     const outcomes = await context.out.step(`taking ${ids.join(', ')} off the network`, () => disconnect(name, ids));
@@ -53,7 +54,7 @@ export async function run(context: Context, options: PartitionOptions, selectors
 
 /** Throws `usage` if --one-way does not fit the other options and arguments. */
 function mustBeOneWay({ disconnect: isDisconnecting }: PartitionOptions, selectors: readonly string[]): void {
-  if (isDisconnecting) throw usage('expected --one-way or --disconnect, got both: a cable that is pulled is so both ways');
+  if (isDisconnecting) throw usage('--one-way cannot be used with --disconnect, which cuts both directions');
   if (selectors.length <= 2) return;
   const message = `--one-way: expected one group (to the rest) or two (from the first to the second), got ${selectors.length}`;
   throw usage(message);

@@ -54,7 +54,7 @@ export async function run(context: Context, options: PromoteOptions, selector: s
   const request = { dry_run: dryRun, force, gather, timeout_ms: waitTimeout, ...(quorum === undefined ? {} : { quorum }) };
   if (!dryRun) context.setInterruptMessage(`interrupted: the promotion may go on; ${suggest('status', optionOf(cluster))} shows who leads`);
   const [{ phase }, answer] = await context.out.step(
-    `${dryRun ? 'looking around from' : 'promoting'} ${node.id}`,
+    `${dryRun ? 'checking the promotion of' : 'promoting'} ${node.id}`,
     async () => [await client.status(node.url), await promote({ ...target, signal: context.signal }, request)] as const,
   );
   const trouble = dryRun ? null : await diagnoseNodes(cluster, answer.write_quorum);
@@ -94,10 +94,12 @@ function describeAnswer(
   const fate = traitsOf(answer.store).hasGateway
     ? 'a node discards them without a record when it rejoins'
     : `${suggest('list --rolled-back --node NODE')} shows what a node kept of them`;
+  const answered = `${responders.join(', ')}${missing.length === 0 ? '' : `; not: ${missing.join(', ')}`}`;
   const lines = [
     paint('bold', isDryRun && !wasLeader ? `${node} could lead` : leads),
-    `${responders.length} of ${nodes} nodes answered with their data: ` +
-      `${responders.join(', ')}${missing.length === 0 ? '' : `; not: ${missing.join(', ')}`}`,
+    answer.gather === 'none'
+      ? `only the data of ${node} was used; ${responders.length} of ${nodes} nodes answered: ${answered}`
+      : `${responders.length} of ${nodes} nodes answered with their data: ${answered}`,
     answer.forced
       ? `by force: acknowledged writes that ${given} may be lost; ${fate}`
       : "no write that was acknowledged with the cluster's quorum is lost: each is on a node that answered",

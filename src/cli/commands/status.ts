@@ -102,14 +102,19 @@ async function look(context: Context, isWide: boolean): Promise<CommandResult> {
 function renderStatus({ out }: Context, status: ClusterStatus, trouble: DiagnosisText | null, isWide: boolean): string {
   const { name, leader, epoch, write_quorum: quorum, nodes } = status;
   const isLed = nodes.some(({ node, state, phase }) => node === leader && state !== 'failed' && phase === 'open');
-  const led = !isLed ? 'no leader' : `leader ${leader}, write quorum ${quorum}${isWide ? `, epoch ${epoch}` : ''}`;
+  const isUnknown = nodes.some(
+    ({ node, state }) => state === 'elsewhere' || (state === 'unreachable' && node === (status.last_leader ?? node)),
+  );
+  const unled = isUnknown ? 'leader unknown' : 'no leader';
+  const led = !isLed ? unled : `leader ${leader}, write quorum ${quorum}${isWide ? `, epoch ${epoch}` : ''}`;
+  const stateCell = (row: NodeRow): string => out.paint(stateText(row) === row.state ? STYLES[row.state] : 'yellow', stateText(row));
   const table = isWide
     ? out.table(
         ['node', 'role', 'state', 'phase/link', '>epoch', '>head', '>watermark', '>lag', '>age', '>pid', 'url'],
         nodes.map((row) => [
           row.node,
           roleText(row),
-          row.is_replaced ? out.paint('yellow', stateText(row)) : out.paint(STYLES[row.state], row.state),
+          stateCell(row),
           row.role === 'leader' ? row.phase : row.link,
           row.epoch,
           row.head,
@@ -122,11 +127,7 @@ function renderStatus({ out }: Context, status: ClusterStatus, trouble: Diagnosi
       )
     : out.table(
         ['node', 'role', 'state', '>version', '>lag', 'url'],
-        nodes.map((row) => {
-          const condition = stateText(row);
-          const style = condition === row.state ? STYLES[row.state] : 'yellow';
-          return [row.node, roleText(row), out.paint(style, condition), row.head, lagOf(row), row.url];
-        }),
+        nodes.map((row) => [row.node, roleText(row), stateCell(row), row.head, lagOf(row), row.url]),
       );
   return [
     `cluster "${name}": ${led}`,
@@ -189,7 +190,7 @@ function remarks(status: ClusterStatus, hasAdvice: boolean): string[] {
       .map(({ node }) => node);
   const waiting = reasons(status, hasAdvice);
   const cuts = new Set(nodes.flatMap(({ node, cut_from }) => cut_from?.map((other) => [node, other].sort().join('-')) ?? []));
-  if (cuts.size > 0) waiting.push(`cut: ${[...cuts].join(', ')}; ${suggest('heal')} mends them`);
+  if (cuts.size > 0) waiting.push(`cut: ${[...cuts].join(', ')}; ${suggest('heal')} restores these links`);
   if (target === 'remote') {
     const away = those('unreachable');
     return away.length === 0 ? waiting : [...waiting, `unreachable from here: ${away.join(',')}; ${adviceFor(away)}`];

@@ -88,7 +88,7 @@ function rowsOf(found: FoundDatabase, { quorums: wanted, hasSeparateLoads, load 
   if (hasSeparateLoads && !hasOneSetting(traits))
     throw usage(`--separate-loads: expected only for ${list(SETTABLE)}, because each write to ${title} waits for its quorum anyway`);
   if (hasSeparateLoads && alwaysWaits)
-    throw usage(`--separate-loads: every commit of this ${title} waits for replicas, so no load can have quorum 0: leave the option away`);
+    throw usage(`--separate-loads: every commit of this ${title} waits for replicas, so no load can have quorum 0: omit the option`);
   if (onlyQuorum !== null) {
     const majority = onlyQuorum(replicas.length);
     if (wanted !== null && `${wanted}` !== `${majority}`)
@@ -99,6 +99,8 @@ function rowsOf(found: FoundDatabase, { quorums: wanted, hasSeparateLoads, load 
   const quorums = wanted ?? Array.from({ length: most + 1 }, (_, quorum) => quorum);
   const highest = Math.max(...quorums);
   const reason = most === replicas.length ? ', the number of connected replicas' : ` ${why}`;
+  if (highest > most && found.hidesReplicas)
+    throw usage(`--quorums: quorum ${highest} cannot be measured, because kvctl does not see all replicas: ${found.limits.join('; ')}`);
   if (highest > most) throw usage(`--quorums: expected at most ${most}${reason}, got ${highest}`);
   const isOneByOne = load.concurrency === 1 && load.rate === null && load.readShare === 0;
   const way = hasQuorumPerWrite ? 'waited' : wayWithoutQuorum(hasSeparateLoads, isOneByOne, load);

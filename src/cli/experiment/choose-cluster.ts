@@ -13,6 +13,7 @@ import { readState } from '../../cluster/state/state-file.ts';
 import { sameProcess } from '../../io/process.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
+import { count } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { usage } from '../options/parsers.ts';
 import { clusterOf } from '../target.ts';
@@ -91,9 +92,13 @@ function requireFit(cluster: Cluster, { followers, store, port, target: wanted }
   const own = { followers: nodes.length - 1, store: storeOf(cluster), port: target === 'remote' ? null : nodes[0]?.port };
   const found = [
     ...(wanted === undefined || wanted === target ? [] : [`its target is ${target}, asked for ${wanted}`]),
-    ...(followers === undefined || followers === own.followers ? [] : [`it has ${own.followers} followers, asked for ${followers}`]),
+    ...(followers === undefined || followers === own.followers
+      ? []
+      : [`it has ${count(own.followers, 'follower')}, asked for ${followers}`]),
     ...(store === undefined || store === own.store ? [] : [`its store is ${own.store}, asked for ${store}`]),
-    ...(port === undefined || port === own.port ? [] : [`its first port is ${own.port ?? 'its own matter'}, asked for ${port}`]),
+    ...(port === undefined || port === own.port
+      ? []
+      : [own.port == null ? '--port cannot be used with --leader' : `its first port is ${own.port}, asked for ${port}`]),
   ];
   if (found.length === 0) return;
   const leave = 'leave these options out to measure it as it is';
@@ -101,5 +106,5 @@ function requireFit(cluster: Cluster, { followers, store, port, target: wanted }
     target === 'remote'
       ? `${leave}, or omit --leader to use a temporary cluster`
       : `${leave}, stop it with ${suggest('down')}, or choose another name with -n to use a temporary cluster`;
-  throw new KvctlError('cluster_differs', `cluster "${name}" runs, and ${found.join('; ')}: ${advice}`, { name, differences: found });
+  throw new KvctlError('cluster_differs', `cluster "${name}" runs, but ${found.join('; ')}: ${advice}`, { name, differences: found });
 }

@@ -14,7 +14,7 @@ export function storeOption({ engine, store }: { readonly engine?: string; reado
   if (engine === undefined) return store === undefined ? {} : { store };
   if (!isEngine(engine)) return { store: store ?? 'sqlite' };
   if (store === undefined) return { store: engine };
-  throw usage(`--store: expected none with --engine ${engine}, because ${traitsOf(engine).title} keeps its data its own way`);
+  throw usage(`--store cannot be used with --engine ${engine}, because ${traitsOf(engine).title} has its own storage`);
 }
 
 /** Returns the engine's name as kvctl writes it. */

@@ -76,7 +76,7 @@ async function tokenOf(file: string | undefined): Promise<string | null> {
   const place = file === undefined ? TOKEN_VARIABLE : `--token-file ${file}`;
   throw usage(
     `${place}: expected a token, 8 to 512 printable characters without spaces, ` +
-      `got ${token.length === 0 ? 'nothing' : `${token.length} characters that are none`}`,
+      `got ${token.length === 0 ? 'nothing' : `${token.length} characters${/^[\x21-\x7e]*$/.test(token) ? '' : ' with a space or an unprintable one'}`}`,
   );
 }
 

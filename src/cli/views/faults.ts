@@ -22,7 +22,8 @@ export function partitionResult(name: string, outcome: PartitionOutcome, change:
 /** @param isAll true if no links were selected */
 export function healResult(name: string, outcome: PartitionOutcome, isAll: boolean): CommandResult {
   const back = outcome.reconnected.length === 0 ? [] : [`back on the network: ${outcome.reconnected.join(', ')}`];
-  return linksResult(name, outcome, 'open', (links) => [...back, `healed: ${isAll ? 'all connections' : links}`]);
+  const except = outcome.unreached.length === 0 ? '' : `, except at ${outcome.unreached.join(', ')}`;
+  return linksResult(name, outcome, 'open', (links) => [...back, `healed: ${isAll ? 'all connections' : links}${except}`]);
 }
 
 function linksResult(

@@ -162,7 +162,7 @@ async function unreachedOf(
   const unreached = affected.filter((_, index) => !reached[index]);
   const unreachablePair = pairs.find((pair) => pair.every((id) => unreached.includes(id)));
   if (unreachablePair === undefined) return unreached;
-  const purpose = `whose link is to be ${change === 'open' ? 'mended' : 'cut'}`;
+  const purpose = `whose link is to be ${change === 'open' ? 'healed' : 'cut'}`;
   const what = `expected to reach ${unreachablePair.join(' or ')}, ${purpose}, but neither answers`;
   throw new KvctlError('unreachable', `${what}: ${adviceFor(unreachablePair)}`, { nodes: unreachablePair });
 }
@@ -179,7 +179,7 @@ async function isReached(cluster: RemoteCluster, id: string): Promise<boolean> {
 }
 
 function offNetwork(name: string, ids: readonly string[]): KvctlError {
-  const what = `expected ${ids.join(', ')} to be on the network, to change their connections, but it was taken off`;
-  const remedy = `put it back with ${suggest(`heal ${ids.join(',')}`, nameOption(name))}`;
+  const what = `cannot change the connections of ${ids.join(', ')}, which ${ids.length === 1 ? 'is' : 'are'} off the network`;
+  const remedy = `reconnect with ${suggest(`heal ${ids.join(',')}`, nameOption(name))}`;
   return new KvctlError('node_failed', `${what}: ${remedy}`, { nodes: ids });
 }

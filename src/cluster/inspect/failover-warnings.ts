@@ -24,10 +24,11 @@ export async function successionWithout(state: ClusterState, away: readonly stri
 /** Returns a sentence if writes cannot go on without the leader, although the cluster has failover; null if they can. */
 export function failoverWarning(quorum: number, followers: number): string | null {
   if (followers < 2) return 'no node can take over by itself: that needs a majority without the leader, so at least two followers';
-  if (quorum === 0) return 'no node can take over by itself: with quorum 0 only the leader need have a write, so at least 1 is needed';
+  if (quorum === 0)
+    return 'no node can take over by itself: with quorum 0 an acknowledged write may be only on the leader; use a quorum of at least 1';
   if (quorum < followers) return null;
   return (
-    'once the leader is dead, no write succeeds although another node takes over: ' +
-    `all ${followers} followers must have it, so at most ${followers - 1} should`
+    `after a failover, writes fail until the old leader is back, because they need ${quorum} followers: ` +
+    `use a quorum of at most ${followers - 1}`
   );
 }

@@ -1,5 +1,5 @@
 /**
- * Inspects clusters without changing them. It takes no lock, sends no signal, and waits at most a second for any local node.
+ * Inspects clusters without changing them. It takes no lock, sends no signal, and has a timeout for every request.
  */
 
 import { traitsOf } from '../../databases/traits.ts';
@@ -70,22 +70,18 @@ export interface NodeRow extends Pick<InspectedNode, 'url' | 'pid' | 'data_dir' 
   readonly unseen_rollbacks: number | null;
 }
 
-/** How long a local node may take to answer, in ms, so that `status` prints within a second even if a node hangs. */
+/** How long a local node may take to answer, in ms, if the leader cannot reach it either. */
 const ANSWER_MS = 800;
+/** How long every other local node may take, in ms. On a busy machine a healthy node needs seconds. */
+const SLOW_ANSWER_MS = 5_000;
 const offNetwork = (): string => `it was taken off the network (${suggest('heal')} puts it back)`;
 
 /** Returns the status of all nodes. Never throws because nodes are dead, paused or silent. */
 export async function clusterStatus(cluster: Cluster): Promise<ClusterStatus> {
   const inspected = await inspectNodes(cluster);
   const running = inspected.filter(({ process }) => process === 'running');
-  const client = new KvClient({ ...accessTo(cluster), timeoutMs: ANSWER_MS });
-  const [answers, refusals] = await Promise.all([
-    askNodes(
-      running,
-      cluster.target === 'remote' ? { timeoutMs: REMOTE_RESPONSE_TIMEOUT_MS, lineage: cluster.lineage } : { timeoutMs: ANSWER_MS },
-    ),
-    refusalsOf(inspected),
-  ]);
+  const client = new KvClient({ ...accessTo(cluster), timeoutMs: SLOW_ANSWER_MS });
+  const [answers, refusals] = await Promise.all([askRunning(cluster, running), refusalsOf(inspected)]);
   const answerOf = ({ id }: InspectedNode) => answers.find(({ node }) => node === id) ?? null;
   const said = await Promise.all(inspected.map(async (item) => ({ item, ...(await completeAnswer(client, item, answerOf(item))) })));
   const leader = leaderOf(answers);
@@ -107,6 +103,15 @@ export async function clusterStatus(cluster: Cluster): Promise<ClusterStatus> {
       return { ...row, is_replaced: isOld, is_outdated: answer?.is_outdated ?? null, unseen_rollbacks: answer?.unseen_rollbacks ?? null };
     }),
   };
+}
+
+/** Returns the status of each node that answers. A silent one is asked again for longer, unless something else shows that it is away. */
+async function askRunning(cluster: Cluster, running: readonly InspectedNode[]): Promise<NodeStatus[]> {
+  if (cluster.target === 'remote') return askNodes(running, { timeoutMs: REMOTE_RESPONSE_TIMEOUT_MS, lineage: cluster.lineage });
+  const quick = await askNodes(running, { timeoutMs: ANSWER_MS });
+  const lost = leaderOf(quick)?.replicas.filter(({ is_up }) => !is_up) ?? [];
+  const slow = running.filter(({ id, isDisconnected }) => !isDisconnected && ![...quick, ...lost].some(({ node }) => node === id));
+  return slow.length === 0 ? quick : [...quick, ...(await askNodes(slow, { timeoutMs: SLOW_ANSWER_MS }))];
 }
 
 /** Adds the failure and the partitions of a node to its status. Only databases and the nodes of an older kvctl need more requests for them. */

@@ -166,7 +166,7 @@ async function throwIfStuck({ state, wanted }: ReadinessOptions, { leader, answe
   const why = leader === null || state.born_at === null ? null : whyStuck(leader, answers);
   if (why === null || !(await haveAllAnswered(state, answers))) return;
   const message = `${wanted.join(', ')} started, but there is no leader, because ${why}: ${await adviceOnLeader(state)}`;
-  throw new KvctlError('not_ready', message, { missing: wanted });
+  throw new KvctlError('not_ready', message, { missing: wanted, is_leaderless: true });
 }
 
 async function haveAllAnswered(cluster: ClusterState, answers: readonly NodeStatus[]): Promise<boolean> {
@@ -221,7 +221,7 @@ async function leaderless(options: ReadinessOptions, startedPids: ReadonlyMap<st
   const help = await adviceOnLeader(options.state);
   const advice = absent.length === 0 ? help : `expected a leader, which must be among ${list}: ${help}`;
   const message = `${options.wanted.join(', ')} started, but all running nodes are followers: ${advice}`;
-  return new KvctlError('not_ready', message, { missing: options.wanted });
+  return new KvctlError('not_ready', message, { missing: options.wanted, is_leaderless: true });
 }
 
 async function tooLate(options: ReadinessOptions, { leader, missing, answers }: Look): Promise<KvctlError> {

@@ -278,8 +278,12 @@ export async function restart(name: string, ids: readonly string[] | null, optio
   };
   const leader = await untilReady(started, options, shared).catch(async (error: unknown) => {
     if (isNotReady(error)) await untilOthersWork({ ...started, state: shared.current() }, deadlineMs, options);
-    throw error;
+    // A forced purge is the advised step before a forced promotion, so it succeeds without a leader.
+    if (!(options.purge && options.force && error instanceof KvctlError && error.detail['is_leaderless'] === true)) throw error;
+    options.onLoss?.(error.message);
+    return null;
   });
+  if (leader === null) return started.state.nodes.filter(({ id }) => started.wanted.includes(id));
   await pushSettings(loadState(name, paths.home), started.wanted, leader);
   if (started.state.born_at === null)
     await withLock(paths.lock, { ...options, doing: 'kvctl restart' }, async () => recordReady(loadState(name, paths.home), leader, paths));

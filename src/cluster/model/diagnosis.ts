@@ -82,7 +82,8 @@ export interface SeenCluster {
 /** What to do: an action, or something else. */
 export type Remedy =
   | Return
-  | Extract<Action, { readonly kind: 'quorum' | 'promote' }>
+  | Extract<Action, { readonly kind: 'quorum' }>
+  | (Extract<Action, { readonly kind: 'promote' }> & { readonly isLastLeader?: true })
   /** The nodes choose a leader by themselves. */
   | { readonly kind: 'wait' }
   /** No node has data any more. */
@@ -145,7 +146,7 @@ function holdersAmong<Node extends Holding>(nodes: readonly Node[]): readonly No
 /** Returns null if the cluster can take writes. */
 export function diagnose(cluster: SeenCluster): Diagnosis | null {
   const { leader, nodes, quorum, store } = cluster;
-  if (leader === null) return noLeader(cluster);
+  if (leader === null) return withLastLeader(noLeader(cluster), cluster.lastLeader);
   const followers = nodes.filter(({ id }) => id !== leader);
   const there = reachedFrom(cluster).length;
   if (quorum <= there) return null;
@@ -161,6 +162,11 @@ export function diagnose(cluster: SeenCluster): Diagnosis | null {
   const refill: readonly Remedy[] = areWaiting ? [{ kind: 'refill', nodes: leader }] : [];
   const ways = [back, refill, areWaiting ? [] : lower(cluster, there)];
   return { kind: 'too few', there, silent: null, ways: ways.filter((way) => way.length > 0) };
+}
+
+function withLastLeader(diagnosis: Diagnosis, lastLeader: string | null): Diagnosis {
+  const marked = (step: Remedy): Remedy => (step.kind === 'promote' && step.nodes === lastLeader ? { ...step, isLastLeader: true } : step);
+  return { ...diagnosis, ways: diagnosis.ways.map((steps) => steps.map(marked)) };
 }
 
 function noLeader(cluster: SeenCluster): Diagnosis {
@@ -292,7 +298,7 @@ export function formatDiagnosis(
 ): DiagnosisText {
   const followers = quorum === 1 ? '1 follower' : `${quorum} followers`;
   const why = kind === 'no leader' ? 'there is no leader' : `${followers} must store it, and ${there === 0 ? 'none' : `only ${there}`} can`;
-  const finding = silent === null ? `every write fails: ${why}` : `writes fail: the last leader, ${silent}, does not respond`;
+  const finding = silent === null ? `every write fails: ${why}` : `the last leader, ${silent}, does not respond`;
   return { finding, advice: formatRemedies(ways, target) };
 }
 
@@ -306,7 +312,8 @@ export function formatRemedy(step: Remedy, { option, hasProcesses }: CommandsFor
       return `lower the quorum with ${suggest(formatAction(step), option)}`;
     case 'promote': {
       const risk = step.isForced ? ', which may lose acknowledged writes' : '';
-      return `make another node lead with ${suggest(formatAction(step), option)}${risk}`;
+      const result = step.isLastLeader ? `${step.nodes} lead again` : 'another node lead';
+      return `make ${result} with ${suggest(formatAction(step), option)}${risk}`;
     }
     case 'refill': {
       const command = formatAction({ kind: 'promote', nodes: step.nodes, isForced: true }, option);

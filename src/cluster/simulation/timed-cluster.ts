@@ -38,6 +38,7 @@ const CLIENT_MS: Ms = 10_000;
 /** How often the nodes are asked who could lead, while there is no leader. */
 export const ASK_MS: Ms = 500;
 const NO_DELAY: Distribution = { kind: 'constant', value: 0 };
+const UNKNOWN_OUTCOME = 'the write may still be committed';
 const KEYS = ['a', 'b', 'c', 'd', 'e'];
 /** Minimum number of recent acknowledged writes that are kept, to detect which of them a new leader lacks. */
 const REMEMBERED = 2_000;
@@ -193,7 +194,8 @@ export class TimedCluster {
   #kill(node: CoreNode): void {
     if (!node.isRunning) return;
     this.core.crash(node);
-    for (const [id, write] of this.#writes) if (write.at === node) this.#refuse(id, 'unreachable');
+    for (const [id, write] of this.#writes)
+      if (write.at === node) this.#refuse(id, 'unreachable', `${node.id} ended before it responded: ${UNKNOWN_OUTCOME}`);
   }
 
   isCut(id: NodeId): boolean {
@@ -250,14 +252,14 @@ export class TimedCluster {
     const value = ++this.#written;
     const key = KEYS[value % KEYS.length] as string;
     this.#writes.set(id, { atMs: this.now, at, key, done });
-    if (!at.isRunning) return this.#refuse(id, 'unreachable');
+    if (!at.isRunning) return this.#refuse(id, 'unreachable', `${at.id} is down, so nothing was written`);
     this.core.drive(at, { t: 'put', id, key, value: `${value}`, quorum: null, timeoutMs: null, timestampMs: 0 });
     this.#texts.set(formatVersion(at.replica.head), `${key} = ${value}`);
     if (this.#texts.size > REMEMBERED) this.#texts.delete(this.#texts.keys().next().value as string);
-    this.#in(CLIENT_MS, () => this.#refuse(id, 'unreachable'));
+    this.#in(CLIENT_MS, () => this.#refuse(id, 'unreachable', `${at.id} did not respond in time: ${UNKNOWN_OUTCOME}`));
   }
 
-  #refuse(id: number, error: string, message = 'no node accepted the write'): void {
+  #refuse(id: number, error: string, message: string): void {
     const write = this.#writes.get(id);
     if (write === undefined) return;
     this.#writes.delete(id);

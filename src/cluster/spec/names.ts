@@ -7,11 +7,11 @@ export const DEFAULT_NAME = 'default';
 const NAME = /^[a-z0-9][a-z0-9_-]{0,39}$/;
 
 /** Returns the name if it is safe as a directory name, also on file systems that ignore case. Throws `usage`. */
-export function parseName(name: string): string {
+export function parseName(name: string, source = '--name'): string {
   if (NAME.test(name)) return name;
   throw new KvctlError(
     'usage',
-    `--name: expected 1 to 40 of a-z, 0-9, "-" and "_", beginning with a letter or digit, got ${JSON.stringify(name)}; ` +
+    `${source}: expected 1 to 40 of a-z, 0-9, "-" and "_", beginning with a letter or digit, got ${JSON.stringify(name)}; ` +
       `try ${JSON.stringify(suggestName(name))}`,
   );
 }

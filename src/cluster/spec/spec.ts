@@ -6,6 +6,7 @@
 import { quorumLimit, type StoreTraits, traitsOf } from '../../databases/traits.ts';
 import { checkDelays, formatDelays, parseDelays } from '../../lib/delay-plan.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { list } from '../../lib/text.ts';
 import { expectedOfSetting, NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import { BUILTIN_STORES, isEngine, type StoreName } from '../../store/api/store.ts';
 import type { ClusterState } from '../state/state-file.ts';
@@ -88,7 +89,7 @@ export function portCount({ followers, store }: Pick<ClusterSpec, 'followers' | 
 /** Throws `usage`. */
 function requireMajority(store: StoreName, followers: number, majority: number, quorum: number): void {
   if (quorum === majority) return;
-  const advice = 'leave --quorum away, and change the number of members with --followers 2,4,6';
+  const advice = 'omit --quorum, and change the number of members with --followers 2,4,6';
   throw usage(
     `--quorum: expected ${majority}, ` +
       `because ${traitsOf(store).title} always waits for a majority of its ${followers + 1} members, got ${quorum}: ${advice}`,
@@ -110,7 +111,8 @@ export function differences(existing: ClusterSpec, existingPort: number | null, 
   const has = { ...existing, port: wanted.port === null ? null : (existingPort ?? wanted.port) };
   const options = ['followers', 'quorum', 'delay', 'store', 'port', 'seed', 'target'] as const;
   const compared = [
-    ...options.map((name) => [name, has[name], wanted[name]]),
+    // Without --quorum, the quorum follows from the number of followers.
+    ...options.filter((name) => name !== 'quorum' || has.followers === wanted.followers).map((name) => [name, has[name], wanted[name]]),
     ...SETTINGS.map((name) => [name, settingOf(existing, name), settingOf(wanted, name)]),
   ];
   return compared.filter(([, own, asked]) => own !== asked).map(([name, own, asked]) => `${name}: it has ${own}, asked for ${asked}`);
@@ -182,7 +184,7 @@ function integer(option: string, value: number, min: number, max: number): numbe
 function oneOf<T extends string>(option: string, value: string, allowed: readonly T[]): T {
   const found = allowed.find((item) => item === value);
   if (found !== undefined) return found;
-  throw usage(`${option}: expected ${allowed.join(' or ')}, got ${JSON.stringify(value)}`);
+  throw usage(`${option}: expected ${list(allowed, 'or')}, got ${JSON.stringify(value)}`);
 }
 
 function usage(message: string): KvctlError {

@@ -205,7 +205,8 @@ export class EtcdEngine implements Engine {
     if (succeeded) return { seq: Number(header.revision), existed };
     const newest = responses?.[0]?.response_range?.kvs?.[0];
     const [expected, version] = [ifSeq, Number(newest?.mod_revision ?? 0)].map((seq) => (seq === 0 ? null : formatSeq(seq)));
-    const states = `expected ${JSON.stringify(text)} at version ${expected ?? 'none'}, but it is at ${version ?? 'none'}`;
+    const wanted = expected === null ? 'without a value' : `at version ${expected}`;
+    const states = `expected ${JSON.stringify(text)} ${wanted}, but it ${version === null ? 'has no value' : `is at ${version}`}`;
     const message = `${states}: nothing was written. Read the key again before you retry`;
     throw new KvctlError('version_differs', message, { key: text, expected, version, is_pending: false });
   }

@@ -187,7 +187,7 @@ async function chooseCluster(
   if (lesson === null && state !== null && (await isRunning(state))) {
     if (failoverMs !== undefined && failoverMs !== failoverMsOf(state)) {
       const why = `cluster "${clusterName}" runs already, ${failoverMsOf(state) === 0 ? 'without it' : `with ${failoverMsOf(state)}ms`}`;
-      throw usage(`--failover: ${why}: leave the option away, or stop the cluster first with ${suggest('down', nameOption(clusterName))}`);
+      throw usage(`--failover: ${why}: omit the option, or stop the cluster first with ${suggest('down', nameOption(clusterName))}`);
     }
     const { title, onlyQuorum } = traitsOf(state.spec.store);
     if (onlyQuorum !== null)

@@ -1,5 +1,6 @@
 /** Parses the query of a request. Unknown and repeated parameters are errors, because ignoring a misspelt one would give a wrong result. */
 import { KvctlError } from '../../lib/errors.ts';
+import { list } from '../../lib/text.ts';
 import { decodePercent } from './key.ts';
 
 /** These are the guarantees that a read may ask for; see docs/protocol.md, "Reading". */
@@ -32,7 +33,7 @@ export function integerParameter(name: string, text: string, min: number, max: n
 
 export function wordParameter<Word extends string>(name: string, text: string, words: readonly Word[]): Word {
   const found = words.find((word) => word === text);
-  if (found === undefined) throw new KvctlError('bad_request', `expected ${name} to be ${words.join(' or ')}, got ${JSON.stringify(text)}`);
+  if (found === undefined) throw new KvctlError('bad_request', `expected ${name} to be ${list(words, 'or')}, got ${JSON.stringify(text)}`);
   return found;
 }
 

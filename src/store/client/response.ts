@@ -26,12 +26,17 @@ export function parseResponse<T>(call: Call, status: number, body: string, schem
   if (status < 200 || status > 299) throw errorOf(call, status, body);
   const parsed = schema.safeParse(parseJson(body));
   if (parsed.success) return parsed.data;
-  throw foreign(call, status, body, parsed.error.issues[0]?.message ?? 'not the expected document');
+  throw foreign(
+    call,
+    status,
+    body,
+    parseJson(body) === undefined ? 'not JSON' : (parsed.error.issues[0]?.message ?? 'not the expected document'),
+  );
 }
 
 export function errorOf(call: Call, status: number, body: string): KvctlError {
   const parsed = errorBody.safeParse(parseJson(body));
-  if (!parsed.success || !isKnownCode(parsed.data.error)) return foreign(call, status, body, 'not an error of ours');
+  if (!parsed.success || !isKnownCode(parsed.data.error)) return foreign(call, status, body, 'not an error code of kvctl');
   return new KvctlError(parsed.data.error, parsed.data.message, parsed.data.detail);
 }
 

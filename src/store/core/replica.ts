@@ -166,7 +166,7 @@ export class Replica {
 
   /** Says why this node does not serve, and which nodes are missing; null if it does. */
   get waitingFor(): string | null {
-    if (this.storageFailure !== null) return `the local store failed: ${this.storageFailure}; restart this node once the disk is well`;
+    if (this.storageFailure !== null) return `the local store failed: ${this.storageFailure}`;
     if (this.leader !== null && !this.leader.isOpen) return this.leader.waitingFor;
     if (this.phase === 'deposed') return this.#whyDeposed;
     return this.follower.recovery?.waitingFor ?? this.#candidate.current?.waitingFor ?? this.#whyUncalled;

@@ -96,9 +96,8 @@ export function hostChecker(
       if (known.test(host)) return null;
     }
     const name = host.slice(0, MAX_SHOWN).replace(/:\d*$/, '');
-    const expected = 'a call by localhost, an address, a name without a dot or one that this node was given';
     const advice = `if that is a name of this node, start it with ALLOWED_HOSTS=${name}`;
-    return new KvctlError('wrong_host', `expected ${expected}, got one by ${JSON.stringify(name)}: ${advice}`, { host: name });
+    return new KvctlError('wrong_host', `the host ${JSON.stringify(name)} is not allowed: ${advice}`, { host: name });
   };
 }
 

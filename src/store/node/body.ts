@@ -127,7 +127,7 @@ function textOf(bytes: Buffer): string | null {
 }
 
 function notUtf8(): KvctlError {
-  return new KvctlError('bad_request', 'expected a body of UTF-8, got bytes that are none');
+  return new KvctlError('bad_request', 'expected a body of UTF-8, got invalid bytes');
 }
 
 /** Returns an error unless the request says that its body is JSON. A web page cannot send this type to another site with a form. */

@@ -128,7 +128,7 @@ test('--out with other files in it is used, with an earlier run in it refused', 
   await run.appendRows('samples.ndjson', [1]);
   const error = await failureOf(open({ out: root }));
   expect(error.message).toBe(
-    `expected a place to keep the results at ${root}, got a directory that holds samples.ndjson already, as of an earlier run: choose another with --out DIR`,
+    `expected a place to keep the results at ${root}, got a directory with the samples.ndjson of an earlier run: choose another with --out DIR`,
   );
   expect(await readFile(join(root, 'samples.ndjson'), 'utf8')).toBe('1\n');
 });

@@ -76,7 +76,7 @@ describe('a folder', () => {
     await appendFile(join(dir, 'samples.ndjson'), Buffer.from([0x22, 0xc3]));
     expect((await readRun(dir)).remarks).toEqual([expect.stringContaining('the last line of samples.ndjson is torn')]);
     await appendFile(join(dir, 'samples.ndjson'), Buffer.from([0x22, 0x0a]));
-    expect((await failureOf(readRun(dir))).message).toMatch(/expected text in UTF-8 in .*samples\.ndjson, got bytes that are none/);
+    expect((await failureOf(readRun(dir))).message).toMatch(/expected text in UTF-8 in .*samples\.ndjson, got invalid bytes/);
     await writeFile(join(dir, 'environment.json'), Buffer.from('{"a":"Grüße"}', 'latin1'));
     expect((await failureOf(readRun(dir))).message).toMatch(/expected text in UTF-8 in .*environment\.json/);
   });

@@ -97,7 +97,7 @@ test('the stream shows what each action has done, and the saved page has it, too
   expect([exitCode, stdout]).toEqual([105, `the dashboard is at http://127.0.0.1:${port}/#${token}\n${what}\n`]);
   expect(stderr).toContain(`the last minutes are in ${file}: open it in a browser or share it\n`);
   expect((await runHere(home, ['dashboard', '-n', 'lab', '--failover', '2s'])).stderr).toContain(
-    '--failover: cluster "lab" runs already, without it: leave the option away, or stop the cluster first with `kvctl down -n lab`\n',
+    '--failover: cluster "lab" runs already, without it: omit the option, or stop the cluster first with `kvctl down -n lab`\n',
   );
   const withLesson = await runHere(home, ['dashboard', '--lesson', 'holes', '--leader', `http://127.0.0.1:${port}`]);
   expect(withLesson.stderr).toContain('--lesson: expected no --leader, because a lesson gets a cluster of its own\n');

@@ -205,11 +205,11 @@ async function findLeader(cluster: Cluster): Promise<NodeAddress> {
   const node = cluster.nodes.find(({ id }) => id === leader?.node);
   if (leader?.phase === 'open' && node !== undefined) return { id: node.id, url: node.url };
   if (cluster.target === 'remote') await requireLeader(cluster, found);
-  const what = leader === null ? 'there is no leader' : `its leader ${leader.node} is ${leader.phase}`;
+  const what = leader === null ? 'there is no leader' : `${leader.node} does not accept writes yet`;
   const status = `${suggest('status', optionOf(cluster))} shows why`;
   const advice =
     cluster.target === 'remote' ? status : `${status}, ${suggest('down', optionOf(cluster))} lets bench use a temporary cluster`;
-  throw new KvctlError('not_ready', `cluster "${cluster.name}" runs, but ${what}: expected an open leader; ${advice}`);
+  throw new KvctlError('not_ready', `cluster "${cluster.name}" runs, but ${what}: ${advice}`);
 }
 
 export function distributionOf(text: string): Distribution {

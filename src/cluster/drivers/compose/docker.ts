@@ -43,7 +43,7 @@ const ANOTHER_VERSION = /client version \S+ is too (?:old|new)[^"\n]*/i;
 const GROUPS = new Set(['buildx', 'container', 'image', 'network', 'system', 'volume']);
 /** How many lines of a failed command's output an error shows. */
 const LAST_LINES = 20;
-export const LOCAL = 'the local target needs no Docker: leave --target away';
+export const LOCAL = 'omit --target to run the nodes as local processes';
 
 /**
  * Returns the stdout of `docker ARGS` without its last line feed. Throws `no_engine`,

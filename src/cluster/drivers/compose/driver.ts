@@ -124,7 +124,7 @@ async function kill(living: readonly ObservedNode[], signal: NodeJS.Signals): Pr
     const left = living.filter((_, index) => ends[index] === null).map(({ node }) => node.id);
     if (left.length === 0) return;
     const [are, them] = left.length === 1 ? ['it is', 'it'] : ['they are', 'them'];
-    const message = `expected ${left.join(', ')} to end on ${signal}, but ${are} still there: leave -s away to kill ${them} for certain`;
+    const message = `expected ${left.join(', ')} to end on ${signal}, but ${are} still there: omit -s to kill ${them} for certain`;
     throw new KvctlError('node_failed', message, { nodes: left }, error);
   }
 }

@@ -40,7 +40,7 @@ export function containerDriver(engine: EngineName): Driver {
       throw new KvctlError(
         'usage',
         `--disconnect: expected containers with a network of their own, but those of "${name}" have that of this machine: ` +
-          `leave the option away, and ${ids} will be cut off by the gateway`,
+          `omit the option, and ${ids} will be cut off by the gateway`,
       );
     },
     release: async (state, paths, purge) => {
@@ -59,7 +59,7 @@ async function requireHostNetwork(): Promise<void> {
   if (!options.includes('name=rootless') || isAtLeast(version, ROOTLESS_VERSION)) return;
   const message =
     'expected a Docker whose containers can have the network of this machine, ' +
-    `but Docker ${version} is rootless, and theirs is another: leave --target away, or use a Docker that is not rootless`;
+    `but Docker ${version} is rootless, and theirs is another: omit --target, or use a Docker that is not rootless`;
   throw new KvctlError('no_engine', message);
 }
 

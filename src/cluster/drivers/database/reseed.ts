@@ -141,8 +141,7 @@ function tooFew({ name, nodes }: ClusterState, ids: readonly string[], majority:
             : 'name fewer nodes at a time',
         ];
   const message =
-    `expected ${majority} of ${nodes.length} members of etcd besides ${ids.join(', ')}, ` +
-    `to take it in again without its data, but ${why}: ${advice}`;
+    `etcd needs ${majority} of its ${nodes.length} members to add ${ids.join(', ')} again without data, ` + `but ${why}: ${advice}`;
   return new KvctlError('node_failed', message, { nodes: ids });
 }
 

@@ -33,7 +33,7 @@ export const localDriver: Driver = {
     throw new KvctlError(
       'usage',
       `--disconnect: expected a cluster of containers (${suggest('up --target compose')}), but "${name}" runs as processes, ` +
-        `which share one network: leave the option away, and ${ids} will be cut off by the nodes' own tables`,
+        `which share one network: omit the option to let the nodes drop the messages of ${ids}`,
     );
   },
   changedData: async ({ nodes }, ids) => {
@@ -86,7 +86,7 @@ async function kill(observed: readonly ObservedNode[], signal: NodeJS.Signals): 
   const [left] = await untilGone(living, signal === 'SIGKILL' ? KILL_MS : GRACE_MS);
   if (left === undefined) return;
   const node = observed.find(({ identity }) => identity?.pid === left.pid);
-  const why = node?.state === 'paused' ? `it is paused: ${suggest('resume')} it, or leave -s away` : 'leave -s away to kill it for certain';
+  const why = node?.state === 'paused' ? `it is paused: ${suggest('resume')} it, or omit -s` : 'omit -s to kill it for certain';
   throw new KvctlError('node_failed', `expected ${node?.node.id} (pid ${left.pid}) to end on ${signal}, but it is still there: ${why}`, {
     pid: left.pid,
   });

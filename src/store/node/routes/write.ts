@@ -70,8 +70,8 @@ export function writeError({ code, message, detail }: WriteFailure): KvctlError 
 /** Returns the member `risk` of an answer. A write that asked for fewer acks than the cluster's quorum takes that risk for itself. */
 export function riskOf({ quorum, clusterQuorum }: WriteSuccess): { readonly risk?: string } {
   if (quorum >= clusterQuorum) return {};
-  const asked = `${quorum} follower${quorum === 1 ? '' : 's'}`;
-  return { risk: `this write may be lost in a failover: it waited for only ${asked}, and the cluster's quorum is ${clusterQuorum}` };
+  const asked = quorum === 0 ? 'no follower' : `only ${quorum} follower${quorum === 1 ? '' : 's'}`;
+  return { risk: `this write may be lost in a failover: it waited for ${asked}, and the cluster's quorum is ${clusterQuorum}` };
 }
 
 /** Returns the header Server-Timing, with times in ms since the leader accepted the write. */

@@ -49,7 +49,7 @@ const SQLITE_REMEDIES: Readonly<Record<number, Remedy>> = {
 export function storageError(doing: string, file: string, error: unknown): StoreError {
   if (error instanceof StoreError) return error;
   if (isDamage(error)) return damaged(file, reasonOf(error), error);
-  const { because, remedy } = remedyFor(file, error, 'mend that');
+  const { because, remedy } = remedyFor(file, error, 'correct that');
   return new StoreError(
     `expected to ${doing} ${file}, got "${reasonOf(error)}"${because}: ${remedy}, then ${nodeOf(dirname(file)).restart}`,
     error,
