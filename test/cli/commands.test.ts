@@ -1,30 +1,65 @@
-/** What the command line answers, as plays. */
-import { truncateSync, writeFileSync } from 'node:fs';
+/** Commands that need no running cluster: wrong command lines, histories, saved runs and plans. */
+import { cpSync, existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { test } from 'vitest';
+import { expect } from 'vitest';
+import { z } from 'zod';
 import { packageRoot } from '#entry';
-import { formatEvent } from '../../src/history/event.ts';
-import { sharedHome } from '../e2e/home-per-test.ts';
-import { expectStory } from './story.ts';
+import { thisProcess } from '../../src/io/process.ts';
+import { makeBenchRun } from '../bench/report/run-fixture.ts';
+import { writeRunFolder } from '../bench/run-folder/run-folder.ts';
+import { type Commands, command, flag, list, number, text } from '../support/datadriven/command.ts';
+import { goldenTests } from '../support/datadriven/golden-tests.ts';
+import { changeClusterState, writeClusterState } from './cluster-state.ts';
+import { type CliFixture, cliFixture } from './fixture.ts';
 
-const home = sharedHome();
+const RELEASED = join(packageRoot, 'test/released/testdata/runs');
+const OTHER_MACHINE = { kvctl: '0.1.0', node: 'v24.0.0', processors: '64 x another' };
 
-const FILES = {
-  'large.ndjson': '',
-  empty: '\n',
-  'wrong.yaml': 'name: mine\nwhy: a test\nsteps:\n  - load: { writess: 5 }\n',
-  'lesson.yaml': 'title: Mine\ncluster: followers=2\nsteps:\n  - { say: a, ask: b, answers: [1, 2], right: 3, look: c }\n',
-  'cut.json': '[{}',
-  'own.ndjson': '{}\n',
-  'latin.ndjson': Buffer.from([0x7b, 0xe9, 0x7d]),
-  'blind.ndjson': formatEvent({ process: 1, type: 'invoke', f: 'write', key: 'a', value: 1 }),
-};
-for (const [name, content] of Object.entries(FILES)) writeFileSync(join(home.path, name), content);
-truncateSync(join(home.path, 'large.ndjson'), 2 ** 28 + 1);
+function fileCommands({ home }: CliFixture): Commands {
+  return {
+    'released-runs': command({ run: () => cpSync(RELEASED, home.path, { recursive: true }) }),
+    'saved-run': command({
+      args: { name: text },
+      options: {
+        quorums: list,
+        delay: text.optional(),
+        overhead: number.optional(),
+        state: z.enum(['killed', 'damaged', 'busy', 'other-machine']).optional(),
+      },
+      run: async ({ name, quorums, delay, overhead, state }) => {
+        const run = makeBenchRun({
+          quorums: quorums.map(Number),
+          ...(delay !== undefined && { delay }),
+          ...(overhead !== undefined && { overheadMs: overhead }),
+          ...(state === 'busy' && { busy: { generator: 0.95 } }),
+        });
+        await writeRunFolder(join(home.path, name), {
+          ...run,
+          ...(state === 'killed' && { outcome: { ending: 'running' } }),
+          ...(state === 'damaged' && { samples: quorums.map((quorum) => ({ row: `quorum=${quorum}` })) }),
+          ...(state === 'other-machine' && { environment: OTHER_MACHINE }),
+        });
+      },
+    }),
+    'stopped-cluster': command({
+      args: { name: text },
+      options: { 'in-use': flag },
+      run: ({ name, 'in-use': isInUse }) => {
+        writeClusterState(home.path, name, ['n1', 'n2']);
+        if (isInUse) changeClusterState(home.path, () => ({ owner: thisProcess() }), name);
+      },
+    }),
+    ls: command({ args: { path: text }, run: ({ path }) => readdirSync(path).join('\n') }),
+  };
+}
 
-/** The first command of each kind loads its modules. */
-const LOADING_MS = 120_000;
-
-test.each(['usage', 'leader', 'check-history'])('%s', { timeout: LOADING_MS }, async (name) => {
-  await expectStory(`test/cli/plays/${name}.txt`, { home, places: { HISTORIES: join(packageRoot, 'test/history/testdata') } });
+goldenTests(import.meta, () => {
+  const fixture = cliFixture(fileCommands);
+  fixture.names['$HISTORIES'] = join(packageRoot, 'test/history/testdata');
+  const checkEnd = (): void => {
+    const copy = join(fixture.home.path, 'durability');
+    for (const file of existsSync(copy) ? ['spec.json', 'outcome.json', 'summary.json', 'trials.ndjson'] : [])
+      expect(readFileSync(join(copy, file)), 'no command changes raw data').toEqual(readFileSync(join(RELEASED, 'durability', file)));
+  };
+  return { ...fixture, checkEnd };
 });

@@ -22,20 +22,7 @@ interface HereOptions {
   readonly lines?: number | undefined;
 }
 
-/** `status` gives a node this long, which a busy machine may exceed. */
-const STATUS_MS = 800;
-const STATUS_ATTEMPTS = 4;
-
 export async function runHere(home: Home, words: readonly string[], options: HereOptions = {}): Promise<RanHere> {
-  for (let attempt = 1; ; attempt++) {
-    const begunMs = Date.now();
-    const ran = await runOnce(home, words, options);
-    const isLate = words.includes('status') && Date.now() - begunMs >= STATUS_MS && /unreachable|no leader/.test(ran.marked);
-    if (!isLate || attempt === STATUS_ATTEMPTS) return ran;
-  }
-}
-
-async function runOnce(home: Home, words: readonly string[], options: HereOptions): Promise<RanHere> {
   const { env = {}, stdin, terminal, lines = Number.POSITIVE_INFINITY } = options;
   const said = { stdout: '', stderr: '', marked: '' };
   const streams = ['stdout', 'stderr'] as const;

@@ -2,7 +2,6 @@ import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { createProgram } from '../../src/cli/program.ts';
 import { COMMANDS } from '../../src/commands.ts';
 import { setInvocation } from '../../src/lib/suggested-command.ts';
-import { expectGolden } from '../support/golden.ts';
 
 afterEach(() => vi.unstubAllEnvs());
 
@@ -23,7 +22,7 @@ test('docs/help.txt has the help of every command', async () => {
     const text = (await helpOf(name, 10_000)).replace(/ +-h, --help .*\n|\nEvery command also takes .*\n/g, '').replace(/Options:\n\n/, '');
     pages.push(`$ kvctl ${name === null ? '' : `${name} `}--help\n${text.trimEnd()}\n`);
   }
-  expectGolden('docs/help.txt', pages.join('\n\n'));
+  await expect(pages.join('\n\n')).toMatchFileSnapshot('../../docs/help.txt');
 });
 
 test('every help page says how to start kvctl, and fits a terminal of 80 columns with its examples', async () => {

@@ -1,11 +1,13 @@
 /** Each option has its effect or fails with a reason. An ignored option would change the meaning of the result. */
 import { Command } from 'commander';
 import { expect, test } from 'vitest';
+import { z } from 'zod';
 import * as bench from '../../src/cli/commands/bench.ts';
 import * as run from '../../src/cli/commands/run.ts';
 import { programOf } from '../../src/cli/options/program.ts';
 import { sharedHome } from '../e2e/home-per-test.ts';
-import { expectPlay } from '../support/play.ts';
+import { command } from '../support/datadriven/command.ts';
+import { goldenTests } from '../support/datadriven/golden-tests.ts';
 import { watchedContext } from './experiment/watched.ts';
 import { succeed } from './here.ts';
 
@@ -75,23 +77,27 @@ test('the table has every option of bench', () => {
   expect(Object.keys(OF_BENCH).sort()).toEqual(command.options.map(({ long }) => long).sort());
 });
 
-test('each option changes what `bench` does, or is refused', async () => {
+goldenTests(import.meta, () => {
   const seen = new Set<string>();
-  await expectPlay('test/cli/plays/options.txt', async (input) => {
-    const base = input.split(' ').slice(1);
-    const before = await askedOfBench(base);
-    expect(before).not.toMatch(/^refused/);
-    const refused = new Map<string, string[]>();
-    for (const [option, values] of Object.entries(OF_BENCH).filter(([name]) => !base.includes(name)))
-      for (const value of values) {
-        const asked = await askedOfBench([...base, ...wordsOf(option, value)]);
-        expect(asked, `${option} ${value}`).not.toBe(before);
-        const reason = /^refused: (.*)/.exec(asked)?.[1]?.replaceAll(option, '…');
-        if (reason !== undefined) refused.set(reason, [...(refused.get(reason) ?? []), option]);
-      }
-    const lines = [...refused].map(([reason, options]) => `${[...new Set(options)].join(' ')} ← ${reason}`);
-    return lines.filter((line) => !seen.has(line) && seen.add(line)).join('\n');
+  const refusedWith = command({
+    args: { name: z.literal('bench') },
+    rest: 'WORD',
+    run: async ({ rest: base }) => {
+      const before = await askedOfBench(base);
+      expect(before).not.toMatch(/^refused/);
+      const refusals = new Set<string>();
+      for (const [option, values] of Object.entries(OF_BENCH).filter(([name]) => !base.includes(name)))
+        for (const value of values) {
+          const asked = await askedOfBench([...base, ...wordsOf(option, value)]);
+          expect(asked, `${option} ${value}`).not.toBe(before);
+          if (asked.startsWith('refused: ')) refusals.add(asked.replace('refused', `with ${option}`));
+        }
+      const news = [...refusals.difference(seen)];
+      for (const refusal of news) seen.add(refusal);
+      return news.join('\n');
+    },
   });
+  return { commands: { 'refused-with': refusedWith } };
 });
 
 test('each option of `run` changes the plan that it prints', async () => {

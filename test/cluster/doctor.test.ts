@@ -1,46 +1,59 @@
 /** What `kvctl doctor` says of measured figures, and of this machine with scripts as its programs. */
 import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect } from 'vitest';
 import * as doctor from '../../src/cluster/doctor.ts';
 import { imageNameOf, projectNameOf } from '../../src/cluster/drivers/compose/submission-projects.ts';
 import { changeClusterState, writeClusterState } from '../cli/cluster-state.ts';
-import { Home } from '../cli/kvctl.ts';
-import { expectStory } from '../cli/story.ts';
+import { cliFixture } from '../cli/fixture.ts';
+import { homeOfTest } from '../e2e/home-per-test.ts';
+import { command, number, text } from '../support/datadriven/command.ts';
+import { goldenTests } from '../support/datadriven/golden-tests.ts';
 import { freePorts, occupy } from './sandbox.ts';
 
 const GONE = { pid: process.pid, start_time: 'before' };
 
-const shown = ({ verdict, id, found, advice, value }: doctor.DoctorCheck) => `${verdict} ${id} (${value}): ${found}; ${advice}`;
+const shown = ({ verdict, id, found, advice, value }: doctor.DoctorCheck) => ({
+  status: `${verdict}, value ${value}`,
+  text: [`${id}: ${found}`, advice ?? ''].join('\n'),
+});
 
-test('doctor.txt', { timeout: 120_000 }, async () => {
-  using home = new Home();
-  using original = new Home();
-  const port = await freePorts(2);
-  await occupy(port + 1);
+const JUDGES = {
+  'judge-node': command({ args: { version: text }, run: ({ version }) => shown(doctor.checkNode(version, '22.12')) }),
+  'judge-cores': command({
+    args: { cores: number },
+    options: { limit: number.optional() },
+    run: ({ cores, limit }) =>
+      shown(doctor.checkCores(cores, limit === undefined ? null : { processors: limit, periods: 0, throttled: 0 }, 7)),
+  }),
+  'judge-files': command({ args: { limit: text }, run: ({ limit }) => shown(doctor.checkOpenFiles(Number(limit))) }),
+  'judge-disk': command({ args: { ms: number }, run: ({ ms }) => shown(doctor.judgeDisk('/state', ms)) }),
+  'judge-timers': command({ args: { ms: number }, run: ({ ms }) => shown(doctor.judgeTimers(ms)) }),
+  'judge-ports': command({ rest: 'BUSY', run: ({ rest }) => shown(doctor.judgePorts(1, rest.map(Number))) }),
+};
+
+goldenTests(import.meta, async () => {
+  const original = homeOfTest();
+  const port = await freePorts(1);
+  await occupy(port);
+  const fixture = cliFixture(({ home }) => ({
+    ...JUDGES,
+    'left-over-clusters': command({
+      run: () => {
+        for (const name of ['crashed', 'owned', 'stopped']) writeClusterState(home.path, name, ['n1', 'n2']);
+        changeClusterState(home.path, ({ nodes }) => ({ nodes: nodes.map((node) => ({ ...node, ...GONE })) }), 'crashed');
+        changeClusterState(home.path, () => ({ owner: GONE }), 'owned');
+        writeClusterState(original.path, 'copy', ['n1']);
+        cpSync(original.path, home.path, { recursive: true });
+        mkdirSync(join(home.path, 'clusters', 'damaged'));
+        writeFileSync(join(home.path, 'clusters', 'damaged', 'state.json'), '{');
+      },
+    }),
+  }));
+  const { home, names, env } = fixture;
   const project = projectNameOf(imageNameOf('/course/anna', home.path), home.path);
-  const abandoned = project.replace(/.{8}$/, '00000000');
-  const program = (name: string, script: string) => writeFileSync(join(home.path, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
-  const events = {
-    node: (version: string) => shown(doctor.checkNode(version, '22.12')),
-    cores: (all: string, limit = '') =>
-      shown(doctor.checkCores(Number(all), limit === '' ? null : { processors: Number(limit), periods: 0, throttled: 0 }, 7)),
-    files: (most: string) => shown(doctor.checkOpenFiles(Number(most))),
-    disk: (ms: string) => shown(doctor.judgeDisk('/state', Number(ms))),
-    timers: (ms: string) => shown(doctor.judgeTimers(Number(ms))),
-    ports: (...busy: string[]) => shown(doctor.judgePorts(1, busy.map(Number))),
-    program,
-    clusters: () => {
-      for (const name of ['crashed', 'owned', 'stopped']) writeClusterState(home.path, name, ['n1', 'n2']);
-      changeClusterState(home.path, ({ nodes }) => ({ nodes: nodes.map((node) => ({ ...node, ...GONE })) }), 'crashed');
-      changeClusterState(home.path, () => ({ owner: GONE }), 'owned');
-      writeClusterState(original.path, 'copy', ['n1']);
-      cpSync(original.path, home.path, { recursive: true });
-      mkdirSync(join(home.path, 'clusters', 'damaged'));
-      writeFileSync(join(home.path, 'clusters', 'damaged', 'state.json'), '{');
-    },
-  };
-  const places = { ORIGINAL: original.path, ABANDONED: abandoned, RUNNING: project, PORT: `${port + 1}` };
-  await expectStory('test/cluster/plays/doctor.txt', { home, events, places, env: { PATH: home.path } });
-  expect(readdirSync(home.path).filter((name) => name.includes('doctor'))).toEqual([]);
+  Object.assign(names, { $ORIGINAL: original.path, $ABANDONED: project.replace(/.{8}$/, '00000000'), $RUNNING: project, $PORT: `${port}` });
+  env['PATH'] = home.path;
+  const checkEnd = () => expect(readdirSync(home.path).filter((name) => name.includes('doctor'))).toEqual([]);
+  return { ...fixture, checkEnd };
 });

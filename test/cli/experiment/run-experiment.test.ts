@@ -4,14 +4,12 @@ import { planChaos } from '../../../src/bench/plan/command-plans.ts';
 import { orUsage } from '../../../src/cli/options/parsers.ts';
 import type { HistoryEvent } from '../../../src/history/event.ts';
 import { freePorts } from '../../cluster/sandbox.ts';
-import { expectGolden } from '../../support/golden.ts';
 import { Home } from '../kvctl.ts';
-import { brief } from '../story.ts';
 import { benchWith, watch } from './watched.ts';
 
 /** Leaves out measured times, and what depends on them. */
 const varies = (name: string) => /^(?!for_ms|model_ms).*_ms$|^(reads|version|held_by|recovered)$/.test(name);
-const steady = (found: object) => `${brief(JSON.parse(JSON.stringify(found, (name, value) => (varies(name) ? undefined : value))))}\n`;
+const steady = (found: object) => `${JSON.stringify(found, (name, value) => (varies(name) ? undefined : value), 2)}\n`;
 
 test('chaos tells which faults took effect, and judges what its clients saw', { timeout: 120_000 }, async () => {
   using home = new Home();
@@ -26,7 +24,9 @@ test('chaos tells which faults took effect, and judges what its clients saw', { 
   const found = {
     exitCode,
     progress: progress.split(/ \| |\n/).sort(),
-    ...{ ...chaos, faults, marks: result.marks.toSorted((a, b) => a.text.localeCompare(b.text)) },
+    ...chaos,
+    faults,
+    marks: result.marks.toSorted((a, b) => a.text.localeCompare(b.text)),
     judged: judgement?.verdict,
     replicas: result.parity.map(({ moment, rows }) => `${moment}: ${rows.map(({ status }) => status)}`),
     operations: operations.map(({ operation }) => operation),
@@ -34,7 +34,7 @@ test('chaos tells which faults took effect, and judges what its clients saw', { 
     nemesis: said(history.filter(({ process }) => process === 'nemesis')).sort(),
     last: history.filter(({ process, type }) => `${process}`.startsWith('final') && type === 'ok').map(({ node }) => node),
   };
-  expectGolden('test/cli/experiment/golden/chaos.txt', steady(found));
+  await expect(steady(found)).toMatchFileSnapshot('golden/run-experiment/chaos.json');
   expect(textOf('logs/n3.log')).toContain('"msg":"listening"');
 });
 
@@ -44,5 +44,6 @@ test('a follower that takes over alone loses a write that it lacks, and none if 
   const words = `--durability --followers 2 --quorums 0,1 --trials 1 --delay 0-2000 --seed 84 --port ${await freePorts(3)}`;
   const { exitCode, result, linesOf, progress } = await watch(home, benchWith(words.split(' ')));
   const found = { exitCode, ...result.durability, steps: result.steps.map(({ detail }) => detail), trials: linesOf('trials.ndjson') };
-  expectGolden('test/cli/experiment/golden/durability.txt', `${progress}\n${steady(found)}`);
+  await expect(`${progress.replaceAll(' | ', '\n  ')}\n`).toMatchFileSnapshot('golden/run-experiment/durability-progress.snap.txt');
+  await expect(steady(found)).toMatchFileSnapshot('golden/run-experiment/durability.json');
 }, 120_000);

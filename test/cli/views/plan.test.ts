@@ -4,7 +4,6 @@ import { loadScenario } from '../../../src/bench/scenario/loader.ts';
 import { planScenario } from '../../../src/bench/scenario/plan-scenario.ts';
 import { describe as describeRun } from '../../../src/cli/commands/run.ts';
 import { describeScenario, planDocument } from '../../../src/cli/views/plan.ts';
-import { expectGolden } from '../../support/golden.ts';
 
 /** A scenario with a step of every kind. */
 const TEXT = `
@@ -56,14 +55,13 @@ function planned(text = TEXT) {
   return { plan: plan.value, scenario: loaded.value.scenario };
 }
 
-test('a scenario with a step of every kind is printed so that a person knows what will happen', () => {
+test('a scenario with a step of every kind is printed so that a person knows what will happen', async () => {
   const { plan, scenario } = planned();
-  expectGolden('test/cli/experiment/golden/everything.txt', `${describeScenario(plan, scenario).join('\n')}\n`);
+  await expect(`${describeScenario(plan, scenario).join('\n')}\n`).toMatchFileSnapshot('golden/plan/everything.snap.txt');
 });
 
-test('its plan is a document: every step with its name, kind, title, time and model', () => {
-  const { steps, ...rest } = planDocument(planned().plan);
-  expectGolden('test/cli/experiment/golden/everything.ndjson', [rest, ...steps].map((each) => `${JSON.stringify(each)}\n`).join(''));
+test('its plan is a document: every step with its name, kind, title, time and model', async () => {
+  await expect(`${JSON.stringify(planDocument(planned().plan), null, 2)}\n`).toMatchFileSnapshot('golden/plan/everything.json');
 });
 
 test('the minimal scenario of `run --help` is valid, and needs no `why`', () => {

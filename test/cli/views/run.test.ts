@@ -1,10 +1,8 @@
-/**
- * Which parts the result of a run has, as a play: the beginning of each paragraph, and the members of a document. An input has the name of a run, options, and
- * changes of its result. test/bench/report has the tables and sentences themselves.
- */
+/** What the command line prints of the result of a run. `show` takes the name of a result, and changes of it as YAML in its body. */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { z } from 'zod';
 import { packageRoot } from '#entry';
 import type { RunResult } from '../../../src/bench/measure/result-schema.ts';
 import { readRun } from '../../../src/bench/run-folder/reader.ts';
@@ -12,16 +10,16 @@ import type { Format } from '../../../src/cli/options/parsers.ts';
 import { Output } from '../../../src/cli/output/output.ts';
 import { showRun } from '../../../src/cli/views/run.ts';
 import { lookOf, makeBenchRun, makeRun, makeStale, quorumSweep, RUNS, singleLoad, stepOf } from '../../bench/report/run-fixture.ts';
-import { expectPlay } from '../../support/play.ts';
+import { command, flag } from '../../support/datadriven/command.ts';
+import { goldenTests } from '../../support/datadriven/golden-tests.ts';
 import { recorder } from '../../support/recorder.ts';
-import { withColours } from '../story.ts';
 
 /** Returns what is printed on stdout. `columns` is the width of the terminal; by default stdout is not a terminal. */
-function printed(result: RunResult, format: Format, columns?: number, options = ''): string {
+function printed(result: RunResult, format: Format, columns?: number, { hasColor = false, isWide = false, hasReport = true } = {}): string {
   const { told, stream: stdout } = recorder(columns);
-  const [color, isWide] = [options.includes('--color') ? 'always' : 'never', options.includes('--wide')] as const;
+  const color = hasColor ? 'always' : 'never';
   const out = new Output({ format, color, isQuiet: false, isWide }, { stdout, stderr: process.stderr, env: {} });
-  out.result(showRun(out, { result, folder: '/runs/x', hasReport: !options.includes('--no-report') }));
+  out.result(showRun(out, { result, folder: '/runs/x', hasReport }));
   return told.text;
 }
 
@@ -49,24 +47,19 @@ function changed<T>(value: T, changes: unknown): T {
   return Object.assign(structuredClone(value), Object.fromEntries(entries));
 }
 
-const PARAGRAPH = /^(?:‹bold )?(?:\S+ +){0,3}\S+/;
-/** Short paragraphs that only the command line prints are shown whole. */
-const WHOLE = /^(Replicas in.*at the end|replicas: |took over|history|run |‹(red|green|yellow)|`|[\d.]+ m?s: )/;
-
-test('views.txt', async () => {
-  await expectPlay('test/cli/experiment/views.txt', async (input) => {
-    const [, name = '', options = '', changes = '{}'] = /^(\w+)([^{]*)(\{.*)?$/.exec(input) ?? [];
-    const format = (/-o (\w+)/.exec(options)?.[1] ?? 'table') as Format;
-    const text = withColours(printed(changed(await RESULTS[name]!(), parse(changes)), format, undefined, options).trimEnd());
-    if (format === 'json') return Object.keys(JSON.parse(text)).join(' ');
-    if (format === 'ndjson' || format === 'csv') return [...new Set(text.match(/^(\{"\w+":"?)?\w+/gm))].join(' ');
-    const beginnings = text
-      .split('\n\n')
-      .map((paragraph) => (WHOLE.test(paragraph) ? paragraph : (PARAGRAPH.exec(paragraph.trim())?.[0] ?? '')));
-    const outline = beginnings.join(' ¶ ').replace(/\s+/g, ' ');
-    return outline.replace(/(?=.{156})(.{90,150}) ¶ /g, '$1 ¶\n');
-  });
-});
+goldenTests(import.meta, () => ({
+  commands: {
+    show: command({
+      args: { name: z.enum(Object.keys(RESULTS)) },
+      options: { format: z.enum(['table', 'json', 'ndjson', 'csv', 'md']).default('table'), color: flag, wide: flag, 'no-report': flag },
+      body: 'optional',
+      run: async ({ name, format, color, wide, 'no-report': lacksReport, body }) => {
+        const result = changed((await RESULTS[name]?.()) as RunResult, parse(body) ?? {});
+        return printed(result, format, undefined, { hasColor: color, isWide: wide, hasReport: !lacksReport });
+      },
+    }),
+  },
+}));
 
 test('a name that would drive the terminal is shown instead of obeyed', () => {
   const evil = '\u001b[2J\u009b31mred\u202e';

@@ -1,15 +1,17 @@
-/**
- * What commands make of answers that real nodes give only for a moment, or behind a broken network, as a play. `nodes` lets three scripted servers answer: each
- * word has what one of them says beside the usual, where `leads` stands for a leader that streams to the others. They are a cluster of this machine, too.
- */
+/** What commands make of responses that real nodes give only for a moment, or behind a broken network. Three scripted servers are the cluster. */
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { pipeline } from 'node:stream';
-import { onTestFinished, test } from 'vitest';
+import { setTimeout as delay } from 'node:timers/promises';
+import { onTestFinished } from 'vitest';
 import { parse } from 'yaml';
+import { z } from 'zod';
+import { partial } from 'zod/mini';
+import { nodeStatus } from '../../../src/store/api/api.ts';
 import { changeClusterState, noteRunning, writeStateOfServers } from '../../cli/cluster-state.ts';
-import { Home } from '../../cli/kvctl.ts';
-import { expectStory } from '../../cli/story.ts';
+import { cliFixture } from '../../cli/fixture.ts';
 import { answerJson, knowing, type Script, scriptedPeer } from '../../store/client/scripted-peer.ts';
+import { command, text } from '../../support/datadriven/command.ts';
+import { goldenTests } from '../../support/datadriven/golden-tests.ts';
 import { TOKEN } from '../../support/real-node.ts';
 import { FOLLOWS, STREAMS } from '../answers.ts';
 import { freePorts } from '../sandbox.ts';
@@ -29,23 +31,39 @@ async function balancer(urls: readonly string[]): Promise<string> {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-test('answers.txt', { timeout: 120_000 }, async () => {
-  using home = new Home();
-  let says: readonly string[] = [];
-  let saysAfterWrite: readonly string[] = [];
+/** What a node says beside the usual: members of its status, and how it behaves. */
+const behaviour = z.strictObject({
+  ...partial(nodeStatus).shape,
+  /** It is a leader that streams to the others. */
+  leads: z.boolean().default(false),
+  silent: z.boolean().default(false),
+  slow_ms: z.number().default(0),
+  /** The status of GET /health. */
+  sick: z.number().default(200),
+  /** The error of every change. */
+  refuses: z.string().optional(),
+  /** Members of its links, by the other node. */
+  links: z.record(z.string(), z.looseObject({})).default({}),
+});
+const behavioursOf = (body: string) => z.partialRecord(z.enum(IDS), behaviour).parse(parse(body));
+
+goldenTests(import.meta, async () => {
+  let says: ReturnType<typeof behavioursOf> = {};
+  let saysAfterWrite: typeof says | null = null;
   const changes: string[] = [];
   const scriptOf =
-    (node: string, index: number): Script =>
-    ({ method, target, body }, response) => {
-      const { leads, silent, links = {}, refuses, ...own } = parse(`{ ${says[index] ?? ''} }`);
-      if (silent === null) return void response.destroy();
+    (node: string): Script =>
+    async ({ method, target, body }, response) => {
+      const { leads, silent, slow_ms: slowMs, sick, links, refuses, ...own } = says[node] ?? behaviour.parse({});
+      if (silent) return void response.destroy();
+      if (slowMs > 0) await delay(slowMs);
       const others = IDS.filter((id) => id !== node);
       const replicas = others.map((id) => ({ ...STREAMS, node: id, ...links[id] }));
       const members = IDS.map((id, at) => ({ id, url: urls[at] }));
-      const role = leads === null ? { role: 'leader', phase: 'open', leader: node, replicas } : { leader: 'n1' };
+      const role = leads ? { role: 'leader', phase: 'open', leader: node, replicas } : { leader: 'n1' };
       if (target === '/status') return answerJson(response, 200, { ...FOLLOWS, node, members, pid: process.pid, ...role, ...own });
-      if (target === '/health') return answerJson(response, own.sick ?? 200, { status: 'ok', role: 'follower', node_id: node, epoch: 1 });
-      if (method === 'PUT' && saysAfterWrite.length > 0) [says, saysAfterWrite] = [saysAfterWrite, []];
+      if (target === '/health') return answerJson(response, sick, { status: 'ok', role: 'follower', node_id: node, epoch: 1 });
+      if (method === 'PUT' && saysAfterWrite !== null) [says, saysAfterWrite] = [saysAfterWrite, null];
       if (method !== 'GET' && refuses)
         return answerJson(response, 503, { error: refuses, message: refuses, definite: true, detail: { missing: [] } });
       if (method === 'PUT')
@@ -54,24 +72,35 @@ test('answers.txt', { timeout: 120_000 }, async () => {
       const nodes = Object.fromEntries(others.map((id) => [id, { ...OPEN, ...links[id] }]));
       answerJson(response, 200, { seed: 1, writes_since_seed: 0, nodes });
     };
-  const peers = await Promise.all(IDS.map((id, index) => scriptedPeer(knowing(TOKEN, scriptOf(id, index), id).script)));
+  const peers = await Promise.all(IDS.map((id) => scriptedPeer(knowing(TOKEN, scriptOf(id), id).script)));
   onTestFinished(async () => void (await Promise.all(peers.map((peer) => peer.close()))));
   const urls = peers.map(({ url }) => url);
-  const events = {
-    nodes: (...words: string[]) => {
-      says = words;
-      writeStateOfServers(home.path, urls, { quorum: 1, settings: words.join().includes('failover') ? { FAILOVER_MS: '60000' } : {} });
-    },
-    later: (...words: string[]) => (saysAfterWrite = words),
-    stop: (id: string) => noteRunning(home.path, id, false),
-    elsewhere: () =>
-      changeClusterState(home.path, ({ nodes }) => ({
-        machine: { host: 'far', id: '' },
-        nodes: nodes.map((node) => ({ ...node, start_time: 'there' })),
-      })),
-    changes: () => changes.splice(0).sort().join(', ') || 'no changes',
-  };
-  const elsewhere = { 'http://balancer': await balancer(urls), 'http://closed': `http://127.0.0.1:${await freePorts(1)}` };
-  const places = { ...Object.fromEntries(urls.map((url, at) => [`http://n${at + 1}`, url])), ...elsewhere };
-  await expectStory('test/cluster/plays/answers.txt', { home, places, events });
+  const fixture = cliFixture(({ home }) => ({
+    nodes: command({
+      body: 'required',
+      run: ({ body }) => {
+        says = behavioursOf(body);
+        writeStateOfServers(home.path, urls, { quorum: 1, settings: body.includes('failover') ? { FAILOVER_MS: '60000' } : {} });
+      },
+    }),
+    'after-write': command({
+      body: 'required',
+      run: ({ body }) => {
+        saysAfterWrite = behavioursOf(body);
+      },
+    }),
+    stop: command({ args: { id: text }, run: ({ id }) => noteRunning(home.path, id, false) }),
+    elsewhere: command({
+      run: () =>
+        changeClusterState(home.path, ({ nodes }) => ({
+          machine: { host: 'far', id: '' },
+          nodes: nodes.map((node) => ({ ...node, start_time: 'there' })),
+        })),
+    }),
+    changes: command({ run: () => changes.splice(0).sort().join('\n') || 'no changes' }),
+  }));
+  for (const [index, url] of urls.entries()) fixture.names[`http://n${index + 1}`] = url;
+  fixture.names['http://balancer'] = await balancer(urls);
+  fixture.names['http://closed'] = `http://127.0.0.1:${await freePorts(1)}`;
+  return fixture;
 });

@@ -1,32 +1,236 @@
-/**
- * What helps a cluster that takes no writes, as a play. n1 leads n2 to n6 with quorum 3, unless the line says something else; the nodes of a cluster without a
- * leader are `safe`, `unsafe` or `impossible` to promote.
- */
-import { test } from 'vitest';
-import { type Candidacy, diagnose, formatDiagnosis, type NodeCondition, type SeenCluster } from '../../../src/cluster/model/diagnosis.ts';
-import type { StoreName } from '../../../src/store/api/store.ts';
-import { expectPlay, wordsOf } from '../../support/play.ts';
+/** What helps a cluster that takes no writes. test/e2e/ways-back.test.ts follows such advice on real nodes. */
+import { expect, test } from 'vitest';
+import {
+  type Candidacy,
+  diagnose,
+  formatDiagnosis,
+  type NodeCondition,
+  type SeenCluster,
+  type SeenNode,
+} from '../../../src/cluster/model/diagnosis.ts';
 
-test('each command that is named works (failures 107, 189)', async () => {
-  await expectPlay('test/cluster/model/plays/diagnosis.txt', async (input) => {
-    const said = new Map(wordsOf(input).map((word) => word.split('=') as [string, string]));
-    const candidacy = ['safe', 'unsafe', 'impossible'].find((kind) => said.has(kind));
-    const nodes = Array.from({ length: Number(said.get('nodes') ?? 6) }, (_, index) => {
-      const id = `n${index + 1}`;
-      const [condition = 'running', data] = (said.get(id) ?? 'running').split(', ') as [NodeCondition, string?];
-      const own = candidacy === undefined || condition !== 'running' ? null : ({ kind: candidacy, why: '' } as Candidacy);
-      const damage = ['changed', 'unreadable', 'ahead'].includes(`${data}`) && {
-        isAcceptable: data !== 'unreadable',
-        isAhead: data === 'ahead',
-      };
-      return { id, condition, candidacy: own, isBlank: data === 'blank', isOutdated: data === 'outdated', ...(damage && { damage }) };
-    });
-    const leader = said.has('leaderless') ? null : 'n1';
-    const [quorum, store] = [Number(said.get('quorum') ?? 3), (said.get('store') ?? 'sqlite') as StoreName];
-    const cluster: SeenCluster = { nodes, leader, lastLeader: 'n1', quorum, store, ...(said.has('failover') && { hasSuccessor: true }) };
-    const trouble = diagnose(cluster);
-    if (trouble === null) return 'nothing';
-    const { finding, advice } = formatDiagnosis(cluster, trouble, { option: ' -n lab', hasProcesses: true });
-    return `${finding} | ${advice}`;
-  });
+type Data = 'blank' | 'outdated' | 'changed' | 'unreadable' | 'ahead';
+
+/** By default n1 leads n2 to n6 with quorum 3, and all run. */
+interface Situation extends Partial<Pick<SeenCluster, 'leader' | 'quorum' | 'store' | 'hasSuccessor'>> {
+  readonly size?: number;
+  /** Of every node that runs. */
+  readonly candidacy?: Candidacy['kind'];
+  readonly [id: `n${number}`]: readonly [NodeCondition, Data?];
+}
+
+function nodeOf(id: `n${number}`, situation: Situation): SeenNode {
+  const [condition, data] = situation[id] ?? ['running'];
+  const kind = condition === 'running' ? situation.candidacy : undefined;
+  const isDamaged = data === 'changed' || data === 'unreadable' || data === 'ahead';
+  return {
+    id,
+    condition,
+    candidacy: kind === undefined ? null : { kind, why: '' },
+    isBlank: data === 'blank',
+    isOutdated: data === 'outdated',
+    ...(isDamaged && { damage: { isAcceptable: data !== 'unreadable', isAhead: data === 'ahead' } }),
+  };
+}
+
+/** Returns the finding and the advice, and asserts what must be true of every advice. */
+function adviceFor(situation: Situation): string | null {
+  const { size = 6, leader = 'n1', quorum = 3, store = 'sqlite', hasSuccessor = false } = situation;
+  const nodes = Array.from({ length: size }, (_, index) => nodeOf(`n${index + 1}`, situation));
+  const cluster: SeenCluster = { nodes, leader, lastLeader: 'n1', quorum, store, hasSuccessor };
+  const diagnosis = diagnose(cluster);
+  if (diagnosis === null) return null;
+  const { finding, advice } = formatDiagnosis(cluster, diagnosis, { option: ' -n lab', hasProcesses: true });
+  expect(advice, 'every command names the cluster').not.toMatch(/`kvctl \w+(?! -n lab)\b/);
+  expect(advice, 'a forced promotion names its risk').not.toMatch(/promote[^`]*--force`(?!, which may lose)/);
+  expect(advice, 'the last leader is not another node').not.toContain('another node lead with `kvctl promote -n lab n1');
+  return `${finding}\n${advice}`;
+}
+
+test('with enough followers there is no message, whichever node is down', () => {
+  expect(adviceFor({ n2: ['stopped'], n3: ['catching up'] })).toMatchInlineSnapshot(`null`);
+});
+
+test('too few followers: as many are brought back as the quorum needs, or it is lowered, if a majority can write that down', () => {
+  expect(adviceFor({ quorum: 5, n6: ['stopped'] })).toMatchInlineSnapshot(`
+    "every write fails: 5 followers must store it, and only 4 can
+    start n6 again with \`kvctl restart -n lab n6\`, or lower the quorum with \`kvctl quorum -n lab 4\`"
+  `);
+  expect(adviceFor({ n4: ['cut off'], n5: ['paused'], n6: ['unreachable'] })).toMatchInlineSnapshot(`
+    "every write fails: 3 followers must store it, and only 2 can
+    connect n4 again with \`kvctl heal -n lab n4\`"
+  `);
+  expect(adviceFor({ quorum: 5, store: 'postgres', n4: ['stopped'], n5: ['paused'], n6: ['stopped'] })).toMatchInlineSnapshot(`
+    "every write fails: 5 followers must store it, and only 2 can
+    resume n5 with \`kvctl resume -n lab n5\` and start n4, n6 again with \`kvctl restart -n lab n4,n6\`, or lower the quorum with \`kvctl quorum -n lab 2\`"
+  `);
+});
+
+test('there is no leader: a node that would lose nothing goes before one that must be forced (failures 107, 189)', () => {
+  expect(adviceFor({ leader: null, candidacy: 'safe', n1: ['stopped'] })).toMatchInlineSnapshot(`
+    "every write fails: there is no leader
+    start n1 again with \`kvctl restart -n lab n1\`, or make another node lead with \`kvctl promote -n lab n2\`"
+  `);
+  expect(adviceFor({ leader: null, candidacy: 'unsafe', n1: ['paused'] })).toMatchInlineSnapshot(`
+    "every write fails: there is no leader
+    resume n1 with \`kvctl resume -n lab n1\`, or make another node lead with \`kvctl promote -n lab n2 --force\`, which may lose acknowledged writes"
+  `);
+  expect(adviceFor({ leader: null, candidacy: 'impossible', n1: ['paused'] })).toMatchInlineSnapshot(`
+    "every write fails: there is no leader
+    resume n1 with \`kvctl resume -n lab n1\`, or check whether a node can be promoted with \`kvctl promote -n lab n2 --dry-run\`"
+  `);
+});
+
+test('without a majority, no node can be promoted before more nodes restart', () => {
+  expect(
+    adviceFor({ leader: null, candidacy: 'impossible', n1: ['stopped'], n2: ['stopped'], n3: ['stopped'], n4: ['stopped'] }),
+  ).toMatchInlineSnapshot(`
+    "every write fails: there is no leader
+    start n1, n2 again with \`kvctl restart -n lab n1,n2\`"
+  `);
+});
+
+test('a leader that kept its data in memory must not lead the others again', () => {
+  expect(adviceFor({ leader: null, store: 'memory', candidacy: 'safe', n1: ['stopped'] })).toMatchInlineSnapshot(`
+    "every write fails: there is no leader
+    make another node lead with \`kvctl promote -n lab n2\`"
+  `);
+});
+
+test('too few nodes have data to elect a leader: one is forced once a majority is there to be filled from it, or the cluster is recreated', () => {
+  expect(adviceFor({ leader: null, store: 'memory', n1: ['stopped'], n2: ['stopped'], n3: ['stopped'] })).toMatchInlineSnapshot(`
+    "every write fails: there is no leader
+    start n1 again with \`kvctl restart -n lab n1\` and make another node lead with \`kvctl promote -n lab n4 --force\`, which may lose acknowledged writes"
+  `);
+  expect(
+    adviceFor({ leader: null, store: 'memory', size: 3, n1: ['running', 'blank'], n2: ['running', 'blank'], n3: ['running', 'blank'] }),
+  ).toMatchInlineSnapshot(`
+    "every write fails: there is no leader
+    start it again with \`kvctl down -n lab\` and \`kvctl up -n lab\`: no node has data any more"
+  `);
+});
+
+test('followers that lost their data are filled as soon as all nodes are there, because one of those may know a newer leader', () => {
+  expect(adviceFor({ size: 3, quorum: 1, n2: ['catching up', 'blank'], n3: ['catching up', 'blank'] })).toMatchInlineSnapshot(`null`);
+  expect(adviceFor({ size: 3, quorum: 1, n2: ['catching up', 'blank'], n3: ['stopped'] })).toMatchInlineSnapshot(`
+    "every write fails: 1 follower must store it, and none can
+    start n3 again with \`kvctl restart -n lab n3\`, or make n1 fill the others with \`kvctl promote -n lab n1 --force\`, which may lose acknowledged writes"
+  `);
+});
+
+test('etcd elects a leader once a majority of its members is running, and has no forced promotion', () => {
+  expect(
+    adviceFor({ leader: null, store: 'etcd', candidacy: 'unsafe', n1: ['stopped'], n2: ['stopped'], n3: ['stopped'], n4: ['stopped'] }),
+  ).toMatchInlineSnapshot(`
+    "every write fails: there is no leader
+    start n1, n2 again with \`kvctl restart -n lab n1,n2\`"
+  `);
+  expect(adviceFor({ leader: null, store: 'etcd', n1: ['stopped'] })).toMatchInlineSnapshot(`
+    "every write fails: there is no leader
+    its nodes are about to replace the leader by themselves: ask again in a moment"
+  `);
+});
+
+test('with automatic failover and a majority, no manual promotion is suggested', () => {
+  expect(adviceFor({ leader: null, hasSuccessor: true, n1: ['stopped'] })).toMatchInlineSnapshot(`
+    "every write fails: there is no leader
+    its nodes are about to replace the leader by themselves: ask again in a moment"
+  `);
+  expect(adviceFor({ leader: null, hasSuccessor: true, n1: ['stopped'], n2: ['stopped'], n3: ['stopped'] })).toMatchInlineSnapshot(`
+    "every write fails: there is no leader
+    start n1 again with \`kvctl restart -n lab n1\`"
+  `);
+});
+
+test('a leader that runs and does not answer may only be slow', () => {
+  expect(adviceFor({ leader: null, candidacy: 'safe', n1: ['unreachable'] })).toMatchInlineSnapshot(`
+    "the last leader, n1, does not respond
+    start n1 again with \`kvctl restart -n lab n1\`, or make another node lead with \`kvctl promote -n lab n2\`"
+  `);
+});
+
+test('a damaged node cannot start, so it is never simply restarted', () => {
+  expect(adviceFor({ size: 3, quorum: 2, n3: ['stopped', 'changed'] })).toMatchInlineSnapshot(`
+    "every write fails: 2 followers must store it, and only 1 can
+    delete the damaged data of n3 with \`kvctl restart -n lab n3 --purge\`, or lower the quorum with \`kvctl quorum -n lab 1\`"
+  `);
+  expect(adviceFor({ size: 3, quorum: 1, n2: ['stopped', 'changed'], n3: ['stopped'] })).toMatchInlineSnapshot(`
+    "every write fails: 1 follower must store it, and none can
+    start n3 again with \`kvctl restart -n lab n3\`"
+  `);
+  expect(adviceFor({ size: 3, quorum: 1, n2: ['stopped', 'changed'], n3: ['stopped', 'changed'] })).toMatchInlineSnapshot(`
+    "every write fails: 1 follower must store it, and none can
+    delete the damaged data of n2, n3 with \`kvctl restart -n lab n2,n3 --purge --force\`"
+  `);
+  expect(adviceFor({ leader: null, size: 3, quorum: 1, candidacy: 'safe', n1: ['stopped', 'changed'] })).toMatchInlineSnapshot(`
+    "every write fails: there is no leader
+    make another node lead with \`kvctl promote -n lab n2\` and delete the damaged data of n1 with \`kvctl restart -n lab n1 --purge\`"
+  `);
+  expect(
+    adviceFor({ leader: null, size: 3, quorum: 1, candidacy: 'impossible', n1: ['stopped', 'changed'], n3: ['stopped'] }),
+  ).toMatchInlineSnapshot(`
+    "every write fails: there is no leader
+    start n3 again with \`kvctl restart -n lab n3\`"
+  `);
+});
+
+test('the intact nodes have every acknowledged write, because one of them led, or because the quorum was high enough', () => {
+  expect(
+    adviceFor({ leader: null, size: 3, quorum: 1, candidacy: 'impossible', n2: ['stopped', 'changed'], n3: ['stopped', 'changed'] }),
+  ).toMatchInlineSnapshot(`
+    "every write fails: there is no leader
+    delete the damaged data of n2, n3 with \`kvctl restart -n lab n2,n3 --purge --force\` and make n1 fill the others with \`kvctl promote -n lab n1 --force\`, which may lose acknowledged writes"
+  `);
+  expect(adviceFor({ leader: null, size: 2, quorum: 1, candidacy: 'impossible', n1: ['stopped', 'changed'] })).toMatchInlineSnapshot(`
+    "every write fails: there is no leader
+    delete the damaged data of n1 with \`kvctl restart -n lab n1 --purge --force\` and make n2 fill the others with \`kvctl promote -n lab n2 --force\`, which may lose acknowledged writes"
+  `);
+});
+
+test('they may not, so the damaged data can be accepted if they are readable', () => {
+  expect(
+    adviceFor({ leader: null, size: 3, quorum: 1, candidacy: 'impossible', n1: ['stopped', 'changed'], n2: ['stopped', 'changed'] }),
+  ).toMatchInlineSnapshot(`
+    "every write fails: there is no leader
+    accept the damaged data of n1, n2 with \`kvctl restart -n lab n1,n2 --force\`, which may return wrong values, or delete the damaged data of n1, n2 with \`kvctl restart -n lab n1,n2 --purge --force\` and make n3 fill the others with \`kvctl promote -n lab n3 --force\`, which may lose acknowledged writes"
+  `);
+  expect(
+    adviceFor({ leader: null, size: 3, quorum: 1, candidacy: 'impossible', n2: ['stopped', 'ahead'], n3: ['stopped', 'ahead'] }),
+  ).toMatchInlineSnapshot(`
+    "every write fails: there is no leader
+    accept the damaged data of n2, n3 with \`kvctl restart -n lab n2,n3 --force\`, which may return wrong values, or delete the damaged data of n2, n3 with \`kvctl restart -n lab n2,n3 --purge --force\` and make n1 fill the others with \`kvctl promote -n lab n1 --force\`, which may lose acknowledged writes"
+  `);
+  expect(adviceFor({ leader: null, size: 3, quorum: 0, candidacy: 'unsafe', n1: ['stopped', 'unreadable'] })).toMatchInlineSnapshot(`
+    "every write fails: there is no leader
+    delete the damaged data of n1 with \`kvctl restart -n lab n1 --purge --force\` and make n2 fill the others with \`kvctl promote -n lab n2 --force\`, which may lose acknowledged writes"
+  `);
+});
+
+test('a node that lost the end of its log does not count. If force is needed, it leads, because it keeps its rows then', () => {
+  expect(
+    adviceFor({ leader: null, size: 3, quorum: 1, candidacy: 'unsafe', n1: ['running', 'outdated'], n3: ['stopped'] }),
+  ).toMatchInlineSnapshot(`
+    "every write fails: there is no leader
+    start n3 again with \`kvctl restart -n lab n3\`"
+  `);
+  expect(
+    adviceFor({ leader: null, size: 5, quorum: 1, candidacy: 'unsafe', n1: ['running', 'outdated'], n5: ['stopped'] }),
+  ).toMatchInlineSnapshot(`
+    "every write fails: there is no leader
+    start n5 again with \`kvctl restart -n lab n5\`, or make n1 lead again with \`kvctl promote -n lab n1 --force\`, which may lose acknowledged writes"
+  `);
+  expect(
+    adviceFor({
+      leader: null,
+      size: 3,
+      quorum: 1,
+      candidacy: 'unsafe',
+      n2: ['running', 'outdated'],
+      n3: ['running', 'outdated'],
+      n1: ['running', 'blank'],
+    }),
+  ).toMatchInlineSnapshot(`
+    "every write fails: there is no leader
+    make another node lead with \`kvctl promote -n lab n2 --force\`, which may lose acknowledged writes"
+  `);
 });

@@ -2,7 +2,8 @@ import { expect, test } from 'vitest';
 import { formatRun, parseRun } from '../../../src/cluster/simulation/session-text.ts';
 import { TimedCluster } from '../../../src/cluster/simulation/timed-cluster.ts';
 import { Prng } from '../../../src/lib/prng.ts';
-import { expand, expectPlay } from '../../support/play.ts';
+import { command } from '../../support/datadriven/command.ts';
+import { goldenTests } from '../../support/datadriven/golden-tests.ts';
 import { play, randomRun, readRun, storedIn } from './random-run.ts';
 
 const SEEDS = Array.from({ length: 4 }, (_, seed) => seed);
@@ -64,12 +65,12 @@ test('what was done after a moment is forgotten when something else is done ther
   expect(session.cluster.core.nodes.map(({ isRunning }) => isRunning)).toEqual([true, true, true]);
 });
 
-/** Returns what became of each action of a run, and of its writes. An input has the lines of the run with `; ` between them. */
+/** Returns what became of each action of a run, and of its writes. */
 function storyOf(input: string): string {
-  const run = parseRun(expand(input).replaceAll('; ', '\n'));
+  const run = parseRun(input);
   if (!run.ok) return run.message;
   const { settings, deeds, untilMs } = run.value;
-  if (untilMs === 0) return formatRun(run.value).replaceAll('\n', '; ');
+  if (untilMs === 0) return formatRun(run.value);
   const cluster = new TimedCluster(settings);
   const outcomes: string[] = [];
   for (const { atMs, action } of deeds) {
@@ -89,9 +90,12 @@ function storyOf(input: string): string {
     ...[...candidacies].map(([id, { kind }]) => `${id} ${kind}`),
     ...(lost.length === 0 ? [] : [`${lostBefore} + ${lost.length - lostBefore} lost at ${lostMs}`]),
     ...[...errors].map(([error, { length }]) => `${length} ${error}`),
-    `keys a to e: ${core.nodes.map(({ id, store }) => `${id}${cluster.isCut(id) ? ' (cut)' : ''} ${[...'abcde'].map((key) => store.get(key)?.value ?? '-')}`).join(' ')}`,
+    ...core.nodes.map(
+      ({ id, store }) =>
+        `keys a to e of ${id}${cluster.isCut(id) ? ' (cut)' : ''}: ${[...'abcde'].map((key) => store.get(key)?.value ?? '-')}`,
+    ),
   ];
-  return [...outcomes, facts.join('; ')].join('\n');
+  return [...outcomes, ...facts].join('\n');
 }
 
-test('runs.txt', () => expectPlay('test/cluster/simulation/runs.txt', async (input) => storyOf(input)));
+goldenTests(import.meta, () => ({ commands: { run: command({ body: 'required', run: ({ body }) => storyOf(body) }) } }));

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { onTestFinished, vi } from 'vitest';
 import { assignmentsOf, command, flag, list, number, text } from '../../support/datadriven/command.ts';
 import { goldenTests } from '../../support/datadriven/golden-tests.ts';
-import { LAB_RESPONSES, MEASURED, SYSTEM_ERRORS } from '../../support/datadriven/masks.ts';
+import { MEASURED, SYSTEM_ERRORS } from '../../support/datadriven/masks.ts';
 import type { Fixture } from '../../support/datadriven/run.ts';
 import { NodesHere } from '../../support/nodes-here.ts';
 import { RawConnection } from '../../support/raw-http.ts';
@@ -92,5 +92,5 @@ goldenTests(import.meta, (): Fixture => {
     }),
     ...httpCommands({ token: TOKEN, portOf: (id) => nodes.nodeOf(id).port, isNative }),
   };
-  return { commands, names, masks: [...MEASURED, ...SYSTEM_ERRORS, ...LAB_RESPONSES] };
+  return { commands, names, masks: [...MEASURED, ...SYSTEM_ERRORS] };
 });

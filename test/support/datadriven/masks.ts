@@ -15,7 +15,7 @@ export const MEASURED: readonly Mask[] = [
   ['time', /(?<=quorum;dur=|"replication_latencies":\[)[\d.]+/g],
   ['host', /(?<="host": ")[^"]*/g],
   ['id', /[\da-f]{8}-[\da-f-]{27}|(?<=checkkey)[\da-f]+/g],
-  ['number', /(?<=pid |"pid": ?)[1-9]\d*|\d+(?= writes drawn| messages were dropped)/g],
+  ['number', /(?<=pid |"pid": ?)[1-9]\d*|\d+(?= messages were dropped)|(?<=^seed \d+, )\d+(?= writes?)/gm],
 ];
 
 /** The versions of writes, if they depend on what happened at the same time. */
@@ -29,9 +29,6 @@ export const SYSTEM_ERRORS: readonly Mask[] = [
   ['text', /(?<=HPE_)\w+|(?<=EISDIR)[^"\\]*/g],
   ['text', /(?<=self.signed certificate|does not match certificate).*/g],
 ];
-
-/** Labs 4 and 5 show the time of a write as its version. */
-export const LAB_RESPONSES: readonly Mask[] = [['number', /(?<="version":)\d{10,}/g]];
 
 /** The keys and tables of a run, and errors whose words differ between the versions of a database. */
 export const DATABASE_RUN: readonly Mask[] = [

@@ -1,0 +1,91 @@
+/** The commands of golden tests for a running cluster. Its nodes are in this process, so they can be stopped, but not killed or paused. */
+import { openRunningCluster } from '../../src/bench/testbeds/cluster/open-cluster.ts';
+import { successionWithout } from '../../src/cluster/inspect/failover-warnings.ts';
+import { loadState } from '../../src/cluster/state/state-file.ts';
+import { KvClient } from '../../src/store/client/kv-client.ts';
+import { until } from '../cluster/sandbox.ts';
+import { assignmentsOf, type Commands, command, flag, list, number, text } from '../support/datadriven/command.ts';
+import { NodesHere } from '../support/nodes-here.ts';
+import { TOKEN } from '../support/real-node.ts';
+import { changeClusterState, noteRunning, writeStateOfServers } from './cluster-state.ts';
+import { type CliFixture, namesOfNodes } from './fixture.ts';
+
+/** Returns the parts of the state file that commands change while a cluster runs. */
+function stateText(home: string): string {
+  const { spec, asked, loss, cut, run, nodes } = loadState('default', home);
+  const leaders = nodes.flatMap(({ id, role }) => (role === 'leader' ? id : []));
+  const parts = { leaders, quorum: spec.quorum, delay: spec.delay, seed: spec.seed, asked, loss, cut, run: run && [run.quorum, run.links] };
+  return Object.entries(parts)
+    .flatMap(([name, value]) => (value === undefined ? [] : `${name}: ${JSON.stringify(value)}`))
+    .join('\n');
+}
+
+export function nodeCommands({ home, names }: CliFixture): Commands {
+  const client = new KvClient({ token: TOKEN });
+  let nodes: NodesHere;
+  return {
+    'start-nodes': command({
+      options: { followers: number.default(2), quorum: number.default(1), remote: flag },
+      rest: 'VARIABLE=VALUE',
+      run: async ({ followers, quorum, remote, rest }) => {
+        const settings = assignmentsOf(rest);
+        nodes = await NodesHere.plan({ followers, quorum, environment: settings });
+        await nodes.startAll();
+        Object.assign(names, namesOfNodes(nodes.cluster.leader.port, followers + 1), { $TOKEN: TOKEN });
+        const urls = nodes.cluster.nodes.map(({ url }) => url);
+        if (!remote) writeStateOfServers(home.path, urls, { quorum, settings });
+      },
+    }),
+    stop: command({
+      args: { id: text },
+      run: async ({ id }) => {
+        await nodes.stop(id);
+        noteRunning(home.path, id, false);
+      },
+    }),
+    'wait-in-sync': command({
+      args: { leader: text, ids: list },
+      run: ({ leader, ids }) =>
+        nodes
+          .nodeOf(leader)
+          .reaches(`has only ${ids} in sync`, ({ head, replicas }) =>
+            replicas.every(({ node, is_up, link, watermark }) =>
+              ids.includes(node) ? is_up && link === 'stream' && watermark === head : !is_up,
+            ),
+          ),
+    }),
+    // One write is in flight, so the first is acknowledged when there is a second.
+    'wait-for-load': command({
+      args: { id: text },
+      run: async ({ id }) => {
+        const { url } = nodes.nodeOf(id);
+        const versions = new Set<string>();
+        await until(`${id} takes writes of the load`, async () => {
+          const { epoch } = await client.status(url);
+          const { items } = await client.list(url, { prefix: 'kvctl_bench_' });
+          for (const { value, version } of items) if (/--q\d/.test(`${value}`) && version.startsWith(`${epoch}.`)) versions.add(version);
+          return versions.size > 1;
+        });
+      },
+    }),
+    'other-client': command({
+      options: { quorum: number, 'n3-delay': text },
+      run: async ({ quorum, 'n3-delay': delay }) => {
+        await client.setNetwork(nodes.nodeOf('n1').url, { nodes: { n3: { delay } } });
+        await client.setQuorum(nodes.nodeOf('n1').url, quorum);
+      },
+    }),
+    'abandon-run': command({
+      run: async () => {
+        await openRunningCluster(loadState('default', home.path));
+        changeClusterState(home.path, ({ run }) => (run === undefined ? {} : { run: { ...run, start_time: 'before' } }));
+      },
+    }),
+    state: command({ isRead: true, run: () => stateText(home.path) }),
+    'failover-without': command({
+      args: { ids: list },
+      isRead: true,
+      run: async ({ ids }) => (await successionWithout(loadState('default', home.path), ids)) ?? 'no change',
+    }),
+  };
+}
