@@ -1,4 +1,5 @@
 import { spawnSync } from 'node:child_process';
+import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { decodeFence, decodeInstall, decodeLook, decodeReplicate, decodeRows, encodeRequest } from '../../../src/store/api/internal.ts';
@@ -19,7 +20,6 @@ import type {
 import type { KvRecord } from '../../../src/store/core/record.ts';
 import type { Version } from '../../../src/store/core/version.ts';
 import { refusalOf } from '../../support/failure-of.ts';
-import { isDeepStrictEqual } from 'node:util';
 import { character } from './any-text.ts';
 import { fenceRequest, replicateRequest } from './replicate-request.ts';
 
@@ -192,51 +192,101 @@ function changeBy(kind: keyof typeof BODIES, members: string): object {
   return Object.fromEntries(after.filter(([name, member]) => !isDeepStrictEqual(member, before.get(name))));
 }
 
-test("a malformed message is refused, and unknown members are dropped", () => {
-  expect(refusalOf(() => decoded('replicate', "{"))).toMatchInlineSnapshot(`"bad_request: expected an internal message as JSON, got something else"`);
-  expect(refusalOf(() => decoded('look', "[{}]"))).toMatchInlineSnapshot(`"bad_request: expected an object, got [{}]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`);
-  expect(refusalOf(() => decoded('fence', "null"))).toMatchInlineSnapshot(`"bad_request: expected an object, got null; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`);
-  expect(refusalOf(() => decoded('replicate', `{"from":${'['.repeat(100000)}${']'.repeat(100000)}}`))).toMatchInlineSnapshot(`"bad_request: expected a string as from, got something that is nested too deeply to be shown; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`);
-  expect(refusalOf(() => decoded('replicate', "{\"key\":\"k\",\"value\":\"v\"}"))).toMatchInlineSnapshot(`"bad_request: expected a message of kvctl's own internal protocol (versioned records, with the lineage and the epoch of the leader that sends them), got ["key","value"] as a lab's own program sends it: a lab's own program cannot be mixed with kvctl's nodes in one cluster; run every node of the cluster with kvctl, or none"`);
-  expect(changeBy('replicate', "\"key\":\"k\",\"hasLeft\":true,\"successor\":\"n2\",\"isAlone\":true")).toMatchInlineSnapshot(`
+test('a malformed message is refused, and unknown members are dropped', () => {
+  expect(refusalOf(() => decoded('replicate', '{'))).toMatchInlineSnapshot(
+    `"bad_request: expected an internal message as JSON, got something else"`,
+  );
+  expect(refusalOf(() => decoded('look', '[{}]'))).toMatchInlineSnapshot(
+    `"bad_request: expected an object, got [{}]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+  );
+  expect(refusalOf(() => decoded('fence', 'null'))).toMatchInlineSnapshot(
+    `"bad_request: expected an object, got null; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+  );
+  expect(refusalOf(() => decoded('replicate', `{"from":${'['.repeat(100000)}${']'.repeat(100000)}}`))).toMatchInlineSnapshot(
+    `"bad_request: expected a string as from, got something that is nested too deeply to be shown; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+  );
+  expect(refusalOf(() => decoded('replicate', '{"key":"k","value":"v"}'))).toMatchInlineSnapshot(
+    `"bad_request: expected a message of kvctl's own internal protocol (versioned records, with the lineage and the epoch of the leader that sends them), got ["key","value"] as a lab's own program sends it: a lab's own program cannot be mixed with kvctl's nodes in one cluster; run every node of the cluster with kvctl, or none"`,
+  );
+  expect(changeBy('replicate', '"key":"k","hasLeft":true,"successor":"n2","isAlone":true')).toMatchInlineSnapshot(`
     {
       "hasLeft": true,
       "isAlone": true,
       "successor": "n2",
     }
   `);
-  expect(changeBy('replicate', "\"hasLeft\":1,\"isAlone\":1")).toMatchInlineSnapshot(`{}`);
-  expect(changeBy('fence', "\"refills\":true,\"isBirth\":1")).toMatchInlineSnapshot(`
+  expect(changeBy('replicate', '"hasLeft":1,"isAlone":1')).toMatchInlineSnapshot(`{}`);
+  expect(changeBy('fence', '"refills":true,"isBirth":1')).toMatchInlineSnapshot(`
     {
       "refills": true,
     }
   `);
-  expect(changeBy('look', "\"isSuccessor\":true,\"isHandover\":1")).toMatchInlineSnapshot(`
+  expect(changeBy('look', '"isSuccessor":true,"isHandover":1')).toMatchInlineSnapshot(`
     {
       "isSuccessor": true,
     }
   `);
-  expect(refusalOf(() => changeBy('fence', "\"members\":[{\"id\":\"n1\",\"url\":\"\"}]"))).toMatchInlineSnapshot(`"bad_request: expected a name as url, got ""; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`);
-  expect(refusalOf(() => changeBy('replicate', "\"head\":\"01.1\""))).toMatchInlineSnapshot(`"bad_request: expected a version (epoch.seq) as head, got "01.1"; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`);
-  expect(refusalOf(() => changeBy('replicate', "\"head\":\"1.9007199254740992\""))).toMatchInlineSnapshot(`"bad_request: expected a version (epoch.seq) as head, got "1.9007199254740992"; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`);
-  expect(refusalOf(() => changeBy('replicate', "\"page\":{\"since\":\"0.0\",\"covers_to\":\"1.\",\"head\":\"1.1\"}"))).toMatchInlineSnapshot(`"bad_request: expected a version (epoch.seq) as covers_to, got "1."; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`);
-  expect(refusalOf(() => changeBy('replicate', "\"records\":[\"k\"]"))).toMatchInlineSnapshot(`"bad_request: expected a record as [key, value, epoch, seq, need, timestamp], got "k"; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`);
-  expect(refusalOf(() => changeBy('replicate', "\"records\":[[1,\"1\",1,2,1,3]]"))).toMatchInlineSnapshot(`"bad_request: expected a record as [key, value, epoch, seq, need, timestamp], got [1,"1",1,2,1,3]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`);
-  expect(refusalOf(() => changeBy('replicate', "\"records\":[[\"k\",1,1,2,1,3]]"))).toMatchInlineSnapshot(`"bad_request: expected a record as [key, value, epoch, seq, need, timestamp], got ["k",1,1,2,1,3]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`);
-  expect(refusalOf(() => changeBy('replicate', "\"records\":[[\"k\",\"1\",-1,2,1,3]]"))).toMatchInlineSnapshot(`"bad_request: expected a record as [key, value, epoch, seq, need, timestamp], got ["k","1",-1,2,1,3]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`);
-  expect(refusalOf(() => changeBy('replicate', "\"records\":[[\"k\",\"1\",1,2.5,1,3]]"))).toMatchInlineSnapshot(`"bad_request: expected a record as [key, value, epoch, seq, need, timestamp], got ["k","1",1,2.5,1,3]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`);
-  expect(refusalOf(() => changeBy('replicate', "\"records\":[[\"k\",\"1\",1,2,\"1\",3]]"))).toMatchInlineSnapshot(`"bad_request: expected a record as [key, value, epoch, seq, need, timestamp], got ["k","1",1,2,"1",3]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`);
-  expect(refusalOf(() => changeBy('replicate', "\"records\":[[\"k\",\"1\",1,2,1,1e400]]"))).toMatchInlineSnapshot(`"bad_request: expected a record as [key, value, epoch, seq, need, timestamp], got ["k","1",1,2,1,null]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`);
-  expect(refusalOf(() => changeBy('install', "\"history\":[[-1,\"n1\",1,\"1.1\"]]"))).toMatchInlineSnapshot(`"bad_request: expected an opening as [epoch, leader, seq, complete to, is forced], got [-1,"n1",1,"1.1"]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`);
-  expect(refusalOf(() => changeBy('install', "\"history\":[[1,1,1,\"1.1\"]]"))).toMatchInlineSnapshot(`"bad_request: expected an opening as [epoch, leader, seq, complete to, is forced], got [1,1,1,"1.1"]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`);
-  expect(refusalOf(() => changeBy('install', "\"history\":[[1,\"n1\",-1,\"1.1\"]]"))).toMatchInlineSnapshot(`"bad_request: expected an opening as [epoch, leader, seq, complete to, is forced], got [1,"n1",-1,"1.1"]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`);
-  expect(refusalOf(() => changeBy('install', "\"history\":[[1,\"n1\",1,1.1]]"))).toMatchInlineSnapshot(`"bad_request: expected an opening as [epoch, leader, seq, complete to, is forced], got [1,"n1",1,1.1]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`);
-  expect(refusalOf(() => changeBy('fence', "\"peers\":[[1,\"i\",1,1]]"))).toMatchInlineSnapshot(`"bad_request: expected what a node stored as [node, incarnation, start, changes], got [1,"i",1,1]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`);
-  expect(refusalOf(() => changeBy('fence', "\"peers\":[[\"n1\",1,1,1]]"))).toMatchInlineSnapshot(`"bad_request: expected what a node stored as [node, incarnation, start, changes], got ["n1",1,1,1]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`);
-  expect(refusalOf(() => changeBy('fence', "\"peers\":[[\"n1\",\"i\",-1,1]]"))).toMatchInlineSnapshot(`"bad_request: expected what a node stored as [node, incarnation, start, changes], got ["n1","i",-1,1]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`);
-  expect(refusalOf(() => changeBy('fence', "\"peers\":[[\"n1\",\"i\",1]]"))).toMatchInlineSnapshot(`"bad_request: expected what a node stored as [node, incarnation, start, changes], got ["n1","i",1]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`);
-  expect(refusalOf(() => changeBy('install', "\"absent\":[\"a\",1]"))).toMatchInlineSnapshot(`"bad_request: expected a list of strings as absent, got ["a",1]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`);
-  expect(decoded('rows', "since=1.1&epoch=1&limit=1000&max_bytes=4194304")).toMatchInlineSnapshot(`
+  expect(refusalOf(() => changeBy('fence', '"members":[{"id":"n1","url":""}]'))).toMatchInlineSnapshot(
+    `"bad_request: expected a name as url, got ""; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+  );
+  expect(refusalOf(() => changeBy('replicate', '"head":"01.1"'))).toMatchInlineSnapshot(
+    `"bad_request: expected a version (epoch.seq) as head, got "01.1"; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+  );
+  expect(refusalOf(() => changeBy('replicate', '"head":"1.9007199254740992"'))).toMatchInlineSnapshot(
+    `"bad_request: expected a version (epoch.seq) as head, got "1.9007199254740992"; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+  );
+  expect(refusalOf(() => changeBy('replicate', '"page":{"since":"0.0","covers_to":"1.","head":"1.1"}'))).toMatchInlineSnapshot(
+    `"bad_request: expected a version (epoch.seq) as covers_to, got "1."; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+  );
+  expect(refusalOf(() => changeBy('replicate', '"records":["k"]'))).toMatchInlineSnapshot(
+    `"bad_request: expected a record as [key, value, epoch, seq, need, timestamp], got "k"; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+  );
+  expect(refusalOf(() => changeBy('replicate', '"records":[[1,"1",1,2,1,3]]'))).toMatchInlineSnapshot(
+    `"bad_request: expected a record as [key, value, epoch, seq, need, timestamp], got [1,"1",1,2,1,3]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+  );
+  expect(refusalOf(() => changeBy('replicate', '"records":[["k",1,1,2,1,3]]'))).toMatchInlineSnapshot(
+    `"bad_request: expected a record as [key, value, epoch, seq, need, timestamp], got ["k",1,1,2,1,3]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+  );
+  expect(refusalOf(() => changeBy('replicate', '"records":[["k","1",-1,2,1,3]]'))).toMatchInlineSnapshot(
+    `"bad_request: expected a record as [key, value, epoch, seq, need, timestamp], got ["k","1",-1,2,1,3]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+  );
+  expect(refusalOf(() => changeBy('replicate', '"records":[["k","1",1,2.5,1,3]]'))).toMatchInlineSnapshot(
+    `"bad_request: expected a record as [key, value, epoch, seq, need, timestamp], got ["k","1",1,2.5,1,3]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+  );
+  expect(refusalOf(() => changeBy('replicate', '"records":[["k","1",1,2,"1",3]]'))).toMatchInlineSnapshot(
+    `"bad_request: expected a record as [key, value, epoch, seq, need, timestamp], got ["k","1",1,2,"1",3]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+  );
+  expect(refusalOf(() => changeBy('replicate', '"records":[["k","1",1,2,1,1e400]]'))).toMatchInlineSnapshot(
+    `"bad_request: expected a record as [key, value, epoch, seq, need, timestamp], got ["k","1",1,2,1,null]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+  );
+  expect(refusalOf(() => changeBy('install', '"history":[[-1,"n1",1,"1.1"]]'))).toMatchInlineSnapshot(
+    `"bad_request: expected an opening as [epoch, leader, seq, complete to, is forced], got [-1,"n1",1,"1.1"]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+  );
+  expect(refusalOf(() => changeBy('install', '"history":[[1,1,1,"1.1"]]'))).toMatchInlineSnapshot(
+    `"bad_request: expected an opening as [epoch, leader, seq, complete to, is forced], got [1,1,1,"1.1"]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+  );
+  expect(refusalOf(() => changeBy('install', '"history":[[1,"n1",-1,"1.1"]]'))).toMatchInlineSnapshot(
+    `"bad_request: expected an opening as [epoch, leader, seq, complete to, is forced], got [1,"n1",-1,"1.1"]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+  );
+  expect(refusalOf(() => changeBy('install', '"history":[[1,"n1",1,1.1]]'))).toMatchInlineSnapshot(
+    `"bad_request: expected an opening as [epoch, leader, seq, complete to, is forced], got [1,"n1",1,1.1]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+  );
+  expect(refusalOf(() => changeBy('fence', '"peers":[[1,"i",1,1]]'))).toMatchInlineSnapshot(
+    `"bad_request: expected what a node stored as [node, incarnation, start, changes], got [1,"i",1,1]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+  );
+  expect(refusalOf(() => changeBy('fence', '"peers":[["n1",1,1,1]]'))).toMatchInlineSnapshot(
+    `"bad_request: expected what a node stored as [node, incarnation, start, changes], got ["n1",1,1,1]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+  );
+  expect(refusalOf(() => changeBy('fence', '"peers":[["n1","i",-1,1]]'))).toMatchInlineSnapshot(
+    `"bad_request: expected what a node stored as [node, incarnation, start, changes], got ["n1","i",-1,1]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+  );
+  expect(refusalOf(() => changeBy('fence', '"peers":[["n1","i",1]]'))).toMatchInlineSnapshot(
+    `"bad_request: expected what a node stored as [node, incarnation, start, changes], got ["n1","i",1]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+  );
+  expect(refusalOf(() => changeBy('install', '"absent":["a",1]'))).toMatchInlineSnapshot(
+    `"bad_request: expected a list of strings as absent, got ["a",1]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+  );
+  expect(decoded('rows', 'since=1.1&epoch=1&limit=1000&max_bytes=4194304')).toMatchInlineSnapshot(`
     {
       "epoch": 1,
       "from": "n1",
@@ -251,13 +301,19 @@ test("a malformed message is refused, and unknown members are dropped", () => {
       "t": "rows",
     }
   `);
-  expect(refusalOf(() => decoded('rows', "since=1.1&epoch=1&limit=1&max_bytes=0"))).toMatchInlineSnapshot(`"bad_request: expected max_bytes to be an integer from 1 to 4194304, got "0""`);
-  expect(refusalOf(() => decoded('rows', "epoch=1"))).toMatchInlineSnapshot(`"bad_request: expected since as a version (epoch.seq) and a node's name in the header kvctl-from"`);
+  expect(refusalOf(() => decoded('rows', 'since=1.1&epoch=1&limit=1&max_bytes=0'))).toMatchInlineSnapshot(
+    `"bad_request: expected max_bytes to be an integer from 1 to 4194304, got "0""`,
+  );
+  expect(refusalOf(() => decoded('rows', 'epoch=1'))).toMatchInlineSnapshot(
+    `"bad_request: expected since as a version (epoch.seq) and a node's name in the header kvctl-from"`,
+  );
 });
 
-test("an answer counts as an acknowledgement only if it says so outright, and only errors of the protocol are refusals", () => {
-  expect(changeBy('answer', "\"isCounted\":1,\"isBlank\":\"true\"")).toMatchInlineSnapshot(`{}`);
-  expect(decoded('answer', "{\"error\":\"stale_epoch\",\"message\":\"n2 promised epoch 3\",\"definite\":false,\"detail\":{\"epoch\":3}}")).toMatchInlineSnapshot(`
+test('an answer counts as an acknowledgement only if it says so outright, and only errors of the protocol are refusals', () => {
+  expect(changeBy('answer', '"isCounted":1,"isBlank":"true"')).toMatchInlineSnapshot(`{}`);
+  expect(
+    decoded('answer', '{"error":"stale_epoch","message":"n2 promised epoch 3","definite":false,"detail":{"epoch":3}}'),
+  ).toMatchInlineSnapshot(`
     {
       "code": "stale_epoch",
       "epoch": 3,
@@ -265,7 +321,7 @@ test("an answer counts as an acknowledgement only if it says so outright, and on
       "t": "refused",
     }
   `);
-  expect(decoded('answer', "{\"error\":\"stale_epoch\",\"message\":\"n2 promised\"}")).toMatchInlineSnapshot(`
+  expect(decoded('answer', '{"error":"stale_epoch","message":"n2 promised"}')).toMatchInlineSnapshot(`
     {
       "code": "stale_epoch",
       "epoch": 0,
@@ -273,9 +329,15 @@ test("an answer counts as an acknowledgement only if it says so outright, and on
       "t": "refused",
     }
   `);
-  expect(refusalOf(() => decoded('answer', "{\"error\":\"unauthorized\",\"message\":\"no\"}"))).toMatchInlineSnapshot(`"bad_request: expected an answer of the protocol, got {"error":"unauthorized","message":"no"}"`);
-  expect(refusalOf(() => decoded('answer', "{\"error\":\"__proto__\",\"message\":\"no\"}"))).toMatchInlineSnapshot(`"bad_request: expected an answer of the protocol, got {"error":"__proto__","message":"no"}"`);
-  expect(refusalOf(() => decoded('answer', "{\"t\":\"replicate\"}"))).toMatchInlineSnapshot(`"bad_request: expected an answer of the protocol, got {"t":"replicate"}"`);
+  expect(refusalOf(() => decoded('answer', '{"error":"unauthorized","message":"no"}'))).toMatchInlineSnapshot(
+    `"bad_request: expected an answer of the protocol, got {"error":"unauthorized","message":"no"}"`,
+  );
+  expect(refusalOf(() => decoded('answer', '{"error":"__proto__","message":"no"}'))).toMatchInlineSnapshot(
+    `"bad_request: expected an answer of the protocol, got {"error":"__proto__","message":"no"}"`,
+  );
+  expect(refusalOf(() => decoded('answer', '{"t":"replicate"}'))).toMatchInlineSnapshot(
+    `"bad_request: expected an answer of the protocol, got {"t":"replicate"}"`,
+  );
 });
 
 test('answers keep the names that other versions of kvctl know', () => {

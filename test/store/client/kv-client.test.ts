@@ -5,9 +5,9 @@ import { KvClient } from '../../../src/store/client/kv-client.ts';
 import { isRefusedConnection } from '../../../src/store/client/response.ts';
 import { until } from '../../cluster/sandbox.ts';
 import { allOf } from '../../support/all-of.ts';
-import { failureOf } from '../../support/failure-of.ts';
 import { type Command, command, flag, number } from '../../support/datadriven/command.ts';
 import { goldenTests } from '../../support/datadriven/golden-tests.ts';
+import { failureOf } from '../../support/failure-of.ts';
 import { answerJson, knowing, type Script, type ScriptedPeer, scriptedPeer } from './scripted-peer.ts';
 
 async function peer(script: Script): Promise<ScriptedPeer> {
@@ -30,7 +30,10 @@ const respondedTo = (call: (kv: KvClient, url: string) => Promise<unknown>, isNo
     options: { status: number.optional(), token: flag },
     body: 'optional',
     run: async ({ status, token, body }) => {
-      const bytes = body.replaceAll('\n', '').replaceAll('\\r\\n', '\r\n').replace(/(?<=\})\\n/g, '\n');
+      const bytes = body
+        .replaceAll('\n', '')
+        .replaceAll('\\r\\n', '\r\n')
+        .replace(/(?<=\})\\n/g, '\n');
       const { url, seen } = await peer((_request, response) => {
         if (status === undefined) response.socket?.end(bytes);
         else response.writeHead(status, { 'content-length': Buffer.byteLength(bytes), 'retry-after': '0' }).end(bytes);
