@@ -1,8 +1,9 @@
 /**
- * Carries out a plan: opens the run folder, runs the steps (run.ts), stores their results, and draws the report. The caller shows
+ * Carries out a plan: opens the run folder, runs the steps (execute/execute-plan.ts), stores their results, and draws the report. The caller shows
  * the progress and prints the result.
  */
 
+import type { ClusterSpec } from '../cluster/spec/spec.ts';
 import { leftOverNames } from '../cluster/state/state-file.ts';
 import { nodeEntry } from '../io/installation.ts';
 import type { ProgressOutput } from '../io/progress.ts';
@@ -13,13 +14,13 @@ import { type ExecuteOptions, executePlan, type PlanOutcome, type StepData, type
 import { addTradeoffs } from './measure/add-tradeoffs.ts';
 import type { RunResult } from './measure/result-schema.ts';
 import { hasFindings } from './measure/run-verdict.ts';
-import type { ExperimentPlan } from './plan/plan.ts';
+import type { ExperimentPlan, RebuildStep } from './plan/plan.ts';
 import { withHeadline } from './report/headline.ts';
 import { RUN_FILES } from './run-folder/layout.ts';
 import { writeReport } from './run-folder/write-report.ts';
 import { keepNodeLogs, keepStep, openFolder, type RunFolder } from './run-folder/writer.ts';
 import { type OpenOptions, startTemporaryCluster } from './testbeds/cluster/open-cluster.ts';
-import { ClusterTestbed, type OpenCluster } from './testbeds/cluster/testbed.ts';
+import { ClusterTestbed } from './testbeds/cluster/testbed.ts';
 
 /** Where a run reports what it does. */
 export interface ExperimentHooks {
@@ -44,7 +45,7 @@ export interface MeasureOptions {
   readonly plan: ExperimentPlan;
   /** The plan in words, one line per fact. */
   readonly description: readonly string[];
-  /** Opens what the plan runs on; by default a cluster that is made for it. */
+  /** Opens what the plan runs on; by default a temporary cluster. */
   readonly open?: (plan: ExperimentPlan, options: OpenOptions) => Promise<Testbed>;
   /** How long nodes may take to be ready, in ms. */
   readonly waitTimeout?: number | undefined;
@@ -66,23 +67,23 @@ export interface MeasuredRun {
 }
 
 /** Throws the errors of starting a cluster, and `io` if the results cannot be stored. */
-export async function measureRun(options: MeasureOptions, surroundings: RunContext): Promise<MeasuredRun> {
-  const { out } = surroundings;
+export async function measureRun(options: MeasureOptions, context: RunContext): Promise<MeasuredRun> {
+  const { out } = context;
   const { plan } = options;
   for (const name of leftOverNames()) {
     // Such a cluster still uses the processors, which disturbs the measurement.
     out.warn(`cluster "${name}" is left over from a run that was killed: ${suggest('down --purge', ` -n ${name}`)} removes it`);
   }
-  const folder = await openFolder(plan, options.out, surroundings.command);
+  const folder = await openFolder(plan, options.out, context.command);
   out.note(options.description.join('\n'));
-  const { outcome, samples } = await executeInFolder(surroundings, options, folder);
+  const { outcome, samples } = await executeInFolder(context, options, folder);
   const { error, remarks } = outcome;
   const exitCode = outcome.isInterrupted ? EXIT.interrupted : exitCodeOf(outcome.result, error);
   // The result is stored before anything is drawn, because drawing may fail.
   await folder.finish(outcome.result, outcome.isInterrupted, { exit_code: exitCode, error: error?.toBody() ?? null, remarks });
   const isWanted = options.report !== false && hasFindings(outcome.result);
   const { result, failures, hasReport } = isWanted
-    ? await drawReport(surroundings, folder, { result: outcome.result, samples })
+    ? await drawReport(context, folder, { result: outcome.result, samples })
     : { result: outcome.result, failures: [], hasReport: false };
   for (const remark of [...remarks, ...failures]) out.warn(remark);
   return { result, folder: folder.run.dir, hasReport, exitCode, error };
@@ -116,7 +117,7 @@ interface ExecutedPlan {
 
 /** Executes the plan. If it throws, nothing was measured, and the run folder says why. */
 async function executeInFolder({ show, signal }: RunContext, options: MeasureOptions, folder: RunFolder): Promise<ExecutedPlan> {
-  const { plan, waitTimeout, open = openOwn } = options;
+  const { plan, waitTimeout, open = openTemporaryCluster } = options;
   const samples = new Map<string, readonly Sample[]>();
   const keep = async (data: StepData, soFar: RunResult) => {
     await keepStep(folder.run, data, soFar);
@@ -135,16 +136,15 @@ async function executeInFolder({ show, signal }: RunContext, options: MeasureOpt
   }
 }
 
-function openOwn(plan: ExperimentPlan, options: OpenOptions): Promise<Testbed> {
-  return ClusterTestbed.open(plan, (instead) => startTemporaryCluster(specOf(plan, instead), options));
+async function openTemporaryCluster(plan: ExperimentPlan, options: OpenOptions): Promise<Testbed> {
+  const { testbed } = plan;
+  if (testbed.kind !== 'temporary') throw new Error(`a plan for a ${testbed.kind} testbed needs the option \`open\``);
+  return ClusterTestbed.open(plan, (rebuild) =>
+    startTemporaryCluster(rebuild === null ? testbed.spec : rebuiltSpec(testbed.spec, rebuild), options),
+  );
 }
 
-/** Returns the cluster of the plan, with the changes that a step asks for. */
-function specOf({ cluster }: ExperimentPlan, instead: Parameters<OpenCluster>[0]) {
-  if (cluster.kind !== 'own') throw new Error('expected a plan with a cluster of its own');
-  if (instead === null) return cluster.spec;
-  const { followers, store, quorum, failoverMs } = instead;
-  const { settings } = cluster.spec;
-  const changed = failoverMs === undefined ? settings : { ...settings, FAILOVER_MS: `${failoverMs}` };
-  return { ...cluster.spec, followers, store, quorum, settings: changed };
+function rebuiltSpec(spec: ClusterSpec, { followers, store, quorum, failoverMs }: RebuildStep): ClusterSpec {
+  const settings = failoverMs === undefined ? spec.settings : { ...spec.settings, FAILOVER_MS: `${failoverMs}` };
+  return { ...spec, followers, store, quorum, settings };
 }

@@ -5,22 +5,20 @@
 
 import { observeNodes } from '../cluster/drivers/select-driver.ts';
 import { accessTo, type Cluster, discover, failoverMsOf, reach } from '../cluster/inspect/cluster-ref.ts';
-import { explainMissingFailover, type Leadership } from '../cluster/inspect/find-leader.ts';
-import { lookForLeader, requireLeader, resolveNodes } from '../cluster/inspect/resolve-nodes.ts';
+import { requireLeader, waitForLeader } from '../cluster/inspect/leader.ts';
+import type { Leadership } from '../cluster/inspect/leader-rules.ts';
+import { resolveNodes } from '../cluster/inspect/resolve-nodes.ts';
 import { loadState, type ObservedNode } from '../cluster/state/state-file.ts';
-import { pollFor } from '../io/wait.ts';
 import { KvctlError } from '../lib/errors.ts';
 import { KvClient } from '../store/client/kv-client.ts';
 import type { Context } from './context.ts';
 import { usage } from './options/parsers.ts';
 
 const POLL_MS = 100;
-/** Minimum time for nodes to answer, however little is left. */
-const MIN_MS = 200;
 /** On a busy machine, a node may need this long from its decision to lead until it accepts writes. */
 const TAKEOVER_MS = 3_000;
 
-export interface ChosenNode {
+export interface TargetNode {
   readonly cluster: Cluster;
   readonly client: KvClient;
   readonly node: Cluster['nodes'][number];
@@ -47,9 +45,9 @@ export async function clusterOf({ clusterName, remote }: Context): Promise<Clust
  * Returns the cluster, one of its nodes, and a client for it. Throws `no_cluster`; `node_failed` if there is no leader or the
  * node does not run; `usage` if the selector does not mean exactly one node; `unreachable` for a node elsewhere.
  */
-export async function chosenNodeOf(context: Context, { selector = 'leader', left, readFrom }: Wanted = {}): Promise<ChosenNode> {
+export async function targetNodeOf(context: Context, { selector = 'leader', left, readFrom }: Wanted = {}): Promise<TargetNode> {
   const cluster = await clusterOf(context);
-  const leader = async () => [await requireLeader(cluster, await awaitLeader(context, cluster, left?.()))];
+  const leader = async () => [await requireLeader(cluster, await awaitFailover(context, cluster, left?.()))];
   const ids = await (selector === 'leader' ? leader() : resolveNodes(cluster, selector)).catch(async (error: unknown) => {
     throw readFrom === undefined ? error : await withFollower(error, cluster, readFrom);
   });
@@ -73,28 +71,16 @@ export async function chosenNodeOf(context: Context, { selector = 'leader', left
   return { cluster, client, node };
 }
 
-/** Returns the leader. If another node may be about to take over, waits until one takes writes, or all have reported that they cannot. */
-export async function awaitLeader(context: Context, cluster: Cluster, timeoutMs = leaderWaitOptions(cluster)): Promise<Leadership> {
-  const endMs = performance.now() + timeoutMs;
-  const look = (latest: Cluster) => lookForLeader(latest, Math.max(MIN_MS, endMs - performance.now()));
-  const isOver = async ({ leader, answers }: Leadership) =>
-    leader?.phase === 'open' || explainMissingFailover(answers, await runningIn(cluster)) !== null;
-  const first = await look(cluster);
-  if (failoverMsOf(cluster) === 0 || (await isOver(first))) return first;
-  context.out.note('no leader: waiting for the failover');
-  const again = async () => {
-    // Nodes may have been started again meanwhile.
-    const found = await look(cluster.target === 'remote' ? cluster : loadState(cluster.name));
-    return { found, isOver: await isOver(found) };
-  };
-  const pollOptions = { withinMs: endMs - performance.now(), everyMs: POLL_MS, signal: context.signal };
-  return (await pollFor(again, (seen) => seen.isOver, pollOptions)).found;
-}
-
-/** Returns the nodes that run; null for a cluster elsewhere, whose processes are not seen from here. */
-async function runningIn(cluster: Cluster): Promise<string[] | null> {
-  if (cluster.target === 'remote') return null;
-  return (await observeNodes(cluster)).flatMap(({ node, state }) => (state === 'running' ? [node.id] : []));
+/** Waits for an automatic failover, if one is under way, and says so. */
+export function awaitFailover({ out, signal }: Context, cluster: Cluster, withinMs = failoverTimeoutMs(cluster)): Promise<Leadership> {
+  return waitForLeader(cluster, {
+    during: 'failover',
+    withinMs,
+    everyMs: POLL_MS,
+    signal,
+    reload: () => (cluster.target === 'remote' ? cluster : loadState(cluster.name)),
+    onWait: () => out.note('no leader: waiting for the failover'),
+  });
 }
 
 /** Returns how much time is left of this one, which begins now: at least 1 ms, and undefined if there is no limit. */
@@ -104,8 +90,8 @@ export function countdown(ms: number | undefined): () => number | undefined {
   return () => Math.max(1, Math.ceil(endMs - performance.now()));
 }
 
-/** Returns how long a leader's replacement may take: twice the timeout until a node looks around, and a moment to take over. */
-export function leaderWaitOptions(cluster: Cluster): number {
+/** Returns how long a failover may take. An election starts after at most two election timeouts. */
+export function failoverTimeoutMs(cluster: Cluster): number {
   return 2 * failoverMsOf(cluster) + TAKEOVER_MS;
 }
 

@@ -18,7 +18,7 @@ import { suggest } from '../lib/suggested-command.ts';
 import { count } from '../lib/text.ts';
 import { formatMs } from '../lib/units.ts';
 import { ENGINES } from '../store/api/store.ts';
-import { leftByRun } from './admin/settings-backup.ts';
+import { killedRunLeftovers } from './admin/settings-backup.ts';
 import { dockerVersion, findCompose, requireFittingCompose } from './drivers/compose/docker.ts';
 import { abandonedProjects } from './drivers/compose/submission-projects.ts';
 import { busyPorts, ownerOf } from './drivers/ports.ts';
@@ -247,7 +247,7 @@ async function checkLeftovers(home: string): Promise<DoctorCheck[]> {
       const stopped = (await observeNodes(state)).filter((item) => item.state === 'stopped');
       const dead = stopped.filter(({ node, container }) => node.pid !== null || container !== null).map(({ node }) => node.id);
       if (dead.length === 0) {
-        const left = await leftByRun(state);
+        const left = await killedRunLeftovers(state);
         return left === null ? [] : [check('leftovers', 'warn', `cluster "${name}": ${left.finding}`, left.advice)];
       }
       const advice =

@@ -2,6 +2,8 @@
  * Parses and writes the simulated delays of all followers as one line of text: `0-1000`, or
  * `0-1000,n2=5,n3=lognormal:20,0.5`, which is a delay for all nodes followed by exceptions. The environment variable
  * DELAY, the option `--delay` and the records of benchmarks use this text. distribution.ts parses a single delay.
+ *
+ * The text is parsed where it enters a process: in an option, the environment, a request or a file. Other code gets a `DelayPlan`.
  */
 import { type Distribution, formatDistribution, parseDistribution } from './distribution.ts';
 import { fail, ok, type Result } from './result.ts';
@@ -52,15 +54,18 @@ export function withLeaderDelay({ all, perNode }: DelayPlan, ids: readonly strin
   return { all: all ?? (isLeaderLeftOut ? own : null), perNode };
 }
 
-/** Returns the delay of each node in the notation of a single delay; nothing for an invalid text. */
-export function delaysByNode(text: string, ids: readonly string[]): ReadonlyMap<string, string> {
-  const parsed = parseDelays(text);
-  const { all, perNode } = parsed.ok ? withLeaderDelay(parsed.value, ids) : { all: null, perNode: new Map<string, Distribution>() };
-  const delays = ids.map((id) => [id, perNode.get(id) ?? all] as const);
-  return new Map(delays.flatMap(([id, delay]) => (delay === null ? [] : [[id, formatDistribution(delay)]])));
+/** Returns the delay of each of these nodes that has one, the leader's included. */
+export function delaysByNode(plan: DelayPlan, ids: readonly string[]): ReadonlyMap<string, Distribution> {
+  const { all, perNode } = withLeaderDelay(plan, ids);
+  const delays = new Map<string, Distribution>();
+  for (const id of ids) {
+    const delay = perNode.get(id) ?? all;
+    if (delay !== null) delays.set(id, delay);
+  }
+  return delays;
 }
 
-/** Returns the text of `delaysByNode`: the most frequent delay for all, then the exceptions. */
+/** Joins the formatted delays of nodes: the most frequent one for all, then the exceptions. */
 export function formatDelaysByNode(delays: ReadonlyMap<string, string>): string {
   const usual = mostFrequent([...delays.values()]) ?? '0';
   return [usual, ...[...delays].flatMap(([id, delay]) => (delay === usual ? [] : [`${id}=${delay}`]))].join(',');
@@ -81,22 +86,24 @@ export function checkDelays(plan: DelayPlan, ids: readonly string[]): Result<Del
   );
 }
 
-/**
- * Returns the delays of `count` nodes whose names are not known: first those with an
- * entry of their own, then the others. Returns an empty list if the text is invalid.
- */
-export function listDelays(text: string, count: number): readonly Distribution[] {
-  const parsed = parseDelays(text);
-  if (!parsed.ok) return [];
-  const { all, perNode } = parsed.value;
+/** Returns the delays of `count` nodes whose names are not known: first those that the plan names, then the others. */
+export function listDelays({ all, perNode }: DelayPlan, count: number): readonly Distribution[] {
   const others = all === null ? [] : new Array<Distribution>(Math.max(0, count - perNode.size)).fill(all);
   return [...perNode.values(), ...others];
 }
 
-/** Returns the delays of these nodes in the same order, without those that have none. Returns an empty list if the text is invalid. */
-export function delaysOf(text: string, ids: readonly string[]): readonly Distribution[] {
+/** Returns the delays of these nodes in the same order, without those that have none. */
+export function delaysOf({ all, perNode }: DelayPlan, ids: readonly string[]): readonly Distribution[] {
+  return ids.map((id) => perNode.get(id) ?? all).filter((delay) => delay !== null);
+}
+
+/**
+ * Reads the member `delay` of a result (summary.json). The delays of a user's program may be unknown. The plan is then empty, and
+ * the rows have no model.
+ */
+export function recordedDelays(text: string): DelayPlan {
   const parsed = parseDelays(text);
-  return parsed.ok ? ids.map((id) => parsed.value.perNode.get(id) ?? parsed.value.all).filter((delay) => delay !== null) : [];
+  return parsed.ok ? parsed.value : { all: null, perNode: new Map() };
 }
 
 /** Returns a text that parses to the same plan: the delay for all nodes, then single nodes in the order of the map. */

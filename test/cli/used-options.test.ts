@@ -2,9 +2,10 @@
 import { Command } from 'commander';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
+import { chooseMode } from '../../src/cli/bench/modes.ts';
+import { type TypedBenchOptions, withoutAliases } from '../../src/cli/bench/options.ts';
 import * as bench from '../../src/cli/commands/bench.ts';
 import * as run from '../../src/cli/commands/run.ts';
-import { programOf } from '../../src/cli/options/program.ts';
 import { sharedHome } from '../e2e/home-per-test.ts';
 import { command } from '../support/datadriven/command.ts';
 import { goldenTests } from '../support/datadriven/golden-tests.ts';
@@ -19,12 +20,9 @@ async function askedOfBench(words: readonly string[]): Promise<string> {
   const command = new Command().exitOverride();
   bench.describe(command);
   try {
-    const options = bench.benchOptions(command.parse(words, { from: 'user' }).opts<Parameters<typeof bench.run>[1]>());
-    const program = programOf(context, options, command.args[0]);
-    if (program !== null) return JSON.stringify(bench.labOptions(options));
-    if (options.database !== undefined) return JSON.stringify(bench.databaseOptions(context, options, options.database));
-    const { open: _, ...measurement } = await bench.measurementOf(context, options);
-    return JSON.stringify(measurement);
+    const options = withoutAliases(command.parse(words, { from: 'user' }).opts<TypedBenchOptions>());
+    const mode = chooseMode(context, options, command.args[0]);
+    return JSON.stringify([mode.selectedBy, await mode.prepare(context, options, command.args[0])]);
   } catch (error) {
     return `refused: ${(error as Error).message}`;
   }

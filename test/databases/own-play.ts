@@ -110,7 +110,10 @@ function commonVerbs(steady: (text: string) => string): Verbs {
     /** Takes the number of concurrent writes, and rows like `1:waited`. Closes the database. */
     measure: async (rest) => {
       const [concurrency, ...words] = rest.split(' ');
-      const rows = words.map((word) => ({ quorum: Number.parseInt(word, 10), way: word.slice(2) as MeasuringMethod }));
+      const rows = words.map((word) => ({
+        quorum: Number.parseInt(word, 10),
+        method: word.slice(2).replace('noted', 'single') as MeasuringMethod,
+      }));
       const load = { ...LAB_LOAD, writes: 4, concurrency: Number(concurrency) };
       const plan = planDatabase({ found: database.found, levels: database.levels, rows, load, seed: 1 });
       const testbed = new DatabaseTestbed(plan, opened.pop() as ExternalDatabase);

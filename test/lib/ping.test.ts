@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { delaysOf } from '../../src/lib/delay-plan.ts';
+import { delaysOf, recordedDelays } from '../../src/lib/delay-plan.ts';
 import { meanOf } from '../../src/lib/distribution.ts';
 import { delaysOfPing } from '../../src/lib/ping.ts';
 
@@ -14,7 +14,7 @@ rtt min/avg/max/mdev = ${times} ms
 test('each host that was pinged is a follower, with the mean that ping saw', () => {
   const read = delaysOfPing(linux('db2', '0.312/0.420/0.655/0.081') + linux('db3', '11.2/12.4/19.9/2.3'));
   expect(read).toMatchObject({ ok: true, value: expect.stringMatching(/^n2=lognormal:0\.4\d*,0\.19\d*,n3=lognormal:12\.\d+,0\.18\d*$/) });
-  const means = delaysOf(read.ok ? read.value : '', ['n2', 'n3']).map(meanOf);
+  const means = delaysOf(recordedDelays(read.ok ? read.value : ''), ['n2', 'n3']).map(meanOf);
   expect(means).toEqual([expect.closeTo(0.42, 3), expect.closeTo(12.4, 2)]);
 });
 
@@ -118,7 +118,7 @@ test('the output of several hosts may be mixed, with their summaries in any orde
   const mixed = replies(near).flatMap((line, i) => [line, far[i]!]);
   const meansOf = (lines: readonly string[]) => {
     const read = delaysOfPing(lines.join('\n'));
-    return delaysOf(read.ok ? read.value : read.message, ['n2', 'n3']).map((delay) => Math.round(10 * meanOf(delay)));
+    return delaysOf(recordedDelays(read.ok ? read.value : read.message), ['n2', 'n3']).map((delay) => Math.round(10 * meanOf(delay)));
   };
   for (const lines of [
     [...near, ...far],

@@ -39,7 +39,9 @@ interface Schema {
 }
 
 export async function surface(): Promise<string[]> {
-  const documents = Object.entries({ ...api, runSchema, sampleSchema, trialSchema }).flatMap(([name, value]) =>
+  // The released list has the names that the schemas had then.
+  const responses = Object.entries(api).map(([name, schema]) => [name.replace(/Response$/, 'Answer'), schema]);
+  const documents = Object.entries({ ...Object.fromEntries(responses), runSchema, sampleSchema, trialSchema }).flatMap(([name, value]) =>
     value instanceof z.core.$ZodType ? linesOf(name, z.toJSONSchema(value, { unrepresentable: 'any', io: 'input' }) as Schema) : [],
   );
   const scenario = JSON.parse(readFileSync(join(packageRoot, 'scenarios', 'scenario.schema.json'), 'utf8')) as Schema;

@@ -16,14 +16,14 @@ import type { StaleRead } from '../measure/stale-reads.ts';
 import type { ExperimentPlan, Step } from '../plan/plan.ts';
 import { Recorder } from './recorder.ts';
 
-/** What the steps run on: clusters of kvctl (cluster-testbed.ts), or an existing database (database/testbed.ts). */
+/** What the steps run on: a cluster of kvctl, an existing database or a user's program. testbeds/ has a directory for each. */
 export interface Testbed {
   /** True if it may be closed while a step still uses it. */
   readonly isDisposable: boolean;
   /** Does everything that is not measured, before the first step. */
   prepare(run: PlanRun): Promise<void>;
   /** Carries out a step. Returns null if it was interrupted. */
-  carryOut(step: Step, run: PlanRun): Promise<StepOutcome | null>;
+  execute(step: Step, run: PlanRun): Promise<StepOutcome | null>;
   /** Returns true for a step that sends no request, and therefore takes place after Ctrl-C, too. */
   isComputed?(step: Step): boolean;
   /** Adds results that only this kind of testbed has. */
@@ -103,62 +103,83 @@ export interface PlanOutcome {
 const STEP_GRACE_MS = 3_000;
 
 export async function executePlan(plan: ExperimentPlan, testbed: Testbed, options: ExecuteOptions): Promise<PlanOutcome> {
-  const { signal, folder, onEvent, keep, keepLogs } = options;
-  const recorder = new Recorder(plan);
-  let originMs = performance.now();
-  let present: string | null = null;
-  /** The time at which the last step ended; null before. */
-  let endedMs: Ms | null = null;
-  const nowMs = () => performance.now() - originMs;
-  const result = (ending?: Pick<PlanOutcome, 'isInterrupted' | 'error'>) => {
-    const found = recorder.result(endedMs ?? nowMs(), ending);
-    return testbed.complete?.(found) ?? found;
-  };
-  const run: PlanRun = {
-    plan,
-    recorder,
-    signal,
-    folder,
-    nowMs,
-    progress: (doing) => onEvent?.({ kind: 'progress', step: present, doing }),
-    warn: (text) => onEvent?.({ kind: 'warning', text }),
-    keep: async (data) => keep?.(data, result()),
-    keepLogs: async (cluster) => keepLogs?.(cluster),
-  };
-  const take = async (step: Step): Promise<void> => {
-    present = step.step;
-    const beganMs = nowMs();
-    const end = (status: 'done' | 'failed', detail: string) => recorder.ended(step, { status, beganMs, endedMs: nowMs(), detail });
+  const { signal } = options;
+  const execution = new Execution(plan, testbed, options);
+  const steps: Promise<KvctlError | null> = execution.runSteps().then(() => null, toError);
+  // A running cluster can be restored only when no step uses it any more. A temporary one is removed even while a step hangs after Ctrl-C.
+  const earlyError = await (testbed.isDisposable ? Promise.race([steps, overdue(signal, STEP_GRACE_MS)]) : steps);
+  const remarks = [...(await testbed.close(earlyError !== null && !signal.aborted))];
+  // A step that hung ends when its cluster is removed. If it has opened another cluster meanwhile, the second call closes that one.
+  const error = await steps;
+  remarks.push(...(await testbed.close(false)));
+  const ending = { isInterrupted: signal.aborted, error: signal.aborted ? null : error };
+  return { result: execution.result(ending), ...ending, remarks };
+}
+
+/** One execution of a plan: its clock, its recorder, and the step that is running. */
+class Execution {
+  readonly #testbed: Testbed;
+  readonly #onEvent: ExecuteOptions['onEvent'];
+  readonly #run: PlanRun;
+  /** When the first step began, by performance.now(). */
+  #originMs = performance.now();
+  /** When the last step ended, on the clock of the run; null before. */
+  #endedMs: Ms | null = null;
+  /** Null before the first step. */
+  #currentStep: string | null = null;
+
+  constructor(plan: ExperimentPlan, testbed: Testbed, { signal, folder, onEvent, keep, keepLogs }: ExecuteOptions) {
+    this.#testbed = testbed;
+    this.#onEvent = onEvent;
+    this.#run = {
+      plan,
+      recorder: new Recorder(plan),
+      signal,
+      folder,
+      nowMs: () => performance.now() - this.#originMs,
+      progress: (doing) => onEvent?.({ kind: 'progress', step: this.#currentStep, doing }),
+      warn: (text) => onEvent?.({ kind: 'warning', text }),
+      keep: async (data) => keep?.(data, this.result()),
+      keepLogs: async (cluster) => keepLogs?.(cluster),
+    };
+  }
+
+  /** Returns the results so far. */
+  result(ending?: Pick<PlanOutcome, 'isInterrupted' | 'error'>): RunResult {
+    const { recorder, nowMs } = this.#run;
+    const recorded = recorder.result(this.#endedMs ?? nowMs(), ending);
+    return this.#testbed.complete?.(recorded) ?? recorded;
+  }
+
+  async runSteps(): Promise<void> {
+    const { plan, signal, nowMs } = this.#run;
+    await this.#testbed.prepare(this.#run);
+    this.#onEvent?.({ kind: 'ready' });
+    this.#originMs = performance.now();
     try {
-      const outcome = await testbed.carryOut(step, run);
-      const isCut = outcome === null || signal.aborted;
-      end(outcome?.isMet && !isCut ? 'done' : 'failed', isCut ? INTERRUPTED : outcome.detail);
-      if (!isCut) onEvent?.({ kind: 'finished', step, text: outcome.detail, result: result() });
+      for (const step of plan.steps) {
+        if (!signal.aborted || this.#testbed.isComputed?.(step)) await this.#runStep(step);
+      }
+    } finally {
+      this.#endedMs = nowMs();
+    }
+  }
+
+  async #runStep(step: Step): Promise<void> {
+    const { recorder, signal, nowMs } = this.#run;
+    this.#currentStep = step.step;
+    const beganMs = nowMs();
+    const recordEnd = (status: 'done' | 'failed', detail: string) => recorder.ended(step, { status, beganMs, endedMs: nowMs(), detail });
+    try {
+      const outcome = await this.#testbed.execute(step, this.#run);
+      if (outcome === null || signal.aborted) return recordEnd('failed', INTERRUPTED);
+      recordEnd(outcome.isMet ? 'done' : 'failed', outcome.detail);
+      this.#onEvent?.({ kind: 'finished', step, text: outcome.detail, result: this.result() });
     } catch (error) {
-      end('failed', error instanceof Error ? error.message : String(error));
+      recordEnd('failed', error instanceof Error ? error.message : String(error));
       throw error;
     }
-  };
-  const takeAll = async (): Promise<void> => {
-    await testbed.prepare(run);
-    onEvent?.({ kind: 'ready' });
-    originMs = performance.now();
-    try {
-      for (const step of plan.steps) if (!signal.aborted || testbed.isComputed?.(step)) await take(step);
-    } finally {
-      endedMs = nowMs();
-    }
-  };
-  const steps = takeAll().then(() => null, toError);
-  // A cluster that goes on running can be restored only when no step uses it any more. The run's own cluster can be removed under a step
-  // that hangs.
-  const early = await (testbed.isDisposable ? Promise.race([steps, overdue(signal, STEP_GRACE_MS)]) : steps);
-  const failures = [...(await testbed.close(early !== null && !signal.aborted))];
-  // A step that was overdue ends when its cluster is removed. If it has opened another cluster meanwhile, that one is closed here.
-  const error = await steps;
-  failures.push(...(await testbed.close(false)));
-  const ending = { isInterrupted: signal.aborted, error: signal.aborted ? null : error };
-  return { result: result(ending), ...ending, remarks: failures };
+  }
 }
 
 /** Resolves when the signal has been aborted for `graceMs`. */

@@ -7,6 +7,7 @@ import { type MarkKind, TRAITS } from '../../cluster/model/action.ts';
 import type { ParityRow } from '../../cluster/model/parity-schema.ts';
 import type { WriteTrace } from '../../cluster/model/write-trace.ts';
 import type { Pair } from '../../cluster/spec/runtime-settings.ts';
+import { formatDelays } from '../../lib/delay-plan.ts';
 import type { Ms } from '../../lib/units.ts';
 import { counterfactual } from '../measure/counterfactual.ts';
 import { type DurabilityTrial, durabilityOf } from '../measure/durability.ts';
@@ -99,7 +100,7 @@ export class Recorder {
    * Expectations about latencies are then judged for each part, and all others for the whole load.
    */
   row(step: MeasureStep, finding: RowFinding, parts: readonly RowEvidence[] = []): void {
-    const sweep = this.#sweeps[step.sweep] as SweepFindings;
+    const sweep = this.#sweeps[sweepIndex(step)] as SweepFindings;
     const { row, cluster } = finding;
     sweep.cluster ??= cluster;
     sweep.rows.push(...(parts.length === 0 ? [row] : parts.map((part) => part.row)));
@@ -123,8 +124,8 @@ export class Recorder {
 
   /** Replaces the rows of a step's table, for verdicts that depend on all of them. */
   revise(step: MeasureStep, revised: (sweep: BenchResult) => readonly QuorumResult[]): void {
-    const { rows } = this.#sweeps[step.sweep] as SweepFindings;
-    rows.splice(0, rows.length, ...revised(this.#sweepResult(step.sweep)));
+    const { rows } = this.#sweeps[sweepIndex(step)] as SweepFindings;
+    rows.splice(0, rows.length, ...revised(this.#sweepResult(sweepIndex(step))));
   }
 
   parity(step: string, atMs: Ms, rows: readonly ParityRow[]): void {
@@ -159,14 +160,14 @@ export class Recorder {
     const begun = new Set(this.#steps.map(({ step }) => step));
     const skipped = this.#plan.steps.filter(({ step }) => !begun.has(step));
     const unjudged = this.#plan.expectations.filter(({ subject, threshold }) => !this.#judged.has(`${subject}\n${threshold.text}`));
-    const { kind, name, why, shows, cluster, seed, accepted } = this.#plan;
+    const { kind, name, why, shows, testbed, seed, accepted } = this.#plan;
     const found = {
       schema_version: 1,
       kind,
       scenario: name,
       why,
       ...(shows === undefined ? {} : { shows }),
-      target: cluster.kind === 'own' ? cluster.spec.target : 'running',
+      target: testbed.kind === 'temporary' ? testbed.spec.target : 'running',
       seed,
       ...(this.#warmUpWrites === null ? {} : { initial_warmup_writes: this.#warmUpWrites }),
       sweeps: this.#sweeps.map((_, index) => this.#sweepResult(index)),
@@ -193,7 +194,7 @@ export class Recorder {
     const step = this.#plan.steps.find((each): each is DurabilityStep => each.kind === 'durability');
     if (step === undefined) return null;
     const { followers, store } = this.cluster;
-    return durabilityOf(this.#trials, step.trials.length / 2, { followers, store, delay: step.delay });
+    return durabilityOf(this.#trials, step.trials.length / 2, { followers, store, delay: formatDelays(step.delay) });
   }
 
   #sweepResult(index: number): BenchResult {
@@ -335,4 +336,9 @@ function mend(fault: Fault, { kind, nodes, pairs = [] }: MarkedAction): boolean 
 
 function partnersOf(node: string, pairs: readonly Pair[]): Set<string> {
   return new Set(pairs.filter((pair) => pair.includes(node)).map(([a, b]) => (a === node ? b : a)));
+}
+
+function sweepIndex({ step, sweep }: MeasureStep): number {
+  if (sweep === null) throw new Error(`${step} is not a row of a sweep`);
+  return sweep;
 }

@@ -3,7 +3,7 @@ import { advise, type Costs } from '../../databases/advice/advise.ts';
 import type { Latency } from '../../databases/advice/evaluate.ts';
 import type { Advice, Topology } from '../../databases/advice/topology.ts';
 import type { MeasuredDescriptor } from '../../databases/traits.ts';
-import { delaysOf } from '../../lib/delay-plan.ts';
+import { delaysOf, recordedDelays } from '../../lib/delay-plan.ts';
 import type { Distribution } from '../../lib/distribution.ts';
 import { expectedKth } from '../stats/order-statistic.ts';
 import { isAlike } from './recommendation.ts';
@@ -13,7 +13,7 @@ import type { DatabaseResult, QuorumTradeoffs } from './result-schema.ts';
 export interface Placement {
   readonly nodes: readonly { readonly id: string; readonly zone?: string | undefined }[];
   readonly leader: string;
-  /** As in `--delay`. For an existing database, the medians of its replicas. */
+  /** As a result records them. For an existing database, the medians of its replicas. */
   readonly delay: string;
   /** Present for an existing database. */
   readonly database?: Pick<DatabaseResult, 'replicas' | 'topology'>;
@@ -58,7 +58,8 @@ function latencyOf(rows: QuorumTradeoffs['quorums'], { nodes, leader, delay, dat
     const times = (database?.replicas ?? []).flatMap((replica) =>
       stage !== undefined && ids.includes(replica.id) ? (replica[stage] ?? []) : [],
     );
-    const delays = stage === undefined ? delaysOf(delay, ids) : times.map((value): Distribution => ({ kind: 'constant', value }));
+    const delays =
+      stage === undefined ? delaysOf(recordedDelays(delay), ids) : times.map((value): Distribution => ({ kind: 'constant', value }));
     return delays.length < ids.length || quorum > delays.length ? null : expectedKth(delays, quorum);
   };
   return (quorum, ids, level = '') => {

@@ -6,7 +6,7 @@
  * data only lacks it in N - k of N cases. A safe promotion collects the data of the other followers and finds the write if k is at least 1.
  */
 import { z } from 'zod';
-import { delaysOf } from '../../lib/delay-plan.ts';
+import { delaysOf, recordedDelays } from '../../lib/delay-plan.ts';
 import type { Distribution } from '../../lib/distribution.ts';
 import type { Document } from '../../lib/document.ts';
 import { normalQuantile } from '../../lib/normal.ts';
@@ -63,7 +63,7 @@ export function expectedLoss(quorum: number, followers: number): number {
 /** Returns a row for each quorum, in the order in which the quorums were tried. `trials` were planned for each quorum and way. */
 export function durabilityOf(made: readonly DurabilityTrial[], trials: number, cluster: DurabilityResult['cluster']): DurabilityResult {
   const ids = Array.from({ length: cluster.followers }, (_, i) => `n${i + 2}`);
-  const delays = delaysOf(cluster.delay, ids);
+  const delays = delaysOf(recordedDelays(cluster.delay), ids);
   const results = [...Map.groupBy(made, ({ quorum }) => quorum)].map(([quorum, own]) => durabilityRow(quorum, own, delays));
   return { trials, cluster, results, plot: null };
 }

@@ -2,7 +2,7 @@
  * Fits a curve to the rows of the user's own program, and finds the rows that are far from it. The curve comes first, because a leader
  * with a fault is far from the model of a correct one on any machine.
  */
-import { parseDelays } from '../../lib/delay-plan.ts';
+import { recordedDelays } from '../../lib/delay-plan.ts';
 import { expectedKth } from '../stats/order-statistic.ts';
 import { curveOf, type FanOut, type FanOutEvidence, inferFanOut, meanDelayOf } from './infer-fan-out.ts';
 import type { BenchResult, LabResult, QuorumResult } from './result-schema.ts';
@@ -23,8 +23,7 @@ export interface LabCurve extends FanOutEvidence {
 type LabFindings = Pick<LabResult, 'has_known_delays' | 'single_writes'>;
 
 export function labCurveOf(lab: LabFindings, { results, cluster, workload }: BenchResult): LabCurve {
-  const parsed = parseDelays(cluster.delay);
-  const delay = parsed.ok && lab.has_known_delays ? parsed.value.all : null;
+  const delay = lab.has_known_delays ? recordedDelays(cluster.delay).all : null;
   const rows = results.filter(
     ({ quorum, successes, reasons }) =>
       quorum <= cluster.followers && successes >= MIN_WRITES && reasons.every((reason) => reason === ABOVE_CURVE),

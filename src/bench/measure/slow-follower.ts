@@ -1,6 +1,6 @@
 /** Names the follower that makes a write quorum expensive. */
 import type { WriteTrace } from '../../cluster/model/write-trace.ts';
-import { delaysOf } from '../../lib/delay-plan.ts';
+import { type DelayPlan, delaysOf, recordedDelays } from '../../lib/delay-plan.ts';
 import { meanOf } from '../../lib/distribution.ts';
 import type { BenchCluster, QuorumResult } from './result-schema.ts';
 
@@ -10,10 +10,9 @@ const FAR_BEHIND = 1.5;
 /**
  * Returns the follower that a quorum waits for in addition to those of the next lower one. Null unless its delay is far from all
  * others, because then it is another one for each write.
- * @param delay the delays as in `--delay`
  * @param ids the followers
  */
-export function slowFollower(quorum: number, delay: string, ids: readonly string[]): string | null {
+export function slowFollower(quorum: number, delay: DelayPlan, ids: readonly string[]): string | null {
   const means = delaysOf(delay, ids).map(meanOf);
   if (means.length !== ids.length) return null;
   const order = ids.map((id, i) => ({ id, ms: means[i] as number })).sort((a, b) => a.ms - b.ms);
@@ -39,7 +38,7 @@ export function awaitedFollower(trace: readonly WriteTrace[], quorum: number): s
 
 /** Returns the slow follower by the delays, unless the trace of the row shows that its writes did not wait for that one. */
 export function observedSlowFollower({ quorum, delay, waited_for: observed }: QuorumResult, ids: readonly string[]): string | null {
-  const expected = slowFollower(quorum, delay, ids);
+  const expected = slowFollower(quorum, recordedDelays(delay), ids);
   return observed === undefined || observed === expected ? expected : null;
 }
 

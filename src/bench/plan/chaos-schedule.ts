@@ -10,7 +10,7 @@
  */
 
 import { type Action, describeAction, type FaultKind, TRAITS } from '../../cluster/model/action.ts';
-import { parseDelays } from '../../lib/delay-plan.ts';
+import { type DelayPlan, formatDelays } from '../../lib/delay-plan.ts';
 import { majorityOf } from '../../lib/majority.ts';
 import { Prng } from '../../lib/prng.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
@@ -43,7 +43,7 @@ export interface ScheduleOptions {
   readonly nodes: readonly string[];
   /** The write quorum and the delays of the run, which are restored when a fault that changed them ends. */
   readonly quorum: number;
-  readonly delay: string;
+  readonly delay: DelayPlan;
   /** Whether followers are promoted with what they have, whatever the others have. */
   readonly promotesAlone: boolean;
   /** How long a node needs to start and to catch up. Until then it counts as away. */
@@ -163,7 +163,7 @@ class SchedulePlanner {
       }
       case 'network': {
         const { delay: other, loss } = this.#network();
-        const text = `network ${other}, loss ${loss}`;
+        const text = `network ${formatDelays(other)}, loss ${loss}`;
         return { kind, text, begin: networkAction(other, loss), end: networkAction(delay, 0), victims: [] };
       }
       case 'promote': {
@@ -268,8 +268,8 @@ class SchedulePlanner {
     return others[this.#settings.int(others.length)] as number;
   }
 
-  #network(): { delay: string; loss: number } {
-    const delay = `0-${50 + 10 * this.#settings.int(16)}`;
+  #network(): { delay: DelayPlan; loss: number } {
+    const delay: DelayPlan = { all: { kind: 'uniform', min: 0, max: 50 + 10 * this.#settings.int(16) }, perNode: new Map() };
     return { delay, loss: this.#settings.int(2) === 0 ? 0 : (1 + this.#settings.int(6)) / 20 };
   }
 
@@ -278,10 +278,8 @@ class SchedulePlanner {
   }
 }
 
-/** `delays` has the format of `--delay` and was checked before. */
-function networkAction(delays: string, loss: number): Action {
-  const parsed = parseDelays(delays);
-  return { kind: 'network', change: { nodes: 'followers', delay: parsed.ok ? parsed.value : null, loss } };
+function networkAction(delay: DelayPlan, loss: number): Action {
+  return { kind: 'network', change: { nodes: 'followers', delay, loss } };
 }
 
 function endOf({ atMs, forMs }: Episode): Ms {

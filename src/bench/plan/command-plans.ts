@@ -4,9 +4,17 @@
  */
 
 import { FAULT_KINDS, type FaultKind } from '../../cluster/model/action.ts';
-import { type ClusterSpec, type ClusterSpecInput, nodeIds, parseSpec, parseStore } from '../../cluster/spec/spec.ts';
+import {
+  type ClusterSpec,
+  type ClusterSpecInput,
+  nodeIds,
+  parseSpec,
+  parseStore,
+  specDelays,
+  specFailoverMs,
+} from '../../cluster/spec/spec.ts';
 import { quorumLimit, traitsOf } from '../../databases/traits.ts';
-import { delaysOf, parseDelays } from '../../lib/delay-plan.ts';
+import { type DelayPlan, delaysOf, formatDelays } from '../../lib/delay-plan.ts';
 import { Prng } from '../../lib/prng.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { plainTyped } from '../../lib/text.ts';
@@ -20,10 +28,10 @@ import { checkLoad, describeLoad, type LoadOptions } from './load.ts';
 import {
   type ChaosStep,
   type ClusterChoice,
+  type ClusterExperiment,
   type DurabilityStep,
   describeCluster,
   describeThresholds,
-  type ExperimentPlan,
   formatEstimate,
   type PlannedTrial,
   rowsOf,
@@ -37,8 +45,8 @@ export interface PlanOptions {
   readonly stores?: readonly StoreName[];
   /** Write quorums in the order in which they are measured; null means 1 to N, or 0 for a cluster without followers. */
   readonly quorums: readonly number[] | null;
-  /** Delays in the format of `--delay`, which are set on a running cluster for the run; null leaves its delays as they are. */
-  readonly delay: string | null;
+  /** Delays that are set on a running cluster for the run; null leaves its delays as they are. */
+  readonly delay: DelayPlan | null;
   readonly seed: number;
   readonly load: LoadOptions;
 }
@@ -48,16 +56,14 @@ export interface PlanOptions {
  * such table for each of them. All rows get the same requests and draw the same delays, so that they
  * differ only in the quorum. Fails with a message that names the wrong option.
  */
-export function planExperiment({ cluster, load, seed, stores = [], ...options }: PlanOptions): Result<ExperimentPlan> {
-  const delay = options.delay === null ? null : parseDelays(options.delay);
-  if (delay !== null && !delay.ok) return fail(`--delay: ${delay.message}`);
+export function planExperiment({ cluster, load, seed, delay, stores = [], ...options }: PlanOptions): Result<ClusterExperiment> {
   const checked = checkLoad(load, (field) => `--${field.replace('_', '-')}`);
   if (!checked.ok) return checked;
-  const planner = new Planner(cluster, delay?.value ?? null);
-  const whole = delay === null ? delay : planner.checkDelays(delay.value);
-  if (whole !== null && !whole.ok) return fail(`--delay: ${whole.message}`);
+  const planner = new Planner(cluster, delay);
+  const complete = delay === null ? ok(null) : planner.checkDelays(delay);
+  if (!complete.ok) return fail(`--delay: ${complete.message}`);
   const followers = planner.followers.length;
-  const quorums = options.quorums ?? planner.usualQuorums;
+  const quorums = options.quorums ?? planner.defaultQuorums;
   const possible = planner.checkQuorum(Math.max(...quorums));
   if (!possible.ok) return fail(`--quorums: ${possible.message}`);
   for (const [index, store] of (stores.length === 0 ? [null] : stores).entries()) {
@@ -66,7 +72,7 @@ export function planExperiment({ cluster, load, seed, stores = [], ...options }:
     const prefix = store === null ? '' : `${name}: `;
     // In a comparison, each database is measured up to its own highest quorum.
     const most = store === null ? followers : quorumLimit(store, followers).most;
-    const own = quorums.some((quorum) => quorum <= most) ? quorums.filter((quorum) => quorum <= most) : quorums;
+    const supported = quorums.some((quorum) => quorum <= most) ? quorums.filter((quorum) => quorum <= most) : quorums;
     if (store !== null && index > 0) {
       const rebuilt = planner.rebuild({
         step: `${prefix}cluster`,
@@ -77,7 +83,7 @@ export function planExperiment({ cluster, load, seed, stores = [], ...options }:
       });
       if (!rebuilt.ok) return rebuilt;
     }
-    const rows = own.map((value) => ({
+    const rows = supported.map((value) => ({
       step: `${prefix}quorum=${value}`,
       value: `${value}`,
       label: `${prefix}quorum ${value}`,
@@ -95,10 +101,10 @@ export function planExperiment({ cluster, load, seed, stores = [], ...options }:
  * Returns the plan of `bench --engine etcd`: one table with a row for each number of followers, because the quorum of etcd
  * follows from that number. `spec` describes the first cluster. Fails with a message that names the wrong option.
  */
-export function planSizes(spec: ClusterSpec, sizes: readonly number[], load: LoadOptions): Result<ExperimentPlan> {
+export function planSizes(spec: ClusterSpec, sizes: readonly number[], load: LoadOptions): Result<ClusterExperiment> {
   const checked = checkLoad(load, (field) => `--${field.replace('_', '-')}`);
   if (!checked.ok) return checked;
-  const planner = new Planner({ kind: 'own', spec }, null);
+  const planner = new Planner({ kind: 'temporary', spec }, null);
   const rows = sizes.map((value) => ({ step: `followers=${value}`, value: `${value}`, label: `${value} followers`, load }));
   const prepare = ({ value, label }: (typeof rows)[number]) => {
     const size = Number(value);
@@ -138,7 +144,7 @@ export function parseQuorums(text: string): Result<number[]> {
 }
 
 /** Returns the lines in which `bench` describes its plan, and how long it takes if it is carried out `runs` times. */
-export function describePlan(plan: ExperimentPlan, runs = 1): string[] {
+export function describePlan(plan: ClusterExperiment, runs = 1): string[] {
   const [first] = rowsOf(plan);
   return [
     `cluster   ${describeCluster(plan)}`,
@@ -167,32 +173,33 @@ const MIN_FOLLOWERS = 2;
  * Trial i of a quorum has the same delays and promotes the same follower in both ways, so that the two can be compared. Otherwise all
  * trials are independent, because their results are compared with a theory that assumes so.
  */
-export function planDurability({ spec, trials, ...options }: DurabilityOptions): Result<ExperimentPlan> {
+export function planDurability({ spec, trials, ...options }: DurabilityOptions): Result<ClusterExperiment> {
   const followers = nodeIds(spec.followers).slice(1);
   if (followers.length < MIN_FOLLOWERS) {
     const why = 'because a follower is promoted by a majority without its leader';
     return fail(`--followers: expected at least ${MIN_FOLLOWERS}, ${why}, got ${followers.length}`);
   }
-  const delays = delaysOf(spec.delay, followers);
+  const delay = specDelays(spec);
+  const delays = delaysOf(delay, followers);
   const { most } = quorumLimit(spec.store, followers.length);
   const quorums = options.quorums ?? Array.from({ length: most }, (_, i) => i + 1);
   // Between the trials the cluster has no delays.
-  const planner = new Planner({ kind: 'own', spec: { ...spec, delay: '0', quorum: quorums[0] ?? spec.quorum } }, null);
+  const planner = new Planner({ kind: 'temporary', spec: { ...spec, delay: '0', quorum: quorums[0] ?? spec.quorum } }, null);
   const possible = planner.checkQuorum(Math.max(...quorums));
   if (!possible.ok) return fail(`--quorums: ${possible.message}`);
-  const chance = new Prng(spec.seed);
+  const prng = new Prng(spec.seed);
   for (const quorum of quorums) {
     const draws = Array.from({ length: trials }, (_, trial) => {
-      const own = chance.fork(`quorum ${quorum}, trial ${trial}`);
-      const promoted = followers[own.fork('follower').int(followers.length)] as string;
-      return { quorum, trial, seed: own.fork('delays').int(2 ** 32), promoted };
+      const ofTrial = prng.fork(`quorum ${quorum}, trial ${trial}`);
+      const promoted = followers[ofTrial.fork('follower').int(followers.length)] as string;
+      return { quorum, trial, seed: ofTrial.fork('delays').int(2 ** 32), promoted };
     });
     const step: DurabilityStep = {
       kind: 'durability',
       step: `quorum=${quorum}`,
       title: `quorum ${quorum}: ${trials * PROMOTION_MODES.length} trials`,
       quorum,
-      delay: spec.delay,
+      delay,
       trials: draws.flatMap((draw) => PROMOTION_MODES.map((way): PlannedTrial => ({ way, ...draw }))),
       expectedMs: trials * PROMOTION_MODES.length * (traitsOf(spec.store).trialMs + expectedKth(delays, quorum)),
     };
@@ -203,19 +210,19 @@ export function planDurability({ spec, trials, ...options }: DurabilityOptions):
 }
 
 /** Returns the lines in which `bench --durability` describes its plan. */
-export function describeDurability({ cluster, steps, expectedMs }: ExperimentPlan): string[] {
-  if (cluster.kind !== 'own') return [];
-  const { followers, store, seed } = cluster.spec;
+export function describeDurability({ testbed: cluster, steps, expectedMs }: ClusterExperiment): string[] {
   const rows = steps.filter((step) => step.kind === 'durability');
   const [first] = rows;
-  const delays = delaysOf(first?.delay ?? '0', nodeIds(followers).slice(1));
-  const trials = (first?.trials.length ?? 0) / PROMOTION_MODES.length;
+  if (cluster.kind !== 'temporary' || first === undefined) return [];
+  const { followers, store, seed } = cluster.spec;
+  const delays = delaysOf(first.delay, nodeIds(followers).slice(1));
+  const trials = first.trials.length / PROMOTION_MODES.length;
   const expected = rows.map(({ quorum }) => {
     const loss = Math.round(expectedLoss(quorum, followers) * 100);
     return `${quorum} (${formatMs(expectedKth(delays, quorum))}, ${loss} %)`;
   });
   return [
-    `cluster   temporary, removed after the run: 1 leader, ${followers} followers, ${store}, delay ${first?.delay} ms, seed ${seed}`,
+    `cluster   temporary, removed after the run: 1 leader, ${followers} followers, ${store}, delay ${formatDelays(first.delay)} ms, seed ${seed}`,
     'trial     one write; its leader dies at the acknowledgement; a follower drawn at random is promoted; is the write there?',
     `promoted  ${trials} times per quorum alone (force, own data only), ${trials} times safely (gathering from all that answer)`,
     `quorums   ${expected.join('  ')}  (in brackets: the estimated latency, and the percentage lost in an unsafe promotion)`,
@@ -229,7 +236,7 @@ interface ChaosOptions extends Pick<ChaosStep, 'forMs' | 'promotesAlone' | 'judg
   readonly faults: readonly FaultKind[] | null;
 }
 
-/** The others need nodes that are made to fail. */
+/** The faults that work on a database. The others need the fault injection of kvctl's nodes. */
 const ENGINE_FAULTS: readonly FaultKind[] = ['kill', 'pause', 'partition', 'promote'];
 /** How long a restarted node needs until it follows the leader again, by where it runs. */
 const RETURN_MS = { local: 1_000, compose: 2_500 } as const;
@@ -240,21 +247,21 @@ const COPY_MS = 3_000;
  * Returns the plan of `chaos`: one step on a cluster of its own, whose nodes accept faults of their clock and their disk. Throws `usage`
  * if the options of the cluster are wrong. Fails if the cluster has too few nodes to lose one.
  */
-export function planChaos({ cluster, faults, clients, keys, rate, ...others }: ChaosOptions): Result<ExperimentPlan> {
+export function planChaos({ cluster, faults, clients, keys, rate, ...others }: ChaosOptions): Result<ClusterExperiment> {
   const { forMs, promotesAlone } = others;
   const { followers, seed } = cluster;
   // By default the quorum can be met even while the largest possible number of nodes is away.
   const store = parseStore(cluster.store ?? 'sqlite');
   const quorum = cluster.quorum ?? Math.min(quorumLimit(store, followers).most, Math.max(0, followers - maxNodesDown(followers + 1)));
-  const isOfDatabase = isEngine(store);
-  const spec = parseSpec({ ...cluster, quorum, settings: { ...cluster.settings, ...(isOfDatabase ? {} : { FAULT_INJECTION: 'on' }) } });
-  const failoverMs = Number(spec.settings['FAILOVER_MS'] ?? 0);
-  // With failover the nodes have to help themselves.
-  const possible = (isOfDatabase ? ENGINE_FAULTS : FAULT_KINDS).filter((kind) => failoverMs === 0 || kind !== 'promote');
-  const strange = faults?.find((kind) => !possible.includes(kind));
-  if (strange !== undefined) {
-    const why = isOfDatabase ? 'for a database' : 'with --failover, which promotes automatically';
-    return fail(`--faults: expected some of ${possible.join(', ')} ${why}, got ${strange}`);
+  const isDatabase = isEngine(store);
+  const spec = parseSpec({ ...cluster, quorum, settings: { ...cluster.settings, ...(isDatabase ? {} : { FAULT_INJECTION: 'on' }) } });
+  const failoverMs = specFailoverMs(spec);
+  // With automatic failover, the nodes elect the next leader, so chaos promotes none.
+  const possible = (isDatabase ? ENGINE_FAULTS : FAULT_KINDS).filter((kind) => failoverMs === 0 || kind !== 'promote');
+  const unsupported = faults?.find((kind) => !possible.includes(kind));
+  if (unsupported !== undefined) {
+    const why = isDatabase ? 'for a database' : 'with --failover, which promotes automatically';
+    return fail(`--faults: expected some of ${possible.join(', ')} ${why}, got ${unsupported}`);
   }
   if (failoverMs > 0 && promotesAlone)
     return fail('--gather: expected all with --failover, which never promotes a follower without syncing');
@@ -262,10 +269,20 @@ export function planChaos({ cluster, faults, clients, keys, rate, ...others }: C
   const returning = traitsOf(spec.store).copiesOldLeader
     ? { returnMs: COPY_MS, endsOldLeader: true }
     : { returnMs: RETURN_MS[spec.target] };
-  const options = { seed, forMs, kinds, nodes: nodeIds(followers), quorum, delay: spec.delay, promotesAlone, failoverMs, ...returning };
+  const options = {
+    seed,
+    forMs,
+    kinds,
+    nodes: nodeIds(followers),
+    quorum,
+    delay: specDelays(spec),
+    promotesAlone,
+    failoverMs,
+    ...returning,
+  };
   const schedule = planSchedule(options);
   if (!schedule.ok) return fail(`--followers: ${schedule.message}`);
-  const planner = new Planner({ kind: 'own', spec }, null);
+  const planner = new Planner({ kind: 'temporary', spec }, null);
   planner.add({
     ...others,
     kind: 'chaos',

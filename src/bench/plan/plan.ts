@@ -1,7 +1,7 @@
 /**
  * The plan of a run, as plain data: on which cluster it runs, which steps it takes in which order, and what it is expected to show. A
  * plan is made before anything is started, so that it can be printed, and tested without a cluster. command-plans.ts makes the plans of
- * `bench` and `chaos`, scenario/plan-scenario.ts those of `run`, and run.ts carries out all of them.
+ * `bench` and `chaos`, scenario/plan-scenario.ts those of `run`, and execute/execute-plan.ts executes them.
  */
 
 import type { Action, NetworkChange } from '../../cluster/model/action.ts';
@@ -23,7 +23,7 @@ import type { LoadOptions } from './load.ts';
 /** The facts that a plan needs about a cluster that is already running. */
 export interface ClusterView {
   readonly name: string;
-  readonly store: MeasuredStore;
+  readonly store: StoreName;
   readonly seed: number;
   readonly nodes: readonly { readonly id: string; readonly url: string }[];
   readonly leader: string;
@@ -31,15 +31,20 @@ export interface ClusterView {
   readonly delays: ReadonlyMap<string, Distribution>;
   /** The largest probability with which any link loses a message, from 0 to 1. */
   readonly loss: number;
-  /** What happens before and after the steps, for people, if the cluster is not kvctl's own. */
-  readonly edges?: readonly [opening: string, closing: string];
 }
 
-/**
- * The cluster on which the steps run. One of the run's own (`own`) is started for it and removed afterwards; a `running` one gets back
- * the settings that the run changes.
- */
-export type ClusterChoice = { readonly kind: 'own'; readonly spec: ClusterSpec } | { readonly kind: 'running'; readonly view: ClusterView };
+/** A cluster of kvctl. A temporary one is started for the run and removed afterwards. A running one gets its settings back. */
+export type ClusterChoice =
+  | { readonly kind: 'temporary'; readonly spec: ClusterSpec }
+  | { readonly kind: 'running'; readonly view: ClusterView };
+
+/** What the steps run on. Each kind has a directory in testbeds/. */
+export type TestbedChoice =
+  | ClusterChoice
+  /** An existing database, which kvctl neither starts nor configures. */
+  | { readonly kind: 'database' }
+  /** A user's program. `isStarted` is true if kvctl starts it from its Compose file, and false if its servers run already. */
+  | { readonly kind: 'program'; readonly name: string; readonly isStarted: boolean };
 
 /** One table of the results. Its rows differ in one parameter. */
 export interface SweepPlan {
@@ -60,7 +65,7 @@ export interface ExperimentPlan {
   readonly why: string;
   /** What the run has shown if all expectations are met. */
   readonly shows?: string;
-  readonly cluster: ClusterChoice;
+  readonly testbed: TestbedChoice;
   readonly seed: number;
   /** The delays to set on a running cluster before the first step; null leaves them as they are. */
   readonly delay: DelayPlan | null;
@@ -76,14 +81,31 @@ export interface ExperimentPlan {
   readonly expectedMs: Ms;
 }
 
+/** A plan that runs on a cluster of kvctl. */
+export interface ClusterExperiment extends ExperimentPlan {
+  readonly testbed: ClusterChoice;
+}
+
+export function isOnCluster(plan: ExperimentPlan): plan is ClusterExperiment {
+  return plan.testbed.kind === 'temporary' || plan.testbed.kind === 'running';
+}
+
+export function storeOfCluster(cluster: ClusterChoice): StoreName {
+  return cluster.kind === 'temporary' ? cluster.spec.store : cluster.view.store;
+}
+
+export function followerCount(cluster: ClusterChoice): number {
+  return cluster.kind === 'temporary' ? cluster.spec.followers : cluster.view.nodes.length - 1;
+}
+
 /** Returns the steps that measure a row of a table, in the order in which they run. */
 export function rowsOf({ steps }: Pick<ExperimentPlan, 'steps'>): readonly MeasureStep[] {
   return steps.filter((step) => step.kind === 'measure');
 }
 
 /** Returns one line about the cluster, and what the run does to it in the end. */
-export function describeCluster({ cluster, seed, delay: changed }: ExperimentPlan): string {
-  if (cluster.kind === 'own') {
+export function describeCluster({ testbed: cluster, seed, delay: changed }: ClusterExperiment): string {
+  if (cluster.kind === 'temporary') {
     const { followers, store, delay, target, port } = cluster.spec;
     const place = `${target === 'local' ? '' : `, in ${target}`}${port === null ? '' : `, from port ${port}`}`;
     return `temporary, removed after the run: 1 leader, ${count(followers, 'follower')}, ${store}, delay ${delay} ms, seed ${seed}${place}`;
@@ -132,8 +154,8 @@ interface StepBase {
 /** Measures one row of a table: applies settings, runs a load, and then compares the replicas. */
 export interface MeasureStep extends StepBase {
   readonly kind: 'measure';
-  /** Index in `sweeps` of the table that the row belongs to. */
-  readonly sweep: number;
+  /** Index in `sweeps` of the table that the row belongs to; null for a level of `synchronous_commit`, which is in no such table. */
+  readonly sweep: number | null;
   readonly value: string;
   /** The name of the row for people, for example `quorum 3` or `delay 0-200`. */
   readonly label: string;
@@ -224,8 +246,8 @@ export interface RebuildStep extends StepBase {
 export interface DurabilityStep extends StepBase {
   readonly kind: 'durability';
   readonly quorum: number;
-  /** Simulated delays of replication, in the format of `--delay`. They apply to the write of each trial only. */
-  readonly delay: string;
+  /** Simulated delays of replication. They apply to the write of each trial only. */
+  readonly delay: DelayPlan;
   readonly trials: readonly PlannedTrial[];
 }
 

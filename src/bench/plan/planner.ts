@@ -6,12 +6,12 @@
  */
 
 import { type Action, describeAction, TRAITS } from '../../cluster/model/action.ts';
-import { after, type Settings, settingsWith } from '../../cluster/spec/runtime-settings.ts';
+import { applyAction, type Settings, settingsWith } from '../../cluster/spec/runtime-settings.ts';
 import { selectNodes } from '../../cluster/spec/selector.ts';
-import { nodeIds } from '../../cluster/spec/spec.ts';
+import { nodeIds, specDelays } from '../../cluster/spec/spec.ts';
 import { quorumLimit, traitsOf } from '../../databases/traits.ts';
-import { checkDelays, type DelayPlan, delaysByNode, formatDelays, parseDelays } from '../../lib/delay-plan.ts';
-import { type Distribution, meanOf, parseDistribution } from '../../lib/distribution.ts';
+import { checkDelays, type DelayPlan, delaysByNode, parseDelays } from '../../lib/delay-plan.ts';
+import { type Distribution, meanOf } from '../../lib/distribution.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { count } from '../../lib/text.ts';
 import { formatMs, type Ms } from '../../lib/units.ts';
@@ -19,10 +19,19 @@ import { BUILTIN_STORES, type MeasuredStore } from '../../store/api/store.ts';
 import type { Parameter } from '../measure/result-schema.ts';
 import { expectedKth, quantileKth } from '../stats/order-statistic.ts';
 import { durationOf, expectedLoadMs, type LoadOptions, totalWrites } from './load.ts';
-import type { ClusterChoice, ExperimentPlan, MeasureStep, RebuildStep, Step, SweepPlan, TimedAction } from './plan.ts';
+import {
+  type ClusterChoice,
+  type ClusterExperiment,
+  type MeasureStep,
+  type RebuildStep,
+  type Step,
+  type SweepPlan,
+  storeOfCluster,
+  type TimedAction,
+} from './plan.ts';
 
 /** Time that a request takes in addition to the simulated delays. */
-const COST_MS = 2;
+const REQUEST_OVERHEAD_MS = 2;
 /** Time for what surrounds the load of a row: setting the quorum, comparing the replicas and reading the trace. */
 const ROW_MS = 60;
 /** A lost message is sent again after this time, with a new delay. */
@@ -47,28 +56,31 @@ interface Sweep {
 export class Planner {
   readonly #cluster: ClusterChoice;
   readonly #delay: DelayPlan | null;
+  /** The delays with which each temporary cluster of the plan starts. */
+  readonly #initialDelays: DelayPlan;
   readonly #steps: Step[] = [];
   readonly #sweeps: SweepPlan[] = [];
-  readonly #openingMs: Ms;
+  readonly #setupMs: Ms;
   #leader = 'n1';
   /** The settings after all steps so far. */
-  #settings: Settings = settingsWith(0, []);
+  #settings: Settings = settingsWith(0, new Map());
   #store: MeasuredStore;
 
   /** The delays `delay` are set on a running cluster before the first step; null leaves its delays as they are. */
   constructor(cluster: ClusterChoice, delay: DelayPlan | null) {
     this.#cluster = cluster;
     this.#delay = delay;
-    this.#store = cluster.kind === 'own' ? cluster.spec.store : cluster.view.store;
-    if (cluster.kind === 'own') this.#bringUp(cluster.spec.followers, cluster.spec.quorum);
+    this.#initialDelays = cluster.kind === 'temporary' ? specDelays(cluster.spec) : { all: null, perNode: cluster.view.delays };
+    this.#store = storeOfCluster(cluster);
+    if (cluster.kind === 'temporary') this.#resetCluster(cluster.spec.followers, cluster.spec.quorum);
     else {
-      const { leader, delays, nodes } = cluster.view;
+      const { leader, nodes } = cluster.view;
       const ids = nodes.map(({ id }) => id);
       this.#leader = leader;
-      this.#settings = settingsWith(0, delaysByNode(formatDelays({ all: null, perNode: delays }), ids));
+      this.#settings = settingsWith(0, delaysByNode(this.#initialDelays, ids));
     }
-    if (delay !== null) this.#note({ kind: 'network', change: { nodes: 'followers', delay, loss: null } });
-    this.#openingMs = this.settlingMs() + (cluster.kind === 'own' ? CLUSTER_MS : 0);
+    if (delay !== null) this.#apply({ kind: 'network', change: { nodes: 'followers', delay, loss: null } });
+    this.#setupMs = this.settlingMs() + (cluster.kind === 'temporary' ? CLUSTER_MS : 0);
   }
 
   get followers(): readonly string[] {
@@ -81,7 +93,7 @@ export class Planner {
   }
 
   /** The quorums that a benchmark measures by default: 1 to N, and also 0 if there is hardly another one. */
-  get usualQuorums(): readonly number[] {
+  get defaultQuorums(): readonly number[] {
     const { length } = this.followers;
     const { most } = quorumLimit(this.#store, length);
     return Array.from({ length: most + 1 }, (_, quorum) => quorum).slice(most === length && length > 0 ? 1 : 0);
@@ -94,8 +106,9 @@ export class Planner {
     for (const row of rows) {
       const during = prepare?.(row) ?? ok([]);
       if (!during.ok) return during;
-      const set = isInForce ? NOTHING : settingOf(parameter, row.value);
-      const added = this.#row({ sweep, ...row, set, during: during.value });
+      const set = isInForce ? ok(NO_CHANGE) : parseSetting(parameter, row.value);
+      if (!set.ok) return set;
+      const added = this.#row({ sweep, ...row, set: set.value, during: during.value });
       if (!added.ok) return added;
     }
     return ok(null);
@@ -103,24 +116,23 @@ export class Planner {
 
   #row({ set, during, load, label, ...place }: PlannedRow & Pick<MeasureStep, 'sweep' | 'set' | 'during'>): Result<Step> {
     const { quorum, network } = set;
-    const whole = network === null || network.delay === null ? ok(null) : this.checkDelays(network.delay);
-    if (!whole.ok) return whole;
-    const changes: Action[] = [
-      ...(quorum === null ? [] : [{ kind: 'quorum', quorum } as const]),
-      ...(network === null ? [] : [{ kind: 'network', change: network } as const]),
-    ];
+    const complete = network?.delay ? this.checkDelays(network.delay) : ok(null);
+    if (!complete.ok) return complete;
+    const changes: Action[] = [];
+    if (quorum !== null) changes.push({ kind: 'quorum', quorum });
+    if (network !== null) changes.push({ kind: 'network', change: network });
     for (const action of changes) {
       const checked = this.check(action);
       if (!checked.ok) return checked;
-      this.#note(action);
+      this.#apply(action);
     }
     const found = { quorum: this.quorum, modelMs: this.latencyMs(this.quorum) };
-    const latencyMs = found.modelMs + COST_MS;
-    const loadMs = expectedLoadMs(load, latencyMs) + this.#extraMs(load, latencyMs);
+    const latencyMs = found.modelMs + REQUEST_OVERHEAD_MS;
+    const loadMs = expectedLoadMs(load, latencyMs) + this.#faultOverheadMs(load, latencyMs);
     const settlingMs = Math.max(0, this.settlingMs() - found.modelMs);
     const expectedMs =
       ROW_MS + (load.warmup / load.concurrency) * latencyMs + Math.max(loadMs, ...during.map(({ atMs }) => atMs)) + settlingMs;
-    for (const { action } of during) this.#note(action);
+    for (const { action } of during) this.#apply(action);
     const amount = totalWrites(load);
     const title = `${label}: ${amount === null ? formatMs(durationOf(load) ?? loadMs) : count(amount, 'write')}`;
     return this.add({ kind: 'measure', ...place, label, set, load, during, ...found, title, expectedMs });
@@ -129,7 +141,7 @@ export class Planner {
   act(step: string, action: Action): Result<Step> {
     const checked = this.check(action);
     if (!checked.ok) return checked;
-    this.#note(action);
+    this.#apply(action);
     return this.add({
       kind: action.kind,
       step,
@@ -143,14 +155,13 @@ export class Planner {
   rebuild(replacement: Omit<RebuildStep, 'kind' | 'expectedMs'>): Result<Step> {
     const { followers, store, quorum } = replacement;
     const ids = nodeIds(followers);
-    const delays = this.#cluster.kind === 'own' ? parseDelays(this.#cluster.spec.delay) : null;
-    const unknown = delays?.ok ? [...delays.value.perNode.keys()].find((id) => !ids.includes(id)) : undefined;
+    const unknown = [...this.#initialDelays.perNode.keys()].find((id) => !ids.includes(id));
     if (unknown !== undefined) {
       return fail(
         `expected delays of nodes among ${ids.join(', ')}, got one of ${unknown}, which a cluster of ${followers} followers lacks`,
       );
     }
-    this.#bringUp(followers, quorum);
+    this.#resetCluster(followers, quorum);
     this.#store = store;
     return this.add({ kind: 'cluster', ...replacement, expectedMs: CLUSTER_MS });
   }
@@ -169,8 +180,8 @@ export class Planner {
       const own = `(store ${BUILTIN_STORES.join(' or ')})`;
       if (traitsOf(this.#store).hasGateway)
         return fail(`expected a cluster of kvctl's own nodes ${own}, which alone can do that, got ${this.#store}`);
-      // Nodes that replace a database have its settings: none.
-      if (this.#cluster.kind === 'own' && traitsOf(this.#cluster.spec.store).hasGateway)
+      // Nodes that replace a database inherit its spec, in which fault injection is off.
+      if (this.#cluster.kind === 'temporary' && traitsOf(this.#cluster.spec.store).hasGateway)
         return fail(`expected a scenario that begins with kvctl's own nodes ${own}, got one that begins with ${this.#cluster.spec.store}`);
     }
     switch (action.kind) {
@@ -234,56 +245,51 @@ export class Planner {
     return quantileKth(delays, delays.length, 0.95);
   }
 
-  finish(seed: number): Pick<ExperimentPlan, 'cluster' | 'seed' | 'delay' | 'sweeps' | 'steps' | 'expectedMs'> {
-    const expectedMs = this.#openingMs + this.#steps.reduce((sum, step) => sum + step.expectedMs, 0);
-    return { cluster: this.#cluster, seed, delay: this.#delay, sweeps: this.#sweeps, steps: this.#steps, expectedMs };
+  finish(seed: number): Pick<ClusterExperiment, 'testbed' | 'seed' | 'delay' | 'sweeps' | 'steps' | 'expectedMs'> {
+    const expectedMs = this.#setupMs + this.#steps.reduce((sum, step) => sum + step.expectedMs, 0);
+    return { testbed: this.#cluster, seed, delay: this.#delay, sweeps: this.#sweeps, steps: this.#steps, expectedMs };
   }
 
-  #bringUp(followers: number, quorum: number): void {
-    const delay = this.#cluster.kind === 'own' ? this.#cluster.spec.delay : '0';
-    this.#settings = settingsWith(quorum, delaysByNode(delay, nodeIds(followers)));
+  #resetCluster(followers: number, quorum: number): void {
+    this.#settings = settingsWith(quorum, delaysByNode(this.#initialDelays, nodeIds(followers)));
     this.#leader = 'n1';
   }
 
   #delays(): readonly Distribution[] {
-    return this.followers.flatMap((id) => {
-      const parsed = parseDistribution(this.#settings.links.get(id)?.delay ?? '0');
-      return parsed.ok ? [parsed.value] : [];
-    });
+    return this.followers.flatMap((id) => this.#settings.links.get(id)?.delay ?? []);
   }
 
   /**
    * Returns how much longer a load, and the followers that catch up after it, take because of lost messages and slow disks, which
    * the model of the delays leaves out. A slow disk takes its time for each write, whether the client waits or not.
    */
-  #extraMs(load: LoadOptions, latencyMs: Ms): Ms {
-    const { links, conditions } = this.#settings;
-    const disks = [...conditions.values()].map(({ disk_delay: delay }) => parseDistribution(delay ?? '0'));
-    const diskMs = Math.max(0, ...disks.map((delay) => (delay.ok ? meanOf(delay.value) : 0)));
+  #faultOverheadMs(load: LoadOptions, latencyMs: Ms): Ms {
+    const { links, faults } = this.#settings;
+    const diskMs = Math.max(0, ...[...faults.values()].map(({ diskDelay }) => (diskDelay ? meanOf(diskDelay) : 0)));
     const loss = Math.max(0, ...[...links.values()].map((link) => link.loss));
-    const isRetransmitted = 1 - (1 - loss) ** this.quorum;
-    return ((totalWrites(load) ?? 0) / load.concurrency) * (diskMs + isRetransmitted * (RETRANSMIT_MS + latencyMs));
+    const retransmitProbability = 1 - (1 - loss) ** this.quorum;
+    return ((totalWrites(load) ?? 0) / load.concurrency) * (diskMs + retransmitProbability * (RETRANSMIT_MS + latencyMs));
   }
 
-  /** Notes what the action changes, for the checks and the estimates of later steps. */
-  #note(action: Action): void {
+  /** Records what the action changes, for the checks and the estimates of later steps. */
+  #apply(action: Action): void {
     const select = (selector: string): readonly string[] => {
       const selected = this.select(selector);
       return selected.ok ? selected.value : [];
     };
-    this.#settings = after(this.#settings, action, select);
-    if (action.kind === 'promote') [this.#leader = this.#leader] = select(action.nodes);
+    this.#settings = applyAction(this.#settings, action, select);
+    if (action.kind === 'promote') this.#leader = select(action.nodes)[0] ?? this.#leader;
   }
 }
 
-const NOTHING: MeasureStep['set'] = { quorum: null, network: null };
+const NO_CHANGE: MeasureStep['set'] = { quorum: null, network: null };
 
-/** Returns what is set on the cluster for a value. Others are those of a load, or of a new cluster. */
-function settingOf(parameter: Parameter, value: string): MeasureStep['set'] {
+/** Parses a swept value of a scenario. Other parameters than these three change the load, or replace the cluster. */
+function parseSetting(parameter: Parameter, value: string): Result<MeasureStep['set']> {
   const network = { nodes: 'followers', delay: null, loss: null };
-  if (parameter === 'quorum') return { ...NOTHING, quorum: Number(value) };
-  if (parameter === 'loss') return { ...NOTHING, network: { ...network, loss: Number(value) } };
-  if (parameter !== 'delay') return NOTHING;
+  if (parameter === 'quorum') return ok({ ...NO_CHANGE, quorum: Number(value) });
+  if (parameter === 'loss') return ok({ ...NO_CHANGE, network: { ...network, loss: Number(value) } });
+  if (parameter !== 'delay') return ok(NO_CHANGE);
   const delay = parseDelays(value);
-  return { ...NOTHING, network: { ...network, delay: delay.ok ? delay.value : null } };
+  return delay.ok ? ok({ ...NO_CHANGE, network: { ...network, delay: delay.value } }) : delay;
 }

@@ -6,7 +6,7 @@
 import { traitsOf } from '../../databases/traits.ts';
 import { count } from '../../lib/text.ts';
 import type { MeasuredStore } from '../../store/api/store.ts';
-import type { ExperimentPlan } from './plan.ts';
+import { type ClusterExperiment, storeOfCluster } from './plan.ts';
 
 export interface WarmUpPlan {
   readonly writes: number;
@@ -17,24 +17,20 @@ export interface WarmUpPlan {
 export const DEFAULT_WARM_UP_WRITES = { temporary: 1_500, withDelays: 2_000, existingDatabase: 5 } as const;
 
 /** Returns the warm-up of a cluster that kvctl has started. `store` is that of the plan's first cluster by default. */
-export function warmUpOf({ kind, cluster, initialWarmUp }: ExperimentPlan, store: MeasuredStore = storeOf(cluster)): WarmUpPlan {
+export function warmUpOf({ kind, testbed, initialWarmUp }: ClusterExperiment, store: MeasuredStore = storeOfCluster(testbed)): WarmUpPlan {
   // A cluster that other clients use must keep its delays even if this process is killed.
-  const keepsDelays = cluster.kind !== 'own' || traitsOf(store).hasGateway;
+  const keepsDelays = testbed.kind === 'running' || traitsOf(store).hasGateway;
   const measuresLatency = kind !== 'durability' && kind !== 'chaos';
   const writes = initialWarmUp ?? DEFAULT_WARM_UP_WRITES[keepsDelays ? 'withDelays' : 'temporary'];
   return { writes: measuresLatency ? writes : 0, keepsDelays };
 }
 
 /** Returns the line of a printed plan. */
-export function describeWarmUp(plan: ExperimentPlan): string {
+export function describeWarmUp(plan: ClusterExperiment): string {
   const stores = plan.steps.flatMap((step) => (step.kind === 'cluster' ? [step.store] : []));
   const sizes = [...new Set([undefined, ...stores].map((store) => warmUpOf(plan, store).writes))].sort((a, b) => a - b);
   const most = sizes.pop() ?? 0;
   if (most === 0) return 'warm-up   none';
   const amount = [...sizes, count(most, 'unmeasured write')].join(' or ');
   return `warm-up   ${amount}${stores.length === 0 ? '' : ' per cluster'} (--initial-warmup 0 turns it off)`;
-}
-
-function storeOf(cluster: ExperimentPlan['cluster']): MeasuredStore {
-  return cluster.kind === 'own' ? cluster.spec.store : cluster.view.store;
 }

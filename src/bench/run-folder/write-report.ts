@@ -3,7 +3,7 @@
  * report/ makes texts and chart specifications, render/ turns these into SVG and PNG.
  */
 import { join } from 'node:path';
-import { listDelays } from '../../lib/delay-plan.ts';
+import { listDelays, recordedDelays } from '../../lib/delay-plan.ts';
 import { latencyOf, measured, type Sample } from '../../store/client/sample.ts';
 import { followersOf } from '../measure/metrics.ts';
 import type { QuorumResult, RunResult } from '../measure/result-schema.ts';
@@ -120,6 +120,6 @@ function distributionOf(row: QuorumResult, samples: readonly Sample[]): LatencyD
 /** Returns the distribution whose mean is the row's `model_ms`. */
 function modelCdfOf(row: QuorumResult): LatencyDistribution['modelCdf'] {
   if (row.model_ms === null) return null;
-  const delays = listDelays(row.delay, followersOf(row));
+  const delays = listDelays(recordedDelays(row.delay), followersOf(row));
   return row.quorum > delays.length ? null : (ms) => cdfKth(delays, row.quorum, ms);
 }

@@ -13,7 +13,7 @@ import { formatMs } from '../../lib/units.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import { parseThreshold } from '../measure/threshold.ts';
 import { WAIT_METRICS } from '../measure/threshold-metrics.ts';
-import { changesSettings, type ExperimentPlan, partName, type RebuildStep, type TimedAction } from '../plan/plan.ts';
+import { type ClusterExperiment, changesSettings, partName, type RebuildStep, type TimedAction } from '../plan/plan.ts';
 import { Planner } from '../plan/planner.ts';
 import type { LoadedScenario } from './loader.ts';
 import { freeName, stepNames } from './overrides.ts';
@@ -41,7 +41,7 @@ type FileOf<Kind extends string> = Extract<FileStep, Readonly<Record<Kind, unkno
 const STALE_KEYS = 50;
 
 /** Returns the plan of a scenario. Fails with a message that names the place in the file. */
-export function planScenario({ scenario, where }: LoadedScenario, options: SpecOptions): Result<ExperimentPlan> {
+export function planScenario({ scenario, where }: LoadedScenario, options: SpecOptions): Result<ClusterExperiment> {
   try {
     return ok(new ScenarioPlanner(scenario, options).plan());
   } catch (error) {
@@ -66,13 +66,13 @@ class ScenarioPlanner {
     this.#scenario = scenario;
     this.#spec = specOf(scenario, options);
     this.#store = this.#spec.store;
-    this.#planner = new Planner({ kind: 'own', spec: this.#spec }, null);
+    this.#planner = new Planner({ kind: 'temporary', spec: this.#spec }, null);
     // The schema ensures that every entry is a step and so has a name.
     this.#names = stepNames(scenario.steps).map((name) => name ?? '');
     this.#taken = new Set(this.#names);
   }
 
-  plan(): ExperimentPlan {
+  plan(): ClusterExperiment {
     this.#checkNames();
     this.#setLoss(['cluster', 'network', 'loss']);
     this.#scenario.steps.forEach((step, index) => {

@@ -1,15 +1,15 @@
 /** `kvctl chaos`: causes faults in a cluster of its own while clients record a history, heals it, and judges the history. */
 import { type Command, Option } from 'commander';
 import { planChaos } from '../../bench/plan/command-plans.ts';
-import type { ExperimentPlan } from '../../bench/plan/plan.ts';
+import type { ClusterExperiment } from '../../bench/plan/plan.ts';
 import { FAULT_KINDS, type FaultKind } from '../../cluster/model/action.ts';
 import { TARGETS } from '../../cluster/spec/names.ts';
 import { DEFAULT_FOLLOWERS, DEFAULT_SEED } from '../../cluster/spec/spec.ts';
 import { EXIT } from '../../lib/errors.ts';
 import { fail, type Result } from '../../lib/result.ts';
 import { formatMs, parseDuration } from '../../lib/units.ts';
+import { temporaryName } from '../bench/choose-cluster.ts';
 import type { Context } from '../context.ts';
-import { temporaryName } from '../experiment/choose-cluster.ts';
 import { runExperiment } from '../experiment/run-experiment.ts';
 import { engineNamed, PROMOTING_ENGINES, storeOption } from '../options/engine.ts';
 import { failoverOption, failoverSetting } from '../options/failover.ts';
@@ -104,7 +104,7 @@ export async function run(context: Context, options: ChaosCommandOptions): Promi
 }
 
 /** Throws `usage`. */
-function planOf(options: ChaosCommandOptions): ExperimentPlan {
+function planOf(options: ChaosCommandOptions): ClusterExperiment {
   const { engine, followers, quorum, delay, port, target, seed, clients, keys, rate } = options;
   const settings = failoverSetting(options.failover);
   const cluster = { name: temporaryName('chaos'), followers, quorum, delay, port, target, seed, settings, ...storeOption({ engine }) };

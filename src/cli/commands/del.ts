@@ -1,7 +1,7 @@
 /** `kvctl del KEY`: deletes a key. The deletion is a write with its own version, even if the key does not exist. */
 import type { Command } from 'commander';
 import type { Context } from '../context.ts';
-import { chosenNodeOf, countdown } from '../target.ts';
+import { countdown, targetNodeOf } from '../target.ts';
 import { addWriteOptions, describeWrite, timedWrite, type WriteCommandOptions } from '../write/write-one.ts';
 
 export function describe(command: Command): void {
@@ -11,7 +11,7 @@ export function describe(command: Command): void {
 export async function run(context: Context, options: WriteCommandOptions, key: string): Promise<void> {
   const { quorum, timeout, ifVersion } = options;
   const left = countdown(timeout);
-  const chosen = await chosenNodeOf(context, { left });
+  const chosen = await targetNodeOf(context, { left });
   const answer = await timedWrite(context, chosen, { key, quorum, left }, ({ client, node }) =>
     client.del(node.url, key, { quorum, ifVersion, timeoutMs: left() }),
   );

@@ -5,7 +5,7 @@ import { accessOf, connectionVariables, prepareApplication, replicaConnections }
 import { seldomUsedPort } from '../../cluster/drivers/ports.ts';
 import { DEFAULT_WAIT_MS, removeTemporary, up } from '../../cluster/lifecycle/up-down-restart.ts';
 import { watchCluster } from '../../cluster/lifecycle/watchdog.ts';
-import { type ClusterSpec, followersNamed, parseSpec } from '../../cluster/spec/spec.ts';
+import { type ClusterSpec, followersNamed, parseDelayOption, parseSpec } from '../../cluster/spec/spec.ts';
 import { stateHome } from '../../cluster/state/paths.ts';
 import type { ClusterState, NodeAddress } from '../../cluster/state/state-file.ts';
 import { KvctlError } from '../../lib/errors.ts';
@@ -69,14 +69,14 @@ export async function run(context: Context, options: ClusterOptions, command: re
 function specFor(options: ClusterOptions): ClusterSpec {
   const input = specInputOf(options);
   const isEtcd = input.store === 'etcd';
-  const followers = followersNamed(input.delay) ?? (isEtcd ? 2 : 1);
+  const followers = followersNamed(parseDelayOption(input.delay)) ?? (isEtcd ? 2 : 1);
   const name = `exec-${process.pid}-${randomBytes(2).toString('hex')}`;
   return parseSpec({ followers, delay: DELAY, ...(isEtcd ? {} : { quorum: 0 }), ...input, name });
 }
 
 function start({ out, signal }: Context, spec: ClusterSpec, waitTimeoutMs: number): Promise<ClusterState> {
   return out.step('starting a temporary cluster', async ({ detail }) => {
-    const { state } = await up(spec, { isOwned: true, firstPort: seldomUsedPort(), waitTimeoutMs, signal, onStep: detail });
+    const { state } = await up(spec, { isTemporary: true, firstPort: seldomUsedPort(), waitTimeoutMs, signal, onStep: detail });
     await prepareApplication(state, leaderOf(state), waitTimeoutMs, signal);
     signal.throwIfAborted();
     return state;

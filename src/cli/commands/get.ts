@@ -7,7 +7,7 @@ import { commandLine } from '../../lib/suggested-command.ts';
 import { shellWord } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { duration, examples, writtenVersion } from '../options/parsers.ts';
-import { chosenNodeOf, countdown } from '../target.ts';
+import { countdown, targetNodeOf } from '../target.ts';
 
 interface GetOptions {
   readonly node: string;
@@ -37,7 +37,7 @@ The version, for \`kvctl put --if-version\`, is shown on a terminal and by -o js
 export async function run(context: Context, options: GetOptions, key: string): Promise<void> {
   const { read, minVersion, timeout } = options;
   const left = countdown(timeout);
-  const { client, node } = await chosenNodeOf(context, {
+  const { client, node } = await targetNodeOf(context, {
     selector: options.node,
     left,
     readFrom: (id) => commandLine(`get --node ${id} ${key.startsWith('-') ? '-- ' : ''}${shellWord(key)}`),

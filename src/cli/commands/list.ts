@@ -5,7 +5,7 @@ import { shellWord } from '../../lib/text.ts';
 import type { ListResponse, RolledBackItem } from '../../store/api/api.ts';
 import type { Context } from '../context.ts';
 import { examples, integer, usage } from '../options/parsers.ts';
-import { type ChosenNode, chosenNodeOf } from '../target.ts';
+import { type TargetNode, targetNodeOf } from '../target.ts';
 
 interface ListFlags {
   readonly node: string;
@@ -31,7 +31,7 @@ export function describe(command: Command): void {
 }
 
 export async function run(context: Context, options: ListFlags, prefix: string | undefined): Promise<void> {
-  const target = await chosenNodeOf(context, { selector: options.node, readFrom: (id) => commandLine(`list --node ${id}`) });
+  const target = await targetNodeOf(context, { selector: options.node, readFrom: (id) => commandLine(`list --node ${id}`) });
   if (options.rolledBack) return listRolledBack(context, target, options, prefix);
   const isForPeople = context.out.isTty && context.out.format === 'table';
   const limit = options.limit ?? (isForPeople ? PAGE : Number.POSITIVE_INFINITY);
@@ -74,7 +74,7 @@ function nextPage({ node, limit }: ListFlags, prefix: string | undefined, after:
   return words.map(shellWord).join(' ');
 }
 
-async function listRolledBack(context: Context, { client, node }: ChosenNode, options: ListFlags, prefix = ''): Promise<void> {
+async function listRolledBack(context: Context, { client, node }: TargetNode, options: ListFlags, prefix = ''): Promise<void> {
   if (options.after !== undefined) throw usage('--after: expected no such option with --rolled-back, which lists the oldest first');
   const { unseen_rollbacks: unseen = 0 } = await client.status(node.url);
   const items: RolledBackItem[] = [];

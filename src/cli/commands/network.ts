@@ -9,7 +9,7 @@ import { count } from '../../lib/text.ts';
 import type { NetworkRequest, NetworkResponse } from '../../store/api/api.ts';
 import type { Context } from '../context.ts';
 import { examples, integer, parsedBy, share, usage } from '../options/parsers.ts';
-import { type ChosenNode, chosenNodeOf } from '../target.ts';
+import { type TargetNode, targetNodeOf } from '../target.ts';
 import { warnOfKilledRun } from '../views/killed-run.ts';
 
 interface NetworkOptions {
@@ -35,7 +35,7 @@ export function describe(command: Command): void {
 }
 
 export async function run(context: Context, options: NetworkOptions): Promise<void> {
-  const target = await chosenNodeOf(context);
+  const target = await targetNodeOf(context);
   const { client, node } = target;
   const before = await client.network(node.url);
   if (options.delay?.perNode.has(node.id)) {
@@ -64,7 +64,7 @@ export async function run(context: Context, options: NetworkOptions): Promise<vo
 }
 
 async function selectedFollowers(
-  target: ChosenNode,
+  target: TargetNode,
   selector: string | undefined,
   followers: readonly string[],
 ): Promise<readonly string[]> {

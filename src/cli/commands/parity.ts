@@ -19,7 +19,7 @@ import type { Context } from '../context.ts';
 import { collectPeers } from '../options/external-servers.ts';
 import { duration, examples, path, usage } from '../options/parsers.ts';
 import { type Program, type ProgramOptions, programOf } from '../options/program.ts';
-import { type ChosenNode, chosenNodeOf } from '../target.ts';
+import { type TargetNode, targetNodeOf } from '../target.ts';
 
 interface ParityOptions extends Pick<ProgramOptions, 'follower' | 'mapping' | 'trust'> {
   /** Longest time to wait for equal replicas, in ms. */
@@ -60,7 +60,7 @@ export async function run(context: Context, options: ParityOptions, directory?: 
   const program = programOf(context, options, directory);
   if (program !== null) return parityOfProgram(context, options, program);
   context.setCleanUpMessage('ending the comparison');
-  const target = await chosenNodeOf(context);
+  const target = await targetNodeOf(context);
   const isFull = options.full ?? false;
   const rows =
     options.wait === undefined
@@ -114,13 +114,13 @@ function areInSync(rows: readonly ParityRow[]): boolean {
   return rows.every(({ status }) => status === 'match');
 }
 
-async function compareNow(target: ChosenNode, isFull: boolean, signal: AbortSignal): Promise<LogParityRow[]> {
+async function compareNow(target: TargetNode, isFull: boolean, signal: AbortSignal): Promise<LogParityRow[]> {
   const rows = await compareOnce(target, isFull);
   const hasMatch = rows.some(({ status }) => status === 'match');
   return withLog(rows, await logsOf(target, hasMatch ? LOG_GRACE_MS : 0, signal));
 }
 
-async function compareUntilInSync(target: ChosenNode, isFull: boolean, withinMs: number, signal: AbortSignal): Promise<LogParityRow[]> {
+async function compareUntilInSync(target: TargetNode, isFull: boolean, withinMs: number, signal: AbortSignal): Promise<LogParityRow[]> {
   const deadlineMs = performance.now() + withinMs;
   const logs = await logsOf(target, withinMs, signal);
   const hasFailed = logs?.some(({ state }) => state === 'failed');
@@ -130,7 +130,7 @@ async function compareUntilInSync(target: ChosenNode, isFull: boolean, withinMs:
 }
 
 async function logsOf(
-  { cluster, client, node }: ChosenNode,
+  { cluster, client, node }: TargetNode,
   withinMs: number,
   signal: AbortSignal,
 ): Promise<readonly FollowerLog[] | null> {
@@ -141,13 +141,13 @@ function isDatabase(cluster: Cluster): boolean {
   return isEngine(storeOf(cluster));
 }
 
-function compareOnce({ cluster, client, node: leader }: ChosenNode, isFull: boolean): Promise<ParityRow[]> {
+function compareOnce({ cluster, client, node: leader }: TargetNode, isFull: boolean): Promise<ParityRow[]> {
   const compare = isFull ? compareReplicas : compareDigests;
   return compare(client, { leader, followers: cluster.nodes.filter(({ id }) => id !== leader.id) });
 }
 
 /** Returns the followers that lag and that the leader does not reach. Unlike other lag, theirs does not end by itself. */
-async function cutOffAmong({ cluster }: ChosenNode, rows: readonly ParityRow[]): Promise<string[]> {
+async function cutOffAmong({ cluster }: TargetNode, rows: readonly ParityRow[]): Promise<string[]> {
   const lagging = rows.filter(({ status }) => status === 'lag').map(({ node }) => node);
   if (lagging.length === 0) return [];
   const { nodes } = await clusterStatus(cluster);

@@ -15,7 +15,7 @@ import type { PromoteResponse } from '../../store/api/api.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import type { Context } from '../context.ts';
 import { durationOption, examples, integer, usage } from '../options/parsers.ts';
-import { chosenNodeOf } from '../target.ts';
+import { targetNodeOf } from '../target.ts';
 
 interface PromoteOptions {
   readonly dryRun?: boolean;
@@ -49,7 +49,7 @@ export async function run(context: Context, options: PromoteOptions, selector: s
   if (gather === 'none' && !force)
     throw usage('expected --force with --gather none: the data of one node alone may lack acknowledged writes');
   const { paint } = context.out;
-  const target = await chosenNodeOf(context, { selector, left: () => waitTimeout + GRACE_MS });
+  const target = await targetNodeOf(context, { selector, left: () => waitTimeout + GRACE_MS });
   const { client, node, cluster } = target;
   const request = { dry_run: dryRun, force, gather, timeout_ms: waitTimeout, ...(quorum === undefined ? {} : { quorum }) };
   if (!dryRun) context.setInterruptMessage(`interrupted: the promotion may go on; ${suggest('status', optionOf(cluster))} shows who leads`);

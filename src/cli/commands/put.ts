@@ -9,7 +9,7 @@ import { formatMs } from '../../lib/units.ts';
 import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import type { Context } from '../context.ts';
 import { examples, path, usage } from '../options/parsers.ts';
-import { chosenNodeOf, clusterOf, countdown } from '../target.ts';
+import { clusterOf, countdown, targetNodeOf } from '../target.ts';
 import { addWriteOptions, describeWrite, timedWrite, type WriteCommandOptions } from '../write/write-one.ts';
 
 interface PutOptions extends WriteCommandOptions {
@@ -49,7 +49,7 @@ export async function run(context: Context, options: PutOptions, key?: string, v
   // Another node may lead by the time that the user has typed the value.
   const valueText = typed ?? jsonText(context, await readStdin(context, await clusterOf(context)), isString);
   const left = countdown(timeout);
-  const chosen = await chosenNodeOf(context, { left });
+  const chosen = await targetNodeOf(context, { left });
   const answer = await timedWrite(context, chosen, { key, quorum, left }, ({ client, node }) =>
     client.put(node.url, key, valueText, { quorum, ifVersion, timeoutMs: left() }),
   );

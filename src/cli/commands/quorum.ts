@@ -11,7 +11,7 @@ import { promotionOf } from '../../lib/majority.ts';
 import { quorumCurl } from '../../store/api/curl.ts';
 import type { Context } from '../context.ts';
 import { examples, integer } from '../options/parsers.ts';
-import { chosenNodeOf } from '../target.ts';
+import { targetNodeOf } from '../target.ts';
 import { warnOfKilledRun } from '../views/killed-run.ts';
 
 interface QuorumOptions {
@@ -44,7 +44,7 @@ After \`kvctl up --set DIALECT=lab-2\`, this request needs no token, as in that 
 }
 
 export async function run(context: Context, options: QuorumOptions, k: number | undefined): Promise<void> {
-  const target = await chosenNodeOf(context);
+  const target = await targetNodeOf(context);
   const { cluster, client, node } = target;
   const { write_quorum, previous, isKept } =
     k === undefined

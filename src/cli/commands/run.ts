@@ -1,12 +1,12 @@
 /** `kvctl run SCENARIO`: runs a scenario file and judges its expectations. */
 import { type Command, Option } from 'commander';
-import type { ExperimentPlan } from '../../bench/plan/plan.ts';
+import type { ClusterExperiment } from '../../bench/plan/plan.ts';
 import { inFile, readScenario, type ScenarioFile } from '../../bench/scenario/files.ts';
 import { planScenario } from '../../bench/scenario/plan-scenario.ts';
 import { parseSpec } from '../../cluster/spec/spec.ts';
 import { EXIT, KvctlError } from '../../lib/errors.ts';
+import { temporaryName } from '../bench/choose-cluster.ts';
 import type { Context } from '../context.ts';
-import { temporaryName } from '../experiment/choose-cluster.ts';
 import { runExperiment } from '../experiment/run-experiment.ts';
 import { duration, examples, integer, path, repeatable, usage } from '../options/parsers.ts';
 import { initialWarmUpOption, withInitialWarmUp } from '../options/warm-up.ts';
@@ -77,13 +77,15 @@ export async function run(context: Context, options: RunOptions, nameOrPath: str
 }
 
 /** Throws `invalid_scenario`. */
-function planOf(file: ScenarioFile, { target, port, seed }: RunOptions): ExperimentPlan {
+function planOf(file: ScenarioFile, { target, port, seed }: RunOptions): ClusterExperiment {
   const plan = planScenario(file, { clusterName: temporaryName('run'), target: target ?? null, seed: seed ?? null });
   if (plan.ok) return port === undefined ? plan.value : atPort(plan.value, port);
   throw new KvctlError('invalid_scenario', inFile(file.file, plan.message), { file: file.file });
 }
 
 /** Which ports are free is a matter of the machine and not of the scenario, so no file names them. Throws `usage`. */
-function atPort(plan: ExperimentPlan, port: number): ExperimentPlan {
-  return plan.cluster.kind === 'own' ? { ...plan, cluster: { ...plan.cluster, spec: parseSpec({ ...plan.cluster.spec, port }) } } : plan;
+function atPort(plan: ClusterExperiment, port: number): ClusterExperiment {
+  return plan.testbed.kind === 'temporary'
+    ? { ...plan, testbed: { ...plan.testbed, spec: parseSpec({ ...plan.testbed.spec, port }) } }
+    : plan;
 }

@@ -1,6 +1,6 @@
 /** `kvctl status`: shows the state of every node. A dead node is part of the result, not an error. */
 import type { Command } from 'commander';
-import { leftByRun } from '../../cluster/admin/settings-backup.ts';
+import { killedRunLeftovers } from '../../cluster/admin/settings-backup.ts';
 import { diagnoseStatus } from '../../cluster/inspect/advice.ts';
 import { adviceFor } from '../../cluster/inspect/cluster-ref.ts';
 import { formatRollbacks } from '../../cluster/inspect/rollbacks.ts';
@@ -84,7 +84,7 @@ export async function run(context: Context, { wide = false, watch = false }: Sta
 async function look(context: Context, isWide: boolean): Promise<CommandResult> {
   const cluster = await clusterOf(context);
   const status = await clusterStatus(cluster);
-  const [trouble, left] = await Promise.all([diagnoseStatus(cluster, status), leftByRun(cluster)]);
+  const [trouble, left] = await Promise.all([diagnoseStatus(cluster, status), killedRunLeftovers(cluster)]);
   const rollbacks = status.nodes.flatMap(({ node, unseen_rollbacks: unseen }) =>
     unseen ? context.out.paint('red', formatRollbacks(cluster, node, unseen)) : [],
   );

@@ -12,7 +12,7 @@ import { planUp, resolveSpec } from '../../cluster/lifecycle/prepare.ts';
 import { type UpOutcome, up } from '../../cluster/lifecycle/up-down-restart.ts';
 import { nameOption } from '../../cluster/spec/names.ts';
 import { maskToken, renderPlan } from '../../cluster/spec/node-plan.ts';
-import { type ClusterSpec, DEFAULT_BASE_PORT, DEFAULT_DELAY, DEFAULT_FOLLOWERS } from '../../cluster/spec/spec.ts';
+import { type ClusterSpec, DEFAULT_BASE_PORT, DEFAULT_DELAY, DEFAULT_FOLLOWERS, specFailoverMs } from '../../cluster/spec/spec.ts';
 import { clusterPaths } from '../../cluster/state/paths.ts';
 import { hasState, isStateLost, readState } from '../../cluster/state/state-file.ts';
 import { quorumLimit } from '../../databases/traits.ts';
@@ -54,8 +54,8 @@ export async function run(context: Context, options: UpOptions): Promise<void> {
     const plan = await planUp(spec);
     return context.out.result({ table: () => renderPlan(plan), json: maskToken(plan), rows: maskToken(plan).nodes });
   }
-  const useless = Number(spec.settings['FAILOVER_MS'] ?? 0) === 0 ? null : failoverWarning(spec.quorum, spec.followers);
-  if (useless !== null) context.out.warn(useless);
+  const failoverProblem = specFailoverMs(spec) === 0 ? null : failoverWarning(spec.quorum, spec.followers);
+  if (failoverProblem !== null) context.out.warn(failoverProblem);
   await prepare(context, spec);
   const startMs = performance.now();
   const outcome = await context.out.step(`starting cluster "${spec.name}"`, (progress) =>
@@ -63,7 +63,7 @@ export async function run(context: Context, options: UpOptions): Promise<void> {
       waitTimeoutMs: options.waitTimeout,
       signal: context.signal,
       onStep: progress.detail,
-      isQuorumAsked: options.quorum !== undefined,
+      isQuorumExplicit: options.quorum !== undefined,
     }),
   );
   const { state } = outcome;
@@ -147,7 +147,7 @@ function suggestedQuorums({ store, followers }: ClusterSpec): string {
 
 function describeSpec(spec: ClusterSpec): string {
   const followers = spec.followers === 1 ? '1 follower' : `${spec.followers} followers`;
-  const failoverMs = Number(spec.settings['FAILOVER_MS'] ?? 0);
+  const failoverMs = specFailoverMs(spec);
   const failover = failoverMs === 0 ? '' : `, failover after ${failoverMs / 1000} s`;
   return `1 leader, ${followers}, write quorum ${spec.quorum}, delay ${spec.delay} ms, ${spec.store} store${failover}`;
 }

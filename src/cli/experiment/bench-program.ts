@@ -1,52 +1,25 @@
-/**
- * `kvctl bench DIRECTORY` and `kvctl bench --leader URL --follower URL`: measures the user's own program, like a submission of the
- * course's lab.
- */
+/** Plans the measurement of the user's own program, for `bench`, `parity` and `compare`. */
 import { basename, resolve } from 'node:path';
 import { checkLoad, type LoadOptions } from '../../bench/plan/load.ts';
 import type { MeasureOptions } from '../../bench/run-experiment.ts';
-import { describeLab, type LabPlan, type LabPlanOptions, planLab } from '../../bench/testbeds/program/plan.ts';
+import { type LabPlan, type LabPlanOptions, planLab } from '../../bench/testbeds/program/plan.ts';
 import { LabTestbed } from '../../bench/testbeds/program/testbed.ts';
 import { ASSIGNED_DELAY, type Lab, type LabOptions, openLab, readLab, startLab } from '../../labs/lab.ts';
 import type { DelayRange, FileSettings } from '../../labs/submission/file-settings.ts';
 import { parseDistribution } from '../../lib/distribution.ts';
-import { EXIT } from '../../lib/errors.ts';
 import { count } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { runningServers } from '../options/external-servers.ts';
-import { type RowLimit, withLimits } from '../options/fail-on.ts';
 import { orUsage, usage } from '../options/parsers.ts';
 import type { Program, ProgramOptions } from '../options/program.ts';
-import { afterwards } from '../views/plan.ts';
-import { runRepeatedly } from './repeat-runs.ts';
-import { type ExperimentOptions, runExperiment } from './run-experiment.ts';
 
-export interface LabBenchOptions extends ProgramOptions, Pick<ExperimentOptions, 'out' | 'openReport'> {
+export interface ProgramLoad extends ProgramOptions {
   readonly load: LoadOptions;
   readonly seed: number;
-  readonly runs: number;
-  readonly failOn: readonly RowLimit[];
-  /** True for `--dry-run`: only reads the Compose file. */
-  readonly isForecast: boolean;
 }
 
 /** After this time a request counts as unanswered, in ms. */
 const TIMEOUT_MS = 30_000;
-
-/** Returns the exit code. Throws `usage`, `node_failed` and `no_engine`. */
-export async function benchLab(context: Context, program: Program, options: LabBenchOptions): Promise<number> {
-  const { runs, isForecast, failOn, out, openReport } = options;
-  const planned = await planProgram(context, program, options);
-  const { about } = planned;
-  const limited = withLimits(planned.plan, failOn);
-  const description = [...describeLab(about, limited), ...afterwards({ out, openReport })];
-  if (isForecast) {
-    context.out.result({ table: () => description.join('\n'), json: { ...about, expected_ms: limited.expectedMs } });
-    return EXIT.ok;
-  }
-  const experiment: ExperimentOptions = { plan: limited, description, out, openReport, open: opening(planned) };
-  return runs === 1 ? runExperiment(context, experiment) : runRepeatedly(context, experiment, runs);
-}
 
 type StartOptions = Pick<LabOptions, 'signal' | 'onStep' | 'keepsSettings'>;
 
@@ -68,11 +41,7 @@ export function opening({ about, checkArgs, start }: PlannedProgram): NonNullabl
 }
 
 /** Reads what the program is like without starting anything of it, and plans its rows. */
-export async function planProgram(
-  { signal }: Context,
-  program: Program,
-  options: ProgramOptions & Pick<LabBenchOptions, 'load' | 'seed'>,
-): Promise<PlannedProgram> {
+export async function planProgram({ signal }: Context, program: Program, options: ProgramLoad): Promise<PlannedProgram> {
   const { load, seed, mapping, trust: isTrusted = false } = options;
   orUsage(checkLoad(load, (field) => `--${field.replace('_', '-')}`));
   const delay = delayRange(options.delay);

@@ -12,10 +12,10 @@ import { findRun } from '../../bench/run-folder/reader.ts';
 import { describeLab } from '../../bench/testbeds/program/plan.ts';
 import { DEFAULT_DELAY, DEFAULT_SEED, parseSpec } from '../../cluster/spec/spec.ts';
 import { findComposeFile } from '../../labs/submission/files.ts';
+import { temporaryName } from '../bench/choose-cluster.ts';
 import type { Context } from '../context.ts';
 import { orUsage, usage } from '../options/parsers.ts';
 import { opening, planProgram } from './bench-program.ts';
-import { temporaryName } from './choose-cluster.ts';
 import { type ExperimentOptions, measureVisibly } from './run-experiment.ts';
 
 const KVCTL = 'kvctl';
@@ -69,6 +69,8 @@ async function planOf(context: Context, root: string): Promise<{ readonly follow
 
 function ownNodes(followers: number): ExperimentOptions {
   const spec = parseSpec({ seed: DEFAULT_SEED, followers, delay: DEFAULT_DELAY, name: temporaryName('compare') });
-  const plan = orUsage(planExperiment({ cluster: { kind: 'own', spec }, seed: DEFAULT_SEED, delay: null, quorums: null, load: LOAD }));
+  const plan = orUsage(
+    planExperiment({ cluster: { kind: 'temporary', spec }, seed: DEFAULT_SEED, delay: null, quorums: null, load: LOAD }),
+  );
   return { plan, description: describePlan(plan), args: ['bench', '--followers', `${followers}`] };
 }

@@ -7,7 +7,6 @@
 import { join } from 'node:path';
 import { type Spread, spreadOf } from '../../bench/measure/run-variance.ts';
 import { describeUnmet, unmetOf } from '../../bench/measure/run-verdict.ts';
-import type { ExperimentPlan } from '../../bench/plan/plan.ts';
 import { markdownTable } from '../../bench/report/files.ts';
 import { repeatedParityTable } from '../../bench/report/parity-table.ts';
 import { type ColumnDefinition, type Table, tableOf } from '../../bench/report/table.ts';
@@ -36,7 +35,7 @@ export async function runRepeatedly(
   context: Context,
   options: ExperimentOptions,
   times: number,
-  describe: (plan: ExperimentPlan) => readonly string[] = () => options.description,
+  describe: (seed: number) => readonly string[] = () => options.description,
 ): Promise<number> {
   const { out, signal } = context;
   const runs: MeasuredRun[] = [];
@@ -46,7 +45,7 @@ export async function runRepeatedly(
     const folder = options.out === undefined ? undefined : join(options.out, `${run}`);
     try {
       const plan = { ...options.plan, seed: seedOfRun(options.plan.seed, run) };
-      const measured = await measureVisibly(context, { ...options, plan, description: describe(plan), out: folder });
+      const measured = await measureVisibly(context, { ...options, plan, description: describe(plan.seed), out: folder });
       runs.push(measured);
       for (const expectation of unmetOf(measured.result)) out.warn(`run ${run}: threshold failed: ${describeUnmet(expectation)}`);
       if (measured.error !== null) out.warn(`run ${run}: ${measured.error.message}`);

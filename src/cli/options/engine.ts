@@ -10,7 +10,9 @@ export const ENGINE_CHOICES = ['kvctl', ...ENGINES] as const;
 export const PROMOTING_ENGINES = ['kvctl', ...ENGINES.filter((engine) => traitsOf(engine).successor !== 'elected')];
 
 /** Returns the store that both options mean together, or nothing if neither was given. Throws `usage` if they contradict each other. */
-export function storeOption({ engine, store }: { readonly engine?: string; readonly store?: string }): { readonly store?: string } {
+export function storeOption({ engine, store }: { readonly engine?: string | undefined; readonly store?: string | undefined }): {
+  readonly store?: string;
+} {
   if (engine === undefined) return store === undefined ? {} : { store };
   if (!isEngine(engine)) return { store: store ?? 'sqlite' };
   if (store === undefined) return { store: engine };

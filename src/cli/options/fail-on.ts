@@ -38,7 +38,7 @@ export function parseRowLimit(text: string): Result<RowLimit> {
 /** Adds the limits to a plan. Throws `usage` if one applies to no row, because it would look like a success. */
 export function withLimits<Plan extends ExperimentPlan>(plan: Plan, limits: readonly RowLimit[]): Plan {
   // The levels of an existing PostgreSQL are measured in no table.
-  const names = rowsOf(plan).flatMap(({ step, sweep }) => (plan.sweeps[sweep] === undefined ? [] : [step]));
+  const names = rowsOf(plan).flatMap(({ step, sweep }) => (sweep === null ? [] : [step]));
   const expectations = limits.flatMap(({ row, threshold }): Expectation[] => {
     const concerned = names.filter((name) => row === null || ` ${name}`.endsWith(` ${row}`));
     if (concerned.length === 0) throw usage(`--fail-on: expected a row among ${names.join(', ')}, got ${row}`);

@@ -6,10 +6,10 @@ import { flagOf, usage } from './parsers.ts';
 
 /** The options that describe the program. */
 export interface ProgramOptions {
-  readonly mapping?: string;
-  readonly trust?: boolean;
-  readonly follower?: readonly LabNode[];
-  readonly quorumCmd?: string;
+  readonly mapping?: string | undefined;
+  readonly trust?: boolean | undefined;
+  readonly follower?: readonly LabNode[] | undefined;
+  readonly quorumCmd?: string | undefined;
   /** The same as a single one of `quorums`. */
   readonly quorum?: number;
   readonly quorums: readonly number[] | null;

@@ -13,11 +13,7 @@ export interface PlacedNode {
 }
 
 /** Adds the zones to a plan. Throws `usage` unless each node has exactly one. */
-export function withZones<Plan extends ExperimentPlan>(
-  plan: Plan,
-  zones: Zones | undefined,
-  nodes: readonly PlacedNode[] = nodesOf(plan),
-): Plan {
+export function withZones<Plan extends ExperimentPlan>(plan: Plan, zones: Zones | undefined, nodes: readonly PlacedNode[]): Plan {
   if (zones === undefined) return plan;
   if (!plan.sweeps.some(({ parameter, values }) => parameter === 'quorum' && values.length > 1))
     throw usage('--zones: expected several quorums to choose from');
@@ -29,9 +25,4 @@ export function withZones<Plan extends ExperimentPlan>(
   if (missing.length > 0)
     throw usage(`--zones: expected a zone for every node, and ${list(missing)} ${missing.length === 1 ? 'has' : 'have'} none`);
   return { ...plan, zones: Object.fromEntries(places) as Zones };
-}
-
-function nodesOf({ cluster }: ExperimentPlan): readonly PlacedNode[] {
-  if (cluster.kind === 'running') return cluster.view.nodes.map(({ id }) => ({ id }));
-  return Array.from({ length: cluster.spec.followers + 1 }, (_, index) => ({ id: `n${index + 1}` }));
 }

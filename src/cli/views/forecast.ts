@@ -5,17 +5,18 @@ import { computeTradeoffs } from '../../bench/measure/quorum-tradeoffs.ts';
 import type { QuorumTradeoffs } from '../../bench/measure/result-schema.ts';
 import { slowFollower } from '../../bench/measure/slow-follower.ts';
 import { isOpenLoop } from '../../bench/plan/load.ts';
-import { type ExperimentPlan, rowsOf } from '../../bench/plan/plan.ts';
+import { type ClusterExperiment, followerCount, rowsOf } from '../../bench/plan/plan.ts';
 import { hasSettingsTable } from '../../bench/report/advice-tables.ts';
 import { explainRecommendation } from '../../bench/report/explain/recommendation.ts';
 import { tradeoffTable } from '../../bench/report/tradeoff-tables.ts';
+import { nodeIds, specDelays } from '../../cluster/spec/spec.ts';
 import { traitsOf } from '../../databases/traits.ts';
-import { formatDelayMap, formatDelays } from '../../lib/delay-plan.ts';
+import { type DelayPlan, formatDelays } from '../../lib/delay-plan.ts';
 import { formatMs } from '../../lib/units.ts';
 import type { CommandResult, Output } from '../output/output.ts';
 import { settingsText } from './run.ts';
 
-export function showForecast(out: Output, plan: ExperimentPlan, description: readonly string[], runs = 1): CommandResult {
+export function showForecast(out: Output, plan: ClusterExperiment, description: readonly string[], runs = 1): CommandResult {
   const rows = rowsOf(plan).map(({ label, quorum, modelMs, load }) => ({
     row: label,
     quorum,
@@ -24,15 +25,15 @@ export function showForecast(out: Output, plan: ExperimentPlan, description: rea
     most_writes_per_s: isOpenLoop(load) || modelMs === 0 ? null : (load.concurrency * 1000) / modelMs,
   }));
   const cells = rows.map(({ row, model_ms: modelMs, most_writes_per_s: most }) => [row, formatMs(modelMs), most && Math.round(most)]);
-  const answers = answersOf(plan);
-  const [first] = answers.map((answer) => {
-    const { text: sentence, reason } = explainRecommendation(answer);
-    return { sentence, reason, ...answer };
+  const tables = forecastTradeoffs(plan);
+  const [first] = tables.map((tradeoffs) => {
+    const { text: sentence, reason } = explainRecommendation(tradeoffs);
+    return { sentence, reason, ...tradeoffs };
   });
   return {
     table: () =>
       [
-        ...answers.flatMap((answer) => [...answerLines(out, answer, placementOf(plan), answers.length > 1), '']),
+        ...tables.flatMap((tradeoffs) => [...tradeoffLines(out, tradeoffs, placementOf(plan), tables.length > 1), '']),
         ...description,
         '',
         out.table(['row', '>delays alone', '>writes/s at most'], cells),
@@ -42,19 +43,19 @@ export function showForecast(out: Output, plan: ExperimentPlan, description: rea
   };
 }
 
-/** Returns one answer for each table of quorums. Several databases have one each, because the same delays can lead to another advice. */
-function answersOf(plan: ExperimentPlan): readonly QuorumTradeoffs[] {
+/** Returns the tradeoffs of each table of quorums. Several databases have one each, because the same delays can lead to another advice. */
+function forecastTradeoffs(plan: ClusterExperiment): readonly QuorumTradeoffs[] {
   return plan.sweeps.flatMap(({ parameter, store }, index) => {
     if (parameter !== 'quorum') return [];
     const costs = rowsOf(plan)
       .filter(({ sweep }) => sweep === index)
-      .map(({ quorum, modelMs }) => ({ quorum, forecastMs: modelMs, waitsFor: slowFollower(quorum, ...delaysOf(plan)) }));
+      .map(({ quorum, modelMs }) => ({ quorum, forecastMs: modelMs, waitsFor: slowFollower(quorum, ...plannedDelays(plan)) }));
     // With one follower, the choice is between asynchronous and synchronous replication.
-    const asynchronous = followersOf(plan) === 1 && traitsOf(store).onlyQuorum === null ? [{ quorum: 0, forecastMs: 0 }] : [];
+    const asynchronous = followerCount(plan.testbed) === 1 && traitsOf(store).onlyQuorum === null ? [{ quorum: 0, forecastMs: 0 }] : [];
     return (
       computeTradeoffs({
         source: 'model',
-        followers: followersOf(plan),
+        followers: followerCount(plan.testbed),
         placement: placementOf(plan),
         store,
         costs: [...costs, ...asynchronous],
@@ -63,29 +64,29 @@ function answersOf(plan: ExperimentPlan): readonly QuorumTradeoffs[] {
   });
 }
 
-function placementOf(plan: ExperimentPlan): Placement {
-  const { cluster, zones } = plan;
-  const [delay, followers] = delaysOf(plan);
-  const ids = cluster.kind === 'own' ? ['n1', ...followers] : cluster.view.nodes.map(({ id }) => id);
-  return { nodes: ids.map((id) => ({ id, zone: zones?.[id] })), leader: cluster.kind === 'own' ? 'n1' : cluster.view.leader, delay };
+function placementOf(plan: ClusterExperiment): Placement {
+  const { testbed: cluster, zones } = plan;
+  const [delay, followers] = plannedDelays(plan);
+  const ids = cluster.kind === 'temporary' ? ['n1', ...followers] : cluster.view.nodes.map(({ id }) => id);
+  return {
+    nodes: ids.map((id) => ({ id, zone: zones?.[id] })),
+    leader: cluster.kind === 'temporary' ? 'n1' : cluster.view.leader,
+    delay: formatDelays(delay),
+  };
 }
 
-function answerLines(out: Output, answer: QuorumTradeoffs, placement: Placement, isNamed: boolean): readonly string[] {
-  const { text, reason } = explainRecommendation(answer);
-  const name = isNamed ? `${traitsOf(answer.store ?? 'sqlite').title}: ` : '';
-  const tables = [
-    ...(hasSettingsTable(answer) ? [] : [out.reportTable(tradeoffTable(answer, null, out.isWide))]),
-    ...settingsText(out, answer, placement, true),
+function tradeoffLines(out: Output, tradeoffs: QuorumTradeoffs, placement: Placement, isNamed: boolean): readonly string[] {
+  const { text, reason } = explainRecommendation(tradeoffs);
+  const name = isNamed ? `${traitsOf(tradeoffs.store ?? 'sqlite').title}: ` : '';
+  const parts = [
+    ...(hasSettingsTable(tradeoffs) ? [] : [out.reportTable(tradeoffTable(tradeoffs, null, out.isWide))]),
+    ...settingsText(out, tradeoffs, placement, true),
   ];
-  return [out.paint('bold', `${name}${text}`), reason, '', tables.join('\n\n')];
+  return [out.paint('bold', `${name}${text}`), reason, '', parts.join('\n\n')];
 }
 
-/** Returns the delays as in `--delay`, and the followers. */
-function delaysOf({ cluster, delay }: ExperimentPlan): [delay: string, ids: readonly string[]] {
-  if (cluster.kind === 'own') return [cluster.spec.delay, Array.from({ length: cluster.spec.followers }, (_, i) => `n${i + 2}`)];
-  return [delay === null ? formatDelayMap(cluster.view.delays) : formatDelays(delay), [...cluster.view.delays.keys()]];
-}
-
-export function followersOf({ cluster }: Pick<ExperimentPlan, 'cluster'>): number {
-  return cluster.kind === 'own' ? cluster.spec.followers : cluster.view.nodes.length - 1;
+/** Returns the delays during the run, and the followers. */
+function plannedDelays({ testbed, delay }: ClusterExperiment): [delay: DelayPlan, followers: readonly string[]] {
+  if (testbed.kind === 'temporary') return [specDelays(testbed.spec), nodeIds(testbed.spec.followers).slice(1)];
+  return [delay ?? { all: null, perNode: testbed.view.delays }, [...testbed.view.delays.keys()]];
 }

@@ -1,6 +1,6 @@
 /** Describes the plan of a scenario, for people and for programs. */
 import { describeLoad } from '../../bench/plan/load.ts';
-import { describeCluster, type ExperimentPlan, formatEstimate, type Step } from '../../bench/plan/plan.ts';
+import { type ClusterExperiment, describeCluster, formatEstimate, type Step } from '../../bench/plan/plan.ts';
 import { describeWarmUp, warmUpOf } from '../../bench/plan/warm-up.ts';
 import type { LoadedScenario } from '../../bench/scenario/loader.ts';
 import { describeAction } from '../../cluster/model/action.ts';
@@ -9,7 +9,7 @@ import { formatMs } from '../../lib/units.ts';
 import type { ExperimentOptions } from '../experiment/run-experiment.ts';
 
 /** Returns the plan in words, and what the file expects in the file's own. */
-export function describeScenario(plan: ExperimentPlan, { expect = {} }: LoadedScenario['scenario']): string[] {
+export function describeScenario(plan: ClusterExperiment, { expect = {} }: LoadedScenario['scenario']): string[] {
   const rules = Object.entries(expect).map(([selector, thresholds]) => `${selector}: ${thresholds.join(', ')}`);
   return [
     ...labelled('scenario', plan.why === '' ? [plan.name] : [plan.name, oneLine(plan.why)]),
@@ -37,7 +37,7 @@ export function afterwards({
 }
 
 /** Returns what is printed before a run. The steps are left out, because the progress lists them. */
-export function announceScenario(plan: ExperimentPlan): string[] {
+export function announceScenario(plan: ClusterExperiment): string[] {
   return [
     `cluster   ${describeCluster(plan)}`,
     describeWarmUp(plan),
@@ -46,11 +46,11 @@ export function announceScenario(plan: ExperimentPlan): string[] {
   ];
 }
 
-export function planDocument(plan: ExperimentPlan) {
+export function planDocument(plan: ClusterExperiment) {
   return {
     scenario: plan.name,
     why: plan.why,
-    cluster: plan.cluster.kind === 'own' ? plan.cluster.spec : plan.cluster.view.name,
+    cluster: plan.testbed.kind === 'temporary' ? plan.testbed.spec : plan.testbed.view.name,
     seed: plan.seed,
     initial_warmup_writes: warmUpOf(plan).writes,
     steps: plan.steps.map((step) => ({

@@ -7,11 +7,11 @@
 
 import type { ExperimentEvent, PlanOutcome, StepProgress } from '../../bench/execute/execute-plan.ts';
 import type { QuorumResult, RunResult } from '../../bench/measure/result-schema.ts';
-import type { ExperimentPlan, Step as PlannedStep } from '../../bench/plan/plan.ts';
+import { type ExperimentPlan, isOnCluster, type Step as PlannedStep } from '../../bench/plan/plan.ts';
 import { warmUpOf } from '../../bench/plan/warm-up.ts';
 import type { ExperimentHooks } from '../../bench/run-experiment.ts';
 import type { ProgressText } from '../../io/progress.ts';
-import { count } from '../../lib/text.ts';
+import { count, visible } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import type { Output } from '../output/output.ts';
 import type { ShownStep } from '../output/progress.ts';
@@ -36,7 +36,7 @@ export async function showExperiment(
 }
 
 function stepsOf(plan: ExperimentPlan, board: ProgressBoard, outcome: Promise<PlanOutcome>): ShownStep[] {
-  const [opening, closing] = edgesOf(plan);
+  const [opening, closing] = setupAndTeardown(plan);
   return [
     { title: opening, run: (progress) => board.follow(OPENING, progress, outcome) },
     ...warmUpTitles(plan).map((title) => ({ title, run: (progress: ProgressText) => board.follow(WARM_UP, progress, outcome) })),
@@ -48,17 +48,25 @@ function stepsOf(plan: ExperimentPlan, board: ProgressBoard, outcome: Promise<Pl
   ];
 }
 
-/** Existing databases and users' programs, which name their own `edges`, have no warm-up before the first step. */
+/** Existing databases and users' programs have no warm-up before the first step. */
 function warmUpTitles(plan: ExperimentPlan): string[] {
-  const { writes } = warmUpOf(plan);
-  const isExternal = plan.cluster.kind === 'running' && plan.cluster.view.edges !== undefined;
-  return writes === 0 || isExternal ? [] : [`warm-up: ${count(writes, 'write')}`];
+  const writes = isOnCluster(plan) ? warmUpOf(plan).writes : 0;
+  return writes === 0 ? [] : [`warm-up: ${count(writes, 'write')}`];
 }
 
 /** Returns what happens before the first step, and after the last one. */
-function edgesOf({ cluster }: ExperimentPlan): readonly [opening: string, closing: string] {
-  if (cluster.kind === 'own') return [`starting ${cluster.spec.followers + 1} nodes`, 'removing the temporary cluster'];
-  return cluster.view.edges ?? ['reading quorum and network of the cluster', 'restoring its settings, and deleting the keys of the run'];
+function setupAndTeardown({ testbed }: ExperimentPlan): readonly [setup: string, teardown: string] {
+  switch (testbed.kind) {
+    case 'temporary':
+      return [`starting ${testbed.spec.followers + 1} nodes`, 'removing the temporary cluster'];
+    case 'running':
+      return ['reading quorum and network of the cluster', 'restoring its settings, and deleting the keys of the run'];
+    case 'database':
+      return ['preparing the database', 'leaving the database as it was'];
+    case 'program':
+      if (testbed.isStarted) return [`building and starting ${visible(testbed.name)}`, 'removing its containers'];
+      return ['looking at the servers', 'leaving the servers as they are'];
+  }
 }
 
 function titleOf(step: PlannedStep): string {
@@ -134,7 +142,8 @@ function describeDoing(doing: StepProgress): string {
 }
 
 function endingOf(step: PlannedStep, text: string, result: RunResult): string {
-  const row = step.kind === 'measure' ? result.sweeps[step.sweep]?.results.find((each) => each.row === step.step) : undefined;
+  const sweep = step.kind === 'measure' && step.sweep !== null ? result.sweeps[step.sweep] : undefined;
+  const row = sweep?.results.find((each) => each.row === step.step);
   if (step.kind === 'measure' && row !== undefined) return summaryOf(step.label, row);
   return text === '' || text === step.title ? step.title : `${step.title}: ${text}`;
 }

@@ -17,7 +17,7 @@ import { parseBody, storedText } from '../../store/api/value.ts';
 import { linesOf } from '../../store/client/lines.ts';
 import type { Context } from '../context.ts';
 import { usage } from '../options/parsers.ts';
-import { type ChosenNode, chosenNodeOf, leaderWaitOptions } from '../target.ts';
+import { failoverTimeoutMs, type TargetNode, targetNodeOf } from '../target.ts';
 import { isWithoutLeader, RETRY_MS, type WriteCommandOptions } from './write-one.ts';
 
 /** Most of the time a write waits for simulated delays, and uses no processor. */
@@ -44,7 +44,7 @@ export async function putAll(
   if (file === '-' && context.stdin.isTTY) context.out.note('reading keys from stdin; end it with Ctrl-D');
   const input = file === '-' ? context.stdin : await openStream(file, `to read --from ${file}`);
   // After an error nothing more is read, also from a program that still writes.
-  const writer = new Writer(context, options, { name, stop: () => void input.destroy() }, await chosenNodeOf(context));
+  const writer = new Writer(context, options, { name, stop: () => void input.destroy() }, await targetNodeOf(context));
   const startMs = performance.now();
   await context.out.step(`writing the keys of ${name}`, async ({ detail }) => {
     try {
@@ -101,11 +101,11 @@ class Writer {
   #characters = 0;
   /** Resolves when one of them ends. */
   #next = Promise.withResolvers<void>();
-  #leader: Promise<ChosenNode>;
+  #leader: Promise<TargetNode>;
   #error: KvctlError | null = null;
   readonly #source: Source;
 
-  constructor(context: Context, options: Pick<WriteCommandOptions, 'quorum' | 'timeout'>, source: Source, leader: ChosenNode) {
+  constructor(context: Context, options: Pick<WriteCommandOptions, 'quorum' | 'timeout'>, source: Source, leader: TargetNode) {
     this.#source = source;
     this.#context = context;
     this.#options = options;
@@ -173,10 +173,10 @@ class Writer {
         await client.put(node.url, key, valueText, { quorum, timeoutMs: timeout });
         return;
       } catch (error) {
-        const isOver = performance.now() - startMs > (timeout ?? leaderWaitOptions(cluster));
+        const isOver = performance.now() - startMs > (timeout ?? failoverTimeoutMs(cluster));
         if (failoverMsOf(cluster) === 0 || isOver || !isWithoutLeader(error)) throw error;
         await sleep(RETRY_MS, this.#context.signal);
-        if (this.#leader === leader) this.#leader = chosenNodeOf(this.#context);
+        if (this.#leader === leader) this.#leader = targetNodeOf(this.#context);
       }
     }
   }

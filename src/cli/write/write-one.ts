@@ -1,7 +1,7 @@
 /** What `put` and `del` share: their options, the call itself, and the text about its outcome. */
 import type { Command } from 'commander';
 import { failoverMsOf, optionOf } from '../../cluster/inspect/cluster-ref.ts';
-import { requireLeader } from '../../cluster/inspect/resolve-nodes.ts';
+import { requireLeader } from '../../cluster/inspect/leader.ts';
 import { sleep } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { commandLine, suggest } from '../../lib/suggested-command.ts';
@@ -12,7 +12,7 @@ import { NO_VERSION } from '../../store/api/key.ts';
 import { isRefusedConnection } from '../../store/client/response.ts';
 import type { Context } from '../context.ts';
 import { duration, integer, writtenVersion } from '../options/parsers.ts';
-import { awaitLeader, type ChosenNode, leaderWaitOptions } from '../target.ts';
+import { awaitFailover, failoverTimeoutMs, type TargetNode } from '../target.ts';
 
 /** The pause before a write is made again at the next leader, in ms. */
 export const RETRY_MS = 100;
@@ -49,9 +49,9 @@ export type TimedPut = WriteResponse & { readonly latency_ms: number };
  */
 export async function timedWrite(
   context: Context,
-  chosen: ChosenNode,
+  chosen: TargetNode,
   { key, quorum, left }: { readonly key: string; readonly quorum: number | undefined; readonly left: () => number | undefined },
-  write: (at: ChosenNode) => Promise<WriteResponse>,
+  write: (at: TargetNode) => Promise<WriteResponse>,
 ): Promise<TimedPut> {
   const { cluster } = chosen;
   const caveat = 'the write may or may not happen, so read the key before you write again\n';
@@ -60,13 +60,13 @@ export async function timedWrite(
   const look = `${suggest('status', option)} shows who is away, \`${read}\` what the key holds`;
   context.setInterruptMessage(`interrupted: ${caveat}${look}`);
   let startMs = performance.now();
-  const endMs = startMs + (left() ?? leaderWaitOptions(cluster));
-  const attempt = async (at: ChosenNode): Promise<WriteResponse> => {
+  const endMs = startMs + (left() ?? failoverTimeoutMs(cluster));
+  const attempt = async (at: TargetNode): Promise<WriteResponse> => {
     startMs = performance.now();
     return write(at).catch(async (error: unknown) => {
       if (failoverMsOf(cluster) === 0 || !isWithoutLeader(error) || performance.now() >= endMs) throw error;
       await sleep(RETRY_MS, context.signal);
-      const found = await awaitLeader(context, cluster, endMs - performance.now());
+      const found = await awaitFailover(context, cluster, endMs - performance.now());
       const id = await requireLeader(cluster, found).catch((cause: unknown) => {
         // Nothing was written, and the first error says so.
         throw cause instanceof KvctlError

@@ -1,26 +1,30 @@
 /**
- * Keeps the settings of a cluster in force during faults, by sending them again to nodes that have restarted.
+ * Sets the write quorum and the network during an experiment, and keeps all settings in force until an action changes them.
  *
- * A setting stays in force until an action changes it. The nodes store the quorum. A restarted process has forgotten its network,
- * its cut links, and the settings of its clock and its disk.
+ * A setting is recorded before it is sent. If the call fails because the node is down, the node gets the setting when it returns.
  */
-import type { KvClient } from '../../store/client/kv-client.ts';
-import type { Action } from '../model/action.ts';
-import { after, cutsAt, linksFrom, type Settings } from '../spec/runtime-settings.ts';
-import { idsOf, type SelectableNodes } from '../spec/selector.ts';
+import type { Ms } from '../../lib/units.ts';
+import { KvClient } from '../../store/client/kv-client.ts';
+import type { Action, NetworkChange } from '../model/action.ts';
+import { applyAction, encodeFaults, linkChanges, linksFrom, type NodeFaults, type Settings, selectedBy } from '../spec/runtime-settings.ts';
+import { idsOf } from '../spec/selector.ts';
 import type { NodeAddress } from '../state/state-file.ts';
+import { setMeasuredQuorum } from './change-settings.ts';
+import type { ControlledCluster } from './controlled-cluster.ts';
+import { sendSettings } from './send-settings.ts';
 
-/** How far the clock that a node shows may be from the one that it was given: the call takes its time. */
-const CLOCK_TOLERANCE_MS = 60_000;
-/** A clock that is right, and a disk as it is. */
-const SOUND = { clock_offset_ms: 0, disk_delay: null } as const;
+/** Longer than the leader's own timeout for a change of the quorum, so that its error names the missing nodes. */
+const QUORUM_TIMEOUT_MS: Ms = 10_000;
+/** How far a node's clock may be from the offset that it was given, because the call takes time. */
+const CLOCK_TOLERANCE_MS: Ms = 60_000;
+const NO_FAULTS: NodeFaults = { clockOffsetMs: 0, diskDelay: null };
 
 export class DesiredSettings {
-  readonly #cluster: SelectableNodes & { readonly leader: NodeAddress };
+  readonly #cluster: ControlledCluster;
   readonly #client: KvClient;
   #settings: Settings;
 
-  constructor(cluster: SelectableNodes & { readonly leader: NodeAddress }, client: KvClient, settings: Settings) {
+  constructor(cluster: ControlledCluster, client: KvClient, settings: Settings) {
     this.#cluster = cluster;
     this.#client = client;
     this.#settings = settings;
@@ -31,7 +35,7 @@ export class DesiredSettings {
   }
 
   get isDiskSlow(): boolean {
-    return [...this.#settings.conditions.values()].some(({ disk_delay: delay = null }) => delay !== null);
+    return [...this.#settings.faults.values()].some(({ diskDelay = null }) => diskDelay !== null);
   }
 
   /** Returns true if messages from the one node to the other are lost. */
@@ -39,71 +43,77 @@ export class DesiredSettings {
     return this.#settings.cut.get(`${from} ${to}`) ?? false;
   }
 
-  note(action: Action): void {
+  /** Returns the previous quorum, once writes need the new one. */
+  async setQuorum(quorum: number): Promise<number> {
+    const { access, leader } = this.#cluster;
+    this.record({ kind: 'quorum', quorum });
+    return setMeasuredQuorum(new KvClient({ ...access, timeoutMs: QUORUM_TIMEOUT_MS }), leader.url, quorum);
+  }
+
+  async setNetwork(change: NetworkChange): Promise<void> {
+    this.record({ kind: 'network', change });
+    const { leader } = this.#cluster;
+    const selected = selectedBy(change, (selector) => idsOf(this.#cluster, selector));
+    const { [leader.id]: _, ...nodes } = linkChanges(change, selected);
+    await this.#client.setNetwork(leader.url, { nodes });
+  }
+
+  /** Records what the action changes, and sends nothing. */
+  record(action: Action): void {
     this.#settings = this.#after(action);
   }
 
-  /**
-   * Records that no link is cut, and that clocks and disks are normal. The caller still has to send the clocks and disks to the
-   * nodes.
-   */
-  noteMended(): void {
-    const conditions = new Map([...this.#settings.conditions.keys()].map((id) => [id, SOUND] as const));
-    this.#settings = { ...this.#settings, cut: new Map(), conditions };
+  /** Records that no link is cut, and that clocks and disks are normal. The caller sends that with `sendFaults`. */
+  clearFaults(): void {
+    const faults = new Map([...this.#settings.faults.keys()].map((id) => [id, NO_FAULTS]));
+    this.#settings = { ...this.#settings, cut: new Map(), faults };
   }
 
-  /** Sends the clock and the disk of a node, if they were ever changed. */
-  async tellCondition({ id, url }: NodeAddress): Promise<void> {
-    const condition = this.#settings.conditions.get(id);
-    if (condition !== undefined) await this.#client.setFaults(url, condition);
+  /** Sends a node the faults of its clock and its disk. */
+  sendFaults(node: NodeAddress): Promise<void> {
+    return sendSettings(this.#client, node, this.#settings, ['faults']);
   }
 
-  /** Sends nodes which of their links are cut. Both ends know it, so that this outlives the restart of either. */
-  async tellCuts(nodes: readonly NodeAddress[]): Promise<void> {
-    const tell = async ({ id, url }: NodeAddress) => {
-      const cuts = cutsAt(this.#settings, id);
-      if (Object.keys(cuts).length > 0) await this.#client.setNetwork(url, { nodes: cuts }).catch(() => undefined);
-    };
-    await Promise.all(nodes.map(tell));
+  /** Sends nodes their cut links. Both ends of a link enforce the cut, so a call that fails is ignored. */
+  async sendCuts(nodes: readonly NodeAddress[]): Promise<void> {
+    await Promise.allSettled(nodes.map((node) => sendSettings(this.#client, node, this.#settings, ['cuts'])));
+  }
+
+  /** Sends the leader the delays and losses. A call that fails is ignored, because the next leader gets them, too. */
+  async sendToLeader(): Promise<void> {
+    await sendSettings(this.#client, this.#cluster.leader, this.#settings, ['links']).catch(() => undefined);
   }
 
   /**
-   * A restarted leader has forgotten the network, and a newly promoted one may have missed it. If this one is replaced, the next
-   * leader is told.
+   * Returns true if the nodes report the settings of this action, and false for an action that changes no setting. Throws what a call to
+   * a node throws.
+   * @param nodes the nodes that the action names
    */
-  async tellLeader(): Promise<void> {
+  async isInForce(action: Action, nodes: readonly NodeAddress[]): Promise<boolean> {
+    const { quorum, links, faults } = this.#after(action);
     const { leader } = this.#cluster;
-    await this.#client.setNetwork(leader.url, { nodes: linksFrom(this.#settings, leader.id) }).catch(() => undefined);
-  }
-
-  /**
-   * Returns true if the nodes report the settings of this action. They are asked each time, because a node may have been down
-   * when it was told, and some settings show only at the next write. Returns false for an action that tells nodes nothing. Throws
-   * what a call to a node throws.
-   * @param told the nodes that are meant
-   */
-  async isInForce(action: Action, told: readonly NodeAddress[]): Promise<boolean> {
-    const { quorum, links, conditions } = this.#after(action);
-    const { leader } = this.#cluster;
-    const faults = () =>
-      Promise.all(told.map(async ({ id, url }) => ({ ...(await this.#client.faults(url)), wanted: conditions.get(id) ?? {} })));
+    const compareFaults = () =>
+      Promise.all(
+        nodes.map(async ({ id, url }) => ({ actual: await this.#client.faults(url), desired: encodeFaults(faults.get(id) ?? {}) })),
+      );
     switch (action.kind) {
       case 'quorum':
         return (await this.#client.quorum(leader.url)).write_quorum === quorum;
       case 'network': {
-        const { nodes } = await this.#client.network(leader.url);
-        const wanted = Object.entries(linksFrom({ links }, leader.id));
-        return wanted.every(([id, { delay, loss }]) => nodes[id]?.delay === delay && nodes[id]?.loss === loss);
+        const { nodes: actual } = await this.#client.network(leader.url);
+        const desired = Object.entries(linksFrom({ links }, leader.id));
+        return desired.every(([id, { delay, loss }]) => actual[id]?.delay === delay && actual[id]?.loss === loss);
       }
       case 'slow-disk':
       case 'mend-disk':
-        return (await faults()).every(({ disk_delay: delay, wanted }) => delay === (wanted.disk_delay ?? null));
+        return (await compareFaults()).every(({ actual, desired }) => actual.disk_delay === (desired.disk_delay ?? null));
       case 'clock':
-        return (await faults()).every(
-          ({ wall_clock_ms: wall, wanted }) => Math.abs(wall - Date.now() - (wanted.clock_offset_ms ?? 0)) < CLOCK_TOLERANCE_MS,
-        );
+        return (await compareFaults()).every(({ actual, desired }) => {
+          const offsetMs = actual.wall_clock_ms - Date.now();
+          return Math.abs(offsetMs - (desired.clock_offset_ms ?? 0)) < CLOCK_TOLERANCE_MS;
+        });
       case 'disk':
-        return (await faults()).every(({ storage_failure: failure }) => failure !== null);
+        return (await compareFaults()).every(({ actual }) => actual.storage_failure !== null);
       case 'kill':
       case 'pause':
       case 'resume':
@@ -117,6 +127,6 @@ export class DesiredSettings {
   }
 
   #after(action: Action): Settings {
-    return after(this.#settings, action, (selector) => idsOf(this.#cluster, selector));
+    return applyAction(this.#settings, action, (selector) => idsOf(this.#cluster, selector));
   }
 }

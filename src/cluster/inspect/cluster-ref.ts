@@ -14,8 +14,9 @@ import type { StoreName } from '../../store/api/store.ts';
 import type { Access } from '../../store/client/handshake-agent.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { nameOption } from '../spec/names.ts';
+import { specFailoverMs } from '../spec/spec.ts';
 import type { ClusterState, NodeAddress } from '../state/state-file.ts';
-import { isNodeOf } from './find-leader.ts';
+import { isNodeOf } from './leader-rules.ts';
 
 /** The options with which the user names a remote cluster. */
 export interface RemoteAddress {
@@ -116,7 +117,7 @@ export function storeOf(cluster: Cluster): StoreName {
 
 /** Returns how long a leader may be silent before another node takes over by itself; 0 if only an operator changes the leader. */
 export function failoverMsOf(cluster: Cluster): number {
-  return cluster.target === 'remote' ? cluster.failoverMs : Number(cluster.spec.settings['FAILOVER_MS'] ?? 0);
+  return cluster.target === 'remote' ? cluster.failoverMs : specFailoverMs(cluster.spec);
 }
 
 function ask(url: string): Promise<NodeStatus> {

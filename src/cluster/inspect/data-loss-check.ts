@@ -16,7 +16,7 @@ import { observeNodes } from '../drivers/select-driver.ts';
 import { nameOption } from '../spec/names.ts';
 import type { ClusterState, ObservedNode } from '../state/state-file.ts';
 import { adviceOnLeader } from './advice.ts';
-import { askNodes } from './find-leader.ts';
+import { askNodes } from './leader-rules.ts';
 import { openLeader } from './preconditions.ts';
 
 /** How long a node may take to say whether it has data, in ms. */
@@ -37,7 +37,7 @@ export interface Risk {
 }
 
 /** Returns null if a leader can fill the nodes again, and a majority keeps its data meanwhile. */
-export async function riskOfEmptying(state: ClusterState, ids: readonly string[]): Promise<Risk | null> {
+export async function dataLossRisk(state: ClusterState, ids: readonly string[]): Promise<Risk | null> {
   const risk = (expected: string, loss = `loses writes that only ${ids.join(', ')} had`): Risk => ({ expected, loss });
   const leader = await openLeader(state);
   if (leader === null) return risk(`a leader that fills ${ids.join(', ')} again, but there is no leader: ${await adviceOnLeader(state)}`);

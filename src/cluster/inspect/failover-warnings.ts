@@ -3,7 +3,7 @@
 import { observeNodes } from '../drivers/select-driver.ts';
 import type { ClusterState } from '../state/state-file.ts';
 import { failoverMsOf } from './cluster-ref.ts';
-import { explainMissingMajority } from './find-leader.ts';
+import { explainMissingMajority } from './leader-rules.ts';
 import { openLeader } from './preconditions.ts';
 
 /**

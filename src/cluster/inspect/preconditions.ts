@@ -3,16 +3,12 @@
 import { dirname } from 'node:path';
 import { traitsOf } from '../../databases/traits.ts';
 import { isThisMachine } from '../../io/process.ts';
-import { type PollOptions, pollFor } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
-import { majorityOf } from '../../lib/majority.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import { holderOf } from '../state/lock.ts';
 import type { ClusterState, NodeState, ObservedNode } from '../state/state-file.ts';
-import { failoverMsOf } from './cluster-ref.ts';
-import { explainMissingFailover } from './find-leader.ts';
-import { lookForLeader } from './resolve-nodes.ts';
+import { findLeader } from './leader.ts';
 
 /**
  * Returns the state of each node. One that is not found here may still run on
@@ -49,31 +45,6 @@ function runsElsewhere({ name, machine }: ClusterState, { id, log }: NodeState, 
  */
 export async function openLeader(state: ClusterState): Promise<NodeStatus | null> {
   await observeForChange(state);
-  const { leader } = await lookForLeader(state);
+  const { leader } = await findLeader(state);
   return leader?.phase === 'open' ? leader : null;
-}
-
-/** Returns why a node that tries to lead will not without an operator; null if it may, or if other nodes may take over. */
-export function whyStuck(candidate: NodeStatus, answers: readonly NodeStatus[]): string | null {
-  const { node, phase, members, failover } = candidate;
-  if (phase !== 'looking' || candidate.is_blank) return null;
-  const lost = answers.filter((answer) => answer.is_blank || answer.is_outdated).map((answer) => answer.node);
-  if (members.length - lost.length < majorityOf(members.length)) return `${lost.sort().join(', ')} lost stored writes`;
-  return candidate.is_outdated && !failover ? `${node} lost stored writes` : null;
-}
-
-/** The same as `openLeader`, but waits for a node that is about to lead. Returns null as soon as there is none, or when the time is over. */
-export async function nextOpenLeader(state: ClusterState, pollOptions: PollOptions): Promise<NodeStatus | null> {
-  const look = async () => {
-    const running = (await observeForChange(state)).flatMap(({ node, state: condition }) => (condition === 'running' ? [node.id] : []));
-    const { leader, answers } = await lookForLeader(state);
-    // Without a majority, a node that is about to lead waits for the others.
-    const areEnough = running.length >= majorityOf(state.nodes.length);
-    const isStarting = answers.length < running.length;
-    const isOpening = leader !== null && whyStuck(leader, answers) === null;
-    const canTakeOver = failoverMsOf(state) > 0 && explainMissingFailover(answers, running) === null;
-    return { open: leader?.phase === 'open' ? leader : null, isExpected: isStarting || (areEnough && (isOpening || canTakeOver)) };
-  };
-  const last = await pollFor(look, ({ open, isExpected }) => open !== null || !isExpected, pollOptions);
-  return last.open;
 }

@@ -9,7 +9,7 @@ import { count } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
 import { type Cluster, optionOf, REMOTE_RESPONSE_TIMEOUT_MS, storeOf } from './cluster-ref.ts';
-import { askNodes, leaderOf } from './find-leader.ts';
+import { askNodes, leaderOf } from './leader-rules.ts';
 import { inspectNodes } from './node-reports.ts';
 
 const ANSWER_MS: Ms = 800;

@@ -11,7 +11,7 @@ import { conditionOf, type NodeCondition } from '../model/diagnosis.ts';
 import { clusterPaths, stateHome } from '../state/paths.ts';
 import { type ClusterState, listNames, type ObservedNode, type ProcessState, readableStates, readCopy } from '../state/state-file.ts';
 import { accessTo, type Cluster, failoverMsOf, REMOTE_RESPONSE_TIMEOUT_MS } from './cluster-ref.ts';
-import { askNodes, explainMissingFailover, isReplaced, leaderOf, newestOf } from './find-leader.ts';
+import { askNodes, explainMissingFailover, isReplaced, leaderOf, newestOf } from './leader-rules.ts';
 import { failuresOf, type InspectedNode, inspectNodes, refusalsOf } from './node-reports.ts';
 
 /** The document that `kvctl status` prints. Fields that only a node could tell are null if it does not answer. */

@@ -96,7 +96,7 @@ export async function reserve(
   spec: ClusterSpec,
   kept: ClusterState | null,
   paths: ClusterPaths,
-  options: DriverOptions & PortChoice & { readonly isOwned?: boolean | undefined },
+  options: DriverOptions & PortChoice & { readonly isTemporary?: boolean | undefined },
 ): Promise<ClusterState> {
   makePrivateDirectory(paths.directory);
   return withLock(paths.portsLock, { doing: 'kvctl up', signal: options.signal }, async () => {
@@ -114,7 +114,7 @@ export async function reserve(
       target: spec.target,
       ...(spec.target === 'compose' ? { project } : {}),
       token,
-      ...(options.isOwned ? { owner: thisProcess() } : {}),
+      ...(options.isTemporary ? { owner: thisProcess() } : {}),
       machine: thisMachine(),
       spec,
       ...(kept?.loss === undefined ? {} : { loss: kept.loss }),

@@ -15,8 +15,8 @@ import { renderLogLine } from '../drivers/log-lines.ts';
 import { driverOf, observeNodes } from '../drivers/select-driver.ts';
 import { adviceOnLeader } from '../inspect/advice.ts';
 import { accessTo } from '../inspect/cluster-ref.ts';
-import { leaderOf } from '../inspect/find-leader.ts';
-import { whyStuck } from '../inspect/preconditions.ts';
+import { whyStuck } from '../inspect/leader.ts';
+import { leaderOf } from '../inspect/leader-rules.ts';
 import { nameOption } from '../spec/names.ts';
 import type { ClusterState, NodeState } from '../state/state-file.ts';
 

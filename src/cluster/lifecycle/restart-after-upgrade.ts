@@ -10,7 +10,7 @@ import { KvctlError } from '../../lib/errors.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import { accessTo } from '../inspect/cluster-ref.ts';
-import { findLeader } from '../inspect/find-leader.ts';
+import { findLeaderAmong } from '../inspect/leader-rules.ts';
 import { type ClusterState, loadState, type NodeState } from '../state/state-file.ts';
 import { restart } from './up-down-restart.ts';
 
@@ -26,7 +26,7 @@ export async function restartOlderNodes(name: string, signal: AbortSignal): Prom
   if (state.target !== 'local' || traitsOf(state.spec.store).hasGateway) return [];
   const older = await olderNodes(state);
   if (older.length === 0) return [];
-  const { leader } = await findLeader(state.nodes, { timeoutMs: ANSWER_MS });
+  const { leader } = await findLeaderAmong(state.nodes, { timeoutMs: ANSWER_MS });
   const ids = [...older.filter((id) => id !== leader?.node), ...older.filter((id) => id === leader?.node)];
   if (leader !== null) for (const id of ids) await restart(name, [id], { signal });
   else await restart(name, ids, { signal }).catch(acceptNoLeader);

@@ -1,6 +1,6 @@
 /**
- * Starts, stops and restarts clusters. Both the command line and the experiments call these functions. faults.ts breaks nodes, status.ts
- * inspects them, and a driver (driver.ts) knows where they run.
+ * Starts, stops and restarts clusters. Both the command line and the experiments call these functions. A driver (drivers/) runs the
+ * nodes as processes or as containers.
  *
  * There is no daemon. Each call takes the cluster's lock, compares the state file with what is running, and only then acts.
  *
@@ -28,9 +28,9 @@ import { isPortFree, type PortOptions, portTaken } from '../drivers/ports.ts';
 import { driverOf, observeNodes } from '../drivers/select-driver.ts';
 import { adviceOnDamage } from '../inspect/advice.ts';
 import { failoverMsOf } from '../inspect/cluster-ref.ts';
+import { findLeader, waitForLeader } from '../inspect/leader.ts';
 import { hasRunningNodes } from '../inspect/liveness.ts';
-import { nextOpenLeader, observeForChange } from '../inspect/preconditions.ts';
-import { lookForLeader } from '../inspect/resolve-nodes.ts';
+import { observeForChange } from '../inspect/preconditions.ts';
 import { crashedNodes } from '../inspect/status.ts';
 import { nameOption } from '../spec/names.ts';
 import { planOf } from '../spec/node-plan.ts';
@@ -69,9 +69,9 @@ export interface WaitOptions extends LifecycleOptions, Pick<StartOptions, 'entry
    * True if this process will remove the new cluster itself. If it is killed first, other
    * commands can tell that the cluster was left over.
    */
-  readonly isOwned?: boolean | undefined;
+  readonly isTemporary?: boolean | undefined;
   /** True if the quorum of the spec was asked for. Otherwise a cluster that has data keeps the one that its nodes have stored. */
-  readonly isQuorumAsked?: boolean | undefined;
+  readonly isQuorumExplicit?: boolean | undefined;
 }
 
 export type NodeEnvironments = Readonly<Record<string, Readonly<Record<string, string>>>>;
@@ -91,7 +91,7 @@ const DOWN_GRACE_MS = 10_000;
 /** The same for a cluster that never became ready and so has no client requests to answer, in ms. */
 const ABORT_GRACE_MS = 1_000;
 /** How long the ports of an ended process may stay in use, in ms. Linux frees them at once; other systems do not promise that. */
-const PORT_MS = 2_000;
+const PORT_RELEASE_TIMEOUT_MS = 2_000;
 const PORT_POLL_MS = 20;
 /** How often to choose ports again when another program took them between the choice and the start. */
 const PORT_ATTEMPTS = 5;
@@ -100,8 +100,8 @@ const PORT_SPREAD = 6;
 const LEADER_POLL_MS = 100;
 /** How many damaged keys a warning names. */
 const SHOWN_KEYS = 20;
-/** How long an error may be held back. The other nodes may need the one that has failed. */
-const OTHERS_MS = 8_000;
+/** After a node fails to start, wait this long for the others before reporting the error. */
+const SURVIVORS_READY_TIMEOUT_MS = 8_000;
 
 /**
  * Starts a cluster. Returns when its leader accepts writes and all followers have caught up. Calling it again with the
@@ -113,39 +113,64 @@ export async function up(spec: ClusterSpec, options: WaitOptions = {}): Promise<
   const deadlineMs = deadlineOf(options);
   return withLock(paths.lock, { ...options, doing: 'kvctl up' }, async () => {
     const existing = readState(paths);
-    const isQuorumAsked = options.isQuorumAsked || existing?.spec.quorum !== spec.quorum;
+    const isQuorumExplicit = options.isQuorumExplicit || existing?.spec.quorum !== spec.quorum;
     if (existing !== null && hasRunningNodes(await observeForChange(existing))) {
       const running = await withQuorumInForce(existing);
-      requireSame(running, isQuorumAsked ? spec : { ...spec, quorum: running.spec.quorum });
+      requireSame(running, isQuorumExplicit ? spec : { ...spec, quorum: running.spec.quorum });
       return reuseRunning(running, paths, options);
     }
     const kept = await reusableState(spec, paths);
     await (await driverOf(spec)).prepare(spec, options);
     if (existing !== null) await (await driverOf(existing)).release(existing, paths, kept === null);
     if (kept === null) discard(paths);
-    for (let attempt = 1; ; attempt += 1) {
-      const planned = await reserve(spec, kept, paths, { ...options, skip: Math.floor(Math.random() * PORT_SPREAD * (attempt - 1)) });
-      try {
-        const started = await start(planned, idsOf(planned), paths, options);
-        const leader = await untilReady(started, options);
-        await pushSettings(started.state, idsOf(started.state), leader);
-        if (kept !== null && isQuorumAsked) await pushQuorum(started.state, leader);
-        const state = kept === null ? started.state : await withQuorumInForce(started.state);
-        return { state: recordReady(state, leader, paths), isAlreadyRunning: false, stopped: [], paused: [] };
-      } catch (error) {
-        // Commands that help need running nodes: another leader, or a node that is filled again.
-        if (kept !== null && kept.born_at !== null && isNotReady(error)) {
-          await untilOthersWork({ state: loadState(spec.name, paths.home), wanted: idsOf(kept), stoppedAt: null }, deadlineMs, options);
-          throw error;
-        }
-        options.onStep?.('stopping what was started');
-        await stopAfterFailure(paths, kept === null);
-        const isTaken = error instanceof KvctlError && error.code === 'port_taken';
-        if (!isTaken || kept !== null || spec.port !== null || attempt === PORT_ATTEMPTS) throw error;
-        options.onStep?.('others took the ports that were chosen: choosing again');
-      }
-    }
+    const state = await startCluster({ spec, kept, paths, isQuorumExplicit, deadlineMs }, options);
+    return { state, isAlreadyRunning: false, stopped: [], paused: [] };
   });
+}
+
+interface ClusterStart {
+  readonly spec: ClusterSpec;
+  /** The state of a stopped cluster whose data are used again; null for a new cluster. */
+  readonly kept: ClusterState | null;
+  readonly paths: ClusterPaths;
+  readonly isQuorumExplicit: boolean;
+  /** When the nodes have to be ready, by performance.now(). */
+  readonly deadlineMs: number;
+}
+
+/** Starts all nodes. If another program takes a port between its choice and the start, chooses other ports. */
+async function startCluster(request: ClusterStart, options: WaitOptions): Promise<ClusterState> {
+  const { spec, kept, paths, deadlineMs } = request;
+  const hasFixedPorts = kept !== null || spec.port !== null;
+  for (let attempt = 1; ; attempt += 1) {
+    const skip = Math.floor(Math.random() * PORT_SPREAD * (attempt - 1));
+    const planned = await reserve(spec, kept, paths, { ...options, skip });
+    try {
+      return await startAndConfigure(planned, request, options);
+    } catch (error) {
+      // The nodes of a cluster with data keep running, because `promote` and `restart --purge` need them for a repair.
+      if (kept !== null && kept.born_at !== null && isNotReady(error)) {
+        await waitForSurvivors({ state: loadState(spec.name, paths.home), wanted: idsOf(kept), stoppedAt: null }, deadlineMs, options);
+        throw error;
+      }
+      options.onStep?.('stopping what was started');
+      await stopAfterFailure(paths, kept === null);
+      const isPortTaken = error instanceof KvctlError && error.code === 'port_taken';
+      if (!isPortTaken || hasFixedPorts || attempt === PORT_ATTEMPTS) throw error;
+      options.onStep?.('others took the ports that were chosen: choosing again');
+    }
+  }
+}
+
+async function startAndConfigure(planned: ClusterState, request: ClusterStart, options: WaitOptions): Promise<ClusterState> {
+  const { kept, paths, isQuorumExplicit } = request;
+  const started = await start(planned, idsOf(planned), paths, options);
+  const leader = await untilReady(started, options);
+  await pushSettings(started.state, idsOf(started.state), leader);
+  if (kept === null) return recordReady(started.state, leader, paths);
+  // Nodes with data have stored a quorum, which takes precedence over their environment.
+  if (isQuorumExplicit) await pushQuorum(started.state, leader);
+  return recordReady(await withQuorumInForce(started.state), leader, paths);
 }
 
 function isNotReady(error: unknown): boolean {
@@ -158,19 +183,19 @@ function deadlineOf({ waitTimeoutMs = DEFAULT_WAIT_MS }: WaitOptions): number {
 }
 
 /** After a node has failed, waits until the others are ready, so that the next command finds them and their leader. */
-async function untilOthersWork(
+async function waitForSurvivors(
   { state, wanted, stoppedAt }: Pick<Started, 'state' | 'wanted' | 'stoppedAt'>,
   deadlineMs: number,
   { signal, onStep }: WaitOptions,
 ): Promise<void> {
-  const lastMs = Math.min(deadlineMs, performance.now() + OTHERS_MS);
-  const leftMs = () => Math.max(0, lastMs - performance.now());
-  const runsLeader = (await observeNodes(state)).some((item) => item.node.role === 'leader' && item.state === 'running');
+  const untilMs = Math.min(deadlineMs, performance.now() + SURVIVORS_READY_TIMEOUT_MS);
+  const leftMs = () => Math.max(0, untilMs - performance.now());
+  const isLeaderRunning = (await observeNodes(state)).some((item) => item.node.role === 'leader' && item.state === 'running');
   // Without failover, no other node takes the leader's place.
-  if (!runsLeader && failoverMsOf(state) === 0) return;
+  if (!isLeaderRunning && failoverMsOf(state) === 0) return;
   onStep?.('a node failed: waiting until the others are ready');
-  const leader = await nextOpenLeader(state, { withinMs: leftMs(), everyMs: LEADER_POLL_MS, signal }).catch(() => null);
-  if (leader === null || leftMs() === 0) return;
+  const found = await waitForLeader(state, { during: 'start', withinMs: leftMs(), everyMs: LEADER_POLL_MS, signal }).catch(() => null);
+  if (found?.leader?.phase !== 'open' || leftMs() === 0) return;
   const others = idsIn(await observeNodes(state), 'running').filter((id) => wanted.includes(id));
   await waitUntilReady({ state, wanted: others, started: [], stoppedAt, timeoutMs: leftMs(), signal, onStep }).catch(() => null);
 }
@@ -204,7 +229,7 @@ export async function down(name: string, options: LifecycleOptions & { purge?: b
     const hasStateFile = existsSync(paths.stateFile);
     const ended = state === null ? [] : await stopNodes(state, idsOf(state), options);
     if (state !== null) await (await driverOf(state)).release(state, paths, isPurged);
-    // An earlier version may have started nodes without updating the second copy.
+    // Without the state file, the nodes were found in its backup copy. An older kvctl may have started others without updating that.
     if (!hasStateFile) requireNoOrphans(paths, { purge: isPurged, isRecorded: state !== null });
     if (isPurged) remove(paths);
     else if (state !== null) recordStop(state, paths);
@@ -264,20 +289,22 @@ export async function restart(name: string, ids: readonly string[] | null, optio
     const wanted = ids ?? [...stopped, ...(await crashedNodes(state, observed))];
     if (wanted.length === 0) return lacksGateway(state) ? startGateway(state, observed, paths, options) : null;
     const inMemory = state.spec.store === 'memory' ? wanted.filter((id) => !stopped.includes(id)) : [];
+    // A restart empties a running node that has its data in memory.
     const emptied = options.purge ? wanted : inMemory;
-    if (emptied.length > 0) await checkEmptying(state, emptied, options);
+    if (emptied.length > 0) await checkDataLoss(state, emptied, options);
     if (options.purge) await (await driverOf(state)).requireRefill?.(state, paths, wanted);
     await stopNodes(state, wanted, options);
     if (options.purge) await (await driverOf(state)).removeData(state, wanted);
-    return options.force && !options.purge ? startByForce(state, wanted, paths, options) : start(state, wanted, paths, options);
+    return options.force && !options.purge ? startWithDamagedData(state, wanted, paths, options) : start(state, wanted, paths, options);
   });
   if (started === null) return [];
+  // The lock is released, so other commands may start further nodes while this one waits.
   const shared = {
     current: () => loadState(name, paths.home),
     afterOthers: () => withLock(paths.lock, { ...options, doing: 'kvctl restart' }, async () => undefined),
   };
   const leader = await untilReady(started, options, shared).catch(async (error: unknown) => {
-    if (isNotReady(error)) await untilOthersWork({ ...started, state: shared.current() }, deadlineMs, options);
+    if (isNotReady(error)) await waitForSurvivors({ ...started, state: shared.current() }, deadlineMs, options);
     // A forced purge is the advised step before a forced promotion, so it succeeds without a leader.
     if (!(options.purge && options.force && error instanceof KvctlError && error.detail['is_leaderless'] === true)) throw error;
     options.onLoss?.(error.message);
@@ -291,10 +318,10 @@ export async function restart(name: string, ids: readonly string[] | null, optio
 }
 
 /** Throws `node_failed` if the cluster cannot do without the data of these nodes, unless that is forced. */
-async function checkEmptying(state: ClusterState, ids: readonly string[], { purge, force, onLoss }: RestartOptions): Promise<void> {
+async function checkDataLoss(state: ClusterState, ids: readonly string[], { purge, force, onLoss }: RestartOptions): Promise<void> {
   if (force && onLoss === undefined) return;
-  const { riskOfEmptying } = await import('../inspect/data-loss-check.ts');
-  const risk = await riskOfEmptying(state, ids);
+  const { dataLossRisk } = await import('../inspect/data-loss-check.ts');
+  const risk = await dataLossRisk(state, ids);
   if (risk === null) return;
   if (force) return onLoss?.(`--force continues, and ${risk.loss}`);
   const message = `${purge ? '--purge' : 'the data is in memory'}: expected ${risk.expected}; --force continues anyway, and ${risk.loss}`;
@@ -306,7 +333,12 @@ async function checkEmptying(state: ClusterState, ids: readonly string[], { purg
  * acknowledged write, because a changed value would be served, and a promotion could spread it. The intact nodes are started first,
  * since they may be those.
  */
-async function startByForce(state: ClusterState, ids: readonly string[], paths: ClusterPaths, options: RestartOptions): Promise<Started> {
+async function startWithDamagedData(
+  state: ClusterState,
+  ids: readonly string[],
+  paths: ClusterPaths,
+  options: RestartOptions,
+): Promise<Started> {
   const driver = await driverOf(state);
   const changed = (await driver.changedData?.(state, ids)) ?? [];
   if (changed.length === 0) return start(state, ids, paths, options);
@@ -316,7 +348,7 @@ async function startByForce(state: ClusterState, ids: readonly string[], paths: 
   const { waitTimeoutMs: withinMs = DEFAULT_WAIT_MS, signal, onStep, onLoss } = options;
   const names = changed.join(', ');
   onStep?.(`looking for nodes that have the data of ${names}`);
-  await nextOpenLeader(current, { withinMs, everyMs: LEADER_POLL_MS, signal });
+  await waitForLeader(current, { during: 'start', withinMs, everyMs: LEADER_POLL_MS, signal });
   const advice = await adviceOnDamage(current, changed);
   if (advice !== null) {
     const message = `--force does not accept the damaged data of ${names} while other nodes may have intact ones: ${advice}`;
@@ -324,13 +356,13 @@ async function startByForce(state: ClusterState, ids: readonly string[], paths: 
   }
   for (const id of changed) {
     const keys = (await driver.acceptData?.(current, id)) ?? [];
-    onLoss?.(sayAccepted(id, keys));
+    onLoss?.(describeAcceptedDamage(id, keys));
   }
   const rest = await start(current, changed, paths, options);
   return { ...rest, wanted: ids, started: [...(first?.started ?? []), ...rest.started], stoppedAt: (first ?? rest).stoppedAt };
 }
 
-function sayAccepted(id: string, keys: readonly string[]): string {
+function describeAcceptedDamage(id: string, keys: readonly string[]): string {
   if (keys.length === 0) return `${id} goes on with damaged data: it is unknown which keys are wrong or missing`;
   const shown = keys.slice(0, SHOWN_KEYS).map((key) => JSON.stringify(key));
   const more = keys.length > SHOWN_KEYS ? ` and ${keys.length - SHOWN_KEYS} more` : '';
@@ -382,13 +414,14 @@ function recordReady(state: ClusterState, leader: string, paths: ClusterPaths): 
 
 /** Returns the state with the quorum that the nodes have in force, which an administrator may have changed over HTTP. */
 async function withQuorumInForce(state: ClusterState): Promise<ClusterState> {
-  const { leader } = await lookForLeader(state);
+  const { leader } = await findLeader(state);
   return leader?.phase === 'open' ? { ...state, spec: { ...state.spec, quorum: leader.write_quorum } } : state;
 }
 
 async function reuseRunning(existing: ClusterState, paths: ClusterPaths, options: WaitOptions): Promise<UpOutcome> {
   const observed = await observeNodes(existing);
-  const [stopped, paused] = [idsIn(observed, 'stopped'), idsIn(observed, 'paused')];
+  const stopped = idsIn(observed, 'stopped');
+  const paused = idsIn(observed, 'paused');
   // The `up` that started this cluster was killed half-way, so this one continues it. The first start needs every node.
   if (existing.born_at === null && paused.length === 0) {
     const { state, started } = stopped.length === 0 ? { state: existing, started: [] } : await start(existing, stopped, paths, options);
@@ -400,8 +433,8 @@ async function reuseRunning(existing: ClusterState, paths: ClusterPaths, options
     const leader = await untilReady(started, options);
     return { state: recordReady(started.state, leader, paths), isAlreadyRunning: true, stopped, paused };
   }
-  // Another node may have taken over since this was noted.
-  const { leader } = await lookForLeader(existing);
+  // The state file may name an earlier leader, because a failover does not update it.
+  const { leader } = await findLeader(existing);
   return { state: leader === null ? existing : withLeader(existing, leader.node), isAlreadyRunning: true, stopped, paused };
 }
 
@@ -410,14 +443,14 @@ async function reuseRunning(existing: ClusterState, paths: ClusterPaths, options
  * Throws `node_failed` if they run on another machine.
  */
 async function stopNodes(state: ClusterState, ids: readonly string[], options: LifecycleOptions): Promise<string[]> {
-  const living = (await observeForChange(state)).filter((item) => item.state !== 'stopped' && ids.includes(item.node.id));
-  const ended = living.map(({ node }) => node.id);
+  const alive = (await observeForChange(state)).filter((item) => item.state !== 'stopped' && ids.includes(item.node.id));
+  const ended = alive.map(({ node }) => node.id);
   if (ended.length > 0) options.onStep?.(`stopping ${ended.join(', ')}`);
-  await (await driverOf(state)).stop(living, DOWN_GRACE_MS);
-  // Clients never see the ports of an engine's own processes, and its gateway still has the others.
+  await (await driverOf(state)).stop(alive, DOWN_GRACE_MS);
+  // The ports of a database's nodes belong to its gateway, which keeps running.
   if (!traitsOf(state.spec.store).hasGateway) {
-    const ports = living.map(({ node }) => node.port);
-    await requireFreePorts(ports, PORT_MS);
+    const ports = alive.map(({ node }) => node.port);
+    await requireFreePorts(ports, PORT_RELEASE_TIMEOUT_MS);
   }
   return ended;
 }
@@ -426,17 +459,14 @@ async function stopAfterFailure(paths: ClusterPaths, isNew: boolean): Promise<vo
   const state = readState(paths);
   if (state === null) return;
   const driver = await driverOf(state);
-  const living = (await driver.observe(state)).filter((item) => item.state !== 'stopped');
-  await driver.stop(living, ABORT_GRACE_MS);
+  const alive = (await driver.observe(state)).filter((item) => item.state !== 'stopped');
+  await driver.stop(alive, ABORT_GRACE_MS);
   await driver.release(state, paths, isNew);
   if (isNew) discard(paths);
   else writeState(paths, withoutProcesses(state));
 }
 
-/**
- * Throws `port_taken` unless all ports are free within `timeoutMs`. An existing cluster cannot move to
- * other ports, because its nodes know each other by them.
- */
+/** Throws `port_taken` unless all ports are free within `timeoutMs`. */
 async function requireFreePorts(ports: readonly number[], timeoutMs: number, advice = 'stop that first'): Promise<void> {
   let taken: number | undefined;
   const areFree = async () => {
@@ -474,8 +504,8 @@ function withoutProcesses(state: ClusterState): ClusterState {
 function listeningPorts(state: ClusterState, wanted: readonly { readonly port: number }[]): number[] {
   const { spec, nodes, gateway } = state;
   if (!traitsOf(spec.store).hasGateway) return wanted.map(({ port }) => port);
-  const ofGateway = gateway === undefined || lacksGateway(state) ? nodes : [];
-  return [...ofGateway.map(({ port }) => port), ...wanted.map(({ port }) => port + nodes.length)];
+  const gatewayNodes = gateway === undefined || lacksGateway(state) ? nodes : [];
+  return [...gatewayNodes.map(({ port }) => port), ...wanted.map(({ port }) => port + nodes.length)];
 }
 
 function idsOf(state: ClusterState): string[] {

@@ -1,27 +1,39 @@
 /**
- * The settings of a cluster that can change while it runs, and how an action changes them. Commands keep this record in the state
- * file, experiments keep it in memory, and the planner of experiments predicts it.
+ * The settings of a cluster that can change while it runs, and how an action changes them. Commands keep them in the state file,
+ * experiments keep them in memory, and the planner of experiments predicts them.
  *
  * Invariant: a delay belongs to a node, not to a link. Every node has the delays of all others, so it replicates with them as
  * soon as it leads. The delay of the leader itself is unused until it follows another node.
  */
 
-import type { DelayPlan } from '../../lib/delay-plan.ts';
-import { formatDistribution } from '../../lib/distribution.ts';
+import { type Distribution, formatDistribution, parseDistribution } from '../../lib/distribution.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { FaultsRequest, NetworkRequest } from '../../store/api/api.ts';
 import type { Action, NetworkChange } from '../model/action.ts';
 
-/** Changes of the links from one node to others, by their ids, as `POST /admin/network` takes them. `*` stands for all others. */
-export type LinkChanges = NonNullable<NetworkRequest['nodes']>;
+/** Messages to a node are delayed, and lost with the probability `loss`. */
+export interface Link {
+  readonly delay: Distribution;
+  readonly loss: number;
+}
 
-/** Messages to this node are delayed, and lost with this probability. */
-interface Link {
+/** A link in the HTTP API and in the state file. */
+export interface EncodedLink {
   readonly delay: string;
   readonly loss: number;
 }
 
-export type Condition = Pick<FaultsRequest, 'clock_offset_ms' | 'disk_delay'>;
+/** Changes of the links to nodes, by their ids. `*` stands for all nodes. */
+type LinkUpdates = ReadonlyMap<string, Partial<Link>>;
+
+/** The same, as `POST /admin/network` takes them. These may also cut links. */
+export type LinkChanges = NonNullable<NetworkRequest['nodes']>;
+
+/** The faults of a node's clock and disk. An absent member was never changed. */
+export interface NodeFaults {
+  readonly clockOffsetMs?: number;
+  readonly diskDelay?: Distribution | null;
+}
 
 export interface Settings {
   readonly quorum: number;
@@ -29,8 +41,8 @@ export interface Settings {
   readonly links: ReadonlyMap<string, Link>;
   /** `n2 n3`: true if messages from n2 to n3 are lost, false if that has ended. A connection that was never cut is absent. */
   readonly cut: ReadonlyMap<string, boolean>;
-  /** The clocks and disks of nodes for which they were changed. */
-  readonly conditions: ReadonlyMap<string, Condition>;
+  /** By node, for those whose clock or disk was changed. */
+  readonly faults: ReadonlyMap<string, NodeFaults>;
 }
 
 /** Two node ids. The order says which end of a one-way link sends. */
@@ -39,29 +51,29 @@ export type Pair = readonly [string, string];
 /** What happens to the connection of a pair. one-way: messages from the first node of the pair are lost, those from the second arrive. */
 export type CutChange = 'cut' | 'one-way' | 'open';
 
-/** The settings of a cluster with this quorum and these delays. All nodes of the cluster have one. */
-export function settingsWith(quorum: number, delays: Iterable<readonly [string, string]>): Settings {
+/** Returns the settings of a cluster without faults. `delays` has an entry for each node. */
+export function settingsWith(quorum: number, delays: ReadonlyMap<string, Distribution>): Settings {
   const links = new Map([...delays].map(([id, delay]) => [id, { delay, loss: 0 }]));
-  return { quorum, links, cut: new Map(), conditions: new Map() };
+  return { quorum, links, cut: new Map(), faults: new Map() };
 }
 
 /** Returns the settings after an action. `select` returns the nodes that a selector names. */
-export function after(settings: Settings, action: Action, select: (selector: string) => readonly string[]): Settings {
+export function applyAction(settings: Settings, action: Action, select: (selector: string) => readonly string[]): Settings {
   switch (action.kind) {
     case 'quorum':
       return { ...settings, quorum: action.quorum };
     case 'network':
-      return withLinks(settings, linkChanges(action.change, selectedBy(action.change, select)));
+      return updateLinks(settings, linkUpdates(action.change, selectedBy(action.change, select)));
     case 'partition':
     case 'one-way':
     case 'heal':
       return withCuts(settings, cutChangeOf(action.kind), pairsOf([...settings.links.keys()], action.groups.map(select)));
     case 'clock':
-      return withCondition(settings, select(action.nodes), { clock_offset_ms: action.offsetMs });
+      return withFaults(settings, select(action.nodes), { clockOffsetMs: action.offsetMs });
     case 'slow-disk':
-      return withCondition(settings, select(action.nodes), { disk_delay: formatDistribution(action.by) });
+      return withFaults(settings, select(action.nodes), { diskDelay: action.by });
     case 'mend-disk':
-      return withCondition(settings, select(action.nodes), { disk_delay: null });
+      return withFaults(settings, select(action.nodes), { diskDelay: null });
     case 'kill':
     case 'pause':
     case 'resume':
@@ -72,7 +84,7 @@ export function after(settings: Settings, action: Action, select: (selector: str
   }
 }
 
-/** A setting for all followers is also meant for the leader, once it follows another node. */
+/** A setting for all followers also applies to the leader, because it becomes a follower after a failover. */
 export function selectedBy({ nodes }: NetworkChange, select: (selector: string) => readonly string[]): readonly string[] {
   return nodes === 'followers' ? ['*'] : select(nodes);
 }
@@ -81,62 +93,97 @@ export function cutChangeOf(kind: 'partition' | 'one-way' | 'heal'): CutChange {
   return ({ heal: 'open', partition: 'cut', 'one-way': 'one-way' } as const)[kind];
 }
 
-/**
- * Returns the change of the links to the selected nodes. `loss` and the delay for all apply to these; a delay that names a node
- * applies to that node. Null changes nothing.
- */
-export function linkChanges({ delay, loss }: Pick<NetworkChange, 'delay' | 'loss'>, selected: readonly string[]): LinkChanges {
-  const common = { ...delayMember(delay?.all ?? null), ...(loss === null ? {} : { loss }) };
-  const changes = new Map(selected.map((id) => [id, common]));
-  for (const [id, own] of delay?.perNode ?? []) changes.set(id, { ...changes.get(id), ...delayMember(own) });
-  return Object.fromEntries([...changes].filter(([, change]) => Object.keys(change).length > 0));
+/** `loss` and the delay for all apply to the selected nodes. A delay that names a node applies to that node. Null changes nothing. */
+function linkUpdates({ delay, loss }: Pick<NetworkChange, 'delay' | 'loss'>, selected: readonly string[]): LinkUpdates {
+  const updates = new Map<string, Partial<Link>>();
+  const update = (id: string, change: Partial<Link>) => updates.set(id, { ...updates.get(id), ...change });
+  for (const id of selected) {
+    if (delay?.all) update(id, { delay: delay.all });
+    if (loss !== null) update(id, { loss });
+  }
+  for (const [id, distribution] of delay?.perNode ?? []) update(id, { delay: distribution });
+  return updates;
 }
 
-function delayMember(delay: DelayPlan['all']): { delay?: string } {
-  return delay === null ? {} : { delay: formatDistribution(delay) };
-}
-
-export function withLinks(settings: Settings, changes: LinkChanges): Settings {
-  const changed = [...settings.links].map(([id, link]) => {
-    const { delay = link.delay, loss = link.loss } = { ...changes['*'], ...changes[id] };
-    return [id, { delay, loss }] as const;
-  });
-  return { ...settings, links: new Map(changed) };
-}
-
-/** A cut in one direction leaves the other direction as it is. */
-export function withCuts<Cuts extends Pick<Settings, 'cut'>>(settings: Cuts, change: CutChange, pairs: readonly Pair[]): Cuts {
-  const isOtherCut = (way: string) => change === 'cut' || (change === 'one-way' && (settings.cut.get(way) ?? false));
-  const ways = pairs.flatMap(([a, b]) => [[`${a} ${b}`, change !== 'open'] as const, [`${b} ${a}`, isOtherCut(`${b} ${a}`)] as const]);
-  return { ...settings, cut: new Map([...settings.cut, ...ways]) };
-}
-
-function withCondition(settings: Settings, ids: readonly string[], change: Condition): Settings {
-  const changed = ids.map((id) => [id, { ...settings.conditions.get(id), ...change }] as const);
-  return { ...settings, conditions: new Map([...settings.conditions, ...changed]) };
-}
-
-/** Returns the delay and the loss of the links from this node to all others. */
-export function linksFrom({ links }: Pick<Settings, 'links'>, id: string): LinkChanges {
-  return Object.fromEntries([...links].filter(([other]) => other !== id));
-}
-
-/** Returns which links between this node and others are cut, and which are no longer. */
-export function cutsAt({ cut }: Pick<Settings, 'cut'>, id: string): LinkChanges {
-  const ends = [...cut.keys()].map((way) => way.split(' ')).filter((pair) => pair.includes(id));
-  const others = ends.flat().filter((other) => other !== id);
-  const changes = others.map((other) => {
-    const [isInLost, isOutLost] = [`${other} ${id}`, `${id} ${other}`].map((way) => cut.get(way) ?? false);
-    const change = isInLost === isOutLost ? { is_partitioned: isInLost } : { one_way: isInLost ? ('in' as const) : ('out' as const) };
-    return [other, change] as const;
+/** Returns the request that changes the links to the selected nodes; see `linkUpdates`. */
+export function linkChanges(change: Pick<NetworkChange, 'delay' | 'loss'>, selected: readonly string[]): LinkChanges {
+  const changes = [...linkUpdates(change, selected)].map(([id, { delay, ...others }]) => {
+    return [id, delay === undefined ? others : { delay: formatDistribution(delay), ...others }] as const;
   });
   return Object.fromEntries(changes);
 }
 
-/** Returns all of the network as this node should have it. */
-export function networkAt(settings: Pick<Settings, 'links' | 'cut'>, id: string): LinkChanges {
-  const cuts = cutsAt(settings, id);
-  return Object.fromEntries(Object.entries(linksFrom(settings, id)).map(([other, link]) => [other, { ...link, ...cuts[other] }]));
+function updateLinks(settings: Settings, updates: LinkUpdates): Settings {
+  const links = new Map([...settings.links].map(([id, link]) => [id, { ...link, ...updates.get('*'), ...updates.get(id) }]));
+  return { ...settings, links };
+}
+
+/** Returns the settings after a request to `POST /admin/network`, or with the links of its response. */
+export function withLinks(settings: Settings, changes: LinkChanges): Settings {
+  const updates = new Map<string, Partial<Link>>();
+  for (const [id, { delay, loss }] of Object.entries(changes)) {
+    if (delay !== undefined) updates.set(id, { delay: decodeDelay(delay) });
+    if (loss !== undefined) updates.set(id, { ...updates.get(id), loss });
+  }
+  return updateLinks(settings, updates);
+}
+
+export function encodeLinks(links: Settings['links']): Record<string, EncodedLink> {
+  return Object.fromEntries([...links].map(([id, { delay, loss }]) => [id, { delay: formatDistribution(delay), loss }]));
+}
+
+export function decodeLinks(links: Readonly<Record<string, EncodedLink>>): Settings['links'] {
+  return new Map(Object.entries(links).map(([id, { delay, loss }]) => [id, { delay: decodeDelay(delay), loss }]));
+}
+
+/** Throws `unreachable`, because a node of kvctl reports only valid delays. */
+function decodeDelay(text: string): Distribution {
+  const parsed = parseDistribution(text);
+  if (!parsed.ok) throw new KvctlError('unreachable', `a node reported an invalid delay: ${parsed.message}`);
+  return parsed.value;
+}
+
+/** A cut in one direction leaves the other direction as it is. */
+export function withCuts<Cuts extends Pick<Settings, 'cut'>>(settings: Cuts, change: CutChange, pairs: readonly Pair[]): Cuts {
+  const cut = new Map(settings.cut);
+  for (const [from, to] of pairs) {
+    const wasReverseCut = settings.cut.get(`${to} ${from}`) ?? false;
+    cut.set(`${from} ${to}`, change !== 'open');
+    cut.set(`${to} ${from}`, change === 'one-way' ? wasReverseCut : change === 'cut');
+  }
+  return { ...settings, cut };
+}
+
+function withFaults(settings: Settings, ids: readonly string[], change: NodeFaults): Settings {
+  const faults = new Map(settings.faults);
+  for (const id of ids) faults.set(id, { ...faults.get(id), ...change });
+  return { ...settings, faults };
+}
+
+/** Returns the body of `POST /admin/faults`. */
+export function encodeFaults({ clockOffsetMs, diskDelay }: NodeFaults): FaultsRequest {
+  const request: { clock_offset_ms?: number; disk_delay?: string | null } = {};
+  if (clockOffsetMs !== undefined) request.clock_offset_ms = clockOffsetMs;
+  if (diskDelay !== undefined) request.disk_delay = diskDelay === null ? null : formatDistribution(diskDelay);
+  return request;
+}
+
+/** Returns the delay and the loss of the links from this node to all others. */
+export function linksFrom({ links }: Pick<Settings, 'links'>, id: string): Record<string, EncodedLink> {
+  return encodeLinks(new Map([...links].filter(([other]) => other !== id)));
+}
+
+/** Returns which links between this node and others are cut, and which are no longer. */
+export function cutsAt({ cut }: Pick<Settings, 'cut'>, id: string): LinkChanges {
+  const pairs = [...cut.keys()].map((direction) => direction.split(' ')).filter((pair) => pair.includes(id));
+  const others = pairs.flat().filter((other) => other !== id);
+  const changes = others.map((other): [string, LinkChanges[string]] => {
+    const isIncomingLost = cut.get(`${other} ${id}`) ?? false;
+    const isOutgoingLost = cut.get(`${id} ${other}`) ?? false;
+    if (isIncomingLost === isOutgoingLost) return [other, { is_partitioned: isIncomingLost }];
+    return [other, { one_way: isIncomingLost ? 'in' : 'out' }];
+  });
+  return Object.fromEntries(changes);
 }
 
 /**

@@ -4,7 +4,7 @@
  */
 
 import { quorumLimit, type StoreTraits, traitsOf } from '../../databases/traits.ts';
-import { checkDelays, formatDelays, parseDelays } from '../../lib/delay-plan.ts';
+import { checkDelays, type DelayPlan, formatDelays, parseDelays } from '../../lib/delay-plan.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { list } from '../../lib/text.ts';
 import { expectedOfSetting, NUMBER_SETTINGS } from '../../store/api/settings.ts';
@@ -50,7 +50,8 @@ export const SETTINGS = [
 /** Checks the options and adds the defaults. Throws `usage`, which says what was expected. */
 export function parseSpec(input: ClusterSpecInput): ClusterSpec {
   const name = parseName(input.name ?? DEFAULT_NAME);
-  const followers = integer('--followers', input.followers ?? followersNamed(input.delay) ?? DEFAULT_FOLLOWERS, 0, MAX_FOLLOWERS);
+  const delays = parseDelayOption(input.delay);
+  const followers = integer('--followers', input.followers ?? followersNamed(delays) ?? DEFAULT_FOLLOWERS, 0, MAX_FOLLOWERS);
   const store = parseStore(input.store ?? 'sqlite');
   const { onlyQuorum } = traitsOf(store);
   const { most, why } = quorumLimit(store, followers);
@@ -69,7 +70,7 @@ export function parseSpec(input: ClusterSpecInput): ClusterSpec {
     name,
     followers,
     quorum,
-    delay: parseDelay(input.delay ?? DEFAULT_DELAY, followers),
+    delay: formatDelays(requireDelayPerFollower(delays, followers)),
     store,
     port,
     seed: integer('--seed', input.seed ?? DEFAULT_SEED, 0, Number.MAX_SAFE_INTEGER),
@@ -147,24 +148,39 @@ export function parseStore(name: string): StoreName {
  * Returns the number of followers in `n2=0.4,n3=0.9,n4=12`, a list of them all. A single entry is more likely an exception
  * without the others' delay.
  */
-export function followersNamed(delay = DEFAULT_DELAY): number | null {
-  const parsed = parseDelays(delay);
-  if (!parsed.ok || parsed.value.all !== null || parsed.value.perNode.size < 2) return null;
-  const { perNode } = parsed.value;
+export function followersNamed({ all, perNode }: DelayPlan): number | null {
+  if (all !== null || perNode.size < 2) return null;
   const followers = nodeIds(perNode.size).slice(1);
   return followers.every((id) => perNode.has(id)) ? followers.length : null;
 }
 
-function parseDelay(text: string, followers: number): string {
+/** Parses the option `--delay`. Throws `usage`. */
+export function parseDelayOption(text = DEFAULT_DELAY): DelayPlan {
   const parsed = parseDelays(text);
   if (!parsed.ok) throw usage(`--delay: ${parsed.message}`);
+  return parsed.value;
+}
+
+/** Returns the delays of a spec, which has them in the text form of the state file. Throws `io` if that file was damaged. */
+export function specDelays({ name, delay }: Pick<ClusterSpec, 'name' | 'delay'>): DelayPlan {
+  const parsed = parseDelays(delay);
+  if (!parsed.ok) throw new KvctlError('io', `the state file of cluster "${name}" has an invalid delay: ${parsed.message}`);
+  return parsed.value;
+}
+
+/** Returns the election timeout of the nodes; 0 without automatic failover. */
+export function specFailoverMs({ settings }: Pick<ClusterSpec, 'settings'>): number {
+  return Number(settings['FAILOVER_MS'] ?? 0);
+}
+
+function requireDelayPerFollower(delays: DelayPlan, followers: number): DelayPlan {
   const ids = nodeIds(followers);
-  const unknownId = [...parsed.value.perNode.keys()].find((id) => !ids.includes(id));
+  const unknownId = [...delays.perNode.keys()].find((id) => !ids.includes(id));
   if (unknownId !== undefined) throw usage(`--delay: expected nodes among ${ids.join(', ')}, got ${JSON.stringify(unknownId)}`);
-  // If another node becomes leader, n1 is a follower and has that node's delay (node/config.ts).
-  const checked = checkDelays(parsed.value, ids.slice(1));
+  // n1 needs none. If it becomes a follower, it gets the most frequent delay of the others (node/config.ts).
+  const checked = checkDelays(delays, ids.slice(1));
   if (!checked.ok) throw usage(`--delay: ${checked.message}`);
-  return formatDelays(parsed.value);
+  return delays;
 }
 
 function parseSettings(settings: Readonly<Record<string, string>>): Readonly<Record<string, string>> {

@@ -1,6 +1,6 @@
 /** Carries out the actions of the page with the functions of the command line, and returns the equivalent command. */
 import { z } from 'zod';
-import { type ChangedAt, changeNetwork, changeQuorum, promote } from '../../cluster/admin/change-settings.ts';
+import { type ChangeTarget, changeNetwork, changeQuorum, promote } from '../../cluster/admin/change-settings.ts';
 import { heal, partition } from '../../cluster/faults/partitions.ts';
 import { kill, pause, resume } from '../../cluster/faults/process-faults.ts';
 import { accessTo, type Cluster, optionOf } from '../../cluster/inspect/cluster-ref.ts';
@@ -108,7 +108,7 @@ async function carryOut(action: ChangeOfCluster, options: ActionsOptions): Promi
   if (cluster === null)
     throw new KvctlError('no_cluster', `expected a cluster that runs: start one with ${suggest('up', nameOption(name))}`);
   const client = new KvClient({ ...accessTo(cluster), timeoutMs: PROMOTE_MS + GRACE_MS });
-  const at = (id: string | null | undefined): ChangedAt => {
+  const at = (id: string | null | undefined): ChangeTarget => {
     const node = cluster.nodes.find((each) => each.id === id);
     if (node !== undefined) return { cluster, client, node, signal };
     throw new KvctlError('usage', `expected one of ${cluster.nodes.map((each) => each.id).join(', ')}, got ${JSON.stringify(id)}`);

@@ -199,7 +199,7 @@ async function chooseCluster(
   // A stopped cluster has data that its owner may still need.
   const name = state === null ? clusterName : `dashboard-${process.pid}`;
   const spec = parseSpec({ ...lesson?.spec, name, port, settings: failoverSetting(failoverMs) });
-  const start = () => up(spec, { isOwned: true, signal, entry: nodeEntry() });
+  const start = () => up(spec, { isTemporary: true, signal, entry: nodeEntry() });
   const { isAlreadyRunning } = await out.step(`starting cluster "${name}"`, start).catch(async (error: unknown) => {
     if (signal.aborted) await removeTemporary(name);
     throw error;

@@ -7,7 +7,7 @@
  */
 
 import { accessTo, type Cluster, failoverMsOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
-import { explainMissingFailover, leaderOf } from '../../cluster/inspect/find-leader.ts';
+import { explainMissingFailover, leaderOf } from '../../cluster/inspect/leader-rules.ts';
 import { candidacyOf, failuresOf, type InspectedNode, inspectNodes } from '../../cluster/inspect/node-reports.ts';
 import type { ClusterLook, DashboardFeed, NodeLook } from '../../cluster/model/dashboard-feed.ts';
 import type { DashboardLine } from '../../cluster/model/dashboard-protocol.ts';

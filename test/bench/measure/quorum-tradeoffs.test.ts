@@ -4,6 +4,7 @@ import { computeTradeoffs, databaseSettings, type MeasuredCost } from '../../../
 import { recommend } from '../../../src/bench/measure/recommendation.ts';
 import type { QuorumTradeoffs, RunResult } from '../../../src/bench/measure/result-schema.ts';
 import { slowFollower } from '../../../src/bench/measure/slow-follower.ts';
+import { recordedDelays } from '../../../src/lib/delay-plan.ts';
 import { Prng } from '../../../src/lib/prng.ts';
 import type { StoreName } from '../../../src/store/api/store.ts';
 import type { Sample } from '../../../src/store/client/sample.ts';
@@ -66,7 +67,7 @@ describe('the interval of what a quorum costs more', () => {
         const [one, two] = measuredCosts(100, prng) as [MeasuredCost, MeasuredCost];
         const busierMs = 20 * prng.next() - 10;
         const latencies = two.latencies.map((latency) => latency! + busierMs);
-        return moreOf(one, { ...two, latencies, isUnreliable: isUnreliable });
+        return moreOf(one, { ...two, latencies, isUnreliable });
       }).filter(({ ci95_ms }) => ci95_ms![0] <= 10 && 10 <= ci95_ms![1]);
       expect(held.length / 1_000).toBeGreaterThan(0.93);
     },
@@ -205,7 +206,7 @@ test('answers.txt', async () => {
   await expectPlay('test/bench/measure/plays/answers.txt', async (input) => {
     const [store = '', ...words] = input.split(' ');
     const ids = ['n2', 'n3', 'n4', 'n5', 'n6'];
-    if (store === 'slow') return ids.map((_, i) => slowFollower(i + 1, words[0]!, ids) ?? 'none').join(', ');
+    if (store === 'slow') return ids.map((_, i) => slowFollower(i + 1, recordedDelays(words[0]!), ids) ?? 'none').join(', ');
     const costs = words.map((word) => {
       const [quorum, forecastMs] = word.split('=').map(Number) as [number, number];
       return Number.isNaN(forecastMs) ? { quorum, latencies: [null] } : { quorum, forecastMs };

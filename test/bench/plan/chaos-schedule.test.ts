@@ -6,11 +6,11 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type ChaosSchedule, meantFor, planSchedule, type ScheduleOptions } from '../../../src/bench/plan/chaos-schedule.ts';
 import { describeAction, FAULT_KINDS, type FaultKind } from '../../../src/cluster/model/action.ts';
-import { nodeIds } from '../../../src/cluster/spec/spec.ts';
+import { nodeIds, parseDelayOption } from '../../../src/cluster/spec/spec.ts';
 import { expectPlay } from '../../support/play.ts';
 
 const OPTIONS: ScheduleOptions = {
-  ...{ seed: 1, forMs: 60_000, kinds: FAULT_KINDS, nodes: nodeIds(5), quorum: 3, delay: '0-200' },
+  ...{ seed: 1, forMs: 60_000, kinds: FAULT_KINDS, nodes: nodeIds(5), quorum: 3, delay: parseDelayOption('0-200') },
   ...{ promotesAlone: false, failoverMs: 0, returnMs: 1_000 },
 };
 

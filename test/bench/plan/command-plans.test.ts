@@ -18,8 +18,9 @@ import { type ClusterView, type DurabilityStep, rowsOf } from '../../../src/benc
 import { describeDatabase, planDatabase, spaceProblem } from '../../../src/bench/testbeds/database/plan.ts';
 import { orUsage } from '../../../src/cli/options/parsers.ts';
 import type { FaultKind } from '../../../src/cluster/model/action.ts';
-import { type ClusterSpecInput, parseSpec } from '../../../src/cluster/spec/spec.ts';
+import { type ClusterSpecInput, parseDelayOption, parseSpec } from '../../../src/cluster/spec/spec.ts';
 import type { FoundDatabase } from '../../../src/databases/existing.ts';
+import { parseDelays } from '../../../src/lib/delay-plan.ts';
 import { ok } from '../../../src/lib/result.ts';
 import { expectPlay } from '../../support/play.ts';
 
@@ -60,7 +61,7 @@ function planText(kind: string, { quorums: text, running, load, faults = null, f
   const whole = { ...LAB_LOAD, ...load, executor: executorOf({ ...LAB_LOAD, ...load }) };
   if (kind === 'database') {
     const server = { ...DATABASE, ...found };
-    const rows = [0, 1].map((quorum) => ({ quorum, way: quorum === 0 ? 'noted' : 'forecast' }) as const);
+    const rows = [0, 1].map((quorum) => ({ quorum, method: quorum === 0 ? 'single' : 'forecast' }) as const);
     const plan = planDatabase({ found: server, rows, levels: ['off'], load: whole, seed: 1 });
     return [...describeDatabase(server, plan), spaceProblem(server, plan) ?? []].flat().join('\n');
   }
@@ -75,9 +76,13 @@ function planText(kind: string, { quorums: text, running, load, faults = null, f
     return plan.ok ? [...describePlan(plan.value), plan.value.steps[0]?.title].join('\n') : plan.message;
   }
   const { delay = null, ...others } = wish;
+  const delays = delay === null ? ok(null) : parseDelays(delay);
+  if (!delays.ok) return `--delay: ${delays.message}`;
   const cluster: PlanOptions['cluster'] =
-    running === undefined ? { kind: 'own', spec: parseSpec({ name: 'bench-1', ...others }) } : { kind: 'running', view: view(running) };
-  const plan = planExperiment({ cluster, quorums, delay, seed: 1, load: whole });
+    running === undefined
+      ? { kind: 'temporary', spec: parseSpec({ name: 'bench-1', ...others }) }
+      : { kind: 'running', view: view(running) };
+  const plan = planExperiment({ cluster, quorums, delay: delays.value, seed: 1, load: whole });
   if (!plan.ok) return plan.message;
   const waits = rowsOf(plan.value).map(({ quorum, modelMs }) => `${quorum}: ${modelMs.toFixed(0)} ms`);
   return [...describePlan(plan.value).filter((line) => line !== USUAL_LOAD), waits.join(', ')].join('\n');
@@ -120,10 +125,10 @@ test('delays differ from trial to trial, and every follower is drawn about as of
 });
 
 test('the cluster has no delays between trials; they are those of the one write', () => {
-  const { cluster, steps } = durability({ delay: '0-10,n3=50' }, [2, 1]);
+  const { testbed: cluster, steps } = durability({ delay: '0-10,n3=50' }, [2, 1]);
   expect(cluster).toMatchObject({ spec: { delay: '0', quorum: 2, followers: 5 } });
   expect(steps).toMatchObject([
-    { quorum: 2, delay: '0-10,n3=50' },
-    { quorum: 1, delay: '0-10,n3=50' },
+    { quorum: 2, delay: parseDelayOption('0-10,n3=50') },
+    { quorum: 1, delay: parseDelayOption('0-10,n3=50') },
   ]);
 });

@@ -31,7 +31,7 @@ test.each(readdirSync(SCENARIOS).filter((file) => file.endsWith('.yaml')))('%s n
   expect(validate.errors).toBeNull();
   const loaded = loadScenario(text);
   const plan = loaded.ok ? planScenario(loaded.value, { clusterName: 'run-1', target: null, seed: 9 }) : loaded;
-  expect(plan).toMatchObject({ ok: true, value: { name: file.replace('.yaml', ''), seed: 9, cluster: { spec: { seed: 9 } } } });
+  expect(plan).toMatchObject({ ok: true, value: { name: file.replace('.yaml', ''), seed: 9, testbed: { spec: { seed: 9 } } } });
 });
 
 test('a misspelt member is invalid by it', () => {

@@ -70,8 +70,8 @@ function stepText(each: Step): string {
 }
 
 function planText(plan: ExperimentPlan): string {
-  const { cluster, steps, expectations, expectedMs: _, sweeps: __, ...facts } = plan;
-  const spec = cluster.kind === 'own' && USUAL.cluster.kind === 'own' ? others(cluster.spec, USUAL.cluster.spec) : {};
+  const { testbed: cluster, steps, expectations, expectedMs: _, sweeps: __, ...facts } = plan;
+  const spec = cluster.kind === 'temporary' && USUAL.testbed.kind === 'temporary' ? others(cluster.spec, USUAL.testbed.spec) : {};
   const changed = { ...others(facts, USUAL), ...spec };
   return [
     ...(Object.keys(changed).length === 0 ? [] : [jsonOf(changed)]),

@@ -4,6 +4,9 @@ import { join } from 'node:path';
 import { Command } from 'commander';
 import { onTestFinished, vi } from 'vitest';
 import type { QuorumResult, RunResult } from '../../../src/bench/measure/result-schema.ts';
+import { CLUSTER_MODE } from '../../../src/cli/bench/cluster.ts';
+import { DURABILITY_MODE } from '../../../src/cli/bench/durability.ts';
+import type { BenchOptions } from '../../../src/cli/bench/options.ts';
 import * as bench from '../../../src/cli/commands/bench.ts';
 import type { Context } from '../../../src/cli/context.ts';
 import { type ExperimentOptions, runExperiment } from '../../../src/cli/experiment/run-experiment.ts';
@@ -45,7 +48,9 @@ export function watchedContext(signal = new AbortController().signal) {
 export function benchWith(words: readonly string[]): (context: Context) => Promise<ExperimentOptions> {
   const command = new Command().exitOverride();
   bench.describe(command);
-  return async (context) => ({ ...(await bench.measurementOf(context, command.parse(words, { from: 'user' }).opts())), args: words });
+  const options = command.parse(words, { from: 'user' }).opts<BenchOptions>();
+  const mode = options.durability ? DURABILITY_MODE : CLUSTER_MODE;
+  return async (context) => ({ ...(await mode.prepare(context, options)), args: words });
 }
 
 export async function watch(home: Home, optionsOf: (context: Context) => Promise<ExperimentOptions>, signal?: AbortSignal) {

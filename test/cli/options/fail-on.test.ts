@@ -30,7 +30,7 @@ test.each(['median>200', 'p(95)', 'p(95)>200%', 'mean>0,5', '{quorum=3}', ''])('
 });
 
 test('a limit applies to every row, or to the one that it names, and one for no row is a mistake', () => {
-  const cluster = { kind: 'own', spec: parseSpec({ name: 'x' }) } as const;
+  const cluster = { kind: 'temporary', spec: parseSpec({ name: 'x' }) } as const;
   const plan = planExperiment({ cluster, quorums: [1, 3], seed: 1, delay: null, load: LAB_LOAD });
   if (!plan.ok) throw new Error(plan.message);
   expect(withLimits(plan.value, [limitOf('p(95)>200')]).accepted, 'a busy machine does not fail a job in CI').toMatchObject({

@@ -9,7 +9,7 @@ import { resolveEntry } from '#entry';
 import type { Episode } from '../../../src/bench/plan/chaos-schedule.ts';
 import { Nemesis } from '../../../src/bench/testbeds/cluster/nemesis.ts';
 import { startTemporaryCluster } from '../../../src/bench/testbeds/cluster/open-cluster.ts';
-import { FaultInjector } from '../../../src/cluster/faults/injector.ts';
+import { ClusterControl } from '../../../src/cluster/faults/control.ts';
 import { type Action, describeAction, type FaultKind, TRAITS } from '../../../src/cluster/model/action.ts';
 import { parseSpec } from '../../../src/cluster/spec/spec.ts';
 import { cliFixture } from '../../cli/fixture.ts';
@@ -62,10 +62,10 @@ goldenTests(import.meta, async () => {
   const spec = parseSpec({ followers: 2, quorum: 1, delay: '1', port: await freePorts(3), settings: { FAULT_INJECTION: 'on' } });
   const cluster = Object.assign(await startTemporaryCluster(spec, { signal, entry: join(home.path, 'older.mjs') }), { entry: undefined });
   const { client, nodes } = cluster;
-  let injector: FaultInjector;
+  let control: ClusterControl;
 
   const nodeText = async ({ id, url }: (typeof nodes)[number]) => {
-    if (injector.isUnavailable(id)) return `${id} away`;
+    if (control.faults.isUnavailable(id)) return `${id} away`;
     const [faults, { cut_from: cut = [] }] = await Promise.all([client.faults(url), client.status(url)]);
     const hours = Math.round((faults.wall_clock_ms - Date.now()) / HOUR_MS);
     const found = [
@@ -76,14 +76,14 @@ goldenTests(import.meta, async () => {
     return `${id} ${found.filter(Boolean).join(' and ') || 'sound'}`;
   };
   const perform = async (words: readonly string[]): Promise<string> => {
-    const done = await injector.perform(actionOf(words));
+    const done = await control.perform(actionOf(words));
     const links = done.pairs.map((pair) => ` ${pair.join('-')}`).join('');
-    return `${done.detail.replace(/epoch \d+ \(\d/, 'epoch <number> (<number>')} [${done.nodes}${links}]${done.isSeen ? '' : ', not seen'}`;
+    return `${done.detail.replace(/epoch \d+ \(\d/, 'epoch <number> (<number>')} [${done.nodes}${links}]${done.isObserved ? '' : ', not seen'}`;
   };
   const commands = {
     begin: command({
       run: async () => {
-        injector = await FaultInjector.begin(cluster, signal);
+        control = await ClusterControl.open(cluster, signal);
       },
     }),
     do: command({ rest: 'WORD', run: ({ rest }) => perform(rest) }),
@@ -92,26 +92,26 @@ goldenTests(import.meta, async () => {
       run: async ({ id }) => {
         const isInSync = ({ is_up, link }: { is_up: boolean; link: string }) => is_up && link === 'stream';
         await until('all followers are in sync', async () => (await client.status(cluster.leader.url)).replicas.every(isInSync));
-        await injector.perform(actionOf(['promote', id]));
+        await control.perform(actionOf(['promote', id]));
         expect(cluster.leader.id).toBe(id);
       },
     }),
-    shows: command({ rest: 'WORD', run: async ({ rest }) => ((await injector.shows(actionOf(rest))) ? 'in force' : 'not in force') }),
+    shows: command({ rest: 'WORD', run: async ({ rest }) => ((await control.isInForce(actionOf(rest))) ? 'in force' : 'not in force') }),
     look: command({
       isRead: true,
       run: async () => {
         const { id, url } = cluster.leader;
         const delays = Object.entries((await client.network(url)).nodes).map(([other, { delay }]) => `${other}=${delay}`);
-        expect((await client.quorum(url)).write_quorum).toBe(injector.quorum);
-        const conditions = [...(await Promise.all(nodes.map(nodeText))), ...(injector.isDiskSlow ? ['a disk is slow'] : [])];
-        return `${id} leads with quorum ${injector.quorum} and delays ${delays}\n${conditions.join('\n')}`;
+        expect((await client.quorum(url)).write_quorum).toBe(control.settings.quorum);
+        const conditions = [...(await Promise.all(nodes.map(nodeText))), ...(control.settings.isDiskSlow ? ['a disk is slow'] : [])];
+        return `${id} leads with quorum ${control.settings.quorum} and delays ${delays}\n${conditions.join('\n')}`;
       },
     }),
     'wait-for-drop': command({
       args: { id: text },
       run: ({ id }) => until('a message is dropped', async () => ((await client.network(cluster.leader.url)).nodes[id]?.blocked ?? 0) > 0),
     }),
-    mend: command({ run: () => injector.mendAll() }),
+    mend: command({ run: () => control.faults.recoverAll() }),
     // A store fails at its next write, so a load runs meanwhile.
     'do-while-writing': command({
       rest: 'WORD',
@@ -132,7 +132,7 @@ goldenTests(import.meta, async () => {
         const schedule = { maxAway: maxAway, episodes: body.split('\n').map(episodeOf) };
         const onAction = (action: Action) => done.push(describeAction(action));
         // So late that no fault waits for another one.
-        const nemesis = new Nemesis({ cluster, injector, schedule, plannedLeader: 'n1', nowMs: () => 10_000, signal, onAction });
+        const nemesis = new Nemesis({ cluster, control, schedule, plannedLeader: 'n1', nowMs: () => 10_000, signal, onAction });
         const ending = await nemesis.run(0).then(() => `done: ${done.sort().join(', ')}`, String);
         const faults = nemesis.faults.toSorted((a, b) => a.planned_ms - b.planned_ms);
         const lines = faults.map(({ text: fault, nodes: away, of_leader, began_ms, ended_ms, took_effect, effect }) => {

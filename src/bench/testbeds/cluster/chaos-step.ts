@@ -26,8 +26,8 @@ const SETTLE_MS = 20_000;
 /** Returns a sentence about the results, or null if the run was interrupted. Results are recorded also if an error ends the step. */
 export async function runChaosStep(context: StepContext, step: ChaosStep): Promise<string | null> {
   const { cluster, plan, recorder, signal } = context;
-  if (plan.cluster.kind !== 'own') throw new Error('chaos has a cluster of its own');
-  const { followers, quorum, delay } = plan.cluster.spec;
+  if (plan.testbed.kind !== 'temporary') throw new Error('chaos needs a temporary cluster');
+  const { followers, quorum, delay } = plan.testbed.spec;
   const files = { history: join(context.folder, RUN_FILES.history), local: join(context.folder, RUN_FILES.localReads) };
   const clock = startClock();
   const beganMs = context.nowMs();
@@ -91,8 +91,8 @@ function expectParity({ recorder }: StepContext, { step }: ChaosStep, settling: 
 }
 
 /** Notes each takeover in the history and in the report, until aborted. */
-function watchTakeovers({ injector, recorder, nowMs }: StepContext, history: HistoryFile, watching: AbortSignal): void {
-  injector.watchLeader(watching, ({ id }) => {
+function watchTakeovers({ control, recorder, nowMs }: StepContext, history: HistoryFile, watching: AbortSignal): void {
+  control.leadership.watch(watching, ({ id }) => {
     history.mark('takeover', id);
     recorder.marks.add({ kind: 'takeover', text: `${id} took over`, nodes: [id] }, nowMs());
   });
@@ -100,10 +100,10 @@ function watchTakeovers({ injector, recorder, nowMs }: StepContext, history: His
 
 /** Returns what injects the faults of the schedule, and notes each in the history and in the report. */
 function nemesisOf(context: StepContext, step: ChaosStep, history: HistoryFile, nowMs: () => Ms): Nemesis {
-  const { cluster, injector, recorder, signal } = context;
+  const { cluster, control, recorder, signal } = context;
   return new Nemesis({
     cluster,
-    injector,
+    control,
     schedule: step.schedule,
     plannedLeader: step.hasFailover ? cluster.leader.id : null,
     nowMs,
@@ -122,7 +122,7 @@ function nemesisOf(context: StepContext, step: ChaosStep, history: HistoryFile, 
  * replicas. Returns null if the run was interrupted before that.
  */
 async function disturb(context: StepContext, step: ChaosStep, clients: Clients, nemesis: Nemesis): Promise<SettleResult | null> {
-  const { cluster, injector, recorder, signal } = context;
+  const { cluster, control, recorder, signal } = context;
   context.progress({ phase: 'acting', text: 'clients begin' });
   clients.begin();
   try {
@@ -132,7 +132,7 @@ async function disturb(context: StepContext, step: ChaosStep, clients: Clients, 
   }
   if (signal.aborted) return null;
   context.progress({ phase: 'acting', text: 'mending everything' });
-  await injector.mendAll();
+  await control.faults.recoverAll();
   context.progress({ phase: 'settling', text: 'comparing the replicas' });
   const settling = await waitForParity(cluster, SETTLE_MS, signal);
   recorder.parity(step.step, context.nowMs(), settling.rows);

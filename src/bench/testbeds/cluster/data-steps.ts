@@ -97,8 +97,8 @@ export async function runWaitStep(context: StepContext, step: WaitStep): Promise
   return { isMet, detail: isMet ? `after ${tookMs} ms` : `still ${got ?? 'unknown'} after ${tookMs} ms` };
 }
 
-async function look({ cluster, injector }: StepContext, client: KvClient, selector: string): Promise<WaitMetrics> {
-  await injector.noticeLeader();
+async function look({ cluster, control }: StepContext, client: KvClient, selector: string): Promise<WaitMetrics> {
+  await control.leadership.refresh();
   const status = await client.status(cluster.leader.url).catch(() => null);
   if (status === null) return NOTHING;
   const ids = idsOf(cluster, selector);
@@ -115,12 +115,12 @@ async function look({ cluster, injector }: StepContext, client: KvClient, select
 
 /** Compares all replicas with the leader, once or until they are equal. */
 export async function runParityStep(context: StepContext, { step, withinMs }: ParityStep): Promise<StepOutcome> {
-  const { cluster, signal, recorder, injector } = context;
+  const { cluster, signal, recorder, control } = context;
   context.progress({ phase: 'settling', text: 'comparing the replicas' });
   const rows =
     withinMs === null
       ? await tryCompareReplicas(cluster.client, cluster)
-      : (await waitForParity(cluster, withinMs, signal, injector.unavailable)).rows;
+      : (await waitForParity(cluster, withinMs, signal, control.faults.unavailable)).rows;
   recorder.parity(step, context.nowMs(), rows);
   const unequal = rows.filter(({ status }) => status !== 'match').map(({ node, status }) => `${node} ${status}`);
   if (withinMs !== null) recorder.expected(step, 'parity==match', unequal.join(', ') || 'match', unequal.length === 0);

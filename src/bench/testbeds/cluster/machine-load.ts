@@ -27,8 +27,11 @@ const MANY_THROTTLED = 0.05;
 const GENERATOR = 'load generator';
 
 /** Returns null if the nodes are elsewhere. */
-export async function readMachineTimes({ nodes, isHere }: Pick<ExperimentCluster, 'nodes' | 'isHere'>): Promise<MachineTimes | null> {
-  if (!isHere) return null;
+export async function readMachineTimes({
+  nodes,
+  hasLocalNodes,
+}: Pick<ExperimentCluster, 'nodes' | 'hasLocalNodes'>): Promise<MachineTimes | null> {
+  if (!hasLocalNodes) return null;
   const client = new KvClient({ timeoutMs: ANSWER_MS });
   const ask = async ({ id, url }: ExperimentCluster['nodes'][number]) => {
     const loop = (await client.status(url).catch(() => null))?.loop;

@@ -1,9 +1,9 @@
 /**
- * Measures one row of a table: applies its settings, warms up, sends the load while the planned actions happen, and compares the replicas
- * (row-parity.ts).
- *
- * The leader is asked for its delays right before the load, because the row's model must be computed from the delays that were really in
- * force.
+ * Measures one row of a table, in this order:
+ * 1. Set the write quorum and the network, and read them back from the leader. The row's model uses the delays that are really in force.
+ * 2. Warm up, and send the load while the planned actions happen.
+ * 3. Compare the replicas at once, and again when they are in sync (row-parity.ts).
+ * 4. Fetch the leader's trace, and compute the row from the samples and the trace.
  */
 
 import { describeAction, TRAITS } from '../../../cluster/model/action.ts';
@@ -24,192 +24,239 @@ import { type Connect, connectorOf, MovingTarget } from '../../workload/connect.
 import { type LoadSegment, segmentsOf } from './load-segments.ts';
 import { othersBetween, readMachineTimes, throttlingBetween } from './machine-load.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
-import { type RowParity, readReplicas, readWhenInSync, rowParity } from './row-parity.ts';
-import { type Conditions, changesSince, readConditions, settingsFor } from './settings-in-force.ts';
+import { type FinalReading, type ReplicaReading, type RowParity, readReplicas, readWhenInSync, rowParity } from './row-parity.ts';
+import { changesSince, type RowSettings, readRowSettings, settingsFor } from './settings-in-force.ts';
 import type { StepContext } from './step-context.ts';
 import { loadWith, type TimedLoad, warmUp } from './timed-load.ts';
 
-/** How often every node is asked whether it leads now where no change is planned, because that must not cost what is measured. */
-const WATCH_SELDOM_MS = 500;
-/** How long a node may take to lead when the one before is gone. */
-const TAKEOVER_MS = 10_000;
+/** Interval of the polls for a new leader during a load without planned faults. It is long, so that the polls do not disturb the load. */
+const IDLE_WATCH_INTERVAL_MS: Ms = 500;
+/** How long to wait for a failover before the load. */
+const FAILOVER_TIMEOUT_MS: Ms = 10_000;
 
-/**
- * Returns a sentence about the results, or null if the run was interrupted. The row then has the writes that were acknowledged until then.
- */
-export async function measureRow(context: StepContext, step: MeasureStep): Promise<string | null> {
-  const raw: RowData = { samples: [], trace: [], isBeyondModel: false, parts: [] };
-  // Until the row is over, also when its load has ended, another node may lead.
-  const watching = new AbortController();
-  try {
-    return await measure(context, step, raw, watching.signal);
-  } finally {
-    watching.abort();
-    // The leader reports the first network delay of each record. A lost record and
-    // a slow disk add others, so writes cannot be compared by it.
-    const rows = raw.parts.length > 0 ? raw.parts : [{ row: step.step, samples: raw.samples, trace: raw.trace }];
-    for (const { row, samples, trace } of rows) {
-      const known = raw.isBeyondModel ? samples.map((sample) => ({ ...sample, floorMs: null })) : samples;
-      await context.keep({ row, samples: known, trace });
-    }
-  }
-}
-
+/** The raw data of a row, as the run folder stores them. */
 interface RowData {
-  samples: readonly Sample[];
-  trace: readonly WriteTrace[];
-  /** True if records were lost in the simulated network, or a disk was slowed. */
-  isBeyondModel: boolean;
-  /** The same data by row, if the load has several because its settings changed. */
-  parts: readonly (Pick<RowData, 'samples' | 'trace'> & { readonly row: string })[];
+  readonly row: string;
+  readonly samples: readonly Sample[];
+  readonly trace: readonly WriteTrace[];
 }
 
-async function measure(context: StepContext, step: MeasureStep, raw: RowData, watching: AbortSignal): Promise<string | null> {
-  await applySettings(context, step);
-  const target = await targetOf(context, step, watching);
-  const measured = await sendLoad(context, step, target, raw);
-  if (measured === null) return null;
-  const after = await lookAfter(context, step, measured);
-  const heard = await readTrace(context, step, { ...measured, after }, raw);
-  const lost = await lostIn(context, step, measured, raw.samples);
-  // A node that was restarted may have lost writes that it had acknowledged.
-  const hasRestart = step.during.some(({ action }) => action.kind === 'restart');
-  const traced = hasRestart ? null : parityFromTrace(raw.samples, raw.trace);
-  const parity = rowParity(context, { load: measured.load, ...after.readings, traced });
-  context.noteWrites(measured.load.samples);
-  const { row, parts } = resultsOf(context, step, { ...measured, after, heard, lost, parity }, raw);
-  raw.parts = parts.map((part) => ({ row: part.row.row, samples: part.samples, trace: part.trace }));
-  const { atLastAck, settled, lookedMs } = parity;
-  const shared = { cluster: target.found.facts, atLastAck, settled, lookedMs };
-  context.recorder.row(
-    step,
-    { ...shared, ...timesOf(raw.samples), row, trace: raw.trace },
-    parts.map((part) => ({ ...shared, ...timesOf(part.samples), row: part.row })),
-  );
-  return `${row.successes} of ${row.requests} writes acknowledged`;
-}
-
-/** The settings of a row, and the leader that its load is sent to. */
-interface Target {
-  readonly found: Conditions;
-  readonly connect: Connect;
-  /** The nodes that have led, in order. More are added while the row is measured. */
-  readonly leaders: readonly string[];
-}
-
-async function targetOf(context: StepContext, step: MeasureStep, watching: AbortSignal): Promise<Target> {
-  const { cluster, injector } = context;
-  const found = await readConditions(cluster, injector.unavailable);
-  const delays = step.during.length === 0 ? [...found.up.values()] : [];
-  const moving = new MovingTarget(await connectorOf(cluster, { quorum: found.quorum, delays }));
-  const moveOn = async () => moving.moveTo(await connectorOf(cluster, { quorum: found.quorum, delays: [] }));
-  const mayMove = step.during.length > 0 || cluster.mayChangeLeader;
-  return { found, connect: moving.connect, leaders: mayMove ? followLeader(context, step, moveOn, watching) : [] };
-}
-
-/**
- * Warms up and sends the load. `raw` gets the requests at once, so that they are kept if a later phase fails.
- * Returns null if the run was interrupted before any write was acknowledged.
- */
-async function sendLoad(context: StepContext, step: MeasureStep, target: Target, raw: RowData): Promise<Measured | null> {
-  const { cluster, injector } = context;
-  const { found, connect, leaders } = target;
-  raw.samples = await warmUp(context, step, found.quorum, connect);
-  context.noteWrites(raw.samples);
-  if (cluster.mayChangeLeader) await injector.noticeLeader(TAKEOVER_MS);
-  const before = await lookBefore(context);
-  const load = await loadWith(context, step, found, connect);
-  raw.samples = [...raw.samples, ...load.samples];
-  raw.isBeyondModel = found.facts.loss > 0 || injector.isDiskSlow;
-  // No action may still be under way when the cluster is taken down.
-  if (load.isInterrupted) await load.actions;
-  const hasAcks = load.samples.some(({ op, ok }) => op === 'put' && ok);
-  return load.isInterrupted && !hasAcks ? null : { found, leaders, isReplaced: leaders.length > 1, before, load };
-}
-
-/** Adds the leader's trace to `raw`, and the floors that follow from it. Returns what the trace says about the whole row. */
-async function readTrace(context: StepContext, step: MeasureStep, seen: Measured & { readonly after: After }, raw: RowData) {
-  const { found, isReplaced, before, load, after } = seen;
-  raw.trace = await traceSince(context.cluster, before.status.head);
-  if (!isReplaced) warnOfShortTrace(context, step, raw, load);
-  const isSteady = step.during.length === 0 && after.changes.length === 0;
-  const heard = { trace: raw.trace, followersUp: [...found.up.keys()], isSteady };
-  // Writes are compared by these floors, too: no write could wait for a follower that was down.
-  raw.samples = withFloors(raw.samples, heard);
-  return heard;
-}
-
-/** Returns how many acknowledged writes are gone; undefined where nothing could lose one, or where it is unknown. */
-async function lostIn({ cluster }: StepContext, { during }: MeasureStep, { isReplaced }: Measured, samples: readonly Sample[]) {
-  const mayHaveLost = (during.length > 0 || isReplaced) && !traitsOf(cluster.store).hasGateway;
-  return mayHaveLost ? countLost(cluster, samples) : undefined;
-}
-
-/** Everything that the results of a row are computed from, besides its writes. */
-interface Findings extends Measured {
-  readonly after: After;
-  readonly heard: Awaited<ReturnType<typeof readTrace>>;
-  readonly lost: number | undefined;
-  readonly parity: RowParity;
-}
-
-/** Returns the result of the whole load and, if its settings changed meanwhile, of each part. */
-function resultsOf(context: StepContext, step: MeasureStep, findings: Findings, raw: RowData) {
-  const { found, leaders, isReplaced, load, after, heard, lost, parity } = findings;
-  const reasons = [...after.throttling, ...lateFaults(step.during, load.elapsedMs)];
-  const common = {
-    ...load,
-    ...after.measured,
-    parityAtLastAck: parity.totals,
-    parityMethod: parity.method,
-    settleMs: parity.settleMs,
-    isBeyondModel: raw.isBeyondModel,
-    generatorBusy: load.busy,
-    ...lockedBy(context, step),
-    leaders: step.during.length > 0 || isReplaced ? [...leaders] : undefined,
-  };
-  const changes = [...after.changes, ...reasons];
-  const row = summariseQuorum({ ...common, ...heard, ...settingsFor(found), row: step.step, samples: raw.samples, changes, lost });
-  const parts = step.isSplit ? segmentsOf(found, load.settings, { ...raw, elapsedMs: load.elapsedMs }) : [];
-  const resultOf = (part: LoadSegment<Conditions>): QuorumResult => {
-    const isLast = part === parts.at(-1);
-    return summariseQuorum({
-      ...common,
-      ...settingsFor(part.found),
-      row: partName(step.step, plannedMs(part.fromMs, step)),
-      followersUp: [...part.found.up.keys()],
-      // Without faults the settings of a part are those of its model.
-      isSteady: step.during.every(({ action }) => changesSettings(action)),
-      beganMs: load.beganMs + part.fromMs,
-      samples: part.samples,
-      trace: part.trace,
-      changes: reasons,
-      elapsedMs: part.toMs - part.fromMs,
-      offeredMs: load.offeredMs === null ? null : Math.min(load.offeredMs, part.toMs) - part.fromMs,
-      dropped: isLast ? load.dropped : 0,
-      lost: isLast ? lost : undefined,
-    });
-  };
-  return { row, parts: parts.map((part) => ({ row: resultOf(part), samples: part.samples, trace: part.trace })) };
-}
-
-async function applySettings({ cluster, injector }: StepContext, { set }: MeasureStep): Promise<void> {
-  if (set.quorum !== null) {
-    if (set.quorum !== injector.quorum) await cluster.requireRestorable();
-    await injector.setQuorum(set.quorum);
-  }
-  if (set.network !== null) await injector.setNetwork(set.network);
-}
-
-/** What is compared with the state after the load. */
-interface Before {
+/** The state right before the load, to be compared with that after it. */
+interface StateBefore {
   readonly leader: NodeAddress;
   readonly network: NetworkResponse;
   readonly machine: Awaited<ReturnType<typeof readMachineTimes>>;
   readonly status: NodeStatus;
 }
 
-async function lookBefore({ cluster, plan }: StepContext): Promise<Before> {
+interface StateAfter {
+  /** What other clients or a failover have changed during the load, for people. */
+  readonly changes: readonly string[];
+  /** Remarks about a CPU quota that slowed the load. */
+  readonly throttling: readonly string[];
+  readonly readings: { readonly first: ReplicaReading; readonly final: FinalReading };
+  /** The fractions of the time in which the leader's event loop, and other programs of the machine, were busy. */
+  readonly busy: { readonly leaderBusy: number | null; readonly othersBusy: number | null };
+}
+
+/** Everything that was observed for a row. */
+interface Observations {
+  readonly settings: RowSettings;
+  /** The nodes that have led since the warm-up began, in order. */
+  readonly leaders: readonly string[];
+  /** True if the leader had changed by the end of the load. */
+  readonly hasNewLeader: boolean;
+  readonly load: TimedLoad;
+  readonly after: StateAfter;
+  readonly parity: RowParity;
+  /** The number of acknowledged writes that are gone; undefined if none could be lost, or if it is unknown. */
+  readonly lost: number | undefined;
+}
+
+/**
+ * Returns a sentence about the results, or null if the run was interrupted before any write was acknowledged. The raw data are
+ * stored even if a later phase fails.
+ */
+export async function measureRow(context: StepContext, step: MeasureStep): Promise<string | null> {
+  const measurement = new RowMeasurement(context, step);
+  const watching = new AbortController();
+  try {
+    return await measurement.measure(watching.signal);
+  } finally {
+    watching.abort();
+    for (const data of measurement.rawData()) await context.keep(data);
+  }
+}
+
+class RowMeasurement {
+  readonly #context: StepContext;
+  readonly #step: MeasureStep;
+  /** The requests of the warm-up and of the load. */
+  #samples: readonly Sample[] = [];
+  #trace: readonly WriteTrace[] = [];
+  /** The same data split by row, if the settings changed during the load. Empty otherwise. */
+  #segments: readonly RowData[] = [];
+  /** True if the network lost records or a disk was slowed. The model knows neither. */
+  #isBeyondModel = false;
+
+  constructor(context: StepContext, step: MeasureStep) {
+    this.#context = context;
+    this.#step = step;
+  }
+
+  /** @param watching ends the watch for new leaders, which continues after the load */
+  async measure(watching: AbortSignal): Promise<string | null> {
+    const context = this.#context;
+    const step = this.#step;
+    const { cluster, control } = context;
+    await applySettings(context, step);
+    const settings = await readRowSettings(cluster, control.faults.unavailable);
+    const { connect, leaders } = await connectToLeader(context, step, settings, watching);
+
+    this.#samples = await warmUp(context, step, settings.quorum, connect);
+    context.noteWrites(this.#samples);
+    if (cluster.mayChangeLeader) await control.leadership.refresh(FAILOVER_TIMEOUT_MS);
+    const before = await readStateBefore(context);
+    const load = await loadWith(context, step, settings, connect);
+    this.#samples = [...this.#samples, ...load.samples];
+    this.#isBeyondModel = settings.facts.loss > 0 || control.settings.isDiskSlow;
+    if (load.isInterrupted) {
+      // No action may still be under way when the cluster is removed.
+      await load.actions;
+      if (countAcknowledged(load.samples) === 0) return null;
+    }
+
+    const hasNewLeader = leaders.length > 1;
+    const after = await readStateAfter(context, step, { settings, leaders, before, load });
+    this.#trace = await traceSince(cluster, before.status.head);
+    if (!hasNewLeader) warnOfShortTrace(context, step, this.#trace, load);
+    // The floor of a write is the k-th smallest delay of the followers that were up.
+    this.#samples = withFloors(this.#samples, this.#traceFacts(settings, after));
+    const mayHaveLost = (step.during.length > 0 || hasNewLeader) && !traitsOf(cluster.store).hasGateway;
+    const lost = mayHaveLost ? await countLost(cluster, this.#samples) : undefined;
+    // The trace does not show the parity after a restart, because the node may have lost writes that it had acknowledged.
+    const hasRestart = step.during.some(({ action }) => action.kind === 'restart');
+    const traced = hasRestart ? null : parityFromTrace(this.#samples, this.#trace);
+    const parity = rowParity(context, { load, ...after.readings, traced });
+    context.noteWrites(load.samples);
+
+    const row = this.#record({ settings, leaders, hasNewLeader, load, after, parity, lost });
+    return `${row.successes} of ${row.requests} writes acknowledged`;
+  }
+
+  /** Returns what has been measured so far. */
+  rawData(): readonly RowData[] {
+    const rows = this.#segments.length > 0 ? this.#segments : [{ row: this.#step.step, samples: this.#samples, trace: this.#trace }];
+    if (!this.#isBeyondModel) return rows;
+    // A floor covers only the first network delay of a record. Retransmissions and a slow disk add others.
+    return rows.map((data) => ({ ...data, samples: data.samples.map((sample) => ({ ...sample, floorMs: null })) }));
+  }
+
+  #traceFacts({ up }: RowSettings, { changes }: StateAfter): { trace: readonly WriteTrace[]; followersUp: string[]; isSteady: boolean } {
+    return { trace: this.#trace, followersUp: [...up.keys()], isSteady: this.#step.during.length === 0 && changes.length === 0 };
+  }
+
+  /** Computes the result of the whole load and of its segments, and passes them to the recorder. */
+  #record(observed: Observations): QuorumResult {
+    const { settings, load, after, parity, lost } = observed;
+    const step = this.#step;
+    const row = summariseQuorum({
+      ...this.#commonInput(observed),
+      ...this.#traceFacts(settings, after),
+      ...settingsFor(settings),
+      row: step.step,
+      samples: this.#samples,
+      changes: [...after.changes, ...after.throttling, ...lateFaults(step.during, load.elapsedMs)],
+      lost,
+    });
+    const whole = { samples: this.#samples, trace: this.#trace, elapsedMs: load.elapsedMs };
+    const segments = step.isSplit ? segmentsOf(settings, load.settings, whole) : [];
+    const results = segments.map((segment) => ({
+      ...segment,
+      result: this.#summarizeSegment(observed, segment, segment === segments.at(-1)),
+    }));
+    this.#segments = results.map(({ result, samples, trace }) => ({ row: result.row, samples, trace }));
+    const shared = { cluster: settings.facts, atLastAck: parity.atLastAck, settled: parity.settled, lookedMs: parity.lookedMs };
+    this.#context.recorder.row(
+      step,
+      { ...shared, ...writeLatencies(this.#samples), row, trace: this.#trace },
+      results.map(({ result, samples }) => ({ ...shared, ...writeLatencies(samples), row: result })),
+    );
+    return row;
+  }
+
+  /** Dropped and lost writes are counted for the whole load, and are reported with its last segment. */
+  #summarizeSegment(observed: Observations, segment: LoadSegment<RowSettings>, isLast: boolean): QuorumResult {
+    const { load, after, lost } = observed;
+    const { found: settings, fromMs, toMs, samples, trace } = segment;
+    const step = this.#step;
+    return summariseQuorum({
+      ...this.#commonInput(observed),
+      ...settingsFor(settings),
+      row: partName(step.step, plannedMs(fromMs, step)),
+      followersUp: [...settings.up.keys()],
+      // The settings are constant within a segment, so its model holds unless a fault was injected.
+      isSteady: step.during.every(({ action }) => changesSettings(action)),
+      beganMs: load.beganMs + fromMs,
+      samples,
+      trace,
+      changes: [...after.throttling, ...lateFaults(step.during, load.elapsedMs)],
+      elapsedMs: toMs - fromMs,
+      offeredMs: load.offeredMs === null ? null : Math.min(load.offeredMs, toMs) - fromMs,
+      dropped: isLast ? load.dropped : 0,
+      lost: isLast ? lost : undefined,
+    });
+  }
+
+  /** Returns the input of `summariseQuorum` that the whole load and its segments share. */
+  #commonInput({ leaders, hasNewLeader, load, after, parity }: Observations) {
+    return {
+      ...load,
+      ...after.busy,
+      ...rowLocking(this.#context, this.#step),
+      parityAtLastAck: parity.totals,
+      parityMethod: parity.method,
+      settleMs: parity.settleMs,
+      isBeyondModel: this.#isBeyondModel,
+      generatorBusy: load.busy,
+      leaders: this.#step.during.length > 0 || hasNewLeader ? [...leaders] : undefined,
+    };
+  }
+}
+
+async function applySettings({ cluster, control }: StepContext, { set }: MeasureStep): Promise<void> {
+  if (set.quorum !== null) {
+    if (set.quorum !== control.settings.quorum) await cluster.requireRestorable();
+    await control.settings.setQuorum(set.quorum);
+  }
+  if (set.network !== null) await control.settings.setNetwork(set.network);
+}
+
+/**
+ * Returns how the load connects to the leader, which follows each change of the leader. `leaders` grows with each change until
+ * `watching` aborts, and is empty if the leader cannot change.
+ */
+async function connectToLeader(
+  context: StepContext,
+  step: MeasureStep,
+  { quorum, up }: RowSettings,
+  watching: AbortSignal,
+): Promise<{ readonly connect: Connect; readonly leaders: readonly string[] }> {
+  const { cluster, control, recorder } = context;
+  const hasActions = step.during.length > 0;
+  const target = new MovingTarget(await connectorOf(cluster, { quorum, delays: hasActions ? [] : [...up.values()] }));
+  if (!hasActions && !cluster.mayChangeLeader) return { connect: target.connect, leaders: [] };
+  const leaders = [cluster.leader.id];
+  const onChange = async ({ id }: NodeAddress, isFailover: boolean) => {
+    leaders.push(id);
+    if (isFailover) recorder.marks.add({ kind: 'takeover', text: `${id} took over`, nodes: [id] }, context.nowMs());
+    await target.moveTo(await connectorOf(cluster, { quorum, delays: [] }));
+  };
+  control.leadership.watch(watching, onChange, hasActions ? undefined : IDLE_WATCH_INTERVAL_MS);
+  return { connect: target.connect, leaders };
+}
+
+async function readStateBefore({ cluster, plan }: StepContext): Promise<StateBefore> {
   const { client, leader } = cluster;
   // Setting the seed makes write i of every row draw the same delays. The warm-up must come before, because the order of its writes
   // varies.
@@ -218,63 +265,59 @@ async function lookBefore({ cluster, plan }: StepContext): Promise<Before> {
   return { leader, network, machine, status: await client.status(leader.url) };
 }
 
-interface Measured {
-  readonly found: Conditions;
-  readonly leaders: readonly string[];
-  /** True if another node had taken over by the end of the load. */
-  readonly isReplaced: boolean;
-  readonly before: Before;
-  readonly load: TimedLoad;
-}
-
-type After = Awaited<ReturnType<typeof lookAfter>>;
-
-/** Compares the replicas at once, and again when they have settled. */
-async function lookAfter(context: StepContext, step: MeasureStep, { found, leaders, before, load }: Measured) {
+/** Compares the replicas at once, and again when they are in sync. */
+async function readStateAfter(
+  context: StepContext,
+  step: MeasureStep,
+  { settings, leaders, before, load }: Pick<Observations, 'settings' | 'leaders' | 'load'> & { readonly before: StateBefore },
+): Promise<StateAfter> {
   const { cluster } = context;
-  const takeover = `another node took over meanwhile: ${leaders.slice(1).join(', ')}`;
-  const changesMeanwhile = async (): Promise<readonly string[]> => {
+  const unplannedChanges = async (): Promise<readonly string[]> => {
     if (step.during.length > 0) return [];
-    return leaders.length > 1 ? [takeover] : changesSince(cluster, found, before.network).catch(() => []);
+    if (leaders.length > 1) return [`another node took over meanwhile: ${leaders.slice(1).join(', ')}`];
+    return changesSince(cluster, settings, before.network).catch(() => []);
   };
-  // All requests are sent at the same time, because the replicas must be compared without any wait.
+  // The requests are concurrent, because any wait would give the followers time to catch up before the first comparison.
   const [status, first, changes] = await Promise.all([
     cluster.client.status(before.leader.url).catch(() => null),
     readReplicas(context),
-    changesMeanwhile(),
+    unplannedChanges(),
   ]);
   context.progress({ phase: 'settling', text: 'waiting until the replicas are in sync' });
   await load.actions;
-  const final = await readWhenInSync(context, found.delays);
+  const final = await readWhenInSync(context, settings.delays);
   const machine = await readMachineTimes(cluster);
   return {
     changes,
     throttling: throttlingBetween(before.machine, machine),
     readings: { first, final },
-    measured: {
+    busy: {
       leaderBusy: status === null ? null : busyBetween(before.status.loop, status.loop),
       othersBusy: othersBetween(before.machine, machine),
     },
   };
 }
 
-function warnOfShortTrace(context: StepContext, { label }: MeasureStep, { trace }: RowData, { samples }: TimedLoad): void {
-  const acknowledged = samples.filter(({ op, ok }) => op === 'put' && ok).length;
+function countAcknowledged(samples: readonly Sample[]): number {
+  return samples.filter(({ op, ok }) => op === 'put' && ok).length;
+}
+
+function warnOfShortTrace(context: StepContext, { label }: MeasureStep, trace: readonly WriteTrace[], { samples }: TimedLoad): void {
+  const acknowledged = countAcknowledged(samples);
   if (trace.length === 0 || trace.length >= acknowledged) return;
   const last = `the last ${trace.length} of ${acknowledged} writes`;
   context.warn(`${label}: the leader kept the trace of ${last}, so the overhead and the forecasts describe only these`);
 }
 
-/** Returns how many writes are in flight on keys whose rows are locked meanwhile; nothing if that does not matter. */
-function lockedBy({ cluster }: StepContext, { load }: MeasureStep): { readonly lockedInFlight?: number } {
-  const isConstant = !isOpenLoop(load) && load.stages.length === 0;
-  return traitsOf(cluster.store).locksRows && isConstant ? { lockedInFlight: load.concurrency } : {};
+/** An SQL database locks a row until its commit is acknowledged. The model then needs the number of writes in flight. */
+function rowLocking({ cluster }: StepContext, { load }: MeasureStep): { readonly lockedInFlight?: number } {
+  const isConcurrencyConstant = !isOpenLoop(load) && load.stages.length === 0;
+  return traitsOf(cluster.store).locksRows && isConcurrencyConstant ? { lockedInFlight: load.concurrency } : {};
 }
 
-function timesOf(samples: readonly Sample[]): Pick<RowEvidence, 'latencies' | 'failures'> {
+function writeLatencies(samples: readonly Sample[]): Pick<RowEvidence, 'latencies' | 'failures'> {
   const writes = measured(samples, 'put');
-  const of = (isOk: boolean) => writes.filter((sample) => sample.ok === isOk).map(latencyOf);
-  return { latencies: of(true), failures: of(false) };
+  return { latencies: writes.filter(({ ok }) => ok).map(latencyOf), failures: writes.filter(({ ok }) => !ok).map(latencyOf) };
 }
 
 /** Returns the time in the scenario of the change that took effect at `fromMs`. */
@@ -309,19 +352,6 @@ async function countLost({ client, leader }: ExperimentCluster, samples: readonl
   } catch {
     return undefined;
   }
-}
-
-/** Calls `moveOn` whenever another node leads, until aborted. Returns the nodes that have led, in order, to which others are added. */
-function followLeader(context: StepContext, step: MeasureStep, moveOn: () => Promise<void>, watching: AbortSignal): readonly string[] {
-  const { cluster, injector, recorder } = context;
-  const leaders = [cluster.leader.id];
-  const onChange = async ({ id }: NodeAddress, isByItself: boolean) => {
-    leaders.push(id);
-    if (isByItself) recorder.marks.add({ kind: 'takeover', text: `${id} took over`, nodes: [id] }, context.nowMs());
-    await moveOn();
-  };
-  injector.watchLeader(watching, onChange, step.during.length > 0 ? undefined : WATCH_SELDOM_MS);
-  return leaders;
 }
 
 /**

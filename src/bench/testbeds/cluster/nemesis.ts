@@ -6,7 +6,9 @@
  * in the end, so that never more nodes are away than the schedule allows.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { FaultInjector, InjectedCluster, Performed } from '../../../cluster/faults/injector.ts';
+import type { ControlledCluster } from '../../../cluster/admin/controlled-cluster.ts';
+import type { ClusterControl } from '../../../cluster/faults/control.ts';
+import type { ActionResult } from '../../../cluster/faults/injector.ts';
 import { type Action, describeAction, TRAITS } from '../../../cluster/model/action.ts';
 import { until } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
@@ -14,8 +16,8 @@ import type { ChaosFault } from '../../measure/result-schema.ts';
 import { type ChaosSchedule, type Episode, type Fault, meantFor } from '../../plan/chaos-schedule.ts';
 
 interface NemesisOptions {
-  readonly cluster: InjectedCluster;
-  readonly injector: FaultInjector;
+  readonly cluster: ControlledCluster;
+  readonly control: ClusterControl;
   readonly schedule: ChaosSchedule;
   /** The node that leads by the schedule, if another one may have taken over by itself meanwhile; null: the schedule knows who leads. */
   readonly plannedLeader: string | null;
@@ -23,7 +25,7 @@ interface NemesisOptions {
   readonly nowMs: () => number;
   readonly signal: AbortSignal;
   /** Called for each action after it has taken effect. */
-  readonly onAction: (action: Action, performed: Performed) => void;
+  readonly onAction: (action: Action, performed: ActionResult) => void;
 }
 
 /** How long a fault waits for what prevents it, before it is left out. */
@@ -78,19 +80,20 @@ export class Nemesis {
     }
     const held = [...victims, ...linksOf(fault), ...(TRAITS[fault.kind].isSingle ? [fault.kind] : [])];
     for (const name of held) this.#held.add(name);
-    let effect: Performed | null = null;
+    let effect: ActionResult | null = null;
     let beganMs: number | null = null;
     try {
       const begun = await this.#perform(fault.begin);
-      if (begun.isSeen) effect = begun;
+      if (begun.isObserved) effect = begun;
       beganMs = this.#options.nowMs();
       await this.#sleepUntil(beganMs + forMs);
       // Its node may have been told late, or have written nothing before.
-      if (effect === null && (await this.#options.injector.shows(fault.begin))) effect = { ...begun, detail: describeAction(fault.begin) };
+      if (effect === null && (await this.#options.control.isInForce(fault.begin)))
+        effect = { ...begun, detail: describeAction(fault.begin) };
       const ended = fault.end === null ? null : await this.#perform(fault.end);
-      if (ended?.isSeen && TRAITS[fault.begin.kind].isSeenLate) effect = ended;
-      const { leftBehind } = this.#options.injector;
-      if (leftBehind.length > 0) await this.#perform({ kind: 'restart', nodes: leftBehind.join() });
+      if (ended?.isObserved && TRAITS[fault.begin.kind].isSeenLate) effect = ended;
+      const diverged = this.#options.control.faults.restartableDiverged;
+      if (diverged.length > 0) await this.#perform({ kind: 'restart', nodes: diverged.join() });
       keep(beganMs, this.#options.nowMs(), effect?.detail ?? 'no effect was seen', effect !== null);
     } catch (error) {
       const message = error instanceof Error ? error.message : String(error);
@@ -106,15 +109,15 @@ export class Nemesis {
    * Carries out an action. Ignores a node that does not answer: a new leader gets the setting anyway, and so does a node that
    * restarts.
    */
-  async #perform(action: Action): Promise<Performed> {
-    const { injector, onAction } = this.#options;
+  async #perform(action: Action): Promise<ActionResult> {
+    const { control, onAction } = this.#options;
     try {
-      const performed = await injector.perform(action);
+      const performed = await control.perform(action);
       onAction(action, performed);
       return performed;
     } catch (error) {
       if (!TRAITS[action.kind].isTold || !(error instanceof KvctlError)) throw error;
-      return { detail: error.message, nodes: [], pairs: [], isSeen: false };
+      return { detail: error.message, nodes: [], pairs: [], isObserved: false };
     }
   }
 
@@ -132,10 +135,10 @@ export class Nemesis {
 
   /** Returns why the fault cannot begin now, or null if it can. Never more nodes are away than the schedule allows. */
   #obstacleTo(fault: Fault): string | null {
-    const { cluster, injector, schedule } = this.#options;
+    const { cluster, control, schedule } = this.#options;
     const { begin, victims } = fault;
     const { needs } = TRAITS[begin.kind];
-    const away = cluster.nodes.map(({ id }) => id).filter((id) => this.#held.has(id) || injector.isUnavailable(id));
+    const away = cluster.nodes.map(({ id }) => id).filter((id) => this.#held.has(id) || control.faults.isUnavailable(id));
     const busy = victims.find((id) => away.includes(id));
     if (busy !== undefined) return `left out: ${busy} was not back yet`;
     if (victims.length > 0 && away.length + victims.length > schedule.maxAway) return 'left out: a majority would not be left';
@@ -144,7 +147,7 @@ export class Nemesis {
     const taken = linksOf(fault).find((link) => this.#held.has(link));
     if (taken !== undefined) return `left out: the link between ${taken.replace(' ', ' and ')} was cut already`;
     if (this.#held.has(begin.kind)) return `left out: another fault of the kind ${begin.kind} was in force`;
-    return needs === 'leader' && injector.isUnavailable(cluster.leader.id) ? 'left out: the leader was away' : null;
+    return needs === 'leader' && control.faults.isUnavailable(cluster.leader.id) ? 'left out: the leader was away' : null;
   }
 
   async #sleepUntil(atMs: number): Promise<void> {

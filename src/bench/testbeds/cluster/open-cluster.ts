@@ -7,24 +7,22 @@
  */
 
 import { setMeasuredQuorum, settingsInForce } from '../../../cluster/admin/change-settings.ts';
-import { forgetRun, noteRun, type SettingsBefore, settingsBeforeKilled } from '../../../cluster/admin/settings-backup.ts';
+import type { ControlledCluster } from '../../../cluster/admin/controlled-cluster.ts';
+import { backUpSettings, dropSettingsBackup, type SettingsBefore, settingsBeforeKilled } from '../../../cluster/admin/settings-backup.ts';
 import { seldomUsedPort } from '../../../cluster/drivers/ports.ts';
 import { observeNodes } from '../../../cluster/drivers/select-driver.ts';
-import type { InjectedCluster } from '../../../cluster/faults/injector.ts';
 import { accessTo, type Cluster, failoverMsOf, optionOf, storeOf } from '../../../cluster/inspect/cluster-ref.ts';
+import { findLeader, requireLeader } from '../../../cluster/inspect/leader.ts';
 import { recoveryHints, rethrowWithHint } from '../../../cluster/inspect/liveness.ts';
-import { lookForLeader, requireLeader } from '../../../cluster/inspect/resolve-nodes.ts';
 import { removeTemporary, up, type WaitOptions } from '../../../cluster/lifecycle/up-down-restart.ts';
-import { linksFrom } from '../../../cluster/spec/runtime-settings.ts';
+import { decodeLinks, encodeLinks, linksFrom } from '../../../cluster/spec/runtime-settings.ts';
 import type { ClusterSpec } from '../../../cluster/spec/spec.ts';
 import type { ClusterState, NodeAddress } from '../../../cluster/state/state-file.ts';
 import { traitsOf } from '../../../databases/traits.ts';
-import { type Distribution, parseDistribution } from '../../../lib/distribution.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { majorityOf } from '../../../lib/majority.ts';
 import { suggest } from '../../../lib/suggested-command.ts';
 import type { NetworkRequest, NetworkResponse } from '../../../store/api/api.ts';
-import type { StoreName } from '../../../store/api/store.ts';
 import { KvClient } from '../../../store/client/kv-client.ts';
 import type { ClusterView } from '../../plan/plan.ts';
 import { newPrefix, removeBenchmarkKeys } from './benchmark-keys.ts';
@@ -32,11 +30,10 @@ import { newPrefix, removeBenchmarkKeys } from './benchmark-keys.ts';
 /** How long a node may take to report its settings, in ms. */
 const ANSWER_MS = 5_000;
 
-export interface ExperimentCluster extends InjectedCluster {
-  readonly store: StoreName;
+export interface ExperimentCluster extends ControlledCluster {
   readonly client: KvClient;
   /** True if these are kvctl's own nodes, as processes of this machine. */
-  readonly isHere: boolean;
+  readonly hasLocalNodes: boolean;
   /**
    * True if another node may lead at any time, because others use the cluster, too, or because its nodes replace a leader by themselves.
    */
@@ -70,7 +67,7 @@ export interface OpenOptions extends Pick<WaitOptions, 'entry' | 'waitTimeoutMs'
 export async function startTemporaryCluster(spec: ClusterSpec, options: OpenOptions): Promise<ExperimentCluster> {
   let state: ClusterState;
   try {
-    ({ state } = await up(spec, { ...options, isOwned: true, firstPort: seldomUsedPort() }));
+    ({ state } = await up(spec, { ...options, isTemporary: true, firstPort: seldomUsedPort() }));
   } catch (error) {
     // The logs of a start that the user interrupted are not needed.
     if (options.signal.aborted) await removeTemporary(spec.name);
@@ -83,7 +80,7 @@ export async function startTemporaryCluster(spec: ClusterSpec, options: OpenOpti
     name: spec.name,
     access,
     store: spec.store,
-    isHere: spec.target === 'local' && !traitsOf(spec.store).hasGateway,
+    hasLocalNodes: spec.target === 'local' && !traitsOf(spec.store).hasGateway,
     mayChangeLeader: failoverMsOf(state) > 0,
     entry,
     waitTimeoutMs,
@@ -100,19 +97,19 @@ export async function startTemporaryCluster(spec: ClusterSpec, options: OpenOpti
 export async function openRunningCluster(cluster: Cluster): Promise<ExperimentCluster> {
   const access = accessTo(cluster);
   const client = new KvClient(access);
-  const first = await findLeader(cluster);
+  const first = await requireOpenLeader(cluster);
   const before: SettingsBefore = {
     leader: first,
     seed: (await client.network(first.url)).seed,
     // If all followers are paused, none of them reports its link to the leader.
     ...(await settingsInForce({ ...cluster, leader: first }, new KvClient({ ...access, timeoutMs: ANSWER_MS }))),
   };
-  await noteRun(cluster, before);
+  await backUpSettings(cluster, before);
   const opened: ExperimentCluster = withFollowers({
     name: cluster.name,
     access,
     store: storeOf(cluster),
-    isHere: cluster.target === 'local' && !traitsOf(storeOf(cluster)).hasGateway,
+    hasLocalNodes: cluster.target === 'local' && !traitsOf(storeOf(cluster)).hasGateway,
     isRemote: cluster.target === 'remote',
     mayChangeLeader: true,
     client,
@@ -122,8 +119,8 @@ export async function openRunningCluster(cluster: Cluster): Promise<ExperimentCl
     requireRestorable: () => requireMajority(cluster, client, opened.leader, before.quorum),
     close: async (set) => {
       // Without settings of its own, the run has changed nothing.
-      if (set === null) await forgetRun(cluster);
-      const leader = await findLeader(cluster).catch(() => opened.leader);
+      if (set === null) await dropSettingsBackup(cluster);
+      const leader = await requireOpenLeader(cluster).catch(() => opened.leader);
       // Before the seed is restored, because the delays that follow depend on the number of writes since then.
       const remaining = await removeBenchmarkKeys({ client, leader, store: opened.store }, opened.keyPrefix);
       const failures = set === null ? remaining : [...remaining, ...(await restore({ cluster, client, leader }, before, set))];
@@ -143,7 +140,7 @@ export async function restoreAfterKilled(cluster: Cluster): Promise<string[] | n
   if (before === null) return null;
   const client = new KvClient(accessTo(cluster));
   try {
-    const leader = await findLeader(cluster);
+    const leader = await requireOpenLeader(cluster);
     return [
       ...(await restore({ cluster, client, leader }, before, null)),
       ...(await removeBenchmarkKeys({ client, leader, store: storeOf(cluster) })),
@@ -157,15 +154,15 @@ export async function restoreAfterKilled(cluster: Cluster): Promise<string[] | n
 async function requireMajority(cluster: Cluster, client: KvClient, leader: NodeAddress, quorum: number): Promise<void> {
   if (traitsOf(storeOf(cluster)).hasGateway) return;
   const { replicas } = await client.replicaStatus(leader.url);
-  const there = 1 + replicas.filter(({ is_up }) => is_up).length;
+  const responding = 1 + replicas.filter(({ is_up }) => is_up).length;
   const majority = majorityOf(cluster.nodes.length);
-  if (there >= majority) return;
-  const back = cluster.target === 'remote' ? [] : recoveryHints(cluster.name, await observeNodes(cluster));
+  if (responding >= majority) return;
+  const hints = cluster.target === 'remote' ? [] : recoveryHints(cluster.name, await observeNodes(cluster));
   // Where too few followers are left for that quorum, its writes would fail.
-  const ways = [...back, ...(quorum < there ? [`measure only the quorum that it has, with \`--quorums ${quorum}\``] : [])];
-  const found = `expected ${majority} of ${cluster.nodes.length} nodes to answer, but only ${there} answered`;
+  const remedies = [...hints, ...(quorum < responding ? [`measure only the quorum that it has, with \`--quorums ${quorum}\``] : [])];
+  const found = `expected ${majority} of ${cluster.nodes.length} nodes to answer, but only ${responding} answered`;
   const reason = 'with fewer than that a quorum that was raised cannot be lowered again';
-  throw new KvctlError('node_failed', `${found}, and ${reason}: ${ways.join(', or ')}`);
+  throw new KvctlError('node_failed', `${found}, and ${reason}: ${remedies.join(', or ')}`);
 }
 
 /** Adds `followers`, which changes whenever another node becomes the leader. */
@@ -184,23 +181,24 @@ function withFollowers(parts: Omit<ExperimentCluster, 'followers'>): ExperimentC
  */
 export async function viewRunningCluster(cluster: Cluster): Promise<ClusterView> {
   const client = new KvClient(accessTo(cluster));
-  const leader = await findLeader(cluster);
+  const leader = await requireOpenLeader(cluster);
   const network = await client.network(leader.url);
   const nodes = cluster.nodes.map(({ id, url }) => ({ id, url }));
-  const links = nodes.filter(({ id }) => id !== leader.id).map(({ id }) => ({ id, link: network.nodes[id] }));
+  const links = decodeLinks(network.nodes);
+  const followers = nodes.filter(({ id }) => id !== leader.id).map(({ id }) => ({ id, link: links.get(id) }));
   return {
     name: cluster.name,
     store: storeOf(cluster),
     seed: network.seed,
     nodes,
     leader: leader.id,
-    delays: new Map(links.map(({ id, link }) => [id, distributionOf(link?.delay ?? '0')])),
-    loss: Math.max(0, ...links.map(({ link }) => link?.loss ?? 0)),
+    delays: new Map(followers.map(({ id, link }) => [id, link?.delay ?? { kind: 'constant', value: 0 }])),
+    loss: Math.max(0, ...followers.map(({ link }) => link?.loss ?? 0)),
   };
 }
 
-async function findLeader(cluster: Cluster): Promise<NodeAddress> {
-  const found = await lookForLeader(cluster);
+async function requireOpenLeader(cluster: Cluster): Promise<NodeAddress> {
+  const found = await findLeader(cluster);
   const { leader } = found;
   const node = cluster.nodes.find(({ id }) => id === leader?.node);
   if (leader?.phase === 'open' && node !== undefined) return { id: node.id, url: node.url };
@@ -210,12 +208,6 @@ async function findLeader(cluster: Cluster): Promise<NodeAddress> {
   const advice =
     cluster.target === 'remote' ? status : `${status}, ${suggest('down', optionOf(cluster))} lets bench use a temporary cluster`;
   throw new KvctlError('not_ready', `cluster "${cluster.name}" runs, but ${what}: ${advice}`);
-}
-
-export function distributionOf(text: string): Distribution {
-  const parsed = parseDistribution(text);
-  if (parsed.ok) return parsed.value;
-  throw new KvctlError('unreachable', `expected the leader to name a delay: ${parsed.message}`);
 }
 
 /** A cluster, and where its settings are changed. */
@@ -231,12 +223,12 @@ interface LedCluster {
  */
 async function restore({ cluster, client, leader }: LedCluster, before: SettingsBefore, set: RunSettings | null): Promise<string[]> {
   const failures: string[] = [];
-  let isWhole = true;
+  let isRestored = true;
   const attempt = async (what: string, work: () => Promise<unknown>, remedy = '') => {
     try {
       await work();
     } catch (error) {
-      isWhole = false;
+      isRestored = false;
       failures.push(`could not restore ${what} (${error instanceof Error ? error.message : String(error)})${remedy}`);
     }
   };
@@ -253,28 +245,25 @@ async function restore({ cluster, client, leader }: LedCluster, before: Settings
   const restoreNetwork = async () => {
     const now = await client.network(leader.url);
     // A new leader has a link to the old one, which that did not report.
-    const own = Object.entries(now.nodes).filter(([id, link]) => isSameLink(link, set?.network.nodes[id] ?? link));
-    const links = own.flatMap(([id]) => {
-      const link = before.links.get(id);
-      return link === undefined ? [] : [[id, link] as const];
-    });
-    const seed = set === null || now.seed === set.network.seed ? { seed: before.seed } : {};
-    await client.setNetwork(leader.url, { ...seed, nodes: Object.fromEntries(links) });
-    if (own.length < Object.keys(now.nodes).length) failures.push('another client changed delays during the run, so they stay');
+    const unchanged = Object.keys(now.nodes).filter((id) => isSameLink(now.nodes[id], set?.network.nodes[id] ?? now.nodes[id]));
+    const nodes = encodeLinks(new Map([...before.links].filter(([id]) => unchanged.includes(id))));
+    const isSeedUnchanged = set === null || now.seed === set.network.seed;
+    await client.setNetwork(leader.url, isSeedUnchanged ? { seed: before.seed, nodes } : { nodes });
+    if (unchanged.length < Object.keys(now.nodes).length) failures.push('another client changed delays during the run, so they stay');
   };
   await attempt(`the network of seed ${before.seed}`, restoreNetwork);
-  // It may lead again.
+  // The first leader still has the network of the run, and may lead again.
   const { seed, leader: first } = before;
   if (leader.id !== first.id) await client.setNetwork(first.url, { seed, nodes: linksFrom(before, first.id) }).catch(() => undefined);
   // Otherwise other commands report what is left.
-  if (isWhole) await forgetRun(cluster);
+  if (isRestored) await dropSettingsBackup(cluster);
   return failures;
 }
 
 type Link = NetworkResponse['nodes'][string];
 
-function isSameLink(a: Link, b: Link): boolean {
-  return a.delay === b.delay && a.loss === b.loss;
+function isSameLink(a: Link | undefined, b: Link | undefined): boolean {
+  return a?.delay === b?.delay && a?.loss === b?.loss;
 }
 
 /** Partitions are left out: an experiment on a running cluster makes none, so any change of them was made by another user. */

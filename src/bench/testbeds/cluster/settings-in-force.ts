@@ -1,14 +1,15 @@
 /** The settings that are in force while a row is measured, and what another user changes meanwhile. */
 import { isDeepStrictEqual } from 'node:util';
+import { decodeLinks } from '../../../cluster/spec/runtime-settings.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 import { formatDelayMap, formatDelays } from '../../../lib/delay-plan.ts';
 import type { Distribution } from '../../../lib/distribution.ts';
 import type { NetworkResponse } from '../../../store/api/api.ts';
 import type { ClusterFacts } from '../../execute/recorder.ts';
-import { distributionOf, type ExperimentCluster, runSettingsOf } from './open-cluster.ts';
+import { type ExperimentCluster, runSettingsOf } from './open-cluster.ts';
 
 /** The settings in force, according to the leader. */
-export interface Conditions {
+export interface RowSettings {
   readonly quorum: number;
   readonly facts: ClusterFacts;
   /** The simulated delays of all followers, by node id. */
@@ -20,7 +21,7 @@ export interface Conditions {
  * Asks the leader for the settings in force. `down` names nodes that are known to be dead or paused, which the leader may not have
  * noticed yet.
  */
-export async function readConditions(cluster: ExperimentCluster, down: ReadonlySet<string> = new Set()): Promise<Conditions> {
+export async function readRowSettings(cluster: ExperimentCluster, down: ReadonlySet<string> = new Set()): Promise<RowSettings> {
   const { client, leader } = cluster;
   const [engine, network, { write_quorum: quorum }, { replicas }] = await Promise.all([
     traitsOf(cluster.store).hasGateway ? client.status(leader.url).then((status) => status.engine) : undefined,
@@ -28,8 +29,8 @@ export async function readConditions(cluster: ExperimentCluster, down: ReadonlyS
     client.quorum(leader.url),
     client.replicaStatus(leader.url),
   ]);
-  const links = Object.entries(network.nodes);
-  const delays = new Map(links.map(([id, { delay: text }]) => [id, distributionOf(text)]));
+  const links = [...decodeLinks(network.nodes)];
+  const delays = new Map(links.map(([id, { delay }]) => [id, delay]));
   const isUp = (id: string) =>
     replicas.some((replica) => replica.node === id && replica.is_up) && !network.nodes[id]?.is_partitioned && !down.has(id);
   const up = new Map([...delays].filter(([id]) => isUp(id)));
@@ -49,8 +50,11 @@ export async function readConditions(cluster: ExperimentCluster, down: ReadonlyS
 }
 
 /** Returns what another user has changed since these settings were in force. */
-export async function changesSince(cluster: ExperimentCluster, { quorum, up }: Conditions, network: NetworkResponse): Promise<string[]> {
-  const [{ quorum: now, up: upNow }, networkNow] = await Promise.all([readConditions(cluster), cluster.client.network(cluster.leader.url)]);
+export async function changesSince(cluster: ExperimentCluster, { quorum, up }: RowSettings, network: NetworkResponse): Promise<string[]> {
+  const [{ quorum: now, up: upNow }, networkNow] = await Promise.all([
+    readRowSettings(cluster),
+    cluster.client.network(cluster.leader.url),
+  ]);
   const returned = [...upNow.keys()].filter((id) => !up.has(id));
   const gone = [...up.keys()].filter((id) => !upNow.has(id));
   return [
@@ -62,7 +66,7 @@ export async function changesSince(cluster: ExperimentCluster, { quorum, up }: C
 }
 
 /** Returns the members of a row's result that say under which settings it was measured. */
-export function settingsFor({ quorum, up, delays }: Conditions) {
+export function settingsFor({ quorum, up, delays }: RowSettings) {
   const delay = up.size === delays.size ? formatDelayMap(up) : formatDelays({ all: null, perNode: up });
   return { quorum, delay, distributions: [...up.values()] };
 }

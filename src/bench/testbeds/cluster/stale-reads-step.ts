@@ -16,7 +16,7 @@ import { type StaleRead, stalePoints } from '../../measure/stale-reads.ts';
 import type { StaleStep } from '../../plan/plan.ts';
 import { traceSince } from './measure-step.ts';
 import { settleTimeoutMs } from './row-parity.ts';
-import { readConditions } from './settings-in-force.ts';
+import { readRowSettings } from './settings-in-force.ts';
 import type { StepContext } from './step-context.ts';
 
 /** Number of writers. More of them would put so much load on the cluster that it changes the results. */
@@ -25,12 +25,12 @@ const GIVE_UP_MS = 10_000;
 
 /** Returns a sentence about the results, or null if the run was interrupted. */
 export async function runStaleStep(context: StepContext, step: StaleStep): Promise<string | null> {
-  const { cluster, injector, plan, signal } = context;
-  const found = await readConditions(cluster, injector.unavailable);
+  const { cluster, control, plan, signal } = context;
+  const found = await readRowSettings(cluster, control.faults.unavailable);
   const quorum = step.quorum ?? found.quorum;
   const isOfDatabase = traitsOf(cluster.store).hasGateway;
   // PostgreSQL has one quorum for all writes.
-  if (isOfDatabase && quorum !== found.quorum) await injector.setQuorum(quorum);
+  if (isOfDatabase && quorum !== found.quorum) await control.settings.setQuorum(quorum);
   await cluster.client.setNetwork(cluster.leader.url, { seed: plan.seed });
   const before = await cluster.client.status(cluster.leader.url);
   const reads: StaleRead[] = [];
@@ -50,8 +50,8 @@ export async function runStaleStep(context: StepContext, step: StaleStep): Promi
     }
   };
   await Promise.all(Array.from({ length: writersOf(step) }, (_, place) => writer(place)));
-  await waitForParity(cluster, settleTimeoutMs(found.delays), signal, injector.unavailable);
-  if (isOfDatabase && quorum !== found.quorum) await injector.setQuorum(found.quorum);
+  await waitForParity(cluster, settleTimeoutMs(found.delays), signal, control.faults.unavailable);
+  if (isOfDatabase && quorum !== found.quorum) await control.settings.setQuorum(found.quorum);
   const trace = isOfDatabase
     ? reads.map(({ version }) => constantTrace(version, quorum, found.up))
     : await traceSince(cluster, before.head);

@@ -1,6 +1,7 @@
 /** What a step on a cluster needs: its run, and the present cluster with its faults. */
 
-import type { FaultInjector, Performed } from '../../../cluster/faults/injector.ts';
+import type { ClusterControl } from '../../../cluster/faults/control.ts';
+import type { ActionResult } from '../../../cluster/faults/injector.ts';
 import { type Action, describeAction } from '../../../cluster/model/action.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 import { pollFor } from '../../../io/wait.ts';
@@ -13,7 +14,7 @@ import type { ExperimentCluster } from './open-cluster.ts';
 
 export interface StepContext extends PlanRun {
   readonly cluster: ExperimentCluster;
-  readonly injector: FaultInjector;
+  readonly control: ClusterControl;
   /** The keys that earlier loads of this run have written to this cluster. */
   readonly writtenKeys: ReadonlySet<string>;
   /** Adds the keys of the acknowledged writes to `writtenKeys`. */
@@ -34,12 +35,12 @@ export function whyRefused(nodes: number, store: StoreName, down: number, quorum
 }
 
 /** Carries out an action on the cluster, and records when it took effect. Returns a description of the effect for people. */
-export async function perform({ cluster, injector, recorder, signal, nowMs }: StepContext, action: Action): Promise<string> {
+export async function perform({ cluster, control, recorder, signal, nowMs }: StepContext, action: Action): Promise<string> {
   // A node that has just come back may be refused at first.
-  const hasWorked = ({ nodes }: Performed) => action.kind !== 'promote' || nodes.includes(cluster.leader.id) || signal.aborted;
-  const performed = await pollFor(() => injector.perform(action), hasWorked, { withinMs: PROMOTE_MS, everyMs: POLL_MS });
+  const hasWorked = ({ nodes }: ActionResult) => action.kind !== 'promote' || nodes.includes(cluster.leader.id) || signal.aborted;
+  const performed = await pollFor(() => control.perform(action), hasWorked, { withinMs: PROMOTE_MS, everyMs: POLL_MS });
   if (!hasWorked(performed)) {
-    const why = whyRefused(cluster.nodes.length, cluster.store, injector.unavailable.size, injector.quorum);
+    const why = whyRefused(cluster.nodes.length, cluster.store, control.faults.unavailable.size, control.settings.quorum);
     throw new KvctlError('not_ready', `expected ${describeAction(action)} to work, but it was refused for ${PROMOTE_MS / 1000} s: ${why}`);
   }
   const { detail, nodes, pairs } = performed;

@@ -3,7 +3,7 @@
  * the run and removed, or one that runs and gets its settings back.
  */
 
-import { FaultInjector } from '../../../cluster/faults/injector.ts';
+import { ClusterControl } from '../../../cluster/faults/control.ts';
 import type { NetworkResponse } from '../../../store/api/api.ts';
 import type { Sample } from '../../../store/client/sample.ts';
 import type { PlanRun, StepOutcome, Testbed } from '../../execute/execute-plan.ts';
@@ -13,7 +13,7 @@ import { runDataStep, runParityStep, runWaitStep } from './data-steps.ts';
 import { runDurabilityStep } from './durability-step.ts';
 import { measureRow } from './measure-step.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
-import { readConditions } from './settings-in-force.ts';
+import { readRowSettings } from './settings-in-force.ts';
 import { runStaleStep } from './stale-reads-step.ts';
 import { perform, type StepContext } from './step-context.ts';
 import { warmUpCluster } from './warm-up.ts';
@@ -25,7 +25,7 @@ export class ClusterTestbed implements Testbed {
   readonly isDisposable: boolean;
   readonly #openCluster: OpenCluster;
   #cluster: ExperimentCluster | null;
-  #injector: FaultInjector | null = null;
+  #control: ClusterControl | null = null;
   /** The network as this run set it; null before. */
   #network: NetworkResponse | null = null;
   #run: PlanRun | null = null;
@@ -38,7 +38,7 @@ export class ClusterTestbed implements Testbed {
   }
 
   private constructor(plan: ExperimentPlan, cluster: ExperimentCluster, openCluster: OpenCluster) {
-    this.isDisposable = plan.cluster.kind === 'own';
+    this.isDisposable = plan.testbed.kind === 'temporary';
     this.#cluster = cluster;
     this.#openCluster = openCluster;
   }
@@ -47,26 +47,26 @@ export class ClusterTestbed implements Testbed {
     this.#run = run;
     const { plan, signal, recorder } = run;
     const cluster = this.#cluster as ExperimentCluster;
-    this.#injector = await FaultInjector.begin(cluster, signal);
-    if (plan.delay !== null) await this.#injector.setNetwork({ nodes: 'followers', delay: plan.delay, loss: null });
+    this.#control = await ClusterControl.open(cluster, signal);
+    if (plan.delay !== null) await this.#control.settings.setNetwork({ nodes: 'followers', delay: plan.delay, loss: null });
     this.#network = { ...(await cluster.client.network(cluster.leader.url)), seed: plan.seed };
-    recorder.cluster = (await readConditions(cluster)).facts;
-    const { quorum } = this.#injector;
+    recorder.cluster = (await readRowSettings(cluster)).facts;
+    const { quorum } = this.#control.settings;
     if (rowsOf(plan).some(({ set }) => set.quorum !== null && set.quorum !== quorum)) await cluster.requireRestorable();
     await this.#warmUp(cluster, run);
   }
 
-  async carryOut(step: Step, run: PlanRun): Promise<StepOutcome | null> {
+  async execute(step: Step, run: PlanRun): Promise<StepOutcome | null> {
     if (step.kind === 'cluster') return this.#rebuild(step, run);
-    const injector = this.#injector as FaultInjector;
+    const control = this.#control as ClusterControl;
     const context: StepContext = {
       ...run,
       cluster: this.#cluster as ExperimentCluster,
-      injector,
+      control,
       writtenKeys: this.#writtenKeys,
       noteWrites: (samples) => this.#noteWrites(samples),
     };
-    await injector.noticeLeader();
+    await control.leadership.refresh();
     switch (step.kind) {
       case 'measure':
         return done(await measureRow(context, step));
@@ -99,10 +99,10 @@ export class ClusterTestbed implements Testbed {
       await keeping?.catch((error: Error) => failures.push(`could not keep the logs of the nodes: ${error.message}`));
     }
     this.#cluster = null;
-    const set = this.#network === null || this.#injector === null ? null : { quorum: this.#injector.quorum, network: this.#network };
+    const set = this.#network === null || this.#control === null ? null : { quorum: this.#control.settings.quorum, network: this.#network };
     failures.push(...((await cluster?.close(set)) ?? []));
-    await this.#injector?.close();
-    this.#injector = null;
+    await this.#control?.close();
+    this.#control = null;
     return failures;
   }
 
@@ -111,7 +111,7 @@ export class ClusterTestbed implements Testbed {
     run.recorder.marks.endAll(run.nowMs());
     const cluster = await this.#openCluster(step);
     this.#cluster = cluster;
-    this.#injector = await FaultInjector.begin(cluster, run.signal);
+    this.#control = await ClusterControl.open(cluster, run.signal);
     await this.#warmUp(cluster, run);
     return { isMet: true, detail: step.title };
   }

@@ -10,7 +10,7 @@ import { quantileKth } from '../../stats/order-statistic.ts';
 import type { Connect } from '../../workload/connect.ts';
 import { type LoadOutcome, runLoad } from '../../workload/load-generator.ts';
 import type { TimedChange } from './load-segments.ts';
-import { type Conditions, readConditions } from './settings-in-force.ts';
+import { type RowSettings, readRowSettings } from './settings-in-force.ts';
 import { perform, type StepContext } from './step-context.ts';
 
 /** Estimated time that a request takes in addition to the delays, from which the number of connections follows. */
@@ -19,7 +19,7 @@ const COST_MS = 2;
 export interface TimedLoad extends LoadOutcome {
   readonly beganMs: Ms;
   /** The settings after each change of the quorum or the network. */
-  readonly settings: readonly TimedChange<Conditions>[];
+  readonly settings: readonly TimedChange<RowSettings>[];
   /** Resolves when all actions have ended, also those that come after the end of the load. Rejects with the first failure. */
   readonly actions: Promise<void>;
 }
@@ -41,21 +41,21 @@ export async function warmUp(context: StepContext, step: MeasureStep, quorum: nu
 }
 
 /** Sends the load and carries out the planned actions at their times. An action that fails ends the load. */
-export async function loadWith(context: StepContext, step: MeasureStep, { quorum, up }: Conditions, target: Connect): Promise<TimedLoad> {
+export async function loadWith(context: StepContext, step: MeasureStep, { quorum, up }: RowSettings, target: Connect): Promise<TimedLoad> {
   const { load } = step;
   const failure = new AbortController();
   const signal = AbortSignal.any([context.signal, failure.signal]);
   let actions: Promise<void> = Promise.resolve();
   let beganMs = 0;
-  const settings: TimedChange<Conditions>[] = [];
+  const settings: TimedChange<RowSettings>[] = [];
   const onChange = async () => {
     const fromMs = context.nowMs() - beganMs;
-    const found = await readConditions(context.cluster, context.injector.unavailable).catch(() => null);
+    const found = await readRowSettings(context.cluster, context.control.faults.unavailable).catch(() => null);
     if (found !== null) settings.push({ fromMs, found });
   };
   const onBegin = () => {
     beganMs = context.nowMs();
-    actions = carryOut(context, step, signal, { onChange, onFailure: () => failure.abort() });
+    actions = execute(context, step, signal, { onChange, onFailure: () => failure.abort() });
     // The caller awaits this promise only after the load, so a failure before that must not count as unhandled.
     actions.catch(() => undefined);
   };
@@ -92,7 +92,7 @@ export async function loadWith(context: StepContext, step: MeasureStep, { quorum
  * Carries out each action at its time, whether or not the one before has taken effect; only what is done to the
  * same node comes one after the other: it can lead only once it runs again. Returns when all have ended.
  */
-async function carryOut(
+async function execute(
   context: StepContext,
   { during, isSplit }: MeasureStep,
   signal: AbortSignal,

@@ -1,17 +1,18 @@
 /** Sends the initial warm-up of a cluster, as plan/warm-up.ts has planned it. */
 
 import { waitForParity } from '../../../cluster/parity/compare-replicas.ts';
+import { assert } from '../../../lib/assert.ts';
 import type { ReplicaStatus } from '../../../store/api/api.ts';
 import type { Sample } from '../../../store/client/sample.ts';
 import type { PlanRun } from '../../execute/execute-plan.ts';
 import { LAB_LOAD } from '../../plan/load.ts';
-import { rowsOf } from '../../plan/plan.ts';
+import { isOnCluster, rowsOf } from '../../plan/plan.ts';
 import { warmUpOf } from '../../plan/warm-up.ts';
 import { connectorOf } from '../../workload/connect.ts';
 import { type LoadSpec, runLoad } from '../../workload/load-generator.ts';
 import { type ExperimentCluster, runSettingsOf } from './open-cluster.ts';
 import { settleTimeoutMs } from './row-parity.ts';
-import { readConditions } from './settings-in-force.ts';
+import { readRowSettings } from './settings-in-force.ts';
 
 /**
  * V8 discards optimised code when it meets a new case. So the warm-up has all cases of a row: new connections, new settings, writes with
@@ -37,12 +38,13 @@ type SendWrites = (load: Required<Pick<LoadSpec, 'writes' | 'connections' | 'req
 /** Returns the requests that were made, when all followers have their writes and the delays are as before. */
 export async function warmUpCluster(cluster: ExperimentCluster, run: PlanRun): Promise<readonly Sample[]> {
   const { plan, signal } = run;
+  assert(isOnCluster(plan), 'only a plan for a cluster opens one');
   const { writes, keepsDelays } = warmUpOf(plan, cluster.store);
   if (writes === 0) return [];
   run.progress({ phase: 'warmup', done: 0 });
   const { concurrency, keys, valueBytes } = rowsOf(plan)[0]?.load ?? LAB_LOAD;
   const { client, leader, keyPrefix } = cluster;
-  const { delays, quorum } = await readConditions(cluster);
+  const { delays, quorum } = await readRowSettings(cluster);
   const before = runSettingsOf(await client.network(leader.url));
   const connect = await connectorOf(cluster, { quorum, delays: [] });
   let samples: readonly Sample[] = [];

@@ -9,16 +9,16 @@ import { DEFAULT_WARM_UP_WRITES } from '../../plan/warm-up.ts';
 
 /**
  * How a row is measured.
- * - `noted`: one write at a time, with the time until each replica has stored it
+ * - `single`: one write at a time, with the time until each replica has stored it
  * - `forecast`: computed from the writes of the first row
  * - `observed`: a write ends when the server reports enough replicas
  * - `waited`: the server itself waits
  * - `level`: commits with the server's own settings, for example at a level of PostgreSQL's `synchronous_commit`
  */
-export type MeasuringMethod = 'noted' | 'forecast' | 'observed' | 'waited' | 'level';
+export type MeasuringMethod = 'single' | 'forecast' | 'observed' | 'waited' | 'level';
 
 export interface DatabaseStep extends MeasureStep {
-  readonly way: MeasuringMethod;
+  readonly method: MeasuringMethod;
 }
 
 export interface DatabasePlan extends ExperimentPlan {
@@ -29,7 +29,7 @@ export interface DatabasePlan extends ExperimentPlan {
 
 interface DatabasePlanOptions {
   readonly found: FoundDatabase;
-  readonly rows: readonly { readonly quorum: number; readonly way: MeasuringMethod }[];
+  readonly rows: readonly { readonly quorum: number; readonly method: MeasuringMethod }[];
   /** Levels of `synchronous_commit` to measure as well. */
   readonly levels: readonly string[];
   readonly load: LoadOptions;
@@ -39,34 +39,39 @@ interface DatabasePlanOptions {
 
 /** The duration of a write that estimates assume. */
 const WRITE_MS: Ms = 20;
-const EDGES = ['preparing the database', 'leaving the database as it was'] as const;
-/** The sweep of the steps that are not rows of the table of quorums. */
-const NO_SWEEP = -1;
 
 export function planDatabase({ found, rows, levels, load, seed, initialWarmUp }: DatabasePlanOptions): DatabasePlan {
   const expectedMs = expectedLoadMs(load, WRITE_MS);
   const common = { kind: 'measure', load, set: { quorum: null, network: null }, during: [], modelMs: 0 } as const;
-  const ofRows = rows.map(({ quorum, way }): DatabaseStep => {
+  const ofRows = rows.map(({ quorum, method }): DatabaseStep => {
     const [step, label] = [`quorum=${quorum}`, `quorum ${quorum}`];
-    const title = way === 'forecast' ? `${label}, computed from the same writes` : label;
-    return { ...common, step, title, label, way, sweep: 0, value: `${quorum}`, quorum, expectedMs: way === 'forecast' ? 0 : expectedMs };
+    const title = method === 'forecast' ? `${label}, computed from the same writes` : label;
+    return {
+      ...common,
+      step,
+      title,
+      label,
+      method,
+      sweep: 0,
+      value: `${quorum}`,
+      quorum,
+      expectedMs: method === 'forecast' ? 0 : expectedMs,
+    };
   });
   const ofLevels = levels.map((level): DatabaseStep => {
     const step = `${levelNameOf(found.engine)}=${level}`;
-    return { ...common, step, title: step, label: step, way: 'level', sweep: NO_SWEEP, value: level, quorum: 0, expectedMs };
+    return { ...common, step, title: step, label: step, method: 'level', sweep: null, value: level, quorum: 0, expectedMs };
   });
   const steps = [...ofRows, ...ofLevels];
-  const { address: name, engine: store, replicas } = found;
-  const nodes = [{ id: 'n1', url: name }, ...replicas.map((replica) => ({ id: replica.id, url: replica.name }))];
   return {
     kind: 'bench',
     name: 'bench',
     why: '',
-    cluster: { kind: 'running', view: { name, store, seed, nodes, leader: 'n1', delays: new Map(), loss: 0, edges: EDGES } },
+    testbed: { kind: 'database' },
     seed,
     delay: null,
     initialWarmUp: initialWarmUp ?? DEFAULT_WARM_UP_WRITES.existingDatabase,
-    sweeps: [{ name: 'bench', parameter: 'quorum', store, values: rows.map(({ quorum }) => `${quorum}`), load }],
+    sweeps: [{ name: 'bench', parameter: 'quorum', store: found.engine, values: rows.map(({ quorum }) => `${quorum}`), load }],
     steps,
     expectations: [],
     accepted: { failures: false, inconclusive: false },
@@ -100,8 +105,8 @@ export function spaceProblem({ space }: Pick<FoundDatabase, 'space'>, { steps, i
 export const OBSERVED_WRITES = 50;
 
 /** Returns true if the step begins with `OBSERVED_WRITES` single writes, provided that the server reports when replicas have them. */
-export function forecastsFromLag({ way, quorum }: DatabaseStep): boolean {
-  return quorum === 0 && (way === 'observed' || way === 'waited');
+export function forecastsFromLag({ method, quorum }: DatabaseStep): boolean {
+  return quorum === 0 && (method === 'observed' || method === 'waited');
 }
 
 function describeUnmeasured({ initialWarmUp: writes, steps }: DatabasePlan): string[] {

@@ -46,7 +46,7 @@ export function databaseResult(
   { noted, levels, notApplying }: Findings,
 ): DatabaseResult {
   const { address, version, replicas, limits, outage, risk, waitsFor } = found;
-  const quorums = plan.steps.filter(({ way }) => way !== 'level').map(({ quorum }) => quorum);
+  const quorums = plan.steps.filter(({ method }) => method !== 'level').map(({ quorum }) => quorum);
   const held = quorums.filter((quorum) => quorum > 0).map((quorum) => ({ quorum, shares: heldAt(noted, quorum) }));
   return {
     address,
@@ -66,7 +66,7 @@ export function databaseResult(
       };
     }),
     ...(found.topology === undefined ? {} : { topology: completed(found.topology, plan, notApplying) }),
-    forecast: plan.steps.filter(({ way }) => way === 'forecast').map(({ quorum }) => quorum),
+    forecast: plan.steps.filter(({ method }) => method === 'forecast').map(({ quorum }) => quorum),
     // Runs of an older kvctl have it, which changed the setting of the server to compare.
     compared: [],
     ...(traitsOf(found.engine).locksRows ? rowLocks(plan, noted, quorums) : {}),

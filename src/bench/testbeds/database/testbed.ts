@@ -39,7 +39,7 @@ export class DatabaseTestbed implements Testbed {
   /** Aborts when the user interrupts the run, or when the server rejects a request. */
   #signal: AbortSignal;
   /** The writes that waited for no replica, with the time until each replica had stored them. */
-  #noted: readonly ObservedWrite[] = [];
+  #observedWrites: readonly ObservedWrite[] = [];
   /** Null until the server was asked. */
   #notApplying: readonly string[] | null = null;
   #written = 0;
@@ -61,12 +61,12 @@ export class DatabaseTestbed implements Testbed {
 
   /** What was measured before Ctrl-C is enough to compute the other quorums. */
   isComputed(step: Step): boolean {
-    return (step as DatabaseStep).way === 'forecast' && this.#noted.length > 0;
+    return this.#planned(step).method === 'forecast' && this.#observedWrites.length > 0;
   }
 
-  async carryOut(step: Step, run: PlanRun): Promise<StepOutcome | null> {
+  async execute(step: Step, run: PlanRun): Promise<StepOutcome | null> {
     try {
-      await this.#do(step as DatabaseStep, run);
+      await this.#executeStep(this.#planned(step), run);
     } catch (thrown) {
       if (thrown instanceof KvctlError) throw thrown;
       throw new KvctlError('unreachable', `the database stopped responding: ${(thrown as Error).message}`, {}, thrown);
@@ -79,7 +79,7 @@ export class DatabaseTestbed implements Testbed {
     return {
       ...result,
       database: databaseResult(this.#plan, this.#database, {
-        noted: this.#noted,
+        noted: this.#observedWrites,
         levels: this.#levels,
         notApplying: this.#notApplying ?? [],
       }),
@@ -92,15 +92,22 @@ export class DatabaseTestbed implements Testbed {
     return this.#database.close();
   }
 
-  async #do(step: DatabaseStep, run: PlanRun): Promise<void> {
+  /** Returns the step with the members that only the plan of a database has. */
+  #planned({ step: name }: Step): DatabaseStep {
+    const planned = this.#plan.steps.find(({ step }) => step === name);
+    if (planned === undefined) throw new Error(`the plan has no step ${name}`);
+    return planned;
+  }
+
+  async #executeStep(step: DatabaseStep, run: PlanRun): Promise<void> {
     const beganMs = run.nowMs();
-    switch (step.way) {
-      case 'noted':
+    switch (step.method) {
+      case 'single':
         try {
-          await this.#note(step, run);
+          await this.#observeSingleWrites(step, run);
         } finally {
           // What was measured before an error is a result, too.
-          if (this.#noted.length > 0) await this.#forecast(step, run, beganMs);
+          if (this.#observedWrites.length > 0) await this.#forecast(step, run, beganMs);
         }
         return;
       case 'forecast':
@@ -109,7 +116,7 @@ export class DatabaseTestbed implements Testbed {
       case 'waited':
         // The times of single writes are known only without others beside them.
         if (forecastsFromLag(step) && this.#database.lags !== undefined)
-          await this.#note({ ...step, load: { ...step.load, writes: OBSERVED_WRITES, durationMs: null } }, run);
+          await this.#observeSingleWrites({ ...step, load: { ...step.load, writes: OBSERVED_WRITES, durationMs: null } }, run);
         return this.#load(step, run);
       case 'level':
         return this.#measureLevel(step, run);
@@ -117,12 +124,12 @@ export class DatabaseTestbed implements Testbed {
   }
 
   /** Makes one write at a time, each when all replicas have stored the one before, so that the times belong to a single write. */
-  async #note(step: DatabaseStep, run: PlanRun): Promise<void> {
-    const noted: ObservedWrite[] = [];
-    this.#noted = noted;
+  async #observeSingleWrites(step: DatabaseStep, run: PlanRun): Promise<void> {
+    const observed: ObservedWrite[] = [];
+    this.#observedWrites = observed;
     await this.#oneByOne(step, run, this.#database.writer(0), async (sample) => {
       const lags = await this.#lags(sample.ok);
-      if (sample.phase === 'load' && !this.#signal.aborted) noted.push({ sample, lags });
+      if (sample.phase === 'load' && !this.#signal.aborted) observed.push({ sample, lags });
       return true;
     });
     if (!this.#signal.aborted) this.#notApplying ??= (await this.#database.notApplying?.(this.#signal)) ?? [];
@@ -172,12 +179,12 @@ export class DatabaseTestbed implements Testbed {
   }
 
   async #forecast(step: DatabaseStep, run: PlanRun, beganMs: Ms): Promise<void> {
-    const samples = forecast(this.#noted, step.quorum);
+    const samples = forecast(this.#observedWrites, step.quorum);
     await this.#keep(step, run, {
       samples,
-      trace: traceFromLag(this.#noted),
+      trace: traceFromLag(this.#observedWrites),
       beganMs,
-      parity: parityOfLastWrite(this.#database.found.replicas, this.#noted, step.quorum),
+      parity: parityOfLastWrite(this.#database.found.replicas, this.#observedWrites, step.quorum),
       load: { busy: 0, stillMs: 0, elapsedMs: samples.at(-1)?.endMs ?? 0, offeredMs: null, dropped: 0 },
     });
   }
@@ -223,11 +230,11 @@ export class DatabaseTestbed implements Testbed {
   }
 
   /** If the server cannot wait, a write is acknowledged when the server reports that enough replicas have stored it. */
-  #connect({ way, quorum }: DatabaseStep): LoadClient {
-    const writer = this.#database.writer(way === 'observed' ? 0 : quorum);
+  #connect({ method, quorum }: DatabaseStep): LoadClient {
+    const writer = this.#database.writer(method === 'observed' ? 0 : quorum);
     const put = async (key: string, valueText: string) => {
       const answer = this.#numbered(await writer.put(key, valueText, null));
-      if (way !== 'observed' || quorum === 0) return answer;
+      if (method !== 'observed' || quorum === 0) return answer;
       // If the server does not report the replicas, the write counts as stored by none.
       const lags = await this.#lags(answer.ok, quorum).catch((): Lags => new Map());
       const acknowledged = atQuorum(answer, lags, quorum);
@@ -332,14 +339,14 @@ export class DatabaseTestbed implements Testbed {
   #expectedWait(quorum: number): Ms | null {
     if (this.#database.stages === undefined) return null;
     if (quorum === 0) return 0;
-    const waits = this.#noted.map((write) => waitFor(write, quorum)).filter((ms) => ms !== null);
+    const waits = this.#observedWrites.map((write) => waitFor(write, quorum)).filter((ms) => ms !== null);
     return waits.length === 0 ? null : mean(waits);
   }
 
   #facts(): ClusterFacts {
     const { address, engine: store, version, settings, replicas } = this.#database.found;
     const medians = replicas.flatMap(({ id }) => {
-      const median = summarise(this.#noted.flatMap(({ lags }) => lags.get(id) ?? []))?.median;
+      const median = summarise(this.#observedWrites.flatMap(({ lags }) => lags.get(id) ?? []))?.median;
       return median === undefined ? [] : [[id, { kind: 'constant', value: Number(median.toFixed(1)) } satisfies Distribution] as const];
     });
     return {

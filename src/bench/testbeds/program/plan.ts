@@ -35,7 +35,7 @@ const ROW_MS = 5_000;
 /** How long the build and the start of a submission take, if its images are known. */
 const START_MS = 20_000;
 
-export function planLab({ name, isSubmission, leader, followers, quorums, load, seed, delay }: LabPlanOptions): LabPlan {
+export function planLab({ name, isSubmission, followers, quorums, load, seed, delay }: LabPlanOptions): LabPlan {
   const delays = followers.map(() => delay ?? NO_DELAY);
   const singleAt = hasSingleWrites({ quorums, delay }) ? quorums.find((quorum) => quorum > 0) : undefined;
   const steps = quorums.map((quorum): MeasureStep => {
@@ -58,17 +58,11 @@ export function planLab({ name, isSubmission, leader, followers, quorums, load, 
       expectedMs: ROW_MS + unmeasuredMs + expectedLoadMs(load, WRITE_MS + modelMs),
     };
   });
-  const edges = isSubmission
-    ? ([`building and starting ${visible(name)}`, 'removing its containers'] as const)
-    : (['looking at the servers', 'leaving the servers as they are'] as const);
   return {
     kind: 'bench',
     name: 'bench',
     why: '',
-    cluster: {
-      kind: 'running',
-      view: { name, store: 'lab', seed, nodes: [], leader, delays: new Map(), loss: 0, edges },
-    },
+    testbed: { kind: 'program', name, isStarted: isSubmission },
     seed,
     delay: null,
     sweeps: [{ name: 'bench', parameter: 'quorum', store: 'lab', values: quorums.map(String), load }],

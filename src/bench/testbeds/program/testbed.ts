@@ -51,7 +51,7 @@ export class LabTestbed implements Testbed {
     recorder.cluster = this.#facts();
   }
 
-  async carryOut(step: Step, run: PlanRun): Promise<StepOutcome | null> {
+  async execute(step: Step, run: PlanRun): Promise<StepOutcome | null> {
     if (step.kind !== 'measure') throw new Error('expected a plan that only measures');
     const { quorum } = step;
     run.progress({ phase: 'acting', text: `setting quorum ${quorum}` });
@@ -221,7 +221,7 @@ const NO_LOAD = {
 
 /** Returns the share of the machine's processors that are busy while no load is sent; null if that is not known. */
 async function othersInQuiet(signal: AbortSignal): Promise<number | null> {
-  const before = await readMachineTimes({ nodes: [], isHere: true });
+  const before = await readMachineTimes({ nodes: [], hasLocalNodes: true });
   await sleep(QUIET_MS, signal);
-  return othersBetween(before, await readMachineTimes({ nodes: [], isHere: true }));
+  return othersBetween(before, await readMachineTimes({ nodes: [], hasLocalNodes: true }));
 }

@@ -11,7 +11,7 @@ import { planScenario } from '../../../../src/bench/scenario/plan-scenario.ts';
 import { runDataStep, runWaitStep } from '../../../../src/bench/testbeds/cluster/data-steps.ts';
 import type { ExperimentCluster } from '../../../../src/bench/testbeds/cluster/open-cluster.ts';
 import type { StepContext } from '../../../../src/bench/testbeds/cluster/step-context.ts';
-import type { FaultInjector } from '../../../../src/cluster/faults/injector.ts';
+import type { ClusterControl } from '../../../../src/cluster/faults/control.ts';
 import type { NodeStatus, ReplicaStatus } from '../../../../src/store/api/api.ts';
 import { KvClient } from '../../../../src/store/client/kv-client.ts';
 import { FOLLOWS, STREAMS } from '../../../cluster/answers.ts';
@@ -31,8 +31,10 @@ async function run(text: string, script: Script, isClosed = false) {
   const controller = new AbortController();
   const cluster = { store: 'memory', client: new KvClient(), nodes, leader, followers } as Partial<ExperimentCluster> as ExperimentCluster;
   // The steps that are tested here inject no faults.
-  const injector = { noticeLeader: async () => undefined } as Partial<FaultInjector> as FaultInjector;
-  const context = { cluster, injector, recorder, signal: controller.signal } as Partial<StepContext> as StepContext;
+  const control = {
+    leadership: { refresh: async () => undefined } as Partial<ClusterControl['leadership']>,
+  } as Partial<ClusterControl> as ClusterControl;
+  const context = { cluster, control, recorder, signal: controller.signal } as Partial<StepContext> as StepContext;
   if (isClosed) await peer.close();
   const [step] = plan.value.steps as [DataStep | WaitStep];
   const outcome = step.kind === 'wait' ? runWaitStep(context, step) : runDataStep(context, step);

@@ -1,5 +1,5 @@
 /**
- * Finds the leader of a cluster, for every kind of cluster. It is the only place that decides this.
+ * The rules that decide from the statuses of nodes which one is the leader. leader.ts applies them to a cluster.
  *
  * An epoch is open only once a majority of all nodes has reached it. So a node that takes writes certainly leads if a majority
  * knows no newer epoch. All nodes are asked at once, and the result is returned as soon as it is certain, so a hanging node
@@ -13,7 +13,7 @@ import type { NodeStatus } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import type { NodeAddress } from '../state/state-file.ts';
 
-export interface Asking {
+export interface StatusQuery {
   readonly timeoutMs: Ms;
   /** Identifies the cluster where another one may be reached at the same addresses; null if that is not known. */
   readonly lineage?: string | null | undefined;
@@ -30,18 +30,18 @@ export interface Leadership {
   readonly answers: readonly NodeStatus[];
 }
 
-/** A leader speaks to its followers at least twice a second. */
-const HEARD_MS: Ms = 1_200;
+/** A leader sends heartbeats at least twice a second. */
+const RECENT_CONTACT_MS: Ms = 1_200;
 
-export async function findLeader(nodes: readonly NodeAddress[], asking: Asking): Promise<Leadership> {
-  const answers = await askNodes(nodes, asking, (some) => certainLeader(some, asking.isRemote) !== null);
+export async function findLeaderAmong(nodes: readonly NodeAddress[], query: StatusQuery): Promise<Leadership> {
+  const answers = await askNodes(nodes, query, (some) => certainLeader(some, query.isRemote) !== null);
   return { leader: leaderOf(answers), answers };
 }
 
 /** Returns the status of each node that answers, or as soon as they are enough, of those that have. */
 export async function askNodes(
   nodes: readonly NodeAddress[],
-  { timeoutMs, lineage = null }: Asking,
+  { timeoutMs, lineage = null }: StatusQuery,
   areEnough: (answers: readonly NodeStatus[]) => boolean = () => false,
 ): Promise<NodeStatus[]> {
   const client = new KvClient({ timeoutMs });
@@ -68,7 +68,7 @@ export function isNodeOf(lineage: string | null, id: string, answer: NodeStatus)
  * Returns the leader according to these answers: the node that takes writes in the newest epoch, unless it was replaced.
  * Otherwise returns the node that is about to lead; null if there is none.
  */
-export function leaderOf<Answer extends NodeStatus>(answers: readonly Answer[]): Answer | null {
+export function leaderOf<Status extends NodeStatus>(answers: readonly Status[]): Status | null {
   const open = answers.filter((answer) => answer.phase === 'open' && !isReplaced(answer, answers));
   const able = open.length > 0 ? open : answers.filter(({ role, phase }) => role === 'leader' && phase !== 'open');
   return newestOf(able);
@@ -79,9 +79,15 @@ export function certainLeader(answers: readonly NodeStatus[], isRemote = false):
   return newestOf(answers.filter((answer) => hasMajoritySupport(answer, answers, isRemote)));
 }
 
+/** Returns the leader if it accepts writes and no node has promised a newer epoch, which would soon replace it; otherwise null. */
+export function unchallengedLeader(answers: readonly NodeStatus[]): NodeStatus | null {
+  const leader = leaderOf(answers);
+  return leader?.phase === 'open' && leader.epoch === newestOf(answers)?.epoch ? leader : null;
+}
+
 /** Returns the answer with the newest epoch, and of several the last one; null if there is none. */
-export function newestOf<Answer extends NodeStatus>(answers: readonly Answer[]): Answer | null {
-  return answers.reduce<Answer | null>((best, next) => (best === null || next.epoch >= best.epoch ? next : best), null);
+export function newestOf<Status extends NodeStatus>(answers: readonly Status[]): Status | null {
+  return answers.reduce<Status | null>((best, next) => (best === null || next.epoch >= best.epoch ? next : best), null);
 }
 
 /**
@@ -107,13 +113,15 @@ function hasMajoritySupport(
   if (phase !== 'open') return false;
   // One process speaks for all nodes of a database.
   if (traitsOf(store).hasGateway) return true;
-  const obeying = new Set(answers.filter((answer) => answer.epoch <= epoch && !answer.is_blank).map(({ node }) => node));
-  if (isRemote) for (const { node, is_up, silent_ms } of replicas) if (is_up && (silent_ms ?? HEARD_MS) < HEARD_MS) obeying.add(node);
-  return obeying.size >= majorityOf(members.length);
+  const supporters = new Set(answers.filter((answer) => answer.epoch <= epoch && !answer.is_blank).map(({ node }) => node));
+  if (isRemote)
+    for (const { node, is_up, silent_ms } of replicas)
+      if (is_up && (silent_ms ?? RECENT_CONTACT_MS) < RECENT_CONTACT_MS) supporters.add(node);
+  return supporters.size >= majorityOf(members.length);
 }
 
 /**
- * Returns why none of the nodes takes over by itself; null as long as one may. They say so themselves, once they have looked around.
+ * Returns why none of the nodes takes over by itself; null as long as one may. Each node reports that after its pre-vote.
  * @param running the nodes that run, if that is known: then the caller does not wait until they have looked for a leader
  */
 export function explainMissingFailover(answers: readonly NodeStatus[], running: readonly string[] | null = null): string | null {

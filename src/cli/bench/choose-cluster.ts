@@ -7,10 +7,11 @@ import { ClusterTestbed } from '../../bench/testbeds/cluster/testbed.ts';
 import { type Cluster, storeOf } from '../../cluster/inspect/cluster-ref.ts';
 import { isRunning } from '../../cluster/inspect/liveness.ts';
 import { DEFAULT_NAME } from '../../cluster/spec/names.ts';
-import { DEFAULT_SEED, parseSpec } from '../../cluster/spec/spec.ts';
+import { type ClusterSpecInput, parseDelayOption, parseSpec } from '../../cluster/spec/spec.ts';
 import { clusterPaths } from '../../cluster/state/paths.ts';
 import { readState } from '../../cluster/state/state-file.ts';
 import { sameProcess } from '../../io/process.ts';
+import type { DelayPlan } from '../../lib/delay-plan.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { count } from '../../lib/text.ts';
@@ -18,21 +19,14 @@ import type { Context } from '../context.ts';
 import { usage } from '../options/parsers.ts';
 import { clusterOf } from '../target.ts';
 
-export interface ClusterChoiceOptions {
-  readonly followers?: number;
-  readonly delay?: string;
-  readonly store?: string;
-  readonly port?: number;
-  readonly seed?: number;
-  readonly target?: string;
-}
+export type ClusterChoiceOptions = Pick<ClusterSpecInput, 'followers' | 'delay' | 'store' | 'port' | 'seed' | 'target'>;
 
 /** `open` is absent for a cluster that is made for the run. */
 interface ChosenCluster extends Pick<MeasureOptions, 'open'> {
   readonly cluster: ClusterChoice;
   readonly seed: number;
   /** The delay to set on a running cluster during the run; null to leave it. */
-  readonly delay: string | null;
+  readonly delay: DelayPlan | null;
 }
 
 /**
@@ -55,7 +49,7 @@ export async function chooseCluster(context: Context, options: ClusterChoiceOpti
     return {
       cluster: { kind: 'running', view },
       seed: options.seed ?? view.seed,
-      delay: options.delay ?? null,
+      delay: options.delay === undefined ? null : parseDelayOption(options.delay),
       open: (plan) => ClusterTestbed.open(plan, () => openRunningCluster(cluster)),
     };
   }
@@ -64,8 +58,8 @@ export async function chooseCluster(context: Context, options: ClusterChoiceOpti
   if (/^\d+$/.test(name) && readState(clusterPaths(name)) === null)
     throw usage(`-n: expected the name of a cluster, got ${name}; the option for the number of writes is --writes ${name}`);
   if (name !== DEFAULT_NAME) context.out.note(`no cluster "${name}" runs: one is made for this run`);
-  const spec = parseSpec({ seed: DEFAULT_SEED, ...options, name: temporaryName('bench') });
-  return { cluster: { kind: 'own', spec }, seed: spec.seed, delay: null };
+  const spec = parseSpec({ ...options, name: temporaryName('bench') });
+  return { cluster: { kind: 'temporary', spec }, seed: spec.seed, delay: null };
 }
 
 /** The next run would measure what a killed one has left, and take it for the settings of the user. */
@@ -89,17 +83,15 @@ async function runningCluster(context: Context): Promise<Cluster | null> {
 
 function requireFit(cluster: Cluster, { followers, store, port, target: wanted }: ClusterChoiceOptions): void {
   const { name, target, nodes } = cluster;
-  const own = { followers: nodes.length - 1, store: storeOf(cluster), port: target === 'remote' ? null : nodes[0]?.port };
-  const found = [
-    ...(wanted === undefined || wanted === target ? [] : [`its target is ${target}, asked for ${wanted}`]),
-    ...(followers === undefined || followers === own.followers
-      ? []
-      : [`it has ${count(own.followers, 'follower')}, asked for ${followers}`]),
-    ...(store === undefined || store === own.store ? [] : [`its store is ${own.store}, asked for ${store}`]),
-    ...(port === undefined || port === own.port
-      ? []
-      : [own.port == null ? '--port cannot be used with --leader' : `its first port is ${own.port}, asked for ${port}`]),
-  ];
+  const firstPort = target === 'remote' ? undefined : nodes[0]?.port;
+  const found: string[] = [];
+  if (wanted !== undefined && wanted !== target) found.push(`its target is ${target}, asked for ${wanted}`);
+  if (followers !== undefined && followers !== nodes.length - 1)
+    found.push(`it has ${count(nodes.length - 1, 'follower')}, asked for ${followers}`);
+  if (store !== undefined && store !== storeOf(cluster)) found.push(`its store is ${storeOf(cluster)}, asked for ${store}`);
+  if (port !== undefined && port !== firstPort) {
+    found.push(firstPort === undefined ? '--port cannot be used with --leader' : `its first port is ${firstPort}, asked for ${port}`);
+  }
   if (found.length === 0) return;
   const leave = 'leave these options out to measure it as it is';
   const advice =

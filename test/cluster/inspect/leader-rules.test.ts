@@ -1,6 +1,6 @@
 /** Who leads, by what the nodes say of themselves and of each other. */
 import { expect, onTestFinished, test } from 'vitest';
-import { certainLeader, explainMissingFailover, findLeader, isReplaced, leaderOf } from '../../../src/cluster/inspect/find-leader.ts';
+import { certainLeader, explainMissingFailover, findLeaderAmong, isReplaced, leaderOf } from '../../../src/cluster/inspect/leader-rules.ts';
 import type { NodeStatus } from '../../../src/store/api/api.ts';
 import { answerJson, scriptedPeer } from '../../store/client/scripted-peer.ts';
 import { FOLLOWS, STREAMS } from '../answers.ts';
@@ -66,7 +66,7 @@ test('a hanging node causes no delay, and a wrong node or another server does no
     start('n5', follows('n5', 'n2', 3)),
   ]);
   // The test ends before this time is over.
-  const { leader, answers } = await findLeader(nodes, { timeoutMs: 600_000 });
+  const { leader, answers } = await findLeaderAmong(nodes, { timeoutMs: 600_000 });
   expect(leader?.node).toBe('n2');
   expect(answers.map(({ node }) => node).sort()).toEqual(['n2', 'n3', 'n5']);
 });

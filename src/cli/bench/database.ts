@@ -3,6 +3,7 @@
 import { checkLoad, type LoadOptions } from '../../bench/plan/load.ts';
 import { describeDatabase, planDatabase, spaceProblem } from '../../bench/testbeds/database/plan.ts';
 import { DatabaseTestbed } from '../../bench/testbeds/database/testbed.ts';
+import { DEFAULT_SEED } from '../../cluster/spec/spec.ts';
 import { type Address, parseAddress } from '../../databases/address.ts';
 import { openExisting } from '../../databases/databases.ts';
 import { type ExternalDatabase, type FoundDatabase, requireWritable } from '../../databases/existing.ts';
@@ -12,14 +13,16 @@ import { list } from '../../lib/text.ts';
 import type { Zones } from '../../lib/zones.ts';
 import { MEASURED_DATABASES } from '../../store/api/store.ts';
 import type { Context } from '../context.ts';
+import { runRepeatedly } from '../experiment/repeat-runs.ts';
+import { type ExperimentOptions, runExperiment } from '../experiment/run-experiment.ts';
 import { type RowLimit, withLimits } from '../options/fail-on.ts';
 import { orUsage, usage } from '../options/parsers.ts';
 import { withZones } from '../options/zones.ts';
 import { afterwards } from '../views/plan.ts';
-import { runRepeatedly } from './repeat-runs.ts';
-import { type ExperimentOptions, runExperiment } from './run-experiment.ts';
+import type { BenchMode } from './mode.ts';
+import { type BenchOptions, LATENCY_OPTIONS, loadOf } from './options.ts';
 
-export interface DatabaseOptions extends Pick<ExperimentOptions, 'out' | 'openReport'> {
+interface DatabaseRequest extends Pick<ExperimentOptions, 'out' | 'openReport'> {
   /** The address as it was typed. */
   readonly database: string;
   readonly quorums: readonly number[] | null;
@@ -35,12 +38,38 @@ export interface DatabaseOptions extends Pick<ExperimentOptions, 'out' | 'openRe
   readonly isForecast: boolean;
 }
 
-/** Returns the exit code. Throws `usage`, `unreachable` and `not_ready`. */
-export async function benchDatabase(context: Context, options: DatabaseOptions): Promise<number> {
+export const DATABASE_MODE: BenchMode<DatabaseRequest> = {
+  selectedBy: '--database',
+  options: [...LATENCY_OPTIONS, 'database', 'separateLoads', 'zones', 'initialWarmup'],
+  prepare,
+  run,
+};
+
+function prepare({ remote }: Context, options: BenchOptions): DatabaseRequest {
+  if (remote !== null) throw usage('--leader cannot be used with --database');
+  const { database = '', quorums = null, seed = DEFAULT_SEED, runs = 1, out, failOn, zones } = options;
+  return {
+    database,
+    quorums,
+    seed,
+    runs,
+    out,
+    failOn,
+    zones,
+    load: loadOf(options, 1),
+    isForecast: options.dryRun ?? false,
+    hasSeparateLoads: options.separateLoads ?? false,
+    openReport: options.open,
+    initialWarmUp: options.initialWarmup,
+  };
+}
+
+/** Throws `usage`, `unreachable` and `not_ready`. */
+async function run(context: Context, options: DatabaseRequest): Promise<number> {
   const { load, seed, runs, isForecast, out, openReport } = options;
   const address = orUsage(parseAddress(options.database), '--database: ');
   orUsage(checkLoad(load, (field) => `--${field.replace('_', '-')}`));
-  const { found, levels } = await look(address);
+  const { found, levels } = await inspect(address);
   if (!isForecast) requireWritable(found);
   const planned = planDatabase({ found, load, seed, rows: rowsOf(found, options), levels, initialWarmUp: options.initialWarmUp });
   const limited = withLimits(planned, options.failOn);
@@ -61,12 +90,12 @@ export async function benchDatabase(context: Context, options: DatabaseOptions):
     description,
     out,
     openReport,
-    open: async ({ seed: own }) => new DatabaseTestbed({ ...plan, seed: own }, await openExisting(address)),
+    open: async (repeated) => new DatabaseTestbed({ ...plan, seed: repeated.seed }, await openExisting(address)),
   };
   return runs === 1 ? runExperiment(context, experiment) : runRepeatedly(context, experiment, runs);
 }
 
-async function look(address: Address): Promise<Pick<ExternalDatabase, 'found' | 'levels'>> {
+async function inspect(address: Address): Promise<Pick<ExternalDatabase, 'found' | 'levels'>> {
   const database = await openExisting(address);
   await database.close();
   return database;
@@ -81,7 +110,7 @@ function hasOneSetting({ onlyQuorum, hasQuorumPerWrite }: Pick<StoreTraits, 'onl
   return onlyQuorum === null && !hasQuorumPerWrite;
 }
 
-function rowsOf(found: FoundDatabase, { quorums: wanted, hasSeparateLoads, load }: DatabaseOptions): readonly DatabaseRow[] {
+function rowsOf(found: FoundDatabase, { quorums: wanted, hasSeparateLoads, load }: DatabaseRequest): readonly DatabaseRow[] {
   const { replicas, engine, alwaysWaits = false } = found;
   const traits = traitsOf(engine);
   const { title, onlyQuorum, hasQuorumPerWrite } = traits;
@@ -93,7 +122,7 @@ function rowsOf(found: FoundDatabase, { quorums: wanted, hasSeparateLoads, load 
     const majority = onlyQuorum(replicas.length);
     if (wanted !== null && `${wanted}` !== `${majority}`)
       throw usage(`--quorums: expected ${majority}, because ${title} always waits for a majority, got ${wanted}`);
-    return [{ quorum: majority, way: 'waited' }];
+    return [{ quorum: majority, method: 'waited' }];
   }
   const { most, why } = quorumLimit(engine, replicas.length);
   const quorums = wanted ?? Array.from({ length: most + 1 }, (_, quorum) => quorum);
@@ -103,16 +132,16 @@ function rowsOf(found: FoundDatabase, { quorums: wanted, hasSeparateLoads, load 
     throw usage(`--quorums: quorum ${highest} cannot be measured, because kvctl does not see all replicas: ${found.limits.join('; ')}`);
   if (highest > most) throw usage(`--quorums: expected at most ${most}${reason}, got ${highest}`);
   const isOneByOne = load.concurrency === 1 && load.rate === null && load.readShare === 0;
-  const way = hasQuorumPerWrite ? 'waited' : wayWithoutQuorum(hasSeparateLoads, isOneByOne, load);
+  const method = hasQuorumPerWrite ? 'waited' : methodWithoutQuorum(hasSeparateLoads, isOneByOne, load);
   // All rows of a table have the same load.
-  const first = isOneByOne || way === 'forecast' ? 'noted' : way;
-  return [{ quorum: 0, way: first }, ...quorums.filter((quorum) => quorum > 0).map((quorum): DatabaseRow => ({ quorum, way }))];
+  const first = isOneByOne || method === 'forecast' ? 'single' : method;
+  return [{ quorum: 0, method: first }, ...quorums.filter((quorum) => quorum > 0).map((quorum): DatabaseRow => ({ quorum, method }))];
 }
 
 /** Returns how the quorums of a server are measured that has one setting for all writes. Throws `usage`. */
-function wayWithoutQuorum(hasSeparateLoads: boolean, isOneByOne: boolean, { rate, readShare }: LoadOptions): DatabaseRow['way'] {
-  if (hasSeparateLoads) return isOneByOne ? 'noted' : 'observed';
+function methodWithoutQuorum(hasSeparateLoads: boolean, isOneByOne: boolean, { rate, readShare }: LoadOptions): DatabaseRow['method'] {
+  if (hasSeparateLoads) return isOneByOne ? 'single' : 'observed';
   if (rate === null && readShare === 0) return 'forecast';
   const name = rate === null ? '--read-share' : '--rate';
-  throw usage(`${name}: expected only with --separate-loads, which measures each quorum with a load of its own`);
+  throw usage(`${name} requires --separate-loads, which measures each quorum with a separate load`);
 }

@@ -1,0 +1,124 @@
+/**
+ * The default mode of `kvctl bench`: measures a cluster of kvctl at each write quorum. With several engines it measures one cluster of
+ * each, and with several numbers of followers one cluster of etcd for each number.
+ */
+import { packageRoot } from '#entry';
+import { describePlan, planExperiment, planSizes } from '../../bench/plan/command-plans.ts';
+import { type ClusterChoice, type ClusterExperiment, followerCount, storeOfCluster } from '../../bench/plan/plan.ts';
+import { nodeIds, parseSpec } from '../../cluster/spec/spec.ts';
+import { traitsOf } from '../../databases/traits.ts';
+import { hasComposeFile } from '../../labs/submission/files.ts';
+import { EXIT } from '../../lib/errors.ts';
+import { suggest } from '../../lib/suggested-command.ts';
+import type { Context } from '../context.ts';
+import { runRepeatedly } from '../experiment/repeat-runs.ts';
+import { type ExperimentOptions, runExperiment } from '../experiment/run-experiment.ts';
+import { storesOf } from '../options/engine.ts';
+import { withLimits } from '../options/fail-on.ts';
+import { orUsage, usage } from '../options/parsers.ts';
+import { withInitialWarmUp } from '../options/warm-up.ts';
+import { type PlacedNode, withZones } from '../options/zones.ts';
+import { showForecast } from '../views/forecast.ts';
+import { afterwards } from '../views/plan.ts';
+import { chooseCluster, temporaryName } from './choose-cluster.ts';
+import { firstCluster, withImpliedOptions } from './cluster-options.ts';
+import type { BenchMode } from './mode.ts';
+import { type BenchOptions, CLUSTER_OPTIONS, LATENCY_OPTIONS, loadOf } from './options.ts';
+
+interface ClusterRequest extends ExperimentOptions {
+  readonly plan: ClusterExperiment;
+  readonly runs: number;
+  /** True for `--dry-run`, which starts nothing. */
+  readonly isForecast: boolean;
+}
+
+export const CLUSTER_MODE: BenchMode<ClusterRequest> = {
+  selectedBy: 'a cluster of kvctl',
+  options: [...LATENCY_OPTIONS, ...CLUSTER_OPTIONS, 'zones', 'initialWarmup'],
+  prepare,
+  run,
+};
+
+async function prepare(context: Context, given: BenchOptions): Promise<ClusterRequest> {
+  if (process.cwd() !== packageRoot && hasComposeFile(process.cwd())) {
+    context.out.note(`this directory has a Compose file: ${suggest('bench .')} measures its program, and this run measures nodes of kvctl`);
+  }
+  const options = await withImpliedOptions(context, given);
+  const { waitTimeout, out, open: openReport, runs = 1, dryRun: isForecast = false } = options;
+  const planned = await planRun(context, options);
+  let plan = withInitialWarmUp(planned.plan, options.initialWarmup);
+  plan = withLimits(plan, options.failOn);
+  plan = withZones(plan, options.zones, nodesOf(plan.testbed));
+  return { ...planned, plan, description: describePlan(plan), waitTimeout, out, openReport, runs, isForecast };
+}
+
+async function run(context: Context, { runs, isForecast, ...experiment }: ClusterRequest): Promise<number> {
+  const { plan } = experiment;
+  if (isForecast) {
+    context.out.result(showForecast(context.out, plan, [...describePlan(plan, runs), ...afterwards(experiment)], runs));
+    return EXIT.ok;
+  }
+  if (runs === 1) return runExperiment(context, experiment);
+  return runRepeatedly(context, experiment, runs, (seed) => describePlan({ ...plan, seed }));
+}
+
+/** Returns the plan and, for a running cluster, how to open it. */
+async function planRun(context: Context, options: BenchOptions): Promise<Pick<ClusterRequest, 'plan' | 'open'>> {
+  const { engine: engines = [], followers: sizes = [] } = options;
+  if (engines.length > 1) return { plan: planEngineComparison(context, options) };
+  if (sizes.length > 1) return { plan: planSizeComparison(context, options) };
+  const load = loadOf(options);
+  const { cluster, seed, delay, ...opener } = await chooseCluster(context, firstCluster(options), options.dryRun);
+  const plan = orUsage(planExperiment({ cluster, seed, delay, quorums: quorumsFor(cluster, options), load }));
+  return { plan, ...opener };
+}
+
+/** Returns the quorums to measure; null for the default of the planner. */
+function quorumsFor(cluster: ClusterChoice, { quorums, zones, engine }: BenchOptions): readonly number[] | null {
+  const { title, onlyQuorum } = traitsOf(storeOfCluster(cluster));
+  const followers = followerCount(cluster);
+  if (onlyQuorum !== null) {
+    const majority = onlyQuorum(followers);
+    if (quorums === undefined || `${quorums}` === `${majority}`) return [majority];
+    const advice = 'omit --quorums, and measure several numbers of followers with --followers 2,4,6';
+    throw usage(`--quorums: expected ${majority}, because ${title} always waits for a majority, got ${quorums}: ${advice}`);
+  }
+  if (quorums !== undefined) return quorums;
+  // With one follower, the choice is between asynchronous and synchronous replication.
+  const wantsAdvice = zones !== undefined || (engine !== undefined && cluster.kind === 'temporary');
+  return wantsAdvice && followers === 1 ? [0, 1] : null;
+}
+
+/** Plans one temporary cluster of etcd for each number of followers. */
+function planSizeComparison({ remote }: Context, options: BenchOptions): ClusterExperiment {
+  const { followers: sizes = [], quorums, engine: engines = [] } = options;
+  const [store = 'sqlite'] = storesOf(engines);
+  const { title, onlyQuorum } = traitsOf(store);
+  if (onlyQuorum === null)
+    throw usage(
+      '--followers takes several numbers only with --engine etcd: use a scenario with `sweep: { followers: [2, 4] }` to compare other clusters',
+    );
+  if (remote !== null) throw usage('--leader cannot be used with several numbers of --followers, which need temporary clusters');
+  if (quorums !== undefined)
+    throw usage(`--quorums cannot be used with several numbers of --followers, because ${title} always waits for a majority`);
+  const spec = parseSpec({ ...firstCluster(options), name: temporaryName('bench') });
+  return orUsage(planSizes(spec, sizes, loadOf(options)));
+}
+
+/** Plans one temporary cluster for each engine, even if a cluster is running. */
+function planEngineComparison({ remote }: Context, options: BenchOptions): ClusterExperiment {
+  const { engine: engines = [], followers: sizes = [], quorums = null, store, ...others } = options;
+  if (remote !== null) throw usage('--leader cannot be used with several engines, which need temporary clusters');
+  const stores = storesOf(engines, store);
+  const withFixedQuorum = stores.find((each) => traitsOf(each).onlyQuorum !== null);
+  if (withFixedQuorum !== undefined)
+    throw usage(`--engine: ${withFixedQuorum} cannot be compared with other engines, because its quorum is fixed`);
+  if (sizes.length > 1) throw usage(`--followers: expected one number with several engines, got ${sizes}`);
+  const spec = parseSpec({ ...firstCluster({ ...others, followers: sizes }), store: stores[0], name: temporaryName('bench') });
+  const cluster: ClusterChoice = { kind: 'temporary', spec };
+  return orUsage(planExperiment({ cluster, stores, seed: spec.seed, delay: null, quorums, load: loadOf(options) }));
+}
+
+function nodesOf(cluster: ClusterChoice): readonly PlacedNode[] {
+  return cluster.kind === 'running' ? cluster.view.nodes : nodeIds(cluster.spec.followers).map((id) => ({ id }));
+}

@@ -1,0 +1,30 @@
+/** Chooses the mode of `kvctl bench`, and rejects the options that it does not take. */
+import type { Context } from '../context.ts';
+import { flagOf, usage } from '../options/parsers.ts';
+import { programOf } from '../options/program.ts';
+import { CLUSTER_MODE } from './cluster.ts';
+import { DATABASE_MODE } from './database.ts';
+import { DURABILITY_MODE } from './durability.ts';
+import type { BenchMode } from './mode.ts';
+import { type BenchOptions, givenOptions } from './options.ts';
+import { PROGRAM_MODE } from './program.ts';
+import { RESTORE_MODE } from './restore.ts';
+
+const MODES: readonly BenchMode[] = [CLUSTER_MODE, DURABILITY_MODE, DATABASE_MODE, PROGRAM_MODE, RESTORE_MODE];
+
+/** Throws `usage`. */
+export function chooseMode(context: Context, options: BenchOptions, directory: string | undefined): BenchMode {
+  const mode = selectedMode(context, options, directory);
+  const rejected = givenOptions(options).find((name) => !mode.options.includes(name));
+  if (rejected === undefined) return mode;
+  if (mode !== CLUSTER_MODE) throw usage(`${flagOf(rejected)} cannot be used with ${mode.selectedBy}`);
+  const selectors = MODES.filter((other) => other.options.includes(rejected)).map((other) => other.selectedBy);
+  throw usage(`${flagOf(rejected)} requires ${selectors.join(' or ')}`);
+}
+
+function selectedMode(context: Context, options: BenchOptions, directory: string | undefined): BenchMode {
+  if (programOf(context, options, directory) !== null) return PROGRAM_MODE;
+  if (options.database !== undefined) return DATABASE_MODE;
+  if (options.restore) return RESTORE_MODE;
+  return options.durability ? DURABILITY_MODE : CLUSTER_MODE;
+}

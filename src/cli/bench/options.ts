@@ -1,0 +1,225 @@
+/** The options of `kvctl bench`, in the groups of its help. modes.ts checks which of them may be used together. */
+
+import { type Command, Option } from 'commander';
+import { parseQuorums } from '../../bench/plan/command-plans.ts';
+import { executorOf, LAB_LOAD, type LoadOptions, MAX_CLOSED_LOOP_REQUESTS, MAX_RATE, MAX_VALUE_BYTES } from '../../bench/plan/load.ts';
+import { TARGETS } from '../../cluster/spec/names.ts';
+import { DEFAULT_DELAY, DEFAULT_FOLLOWERS, DEFAULT_SEED } from '../../cluster/spec/spec.ts';
+import type { LabNode } from '../../labs/servers.ts';
+import { fail, ok, type Result } from '../../lib/result.ts';
+import { parseZones, type Zones } from '../../lib/zones.ts';
+import { BUILTIN_STORES } from '../../store/api/store.ts';
+import { ENGINE_CHOICES, parseEngines } from '../options/engine.ts';
+import { collectPeers } from '../options/external-servers.ts';
+import { parseRowLimit, type RowLimit } from '../options/fail-on.ts';
+import { duration, formerName, integer, parsedBy, path, repeatable, share, usage } from '../options/parsers.ts';
+import { initialWarmUpOption } from '../options/warm-up.ts';
+
+export interface BenchOptions {
+  readonly quorums?: readonly number[];
+  readonly seed?: number;
+  readonly out?: string;
+  readonly open?: boolean;
+
+  readonly writes?: number;
+  readonly duration?: number;
+  readonly concurrency?: number;
+  readonly rate?: number;
+  readonly keys: number;
+  readonly valueBytes: number;
+  readonly readShare: number;
+  readonly warmup: number;
+  readonly initialWarmup?: number;
+  readonly runs?: number;
+  readonly failOn: readonly RowLimit[];
+  readonly dryRun?: boolean;
+
+  readonly followers?: readonly number[];
+  readonly delay?: string;
+  /** A file with the output of `ping`, or that text itself. */
+  readonly ping?: string;
+  readonly zones?: Zones;
+  readonly store?: string;
+  readonly engine?: readonly string[];
+  readonly port?: number;
+  readonly target?: string;
+  readonly waitTimeout?: number;
+  readonly restore?: boolean;
+
+  readonly durability?: boolean;
+  readonly trials?: number;
+
+  readonly database?: string;
+  readonly separateLoads?: boolean;
+
+  readonly follower?: readonly LabNode[];
+  readonly quorumCmd?: string;
+  readonly mapping?: string;
+  readonly trust?: boolean;
+}
+
+export type BenchOption = keyof BenchOptions;
+
+/** The options as commander has parsed them. */
+export type TypedBenchOptions = BenchOptions & { readonly quorum?: readonly number[] };
+
+/** The options that every mode takes which measures latencies. */
+export const LATENCY_OPTIONS: readonly BenchOption[] = [
+  'quorums',
+  'seed',
+  'out',
+  'open',
+  'writes',
+  'duration',
+  'concurrency',
+  'rate',
+  'keys',
+  'valueBytes',
+  'readShare',
+  'warmup',
+  'runs',
+  'failOn',
+  'dryRun',
+];
+
+/** The options that describe a temporary cluster. */
+export const CLUSTER_OPTIONS: readonly BenchOption[] = ['followers', 'delay', 'ping', 'store', 'engine', 'port', 'target', 'waitTimeout'];
+
+export const DEFAULT_TRIALS = 20;
+/** Each trial takes about a second. */
+const MAX_TRIALS = 10_000;
+const MAX_RUNS = 100;
+/**
+ * Half of the default delays, to save time. They are still long compared with a round trip, so that few records leave the leader
+ * besides those that the quorum waits for.
+ */
+export const DURABILITY_DELAY = '0-500';
+/** Each write is kept in memory until the report is made, with some hundred bytes. */
+const MAX_WRITES = 10_000_000;
+
+export function addBenchOptions(command: Command): void {
+  const separateLoads = new Option('--separate-loads', 'write separately for each quorum of an SQL database');
+  command
+    .optionsGroup('Every benchmark:')
+    .option(
+      '--quorums <list>',
+      'quorums to measure, in this order: 1-5 or 1,3,5 (default: 1 to the number of followers)',
+      parsedBy(parseQuorums),
+    )
+    .addOption(new Option('--quorum <list>', 'the same as --quorums').argParser(parsedBy(parseQuorums)).conflicts('quorums'))
+    .option('--seed <n>', `seed of keys and delays (default: ${DEFAULT_SEED}, or the cluster's)`, integer(0))
+    .option('--out <dir>', 'directory of the run (default: runs/<time>-bench)', path)
+    .option('--open', 'open the report in the browser');
+  command
+    .optionsGroup('Load and limits (not with --durability):')
+    .option('--writes <n>', `writes per quorum (default: ${LAB_LOAD.writes}, or no limit with --duration)`, integer(1))
+    .option('--duration <duration>', 'duration per quorum, for example 30s', duration)
+    .option(
+      '--concurrency <n>',
+      `requests in flight (default: ${LAB_LOAD.concurrency}, or 1 with --database)`,
+      integer(1, MAX_CLOSED_LOOP_REQUESTS),
+    )
+    .option('--rate <n>', 'requests per second, sent without waiting for responses (open loop)', parsedBy(parseRate))
+    .option('--keys <n>', 'number of keys', integer(1), LAB_LOAD.keys)
+    .option('--value-bytes <n>', 'size of each value in bytes', integer(0, MAX_VALUE_BYTES), LAB_LOAD.valueBytes)
+    .option('--read-share <share>', 'additional reads, as a fraction of all requests, for example 0.5', share, LAB_LOAD.readShare)
+    .addOption(initialWarmUpOption())
+    .option('--warmup <n>', 'further unmeasured writes before each quorum', integer(0), LAB_LOAD.warmup)
+    .option('--runs <n>', 'repeat the whole benchmark n times and show the spread between runs', integer(1, MAX_RUNS))
+    .addOption(
+      repeatable(
+        '--fail-on <limit>',
+        'exit with 99 if a row exceeds this limit, for example "p(95)>200" in ms (repeatable)',
+        parsedBy(parseRowLimit),
+      ),
+    )
+    .option('--dry-run', 'print the estimated latency of each quorum, and start nothing');
+  command
+    .optionsGroup('A cluster of kvctl (the default):')
+    .option(
+      '--followers <n>',
+      `followers of the temporary cluster (default: ${DEFAULT_FOLLOWERS}); with --engine etcd also a list, 2,4,6`,
+      parsedBy(parseSizes),
+    )
+    .option(
+      '--delay <delays>',
+      'simulated round-trip time to each follower in ms; ' +
+        `exceptions follow: 0-1000,n2=5,n3=lognormal:20,0.5 (default: ${DEFAULT_DELAY}; a running cluster keeps its own)`,
+    )
+    .option('--ping <file>', 'delays from the output of `ping`, one host per follower; - reads stdin')
+    .option('--zones <list>', 'which nodes fail together, for example n1=a,n2=a,n3=b', parsedBy(parseZones))
+    .addOption(new Option('--store <kind>', 'store of the temporary cluster (default: sqlite)').choices(BUILTIN_STORES))
+    .option('--engine <list>', `store or database, or several: ${ENGINE_CHOICES.join(',')}`, parsedBy(parseEngines))
+    .option('--port <port>', 'port of n1 of the temporary cluster', integer(0))
+    .addOption(new Option('--target <kind>', 'where the temporary cluster runs (default: local)').choices(TARGETS))
+    .option('--wait-timeout <duration>', 'timeout for the nodes to become ready (default: 30s)', duration)
+    .option('--restore', 'restore the settings that a killed run has left, and measure nothing');
+  command
+    .optionsGroup('Lost writes, on a temporary cluster:')
+    .option(
+      '--durability',
+      `count lost writes: kill the leader at the ack, promote a follower, read the write (delay: ${DURABILITY_DELAY})`,
+    )
+    .option('--trials <n>', `trials per quorum and kind of promotion (default: ${DEFAULT_TRIALS})`, integer(1, MAX_TRIALS));
+  command
+    .optionsGroup('An existing database:')
+    .option('--database <url>', 'benchmark an existing database, for example postgres://bench@db1.internal/test (docs/choose-a-quorum.md)')
+    .addOption(separateLoads)
+    .addOption(formerName('--change-settings', separateLoads));
+  command
+    .optionsGroup('Your own program, as a directory or with --leader URL:')
+    .option('--follower <url>', 'followers of running servers, for example URL,name=URL', collectPeers)
+    .option('--quorum-cmd <command>', 'with --follower: a shell command that sets the quorum {quorum}, for example by a restart')
+    .option('--mapping <file>', 'description of an HTTP API that is not detected (docs/check.md)', path)
+    .option('--trust', 'run a Compose file without restrictions');
+}
+
+/** Returns the options with `--quorum` as `--quorums`. */
+export function withoutAliases({ quorum, ...options }: TypedBenchOptions): BenchOptions {
+  return quorum === undefined ? options : { ...options, quorums: quorum };
+}
+
+const DEFAULTS: Partial<BenchOptions> = {
+  keys: LAB_LOAD.keys,
+  valueBytes: LAB_LOAD.valueBytes,
+  readShare: LAB_LOAD.readShare,
+  warmup: LAB_LOAD.warmup,
+  runs: 1,
+};
+
+/** Returns the options that differ from their defaults. */
+export function givenOptions(options: BenchOptions): BenchOption[] {
+  const names = Object.keys(options) as BenchOption[];
+  return names.filter((name) => {
+    const value = options[name];
+    return Array.isArray(value) ? value.length > 0 : value !== DEFAULTS[name];
+  });
+}
+
+/** Returns the load of each row. Throws `usage`. */
+export function loadOf(options: BenchOptions, defaultConcurrency = LAB_LOAD.concurrency): LoadOptions {
+  const { concurrency = defaultConcurrency, keys, valueBytes, readShare, warmup } = options;
+  const durationMs = options.duration ?? null;
+  const writes = options.writes ?? (durationMs === null ? LAB_LOAD.writes : null);
+  if (durationMs === null && (writes ?? 0) > MAX_WRITES) {
+    throw usage(`--writes: expected at most ${MAX_WRITES} without --duration, because all are kept in memory, got ${writes}`);
+  }
+  const rate = options.rate ?? null;
+  const executor = executorOf({ rate, writes });
+  return { ...LAB_LOAD, executor, writes, durationMs, concurrency, keys, valueBytes, readShare, rate, warmup };
+}
+
+/** Parses requests per second. Fractions are allowed, for one request every ten seconds. */
+function parseRate(text: string): Result<number> {
+  const value = /^\d+(\.\d+)?$/.test(text) ? Number(text) : Number.NaN;
+  return value > 0 && value <= MAX_RATE
+    ? ok(value)
+    : fail(`expected requests per second above 0, like 50 or 0.5, got ${JSON.stringify(text)}`);
+}
+
+/** Parses `5` or `2,4,6`. */
+function parseSizes(text: string): Result<readonly number[]> {
+  const sizes = text.split(',').map(Number);
+  const isValid = /^ *\d+ *(, *\d+ *)*$/.test(text) && new Set(sizes).size === sizes.length;
+  return isValid ? ok(sizes) : fail(`expected a number of followers, or several with commas between them, got ${JSON.stringify(text)}`);
+}

@@ -1,0 +1,66 @@
+/** `kvctl bench DIRECTORY` and `kvctl bench --leader URL --follower URL`: measures the user's own program. */
+import { describeLab } from '../../bench/testbeds/program/plan.ts';
+import { DEFAULT_SEED } from '../../cluster/spec/spec.ts';
+import { assert } from '../../lib/assert.ts';
+import { EXIT } from '../../lib/errors.ts';
+import type { Context } from '../context.ts';
+import { opening, type ProgramLoad, planProgram } from '../experiment/bench-program.ts';
+import { runRepeatedly } from '../experiment/repeat-runs.ts';
+import { type ExperimentOptions, runExperiment } from '../experiment/run-experiment.ts';
+import { type RowLimit, withLimits } from '../options/fail-on.ts';
+import { type Program, programOf } from '../options/program.ts';
+import { afterwards } from '../views/plan.ts';
+import type { BenchMode } from './mode.ts';
+import { type BenchOptions, LATENCY_OPTIONS, loadOf } from './options.ts';
+
+interface ProgramRequest extends ProgramLoad, Pick<ExperimentOptions, 'out' | 'openReport'> {
+  readonly program: Program;
+  readonly runs: number;
+  readonly failOn: readonly RowLimit[];
+  /** True for `--dry-run`, which only reads the Compose file. */
+  readonly isForecast: boolean;
+}
+
+export const PROGRAM_MODE: BenchMode<ProgramRequest> = {
+  selectedBy: 'your own program',
+  options: [...LATENCY_OPTIONS, 'delay', 'follower', 'quorumCmd', 'mapping', 'trust'],
+  prepare,
+  run,
+};
+
+function prepare(context: Context, options: BenchOptions, directory?: string): ProgramRequest {
+  const { quorums = null, delay = null, seed = DEFAULT_SEED, runs = 1, dryRun: isForecast = false, open: openReport } = options;
+  const { mapping, trust, follower, quorumCmd, out, failOn } = options;
+  const program = programOf(context, options, directory);
+  assert(program !== null, 'this mode is chosen only for a program');
+  return {
+    program,
+    mapping,
+    trust,
+    follower,
+    quorumCmd,
+    quorums,
+    delay,
+    load: loadOf(options),
+    seed,
+    runs,
+    isForecast,
+    out,
+    openReport,
+    failOn,
+  };
+}
+
+/** Throws `usage`, `node_failed` and `no_engine`. */
+async function run(context: Context, request: ProgramRequest): Promise<number> {
+  const { program, runs, isForecast, failOn, out, openReport } = request;
+  const planned = await planProgram(context, program, request);
+  const plan = withLimits(planned.plan, failOn);
+  const description = [...describeLab(planned.about, plan), ...afterwards({ out, openReport })];
+  if (isForecast) {
+    context.out.result({ table: () => description.join('\n'), json: { ...planned.about, expected_ms: plan.expectedMs } });
+    return EXIT.ok;
+  }
+  const experiment: ExperimentOptions = { plan, description, out, openReport, open: opening(planned) };
+  return runs === 1 ? runExperiment(context, experiment) : runRepeatedly(context, experiment, runs);
+}

@@ -1,0 +1,114 @@
+/**
+ * Keeps `cluster.leader` of an experiment up to date, across promotions and failovers. No other code assigns it.
+ *
+ * Each new leader gets the desired network, because it may have missed changes while it was a follower.
+ */
+import { until } from '../../io/wait.ts';
+import { KvctlError } from '../../lib/errors.ts';
+import type { Ms } from '../../lib/units.ts';
+import type { KvClient } from '../../store/client/kv-client.ts';
+import { failoverMsOf } from '../inspect/cluster-ref.ts';
+import { watchLeader } from '../inspect/leader.ts';
+import { askNodes, findLeaderAmong, unchallengedLeader } from '../inspect/leader-rules.ts';
+import { loadState, type NodeAddress } from '../state/state-file.ts';
+import { ADMIN_TIMEOUT_MS, type ControlledCluster } from './controlled-cluster.ts';
+import type { DesiredSettings } from './desired-settings.ts';
+
+export interface LeaderTrackerParts {
+  readonly cluster: ControlledCluster;
+  readonly client: KvClient;
+  readonly settings: DesiredSettings;
+  readonly signal: AbortSignal;
+  /** Returns the nodes that are neither killed nor paused. A request to another one would wait until its timeout. */
+  readonly responsiveNodes: () => readonly NodeAddress[];
+}
+
+export const PROMOTION_TIMEOUT_MS: Ms = 3_000;
+const ELECTION_TIMEOUT_MS: Ms = 30_000;
+const POLL_MS: Ms = 20;
+const WATCH_INTERVAL_MS: Ms = 50;
+
+export class LeaderTracker {
+  readonly #parts: LeaderTrackerParts;
+  /** The node that this process promoted last, until `watch` sees a new leader. */
+  #promoted: string | null = null;
+
+  constructor(parts: LeaderTrackerParts) {
+    this.#parts = parts;
+  }
+
+  /** Records that this process is about to promote the node, so that `watch` does not report it as a failover. */
+  expectPromotion(id: string): void {
+    this.#promoted = id;
+  }
+
+  /** Records the leader, and sends it the network. */
+  async setLeader(leader: NodeAddress): Promise<void> {
+    this.#parts.cluster.leader = leader;
+    await this.#parts.settings.sendToLeader();
+  }
+
+  /** Calls `onChange` for each new leader, until `signal` aborts. */
+  watch(
+    signal: AbortSignal,
+    onChange: (leader: NodeAddress, isFailover: boolean) => void | Promise<void>,
+    everyMs = WATCH_INTERVAL_MS,
+  ): void {
+    const { cluster, client, settings } = this.#parts;
+    let reported = cluster.leader;
+    watchLeader(cluster.nodes, { client, isRemote: cluster.isRemote, everyMs, signal }, async (leader) => {
+      if (leader.id === reported.id) return;
+      const isFailover = this.#promoted !== leader.id;
+      this.#promoted = null;
+      reported = leader;
+      cluster.leader = leader;
+      // The load moves to the new leader first, so that sending the network does not lengthen the measured outage.
+      await onChange(leader, isFailover);
+      await settings.sendToLeader();
+    });
+  }
+
+  /**
+   * Detects a failover that has happened since the last call.
+   * @param withinMs how long to wait if no node accepts writes
+   */
+  async refresh(withinMs: Ms = 0): Promise<void> {
+    const { cluster, signal, responsiveNodes } = this.#parts;
+    const findOpenLeader = async () => {
+      const { leader } = await findLeaderAmong(responsiveNodes(), { timeoutMs: ADMIN_TIMEOUT_MS, isRemote: cluster.isRemote });
+      return leader?.phase === 'open' ? (cluster.nodes.find(({ id }) => id === leader.node) ?? null) : null;
+    };
+    const leader = await until(findOpenLeader, { withinMs, everyMs: POLL_MS, signal });
+    if (leader !== null && leader.id !== cluster.leader.id) await this.setLeader(leader);
+  }
+
+  /**
+   * Waits until a node leads, and returns its epoch. Without automatic failover, promotes one node after the other until then.
+   * The caller sends the leader its settings. Throws `not_ready`.
+   */
+  async ensureLeader(): Promise<number> {
+    const { cluster, client, signal, responsiveNodes } = this.#parts;
+    const hasFailover = failoverMsOf(loadState(cluster.name)) > 0;
+    let attempts = 0;
+    const findOrPromote = async () => {
+      signal.throwIfAborted();
+      const statuses = await askNodes(responsiveNodes(), { timeoutMs: ADMIN_TIMEOUT_MS });
+      const found = unchallengedLeader(statuses);
+      const leader = cluster.nodes.find(({ id }) => id === found?.node);
+      if (found !== null && leader !== undefined) {
+        cluster.leader = leader;
+        return found.epoch;
+      }
+      if (hasFailover) return null;
+      const candidate = cluster.nodes[attempts % cluster.nodes.length];
+      attempts += 1;
+      if (candidate !== undefined && statuses.some(({ node }) => node === candidate.id)) {
+        await client.promote(candidate.url, { timeout_ms: PROMOTION_TIMEOUT_MS }).catch(() => undefined);
+      }
+      return null;
+    };
+    const epoch = await until(findOrPromote, { withinMs: ELECTION_TIMEOUT_MS, everyMs: POLL_MS, signal });
+    if (epoch !== null) return epoch;
+    throw new KvctlError('not_ready', `no node became the leader within ${ELECTION_TIMEOUT_MS / 1000} s: see the logs of the nodes`);
+  }
+}

@@ -1,0 +1,155 @@
+/** Finds, awaits and watches the leader of a cluster, on this machine or elsewhere. leader-rules.ts decides which node that is. */
+import { type PollOptions, pollFor, sleep } from '../../io/wait.ts';
+import { KvctlError } from '../../lib/errors.ts';
+import { majorityOf } from '../../lib/majority.ts';
+import { suggest } from '../../lib/suggested-command.ts';
+import type { Ms } from '../../lib/units.ts';
+import type { NodeStatus } from '../../store/api/api.ts';
+import { KvClient } from '../../store/client/kv-client.ts';
+import { observeNodes } from '../drivers/select-driver.ts';
+import { nameOption } from '../spec/names.ts';
+import { type ClusterState, lacksGateway, type NodeAddress } from '../state/state-file.ts';
+import { adviceFor, type Cluster, failoverMsOf, optionOf, REMOTE_RESPONSE_TIMEOUT_MS, type RemoteCluster } from './cluster-ref.ts';
+import { certainLeader, explainMissingFailover, findLeaderAmong, type Leadership, newestOf } from './leader-rules.ts';
+
+/** Timeout for the status of a node of this machine. A node that hangs causes a delay only if it is the leader. */
+const STATUS_TIMEOUT_MS: Ms = 1_500;
+
+/** Asks all running nodes once which one leads. */
+export async function findLeader(cluster: Cluster, withinMs: Ms = Number.POSITIVE_INFINITY): Promise<Leadership> {
+  if (cluster.target === 'remote') {
+    const timeoutMs = Math.min(withinMs, REMOTE_RESPONSE_TIMEOUT_MS);
+    return findLeaderAmong(cluster.nodes, { timeoutMs, lineage: cluster.lineage, isRemote: true });
+  }
+  return findLeaderAmong(await runningNodes(cluster), { timeoutMs: Math.min(withinMs, STATUS_TIMEOUT_MS) });
+}
+
+async function runningNodes(cluster: ClusterState): Promise<NodeAddress[]> {
+  return (await observeNodes(cluster)).filter(({ state }) => state === 'running').map(({ node }) => node);
+}
+
+export interface LeaderWait extends PollOptions {
+  /**
+   * `failover` waits only while an automatic failover may still succeed. `start` also waits for nodes that were just started, and for a
+   * node that is opening its epoch.
+   */
+  readonly during: 'failover' | 'start';
+  /** Returns the cluster for each further attempt, because nodes may be restarted meanwhile. */
+  readonly reload?: () => Cluster;
+  /** Called once, if the first attempt does not end the wait. */
+  readonly onWait?: () => void;
+}
+
+/** The shortest timeout of an attempt during a failover, however little time is left. */
+const MIN_ATTEMPT_MS: Ms = 200;
+
+/** Returns when a leader accepts writes, when none can be expected any more, or when the time is over. */
+export async function waitForLeader(cluster: Cluster, wait: LeaderWait): Promise<Leadership> {
+  const deadlineMs = performance.now() + wait.withinMs;
+  const leftMs = () => deadlineMs - performance.now();
+  const attempt = async (current: Cluster) => {
+    const found = await findLeader(current, wait.during === 'failover' ? Math.max(MIN_ATTEMPT_MS, leftMs()) : undefined);
+    return { found, isFinal: found.leader?.phase === 'open' || !(await isLeaderExpected(current, found, wait.during)) };
+  };
+  const first = await attempt(cluster);
+  if (first.isFinal) return first.found;
+  wait.onWait?.();
+  const retry = () => attempt(wait.reload?.() ?? cluster);
+  return (await pollFor(retry, ({ isFinal }) => isFinal, { ...wait, withinMs: leftMs() })).found;
+}
+
+async function isLeaderExpected(cluster: Cluster, { leader, answers }: Leadership, during: LeaderWait['during']): Promise<boolean> {
+  const hasFailover = failoverMsOf(cluster) > 0;
+  if (during === 'failover' && !hasFailover) return false;
+  // The processes of a cluster elsewhere cannot be observed.
+  const running = cluster.target === 'remote' ? null : (await runningNodes(cluster)).map(({ id }) => id);
+  const mayFailOver = hasFailover && explainMissingFailover(answers, running) === null;
+  if (during === 'failover' || running === null) return mayFailOver;
+  const isStarting = answers.length < running.length;
+  const isOpening = leader !== null && whyStuck(leader, answers) === null;
+  return isStarting || (running.length >= majorityOf(cluster.nodes.length) && (isOpening || mayFailOver));
+}
+
+/** Returns why a node that tries to lead will not without an operator; null if it may, or if other nodes may take over. */
+export function whyStuck(candidate: NodeStatus, answers: readonly NodeStatus[]): string | null {
+  const { node, phase, members, failover } = candidate;
+  if (phase !== 'looking' || candidate.is_blank) return null;
+  const lost = answers.filter((answer) => answer.is_blank || answer.is_outdated).map((answer) => answer.node);
+  if (members.length - lost.length < majorityOf(members.length)) return `${lost.sort().join(', ')} lost stored writes`;
+  return candidate.is_outdated && !failover ? `${node} lost stored writes` : null;
+}
+
+export interface LeaderWatch {
+  readonly client: KvClient;
+  /** See `StatusQuery`. */
+  readonly isRemote?: boolean | undefined;
+  readonly everyMs: Ms;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Polls each node separately until aborted, so that a paused node does not delay the others. Calls `onLeader` after each response
+ * that makes a leader certain, even if that is the same as before.
+ */
+export function watchLeader(nodes: readonly NodeAddress[], watch: LeaderWatch, onLeader: (leader: NodeAddress) => Promise<void>): void {
+  const { client, isRemote, everyMs, signal } = watch;
+  const statuses = new Map<string, NodeStatus>();
+  const poll = async ({ id, url }: NodeAddress) => {
+    while (!signal.aborted) {
+      const status = await client.status(url).catch(() => null);
+      statuses.delete(id);
+      if (status !== null) statuses.set(id, status);
+      const found = certainLeader([...statuses.values()], isRemote);
+      const leader = nodes.find((node) => node.id === found?.node);
+      if (leader !== undefined && !signal.aborted) await onLeader(leader);
+      await sleep(everyMs, signal);
+    }
+  };
+  for (const node of nodes) void poll(node);
+}
+
+/** Returns the id of the leader. Throws `node_failed` if there is none, and `unreachable` for a leader elsewhere that does not answer. */
+export async function requireLeader(cluster: Cluster, { leader, answers }: Leadership): Promise<string> {
+  if (leader !== null) return leader.node;
+  if (cluster.target !== 'remote')
+    throw new KvctlError('node_failed', `expected a leader in cluster "${cluster.name}", but ${await whyNoLeader(cluster)}`);
+  const last = newestOf(answers)?.leader;
+  const silent = cluster.nodes.find(({ id }) => id === last && !answers.some(({ node }) => node === id));
+  if (silent !== undefined) {
+    if (silent.id === cluster.entry) await requireOneNode(cluster);
+    const why = `which the others take for their leader, but it does not answer: start it where it runs, or ${adviceFor([silent.id])}`;
+    throw new KvctlError('unreachable', `expected to reach ${silent.id} at ${silent.url}, ${why}`, { node: silent.id });
+  }
+  const asked = cluster.nodes.flatMap(({ id }) => (answers.some(({ node }) => node === id) ? [id] : []));
+  const what = `none of the nodes that answer (${asked.join(', ')}) leads: ${suggest('status', optionOf(cluster))} shows what each says`;
+  throw new KvctlError('node_failed', `expected a leader, but ${what}`, { asked });
+}
+
+/**
+ * Throws `usage` if several nodes answer at the given address, as behind a load balancer. Each call would reach another one, and
+ * the first would seem to be silent.
+ */
+async function requireOneNode({ name: url, nodes }: RemoteCluster): Promise<void> {
+  const client = new KvClient({ timeoutMs: REMOTE_RESPONSE_TIMEOUT_MS });
+  // As many at once as there are nodes, because a load balancer gives each connection to another one.
+  const answers = await Promise.all(nodes.map(() => client.status(url).catch(() => null)));
+  await client.close();
+  const ids = [...new Set(answers.flatMap((answer) => answer?.node ?? []))].sort();
+  if (ids.length < 2) return;
+  const message =
+    '--leader: expected the address of one node, ' +
+    `but ${url} leads to different nodes (${ids.join(', ')}), like that of a load balancer: give the address of one of them`;
+  throw new KvctlError('usage', message, { nodes: ids });
+}
+
+async function whyNoLeader(cluster: ClusterState): Promise<string> {
+  const observed = await observeNodes(cluster);
+  if (observed.some(({ state }) => state === 'elsewhere'))
+    return `its nodes were started on ${cluster.machine.host}: run this command there`;
+  if (observed.every(({ state }) => state === 'stopped'))
+    return `it is stopped: ${suggest('up', nameOption(cluster.name))} starts it again`;
+  if (lacksGateway(cluster))
+    return `kvctl's own process in front of the database has ended: ${suggest('restart', nameOption(cluster.name))} starts it again`;
+  const { adviceOnLeader } = await import('./advice.ts');
+  return `no running node leads: ${await adviceOnLeader(cluster)}`;
+}
