@@ -85,7 +85,7 @@ export default defineConfig({
         test: {
           name: 'fast',
           include: ['test/**/*.test.ts'],
-          exclude: [...THOROUGH, ...E2E],
+          exclude: [...THOROUGH, ...E2E, 'test/prerelease/**'],
           maxWorkers: FIRST_GROUP,
           testTimeout: 30_000,
           hookTimeout: 30_000,

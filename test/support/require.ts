@@ -10,7 +10,19 @@ import { whyNoDocker } from './docker.ts';
 export const CHROME = process.env['CHROME_PATH'] ?? '/usr/bin/chromium';
 export const hasBrowser = existsSync(CHROME);
 
-type Requirement = 'docker' | 'docker-registry' | 'browser' | 'namespaces' | 'history' | 'zsh' | 'flock' | 'django' | 'mysql' | EngineName;
+type Requirement =
+  | 'docker'
+  | 'docker-registry'
+  | 'browser'
+  | 'namespaces'
+  | 'history'
+  | 'kubernetes'
+  | 'swarm'
+  | 'zsh'
+  | 'flock'
+  | 'django'
+  | 'mysql'
+  | EngineName;
 
 /** Continues if the thing is available; otherwise skips the test, or fails if it is required. `why` says what is missing. */
 export function requireOrSkip(ctx: Pick<TestContext, 'skip'>, what: Requirement, available: boolean, why: string): void {

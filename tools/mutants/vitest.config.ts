@@ -23,7 +23,7 @@ export default defineConfig({
     deps: { interopDefault: false },
     setupFiles: ['test/support/programs.ts', 'test/support/property-seed.ts', 'tools/mutants/load-first.ts'],
     globalSetup: ['test/support/run-directory.ts'],
-    include: ['test/!(e2e|docs|deploy|docker)/**/*.test.ts'],
+    include: ['test/!(e2e|docs|deploy|docker|prerelease)/**/*.test.ts'],
     // `saved-run` changes the working directory, which the threads of StrykerJS cannot do. `file` notices every change of a source.
     // `submission-files` becomes another user if root runs it, which the threads cannot do either.
     exclude: [
