@@ -1,7 +1,7 @@
 /**
  * Publishes the checked-out commit: the npm package, and the image of a node. npm and Docker must be logged in to their registries.
  *
- *   npm run release -- --registry https://registry.npmjs.org --image ghcr.io/OWNER/kvctl-node [--dry-run]
+ *   npm run release -- --registry https://registry.npmjs.org --image ghcr.io/OWNER/kvctl-node [--repository URL] [--dry-run]
  *
  * The registries have no defaults, so a rehearsal cannot reach a public one by omission.
  *
@@ -18,18 +18,18 @@ import { type ReleaseOptions, readOptions } from './release/options.ts';
 import { makePackage } from './release/package.ts';
 import { output, run } from './release/programs.ts';
 
-function release({ registry, image, isDryRun }: ReleaseOptions, directory: string): string {
+function release({ registry, image, repository, isDryRun }: ReleaseOptions, directory: string): string {
   const version = checkCommit();
   checkRegistry(registry, version);
   // Fails before the tests if there is no Docker engine.
   output('docker', ['version'], packageRoot);
-  run(join(packageRoot, '.ci', 'run'), [], packageRoot);
+  run(join(packageRoot, '.ci', 'run'), ['--release'], packageRoot);
   // The tests take long, and files may have changed meanwhile.
   checkCommit();
 
   const versioned = `${image}:${version}`;
   const tags = [versioned, `${image}:latest`];
-  const unpacked = makePackage(directory, versioned);
+  const unpacked = makePackage(directory, versioned, repository);
   // The image is built from the package, so both contain the same program.
   run('docker', ['build', ...tags.flatMap((tag) => ['--tag', tag]), '.'], unpacked);
   if (isDryRun) return `kvctl ${version} can be released; nothing was published`;

@@ -7,6 +7,8 @@ on:
 permissions:
   contents: read
   packages: write
+  # npm's trusted publishing, which needs no token.
+  id-token: write
 
 # A release that has begun is completed.
 concurrency:
@@ -14,25 +16,31 @@ concurrency:
 
 jobs:
   publish:
-    runs-on: ubuntu-latest
-    timeout-minutes: 75
-    # Holds the secret NPM_TOKEN, and can require an approval.
+    # As in ci.yml.
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    # npm trusts this environment, which can require an approval.
     environment: release
     steps:
       - uses: actions/checkout@v5
         with:
-          # The tests of upgrades install an earlier commit.
+          # The tests of upgrades install earlier commits.
           fetch-depth: 0
           persist-credentials: false
+      # Trusted publishing needs npm 11.5.1, which is newer than that of the runner.
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+          check-latest: true
+          package-manager-cache: false
       # The tests of containers need the image that the nodes are built from.
       - run: docker pull node:24-slim
       - run: npm ci
       - name: Log in and release
         env:
           GITHUB_TOKEN: ${{ secrets.GITHUB_TOKEN }}
-          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
         run: |
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GITHUB_TOKEN"
-          npm config set //registry.npmjs.org/:_authToken "$NPM_TOKEN"
-          unset GITHUB_TOKEN NPM_TOKEN
-          npm run release -- --registry https://registry.npmjs.org --image "ghcr.io/$GITHUB_REPOSITORY_OWNER/kvctl-node"
+          unset GITHUB_TOKEN
+          npm run release -- --registry https://registry.npmjs.org --image "ghcr.io/$GITHUB_REPOSITORY_OWNER/kvctl-node" \
+            --repository "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"

@@ -6,6 +6,8 @@ export interface ReleaseOptions {
   readonly registry: string;
   /** The name of the image with its registry, without a tag. */
   readonly image: string;
+  /** The URL of the sources. npm's trusted publishing compares it with the repository of the workflow. */
+  readonly repository: string | undefined;
   readonly isDryRun: boolean;
 }
 
@@ -16,16 +18,19 @@ const IMAGE = /^[a-z\d-]+(?:(?:\.[a-z\d-]+)+(?::\d+)?|:\d+)(?:\/[a-z\d]+(?:[._-]
 export function readOptions(args: readonly string[]): ReleaseOptions {
   const command = new Command('npm run release --')
     .description('check version, changelog and tests, and publish the package and the image')
-    .requiredOption('--registry <url>', 'npm registry, for example https://registry.npmjs.org', parseRegistry)
+    .requiredOption('--registry <url>', 'npm registry, for example https://registry.npmjs.org', parseUrl)
     .requiredOption('--image <name>', 'image with its registry, for example ghcr.io/OWNER/kvctl-node', parseImage)
+    .option('--repository <url>', 'repository for package.json, for example https://github.com/OWNER/kvctl', parseUrl)
     .option('--dry-run', 'check, test and build, and publish nothing', false)
     .showHelpAfterError()
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? EXIT.ok : EXIT.usage));
-  const { registry, image, dryRun } = command.parse(args, { from: 'user' }).opts<{ registry: string; image: string; dryRun: boolean }>();
-  return { registry, image, isDryRun: dryRun };
+  const { registry, image, repository, dryRun } = command
+    .parse(args, { from: 'user' })
+    .opts<Omit<ReleaseOptions, 'isDryRun'> & { dryRun: boolean }>();
+  return { registry, image, repository, isDryRun: dryRun };
 }
 
-function parseRegistry(text: string): string {
+function parseUrl(text: string): string {
   if (!/^https?:$/.test(URL.parse(text)?.protocol ?? '')) throw new InvalidArgumentError('Expected a URL with http or https.');
   return text;
 }

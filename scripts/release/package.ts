@@ -10,13 +10,14 @@ const HEADER = `# One leader, n1, and five followers, from the published image: 
 `;
 
 /** Builds and unpacks the package in an empty directory, and returns its path. `image` is the name of the image with its tag. */
-export function makePackage(directory: string, image: string): string {
+export function makePackage(directory: string, image: string, repository: string | undefined): string {
   // `prepare` must make the build, also for users who have turned scripts off.
   run('npm', ['pack', '--no-ignore-scripts', '--pack-destination', directory], packageRoot);
   run('tar', ['-xzf', ...readdirSync(directory)], directory);
   const unpacked = join(directory, 'package');
   const building = readFileSync(join(unpacked, 'docker-compose.yml'), 'utf8');
   writeFileSync(join(unpacked, 'deploy', 'compose.yaml'), pullingFile(building, image));
+  if (repository !== undefined) run('npm', ['pkg', 'set', 'repository.type=git', `repository.url=git+${repository}.git`], unpacked);
   return unpacked;
 }
 

@@ -76,13 +76,13 @@ test('`npm run release` publishes once, and only a tagged commit that has a chan
   // The real tests would rehearse a release again.
   writeFileSync(join(clone, '.ci', 'run'), '#!/bin/sh\nexit "$TESTS"\n');
   writeFileSync(join(clone, 'CHANGELOG.md'), '## Unreleased\n');
-  const release = `npm run release -- --registry ${registry} --image ${image}`;
+  const release = `npm run release -- --registry ${registry} --image ${image} --repository https://example.com/kvctl`;
   const maintainer = newUser();
   const refusal = async (before: string) => (await run(`${before} && TESTS=1 ${release}`, clone, maintainer, [1])).stderr;
   expect(await refusal('git init')).toContain(`expected "## ${version}" as the first section`);
   expect(await refusal(`printf '## ${version}\\n\\nNew.\\n' >CHANGELOG.md`)).toContain('commit or remove them');
   expect(await refusal('git add . && git -c user.name=a -c user.email=a@example.com commit -qm a')).toContain(`git tag v${version}`);
-  expect(await refusal(`git tag v${version}`)).toContain('.ci/run` ended with 1');
+  expect(await refusal(`git tag v${version}`)).toContain('.ci/run --release` ended with 1');
   expect(await (await fetch(`http://${image.split('/')[0]}/v2/_catalog`)).json()).toEqual({ repositories: [] });
   (await run(`TESTS=0 ${release}`, clone, maintainer)).report('npm run release, without its tests');
   expect(await refusal('true')).toContain(`expected a newer version than ${version}`);
@@ -106,6 +106,8 @@ describe('the published package', SLOW, () => {
   test('takes at most 30 MB after `npm install -g kvctl`, and has the files to which its README links', async () => {
     (await run('npm install -g kvctl', emptyDirectory())).report();
     expect(bytesIn(installed)).toBeLessThanOrEqual(30e6);
+    const { repository } = JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8'));
+    expect(repository).toEqual({ type: 'git', url: 'git+https://example.com/kvctl.git' });
     const links = [...readFileSync(join(installed, 'README.md'), 'utf8').matchAll(/\]\(([^)#:]+)(?:#[^)]*)?\)/g)];
     expect(links.length).toBeGreaterThan(5);
     expect(links.map(([, link = '']) => link).filter((link) => !existsSync(join(installed, link)))).toEqual([]);
