@@ -4,8 +4,9 @@ import { invalidForms } from './lint/github-files.ts';
 import { brokenLinks } from './lint/links.ts';
 import { incompleteLists } from './lint/lists.ts';
 import { unusualPhrases } from './lint/phrases.ts';
+import { backtrackingExpressions } from './lint/regular-expressions.ts';
 
-const checks = [brokenLinks, unusualPhrases, wrongFailureNumbers, incompleteLists, invalidForms];
+const checks = [brokenLinks, unusualPhrases, wrongFailureNumbers, incompleteLists, invalidForms, backtrackingExpressions];
 const findings = (await Promise.all(checks.map((check) => check()))).flat();
 for (const finding of findings) console.error(finding);
 process.exitCode = findings.length === 0 ? 0 : 1;

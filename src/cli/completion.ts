@@ -86,7 +86,7 @@ function takesValue(option: Option): boolean {
 
 async function valuesOf(of: Option | Argument, current: string, before: readonly string[]): Promise<Completion[]> {
   if (of.argChoices !== undefined) return of.argChoices.map((text) => ({ text, description: '' }));
-  const placeholder = 'flags' in of ? /[<[]([^>\]]+)[>\]]/.exec(of.flags)?.[1] : of.name();
+  const placeholder = 'flags' in of ? /[<[]([^<>[\]]+)[>\]]/.exec(of.flags)?.[1] : of.name();
   switch (placeholder) {
     case 'node':
       return nodeNames(before);

@@ -17,20 +17,23 @@ export interface DelayPlan {
 
 /** Distributions contain commas too, so a comma separates entries only if a node's name and a `=` follow. */
 const BETWEEN_ENTRIES = /,(?=\s*[A-Za-z0-9][A-Za-z0-9_.-]*\s*=)/;
-const ENTRY = /^\s*(?:([A-Za-z0-9][A-Za-z0-9_.-]*)\s*=)?(.*)$/s;
+const ENTRY = /^(?:([A-Za-z0-9][A-Za-z0-9_.-]*)\s*=)?(.*)/s;
 const EXAMPLE = '0-1000,n2=5,n3=50';
 
 /** Fails for an empty text, a node that is named twice, and an invalid delay. It does not check whether the nodes exist. */
 export function parseDelays(text: string): Result<DelayPlan> {
   // A shell takes a semicolon for the end of the command, and would silently drop the delays after it.
   if (text.includes(';')) {
-    const commas = text.replaceAll(/\s*;\s*/g, ',');
+    const commas = text
+      .split(';')
+      .map((entry) => entry.trim())
+      .join(',');
     return fail(`expected commas between delays, like ${parseDelays(commas).ok ? commas : EXAMPLE}, got ${JSON.stringify(text)}`);
   }
   let all: Distribution | null = null;
   const perNode = new Map<string, Distribution>();
   for (const entry of text.split(BETWEEN_ENTRIES)) {
-    const [, node, delay = ''] = ENTRY.exec(entry) ?? [];
+    const [, node, delay = ''] = ENTRY.exec(entry.trimStart()) ?? [];
     const parsed = parseDistribution(delay);
     if (!parsed.ok) return parsed;
     if (node === undefined) {

@@ -29,7 +29,7 @@ export function parseExactly(text: string): unknown {
 /** Returns the digits of a number without the zeros at its ends, so that 1000 and 1e+3 have the same. */
 export function digitsOf(number: string): string {
   return number
-    .replace(/e.*$/i, '')
+    .replace(/e.*/i, '')
     .replace(/[-+.]/g, '')
-    .replace(/^0+|0+$/g, '');
+    .replace(/^0+|(?<!0)0+$/g, '');
 }

@@ -60,3 +60,33 @@ test('put --from writes what list -o ndjson prints, and the last value of a key 
   expect((await runHere(home, ['put', '--from', '-', '--leader', leader], { stdin })).stdout).toMatch(/^150 keys written/);
   expect((await client.list(leader, { prefix: 'many/' })).items.map(({ value }) => value)).toEqual([147, 148, 149]);
 });
+
+test('a key that looks like a command is printed as it was typed', async () => {
+  const { stdout } = await runHere(home, ['put', '--leader', leader, 'kvctl status', 'hello'], {
+    env: { npm_config_user_agent: 'npm/11' },
+  });
+  expect(stdout).toMatch(/^kvctl status: written /);
+});
+
+test.each(['json', 'ndjson', 'csv', 'dump'])('put --from writes what kvctl exports as %s to another cluster', async (format) => {
+  await using source = await startHere({ followers: 0, quorum: 0 });
+  const values = [1.5, true, { a: ['x,"y"', null] }, 'two\r\nlines\n\n', '007', '', ' é;\u2028'];
+  const entries = values.map((value, i) => ({ key: `${format}/${i},"`, value }));
+  for (const { key, value } of entries) await client.put(source.leader.url, key, JSON.stringify(value));
+  const stdin =
+    format === 'dump'
+      ? await (await fetch(`${source.leader.url}/dump`, { headers: { authorization: `Bearer ${TOKEN}` } })).text()
+      : (await runHere(home, ['list', '-o', format, '--leader', source.leader.url])).stdout;
+  const { stdout, stderr } = await runHere(home, ['put', '--from', '-', '--leader', leader], { stdin });
+  expect(stdout).toMatch(/^7 keys written/);
+  expect(stderr).toContain('the versions in the file are not kept');
+  expect(stderr.includes('warning: stdin: CSV has no types: 3 values')).toBe(format === 'csv');
+  expect((await client.list(leader, { prefix: `${format}/` })).items).toMatchObject(entries);
+});
+
+test.each([2_000_000, 5_000_000])('put --from names the limit of the cluster for a value of %i bytes', async (bytes) => {
+  const stdin = JSON.stringify({ key: 'large', value: 'v'.repeat(bytes - 2) });
+  const { exitCode, stderr } = await runHere(home, ['put', '--from', '-', '--leader', leader], { stdin });
+  expect(exitCode).toBe(1);
+  expect(stderr).toContain(`entry 1: the value has ${bytes} bytes, more than the cluster accepts (MAX_VALUE_BYTES, 1 MiB by default)`);
+});

@@ -1,10 +1,28 @@
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { delaysOf, recordedDelays } from '../../src/lib/delay-plan.ts';
 import { meanOf } from '../../src/lib/distribution.ts';
-import { delaysOfPing } from '../../src/lib/ping.ts';
+import { delaysOfPing as delaysOfOutput, type PingDelays } from '../../src/lib/ping.ts';
+import { PingReader } from '../../src/lib/ping-reader.ts';
+import { fail, ok, type Result } from '../../src/lib/result.ts';
+import { damagedText } from '../support/damaged-text.ts';
 
-const linux = (host: string, times: string) => `PING ${host} (10.0.0.2) 56(84) bytes of data.
-64 bytes from ${host} (10.0.0.2): icmp_seq=1 ttl=64 time=0.41 ms
+function readPing(text: string): Result<PingDelays> {
+  const reader = new PingReader(31);
+  for (const line of text.split('\n')) {
+    const mistake = reader.read(line);
+    if (mistake !== null) return fail(mistake);
+  }
+  return delaysOfOutput(reader.output);
+}
+
+function delaysOfPing(text: string): Result<string> {
+  const read = readPing(text);
+  return read.ok ? ok(read.value.delays) : read;
+}
+
+const linux = (host: string, times: string) => `PING ${host} (10.0.0.${host.at(-1)}) 56(84) bytes of data.
+64 bytes from ${host} (10.0.0.${host.at(-1)}): icmp_seq=1 ttl=64 time=0.41 ms
 
 --- ${host} ping statistics ---
 20 packets transmitted, 20 received, 0% packet loss, time 19430ms
@@ -138,4 +156,69 @@ test.each([
   'Pinging db2 [2001:db8::5] with 32 bytes of data:\nReply from 2001:db8::5: time=0.4ms',
 ])('an IPv6 address is one host: %j', (text) => {
   expect(delaysOfPing(text)).toEqual({ ok: true, value: 'n2=0.4' });
+});
+
+test.each(Object.entries(PRINTERS))('every line of %s is understood', (_, print) => {
+  expect(readPing(print(...NEAR) + print(...FAR))).toMatchObject({ value: { warnings: [] } });
+});
+
+const LOST = '% of the packets were lost; the delays do not include that';
+
+test.each([
+  ['the summary', english(...NEAR).replace('3 packets transmitted, 3 received, 0%', '15 packets transmitted, 3 received, 80%'), 80],
+  ['Windows', PRINTERS['Windows in English']!(...NEAR).replace('(0% loss)', '(25% loss)'), 25],
+  ['fping', 'db2 : [0], 64 bytes, 0.4 ms (0.4 avg, 0% loss)\ndb2 : [1], timed out (0.4 avg, 50% loss)', 50],
+  ['gaps between the replies', [1, 2, 5].map((n) => `64 bytes from 10.0.0.2: icmp_seq=${n} ttl=64 time=1 ms`).join('\n'), 40],
+])('loss is taken from %s, and named with its host', (_, text, percent) => {
+  expect(readPing(english(...FAR) + text)).toMatchObject({ value: { warnings: [`n3: ${percent} ${LOST}`] } });
+});
+
+test('a single slow reply does not decide the delay, and is named', () => {
+  const text = `${english('db2', '10.0.0.2', [900, 0.5, 0.4, 0.6])}rtt min/avg/max/mdev = 0.4/225.375/900.0/389.5 ms`;
+  const warning = 'n2: 1 of 4 replies took up to 900 ms, more than 5 times the median of 0.500 ms; the delays do not include them';
+  expect(readPing(text)).toMatchObject({ value: { warnings: [warning] } });
+  expect(delaysOfPing(text)).toEqual(delaysOfPing(english(...NEAR)));
+  expect(readPing(text.split('\n').at(-1)!)).toMatchObject({
+    value: { warnings: [expect.stringMatching(/^n2: replies took 0.400 ms to 900 ms/)] },
+  });
+});
+
+test.each(['iputils in English', 'Windows in English'])('a host that occurs twice in %s is one follower with all its replies', (name) => {
+  const print = PRINTERS[name]!;
+  const text = print('db2', '10.0.0.2', [0.4, 0.5]) + print(...FAR) + print('db2', '10.0.0.2', [0.6]);
+  expect(delaysOfPing(text)).toEqual(expected);
+  expect(readPing(text)).toMatchObject({ value: { followers: ['n2 = db2 (10.0.0.2, 2 runs of ping merged)', 'n3 = db3 (10.0.0.3)'] } });
+});
+
+test.each([
+  ['line 1 has 200000 characters, so this is not the output of ping', 'x'.repeat(200_000)],
+  ['line 32 begins host 32, but a cluster has at most 31 followers', 'rtt min/avg/max/mdev = 1/2/3/0 ms\n'.repeat(199)],
+  [
+    'line 1: a host was not found: "ping: db4: Name or service not known". Remove the line, or ping the host again',
+    `ping: db4: Name or service not known\n${english(...NEAR)}`,
+  ],
+])('output is refused: %s', (message, text) => {
+  expect(readPing(text)).toEqual({ ok: false, message });
+});
+
+test('a line that is not understood is never dropped without a warning', () => {
+  const lines = english(...NEAR).split('\n');
+  fc.assert(
+    fc.property(fc.stringMatching(/^[a-z$][a-z0-9 ]{0,30}[a-z]$/), fc.nat(lines.length), (line, at) => {
+      const warnings = [`ignored 1 line, beginning with line ${at + 1}: "${line}"`];
+      expect(readPing(lines.toSpliced(at, 0, line).join('\n'))).toMatchObject({ value: { warnings } });
+    }),
+  );
+});
+
+test('damaged or long output ends with finite delays or with a short message', () => {
+  const samples = Object.values(PRINTERS).map((print) => print(...NEAR) + print(...FAR));
+  fc.assert(
+    fc.property(fc.oneof(damagedText(samples), damagedText(samples, 900)), (text) => {
+      const read = delaysOfPing(text);
+      if (read.ok) expect(read.value).toMatch(/^(?:n\d+=(?:lognormal:[\d.e+-]+,)?[\d.e+-]+,?)+$/);
+      else expect(read.message.length).toBeLessThan(1_200);
+    }),
+    { numRuns: 200 },
+  );
 });

@@ -7,6 +7,7 @@
  */
 import { Prng } from '../../lib/prng.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
+import { jsonStart } from '../../lib/text.ts';
 import { latencyOf, measured, type Sample, sequenceOf } from '../../store/client/sample.ts';
 import { bootstrap, type Interval, newcombe, type Trials } from '../stats/confidence-intervals.ts';
 import { mean, summarise } from '../stats/statistics.ts';
@@ -190,8 +191,9 @@ function verdictOf(ci95: Interval | null, least: number): Change['verdict'] {
   return low >= -least && high <= least ? 'same' : 'inconclusive';
 }
 
-/** A limit of --fail-on: by how much a figure may grow. */
+/** A limit of --fail-on or --expect: by how much a figure may grow. */
 export interface Limit {
+  readonly option: '--fail-on' | '--expect';
   readonly text: string;
   readonly figure: string;
   /** The name of a row or the end of it; null for every row. */
@@ -200,15 +202,22 @@ export interface Limit {
   readonly unit: '%' | 'ms';
 }
 
-/** Reads `p(95)>10%`, `mean>20ms` or `failed{quorum=3}>5%`. */
-export function parseLimit(text: string): Result<Limit> {
-  const [, given = '', row = null, size, unit] = /^\s*([^\s{>]+)\s*(?:\{(.+)\})?\s*>\s*(\d+(?:\.\d+)?)\s*(%|ms)\s*$/.exec(text) ?? [];
+/** Reads `p(95)>10%`, `mean>20ms` or `failed{quorum=3}>5%`, and for --expect the same with `<`. */
+export function parseLimit(text: string, option: Limit['option'] = '--fail-on'): Result<Limit> {
+  const [, name = '', row = null, operator, size, unit] =
+    /^([^\s{<>]+) *(?:\{([^{}]+)\} *)?([<>])=? *(\d+(?:\.\d+)?) *(%|ms)$/.exec(text.trim()) ?? [];
+  const given = name.replace(/^p(\d+)$/, 'p($1)');
+  const [wanted, other] = option === '--expect' ? ['<', '--fail-on'] : ['>', '--expect'];
+  if (operator !== undefined && operator !== wanted)
+    return fail(`${option} takes a limit with ${wanted}; use ${other} for one with ${operator}`);
   const figure = SHARES.find((name) => nameOfFigure(name) === given) ?? given;
   const isShare = SHARES.some((name) => name === figure);
   const isKnown = isShare || LATENCIES.some((each) => each.figure === figure);
-  if (isKnown && !(isShare && unit === 'ms')) return ok({ text, figure, row, size: Number(size), unit: unit as Limit['unit'] });
+  if (isKnown && !(isShare && unit === 'ms')) return ok({ option, text, figure, row, size: Number(size), unit: unit as Limit['unit'] });
   const names = [...LATENCIES.map((each) => each.figure), ...SHARES.map(nameOfFigure)].join(', ');
-  return fail(`expected a limit like p(95)>10% or mean{quorum=3}>20ms, of one of ${names} (shares in % only), got ${JSON.stringify(text)}`);
+  return fail(
+    `expected a limit like p(95)${wanted}10% or mean{quorum=3}${wanted}20ms, of one of ${names} (shares in % only), got ${jsonStart(text)}`,
+  );
 }
 
 export interface LimitResult {

@@ -63,7 +63,7 @@ export function slug(text: string): string {
     text
       .toLowerCase()
       .replaceAll(/[^a-z0-9]+/g, '-')
-      .replaceAll(/^-+|-+$/g, '') || 'unnamed'
+      .replaceAll(/^-|-$/g, '') || 'unnamed'
   );
 }
 

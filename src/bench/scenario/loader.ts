@@ -64,12 +64,16 @@ function explain(issue: Issue, source: YamlSource, base: Path): Mistake[] {
   return [{ path, message: `expected ${expectedBy(issue)}, got ${show(got)}${hint}` }];
 }
 
-/** The fields of k6 and Docker Compose that have another name here. */
+/** The fields of k6 and Docker Compose, and the options of the command line, that have another name here. */
 const OTHER_NAMES: Readonly<Record<string, string>> = {
   vus: 'concurrency',
   iterations: 'writes',
   thresholds: 'expect',
   replicas: 'followers',
+  engine: 'store',
+  set: 'settings',
+  'value-bytes': 'value_bytes',
+  'read-share': 'read_share',
 };
 
 /** Explains frequent mistakes. One is that YAML ends a text at a comma within { }, as in `{ delay: 0-1000,n2=5 }`. */

@@ -17,7 +17,7 @@ const NUMBERS: ReadonlySet<string> = new Set([
   'warmup',
 ]);
 /** Members whose values are one of a few words. */
-const WORDS: ReadonlySet<string> = new Set(['store', 'target', 'executor', 'read']);
+const WORDS: ReadonlySet<string> = new Set(['target', 'executor', 'read']);
 /** Members with data of the user, and with texts that have their own rules. */
 const AS_THEY_ARE: ReadonlySet<string> = new Set(['value', 'key', 'expect', 'name', 'why', 'shows', 'sweep', 'settings']);
 
@@ -31,5 +31,17 @@ export function withUsualSpelling(data: unknown): unknown {
 function spelled(name: string, value: unknown): unknown {
   if (typeof value !== 'string') return withUsualSpelling(value);
   if (NUMBERS.has(name) && /^ *\d+(\.\d+)? *$/.test(value)) return Number(value);
+  if (name === 'store') return storeNamed(value);
   return WORDS.has(name) ? value.trim().toLowerCase() : value;
+}
+
+/** The names that `--engine` takes, too. */
+const STORE_NAMES: ReadonlyMap<string, string> = new Map([
+  ['postgresql', 'postgres'],
+  ['kvctl', 'sqlite'],
+]);
+
+export function storeNamed(text: string): string {
+  const name = text.trim().toLowerCase();
+  return STORE_NAMES.get(name) ?? name;
 }

@@ -13,6 +13,7 @@ import { formatMs } from '../../lib/units.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import { parseThreshold } from '../measure/threshold.ts';
 import { WAIT_METRICS } from '../measure/threshold-metrics.ts';
+import { withoutUnits } from '../measure/threshold-units.ts';
 import { type ClusterExperiment, changesSettings, partName, type RebuildStep, type TimedAction } from '../plan/plan.ts';
 import { Planner } from '../plan/planner.ts';
 import type { LoadedScenario } from './loader.ts';
@@ -219,7 +220,7 @@ class ScenarioPlanner {
       );
       return;
     }
-    const until = parseThreshold(file.until, WAIT_METRICS);
+    const until = parseThreshold(withoutUnits(file.until), WAIT_METRICS);
     if (!until.ok) throw new ScenarioMistake([...path, 'until'], until.message);
     const { nodes = 'followers' } = file;
     // Without followers, a scenario can still wait for the leader.

@@ -72,11 +72,22 @@ const slownessOf = (kind: MarkKind) =>
     })
     .describe('In ms, or with a unit: 50ms, or as the delays of a network, 0-100.');
 
-const nodes = z.string().min(1).describe('A name, a comma list, leader, followers or all.');
-const groups = z.union([nodes, z.array(nodes).min(1)]).describe('Groups of nodes; one alone is cut from all the others.');
+const selector = z.string().min(1);
+const nodes = z
+  .union([selector, z.array(selector).min(1).max(MAX_ENTRIES)])
+  .transform((given) => `${given}`)
+  .describe('A name, several in a list or with commas, leader, followers or all.');
+const groups = z.union([selector, z.array(nodes).min(1)]).describe('Groups of nodes; one alone is cut from all the others.');
 const followers = z.int().min(0).max(31).describe('Default 5.');
 const store = z.enum(STORES).describe(`${list(ENGINES)} are real databases, which must be installed.`);
-const share = z.number().min(0).max(1);
+const A_SHARE = 'expected a share from 0 to 1, or a percentage like 10%';
+const percentage = z
+  .string()
+  .regex(/^(100(\.0+)?|\d{0,2}\.\d+|\d{1,2}) ?%$/, A_SHARE)
+  .transform((text) => Number(`${Number.parseFloat(text)}e-2`));
+const share = z.union([z.number().min(0).max(1), percentage]);
+/** As with `--failover`, off and 0 mean that only a step promotes. */
+const failover = z.union([duration, z.literal(['off', 0]).transform(() => '0ms')]);
 const quorum = z.int().min(0).describe('Follower acks that a write needs; the leader is not counted.');
 const count = z.int().min(1).max(MAX_REQUESTS);
 
@@ -152,7 +163,7 @@ const values = z.union([z.string(), z.number(), z.array(value).min(1).max(MAX_EN
 const { concurrency, rate, writes, keys, value_bytes, read_share } = load.shape;
 /** The parameters that a sweep can vary, each with the schema of its values: first those of the load, then all others. */
 const SWEPT_OF_LOAD = { concurrency, rate, writes, keys, value_bytes, read_share } as const;
-export const SWEPT_VALUES = { quorum, delay, loss: share, followers, store, failover: duration, ...SWEPT_OF_LOAD } as const;
+export const SWEPT_VALUES = { quorum, delay, loss: share, followers, store, failover, ...SWEPT_OF_LOAD } as const;
 export type SweepParameter = keyof typeof SWEPT_VALUES;
 export const SWEEP_PARAMETERS = Object.keys(SWEPT_VALUES) as SweepParameter[];
 export const SWEPT_LOAD = Object.keys(SWEPT_OF_LOAD) as (keyof typeof SWEPT_OF_LOAD)[];
@@ -253,7 +264,7 @@ export const scenarioSchema = z
         store: store.optional(),
         network: z.strictObject({ delay: delay.optional(), loss: share.optional() }).optional(),
         delay: delay.optional().describe('The same as network.delay, as in `kvctl up --delay`.'),
-        failover: duration
+        failover: failover
           .optional()
           .describe('Automatic failover after the leader has been silent for this long (default: only a step promotes).'),
         settings: z

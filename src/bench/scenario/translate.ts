@@ -14,9 +14,11 @@ import { type Ms, parseDuration } from '../../lib/units.ts';
 import { isEngine } from '../../store/api/store.ts';
 import { parseThreshold, type Vocabulary } from '../measure/threshold.ts';
 import { PARITY_METRICS, ROW_METRICS, STALE_METRICS } from '../measure/threshold-metrics.ts';
+import { withoutUnits } from '../measure/threshold-units.ts';
 import { parseQuorums } from '../plan/command-plans.ts';
 import { checkLoad, executorOf, LAB_LOAD, type LoadOptions, totalWrites } from '../plan/load.ts';
 import type { DataExpectation, Expectation } from '../plan/plan.ts';
+import { storeNamed } from './normalize.ts';
 import {
   ACTION_KINDS,
   type ActionKind,
@@ -187,12 +189,15 @@ export function sweepValues(parameter: SweepParameter, given: Given): Result<str
   const single = (text: string) => (isText ? [text] : expand(text));
   const values = Array.isArray(given) ? given.map(String) : single(`${given}`);
   if (values === null) return fail(`expected values like 1-5 or [1, 3, 5], got ${JSON.stringify(given)}`);
-  if (new Set(values).size < values.length) return fail(`expected every value once, got ${values.join(', ')}`);
+  const usual: string[] = [];
   for (const value of values) {
-    const [mistake] = SWEPT_VALUES[parameter].safeParse(typed(value)).error?.issues ?? [];
+    const parsed = SWEPT_VALUES[parameter].safeParse(typed(parameter === 'store' ? storeNamed(value) : value));
+    const [mistake] = parsed.error?.issues ?? [];
     if (mistake !== undefined) return fail(`expected ${expectedBy(mistake)}, got ${JSON.stringify(value)}`);
+    // Numbers keep their spelling, because it is part of the names of rows.
+    usual.push(typeof typed(value) === 'number' && parameter !== 'failover' ? value : `${parsed.data}`);
   }
-  return ok(values);
+  return new Set(usual).size < usual.length ? fail(`expected every value once, got ${values.join(', ')}`) : ok(usual);
 }
 
 /** Returns the load with the swept value, if the parameter belongs to the load. */
@@ -203,7 +208,7 @@ export function withParameter(load: ScenarioLoad, parameter: SweepParameter, val
 function expand(text: string): string[] | null {
   const range = parseQuorums(text);
   if (range.ok) return range.value.map(String);
-  return /^[\d.,\s]+$|^[a-z,\s]+$/.test(text) ? text.split(',').map((part) => part.trim()) : null;
+  return /^[\d.,%\s]+$|^[a-z,\s]+$/i.test(text) ? text.split(',').map((part) => part.trim()) : null;
 }
 
 /** Returns a number if the text is one, as YAML does. */
@@ -253,7 +258,7 @@ export function bindExpectations(expect: Readonly<Record<string, readonly string
     }
     for (const [index, text] of thresholds.entries()) {
       for (const { subject, kind } of meant) {
-        const threshold = parseThreshold(text, VOCABULARIES[kind]);
+        const threshold = parseThreshold(withoutUnits(text), VOCABULARIES[kind]);
         if (!threshold.ok) return { ok: false, path: ['expect', selector, index], message: threshold.message };
         const { value } = threshold;
         // The same threshold may be given for `all` and for a step. It is judged once.

@@ -1,4 +1,4 @@
-/** `kvctl compare A B`: shows whether run B was better or worse than run A. With --fail-on it is a check for scripts. */
+/** `kvctl compare A B`: shows whether run B was better or worse than run A. With a limit it is a check for scripts. */
 import { type Command, Option } from 'commander';
 import { compareParity } from '../../bench/measure/compare-parity.ts';
 import {
@@ -20,6 +20,7 @@ import { fail, ok, type Result } from '../../lib/result.ts';
 import { markdownText, visible } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { runsOf } from '../experiment/compare-programs.ts';
+import { expectOption } from '../options/fail-on.ts';
 import { examples, parsedBy, repeatable, usage } from '../options/parsers.ts';
 
 interface Options {
@@ -35,6 +36,7 @@ export function describe(command: Command): void {
     .addOption(
       repeatable('--fail-on <limit>', 'exit with 99 if a value grew by more, for example "p(95)>10%" (repeatable)', parsedBy(parseLimit)),
     )
+    .addOption(expectOption('exit with 99 unless a value grew by less, for example "p(95)<10%" (repeatable)', parseLimit))
     .addHelpText(
       'after',
       `${examples(
@@ -48,7 +50,7 @@ Two programs are measured first, with the same delays and the same load: directo
 Figures: mean, p(50), p(95) and p(99) of the write latency, and the share of failed writes; of two runs of \`bench --durability\`, the \
 shares of acknowledged writes that were lost (lost_unsafely, lost_safely). A change is significant if its whole 95 % interval is beyond --min-change.
 The followers that were in sync with the leader in the end are compared, too.
-Exit codes: 0, or 99 if a limit of --fail-on is exceeded for certain.`,
+Exit codes: 0, or 99 if a limit of --fail-on is exceeded for certain, or one of --expect is not met for certain.`,
     );
 }
 
@@ -64,8 +66,12 @@ export async function run(context: Context, { minChange, failOn }: Options, name
   const limits = failOn.flatMap((limit) => {
     const results = judgeLimit(limit, changes);
     // A limit that applies to no row must not look like a success.
-    if (results.length === 0) throw usage(`--fail-on: no row has ${limit.text}; both runs have ${namesOf(changes)}`);
-    return results;
+    if (results.length === 0) throw usage(`${limit.option}: no row has ${limit.text}; both runs have ${namesOf(changes)}`);
+    // As in a scenario, an expectation fails unless it is shown to hold.
+    return results.map((result) => ({
+      ...result,
+      fails: result.verdict === 'failed' || (limit.option === '--expect' && result.verdict !== 'ok'),
+    }));
   });
 
   const remarks = [...remarksOn('a', a, rowsA, rowsB), ...remarksOn('b', b, rowsB, rowsA)];
@@ -94,7 +100,7 @@ export async function run(context: Context, { minChange, failOn }: Options, name
     md: () => [...tables.map((table) => markdownTable(table, out.isWide)), ...[conclusion, ...explanations].map(markdownText)].join('\n\n'),
   });
   for (const { limit, row, verdict } of limits) if (verdict !== 'ok') out.warn(`limit ${verdict}: ${limit} in ${row}`);
-  return limits.some(({ verdict }) => verdict === 'failed') ? EXIT.threshold : EXIT.ok;
+  return limits.some(({ fails }) => fails) ? EXIT.threshold : EXIT.ok;
 }
 
 const KINDS = { bench: 'a benchmark', run: 'a scenario', durability: 'a run of `bench --durability`', chaos: 'a run of chaos' } as const;

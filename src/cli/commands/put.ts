@@ -23,13 +23,14 @@ export function describe(command: Command): void {
     .argument('[key]', 'any text of 1 to 1,024 bytes')
     .argument('[value]', 'JSON if it parses as JSON, else a string; - reads it from stdin')
     .option('--string', 'the value is a string, whatever it looks like')
-    .option('--from <file>', 'write many keys: the output of `kvctl list -o ndjson`; - reads stdin', path);
+    .option('--from <file>', 'write the keys of a JSON or CSV file; - reads stdin', path);
   addWriteOptions(command).addHelpText(
     'after',
     examples(
       'kvctl put greeting hello',
       'kvctl put user:1 \'{"name":"Ada"}\'',
       'kvctl put zip 01234 --string',
+      'kvctl put -- options -Xmx2g',
       'kvctl put notes - < notes.txt',
       'kvctl put greeting bye --if-version 1.42',
       'kvctl put --from keys.ndjson --quorum 1',
@@ -57,9 +58,9 @@ export async function run(context: Context, options: PutOptions, key?: string, v
 }
 
 async function writeAll(context: Context, options: PutOptions, file: string, key: string | undefined): Promise<void> {
-  const given = { '<key>': key !== undefined, '--string': options.string === true, '--if-version': options.ifVersion !== undefined };
+  const given = { '<key>': key !== undefined, '--if-version': options.ifVersion !== undefined };
   const strange = Object.entries(given).find(([, isGiven]) => isGiven)?.[0];
-  if (strange !== undefined) throw usage(`--from: expected no ${strange} beside it, because the file has keys and values`);
+  if (strange !== undefined) throw usage(`${strange} cannot be used with --from, which takes keys and values from the file`);
   const { putAll } = await import('../write/write-many.ts');
   const written = await putAll(context, options, file);
   context.out.result({ table: () => `${count(written.keys, 'key')} written in ${formatMs(written.elapsed_ms)}`, json: written });

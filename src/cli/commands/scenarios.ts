@@ -54,5 +54,5 @@ function groupOf(name: string): (typeof GROUPS)[number] {
 
 /** Cuts the text at the end of a word. */
 function shortened(text: string, width: number): string {
-  return text.length <= width ? text : `${text.slice(0, Math.max(width, MIN_WIDTH) - 1).replace(/[\s,:]+\S*$/, '')} …`;
+  return text.length <= width ? text : `${text.slice(0, Math.max(width, MIN_WIDTH) - 1).replace(/[\s,:]{1,9}\S{0,80}$/, '')} …`;
 }

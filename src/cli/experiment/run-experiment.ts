@@ -62,5 +62,5 @@ function lastValueOf(args: readonly string[], name: string): string | undefined 
 
 function without(args: readonly string[], ...names: readonly string[]): readonly string[] {
   const isOne = (arg = '') => names.includes(arg);
-  return args.filter((arg, index) => !isOne(arg.replace(/=.*$/s, '')) && !isOne(args[index - 1]));
+  return args.filter((arg, index) => !isOne(arg.replace(/=.*/s, '')) && !isOne(args[index - 1]));
 }

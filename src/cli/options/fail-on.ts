@@ -1,47 +1,87 @@
 /**
- * The option `--fail-on` of `kvctl bench`: limits for the measured rows, in the notation of `kvctl compare` and of scenarios. A
- * row that exceeds one, or lacks the figure, ends the run with exit code 99.
+ * The options `--expect` and `--fail-on` of `kvctl bench`: limits for the measured rows. `--expect` states what must be true, as scenarios
+ * and k6 do, and `--fail-on` states the opposite. A row that breaks a limit, or lacks the metric, ends the run with exit code 99.
  */
-
-import { describeVocabulary, parseThreshold, type Threshold } from '../../bench/measure/threshold.ts';
+import type { Option } from 'commander';
+import { describeVocabulary, judge, type Lookup, parseThreshold, type Threshold } from '../../bench/measure/threshold.ts';
 import { ROW_METRICS } from '../../bench/measure/threshold-metrics.ts';
+import { withoutUnits } from '../../bench/measure/threshold-units.ts';
 import { type Expectation, type ExperimentPlan, rowsOf } from '../../bench/plan/plan.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
-import { usage } from './parsers.ts';
+import { jsonStart, shellWord } from '../../lib/text.ts';
+import { parsedBy, repeatable, usage } from './parsers.ts';
+
+type LimitOption = '--expect' | '--fail-on';
 
 export interface RowLimit {
+  /** The option and its value, as they were typed. */
+  readonly option: LimitOption;
+  readonly text: string;
   /** The name of a row or the end of it; null for every row. */
   readonly row: string | null;
-  /** What has to be true instead. */
+  /** What has to be true. */
   readonly threshold: Threshold;
 }
 
 const OPPOSITES: Readonly<Record<string, string>> = { '>': '<=', '>=': '<', '<': '>=', '<=': '>', '==': '!=', '!=': '==' };
+const EXAMPLES: Readonly<Record<LimitOption, string>> = {
+  '--expect': 'p(95)<200, mean{quorum=3}<20 or failed<1%',
+  '--fail-on': 'p(95)>200, mean{quorum=3}>20 or failed>1%',
+};
+
+/** Returns `--expect`. Its limits join those of `--fail-on`, in the member `failOn`. */
+export function expectOption<Limit>(description: string, parse: (text: string, option: '--expect') => Result<Limit>): Option {
+  const option = repeatable(
+    '--expect <limit>',
+    description,
+    parsedBy((text) => parse(text, '--expect')),
+  );
+  option.attributeName = () => 'failOn';
+  return option;
+}
 
 /** Parses `p(95)>200`, `mean{quorum=3}>20ms` or `failed>1%`. */
-export function parseRowLimit(text: string): Result<RowLimit> {
-  const [, start = '', row = null, end = ''] = /^([^{}]*)(?:\{([^{}]+)\})?([^{}]*)$/.exec(text) ?? [];
-  const figures = (start + end)
-    .replace(/(?<=\d)\s*ms\b/g, '')
-    .replace(/\bp(\d+(?:\.\d+)?)\b/g, 'p($1)')
-    .replace(
-      /^\s*failed\s*([<>]=?)\s*(\d+(?:\.\d+)?)\s*%\s*$/,
-      (_, operator, percent) => `failed_share${operator}${Number(percent) / 100}`,
-    );
-  const opposite = figures.replace(/[<>]=?|[=!]=/, (operator) => OPPOSITES[operator] ?? operator);
-  const threshold = parseThreshold(opposite, ROW_METRICS);
-  if (threshold.ok) return ok({ row, threshold: threshold.value });
-  const examples = 'p(95)>200, mean{quorum=3}>20 or failed>1%';
-  return fail(`expected a limit like ${examples}, of ${describeVocabulary(ROW_METRICS)}, got ${JSON.stringify(text)}`);
+export function parseRowLimit(text: string, option: LimitOption = '--fail-on'): Result<RowLimit> {
+  const [, start = '', row = null, end = ''] = /^([^{}]*)(?:\{([^{}]+)\}([^{}]*))?$/.exec(text) ?? [];
+  const condition = withoutUnits(start + end);
+  const required = option === '--expect' ? condition : condition.replace(/[<>]=?|[=!]=/, (operator) => OPPOSITES[operator] ?? operator);
+  const threshold = parseThreshold(required, ROW_METRICS);
+  if (threshold.ok) return ok({ option, text, row, threshold: threshold.value });
+  return fail(`expected a limit like ${EXAMPLES[option]}, of ${describeVocabulary(ROW_METRICS)}, got ${jsonStart(text)}`);
+}
+
+/** Metrics for which more is better, and those that describe the delays instead of the result. For all others, less is better. */
+const BETTER_IF_HIGH: ReadonlySet<string> = new Set(['n', 'ok', 'rate', 'reads', 'level']);
+const NEUTRAL: ReadonlySet<string> = new Set(['model', 'floor']);
+const HUGE = 1e12;
+
+/** Returns the metrics of the best or the worst row that is conceivable. */
+function extremeRow(isBest: boolean): Lookup {
+  return (name) => {
+    if (name === 'verdict') return isBest ? 'ok' : 'inconclusive';
+    if (Object.hasOwn(ROW_METRICS.words, name)) return isBest ? 'match' : 'mismatch';
+    if (NEUTRAL.has(name)) return 1;
+    return BETTER_IF_HIGH.has(name) === isBest ? HUGE : 0;
+  };
+}
+
+/** Returns a warning for each limit that the worst row meets and the best row breaks, because it was probably meant the other way. */
+export function reversedLimitWarnings(limits: readonly RowLimit[]): string[] {
+  return limits
+    .filter(({ threshold }) => judge(threshold, extremeRow(false)).isMet && !judge(threshold, extremeRow(true)).isMet)
+    .map(({ option, text }) => {
+      const [meaning, other] = option === '--fail-on' ? ['fails', '--expect'] : ['passes', '--fail-on'];
+      return `${option} ${shellWord(text)} ${meaning} if the condition is true, so slow or failed writes pass. For the opposite, use ${other} ${shellWord(text)}`;
+    });
 }
 
 /** Adds the limits to a plan. Throws `usage` if one applies to no row, because it would look like a success. */
 export function withLimits<Plan extends ExperimentPlan>(plan: Plan, limits: readonly RowLimit[]): Plan {
   // The levels of an existing PostgreSQL are measured in no table.
   const names = rowsOf(plan).flatMap(({ step, sweep }) => (sweep === null ? [] : [step]));
-  const expectations = limits.flatMap(({ row, threshold }): Expectation[] => {
+  const expectations = limits.flatMap(({ option, row, threshold }): Expectation[] => {
     const concerned = names.filter((name) => row === null || ` ${name}`.endsWith(` ${row}`));
-    if (concerned.length === 0) throw usage(`--fail-on: expected a row among ${names.join(', ')}, got ${row}`);
+    if (concerned.length === 0) throw usage(`${option}: expected a row among ${names.join(', ')}, got ${row}`);
     return concerned.map((subject) => ({ subject, threshold }));
   });
   // A busy machine makes writes slower, so a limit that is met holds also for a mean that is not reliable.

@@ -9,15 +9,11 @@ import { failoverMsOf } from '../../cluster/inspect/cluster-ref.ts';
 import { openStream } from '../../io/incoming.ts';
 import { sleep } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
-import { parseExactly } from '../../lib/exact.ts';
-import { suggest } from '../../lib/suggested-command.ts';
 import { count } from '../../lib/text.ts';
 import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
-import { parseBody, storedText } from '../../store/api/value.ts';
-import { linesOf } from '../../store/client/lines.ts';
 import type { Context } from '../context.ts';
-import { usage } from '../options/parsers.ts';
 import { failoverTimeoutMs, type TargetNode, targetNodeOf } from '../target.ts';
+import { type Entry, EntryReader } from './read-entries.ts';
 import { isWithoutLeader, RETRY_MS, type WriteCommandOptions } from './write-one.ts';
 
 /** Most of the time a write waits for simulated delays, and uses no processor. */
@@ -27,17 +23,10 @@ const MAX_CHARACTERS = 32 * 2 ** 20;
 
 const SHOWN = 100;
 
-interface Entry {
-  /** Its number in the file, from 1. */
-  readonly number: number;
-  readonly key: string;
-  readonly valueText: string;
-}
-
 /** Returns the number of written keys and the time that this took. Throws `usage` for an invalid line, and the errors of writes. */
 export async function putAll(
   context: Context,
-  options: Pick<WriteCommandOptions, 'quorum' | 'timeout'>,
+  options: Pick<WriteCommandOptions, 'quorum' | 'timeout'> & { readonly string?: boolean },
   file: string,
 ): Promise<{ readonly keys: number; readonly elapsed_ms: number }> {
   const name = file === '-' ? 'stdin' : file;
@@ -46,43 +35,32 @@ export async function putAll(
   // After an error nothing more is read, also from a program that still writes.
   const writer = new Writer(context, options, { name, stop: () => void input.destroy() }, await targetNodeOf(context));
   const startMs = performance.now();
-  await context.out.step(`writing the keys of ${name}`, async ({ detail }) => {
+  const reader = new EntryReader(options.string ?? false);
+  const writing = context.out.step(`writing the keys of ${name}`, async ({ detail }) => {
     try {
-      for await (const entry of entriesOf(input, name)) {
+      for await (const entry of reader.read(input)) {
         await writer.write(entry);
         if (writer.hasFailed) break;
         if (entry.number % SHOWN === 0) detail(count(writer.written, 'key'));
       }
     } catch (error) {
-      writer.fail(error as KvctlError);
+      if (!(error instanceof KvctlError)) throw error;
+      writer.fail(new KvctlError(error.code, `${name}: ${error.message}`, error.detail, error));
     }
     await writer.end();
+  });
+  await writing.finally(() => {
+    if (reader.hadVersions) context.out.note('the versions in the file are not kept: each write gets a new one');
+    for (const remark of reader.remarks) context.out.warn(`${name}: ${remark}`);
   });
   return { keys: writer.written, elapsed_ms: Math.round(performance.now() - startMs) };
 }
 
-async function* entriesOf(input: AsyncIterable<Uint8Array>, name: string): AsyncGenerator<Entry> {
-  const lines = linesOf(input);
-  for (let number = 1; ; ) {
-    const next = await lines.next().catch((error: Error) => {
-      throw new KvctlError('usage', `${name}: expected lines of text in UTF-8, got ${error.message}`, {}, error);
-    });
-    if (next.done) return;
-    if (next.value.trim() === '') continue;
-    yield { number, ...entryOf(next.value, `${name}: entry ${number}`) };
-    number += 1;
-  }
-}
-
-function entryOf(text: string, place: string): Pick<Entry, 'key' | 'valueText'> {
-  try {
-    const { key, value } = parseBody(text, ['key', 'value'], '{"key": "a", "value": 1}', parseExactly);
-    if (typeof key !== 'string') throw usage(`expected a text as key, got ${JSON.stringify(key)}`);
-    return { key, valueText: storedText(value, NUMBER_SETTINGS.MAX_VALUE_BYTES.max) };
-  } catch (error) {
-    const message = (error as Error).message.replace('a JSON body like', 'an object per line like');
-    throw new KvctlError('usage', `${place}: ${message}; ${suggest('list -o ndjson')} prints such a file`, {}, error);
-  }
+/** A node rejects a very large value by the size of the request, which is not the limit that the user can change. */
+function reasonOf(error: KvctlError, { valueText }: Entry): string {
+  const [bytes, usual] = [Buffer.byteLength(valueText), NUMBER_SETTINGS.MAX_VALUE_BYTES.default];
+  if (error.code !== 'too_large' || bytes <= usual) return error.message;
+  return `the value has ${bytes} bytes, more than the cluster accepts (MAX_VALUE_BYTES, ${usual / 2 ** 20} MiB by default)`;
 }
 
 /** Where the keys come from. */
@@ -136,7 +114,9 @@ class Writer {
           this.written += 1;
         },
         (error: KvctlError) => {
-          this.fail(new KvctlError(error.code, `${this.#source.name}: entry ${entry.number}: ${error.message}`, error.detail, error));
+          this.fail(
+            new KvctlError(error.code, `${this.#source.name}: entry ${entry.number}: ${reasonOf(error, entry)}`, error.detail, error),
+          );
         },
       )
       .finally(() => {
@@ -158,8 +138,9 @@ class Writer {
   }
 
   #progress(): string {
+    if (this.written === 0) return 'no write was acknowledged';
     const verb = this.written === 1 ? 'was' : 'were';
-    return `${count(this.written, 'key')} of ${this.#source.name} ${verb} written; the same command writes all again`;
+    return `${count(this.written, 'key')} ${verb} written; repeating the command starts at the first entry`;
   }
 
   /** If another node becomes the leader, the write is made there, unless it may have happened already. */

@@ -215,7 +215,7 @@ function passwordFor({ host = '', port, dbname, user, passfile }: Parameters): s
   const wanted = [SOCKET_DIRECTORIES.includes(host) ? 'localhost' : host, port, dbname, user];
   for (const line of text.split('\n')) {
     // A backslash escapes a colon or backslash within a field.
-    const fields = [...line.matchAll(/((?:\\.|[^:\\])*)(?::|$)/g)].map(([, field = '']) => field.replace(/\\(.)/g, '$1'));
+    const fields = [...line.matchAll(/((?:\\.?|[^:\\])*):?/g)].map(([, field = '']) => field.replace(/\\(.)/g, '$1'));
     if (!line.startsWith('#') && wanted.every((own, i) => fields[i] === '*' || fields[i] === own)) return fields[4] ?? '';
   }
   return '';

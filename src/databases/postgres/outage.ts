@@ -15,13 +15,13 @@ interface Awaited {
   readonly isOrdered: boolean;
 }
 
-const SETTING = /^\s*(?:(?:first|any)\s+)?(?:(\d+)\s*\((.*)\)|(.*))\s*$/is;
+const SETTING = /^(?:(?:first|any)\s+)?(?:(\d+)\s*\((.*)\)$|(.*))/is;
 const ANY = /^\s*any\b/i;
 const NAMES = /"((?:[^"]|"")*)"|[^\s,"]+/g;
 
 /** Returns null if commits wait for no standby. */
 export function parseStandbyNames(setting: string): Awaited | null {
-  const [, count = '1', within, alone = ''] = SETTING.exec(setting) ?? [];
+  const [, count = '1', within, alone = ''] = SETTING.exec(setting.trim()) ?? [];
   const names = [...(within ?? alone).matchAll(NAMES)].map(([text, quoted]) => quoted?.replaceAll('""', '"') ?? text);
   if (names.length === 0) return null;
   return { count: Number(count), names: names.includes('*') ? null : names, listed: names, isOrdered: !ANY.test(setting) };

@@ -18,7 +18,7 @@ export async function infoOf(client: Client, section: string): Promise<ReadonlyM
   });
   return text === null
     ? null
-    : new Map([...text.matchAll(/^([^:#\r\n]+):(.*?)\r?$/gm)].map(([, field = '', value = '']) => [field, value]));
+    : new Map([...text.matchAll(/^([^:#\r\n\u2028\u2029]+):(.*)/gm)].map(([, field = '', value = '']) => [field, value]));
 }
 
 /** @param server the section `server` of INFO */

@@ -126,7 +126,7 @@ export const INTEGRATION_TEST: Check = {
  */
 const MISSING = [
   /^.*(ModuleNotFoundError|No module named|Cannot find (module|package)|command not found|could not install).*$/gim,
-  /^([^:\n]*[/.])?(ba|da|a)?sh: (line )?(\d+: )?(exec: )?[^:\n]+: not found$/gm,
+  /^([^:\n]{0,500}[/.])?(ba|da|a)?sh: (line )?(\d+: )?(exec: )?[^:\n]{1,500}: not found$/gm,
   // A program that Python or Node.js could not start. Files have a dot or a slash in their names.
   /^.*(No such file or directory: '[\w-]+'|spawn [\w-]+ ENOENT).*$/gm,
 ];

@@ -84,7 +84,7 @@ function withImports(names: readonly string[], all: readonly SourceFile[]): read
   for (const { text } of reached) {
     const lines = text.split('\n').filter((line) => /\b(import|from|require|source|bash|sh|python3?|node)\b|^\s*\./.test(line));
     const words = new Set(lines.flatMap((line) => line.split(/[^\w-]+/)));
-    for (const file of all) if (words.has(basename(file.name).replace(/\..*$/, ''))) reached.add(file);
+    for (const file of all) if (words.has(basename(file.name).replace(/\..*/, ''))) reached.add(file);
   }
   return [...reached];
 }
@@ -160,7 +160,7 @@ function isOnlyForPytest(text: string): boolean {
 /** Returns null if the tests need a runner that no package.json names. */
 function nodeScript(tests: readonly SourceFile[], packages: readonly SourceFile[]): string | null {
   const withScript = packages.find(({ text }) => /"test"\s*:\s*"(?!echo )/.test(text));
-  const directoryOf = (name: string) => shellWord(name.replace(/\/?[^/]*$/, '') || '.');
+  const directoryOf = (name: string) => shellWord(name.slice(0, Math.max(0, name.lastIndexOf('/'))) || '.');
   const install = packages
     .filter(({ text }) => /ependencies"\s*:\s*\{\s*"/.test(text))
     .map(

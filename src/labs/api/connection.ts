@@ -91,8 +91,8 @@ async function answerTo(
 
 /** Returns the target with or without a slash at the end of its path if that is where the redirect leads, else null. */
 function otherSlash(target: string, location: string | undefined): string | null {
-  const [, path = '', query = ''] = /^([^?]*)(.*)$/s.exec(target) ?? [];
+  const [, path = '', query = ''] = /^([^?]*)(.*)/s.exec(target) ?? [];
   const other = path.endsWith('/') ? path.slice(0, -1) : `${path}/`;
-  const led = location?.replace(/^(https?:)?\/\/[^/?]*/i, '').replace(/[?#].*$/s, '');
+  const led = location?.replace(/^(https?:)?\/\/[^/?]*/i, '').replace(/[?#].*/s, '');
   return led === other && other !== '' ? other + query : null;
 }

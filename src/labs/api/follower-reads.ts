@@ -74,7 +74,10 @@ export function documentedReads(files: readonly SourceFile[]): DialectCall[] {
   const commands = files.flatMap(({ text }) => text.match(CURL) ?? []).filter((command) => !SENDS_DATA.test(command));
   const shown = commands.flatMap((command) => {
     const [, path] = /(?:https?:\/\/|\s["']?)[\w.${}-]+:[\w${}]+(\/[^\s"']*)/.exec(command) ?? [];
-    const headers = [...command.matchAll(/(?:-H|--header)\s+(["'])([\w-]+):\s*(.*?)\1/g)].map(([, , name = '', text = '']) => [name, text]);
+    const headers = [...command.matchAll(/(?:-H|--header)\s+(["'])([\w-]+):\s{0,9}(.{0,1000}?)\1/g)].map(([, , name = '', text = '']) => [
+      name,
+      text,
+    ]);
     const more = headers.length === 0 ? {} : { headers: Object.fromEntries(headers) as Record<string, string> };
     return path === undefined ? [] : callsFor(path, true).map((call) => ({ ...call, ...more }));
   });

@@ -15,14 +15,19 @@ import type { Mapping } from '../../store/api/labs/dialect.ts';
 
 const MAX_BYTES = 2 ** 20;
 
+/** YAML takes `page: 1` for a number. Fractions need quotes, because 1.10 would become 1.1. */
+const asText = (value: unknown): unknown => (Number.isInteger(value) || typeof value === 'boolean' ? `${value}` : value);
+
 const call = z.strictObject({
   method: z.preprocess((method) => (typeof method === 'string' ? method.toUpperCase() : method), z.enum(['GET', 'PUT', 'POST', 'DELETE'])),
   path: z
     .string()
     .regex(/^\/[^?#\s]*$/, 'expected a path that begins with / and has no query, like /kv/{key}')
     .transform(withBraces),
-  query: z.record(z.string(), z.string()).optional(),
-  headers: z.record(z.string().regex(/^[\w-]+$/), z.string().regex(/^[\t\x20-\x7e]*$/)).optional(),
+  query: z.record(z.string(), z.preprocess(asText, z.string())).optional(),
+  headers: z
+    .record(z.string().regex(/^[\w-]+$/), z.preprocess(asText, z.string().regex(/^[\t\x20-\x7e]*$/, 'expected printable ASCII characters')))
+    .optional(),
   body: z.json().optional(),
   ok: z.strictObject({ status: z.int().min(200).max(599), body: z.json() }),
 });
@@ -47,7 +52,9 @@ export function parseMapping(text: string): Result<Mapping> {
   if (!source.ok) return source;
   const { data, placeOf } = source.value;
   const parsed = mapping.safeParse(data, { reportInput: true });
-  const mistakes = parsed.success ? [...misplaced(parsed.data as Mapping)] : parsed.error.issues.flatMap(explain);
+  const mistakes = parsed.success
+    ? [...droppedFields(data, []), ...misplaced(parsed.data as Mapping)]
+    : parsed.error.issues.flatMap(explain);
   if (mistakes.length === 0) return ok(parsed.data as Mapping);
   return fail(mistakes.map(([path, message]) => `${placeOf(path)}: ${formatPath(path)}: ${message}`).join('\n'));
 }
@@ -69,6 +76,15 @@ function explain(issue: z.core.$ZodIssue): Mistake[] {
   return [[path, `expected ${expectedBy(issue)}, got ${jsonStart(issue.input)}${hintFor(issue.input)}`]];
 }
 
+/** Finds fields named `__proto__`, which zod drops without an error. */
+function* droppedFields(data: unknown, path: Path): Iterable<Mistake> {
+  if (typeof data !== 'object' || data === null) return;
+  for (const [name, value] of Object.entries(data)) {
+    if (name === '__proto__') yield [[...path, name], 'a field cannot have this name'];
+    else yield* droppedFields(value, [...path, name]);
+  }
+}
+
 /** Finds placeholders that are missing or in a wrong place, which the schema cannot express. */
 function* misplaced(parsed: Mapping): Iterable<Mistake> {
   for (const name of Object.keys(NEEDS) as (keyof typeof NEEDS)[]) {
@@ -78,7 +94,7 @@ function* misplaced(parsed: Mapping): Iterable<Mistake> {
     for (const { part, found } of given)
       if (!IN_REQUESTS.includes(found)) yield [[name, part], `expected {key} or {value}, got {${found}}`];
     // A read that returns all keys at once does not need a key in its request.
-    const isKeyed = name !== 'write' && name !== 'remove' && /"\{key\}":|\[[^\]]*"\{key\}"/.test(JSON.stringify(each.ok.body));
+    const isKeyed = name !== 'write' && name !== 'remove' && /"\{key\}":|\[[^\]]{0,1000}"\{key\}"/.test(JSON.stringify(each.ok.body));
     for (const needed of isKeyed ? [] : NEEDS[name])
       if (!given.some(({ found }) => found === needed))
         yield [[name], `expected {${needed}} in its path, query or body${hintFor(each.body)}`];

@@ -61,7 +61,7 @@ const DOCKER_SOCKET = /docker\.sock$/;
  * What Compose surely takes for a file of this machine. Its second version also reads from repositories, by a URL or by a name that begins
  * with a host.
  */
-const LOCAL_PATH = /^(\.{1,2}\/|(?![^/]*\.[^/]*\/))[\p{L}\p{M}\p{N}_. /-]+$/u;
+const LOCAL_PATH = /^(\.{1,2}\/|(?![^/.]*\.[^/]*\/))[\p{L}\p{M}\p{N}_. /-]+$/u;
 
 /**
  * Returns what the file would make Compose read outside of the submission, one line each. This is checked before Compose reads anything,

@@ -326,7 +326,7 @@ function portOf(port: unknown): { readonly inside: number; readonly outside: num
     const { target, published } = members(port);
     return { inside: Number(target), outside: Number(published ?? Number.NaN) };
   }
-  const [, outside, inside] = /(?:(?:^|:)(\d+):)?(\d+)(?:\/tcp)?$/.exec(String(port)) ?? [];
+  const [, outside, inside] = /(?:(?:^|:)(\d{1,9}):)?(?<!\d)(\d{1,9})(?:\/tcp)?$/.exec(String(port)) ?? [];
   return { inside: Number(inside), outside: Number(outside ?? Number.NaN) };
 }
 

@@ -30,7 +30,7 @@ export interface DelaySettings {
 /** A quorum of something else than writes, or something else about the quorum. */
 const OTHER_QUORUM = /(^|_)(R|READS?|TIMEOUT|WAIT|INTERVAL|DELAY|RETRY|RETRIES|MS|MILLIS\w*|SECS?|SECONDS|ENABLED?|STRICT|MODE|TYPE)(_|$)/i;
 const WRITES = /(^|_)(W|WRITES?)(_|$)/i;
-const DELAY = /(^|_)(\w*DELAY|\w*LATENCY|LAG)(_|$)/i;
+const DELAY = /(DELAY|LATENCY|(^|_)LAG)(_|$)/i;
 /** Delays of something else than replication. */
 const OTHER_DELAY = /BACKOFF|RETRY|RETRIES|TIMEOUT|CONNECT|ELECTION|HEARTBEAT|START|SHUTDOWN|READ|POLL/i;
 /** A greater number must be milliseconds, because replicas are not delayed by that many seconds. */
@@ -94,7 +94,7 @@ function unitOf(name: string, value: string | undefined): DelaySettings['unit'] 
 /** Returns the variables of a service, whose file has them as a list or by name. */
 export function variablesOf({ environment }: Members): ReadonlyMap<string, string> {
   const pairs = Array.isArray(environment)
-    ? environment.map((line): [string, unknown] => [String(line).replace(/=.*$/s, ''), /=(.*)$/s.exec(String(line))?.[1]])
+    ? environment.map((line): [string, unknown] => [String(line).replace(/=.*/s, ''), /=(.*)/s.exec(String(line))?.[1]])
     : Object.entries(members(environment));
   return new Map(pairs.map(([variable, value]) => [variable, String(value ?? '')]));
 }

@@ -42,7 +42,7 @@ export function closedBetween(leader: string, followers: readonly string[], port
 }
 
 function connectionsIn(table: string) {
-  const rows = table.matchAll(/^\s*\d+: ([0-9A-F]+):([0-9A-F]{4}) ([0-9A-F]+):([0-9A-F]{4}) (\S\S) /gm);
+  const rows = table.matchAll(/^ *\d+: ([0-9A-F]+):([0-9A-F]{4}) ([0-9A-F]+):([0-9A-F]{4}) (\S\S) /gm);
   return [...rows].map(([, local = '', localPort = '', remote = '', remotePort = '', state]) => ({
     // An IPv4 address is the end of its form in the table of IPv6.
     from: local.slice(-8),
@@ -54,7 +54,7 @@ function connectionsIn(table: string) {
 }
 
 function listeningIn(table: string): { readonly isLocal: boolean; readonly port: number }[] {
-  return [...table.matchAll(/^\s*\d+: ([0-9A-F]+):([0-9A-F]{4}) \S+ (\S\S) /gm)]
+  return [...table.matchAll(/^ *\d+: ([0-9A-F]+):([0-9A-F]{4}) \S+ (\S\S) /gm)]
     .filter(([, address, , state]) => state === LISTEN && address !== DOCKER_DNS)
     .map(([, address = '', port = '']) => ({ isLocal: LOOPBACK.includes(address), port: Number.parseInt(port, 16) }));
 }

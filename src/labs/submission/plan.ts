@@ -194,7 +194,7 @@ function testerIn(all: Members, services: Members, nodes: SandboxedFile, sandbox
   const { services: sandboxed, ...resources } = document;
   const { links, ...service } = members(sandboxed[name]);
   // Compose refuses a file with a link to a service that is not in it.
-  const own = (Array.isArray(links) ? links : []).filter((link) => services[String(link).replace(/:.*$/, '')] !== undefined);
+  const own = (Array.isArray(links) ? links : []).filter((link) => services[String(link).replace(/:.*/, '')] !== undefined);
   const isShared = nodes.copies.some((copy, index) => copies[index]?.source !== copy.source);
   const unmet = dependenciesOf(members(others[name])).filter((other) => services[other] === undefined);
   return {
@@ -219,7 +219,7 @@ function needed(services: Members, nodes: readonly string[]): Members {
   for (const name of names) {
     const { links, image, ...service } = members(services[name]);
     for (const other of dependenciesOf(service)) names.add(other);
-    for (const link of Array.isArray(links) ? links : []) names.add(String(link).replace(/:.*$/, ''));
+    for (const link of Array.isArray(links) ? links : []) names.add(String(link).replace(/:.*/, ''));
     for (const [other, service] of Object.entries(services)) {
       const { image: theirs, build } = members(service);
       if (image !== undefined && theirs === image && build !== undefined) names.add(other);

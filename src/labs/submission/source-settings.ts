@@ -50,9 +50,9 @@ export function variablesNamed(files: readonly SourceFile[]): readonly SourceVar
 /** `ENV WRITE_QUORUM=3 MAX_DELAY="1"` or `ENV WRITE_QUORUM 3`. */
 function dockerVariables(text: string): (readonly [name: string, value: string])[] {
   return [...text.matchAll(ENV_LINE)].flatMap(([, rest = '']) => {
-    const [, name = '', value = ''] = /^(\w+)[ \t]+(.*)$/.exec(rest.trim()) ?? [];
+    const [, name = '', value = ''] = /^(\w+)[ \t]+(.*)/.exec(rest.trim()) ?? [];
     if (name !== '') return [[name, value] as const];
-    return [...rest.matchAll(/(\w+)=("[^"]*"|'[^']*'|[^\s\\]*)/g)].map(
+    return [...rest.matchAll(/\b(\w+)=("[^"]*"|'[^']*'|[^\s\\]*)/g)].map(
       ([, each = '', given = '']) => [each, given.replace(/^["']|["']$/g, '')] as const,
     );
   });
@@ -65,7 +65,7 @@ function argumentsIn(text: string): string[] {
 
 /** The fields of a class of pydantic's settings, which are read from variables of the same name. */
 function settingsFields(text: string): string[] {
-  return [...text.matchAll(/^class \w+\([^)]*BaseSettings[^)]*\):.*\n((?:[ \t]+.*\n?|[ \t]*\n)*)/gm)].flatMap(([, body = '']) => {
+  return [...text.matchAll(/^class \w+\([^)]{0,200}BaseSettings[^)]{0,200}\):.*\n((?:[ \t].*\n?|\n)*)/gm)].flatMap(([, body = '']) => {
     const prefix = /env_prefix["']?\s*[=:]\s*["'](\w*)["']/.exec(body)?.[1] ?? '';
     return [...body.matchAll(/^[ \t]+(\w+)\s*:/gm)].map(([, field = '']) => `${prefix}${field}`.toUpperCase());
   });
@@ -75,7 +75,7 @@ function settingsFields(text: string): string[] {
 function springSettings({ name, text }: SourceFile): string[] {
   if (!/^application[\w-]*\.(properties|ya?ml)$/.test(name)) return [];
   const pairs = name.endsWith('.properties')
-    ? [...text.matchAll(/^[ \t]*([\w.-]+)[ \t]*[=:][ \t]*(.*)$/gm)].map(([, key = '', value = '']) => [key, value] as const)
+    ? [...text.matchAll(/^[ \t]*([\w.-]+)[ \t]*[=:][ \t]*(.*)/gm)].map(([, key = '', value = '']) => [key, value] as const)
     : parseAllDocuments(text).flatMap((document) => flat(document.errors.length === 0 ? document.toJS() : null));
   return pairs.map(([key, value]) => /\$\{([A-Z][A-Z0-9_]*)/.exec(value)?.[1] ?? key.replace(/[.-]/g, '_').toUpperCase());
 }

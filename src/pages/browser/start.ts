@@ -342,7 +342,7 @@ function brushOf(canvas: HTMLCanvasElement): Brush {
 /** Tells a screen reader what the headline says, unless only its numbers have changed. */
 function tellNews(): void {
   const { finding, reason } = shown.headline;
-  const withoutTimes = (text: string | null): string => (text ?? '').replaceAll(/[\d.]+ (?:instead of [\d.]+ )?ms/g, '');
+  const withoutTimes = (text: string | null): string => (text ?? '').replaceAll(/(?<![\d.])[\d.]+ (?:instead of [\d.]+ )?ms/g, '');
   const said = `${finding} ${reason}`;
   if (performance.now() - toldMs < NEWS_MS || withoutTimes(said) === withoutTimes(news.textContent)) return;
   toldMs = performance.now();

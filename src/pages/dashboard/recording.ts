@@ -41,7 +41,7 @@ export class Recording {
     const data = JSON.stringify(this.lines).replaceAll('<', '\\u003c');
     return playground
       .replace(/<title>.*<\/title>/, '<title>Recording of a replicated database</title>')
-      .replace(/ *<meta (?:name="(?:description|twitter:card)"|property="og:[a-z]+").*>\n/g, '')
+      .replace(/^ *<meta (?:name="(?:description|twitter:card)"|property="og:[a-z]+").*>\n/gm, '')
       .replace('<main id="page">', () => `<script type="application/json" id="recording">${data}</script>\n    <main id="page">`);
   }
 

@@ -1,6 +1,10 @@
 /** Whole files that are odd. plays/mistakes.txt has single lines. */
+import { readFileSync } from 'node:fs';
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { loadScenario } from '../../../src/bench/scenario/loader.ts';
+import { planScenario } from '../../../src/bench/scenario/plan-scenario.ts';
+import { damagedText } from '../../support/damaged-text.ts';
 
 const SMALLEST = 'name: t\nwhy: w\nsteps:\n  - load: {}\n';
 
@@ -26,4 +30,71 @@ test.each<[string, string, RegExp]>([
   ['fifty mistakes', `${SMALLEST}${Array.from({ length: 50 }, (_, i) => `f${i}: 1\n`).join('')}`, /^(f\d+ .*\n){20}and 30 more mistakes$/],
 ])('%s is refused', (_name, text, message) => {
   expect(loadScenario(text)).toEqual({ ok: false, message: expect.stringMatching(message) });
+});
+
+function planOf(lines: string): unknown {
+  const loaded = loadScenario(`name: t\n${lines}`);
+  const plan = loaded.ok ? planScenario(loaded.value, { clusterName: 'run-1', target: null, seed: 1 }) : loaded;
+  if (!plan.ok) throw new Error(plan.message);
+  return plan.value;
+}
+
+test.each([
+  ['cluster: { network: { loss: _ } }\nsteps: [load: {}]', '10%', '0.1'],
+  ['steps: [network: { loss: _ }]', '0.7 %', '0.007'],
+  ['steps: [load: { read_share: _ }]', '50%', '0.5'],
+  ['steps: [{ sweep: { loss: _ }, load: {} }]', '[1%, 10%]', '[0.01, 0.1]'],
+  ['steps: [{ sweep: { loss: _ }, load: {} }]', '"1%,10%"', '[0.01, 0.1]'],
+  ['steps: [kill: _]', '[n2, n3]', '"n2,n3"'],
+  ['steps: [{ load: { duration: 2s }, during: [{ at: 1s, pause: _ }] }]', '[n2, n3]', '"n2,n3"'],
+  ['steps: [network: { delay: 5, nodes: _ }]', '[n2, n3]', '"n2,n3"'],
+  ['steps: [partition: _]', '[[n1, n2], [n3]]', '["n1,n2", n3]'],
+  ['cluster: { failover: _ }\nsteps: [load: {}]', 'off', '0s'],
+  ['cluster: { failover: _ }\nsteps: [load: {}]', '0', '0s'],
+  ['cluster: { store: _ }\nsteps: [load: {}]', 'PostgreSQL', 'postgres'],
+  ['steps: [{ sweep: { store: _ }, load: {} }]', '"kvctl,postgresql"', '[sqlite, postgres]'],
+  ['steps: [load: {}]\nexpect: { all: _ }', '[p95<200ms, failed<1%]', '[p(95)<200, failed_share<0.01]'],
+])('%j takes %s, as the command line does', (template, form, usual) => {
+  expect(planOf(template.replace(/ _/, ` ${form}`))).toEqual(planOf(template.replace(/ _/, ` ${usual}`)));
+});
+
+test('an unknown field is named, wherever it is', () => {
+  const file = () => ({
+    name: 't',
+    cluster: { network: { delay: 5 }, settings: {} },
+    steps: [{ load: {}, during: [{ at: '1s', kill: 'n2' }] }, { sweep: { quorum: 1 }, load: {} }, { put: { key: 'a', value: 1 } }] as const,
+  });
+  fc.assert(
+    fc.property(fc.oneof(fc.constant('__proto__'), fc.stringMatching(/^z\w{0,8}$/)), fc.nat(8), (name, at) => {
+      const data = file();
+      const { cluster, steps } = data;
+      const places = [
+        data,
+        cluster,
+        cluster.network,
+        cluster.settings,
+        steps[0],
+        steps[0].load,
+        steps[0].during[0],
+        steps[1].sweep,
+        steps[2].put,
+      ];
+      Object.defineProperty(places[at], name, { value: 1, enumerable: true });
+      expect(loadScenario(JSON.stringify(data))).toEqual({ ok: false, message: expect.stringContaining(name) });
+    }),
+  );
+});
+
+test('a damaged file ends with a plan or with a message', () => {
+  const samples = ['quick', 'failover', 'stale-reads'].map((name) =>
+    readFileSync(new URL(`../../../scenarios/${name}.yaml`, import.meta.url), 'utf8'),
+  );
+  fc.assert(
+    fc.property(damagedText(samples, 5_000), (text) => {
+      const loaded = loadScenario(text);
+      const plan = loaded.ok ? planScenario(loaded.value, { clusterName: 'run-1', target: null, seed: 1 }) : loaded;
+      if (plan.ok) expect(plan.value.steps.length).toBeGreaterThan(0);
+      else expect(plan.message).toMatch(/line \d+|expected /);
+    }),
+  );
 });

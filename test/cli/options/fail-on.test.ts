@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { planExperiment } from '../../../src/bench/plan/command-plans.ts';
 import { LAB_LOAD } from '../../../src/bench/plan/load.ts';
-import { parseRowLimit, withLimits } from '../../../src/cli/options/fail-on.ts';
+import { parseRowLimit, reversedLimitWarnings, withLimits } from '../../../src/cli/options/fail-on.ts';
 import { parseSpec } from '../../../src/cluster/spec/spec.ts';
 
-function limitOf(text: string) {
-  const limit = parseRowLimit(text);
+function limitOf(text: string, option: '--fail-on' | '--expect' = '--fail-on') {
+  const limit = parseRowLimit(text, option);
   if (!limit.ok) throw new Error(limit.message);
   return limit.value;
 }
@@ -41,3 +41,31 @@ test('a limit applies to every row, or to the one that it names, and one for no 
   expect(subjects('mean{quorum=3}>5')).toEqual(['quorum=3']);
   expect(() => subjects('mean{quorum=2}>5')).toThrow('--fail-on: expected a row among quorum=1, quorum=3, got quorum=2');
 });
+
+test.each([
+  ['p(95)<200', 'p(95)<200'],
+  ['p95{quorum=3}<1.1s', 'p(95)<1100'],
+  ['failed<0.7%', 'failed_share<0.007'],
+  ['parity==match', 'parity==match'],
+])('--expect %j requires what it says', (text, required) => {
+  expect(limitOf(text, '--expect').threshold.text).toBe(required);
+});
+
+test.each(['p(95)<200', '200>mean', 'failed==0', 'failed<1%', 'rate>50', 'abs(mean-model)<20', 'parity==match'])(
+  '%j lets bad writes pass with --fail-on, and is right with --expect',
+  (text) => {
+    const meant = `--fail-on '${text}' fails if the condition is true, so slow or failed writes pass. For the opposite, use --expect '${text}'`;
+    expect(reversedLimitWarnings([limitOf(text), limitOf(text, '--expect')]).map((line) => line.replaceAll("'", ''))).toEqual([
+      meant.replaceAll("'", ''),
+    ]);
+  },
+);
+
+test.each(['p(95)>200', 'failed>0', 'failed!=0', 'rate<50', 'verdict==inconclusive'])(
+  '%j is right with --fail-on, and reversed with --expect',
+  (text) => {
+    expect(reversedLimitWarnings([limitOf(text), limitOf(text, '--expect')])).toEqual([
+      expect.stringMatching(/^--expect .* use --fail-on /),
+    ]);
+  },
+);

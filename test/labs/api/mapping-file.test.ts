@@ -1,6 +1,8 @@
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { mappingText, parseMapping } from '../../../src/labs/api/mapping-file.ts';
+import { damagedText } from '../../support/damaged-text.ts';
 import { expectPlay, wordsOf } from '../../support/play.ts';
 
 const MINE = `# My own store.
@@ -27,4 +29,31 @@ test('mappings.txt', async () => {
     const parsed = parseMapping(good === 'all' ? bad : MINE.replace(good, bad));
     return parsed.ok ? parsed.value.read.path : parsed.message;
   });
+});
+
+test('whole numbers and booleans in a query are text', () => {
+  const parsed = parseMapping(MINE.replace('op: set', 'db: 0, sync: true'));
+  expect(parsed).toMatchObject({ value: { write: { query: { db: '0', sync: 'true' } } } });
+});
+
+test('an unknown field is kept or named, wherever it is', () => {
+  fc.assert(
+    fc.property(fc.oneof(fc.constant('__proto__'), fc.stringMatching(/^z\w{0,8}$/)), fc.nat(4), (name, at) => {
+      const data = parse(MINE);
+      const places = [data, data.write, data.write.query, data.write.ok, data.remove];
+      Object.defineProperty(places[at], name, { value: 'a', enumerable: true });
+      const parsed = parseMapping(JSON.stringify(data));
+      expect(parsed.ok ? JSON.stringify(parsed.value) : parsed.message).toContain(name);
+    }),
+  );
+});
+
+test('a damaged file ends with a mapping or with a message', () => {
+  fc.assert(
+    fc.property(damagedText([MINE], 5_000), (text) => {
+      const parsed = parseMapping(text);
+      if (parsed.ok) expect(parseMapping(mappingText(parsed.value))).toEqual(parsed);
+      else expect(parsed.message).toMatch(/^line \d+: |^expected /);
+    }),
+  );
 });

@@ -10,7 +10,7 @@ type Option = readonly [name: string, value: string];
 
 /** The limit of the clients. It ends files that include each other. */
 const MAX_DEPTH = 10;
-const INCLUDE = /^\s*!include(dir)?\s+(.*\S)/;
+const INCLUDE = /^\s*!include(dir)?\s+(\S(?:.*\S)?)/;
 const OPTION = /^\s*([\w-]+)\s*(?:=\s*(?:(["'])((?:\\.|(?!\2)[^\\])*)\2|([^#]*)))?/;
 const ESCAPES: Readonly<Record<string, string>> = { b: '\b', t: '\t', n: '\n', r: '\r', s: ' ', '\\': '\\', '"': '"', "'": "'" };
 

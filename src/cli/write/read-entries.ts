@@ -1,0 +1,236 @@
+/**
+ * Reads the keys and values of `put --from`: JSON objects, one after the other or in an array, CSV with a header, and what `kvctl list` and
+ * `GET /dump` return. The file is read as a stream. Only a single JSON object, such as the output of `list -o json`, has to fit in memory.
+ *
+ * Invariant: whatever the file contains besides keys and values is named in `remarks`.
+ */
+import { KvctlError } from '../../lib/errors.ts';
+import { parseExactly } from '../../lib/exact.ts';
+import { LineSplitter } from '../../lib/line-splitter.ts';
+import { RecordSplitter } from '../../lib/records.ts';
+import { count, jsonStart, parseJson } from '../../lib/text.ts';
+import { storedText } from '../../store/api/value.ts';
+import { usage } from '../options/parsers.ts';
+
+export interface Entry {
+  /** Its number in the file, from 1. */
+  readonly number: number;
+  readonly key: string;
+  readonly valueText: string;
+}
+
+type Members = Readonly<Record<string, unknown>>;
+
+/** The longest line or JSON object, in characters. */
+const MAX_CHARACTERS = 256 * 2 ** 20;
+const MAX_NAMED_FIELDS = 20;
+const KNOWN_COLUMNS = ['key', 'value', 'version', 'base64'];
+const DELIMITERS = [',', ';', '\t'];
+const BASE64 = /^[\w+/-]*={0,2}$/;
+/** Fields that only the exports of other stores have. Their values are base64, but they do not say so. */
+const BASE64_EXPORTS: ReadonlyMap<string, string> = new Map([
+  ['flags', 'if this is an export of Consul, its values are base64 and were stored undecoded: add "base64": true to each entry'],
+  ['mod_revision', 'if this is an export of etcd, its keys and values are base64 and were stored undecoded'],
+]);
+
+export class EntryReader {
+  readonly #isString: boolean;
+  readonly #ignored = new Set<string>();
+  #entries = 0;
+  #tombstones = 0;
+  /** The number of values that the header of a dump announces; null if the file is not a dump. */
+  #announced: number | null = null;
+  #isPartialList = false;
+  #typedCells = 0;
+
+  /** @param isString true if the cells of CSV are strings, whatever they look like */
+  constructor(isString: boolean) {
+    this.#isString = isString;
+  }
+
+  /** What was not written as the file has it, so far. */
+  get remarks(): string[] {
+    const fields = [...this.#ignored].filter((name) => name !== 'version');
+    const named = fields.slice(0, MAX_NAMED_FIELDS).map((name) => jsonStart(name, 40));
+    const more = fields.length > named.length ? ` and ${fields.length - named.length} more` : '';
+    const candidates: readonly (readonly [boolean, string])[] = [
+      [fields.length > 0, `ignored ${fields.length === 1 ? 'field' : 'fields'}: ${named.join(', ')}${more}`],
+      ...[...BASE64_EXPORTS].map(([name, text]) => [this.#ignored.has(name), text] as const),
+      [this.#tombstones > 0, `ignored ${count(this.#tombstones, 'deleted key')} of the dump`],
+      [this.#isPartialList, 'the list is not complete: its field "next" names a further page'],
+      [
+        this.#typedCells > 0,
+        `CSV has no types: ${count(this.#typedCells, 'value')} looked like JSON (12, true, {…}) and got that type; --string stores strings`,
+      ],
+    ];
+    return candidates.filter(([holds]) => holds).map(([, text]) => text);
+  }
+
+  /** True if entries had versions, which a write replaces. */
+  get hadVersions(): boolean {
+    return this.#ignored.has('version');
+  }
+
+  /** Throws `usage` with a message that names the line or the entry. */
+  async *read(input: AsyncIterable<Uint8Array>): AsyncGenerator<Entry> {
+    const lines = linesOf(input);
+    const start: string[] = [];
+    while (!/\S/.test(start.at(-1) ?? '')) {
+      const next = await lines.next();
+      if (next.done) return;
+      start.push(next.value);
+    }
+    const first = (start.at(-1) as string).trimStart();
+    const all = (async function* () {
+      yield* start;
+      yield* lines;
+    })();
+    yield* first.startsWith('{') || first.startsWith('[') ? this.#readJson(all) : this.#readCsv(all, first);
+  }
+
+  async *#readJson(lines: AsyncIterable<string>): AsyncGenerator<Entry> {
+    if (this.#isString) throw usage('--string is only for CSV, because JSON has its own types');
+    const splitter = new RecordSplitter('json');
+    let characters = 0;
+    for await (const line of lines) {
+      characters += line.length + 1;
+      if (characters > MAX_CHARACTERS) throw tooLong();
+      for (const record of splitter.read(line)) {
+        if (!record.ok) throw usage(record.message);
+        characters = 0;
+        yield* this.#entriesIn(parseObject(record.value.text, record.value.line));
+      }
+    }
+    const mistake = splitter.end();
+    if (mistake !== null) throw usage(mistake);
+    if (this.#announced !== null && this.#announced !== this.#entries)
+      throw usage(`the dump has ${count(this.#entries, 'value')}, but its first line announces ${this.#announced}`);
+  }
+
+  *#entriesIn(members: Members): Generator<Entry> {
+    const { key, items, next = null, schema_version: _, ...others } = members;
+    if (key === undefined && Array.isArray(items)) {
+      this.#isPartialList ||= next !== null;
+      this.#ignore(others);
+      for (const item of items) yield this.#entryOf(typeof item === 'object' && item !== null ? item : { item });
+    } else if (key === undefined && 'digest' in members && typeof members['count'] === 'number') {
+      this.#announced = (this.#announced ?? this.#entries) + members['count'];
+    } else if (this.#announced !== null && key !== undefined && !('value' in members)) this.#tombstones += 1;
+    else yield this.#entryOf(members);
+  }
+
+  async *#readCsv(lines: AsyncIterable<string>, firstLine: string): AsyncGenerator<Entry> {
+    const header = firstLine.split('\r', 1)[0] as string;
+    const delimiter = DELIMITERS.find((each) => ['key', 'value'].every((name) => header.split(each).map(columnName).includes(name)));
+    if (delimiter === undefined)
+      throw usage(`expected JSON like {"key": "a", "value": 1}, or CSV with the columns key and value, got ${jsonStart(header, 60)}`);
+    const [{ CsvError, parse }, { pipeline }] = await Promise.all([import('csv-parse'), import('node:stream')]);
+    const options = { delimiter, record_delimiter: ['\r\n', '\n', '\r'], max_record_size: MAX_CHARACTERS };
+    const parser = parse({ ...options, skip_empty_lines: true, skip_records_with_empty_values: true, relax_column_count: true });
+    // An error of the input reaches the loop below, because it destroys the parser.
+    const rows: AsyncIterable<string[]> = pipeline(withLineFeeds(lines), parser, () => {});
+    let columns: readonly string[] | null = null;
+    try {
+      for await (const cells of rows) {
+        if (columns === null) columns = columnsOf(cells);
+        else yield this.#entryOfRow(columns, cells);
+      }
+    } catch (error) {
+      throw error instanceof CsvError ? usage(`invalid CSV: ${error.message.slice(0, 200)}`) : error;
+    }
+  }
+
+  #entryOfRow(columns: readonly string[], cells: readonly string[]): Entry {
+    if (cells.length !== columns.length)
+      throw usage(`entry ${this.#entries + 1}: the row has ${count(cells.length, 'cell')}, but the header has ${columns.length}`);
+    const named = columns
+      .map((name, index) => [name, cells[index] as string] as const)
+      .filter(([name, cell]) => name !== '' || cell !== '');
+    const { value = '', base64, ...others } = Object.fromEntries(named);
+    const isBase64 = base64?.toLowerCase() === 'true';
+    const hasFlag = isBase64 || base64 === undefined || /^(?:false)?$/i.test(base64);
+    return this.#entryOf({ ...others, base64: hasFlag ? isBase64 : base64, value: isBase64 ? value : this.#valueOfCell(value) });
+  }
+
+  /** A cell is JSON only if `list -o csv` would print that JSON in this way, so 007 and 1.10 stay strings. */
+  #valueOfCell(cell: string): unknown {
+    const value = this.#isString ? undefined : parseJson(cell);
+    if (value === undefined || value === null || typeof value === 'string' || jsonStart(value, cell.length) !== cell) return cell;
+    this.#typedCells += 1;
+    return value;
+  }
+
+  #entryOf(members: Members): Entry {
+    const number = this.#entries + 1;
+    const { key, value, base64 = false, ...others } = members;
+    try {
+      if (key === undefined || value === undefined) throw usage(`expected the fields "key" and "value", got ${jsonStart(members, 60)}`);
+      if (typeof key !== 'string') throw usage(`"key": expected a string, got ${jsonStart(key, 60)}`);
+      if (typeof base64 !== 'boolean') throw usage(`"base64": expected true or false, got ${jsonStart(base64, 60)}`);
+      const valueText = storedText(base64 ? decodeBase64(value) : value, Number.POSITIVE_INFINITY);
+      this.#ignore(others);
+      this.#entries = number;
+      return { number, key, valueText };
+    } catch (error) {
+      throw new KvctlError('usage', `entry ${number}: ${(error as Error).message}`, {}, error);
+    }
+  }
+
+  #ignore(members: Members): void {
+    for (const name of Object.keys(members)) this.#ignored.add(name);
+  }
+}
+
+async function* linesOf(input: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
+  const lines = new LineSplitter({ isStrict: true });
+  try {
+    for await (const piece of input) {
+      yield* lines.push(piece);
+      if (lines.pending > MAX_CHARACTERS) throw tooLong();
+    }
+    yield lines.end();
+  } catch (error) {
+    if (error instanceof KvctlError) throw error;
+    if ((error as NodeJS.ErrnoException).code !== 'ERR_ENCODING_INVALID_ENCODED_DATA')
+      throw new KvctlError('io', `cannot be read: ${(error as Error).message}`, {}, error);
+    throw usage('the file is not valid UTF-8: save or convert it as UTF-8');
+  }
+}
+
+async function* withLineFeeds(lines: AsyncIterable<string>): AsyncGenerator<string> {
+  for await (const line of lines) yield `${line}\n`;
+}
+
+function tooLong(): KvctlError {
+  return usage(`a line or a JSON object is larger than ${MAX_CHARACTERS / 2 ** 20} MiB: write one entry per line, as -o ndjson does`);
+}
+
+function parseObject(text: string, line: number): Members {
+  try {
+    return parseExactly(text) as Members;
+  } catch (error) {
+    throw usage(`line ${line}: invalid JSON: ${(error as Error).message}`);
+  }
+}
+
+function columnName(cell: string): string {
+  return cell.replaceAll('"', '').trim().toLowerCase();
+}
+
+function columnsOf(header: readonly string[]): string[] {
+  const columns = header.map((cell) => (KNOWN_COLUMNS.includes(columnName(cell)) ? columnName(cell) : cell));
+  const twice = KNOWN_COLUMNS.find((name) => columns.indexOf(name) !== columns.lastIndexOf(name));
+  if (twice !== undefined) throw usage(`the header has the column ${twice} twice`);
+  return columns;
+}
+
+/** Values are JSON, so only text can be stored. */
+function decodeBase64(value: unknown): string {
+  if (typeof value !== 'string' || !BASE64.test(value) || value.length % 4 === 1)
+    throw usage(`"value": expected base64, got ${jsonStart(value, 60)}`);
+  try {
+    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(Buffer.from(value, 'base64'));
+  } catch {
+    throw usage('the decoded value is not text in UTF-8: remove "base64" to store it encoded');
+  }
+}
