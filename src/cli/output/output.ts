@@ -270,7 +270,7 @@ function linesFrom(text: string, first: number): string {
 }
 
 function indented(text: string, by: number): string {
-  return text.replaceAll(/^/gm, ' '.repeat(by));
+  return text.replace(/^|(?<=\n)/g, ' '.repeat(by));
 }
 
 /**
