@@ -46,7 +46,7 @@ const OPTIONS = new Map(
     '-c': '--concurrency',
     '--time': '--duration',
     '--latency': '--delay',
-    '--threshold': '--fail-on',
+    '--threshold': '--expect',
     '-p': '--port',
     'down --volumes': '--purge',
     'down -v': '--purge',

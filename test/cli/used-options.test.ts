@@ -56,6 +56,7 @@ const OF_BENCH: Readonly<Record<string, readonly string[]>> = {
   '--durability': [''],
   '--trials': ['3'],
   '--runs': ['5'],
+  '--expect': ['mean<5'],
   '--fail-on': ['mean>5'],
   '--restore': [''],
   '--dry-run': [''],

@@ -17,9 +17,11 @@ export function chooseMode(context: Context, options: BenchOptions, directory: s
   const mode = selectedMode(context, options, directory);
   const rejected = givenOptions(options).find((name) => !mode.options.includes(name));
   if (rejected === undefined) return mode;
-  if (mode !== CLUSTER_MODE) throw usage(`${flagOf(rejected)} cannot be used with ${mode.selectedBy}`);
+  // `failOn` also has the limits of --expect.
+  const flag = (rejected === 'failOn' ? options.failOn[0]?.option : undefined) ?? flagOf(rejected);
+  if (mode !== CLUSTER_MODE) throw usage(`${flag} cannot be used with ${mode.selectedBy}`);
   const selectors = MODES.filter((other) => other.options.includes(rejected)).map((other) => other.selectedBy);
-  throw usage(`${flagOf(rejected)} requires ${selectors.join(' or ')}`);
+  throw usage(`${flag} requires ${selectors.join(' or ')}`);
 }
 
 function selectedMode(context: Context, options: BenchOptions, directory: string | undefined): BenchMode {

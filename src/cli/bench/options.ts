@@ -11,7 +11,7 @@ import { parseZones, type Zones } from '../../lib/zones.ts';
 import { BUILTIN_STORES } from '../../store/api/store.ts';
 import { ENGINE_CHOICES, parseEngines } from '../options/engine.ts';
 import { collectPeers } from '../options/external-servers.ts';
-import { parseRowLimit, type RowLimit } from '../options/fail-on.ts';
+import { expectOption, parseRowLimit, type RowLimit } from '../options/fail-on.ts';
 import { duration, formerName, integer, parsedBy, path, repeatable, share, usage } from '../options/parsers.ts';
 import { initialWarmUpOption } from '../options/warm-up.ts';
 
@@ -126,10 +126,11 @@ export function addBenchOptions(command: Command): void {
     .addOption(initialWarmUpOption())
     .option('--warmup <n>', 'further unmeasured writes before each quorum', integer(0), LAB_LOAD.warmup)
     .option('--runs <n>', 'repeat the whole benchmark n times and show the spread between runs', integer(1, MAX_RUNS))
+    .addOption(expectOption('exit with 99 unless every row meets this, for example "p(95)<200" in ms (repeatable)', parseRowLimit))
     .addOption(
       repeatable(
         '--fail-on <limit>',
-        'exit with 99 if a row exceeds this limit, for example "p(95)>200" in ms (repeatable)',
+        'exit with 99 if this is true of a row, for example "p(95)>200" in ms (repeatable)',
         parsedBy(parseRowLimit),
       ),
     )

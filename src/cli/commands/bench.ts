@@ -8,6 +8,7 @@ import type { Command } from 'commander';
 import { chooseMode } from '../bench/modes.ts';
 import { addBenchOptions, type TypedBenchOptions, withoutAliases } from '../bench/options.ts';
 import type { Context } from '../context.ts';
+import { reversedLimitWarnings } from '../options/fail-on.ts';
 import { examples } from '../options/parsers.ts';
 
 export function describe(command: Command): void {
@@ -22,7 +23,7 @@ export function describe(command: Command): void {
       'kvctl bench --dry-run --delay n2=0.4,n3=0.9,n4=12',
       'kvctl bench --quorums 3 --rate 50 --duration 30s',
       'kvctl bench --quorums 3 --runs 5',
-      'kvctl bench --quorums 3 --fail-on "p(95)>200" --fail-on "failed>0"',
+      'kvctl bench --quorums 3 --expect "p(95)<200" --expect "failed==0"',
       'kvctl bench --durability --quorums 0-5',
       'kvctl bench --database postgres://bench@db1.internal/test --dry-run',
     ) +
@@ -31,12 +32,13 @@ export function describe(command: Command): void {
       '\nCtrl-C ends it early, and reports what was measured until then.' +
       '\nA running cluster gets its quorum and delays back at the end. If the run was killed, --restore does that.' +
       '\nExit codes: 0 ok, 1 writes failed, 3 a replica is wrong or a safe promotion lost a write, ' +
-      '5 a mean is not reliable (without --fail-on), 99 a limit of --fail-on was exceeded, 105 interrupted.',
+      '5 a mean is not reliable (without a limit), 99 a limit of --expect or --fail-on was broken, 105 interrupted.',
   );
 }
 
 export async function run(context: Context, typed: TypedBenchOptions, directory?: string): Promise<number> {
   const options = withoutAliases(typed);
   const mode = chooseMode(context, options, directory);
+  for (const warning of reversedLimitWarnings(options.failOn)) context.out.warn(warning);
   return mode.run(context, await mode.prepare(context, options, directory));
 }
