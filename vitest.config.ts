@@ -12,7 +12,7 @@ import SkipReporter from './test/support/skip-reporter.ts';
 //   second group;
 // - `e2e`: real clusters, and `grading`: the grader's tests. Each waits for half of its time, so more of them run at a time than there are cores,
 //   and up to four tests of each file that grades.
-const E2E = ['test/e2e/**/*.test.ts', 'test/*/e2e/**/*.test.ts'];
+const E2E = ['test/**/*.e2e.test.ts', 'test/e2e/**/*.test.ts', 'test/*/e2e/**/*.test.ts'];
 const PAGES = ['test/pages/e2e/{dashboard,lesson}.test.ts'];
 const GRADING = ['test/grader/e2e/check-*.test.ts'];
 /** These take longest. They begin, so that in the end no core idles until one of them is done. */

@@ -4,6 +4,7 @@ import { dirname, resolve } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { down } from '../../src/cluster/lifecycle/up-down-restart.ts';
+import { clusterPaths } from '../../src/cluster/state/paths.ts';
 import { readableStates } from '../../src/cluster/state/state-file.ts';
 import { assignmentsOf, type Command, type Commands, command, number, text } from '../support/datadriven/command.ts';
 import { MEASURED } from '../support/datadriven/masks.ts';
@@ -64,17 +65,22 @@ export function fileCommand(home: Home): Command {
 }
 
 /** Stops the clusters that `kvctl up` has started. A state file that a test wrote may name this process. */
-async function remove(home: Home): Promise<void> {
-  for (const { name, nodes } of readableStates(home.path))
-    if (nodes.some(({ pid }) => pid !== null) && nodes.every(({ pid }) => pid !== process.pid)) await down(name, { home: home.path });
+async function remove(home: Home, env: Readonly<Record<string, string>>): Promise<void> {
+  for (const { name, nodes, target, project } of readableStates(home.path)) {
+    const hasProcesses = nodes.some(({ pid }) => pid !== null) && nodes.every(({ pid }) => pid !== process.pid);
+    if (hasProcesses) await down(name, { home: home.path });
+    // Only a failed test leaves containers, and the Docker of its PATH has them.
+    if (target === 'compose' && project === clusterPaths(name, home.path).project)
+      await runHere(home, ['down', '--purge', '-n', name], { env });
+  }
   home[Symbol.dispose]();
 }
 
 /** @param commandsOf returns further commands */
 export function cliFixture(commandsOf: (fixture: CliFixture) => Commands = () => ({})): CliFixture {
   const home = new Home();
-  onTestFinished(() => remove(home));
   const env = { TERM: 'xterm' };
+  onTestFinished(() => remove(home, env));
   const commands = {
     kvctl: kvctlCommand(home, env),
     file: fileCommand(home),

@@ -1,7 +1,7 @@
-/** What `kvctl doctor` says of measured figures, and of this machine with scripts as its programs. */
+/** What `kvctl doctor` says of measured figures, and of this machine. */
 import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect } from 'vitest';
+import { expect, onTestFinished } from 'vitest';
 import * as doctor from '../../src/cluster/doctor.ts';
 import { imageNameOf, projectNameOf } from '../../src/cluster/drivers/compose/submission-projects.ts';
 import { changeClusterState, writeClusterState } from '../cli/cluster-state.ts';
@@ -9,6 +9,8 @@ import { cliFixture } from '../cli/fixture.ts';
 import { homeOfTest } from '../e2e/home-per-test.ts';
 import { command, number, text } from '../support/datadriven/command.ts';
 import { goldenTests } from '../support/datadriven/golden-tests.ts';
+import { PROJECT_LABEL } from '../support/docker-stand-in/engine.ts';
+import { DockerStandIn } from '../support/docker-stand-in.ts';
 import { freePorts, occupy } from './sandbox.ts';
 
 const GONE = { pid: process.pid, start_time: 'before' };
@@ -36,8 +38,24 @@ goldenTests(import.meta, async () => {
   const original = homeOfTest();
   const port = await freePorts(1);
   await occupy(port);
-  const fixture = cliFixture(({ home }) => ({
+  const docker = await DockerStandIn.start();
+  onTestFinished(() => docker[Symbol.asyncDispose]());
+  const fixture = cliFixture(({ home, names }) => ({
     ...JUDGES,
+    'left-over-gradings': command({
+      run: () => {
+        const running = projectNameOf(imageNameOf('/course/anna', home.path), home.path);
+        const abandoned = running.replace(/.{8}$/, '00000000');
+        names['$ABANDONED'] = abandoned;
+        for (const project of [running, abandoned]) docker.engine.createVolume(`${project}_data`, { [PROJECT_LABEL]: project });
+      },
+    }),
+    'compose-fails': command({
+      body: 'required',
+      run: ({ body }) => {
+        docker.intercept = (call) => (call.command.startsWith('compose ps') ? { fails: true, output: body } : undefined);
+      },
+    }),
     'left-over-clusters': command({
       run: () => {
         for (const name of ['crashed', 'owned', 'stopped']) writeClusterState(home.path, name, ['n1', 'n2']);
@@ -51,9 +69,8 @@ goldenTests(import.meta, async () => {
     }),
   }));
   const { home, names, env } = fixture;
-  const project = projectNameOf(imageNameOf('/course/anna', home.path), home.path);
-  Object.assign(names, { $ORIGINAL: original.path, $ABANDONED: project.replace(/.{8}$/, '00000000'), $RUNNING: project, $PORT: `${port}` });
-  env['PATH'] = home.path;
+  Object.assign(names, { $ORIGINAL: original.path, $PORT: `${port}` });
+  env['PATH'] = `${home.path}:${docker.path}`;
   const checkEnd = () => expect(readdirSync(home.path).filter((name) => name.includes('doctor'))).toEqual([]);
   return { ...fixture, checkEnd };
 });

@@ -95,6 +95,8 @@ async function repeat(run: () => Promise<string>, expected: string, withinMs: nu
 
 function located(error: unknown, file: string, line: number): Error {
   const cause = error instanceof Error ? error : new Error(`${error}`);
+  // A command has skipped the test.
+  if ('code' in cause && cause.code === 'VITEST_PENDING') return cause;
   const place = `${file}:${(cause instanceof GoldenMistake ? cause.line : null) ?? line}`;
   return cause instanceof GoldenMistake ? new Error(`${place}: ${cause.message}`) : new Error(`${place}: ${cause.message}`, { cause });
 }

@@ -1,21 +1,11 @@
-/** What the commands say of a cluster of containers, with a stand-in for Docker. test/e2e/compose.test.ts has the real one. */
-import { expect, test } from 'vitest';
-import { clusterPaths } from '../../../../src/cluster/state/paths.ts';
-import { Home } from '../../../cli/kvctl.ts';
-import { expectStory, placesOf } from '../../../cli/story.ts';
+/** What the commands say of a cluster of containers, with the stand-in for Docker. containers.e2e.test.ts expects the same of the real one. */
+import { onTestFinished } from 'vitest';
+import { goldenTests } from '../../../support/datadriven/golden-tests.ts';
 import { DockerStandIn } from '../../../support/docker-stand-in.ts';
-import { freePorts } from '../../sandbox.ts';
+import { containersFixture } from './containers-fixture.ts';
 
-test('a cluster of containers from `up` to `down`', { timeout: 120_000 }, async () => {
-  using home = new Home();
-  await using docker = await DockerStandIn.start();
-  const port = await freePorts(3);
-  const places = {
-    ...placesOf(port),
-    PORTS: `${port}-${port + 1}`,
-    PROJECT: clusterPaths('default', home.path).project,
-    VOLUMES: docker.directory,
-  };
-  await expectStory('test/cluster/drivers/compose/containers.txt', { home, places, env: { PATH: docker.path } });
-  expect(docker.left).toEqual([]);
+goldenTests(import.meta, async () => {
+  const docker = await DockerStandIn.start();
+  onTestFinished(() => docker[Symbol.asyncDispose]());
+  return containersFixture(docker.path, () => docker.left);
 });

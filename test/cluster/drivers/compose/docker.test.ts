@@ -1,19 +1,24 @@
 /**
- * What kvctl asks Docker, and what it makes of the answers, with a script on the PATH. In the play, `says` and `fails` set its answer to the commands that
- * begin with a word or two, and `calls` lists the calls that are new. test/e2e/compose.test.ts uses the real Docker.
+ * What kvctl asks Docker, and what it makes of the answers. The containers of the stand-in run nothing here. `says` and `fails` set its answer to the commands that
+ * begin with some words, until `works`. `calls` lists the new calls that change something, in their order.
  */
-import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { dockerError } from '../../../../src/cluster/drivers/compose/docker.ts';
+import { z } from 'zod';
+import { composeText, dockerError } from '../../../../src/cluster/drivers/compose/docker.ts';
 import { imageName } from '../../../../src/cluster/drivers/compose/image.ts';
 import { imageNameOf, removeProject } from '../../../../src/cluster/drivers/compose/submission-projects.ts';
 import { freeProject } from '../../../../src/cluster/lifecycle/prepare.ts';
 import { clusterPaths } from '../../../../src/cluster/state/paths.ts';
 import { changeClusterState, writeClusterState } from '../../../cli/cluster-state.ts';
+import { type CliFixture, cliFixture, namesOfNodes } from '../../../cli/fixture.ts';
 import { runHere } from '../../../cli/here.ts';
 import { Home } from '../../../cli/kvctl.ts';
-import { expectStory } from '../../../cli/story.ts';
+import { type Commands, command, flag, text } from '../../../support/datadriven/command.ts';
+import { goldenTests } from '../../../support/datadriven/golden-tests.ts';
+import { PROJECT_LABEL, type Runtime } from '../../../support/docker-stand-in/engine.ts';
+import { DockerStandIn } from '../../../support/docker-stand-in.ts';
 import { freePorts, makeHome } from '../../sandbox.ts';
 
 /** Writes a shell script into the directory, and returns the directory. */
@@ -22,68 +27,120 @@ function withProgram(directory: string, name: string, script: string): string {
   return directory;
 }
 
-const DOCKER = `cd "\${0%/*}"
-printf '%s\\n' "$*" >>calls
-case $* in *--file*) command -p cat >/dev/null;; esac
-for answer in "$1 $2" "$1"; do
-  if [ -e "$answer fails" ]; then command -p cat "$answer fails" >&2; exit 1; fi
-  if [ -e "$answer says" ]; then command -p cat "$answer says"; exit; fi
-done`;
+/** Containers of the project `lab` run until they get a signal, and all others end at once. */
+const idle: Runtime = ({ project }) => {
+  const { promise: ended, resolve } = Promise.withResolvers<number>();
+  if (project !== 'lab') resolve(1);
+  return { ended, signal: (signal) => void (['SIGTERM', 'SIGKILL'].includes(signal) && resolve(137)) };
+};
 
-test('docker.txt', { timeout: 120_000 }, async () => {
-  using home = new Home();
-  vi.stubEnv('PATH', home.path);
-  onTestFinished(() => void vi.unstubAllEnvs());
+async function startDocker(): Promise<DockerStandIn> {
+  const docker = await DockerStandIn.start({ runtime: idle });
+  vi.stubEnv('PATH', docker.path);
+  onTestFinished(async () => {
+    vi.unstubAllEnvs();
+    await docker[Symbol.asyncDispose]();
+  });
+  return docker;
+}
+
+const IDS = ['n1', 'n2', 'n3'];
+
+/** Writes the state file of a running cluster, which was started on this host. */
+function writeRunning(home: string, port: number, host = 'here'): void {
+  writeClusterState(home, 'default', IDS, { target: 'compose', store: 'sqlite' });
+  changeClusterState(home, ({ nodes, machine }) => ({
+    project: 'lab',
+    machine: host === 'here' ? machine : { ...machine, host },
+    nodes: nodes.map((node, index) => ({ ...node, port: port + index, url: `http://127.0.0.1:${port + index}` })),
+  }));
+}
+
+/** Makes the state file and the containers of a running cluster. */
+async function makeCluster(home: string, { engine }: DockerStandIn, port: number): Promise<void> {
+  writeRunning(home, port);
+  engine.images.add(imageName());
+  const services = Object.fromEntries(IDS.map((id) => [id, { volumes: [`${id}:/data`] }]));
+  await composeText('lab', JSON.stringify({ services }), ['up', '--detach'], { timeoutMs: 60_000 });
+}
+
+function dockerCommands(docker: DockerStandIn, { home }: CliFixture, port: number): Commands {
+  let answers: { readonly beginning: string; readonly fails: boolean; readonly output: string }[] = [];
+  docker.intercept = (call) => answers.findLast(({ beginning }) => call.command.startsWith(beginning));
+  const answer = (fails: boolean) =>
+    command({
+      args: { beginning: text },
+      body: 'required',
+      run: ({ beginning, body }) => void answers.push({ beginning, fails, output: body }),
+    });
+  return {
+    says: answer(false),
+    fails: answer(true),
+    works: command({
+      run: () => {
+        answers = [];
+      },
+    }),
+    calls: command({
+      run: () =>
+        docker.calls
+          .splice(0)
+          .flatMap(({ words, isRead }) => (isRead ? [] : `docker ${words.join(' ')}`))
+          .join('\n'),
+    }),
+    cluster: command({
+      run: async () => {
+        await makeCluster(home.path, docker, port);
+        docker.calls.length = 0;
+      },
+    }),
+    container: command({
+      args: { id: text, state: z.enum(['paused', 'exited']) },
+      options: { disconnected: flag },
+      run: ({ id, state, disconnected }) => {
+        const container = [...docker.engine.containers.values()].find(({ launch }) => launch.service === id) ?? expect.fail(`no ${id}`);
+        container.state = state;
+        if (disconnected) container.networks.clear();
+      },
+    }),
+    volume: command({
+      args: { name: text },
+      options: { project: text },
+      run: ({ name, project }) => void docker.engine.createVolume(name, { [PROJECT_LABEL]: project }),
+    }),
+    'started-on': command({
+      args: { host: text },
+      run: ({ host }) => writeRunning(home.path, port, host),
+    }),
+    copy: command({
+      run: () => cpSync(clusterPaths('default', home.path).directory, clusterPaths('two', home.path).directory, { recursive: true }),
+    }),
+    'remove-project': command({
+      args: { project: text },
+      run: async ({ project }) => `${(await removeProject(project)) ? 'nothing' : 'something'} is left`,
+    }),
+  };
+}
+
+goldenTests(import.meta, async () => {
+  const docker = await startDocker();
   const port = await freePorts(3);
-  const seen = new Set<string>();
-  const answer = (how: string) => (command: string, text: string) => {
-    rmSync(join(home.path, `${command} fails`), { force: true });
-    writeFileSync(join(withProgram(home.path, 'docker', DOCKER), `${command} ${how}`), `${text}\n`);
-  };
-  const events = {
-    says: answer('says'),
-    fails: answer('fails'),
-    calls: () => {
-      const calls = new Set(readFileSync(join(home.path, 'calls'), 'utf8').trimEnd().split('\n')).difference(seen);
-      for (const call of calls) seen.add(call);
-      return [...calls]
-        .map((call) => `$ docker ${call.replaceAll('\t', ' ')}`)
-        .sort()
-        .join('\n');
-    },
-    cluster: (host?: string) => {
-      expect(existsSync(join(home.path, 'clusters')), 'a failed `up` leaves nothing').toBe(host !== undefined);
-      writeClusterState(home.path, 'default', ['n1', 'n2', 'n3'], { target: 'compose', store: 'sqlite' });
-      changeClusterState(home.path, ({ nodes, machine }) => ({
-        project: 'lab',
-        machine: { ...machine, host: host ?? machine.host },
-        nodes: nodes.map((node, index) => ({ ...node, port: port + index, url: `http://127.0.0.1:${port + index}` })),
-      }));
-    },
-    copy: () => cpSync(clusterPaths('default', home.path).directory, clusterPaths('two', home.path).directory, { recursive: true }),
-    remove: async (project: string) => `${(await removeProject(project)) ? 'nothing' : 'something'} is left`,
-  };
-  const places = { IMAGE: imageName(), PORT: `${port}`, TWO: clusterPaths('two', home.path).project };
-  await expectStory('test/cluster/drivers/compose/docker.txt', { home, events, places });
+  const fixture = cliFixture((cli) => dockerCommands(docker, cli, port));
+  Object.assign(fixture.names, namesOfNodes(port), { $IMAGE: imageName(), $TWO: clusterPaths('two', fixture.home.path).project });
+  return fixture;
 });
 
 test('Docker and Compose are told no path, because they may see other files than kvctl, as in a snap', async () => {
   using home = new Home();
-  const [calls, file] = [join(home.path, 'calls'), join(home.path, 'compose.yml')];
-  const docker = `printf '%s\\n' "$@" >>${calls}
-case "$*" in *--file*up*) cat >${file};; *--file*|build*) cat >/dev/null;; *version*) echo 28.0.0;; esac`;
-  const { exitCode } = await runHere(home, ['up', '--target', 'compose', '--followers', '0', '--wait-timeout', '1ms'], {
-    env: {
-      PATH: `${withProgram(withProgram(home.path, 'docker', docker), 'npm', 'echo https://ada:secret@registry.test/')}:${process.env['PATH']}`,
-    },
-  });
-  // Nothing has started.
+  const docker = await startDocker();
+  withProgram(docker.directory, 'npm', 'echo https://ada:secret@registry.test/');
+  const { exitCode } = await runHere(home, ['up', '--target', 'compose', '--followers', '0', '--port', `${await freePorts(1)}`]);
+  // The container has ended at once.
   expect(exitCode).toBe(4);
-  const words = readFileSync(calls, 'utf8').split('\n');
   const tags = `--tag ${imageName()} --tag ${imageName().replace(/-\w+$/, '')} --tag kvctl-node`;
-  expect(words.join(' ')).toContain(`build ${tags} --build-arg NPM_CONFIG_REGISTRY=https://registry.test/ - `);
-  expect(words.filter((word) => word.startsWith('/'))).toEqual([]);
-  expect(readFileSync(file, 'utf8')).toContain('"image": "kvctl-node:');
+  expect(docker.calls.map((call) => call.command)).toContain(`build ${tags} --build-arg NPM_CONFIG_REGISTRY=https://registry.test/ -`);
+  expect(docker.calls.flatMap(({ words }) => words).filter((word) => word.startsWith('/'))).toEqual([]);
+  expect(docker.calls.find((call) => call.command.startsWith('compose up'))?.stdin).toContain('"image": "kvctl-node:');
 }, 120_000);
 
 test.each([
@@ -117,10 +174,9 @@ describe('the project', () => {
 
   test('has another name if clusters whose directories were moved away have kept theirs', async () => {
     const paths = clusterPaths('lab', '/home/a');
-    onTestFinished(() => void vi.unstubAllEnvs());
-    vi.stubEnv('PATH', withProgram(makeHome(), 'docker', 'exit 0'));
+    const { engine } = await startDocker();
     expect(await freeProject(paths)).toBe(paths.project);
-    vi.stubEnv('PATH', withProgram(makeHome(), 'docker', `case "$*" in *=${paths.project}|*=${paths.project}-2) echo found;; esac`));
+    for (const project of [paths.project, `${paths.project}-2`]) engine.createVolume(`${project}_n1`, { [PROJECT_LABEL]: project });
     expect(await freeProject(paths)).toBe(`${paths.project}-3`);
   });
 
