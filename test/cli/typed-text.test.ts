@@ -4,7 +4,6 @@ import { commandLine, setInvocation, suggest } from '../../src/lib/suggested-com
 import { sharedHome } from '../e2e/home-per-test.ts';
 import { runHere } from './here.ts';
 
-
 const home = sharedHome();
 const NPX = { env: { npm_config_user_agent: 'npm/11.0.0' } };
 
