@@ -8,7 +8,7 @@
  */
 import { Inexact } from '../lib/exact.ts';
 import { fail, ok, type Result } from '../lib/result.ts';
-import { type Fields, isInteger, isPair, plainText, shortText } from './data.ts';
+import { type Fields, isInteger, isPair, numberOf, plainText, shortText } from './data.ts';
 
 const TYPES = ['invoke', 'ok', 'fail', 'info'] as const;
 const ACTIONS = ['read', 'write', 'cas', 'delete'] as const;
@@ -122,13 +122,18 @@ function isNumber(data: unknown): boolean {
   return typeof data === 'number' || (data instanceof Inexact && Number.isFinite(Number(data.source)));
 }
 
+/** Many JSON encoders write 64-bit integers as strings. */
+function recordedTime(time: unknown): unknown {
+  return typeof time === 'string' && /^\d+$/.test(time) ? numberOf(time) : time;
+}
+
 function orderMistake({ time = null, index = null }: Fields): string | null {
-  if (time !== null && !isNumber(time)) return expected('time', 'a number of nanoseconds', time);
+  if (time !== null && !isNumber(recordedTime(time))) return expected('time', 'a number of nanoseconds', time);
   return index === null || typeof index === 'number' ? null : expected('index', 'a number up to 2^53', index);
 }
 
 function orderOf({ time = null, index = null }: Fields): Pick<ClientEvent, 'time' | 'index'> {
-  return { index: index as number | null, time: time === null ? null : timeOf(time as number | Inexact) };
+  return { index: index as number | null, time: time === null ? null : timeOf(recordedTime(time) as number | Inexact) };
 }
 
 function timeOf(time: number | Inexact): Time {

@@ -84,7 +84,8 @@ function explainByFailure(part: readonly Operation[], all: readonly Operation[],
   const verdictOf = (operations: readonly Operation[]) => judgeLinearizability(operations, { maxSteps: EXPLAIN_STEPS }).verdict;
   if (verdictOf(part) !== 'violation') return null;
   const mistaken = all.find((failed) => {
-    if (failed.f === 'read' || failed.outcome !== 'fail') return false;
+    // The empty error is that of a failed cas of Jepsen. A timeout would have an error of its own.
+    if (failed.f === 'read' || failed.outcome !== 'fail' || failed.error === '') return false;
     const others = part.filter((operation) => operation !== failed);
     const isNoticed = others.length < part.length || others.some((each) => isRefusal(each) || demandOf(each) === failed.value);
     return isNoticed && verdictOf([...others, { ...failed, outcome: 'info', end: Number.POSITIVE_INFINITY }]) === 'ok';

@@ -85,7 +85,7 @@ test.each<[string, ...Line[]]>([
   ['line 1: "process": expected a number or a string, got 1e999', '{"process":1e999}'],
   ['line 1: "type": expected one of invoke, ok, fail, info, got "done"', { ...WRITE, type: 'done' }],
   ['line 1: "f": expected one of read, write, cas, delete, got "scan"', { ...WRITE, f: 'scan' }],
-  ['line 1: "time": expected a number of nanoseconds, got "3"', { ...WRITE, time: '3' }],
+  ['line 1: "time": expected a number of nanoseconds, got "3 s"', { ...WRITE, time: '3 s' }],
   ['line 1: "index": expected a number up to 2^53, got "3"', { ...WRITE, index: '3' }],
   ['line 2: "version": expected an integer or a string, got 1.1', WRITE, { ...WRITTEN, version: 1.1 }],
   ['line 1: the write has no "value"', { ...WRITE, value: undefined }],
@@ -179,6 +179,11 @@ describe('numbers keep their digits', () => {
     expect([json, edn].map((lines) => judgeHistory(parse(...lines)).verdict)).toEqual(['violation', 'violation']);
   });
 
+  test('a time may be a string of digits', () => {
+    const events = staleRead.map((event, i) => ({ ...event, time: `178000000000000000${i}` }));
+    expect(judgeHistory(parse(...events)).verdict).toBe('violation');
+  });
+
   test('values above 2^53 are told apart', () => {
     const digits = ['9007199254740992', '9007199254740993', '1e999'];
     const { operations, values } = parse(...digits.map((value, i) => `{"process":${i},"type":"invoke","f":"write","value":${value}}`));
@@ -220,6 +225,11 @@ describe("Jepsen's histories", () => {
       'no "key": all operations use one key, shown as "register"',
       'as in Jepsen, a failed cas says nothing about the value (1 operation)',
     ]);
+  });
+
+  test('get no hint at a timeout for a cas that failed without an error', () => {
+    const events = [WRITE, WRITTEN, CAS, { ...CAS, type: 'fail' }, READ, { ...SEEN, value: 6 }];
+    expect(judgeHistory(parse(...events.map(ednOf))).violations[0]).toMatchObject({ judge: 'linearizability', hint: null });
   });
 
   test('have the keys of jepsen.independent in their values', () => {

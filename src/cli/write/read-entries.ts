@@ -125,7 +125,9 @@ export class EntryReader {
     if (delimiter === undefined)
       throw usage(`expected JSON like {"key": "a", "value": 1}, or CSV with the columns key and value, got ${jsonStart(header, 60)}`);
     const [{ CsvError, parse }, { pipeline }] = await Promise.all([import('csv-parse'), import('node:stream')]);
-    const options = { delimiter, record_delimiter: ['\r\n', '\n', '\r'], max_record_size: MAX_CHARACTERS };
+    // Spaces belong to a cell, unless the header shows that they follow each delimiter.
+    const ltrim = header.includes(`${delimiter} `);
+    const options = { delimiter, ltrim, record_delimiter: ['\r\n', '\n', '\r'], max_record_size: MAX_CHARACTERS };
     const parser = parse({ ...options, skip_empty_lines: true, skip_records_with_empty_values: true, relax_column_count: true });
     // An error of the input reaches the loop below, because it destroys the parser.
     const rows: AsyncIterable<string[]> = pipeline(withLineFeeds(lines), parser, () => {});

@@ -111,9 +111,11 @@ function refuseSettings({ title, failoverBy }: StoreTraits, settings: ClusterSpe
 export function differences(existing: ClusterSpec, existingPort: number | null, wanted: ClusterSpec): string[] {
   const has = { ...existing, port: wanted.port === null ? null : (existingPort ?? wanted.port) };
   const options = ['followers', 'quorum', 'delay', 'store', 'port', 'seed', 'target'] as const;
+  // Another number of followers resets the quorum and the delay, so they may differ although the user did not give them.
+  const isReset = (name: string): boolean =>
+    has.followers !== wanted.followers && (name === 'quorum' || (name === 'delay' && wanted.delay === DEFAULT_DELAY));
   const compared = [
-    // Without --quorum, the quorum follows from the number of followers.
-    ...options.filter((name) => name !== 'quorum' || has.followers === wanted.followers).map((name) => [name, has[name], wanted[name]]),
+    ...options.filter((name) => !isReset(name)).map((name) => [name, has[name], wanted[name]]),
     ...SETTINGS.map((name) => [name, settingOf(existing, name), settingOf(wanted, name)]),
   ];
   return compared.filter(([, own, asked]) => own !== asked).map(([name, own, asked]) => `${name}: it has ${own}, asked for ${asked}`);

@@ -93,6 +93,8 @@ function* misplaced(parsed: Mapping): Iterable<Mistake> {
     const given = (['path', 'query', 'body'] as const).flatMap((part) => placeholdersIn(each[part]).map((found) => ({ part, found })));
     for (const { part, found } of given)
       if (!IN_REQUESTS.includes(found)) yield [[name, part], `expected {key} or {value}, got {${found}}`];
+    for (const found of placeholdersIn(each.headers).filter((found) => IN_REQUESTS.includes(found)))
+      yield [[name, 'headers'], `{${found}} is not replaced in a header: use it in the path, the query or the body`];
     // A read that returns all keys at once does not need a key in its request.
     const isKeyed = name !== 'write' && name !== 'remove' && /"\{key\}":|\[[^\]]{0,1000}"\{key\}"/.test(JSON.stringify(each.ok.body));
     for (const needed of isKeyed ? [] : NEEDS[name])

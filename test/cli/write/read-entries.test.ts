@@ -37,6 +37,7 @@ test.each<[string, string | Buffer]>([
   ['a dump', DUMP_HEADER + LINES],
   ['UTF-16', Buffer.from(`\ufeff${LINES}`, 'utf16le')],
   ['CSV', 'key,value,version\na,x,1.1\nb,é,1.2\n'],
+  ['CSV with a space after each comma', 'key, value\na, x\nb, "é"\n'],
   ['CSV of a spreadsheet', '\ufeff"Value";Key;\r\nx;a;\r\né;b;\r\n;;\r\n'],
   ['values in base64', '{"key":"a","value":"eA==","base64":true}\n{"key":"b","value":"é","base64":false}'],
 ])('%s gives its keys and values', async (_, content) => {

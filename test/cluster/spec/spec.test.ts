@@ -147,6 +147,10 @@ test('a wrong option is refused by its name', () => {
   );
 });
 
+test('another number of followers is the only difference, if the quorum and the delay were not given', () => {
+  expect(differencesOf({ followers: 1, quorum: 1, delay: '0-5' }, { followers: 3 })).toEqual(['followers: it has 1, asked for 3']);
+});
+
 test('a second `up` is compared with the first', () => {
   expect(differencesOf({}, { settings: { FAILOVER_MS: '0', BATCH_MAX: '256' }, port: 8006 })).toMatchInlineSnapshot(`[]`);
   expect(differencesOf({ port: 9000 }, {})).toMatchInlineSnapshot(`[]`);

@@ -57,3 +57,10 @@ test('a damaged file ends with a mapping or with a message', () => {
     }),
   );
 });
+
+test('a placeholder in a header is refused, because it would be sent as it is', () => {
+  expect(parseMapping(MINE.replace('  path: /store\n', '  path: /store\n  headers: { X-Key: "{key}" }\n'))).toEqual({
+    ok: false,
+    message: 'line 5: write.headers: {key} is not replaced in a header: use it in the path, the query or the body',
+  });
+});
