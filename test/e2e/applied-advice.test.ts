@@ -5,7 +5,7 @@
  * A replica counts as down while its link is cut. Before a failover, the links of the survivors are cut, too, and are restored one by
  * one until the write is acknowledged, so that as few of them as possible have it.
  */
-import { rmSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { Prng } from '../../src/lib/prng.ts';
@@ -140,4 +140,20 @@ test.for(CASES)('the printed setting of %s protects as printed: seed %d', { time
   const holders: boolean[] = [];
   for (const replica of survivorsOf(lost)) holders.push(await fleet.hasAfterFailover(replica, 'last'));
   expect(holders, `after the loss of ${lost}: ${story}`).toContain(true);
+});
+
+test('a standby that replays with a delay is named, and gets no replay time', { timeout: 300_000 }, async (ctx) => {
+  requireEngine(ctx, 'postgres');
+  const fleet = await postgresFleet(new Prng(1), ['ordinary', 'delayed']);
+  const words = ['bench', '--database', fleet.url, '--writes', '20', '--out', `${home.path}/run`];
+  const { exitCode, stdout, marked } = await runHere(home, words, { env: fleet.env });
+  expect(MEASURED, marked).toContain(exitCode);
+  const replayTimes = new Map<unknown, unknown>();
+  JSON.parse(readFileSync(`${home.path}/run/summary.json`, 'utf8'), (_, value) => {
+    if (value?.lag_ms !== undefined && fleet.names.includes(value.name)) replayTimes.set(value.name, value.replayed_ms);
+    return value;
+  });
+  expect(fleet.names.map((name) => replayTimes.has(name))).toEqual([true, true]);
+  expect(replayTimes.get(fleet.names[1])).toBeUndefined();
+  expect(stdout.replaceAll(/\s+/g, ' ')).toContain(`not counted for a failover: ${fleet.names[1]}`);
 });
