@@ -52,7 +52,7 @@ async function fill(): Promise<void> {
   for (let first = 0; first < keys; first += BATCH) {
     const records = Array.from({ length: Math.min(BATCH, keys - first) }, (_, index) => {
       const seq = first + index + 1;
-      return { key: `key${seq}`, value: '"sixteen bytes ok"', version: { epoch: 1, seq }, need: 3, timestampMs: 1_700_000_000_000 + seq };
+      return { key: `key${seq}`, value: '"sixteen bytes ok"', version: { epoch: 1, seq }, quorum: 3, timestampMs: 1_700_000_000_000 + seq };
     });
     await store.commit({ records });
   }

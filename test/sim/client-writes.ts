@@ -105,7 +105,7 @@ export class ClientWrites {
     for (const [i, { index }] of draws.entries()) dueAt[index] = now + (delays[i] as Ms);
     this.#ledger.dueAt.set(ordinalOf(version), dueAt);
     const { key, value, timestampMs } = input;
-    this.#ledger.lineage.append(node, { key, value, version, need, timestampMs });
+    this.#ledger.lineage.append(node, { key, value, version, quorum: need, timestampMs });
   }
 
   /** A leader made it durable. */
@@ -141,7 +141,7 @@ export class ClientWrites {
     // A success reports the risk by a higher quorum of the cluster.
     const isOwnChoice = result?.ok ? result.quorum < result.clusterQuorum : this.isForced || put?.isLessThanQuorum === true;
     const isForced = voidedBy?.isForced === true || voidedBy?.isAlone === true;
-    const isAllowed = record.need < keptNeed && (isOwnChoice || isForced);
+    const isAllowed = record.quorum < keptNeed && (isOwnChoice || isForced);
     const { logEnds } = this.#ledger;
     if (!isAllowed && voidedBy !== null && logEnds.wasLostFor(voidedBy.epoch, record)) {
       const holder = logEnds.holderFor(voidedBy.epoch, record.key, accepted.ordinal);
@@ -157,7 +157,7 @@ export class ClientWrites {
       isAllowed,
       'I1',
       () =>
-        `${sayVersion(record)} needed ${record.need} acks and had them (${circumstances}), and epoch ${voidedBy?.epoch}, which keeps what needed ${keptNeed}, opened without it`,
+        `${sayVersion(record)} needed ${record.quorum} acks and had them (${circumstances}), and epoch ${voidedBy?.epoch}, which keeps what needed ${keptNeed}, opened without it`,
     );
     this.#goals.reach('a committed write was lost, as its need or force allowed');
   }

@@ -6,7 +6,7 @@
  * The commit mark is as in src/store/node/store/commit-mark.ts.
  */
 import type { Commit as Batch, Effect } from '../../src/store/core/message.ts';
-import { EMPTY_POSITION, type HardState, hasSameTerms, type KvRecord, type Position } from '../../src/store/core/record.ts';
+import { EMPTY_POSITION, type HardState, hasSameEpochAndQuorums, type KvRecord, type Position } from '../../src/store/core/record.ts';
 import { MemoryStore } from '../../src/store/node/store/memory.ts';
 import { sha256 } from '../../src/store/node/store/sha256.ts';
 import type { Persisted } from '../../src/store/node/store/store.ts';
@@ -89,7 +89,7 @@ export class Disk {
   #mark(position: Position): void {
     const before = this.store.position();
     if (position.changes !== before.changes) this.markedChanges = position.changes;
-    if (!hasSameTerms(position, before)) this.#syncedChanges = this.markedChanges;
+    if (!hasSameEpochAndQuorums(position, before)) this.#syncedChanges = this.markedChanges;
   }
 
   /**

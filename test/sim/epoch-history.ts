@@ -114,7 +114,7 @@ export class EpochHistory implements EpochStart {
 
   /** The leader and enough followers held it. */
   hasQuorum(accepted: Accepted): boolean {
-    return accepted.isStored && this.ackers(accepted) >= accepted.record.need;
+    return accepted.isStored && this.ackers(accepted) >= accepted.record.quorum;
   }
 
   isSettled(accepted: Accepted): boolean {
@@ -145,7 +145,7 @@ export function isSame(a: KvRecord, b: KvRecord): boolean {
   return (
     a.key === b.key &&
     a.value === b.value &&
-    a.need === b.need &&
+    a.quorum === b.quorum &&
     a.timestampMs === b.timestampMs &&
     compareVersions(a.version, b.version) === 0
   );

@@ -65,7 +65,7 @@ export class Failovers {
   /** The node is told to shut down, perhaps once more. */
   drains(node: SimNode): void {
     const { leader } = node.replica;
-    if (this.#cluster.world.failoverMs > 0 && leader?.isOpen && !leader.hasLeft) this.#of(node).drainsSince ??= this.#cluster.now;
+    if (this.#cluster.world.failoverMs > 0 && leader?.isOpen && !leader.hasSteppedDown) this.#of(node).drainsSince ??= this.#cluster.now;
   }
 
   /** The node tells the others to look for another leader. */

@@ -17,6 +17,6 @@ export function intruderTo(node: SimNode, x: number): ReplicateRequest {
     committedThrough: version,
     quorum: { quorum: 0, setAt: version },
     kMin: 0,
-    records: isProbe ? [] : [{ key: 'k0', value: '"another"', version, need: 0, timestampMs: 0 }],
+    records: isProbe ? [] : [{ key: 'k0', value: '"another"', version, quorum: 0, timestampMs: 0 }],
   });
 }

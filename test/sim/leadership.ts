@@ -106,16 +106,20 @@ export class Leadership {
     this.#kMin = kMin;
     for (; this.#checked < history.accepted.length; this.#checked++) {
       const { record, ordinal } = history.accepted[this.#checked] as Accepted;
-      const isTold = record.need >= kMin || ordinal <= lowest || this.#isOwnChoice(record);
-      must(isTold, 'k_min', () => `${node.id} tells k_min ${kMin}, and ${sayVersion(record)} needs ${record.need}`);
+      const isTold = record.quorum >= kMin || ordinal <= lowest || this.#isOwnChoice(record);
+      must(isTold, 'k_min', () => `${node.id} tells k_min ${kMin}, and ${sayVersion(record)} needs ${record.quorum}`);
     }
-    const isCarried = kMin < quorum.quorum && history.accepted.every(({ record }) => record.need > kMin) && history.base?.leader !== node;
+    const isCarried = kMin < quorum.quorum && history.accepted.every(({ record }) => record.quorum > kMin) && history.base?.leader !== node;
     if (isCarried) this.#goals.reach('the smallest need was carried over to another leader');
     // What an open epoch began with is on a majority, and every promotion finds it.
     for (let next = history; !next.isOpen && next.base !== null; next = next.base)
       for (const { record, ordinal } of next.base.accepted) {
-        const isTold = record.need >= kMin || ordinal <= lowest || ordinal > next.startOf(record.key) || this.#isOwnChoice(record);
-        must(isTold, 'k_min', () => `${node.id} tells k_min ${kMin}, and ${sayVersion(record)}, which it took over, needs ${record.need}`);
+        const isTold = record.quorum >= kMin || ordinal <= lowest || ordinal > next.startOf(record.key) || this.#isOwnChoice(record);
+        must(
+          isTold,
+          'k_min',
+          () => `${node.id} tells k_min ${kMin}, and ${sayVersion(record)}, which it took over, needs ${record.quorum}`,
+        );
       }
   }
 }

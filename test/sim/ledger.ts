@@ -183,7 +183,7 @@ export class Ledger {
     const isLess = ordinalOf(record?.version ?? ZERO) < ordinalOf(rolledBack.version);
     const step = from === undefined ? undefined : to?.stepFrom(from);
     const keptNeed = step?.keptNeed ?? 0;
-    const isLost = isLess && accepted?.voidedBy === null && rolledBack.need >= keptNeed && from?.hasQuorum(accepted) === true;
+    const isLost = isLess && accepted?.voidedBy === null && rolledBack.quorum >= keptNeed && from?.hasQuorum(accepted) === true;
     const isExcused = step !== undefined && this.logEnds.wasLostFor(step.epoch, rolledBack);
     must(!isLost || isExcused, 'I8', () => `${node.id} rolls back ${sayVersion(rolledBack)}, which is committed`);
     const isMissing = isLess || (step !== undefined && step.startOf(key) < ordinalOf(rolledBack.version));

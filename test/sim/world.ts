@@ -73,7 +73,7 @@ export function drawWorld(seed: number, followers: number | null): World {
     unsettledBytes: pick(20_000, 67_108_864),
     quorumTimeoutMs: pick(200, 1000, 5000),
     failEarlyMs: pick(50, 250),
-    aloneMs: 2000,
+    checkQuorumMs: 2000,
     tracedWrites: 1_000,
   };
   const kinds = FAULT_KINDS.filter(() => prng.int(10) < 6);

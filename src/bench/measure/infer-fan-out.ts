@@ -88,7 +88,7 @@ export function meanDelayOf({ delays }: Pick<FanOutEvidence, 'delays'>): number 
 /** The mean latency of one quorum with a single client, and under load. */
 export interface Queueing {
   readonly quorum: number;
-  readonly aloneMs: number;
+  readonly checkQuorumMs: number;
   readonly loadedMs: number;
   readonly isBusy: boolean;
 }
@@ -101,7 +101,7 @@ export function queueingOf(evidence: FanOutEvidence): Queueing | null {
   const [, atMostMs] = meanInterval95(latencies) ?? [];
   if (row === undefined || atMostMs === undefined) return null;
   const isFaster = atMostMs <= ALONE.fraction * row.meanMs && row.meanMs - atMostMs >= ALONE.savedDelays * meanDelayOf(evidence);
-  return isFaster ? { quorum: row.quorum, aloneMs: mean(latencies), loadedMs: row.meanMs, isBusy: row.isBusy } : null;
+  return isFaster ? { quorum: row.quorum, checkQuorumMs: mean(latencies), loadedMs: row.meanMs, isBusy: row.isBusy } : null;
 }
 
 /** Returns for each acknowledged single write the followers that had it; writes with a follower that could not be read are left out. */

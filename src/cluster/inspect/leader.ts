@@ -79,7 +79,7 @@ export function whyStuck(candidate: NodeStatus, answers: readonly NodeStatus[]):
   return candidate.is_outdated && !failover ? `${node} lost stored writes` : null;
 }
 
-export interface LeaderWatch {
+export interface WatchOptions {
   readonly client: KvClient;
   /** See `StatusQuery`. */
   readonly isRemote?: boolean | undefined;
@@ -91,7 +91,7 @@ export interface LeaderWatch {
  * Polls each node separately until aborted, so that a paused node does not delay the others. Calls `onLeader` after each response
  * that makes a leader certain, even if that is the same as before.
  */
-export function watchLeader(nodes: readonly NodeAddress[], watch: LeaderWatch, onLeader: (leader: NodeAddress) => Promise<void>): void {
+export function watchLeader(nodes: readonly NodeAddress[], watch: WatchOptions, onLeader: (leader: NodeAddress) => Promise<void>): void {
   const { client, isRemote, everyMs, signal } = watch;
   const statuses = new Map<string, NodeStatus>();
   const poll = async ({ id, url }: NodeAddress) => {

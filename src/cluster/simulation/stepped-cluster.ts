@@ -44,7 +44,7 @@ export const LIMITS: LeaderLimits = {
   unsettledBytes: 67_108_864,
   quorumTimeoutMs: 5000,
   failEarlyMs: 250,
-  aloneMs: 2000,
+  checkQuorumMs: 2000,
   tracedWrites: 5_000,
 };
 

@@ -29,8 +29,8 @@ function rowText(record: KvRecord): string {
   const recent = recentRecords[slot] === record ? recentTexts[slot] : undefined;
   const known = isLarge ? largeTexts.get(record) : recent;
   if (known !== undefined) return known;
-  const { key, value, version, need, timestampMs } = record;
-  const text = JSON.stringify([key, value, version.epoch, version.seq, need, timestampMs]);
+  const { key, value, version, quorum, timestampMs } = record;
+  const text = JSON.stringify([key, value, version.epoch, version.seq, quorum, timestampMs]);
   if (isLarge) largeTexts.set(record, text);
   else {
     recentRecords[slot] = record;
@@ -126,11 +126,11 @@ export function readRows(value: unknown): readonly KvRecord[] {
 
 function readRow(value: unknown): KvRecord {
   if (!Array.isArray(value)) throw wrong('a record as [key, value, epoch, seq, need, timestamp]', value);
-  const [key, text, epoch, seq, need, timestampMs] = value as unknown[];
+  const [key, text, epoch, seq, quorum, timestampMs] = value as unknown[];
   const isRecord =
-    typeof key === 'string' && (typeof text === 'string' || text === null) && isCount(epoch) && isCount(seq) && isCount(need);
+    typeof key === 'string' && (typeof text === 'string' || text === null) && isCount(epoch) && isCount(seq) && isCount(quorum);
   if (!isRecord || !Number.isSafeInteger(timestampMs)) throw wrong('a record as [key, value, epoch, seq, need, timestamp]', value);
-  return { key, value: text, version: { epoch, seq }, need, timestampMs: timestampMs as number };
+  return { key, value: text, version: { epoch, seq }, quorum, timestampMs: timestampMs as number };
 }
 
 function isCount(value: unknown): value is number {

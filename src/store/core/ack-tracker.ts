@@ -22,7 +22,7 @@ export class AckTracker {
   readonly #writes: PendingWrites;
   readonly #trace: Trace;
   /** The opening of the leader's epoch; all newer versions were written in it. */
-  readonly #opening: Version;
+  readonly #epochStart: Version;
   readonly #links: readonly Link[];
   readonly #host: Host;
   readonly #deadlines: Deadlines;
@@ -32,7 +32,7 @@ export class AckTracker {
   constructor(writes: PendingWrites, trace: Trace, links: readonly Link[], { limits, host }: AckContext) {
     this.#writes = writes;
     this.#trace = trace;
-    this.#opening = trace.opening;
+    this.#epochStart = trace.opening;
     this.#links = links;
     this.#host = host;
     this.#deadlines = new Deadlines(limits.failEarlyMs);
@@ -48,20 +48,20 @@ export class AckTracker {
   }
 
   /** Returns true if fewer followers are up than this quorum. */
-  isShort(quorum: number): boolean {
+  lacksFollowers(quorum: number): boolean {
     return this.#upLinks < quorum;
   }
 
   /** Returns true if too few followers are up for the write's quorum. */
   admit(write: PendingWrite, now: Ms): boolean {
     this.#deadlines.add(write);
-    const isShort = this.isShort(write.record.need);
-    if (isShort) this.#deadlines.setShort(write, now);
-    return isShort;
+    const lacksFollowers = this.lacksFollowers(write.record.quorum);
+    if (lacksFollowers) this.#deadlines.markUnmeetable(write, now);
+    return lacksFollowers;
   }
 
   /** The client of this request has disconnected. */
-  left(id: number, now: Ms): void {
+  onClientDisconnect(id: number, now: Ms): void {
     const write = this.#writes.waitingFor(id);
     if (write === undefined) return;
     this.#trace.ended(write.record.version.seq, 'client_left', now);
@@ -76,18 +76,18 @@ export class AckTracker {
    * @param isRow true for a row of a page
    */
   acked(link: Link, record: KvRecord, isRow: boolean, now: Ms): void {
-    if (record.version.epoch === this.#opening.epoch) this.#trace.acked(record.version.seq, link.index, now);
+    if (record.version.epoch === this.#epochStart.epoch) this.#trace.acked(record.version.seq, link.index, now);
     if (isRow) {
       for (const write of this.#writes.heldWith(record.key, record.version)) this.#ack(write, link, now);
       return;
     }
-    const write = record.version.epoch === this.#opening.epoch ? this.#writes.get(record.version.seq) : undefined;
+    const write = record.version.epoch === this.#epochStart.epoch ? this.#writes.get(record.version.seq) : undefined;
     if (write !== undefined) this.#ack(write, link, now);
   }
 
   /** The follower holds every write up to its watermark. */
   ackedThrough(link: Link, watermark: Version, now: Ms): void {
-    const after = link.ackedThrough.epoch === this.#opening.epoch ? link.ackedThrough.seq : this.#opening.seq;
+    const after = link.ackedThrough.epoch === this.#epochStart.epoch ? link.ackedThrough.seq : this.#epochStart.seq;
     link.ackedThrough = watermark;
     this.#trace.ackedThrough(after, watermark.seq, link.index, now);
     // The loop runs over seqs, not over the pending writes: with a slow follower there may be thousands of those below the range.
@@ -101,7 +101,7 @@ export class AckTracker {
   settleIfCommitted(write: PendingWrite, now: Ms): void {
     if (!this.#writes.isCommitted(write)) return;
     if (write.isWaiting) {
-      const { version, need: quorum } = write.record;
+      const { version, quorum } = write.record;
       const timing = {
         storeMs: (write.storedAt ?? now) - write.admittedAt,
         quorumMs: now - write.admittedAt,
@@ -130,7 +130,7 @@ export class AckTracker {
   expire(now: Ms): void {
     for (let next = this.#deadlines.next(); next !== null && next.at <= now; next = this.#deadlines.next()) {
       const { write } = next;
-      const { need: quorum, version } = write.record;
+      const { quorum, version } = write.record;
       const needed = quorum === 1 ? '1 follower is needed' : `${quorum} followers are needed`;
       const acked = `${write.acks.count} acked within ${Math.round(write.timeoutMs)} ms`;
       const found =
@@ -144,15 +144,15 @@ export class AckTracker {
   }
 
   /** A link went up or down. Finds out which writes have enough followers left that acked them or still may. */
-  countLinks(now: Ms): void {
+  onLinkStateChange(now: Ms): void {
     const up = this.#links.filter((link) => link.isUp);
     if (up.length === this.#upLinks) return;
     this.#upLinks = up.length;
     for (const write of this.#writes.all()) {
       if (!write.isWaiting || !write.mayFailEarly) continue;
-      const hope = write.acks.count + up.filter((link) => !write.acks.has(link.index)).length;
-      if (hope >= write.record.need) this.#deadlines.clearShort(write);
-      else if (write.shortSince === null) this.#deadlines.setShort(write, now);
+      const possibleAcks = write.acks.count + up.filter((link) => !write.acks.has(link.index)).length;
+      if (possibleAcks >= write.record.quorum) this.#deadlines.clearUnmeetable(write);
+      else if (write.unmeetableSince === null) this.#deadlines.markUnmeetable(write, now);
     }
   }
 
@@ -168,7 +168,7 @@ export class AckTracker {
   }
 
   #fail(write: PendingWrite, code: 'quorum_not_met' | 'deposed', message: string): void {
-    const detail = { follower_acks: write.acks.count, required: write.record.need, version: formatVersion(write.record.version) };
+    const detail = { follower_acks: write.acks.count, required: write.record.quorum, version: formatVersion(write.record.version) };
     this.#host.emit({ t: 'reply', id: write.id, result: { ok: false, code, message, detail } });
     this.#giveUp(write);
   }
@@ -191,7 +191,7 @@ export class Deadlines {
   /** The waiting writes by their timeout, in the order in which they were accepted. */
   readonly #byTimeout = new Map<Ms, Set<PendingWrite>>();
   /** Writes with too few followers, in the order in which this was noticed. */
-  readonly #short = new Set<PendingWrite>();
+  readonly #unmeetable = new Set<PendingWrite>();
 
   constructor(failEarlyMs: Ms) {
     this.#failEarlyMs = failEarlyMs;
@@ -204,22 +204,22 @@ export class Deadlines {
   }
 
   remove(write: PendingWrite): void {
-    this.clearShort(write);
+    this.clearUnmeetable(write);
     const others = this.#byTimeout.get(write.timeoutMs);
     others?.delete(write);
     if (others?.size === 0) this.#byTimeout.delete(write.timeoutMs);
   }
 
-  setShort(write: PendingWrite, now: Ms): void {
+  markUnmeetable(write: PendingWrite, now: Ms): void {
     if (!write.mayFailEarly) return;
-    write.shortSince = now;
-    this.#short.add(write);
+    write.unmeetableSince = now;
+    this.#unmeetable.add(write);
   }
 
-  clearShort(write: PendingWrite): void {
-    if (write.shortSince === null) return;
-    write.shortSince = null;
-    this.#short.delete(write);
+  clearUnmeetable(write: PendingWrite): void {
+    if (write.unmeetableSince === null) return;
+    write.unmeetableSince = null;
+    this.#unmeetable.delete(write);
   }
 
   /** Returns the write that expires next, and when; null if none is waiting. The caller must remove an expired write. */
@@ -229,9 +229,9 @@ export class Deadlines {
       if (write !== undefined && (next === null || write.admittedAt + timeoutMs < next.at))
         next = { write, at: write.admittedAt + timeoutMs };
     }
-    const [short] = this.#short;
-    if (short === undefined || short.shortSince === null) return next;
-    const at = short.shortSince + this.#failEarlyMs;
-    return next === null || at < next.at ? { write: short, at } : next;
+    const [unmeetable] = this.#unmeetable;
+    if (unmeetable === undefined || unmeetable.unmeetableSince === null) return next;
+    const at = unmeetable.unmeetableSince + this.#failEarlyMs;
+    return next === null || at < next.at ? { write: unmeetable, at } : next;
   }
 }

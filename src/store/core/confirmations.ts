@@ -1,8 +1,8 @@
 /**
- * Counts the followers that have answered this leader since a given request. Linearizable reads wait for a majority, because a
- * leader that was cut off and replaced would answer with old data. So does a change of the write quorum (quorum.ts).
+ * Counts the followers that have responded this leader since a given request. Linearizable reads wait for a majority, because a
+ * leader that was cut off and replaced would respond with old data. So does a change of the write quorum (quorum.ts).
  *
- * An answer confirms only what was there before its request was sent. Refusals of nodes with a newer epoch do not count, and
+ * A response confirms only what was there before its request was sent. Refusals of nodes with a newer epoch do not count, and
  * neither do blank nodes, which have forgotten their promises. For reads this is Raft's ReadIndex (Ongaro, *Consensus: Bridging
  * Theory and Practice*, section 6.4).
  */
@@ -23,8 +23,8 @@ export class Confirmations {
   readonly #needed: number;
   readonly #timeoutMs: Ms;
   readonly #host: Host;
-  /** The newest request that each follower has answered, by its index. */
-  readonly #answered: number[];
+  /** The newest request that each follower has responded, by its index. */
+  readonly #newestAcknowledged: number[];
   /** In the order in which they began to wait, which is also the order of their deadlines. */
   readonly #waiting = new Queue<Waiting>();
 
@@ -32,7 +32,7 @@ export class Confirmations {
     this.#needed = majorityOf(followers + 1) - 1;
     this.#timeoutMs = timeoutMs;
     this.#host = host;
-    this.#answered = Array.from({ length: followers }, () => 0);
+    this.#newestAcknowledged = Array.from({ length: followers }, () => 0);
   }
 
   /** Returns how many nodes are a majority, the leader included. */
@@ -51,19 +51,19 @@ export class Confirmations {
   /** Calls `done` once: with 0 when a majority has confirmed, or with the number of missing followers when the time is over. */
   add(done: (missing: number) => void): void {
     if (this.#needed === 0) done(0);
-    else this.#waiting.push({ after: this.#host.number(), deadlineAt: this.#host.now() + this.#timeoutMs, done });
+    else this.#waiting.push({ after: this.#host.nextId(), deadlineAt: this.#host.now() + this.#timeoutMs, done });
   }
 
   /** Returns how many more followers must answer a request with a higher number until a majority has. */
   missingSince(after: number): number {
-    return Math.max(0, this.#needed - this.#answered.filter((request) => request > after).length);
+    return Math.max(0, this.#needed - this.#newestAcknowledged.filter((request) => request > after).length);
   }
 
   /** The follower with this index answered the request in this epoch, and is not blank. */
   confirmedBy(follower: number, request: number): void {
-    this.#answered[follower] = Math.max(request, this.#answered[follower] ?? 0);
+    this.#newestAcknowledged[follower] = Math.max(request, this.#newestAcknowledged[follower] ?? 0);
     if (this.#waiting.size === 0) return;
-    const byMajority = this.#answered.toSorted((a, b) => b - a)[this.#needed - 1] as number;
+    const byMajority = this.#newestAcknowledged.toSorted((a, b) => b - a)[this.#needed - 1] as number;
     for (let first = this.#waiting.peek(); first !== undefined && first.after < byMajority; first = this.#waiting.peek()) {
       this.#waiting.shift();
       first.done(0);

@@ -1,9 +1,10 @@
 /**
- * Notices that the leader is missing, so that this node can be promoted without an operator (`FAILOVER_MS`).
+ * The election timeout of automatic failover (`FAILOVER_MS`). As in Raft, it is drawn at random from one to two timeouts, and each
+ * message of the leader resets it.
  *
- * Time counts only while this node runs and waits: a frozen or busy process has not read what the leader sent, and a leader sends little to
- * a follower whose disk is still at work. So a mistake of this clock, or a slow machine, costs a question to the other nodes, at most
- * an unnecessary change of leader. Whether this node may lead does not depend on any time; see docs/protocol.md, "Automatic failover".
+ * Time counts only while this node runs and waits. A paused or busy process has not read what the leader sent, and a leader sends little
+ * to a follower whose disk is still at work. Safety does not depend on this timer: if it fires too early, that costs a pre-vote, and at
+ * most an unnecessary change of leader. See docs/protocol.md, "Automatic failover".
  */
 import { Prng } from '../../lib/prng.ts';
 import type { Ms } from '../../lib/units.ts';
@@ -13,26 +14,24 @@ import type { LeaderContact } from './message.ts';
 export interface FailoverStatus {
   /** How long a leader may be silent. */
   readonly timeoutMs: Ms;
-  /** Time since the last word of a leader, if that is missed; null if one is heard, or if this node leads. */
+  /** Time since the last message of a leader, once its lease has expired; null before that, and if this node leads. */
   readonly missingMs: Ms | null;
-  /** Why this node did not take over when it last looked around; null if it did not look, or if a leader is heard. */
+  /** Why the last pre-vote of this node failed; null if there was none since the last message of a leader. */
   readonly waitingFor: string | null;
 }
 
 /**
- * A leader is missed after this share of the timeout. The first node to look around has waited for all of it, so the others miss it, too.
+ * A node grants a pre-vote only if it has had no message of its leader for this fraction of the timeout. The candidate has waited for the
+ * whole timeout, so a leader that is really gone has lost the lease of the other nodes by then.
  */
-const MISSED_SHARE = 0.5;
-/** How often the leader speaks, and how much time counts at once, as shares of the timeout. */
+const LEASE_FRACTION = 0.5;
+/** Heartbeat interval as a fraction of the election timeout. One tick adds at most this much to the elapsed time. */
 const HEARTBEAT_FRACTION = 0.25;
-/** A node that lets another one go first waits for this share of the timeout longer. */
-const HEAD_START_SHARE = 0.5;
-/**
- * After its leader has left without naming a successor, each node looks around
- * within this share of the timeout, so that they do not all do so at once.
- */
-const AT_ONCE_SHARE = 0.1;
-/** Number of timeouts after its last leader during which the others do not interrupt a candidate. After that it may be stuck. */
+/** A node that yields to another candidate delays its own pre-vote by this fraction of the timeout. */
+const HEAD_START_FRACTION = 0.5;
+/** After the leader steps down, each node starts its pre-vote at a random time within this fraction of the timeout. */
+const JITTER_FRACTION = 0.1;
+/** A candidate rejects the pre-votes of others for this many timeouts after its last leader. After that, it may be stuck. */
 const CANDIDATE_TIMEOUTS = 5;
 
 export class ElectionTimer {
@@ -40,43 +39,46 @@ export class ElectionTimer {
   /** See `FailoverStatus`. */
   waitingFor: string | null = null;
   readonly #prng: Prng;
-  #heardAt: Ms = 0;
+  #lastContactAt: Ms = 0;
   /** Null before the first turn. */
-  #countedAt: Ms | null = null;
-  #silentMs: Ms = 0;
-  /** The node looks around when the leader has been silent for this long. */
-  #lookAfterMs: Ms;
-  #hasGivenWay = false;
+  #tickedAt: Ms | null = null;
+  #elapsedMs: Ms = 0;
+  /** The pre-vote starts when `#elapsedMs` reaches this value. */
+  #randomizedTimeoutMs: Ms;
+  #hasYielded = false;
 
   constructor(timeoutMs: Ms, seed: number, nodeId: string) {
     this.timeoutMs = timeoutMs;
-    // Nodes that would all look at the same moment would stand in each other's way.
+    // Each node draws other timeouts, to avoid split votes.
     this.#prng = new Prng(seed).fork(`failover of ${nodeId}`);
-    this.#lookAfterMs = this.#draw();
+    this.#randomizedTimeoutMs = this.#drawTimeout();
   }
 
-  /** Returns true if it is time to look around. */
+  /** Returns true if the pre-vote should start. */
   get isDue(): boolean {
-    return this.#leftMs <= 0;
+    return this.#remainingMs <= 0;
   }
 
-  get misses(): boolean {
-    return this.#silentMs >= this.timeoutMs * MISSED_SHARE;
+  get hasLeaseExpired(): boolean {
+    return this.#elapsedMs >= this.timeoutMs * LEASE_FRACTION;
   }
 
-  /** @param isCandidate true if others may have promised this node that it will lead */
+  /**
+   * Returns this node's response to the pre-vote of another one.
+   * @param isCandidate true if others may have voted for this node
+   */
   contact(isCandidate: boolean): LeaderContact {
-    if (isCandidate && this.#silentMs < this.timeoutMs * CANDIDATE_TIMEOUTS) return 'candidate';
-    return this.misses ? 'missed' : 'heard';
+    if (isCandidate && this.#elapsedMs < this.timeoutMs * CANDIDATE_TIMEOUTS) return 'candidate';
+    return this.hasLeaseExpired ? 'missed' : 'heard';
   }
 
-  /** A leader has spoken, or a candidate that this node gives time to become one. */
-  heard(now: Ms): void {
-    this.#heardAt = now;
-    this.#countedAt = now;
-    this.#silentMs = 0;
-    this.#hasGivenWay = false;
-    this.#lookAfterMs = this.#draw();
+  /** Restarts the timeout, after a message of a leader, or of a candidate for which this node has voted. */
+  reset(now: Ms): void {
+    this.#lastContactAt = now;
+    this.#tickedAt = now;
+    this.#elapsedMs = 0;
+    this.#hasYielded = false;
+    this.#randomizedTimeoutMs = this.#drawTimeout();
     this.waitingFor = null;
   }
 
@@ -84,70 +86,68 @@ export class ElectionTimer {
    * The leader reports that it shuts down, so the failover timeout is skipped.
    * @param hasSuccessor true if it named another node, which gets a head start
    */
-  left(now: Ms, hasSuccessor: boolean): void {
-    if (this.#silentMs >= this.timeoutMs) return;
-    this.#countedAt = now;
-    this.#silentMs = this.timeoutMs;
-    this.#lookAfterMs = this.timeoutMs * (1 + (hasSuccessor ? HEAD_START_SHARE : 0) + AT_ONCE_SHARE * this.#prng.next());
+  onLeaderStepDown(now: Ms, hasSuccessor: boolean): void {
+    if (this.#elapsedMs >= this.timeoutMs) return;
+    this.#tickedAt = now;
+    this.#elapsedMs = this.timeoutMs;
+    this.#randomizedTimeoutMs = this.timeoutMs * (1 + (hasSuccessor ? HEAD_START_FRACTION : 0) + JITTER_FRACTION * this.#prng.next());
   }
 
-  /** @param isStoring true while the disk of this node works, so that the leader may wait for an answer */
-  count(now: Ms, isStoring: boolean): void {
-    if (this.#countedAt === null) this.#heardAt = now;
-    else if (!isStoring) this.#silentMs += Math.min(now - this.#countedAt, this.timeoutMs * HEARTBEAT_FRACTION);
-    this.#countedAt = now;
+  /** @param isStoring true while the disk of this node works, because the leader then waits for its response, and sends nothing */
+  tick(now: Ms, isStoring: boolean): void {
+    if (this.#tickedAt === null) this.#lastContactAt = now;
+    else if (!isStoring) this.#elapsedMs += Math.min(now - this.#tickedAt, this.timeoutMs * HEARTBEAT_FRACTION);
+    this.#tickedAt = now;
   }
 
   /**
-   * Another node looks around to take over. It gets a head start, but only one,
-   * so that a node which cannot lead does not hold up one that can.
-   * @returns false if another one got it before
+   * Delays this node's pre-vote because another node has started one. This happens only once per timeout, so that a node which cannot
+   * lead does not hold up one that can.
+   * @returns false if this node has yielded already
    */
-  giveWay(): boolean {
-    if (this.#hasGivenWay) return false;
-    this.#hasGivenWay = true;
-    this.#lookAfterMs = Math.max(this.#lookAfterMs, this.#silentMs + this.timeoutMs * HEAD_START_SHARE);
+  yieldToCandidate(): boolean {
+    if (this.#hasYielded) return false;
+    this.#hasYielded = true;
+    this.#randomizedTimeoutMs = Math.max(this.#randomizedTimeoutMs, this.#elapsedMs + this.timeoutMs * HEAD_START_FRACTION);
     return true;
   }
 
-  /** The node looks around. If it may not lead, it looks again after another pause. */
-  looked(): void {
-    this.#hasGivenWay = false;
-    this.#lookAfterMs = this.#silentMs + this.#draw();
+  /** Schedules the next pre-vote, in case this one fails. */
+  onPreVoteStarted(): void {
+    this.#hasYielded = false;
+    this.#randomizedTimeoutMs = this.#elapsedMs + this.#drawTimeout();
   }
 
   wakeAt(): Ms {
-    const pauseMs = (this.timeoutMs * HEARTBEAT_FRACTION) / 2;
-    return (this.#countedAt ?? 0) + (this.#leftMs > 0 ? Math.min(this.#leftMs, pauseMs) : pauseMs);
+    const intervalMs = (this.timeoutMs * HEARTBEAT_FRACTION) / 2;
+    return (this.#tickedAt ?? 0) + (this.#remainingMs > 0 ? Math.min(this.#remainingMs, intervalMs) : intervalMs);
   }
 
-  /** Silence until this node looks around. What is less than any clock can tell counts as nothing. */
-  get #leftMs(): Ms {
-    const leftMs = this.#lookAfterMs - this.#silentMs;
-    return leftMs < 0.001 ? 0 : leftMs;
+  /** Time until the pre-vote. Less than a microsecond counts as 0, because a wake-up could not advance the clock by that. */
+  get #remainingMs(): Ms {
+    const remainingMs = this.#randomizedTimeoutMs - this.#elapsedMs;
+    return remainingMs < 0.001 ? 0 : remainingMs;
   }
 
   status(now: Ms, isLeading: boolean): FailoverStatus {
-    const isMissed = this.misses && !isLeading;
+    const isMissed = this.hasLeaseExpired && !isLeading;
     return {
       timeoutMs: this.timeoutMs,
-      missingMs: isMissed ? now - this.#heardAt : null,
+      missingMs: isMissed ? now - this.#lastContactAt : null,
       waitingFor: isMissed ? this.waitingFor : null,
     };
   }
 
   /** Returns a time from one to two timeouts. */
-  #draw(): Ms {
+  #drawTimeout(): Ms {
     return this.timeoutMs * (1 + this.#prng.next());
   }
 }
 
-/**
- * Returns limits with which a leader speaks often enough to every follower that
- * it can reach, and notices as soon as they that it is cut off.
- */
-export function withFailover<Limits extends LinkLimits & { readonly aloneMs: Ms }>(limits: Limits, timeoutMs: Ms): Limits {
-  const pauseMs = timeoutMs * HEARTBEAT_FRACTION;
-  const [heartbeatMs, backoffMaxMs] = [Math.min(limits.heartbeatMs, pauseMs), Math.min(limits.backoffMaxMs, pauseMs)];
-  return { ...limits, heartbeatMs, backoffMaxMs, aloneMs: timeoutMs };
+/** Limits heartbeat interval and retry backoff to a quarter of the election timeout. The leader detects a lost majority after one timeout. */
+export function limitsForFailover<Limits extends LinkLimits & { readonly checkQuorumMs: Ms }>(limits: Limits, timeoutMs: Ms): Limits {
+  const intervalMs = timeoutMs * HEARTBEAT_FRACTION;
+  const heartbeatMs = Math.min(limits.heartbeatMs, intervalMs);
+  const backoffMaxMs = Math.min(limits.backoffMaxMs, intervalMs);
+  return { ...limits, heartbeatMs, backoffMaxMs, checkQuorumMs: timeoutMs };
 }

@@ -18,11 +18,11 @@ import type {
   Rows,
   RowsRequest,
 } from './message.ts';
-import { decisionOn, hasForgotten, isCurrent, isUnderPromise, Recovery, refuse, type SerialRequest, type StoredState } from './promise.ts';
+import { decisionOn, hasLostWrites, isCurrent, isUnderPromise, Recovery, refuse, type SerialRequest, type StoredState } from './promise.ts';
 import {
   EMPTY_POSITION,
   type HardState,
-  hasSameTerms,
+  hasSameEpochAndQuorums,
   type KvRecord,
   learnProgress,
   type Member,
@@ -60,7 +60,7 @@ export class Follower {
   readonly #rollback: Rollback;
   /** How far the data go with the newest commit, which may still be running. */
   #watermark: Watermark;
-  /** The requests whose records are being stored. They are answered when everything that the answer reports is durable. */
+  /** The requests whose records are being stored. They are answered when everything that the response reports is durable. */
   #storing: readonly number[] = [];
   #hasStoreFailed = false;
   /** The head of the first leader since this start; null before. This node cannot have acked a newer write before the start. */
@@ -80,7 +80,7 @@ export class Follower {
     this.#peers = new Map(position.peers);
     // The node reports its own loss as another node would, so that candidates of an older kvctl detect it, too.
     if (hard !== null && markedChanges > position.changes)
-      this.learn(self.nodeId, { incarnation: self.incarnation, start: EARLIER_START, changes: markedChanges });
+      this.recordProgress(self.nodeId, { incarnation: self.incarnation, start: EARLIER_START, changes: markedChanges });
     this.#requests = new RequestQueue(host);
     this.#rollback = new Rollback(host);
     this.#watermark = new Watermark(this.position, hard?.promisedEpoch ?? 0);
@@ -98,7 +98,7 @@ export class Follower {
 
   /** Returns true if this node knows by itself that it holds less than it had stored. */
   get isOutdated(): boolean {
-    return hasForgotten(this.#progress, this.#peers.get(this.nodeId));
+    return hasLostWrites(this.#progress, this.#peers.get(this.nodeId));
   }
 
   get #progress(): Progress {
@@ -121,7 +121,7 @@ export class Follower {
     return this.#table;
   }
 
-  learn(node: string, progress: Progress): void {
+  recordProgress(node: string, progress: Progress): void {
     learnProgress(this.#peers, node, progress);
     this.#table = null;
   }
@@ -177,7 +177,7 @@ export class Follower {
   turn(): void {
     for (let next = this.#requests.first; next !== undefined; next = this.#requests.first) {
       if (!this.#host.isStoreFree()) return;
-      this.#take(next);
+      this.#handle(next);
     }
   }
 
@@ -191,7 +191,7 @@ export class Follower {
     this.#host.persist(commit, (previous) => {
       this.#moveTo(position);
       this.#firstHead ??= position.watermark;
-      this.learn(this.#self.nodeId, { ...this.#self, changes: position.changes });
+      this.recordProgress(this.#self.nodeId, { ...this.#self, changes: position.changes });
       then(previous);
     });
   }
@@ -208,7 +208,7 @@ export class Follower {
   hardStateSaved(state: HardState): void {
     this.hard = state;
     this.#recovery = null;
-    this.#requests.bringBack();
+    this.#requests.requeueDeferred();
   }
 
   /** A blank node has learned what was promised. It stays blank until it has reached an epoch. */
@@ -216,11 +216,11 @@ export class Follower {
     this.#save(state);
   }
 
-  #take({ id, message }: QueuedRequest): void {
+  #handle({ id, message }: QueuedRequest): void {
     this.#checkForOlderCopy(message);
     const decision = decisionOn(message, this.#self, this);
-    if (decision === 'standing') return this.#requests.respond(id, this.nodePosition());
-    if (decision === 'introduction') return this.#requests.respond(id, { ...this.#replicateAnswer(), isCounted: false });
+    if (decision === 'report position') return this.#requests.respond(id, this.nodePosition());
+    if (decision === 'report start') return this.#requests.respond(id, { ...this.#replicateResponse(), isCounted: false });
     if (decision !== 'take' && decision !== 'blank') {
       if (decision.t === 'promise') this.#save(decision.state);
       else this.#requests.respond(id, decision);
@@ -228,7 +228,7 @@ export class Follower {
     }
     assert(message.t !== 'fence', 'a fence is promised, refused or answered');
     if (message.t === 'rows') this.#read(id, message);
-    else if (this.hard === null) this.#followBlank(id, message);
+    else if (this.hard === null) this.#handleWhileBlank(id, message);
     else if (message.t === 'install') this.#install(id, message);
     else this.#store(this.hard);
   }
@@ -238,10 +238,11 @@ export class Follower {
     const { hard, nodeId } = this;
     if (hard?.lineage !== message.lineage || !isCurrent(message, this.#self, hard)) return;
     const held = this.#progress;
-    const [own, told] = [this.#peers.get(nodeId), 'peers' in message ? message.peers?.get(nodeId) : undefined];
-    const expected = Math.max(hasForgotten(held, own) ? own.changes : 0, hasForgotten(held, told) ? told.changes : 0);
+    const own = this.#peers.get(nodeId);
+    const reported = 'peers' in message ? message.peers?.get(nodeId) : undefined;
+    const expected = Math.max(hasLostWrites(held, own) ? own.changes : 0, hasLostWrites(held, reported) ? reported.changes : 0);
     if (expected === 0) return;
-    const data = { changes: held.changes, expected, told_by: hasForgotten(held, told) ? message.from : nodeId };
+    const data = { changes: held.changes, expected, told_by: hasLostWrites(held, reported) ? message.from : nodeId };
     this.#host.emit({ t: 'note', level: 'warn', event: 'stored writes were lost', data });
     this.hard = null;
     // The number must be higher than the remembered one, or the same difference would be found again.
@@ -255,15 +256,15 @@ export class Follower {
   }
 
   /** A blank node stores nothing until it has recovered its promise. It answers probes and heartbeats. */
-  #followBlank(id: number, message: ReplicateRequest | InstallRequest): void {
-    // A leader of another cluster must not keep this node from being found by the leader of its own.
-    if (this.#recovery === null || (this.#recovery.lineage !== message.lineage && !this.#recovery.hasHeard))
+  #handleWhileBlank(id: number, message: ReplicateRequest | InstallRequest): void {
+    // The first leader that calls may belong to another cluster. Until a node of its lineage responds, the next caller replaces it.
+    if (this.#recovery === null || (this.#recovery.lineage !== message.lineage && !this.#recovery.hasResponses))
       this.#recovery = new Recovery(this.#self, message, this.#host);
-    if (this.#recovery.lineage === message.lineage) this.#recovery.calledBy(message);
+    if (this.#recovery.lineage === message.lineage) this.#recovery.onLeaderContact(message);
     if (message.t === 'replicate' && message.records.length === 0 && message.page === null)
-      return this.#requests.respond(id, this.#replicateAnswer());
+      return this.#requests.respond(id, this.#replicateResponse());
     // The leader has given up on the request that was put aside before: it sends one page at a time.
-    const before = this.#requests.putAside();
+    const before = this.#requests.deferFirst();
     const why = `${this.#self.nodeId} is blank and still asks what it had promised`;
     if (before !== null) this.#requests.respond(before, refuse(this, 'not_in_epoch', why));
   }
@@ -281,7 +282,7 @@ export class Follower {
       requests.push(id);
       this.#firstHead ??= message.head;
       promised = this.leaderInfo.update(message, promised, before.watermark);
-      for (const [node, progress] of message.peers ?? []) this.learn(node, progress);
+      for (const [node, progress] of message.peers ?? []) this.recordProgress(node, progress);
       if (message.history !== null) this.#watermark.hears(message.history);
       for (const record of message.records) {
         this.newest = maxVersion(this.newest, record.version);
@@ -294,14 +295,14 @@ export class Follower {
     const position = { ...before, ...this.#watermark.position(), ...promised };
     this.#storing = requests;
     // A blank node that has reached the epoch needs a commit even if nothing else has changed.
-    if (records.length === 0 && isSame(position, before) && !(hard.blank && hasReachedEpoch)) return this.#answerStored();
+    if (records.length === 0 && isSamePosition(position, before) && !(hard.blank && hasReachedEpoch)) return this.#respondToStored();
     if (records.length > 0) this.#rollback.forget();
-    const isChange = records.length > 0 || !hasSameTerms(position, before);
+    const isChange = records.length > 0 || !hasSameEpochAndQuorums(position, before);
     this.#commit({ records }, position, isChange, (durable) => {
       this.position = durable;
       // That the node is not blank any more must be durable before it says so.
       if (hard.blank && hasReachedEpoch) this.#save({ ...hard, blank: false });
-      else this.#answerStored();
+      else this.#respondToStored();
     });
   }
 
@@ -322,10 +323,10 @@ export class Follower {
   }
 
   #installed(id: number, suspects: SuspectPage): void {
-    this.#requests.respond(id, { t: 'installed', answer: this.#replicateAnswer(), ...suspects });
+    this.#requests.respond(id, { t: 'installed', answer: this.#replicateResponse(), ...suspects });
   }
 
-  /** @param isChange true if rows or the terms change */
+  /** @param isChange true if rows, the epoch or a quorum change */
   #commit(rows: Pick<Commit, 'records' | 'replacements'>, moved: Position, isChange: boolean, then: (durable: Position) => void): void {
     const position = { ...moved, changes: moved.changes + (isChange ? 1 : 0), peers: this.peers };
     this.#host.persist({ position, ...rows }, () => {
@@ -342,7 +343,7 @@ export class Follower {
         this.#watermark.enterEpoch(state.promisedEpoch);
         this.leaderInfo.enterEpoch();
       }
-      this.#answerStored();
+      this.#respondToStored();
     });
   }
 
@@ -353,16 +354,16 @@ export class Follower {
     this.#watermark = new Watermark(position, this.hard?.promisedEpoch ?? 0);
   }
 
-  #answerStored(): void {
+  #respondToStored(): void {
     const requests = this.#storing;
     this.#storing = [];
     if (requests.length === 0) return;
-    const answer = this.#replicateAnswer();
-    for (const id of requests) this.#requests.respond(id, answer);
+    const response = this.#replicateResponse();
+    for (const id of requests) this.#requests.respond(id, response);
   }
 
   /** Returns what this node answers its leader. Only durable data count, because the leader will take them for acked. */
-  #replicateAnswer(): ReplicateResponse {
+  #replicateResponse(): ReplicateResponse {
     const { isBlank } = this;
     const { watermark, cursor, movedInEpoch, kMin, changes } = this.position;
     const { incarnation, start } = this.#self;
@@ -383,9 +384,9 @@ export class Follower {
 }
 
 /** Returns true if both positions say the same of the data. */
-function isSame(a: Position, b: Position): boolean {
+function isSamePosition(a: Position, b: Position): boolean {
   return (
-    hasSameTerms(a, b) &&
+    hasSameEpochAndQuorums(a, b) &&
     a.movedInEpoch === b.movedInEpoch &&
     !isNewer(a.watermark, b.watermark) &&
     formatVersion(a.cursor) === formatVersion(b.cursor)
@@ -401,8 +402,8 @@ interface QueuedRequest {
 class RequestQueue {
   readonly #host: Host;
   readonly #queue: QueuedRequest[] = [];
-  /** A request that waits for the recovery of a blank node. If it stayed in the queue, a birth's `fence` would wait behind it forever. */
-  #aside: QueuedRequest | null = null;
+  /** A request that waits for the recovery of a blank node. If it stayed in the queue, the `fence` of a bootstrap would wait behind it forever. */
+  #deferred: QueuedRequest | null = null;
 
   constructor(host: Host) {
     this.#host = host;
@@ -412,10 +413,10 @@ class RequestQueue {
     return this.#queue[0];
   }
 
-  /** Returns the ids of the requests that are not answered yet. */
+  /** Returns the ids of the requests that are not responded yet. */
   get waiting(): readonly number[] {
     const ids = this.#queue.map(({ id }) => id);
-    return this.#aside === null ? ids : [...ids, this.#aside.id];
+    return this.#deferred === null ? ids : [...ids, this.#deferred.id];
   }
 
   push(request: QueuedRequest): void {
@@ -428,22 +429,22 @@ class RequestQueue {
   }
 
   /** Puts the first request aside. Returns the id of the one that was there before, which must be answered. */
-  putAside(): number | null {
-    const before = this.#aside;
-    this.#aside = this.#queue.shift() ?? null;
+  deferFirst(): number | null {
+    const before = this.#deferred;
+    this.#deferred = this.#queue.shift() ?? null;
     return before?.id ?? null;
   }
 
   /** Returns the request that was put aside to the front of the queue. */
-  bringBack(): void {
-    if (this.#aside !== null) this.#queue.unshift(this.#aside);
-    this.#aside = null;
+  requeueDeferred(): void {
+    if (this.#deferred !== null) this.#queue.unshift(this.#deferred);
+    this.#deferred = null;
   }
 
   respond(id: number, message: PeerResponse): void {
     const at = this.#queue.findIndex((queued) => queued.id === id);
     if (at !== -1) this.#queue.splice(at, 1);
-    if (this.#aside?.id === id) this.#aside = null;
+    if (this.#deferred?.id === id) this.#deferred = null;
     this.#host.emit({ t: 'respond', id, message });
   }
 }

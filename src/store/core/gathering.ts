@@ -15,7 +15,7 @@ interface PromisedNode {
 
 interface Page {
   readonly node: NodeId;
-  readonly answer: RowsResponse;
+  readonly response: RowsResponse;
 }
 
 export class Gathering {
@@ -44,8 +44,8 @@ export class Gathering {
   }
 
   /** A page from a node whose promise was forgotten is worth nothing. */
-  addPage(node: NodeId, answer: RowsResponse): void {
-    if (this.#promised.has(node)) this.#pages.push({ node, answer });
+  addPage(node: NodeId, response: RowsResponse): void {
+    if (this.#promised.has(node)) this.#pages.push({ node, response });
   }
 
   promisedBy(node: NodeId): Readonly<PromisedNode> | undefined {
@@ -71,7 +71,7 @@ export class Gathering {
     this.#pages = [];
     // Rows of later epochs are left out, because no responder belongs to their lineage.
     const reached = follower.position.watermark.epoch;
-    const records = pages.flatMap(({ answer }) => answer.rows.filter(({ version }) => version.epoch <= reached));
+    const records = pages.flatMap(({ response }) => response.rows.filter(({ version }) => version.epoch <= reached));
     if (records.length === 0) {
       this.#advance(pages);
       return false;
@@ -89,9 +89,9 @@ export class Gathering {
 
   /** These pages are durable. */
   #advance(pages: readonly Page[]): void {
-    for (const { node, answer } of pages) {
+    for (const { node, response } of pages) {
       const promised = this.#promised.get(node);
-      const { coversTo, head } = answer.page;
+      const { coversTo, head } = response.page;
       if (promised !== undefined) promised.cursor = isNewer(head, coversTo) ? coversTo : null;
     }
   }

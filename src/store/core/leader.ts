@@ -41,8 +41,9 @@ export interface LeaderLimits extends LinkLimits {
   readonly unsettledBytes: number;
   /** How long a write waits for its quorum if its client sets no timeout. */
   readonly quorumTimeoutMs: Ms;
-  /** After this time without a word from a majority, a leader takes only writes for which the cluster promises something. */
-  readonly aloneMs: Ms;
+  /** After this time without responses from a majority, the leader rejects writes that ask for less than the cluster's quorum (Raft: CheckQuorum). */
+  readonly checkQuorumMs: Ms;
+  /** Number of recent writes whose times the trace keeps. */
   readonly tracedWrites: number;
   /** How long too few followers may be up before a write without a timeout of its own fails. */
   readonly failEarlyMs: Ms;
@@ -53,8 +54,8 @@ interface LeaderContext extends LinkContext {
   readonly limits: LeaderLimits;
 }
 
-/** The part of both limits that is open to writes whose quorum is larger than the number of followers that are up. */
-const SHORT_SHARE = 0.5;
+/** Writes whose quorum exceeds the number of followers that are up may use only this fraction of `waitingWrites` and `unsettledBytes`. */
+const UNMEETABLE_QUORUM_FRACTION = 0.5;
 
 /** What a node begins to lead with. */
 export interface LeaderSettings {
@@ -65,7 +66,7 @@ export interface LeaderSettings {
 }
 
 /** How often the progress of all nodes is sent to a follower whose stream never pauses. */
-const SEND_PEERS_MS: Ms = 500;
+const PROGRESS_INTERVAL_MS: Ms = 500;
 
 export class Leader implements LinkOwner {
   readonly links: readonly Link[];
@@ -77,8 +78,8 @@ export class Leader implements LinkOwner {
   readonly #nodeId: NodeId;
   /** Holds what is durable here, and what is known of the other nodes. */
   readonly #node: Follower;
-  /** The opening of the epoch: its number, and the seq of the newest record then. */
-  readonly #opening: Version;
+  /** The epoch, and the seq of the newest record when it began. */
+  readonly #epochStart: Version;
   readonly #host: Host;
   readonly #limits: LeaderLimits;
   readonly #network: Network;
@@ -91,17 +92,18 @@ export class Leader implements LinkOwner {
   readonly #confirmations: Confirmations;
   readonly #quorum: ClusterQuorum;
   #head: Version;
-  /** What the others are told when this node shuts down; null until then. */
-  #leaving: Pick<LeaderHeader, 'hasLeft' | 'successor'> | null = null;
+  /** The leadership transfer that each request announces during a shutdown; null until then. */
+  #transfer: Pick<LeaderHeader, 'hasLeft' | 'successor'> | null = null;
   /** The writes for the next commit. */
   #batch: PendingWrite[] = [];
-  #askPrevious: string[] = [];
+  /** The keys of `#batch` whose committed rows the store must report, so that reads can return them while the writes are pending. */
+  #keysNeedingPrevious: string[] = [];
   readonly #reads: Reads;
   readonly #openedAt: Ms;
-  /** What each follower was last in trouble for. It is forgotten when the follower gets the stream again. */
-  readonly #troubles = new Map<NodeId, string>();
+  /** The last problem that was logged for each follower. It is removed when the follower receives the stream again. */
+  readonly #linkProblems = new Map<NodeId, string>();
 
-  /** @param node has stored the opening of the epoch */
+  /** @param node has stored the start of the epoch */
   constructor({ nodeId, quorum, kMin }: LeaderSettings, node: Follower, context: LeaderContext) {
     const { limits, network, host } = context;
     const { hard, position } = node;
@@ -109,7 +111,7 @@ export class Leader implements LinkOwner {
     const head = position.watermark;
     this.#nodeId = nodeId;
     this.#node = node;
-    this.#opening = head;
+    this.#epochStart = head;
     this.#limits = limits;
     this.#network = network;
     this.#host = host;
@@ -123,7 +125,7 @@ export class Leader implements LinkOwner {
     this.#confirmations = new Confirmations(this.#followers.length, limits.quorumTimeoutMs, host);
     this.#reads = new Reads(nodeId, this.#confirmations, this.pendingWrites, context);
     this.#quorum = new ClusterQuorum(quorum, () => this.#head, this.#confirmations, context);
-    this.#quorum.ended(kMin, head);
+    this.#quorum.recordEarlier(kMin, head);
     this.links = this.#followers.map((follower, index) => new Link(follower, index, this, context));
     this.#acks = new AckTracker(this.pendingWrites, this.trace, this.links, context);
   }
@@ -152,9 +154,10 @@ export class Leader implements LinkOwner {
 
   status(now: Ms): NonNullable<Status['leading']> {
     const followers = this.links.map((link) => {
-      const { node, state, isUp, isBlank, watermark, inFlight, queued, answeredAt } = link;
+      const { node, state, isUp, isBlank, watermark, inFlight, queued, respondedAt: answeredAt } = link;
       const silentMs = answeredAt === null ? null : now - answeredAt;
-      const [lagRecords, lagMs] = [this.lagRecords(link), this.lagMs(link, now)];
+      const lagRecords = this.lagRecords(link);
+      const lagMs = this.lagMs(link, now);
       return { node, state, isUp, isBlank, watermark, inFlight, queued, silentMs, lagRecords, lagMs };
     });
     return { quorum: this.quorum, waitingWrites: this.pendingWrites.waiting, followers };
@@ -177,7 +180,7 @@ export class Leader implements LinkOwner {
   lagMs(link: Link, now: Ms): Ms {
     if (link.watermark.epoch !== this.epoch) return now - this.#openedAt;
     if (link.watermark.seq >= this.#head.seq) return 0;
-    const admittedAt = this.trace.admittedAt(Math.max(link.watermark.seq, this.#opening.seq) + 1);
+    const admittedAt = this.trace.admittedAt(Math.max(link.watermark.seq, this.#epochStart.seq) + 1);
     return admittedAt === null ? now - this.#openedAt : now - admittedAt;
   }
 
@@ -190,7 +193,7 @@ export class Leader implements LinkOwner {
     const quorum = input.quorum ?? this.quorum;
     const version = { epoch: this.epoch, seq: this.#head.seq + 1 };
     this.#head = version;
-    const record: KvRecord = { key: input.key, value: input.value, version, need: quorum, timestampMs: input.timestampMs };
+    const record: KvRecord = { key: input.key, value: input.value, version, quorum, timestampMs: input.timestampMs };
     const delays = this.#network.drawDelays(this.#followers);
     this.trace.admit(version.seq, quorum, now, delays);
     const write: PendingWrite = {
@@ -205,42 +208,43 @@ export class Leader implements LinkOwner {
       storedAt: null,
       isWaiting: true,
       existed: false,
-      shortSince: null,
+      unmeetableSince: null,
       settles: version.seq,
     };
-    if (this.pendingWrites.admit(write)) this.#askPrevious.push(input.key);
+    if (this.pendingWrites.admit(write)) this.#keysNeedingPrevious.push(input.key);
     this.#batch.push(write);
-    const isShort = this.#acks.admit(write, now);
+    const lacksFollowers = this.#acks.admit(write, now);
     for (const link of this.links) {
       link.admit(record, now + (delays[link.index] as number), now);
-      if (!this.#acks.areAllUp) link.probeSoon(now, isShort);
+      if (!this.#acks.areAllUp) link.probeSoon(now, lacksFollowers);
     }
   }
 
   /** The client of this `put` has disconnected. Its write goes on. */
-  left(id: number, now: Ms): void {
-    this.#acks.left(id, now);
+  onClientDisconnect(id: number, now: Ms): void {
+    this.#acks.onClientDisconnect(id, now);
   }
 
   /** Answers with the newest committed record of the key; see reads.ts. */
   read(id: number, key: string, isLinearizable: boolean): void {
-    if (this.#reads.read(id, key, isLinearizable)) this.#askSoon();
+    if (this.#reads.read(id, key, isLinearizable)) this.#heartbeatSoon();
   }
 
   get history(): OpenedEpochs {
     return this.#node.position.history;
   }
 
+  /** Sends a request with records, a page of catch-up, or neither (Raft: AppendEntries). Returns the id of the request. */
   replicate(to: Link, records: readonly KvRecord[], page: PageHeader | null): number {
     const now = this.#host.now();
     if (page === null) for (const { version } of records) this.trace.sent(version.seq, to.index, now);
     const hasPeers =
-      records.length === 0 || page !== null || now >= (this.#peersSentAt[to.index] ?? Number.NEGATIVE_INFINITY) + SEND_PEERS_MS;
+      records.length === 0 || page !== null || now >= (this.#peersSentAt[to.index] ?? Number.NEGATIVE_INFINITY) + PROGRESS_INTERVAL_MS;
     if (hasPeers) this.#peersSentAt[to.index] = now;
     return this.#host.send(to.node, {
       t: 'replicate',
       ...this.#headerFor(to),
-      order: this.#host.number(),
+      order: this.#host.nextId(),
       head: this.#head,
       committedThrough: this.committedThrough,
       quorum: this.#quorum.setting,
@@ -256,66 +260,67 @@ export class Leader implements LinkOwner {
     return this.#host.send(to.node, { t: 'install', ...this.#headerFor(to), history: this.history, after, rows });
   }
 
-  /** Stores the writes that arrived together, and sends what may leave. */
+  /** Expires deadlines, stores the writes that arrived together, and sends the records whose delays are over. */
   turn(now: Ms): void {
     this.#acks.expire(now);
     this.#confirmations.expire(now);
     const { watermark: durable } = this.#node.position;
     this.#quorum.forget(this.links.reduce((low, link) => minVersion(low, link.watermark), durable));
-    if (this.#quorum.turn(now, this.#node.position.quorum)) this.#askSoon();
+    if (this.#quorum.turn(now, this.#node.position.quorum)) this.#heartbeatSoon();
     this.#commit();
     for (const link of this.links) link.pump(now, this.#node.position.watermark);
   }
 
   /**
-   * Handles the answer of a follower.
+   * Handles the response of a follower.
    * @returns the newer epoch that the follower has promised to another node, or null
    */
-  receive(node: NodeId, request: number, message: PeerResponse, now: Ms): number | null {
+  onResponse(node: NodeId, request: number, message: PeerResponse, now: Ms): number | null {
     const link = this.#linkTo(node);
-    if (message.t === 'replicated') this.answered(link, request, message, now);
-    else if (message.t === 'installed') this.#installed(link, request, message, now);
+    if (message.t === 'replicated') this.onReplicated(link, request, message, now);
+    else if (message.t === 'installed') this.#onInstalled(link, request, message, now);
     else if (message.t === 'refused' && message.code === 'wrong_incarnation') {
       link.reset(request, now);
-      this.#acks.countLinks(now);
+      this.#acks.onLinkStateChange(now);
     } else if (message.t === 'refused' && message.code === 'stale_epoch' && message.epoch > this.epoch) {
       return message.epoch;
     } else {
-      this.#failed(link, request, now);
-      if (message.t === 'refused') this.#complain(node, message.code, 'follower refuses', { code: message.code, message: message.message });
+      this.#markLinkDown(link, request, now);
+      if (message.t === 'refused')
+        this.#logLinkProblem(node, message.code, 'follower refuses', { code: message.code, message: message.message });
     }
     return null;
   }
 
-  /** No answer to the request will come. */
-  failed(node: NodeId, request: number, reason: string, now: Ms): void {
+  /** No response to the request will come. */
+  onFailure(node: NodeId, request: number, reason: string, now: Ms): void {
     const link = this.#linkTo(node);
-    if (link.isUp) this.#complain(node, 'down', 'link down', { reason });
-    this.#failed(link, request, now);
+    if (link.isUp) this.#logLinkProblem(node, 'down', 'link down', { reason });
+    this.#markLinkDown(link, request, now);
   }
 
-  answered(link: Link, request: number, answer: ReplicateResponse, now: Ms): void {
+  onReplicated(link: Link, request: number, response: ReplicateResponse, now: Ms): void {
     const wasUp = link.isUp;
-    // If it reports fewer changes than before, it learns from the next message that its data are an older copy.
-    this.#node.learn(link.node, answer);
-    if (link.start !== answer.start) this.#peersSentAt[link.index] = Number.NEGATIVE_INFINITY;
-    const sent = link.answered(request, answer, now);
-    if (!wasUp) this.#acks.countLinks(now);
-    if (link.state === 'stream' && this.#troubles.delete(link.node)) this.#note('info', 'link up', { follower: link.node });
-    if (answer.isCounted) this.#confirmations.confirmedBy(link.index, request);
-    if (sent !== null && answer.isCounted) {
+    // The next request includes the progress of all nodes if the follower has restarted, so that it can detect a loss of stored writes.
+    this.#node.recordProgress(link.node, response);
+    if (link.start !== response.start) this.#peersSentAt[link.index] = Number.NEGATIVE_INFINITY;
+    const sent = link.onResponse(request, response, now);
+    if (!wasUp) this.#acks.onLinkStateChange(now);
+    if (link.state === 'stream' && this.#linkProblems.delete(link.node)) this.#log('info', 'link up', { follower: link.node });
+    if (response.isCounted) this.#confirmations.confirmedBy(link.index, request);
+    if (sent !== null && response.isCounted) {
       for (const record of sent.records) this.#acks.acked(link, record, sent.page !== null, now);
       // This matters for the stream, too: a request may fail after the follower stored its records, and they are not sent again.
-      if (isNewer(answer.watermark, link.ackedThrough)) this.#acks.ackedThrough(link, answer.watermark, now);
+      if (isNewer(response.watermark, link.ackedThrough)) this.#acks.ackedThrough(link, response.watermark, now);
     }
   }
 
-  /** @param answer is called once */
-  setQuorum(quorum: number, isForced: boolean, answer: (result: QuorumOutcome) => void): void {
+  /** @param respond is called once */
+  setQuorum(quorum: number, isForced: boolean, respond: (result: QuorumOutcome) => void): void {
     const refusal = refuseQuorum(quorum, this.#followers.length);
-    if (refusal !== null) return answer(refusal);
-    this.#quorum.set(quorum, isForced, answer);
-    this.#askSoon();
+    if (refusal !== null) return respond(refusal);
+    this.#quorum.set(quorum, isForced, respond);
+    this.#heartbeatSoon();
   }
 
   /** Returns the nodes that have reached this epoch, the leader included. */
@@ -331,62 +336,62 @@ export class Leader implements LinkOwner {
     return `${reached.size} of ${this.#members.length} nodes reached epoch ${this.epoch}, a majority must; missing: ${missing.join(', ')}`;
   }
 
-  /** Returns true if this node shuts down and has told the others to look for another leader. */
-  get hasLeft(): boolean {
-    return this.#leaving !== null;
+  /** Returns true once the leadership transfer has begun. */
+  get hasSteppedDown(): boolean {
+    return this.#transfer !== null;
   }
 
   /** Returns the node that was named to lead next; null if none was. */
   get successor(): NodeId | null {
-    return this.#leaving?.successor ?? null;
+    return this.#transfer?.successor ?? null;
   }
 
-  /** Returns true if others may look for another leader. */
-  get isMissed(): boolean {
-    return this.hasLeft || this.#isAlone;
+  /** Returns true if this leader grants the pre-votes of other nodes. */
+  get needsSuccessor(): boolean {
+    return this.hasSteppedDown || this.#hasLostMajority;
   }
 
   /**
    * Returns true if a majority, this node included, has not been in touch for a
    * while. Another node may lead then. Blank nodes do not count.
    */
-  get #isAlone(): boolean {
-    const since = this.#host.now() - this.#limits.aloneMs;
-    // At first it has the promises of a majority.
+  get #hasLostMajority(): boolean {
+    const since = this.#host.now() - this.#limits.checkQuorumMs;
+    // A new leader has just received the votes of a majority.
     if (this.#openedAt > since) return false;
-    const heard = this.links.filter(({ heardAt }) => heardAt !== null && heardAt >= since).length;
+    const heard = this.links.filter(({ lastContactAt: heardAt }) => heardAt !== null && heardAt >= since).length;
     return 1 + heard < majorityOf(this.links.length + 1);
   }
 
   /**
-   * This node shuts down. When its clients are answered, it names the follower that is to lead next, and returns true once.
-   * What that one lacks it gets from the others and from this node, so that no slow follower has to be waited for.
-   * @param isLate true if the clients have had enough time
+   * Names the most advanced follower as the successor, once no client waits for a write. Returns true if this call has done so.
+   * The successor need not be in sync, because its election gathers the missing writes from this node and the others.
+   * @param hasTimedOut true to transfer the leadership even if clients still wait
    */
-  leaves(isLate: boolean): boolean {
-    if (this.hasLeft || !this.isOpen || (this.pendingWrites.waiting > 0 && !isLate)) return false;
-    const able = this.links.filter(({ isUp, isCounted }) => isUp && isCounted);
-    const [next] = able.sort((a, b) => compareVersions(b.watermark, a.watermark) || (b.answeredAt ?? 0) - (a.answeredAt ?? 0));
-    this.#leaving = { hasLeft: true, ...(next !== undefined && { successor: next.node }) };
-    this.#note('info', 'hands over', { epoch: this.epoch, to: next?.node ?? null });
-    this.#askSoon();
+  transferLeadership(hasTimedOut: boolean): boolean {
+    if (this.hasSteppedDown || !this.isOpen || (this.pendingWrites.waiting > 0 && !hasTimedOut)) return false;
+    const eligible = this.links.filter(({ isUp, isCounted }) => isUp && isCounted);
+    const [next] = eligible.sort((a, b) => compareVersions(b.watermark, a.watermark) || (b.respondedAt ?? 0) - (a.respondedAt ?? 0));
+    this.#transfer = next === undefined ? { hasLeft: true } : { hasLeft: true, successor: next.node };
+    this.#log('info', 'hands over', { epoch: this.epoch, to: next?.node ?? null });
+    this.#heartbeatSoon();
     return true;
   }
 
-  /** Returns true if enough nodes are there to find another leader. */
+  /** Returns true if enough followers are up for a majority with this node. */
   get canBeReplaced(): boolean {
-    return !this.#acks.isShort(majorityOf(this.links.length + 1) - 1);
+    return !this.#acks.lacksFollowers(majorityOf(this.links.length + 1) - 1);
   }
 
   /**
-   * Returns true if a majority responds, this node included, but too few of them
-   * have data. Without a majority, a new epoch could not be opened.
+   * Returns true if a majority responds, this node included, but too many of them are blank. A forced promotion then starts a new
+   * epoch, in which the blank nodes are filled.
    */
-  get lacksHolders(): boolean {
-    const there = this.links.filter(({ isUp }) => isUp);
-    const holders = there.filter(({ isBlank }) => !isBlank);
+  get lacksMajorityWithData(): boolean {
+    const up = this.links.filter(({ isUp }) => isUp);
+    const withData = up.filter(({ isBlank }) => !isBlank);
     const majority = majorityOf(this.links.length + 1);
-    return 1 + there.length >= majority && 1 + holders.length < majority;
+    return 1 + up.length >= majority && 1 + withData.length < majority;
   }
 
   /** The node does not lead any more. Waiting clients are told that the outcome of their writes is unknown. */
@@ -410,31 +415,31 @@ export class Leader implements LinkOwner {
     return at;
   }
 
-  /** Sends a request to every follower soon, because an answer is needed. */
-  #askSoon(): void {
-    for (const link of this.links) link.askSoon();
+  /** Sends each follower a request at the next turn, because a read or a change of the quorum waits for a majority. */
+  #heartbeatSoon(): void {
+    for (const link of this.links) link.heartbeatSoon();
   }
 
   #headerFor({ incarnation, start }: Link): LeaderHeader {
     const { epoch } = this;
-    const state = { ...this.#leaving, ...(this.#isAlone && { isAlone: true }) };
+    const state = { ...this.#transfer, ...(this.#hasLostMajority && { isAlone: true }) };
     return { from: this.#nodeId, lineage: this.#lineage, epoch, incarnation, start, members: this.#members, ...state };
   }
 
   #refusal(input: PutInput): WriteFailure | null {
     const refusal = input.quorum === null ? null : refuseQuorum(input.quorum, this.#followers.length);
     if (refusal !== null) return refusal;
-    // With two nodes, the other one is not a majority and cannot lead.
-    if (input.quorum !== null && input.quorum < this.quorum && this.links.length > 1 && this.#isAlone) {
-      const silentMs = Math.round(this.#limits.aloneMs);
+    // Another leader may exist, and it would keep only writes with the cluster's quorum. A single follower cannot become one.
+    if (input.quorum !== null && input.quorum < this.quorum && this.links.length > 1 && this.#hasLostMajority) {
+      const silentMs = Math.round(this.#limits.checkQuorumMs);
       const danger = `a majority has not answered ${this.#nodeId} for ${silentMs} ms, so that another node may lead`;
       const message = `${danger}: a write needs the cluster's quorum of ${this.quorum} now, not ${input.quorum}`;
       return { ok: false, code: 'not_open', message, detail: { waiting_for: 'a majority' } };
     }
     // Writes that cannot reach their quorum must not shut out those with a smaller one.
-    const share = this.#acks.isShort(input.quorum ?? this.quorum) ? SHORT_SHARE : 1;
+    const fraction = this.#acks.lacksFollowers(input.quorum ?? this.quorum) ? UNMEETABLE_QUORUM_FRACTION : 1;
     const { waiting, bytes } = this.pendingWrites;
-    if (waiting < this.#limits.waitingWrites * share && bytes < this.#limits.unsettledBytes * share) return null;
+    if (waiting < this.#limits.waitingWrites * fraction && bytes < this.#limits.unsettledBytes * fraction) return null;
     const message = `${waiting} writes (${bytes} bytes) wait for their quorum already; try again later, or lower the quorum`;
     return { ok: false, code: 'overloaded', message, detail: { waiting_writes: waiting, bytes } };
   }
@@ -459,12 +464,14 @@ export class Leader implements LinkOwner {
     const changes = position.changes + 1;
     // The batch has every write up to the head that the store lacks.
     const moved = { ...position, watermark: this.#head, cursor: this.#head, quorum, kMin, changes, peers };
-    this.#host.persist({ records, position: moved, previousOf: this.#askPrevious }, (previous) => this.#persisted(writes, previous));
+    this.#host.persist({ records, position: moved, previousOf: this.#keysNeedingPrevious }, (previous) =>
+      this.#onPersisted(writes, previous),
+    );
     this.#batch = [];
-    this.#askPrevious = [];
+    this.#keysNeedingPrevious = [];
   }
 
-  #persisted(writes: readonly PendingWrite[], previous: Rows): void {
+  #onPersisted(writes: readonly PendingWrite[], previous: Rows): void {
     const now = this.#host.now();
     for (const write of writes) {
       this.trace.stored(write.record.version.seq, now);
@@ -479,27 +486,27 @@ export class Leader implements LinkOwner {
     return link;
   }
 
-  #installed(link: Link, request: number, answer: InstallResponse, now: Ms): void {
+  #onInstalled(link: Link, request: number, response: InstallResponse, now: Ms): void {
     const wasUp = link.isUp;
-    link.installed(request, answer, now);
-    if (!wasUp) this.#acks.countLinks(now);
+    link.onInstalled(request, response, now);
+    if (!wasUp) this.#acks.onLinkStateChange(now);
   }
 
-  #failed(link: Link, request: number, now: Ms): void {
-    link.failed(request, now);
-    this.#acks.countLinks(now);
+  #markLinkDown(link: Link, request: number, now: Ms): void {
+    link.onFailure(request, now);
+    this.#acks.onLinkStateChange(now);
   }
 
   /**
-   * Notes a trouble with a follower when it begins, or becomes another. Requests to a follower in trouble are repeated many times a second.
+   * Logs a problem only when it begins or changes, because a failed request is repeated many times a second.
    */
-  #complain(follower: NodeId, trouble: string, event: string, data: Readonly<Record<string, unknown>>): void {
-    if (this.#troubles.get(follower) === trouble) return;
-    this.#troubles.set(follower, trouble);
-    this.#note('warn', event, { follower, ...data });
+  #logLinkProblem(follower: NodeId, problem: string, event: string, data: Readonly<Record<string, unknown>>): void {
+    if (this.#linkProblems.get(follower) === problem) return;
+    this.#linkProblems.set(follower, problem);
+    this.#log('warn', event, { follower, ...data });
   }
 
-  #note(level: 'info' | 'warn', event: string, data: Readonly<Record<string, unknown>>): void {
+  #log(level: 'info' | 'warn', event: string, data: Readonly<Record<string, unknown>>): void {
     this.#host.emit({ t: 'note', level, event, data });
   }
 }

@@ -1,7 +1,7 @@
 /**
  * The leader's side of one follower. A link is in one of four states, of which all
  * but `install` are those of etcd raft's Progress (tracker/progress.go):
- * - `probe`: it sends empty requests until the follower answers with its position.
+ * - `probe`: it sends empty requests until the follower responds with its position.
  * - `install`: the follower may hold rows that the lineage does not have. It names them, and receives the lineage's rows for their
  *   keys (rollback.ts).
  * - `catch-up`: it sends pages of changes from the store, one at a time.
@@ -28,13 +28,13 @@ type LinkState = 'probe' | 'install' | 'catch-up' | 'stream';
  * grow with the table, so a page has this share of the rows sent so far. Reading a large page delays clients, so pages grow only while
  * none writes, and at most by the factor `MAX_PAGE_GROWTH`.
  */
-const PAGE_SHARE = 0.25;
+const PAGE_FRACTION = 0.25;
 const MAX_PAGE_GROWTH = 8;
 
 interface InFlight {
   readonly records: readonly KvRecord[];
   readonly page: PageHeader | null;
-  /** The follower's watermark when the request was sent. An answer with a lower one means that the follower lost data. */
+  /** The follower's watermark when the request was sent. A response with a lower one means that the follower lost data. */
   readonly knownWatermark: Version;
 }
 
@@ -59,12 +59,12 @@ export class Link {
   /** The follower's place in the list of followers. */
   readonly index: number;
   state: LinkState = 'probe';
-  /** False from a failed request to the next answer. */
+  /** False from a failed request to the next response. */
   isUp = false;
-  /** When the follower last answered; null if it never did. */
-  answeredAt: Ms | null = null;
-  /** When the follower last answered and was not blank; null if it never did. */
-  heardAt: Ms | null = null;
+  /** When the follower last responded; null if it never did. */
+  respondedAt: Ms | null = null;
+  /** When the follower last responded and was not blank; null if it never did. */
+  lastContactAt: Ms | null = null;
   /** The follower's incarnation; null if it is not known. */
   incarnation: string | null = null;
   /** The follower's start; null if it is not known. */
@@ -83,7 +83,7 @@ export class Link {
   readonly #timer: ProbeTimer;
   readonly #inFlight = new Numbered<InFlight>();
 
-  // The next five say something in one state only, and `#become` sets them.
+  // Each of the next five is valid in one state only. `#become` resets them.
   /** In `install`: what the follower named, and the rows for it. */
   #install = new Install();
   /** In `catch-up`: the follower has every row up to here. */
@@ -122,7 +122,7 @@ export class Link {
   }
 
   /**
-   * Sends what may leave now.
+   * Sends the requests that are due.
    * @param durable the newest version that the leader's store has
    */
   pump(now: Ms, durable: Version): void {
@@ -161,8 +161,8 @@ export class Link {
     if (this.state === 'probe' && this.#inFlight.size === 0) this.#timer.probeSoon(now, isNeeded);
   }
 
-  /** Sends a request soon, with or without records, because an answer is needed. */
-  askSoon(): void {
+  /** Sends a request soon, with or without records, because a response is needed. */
+  heartbeatSoon(): void {
     this.#timer.sendSoon();
   }
 
@@ -173,45 +173,45 @@ export class Link {
     this.#send(rows, page, now);
   }
 
-  installed(request: number, answer: InstallResponse, now: Ms): void {
-    if (this.answered(request, answer.answer, now) === null) return;
-    const keys = this.#install.takeSuspects(answer);
-    if (keys.length === 0) this.#catchUpFrom(answer.answer);
+  onInstalled(request: number, response: InstallResponse, now: Ms): void {
+    if (this.onResponse(request, response.answer, now) === null) return;
+    const keys = this.#install.takeSuspects(response);
+    if (keys.length === 0) this.#catchUpFrom(response.answer);
     else this.#install.takeRows(new Map(keys.map((key) => [key, this.#host.get(key)])), this.#limits.batchBytes);
   }
 
-  /** Returns what the request carried, or null if its answer acks nothing. */
-  answered(request: number, answer: ReplicateResponse, now: Ms): InFlight | null {
+  /** Returns what the request carried, or null if its response acks nothing. */
+  onResponse(request: number, response: ReplicateResponse, now: Ms): InFlight | null {
     const sent = this.#inFlight.take(request);
     if (sent === undefined) return null;
     this.isUp = true;
-    this.answeredAt = now;
-    if (!answer.isBlank) this.heardAt = now;
-    this.#timer.answered();
-    const isOther = this.incarnation !== null && this.incarnation !== answer.incarnation;
+    this.respondedAt = now;
+    if (!response.isBlank) this.lastContactAt = now;
+    this.#timer.onResponse();
+    const isOtherIncarnation = this.incarnation !== null && this.incarnation !== response.incarnation;
     // The watermark may only fall while rows are rolled back in the state `install`.
-    if (isOther || (this.state !== 'install' && isNewer(sent.knownWatermark, answer.watermark))) {
-      this.#startAnew(now);
+    if (isOtherIncarnation || (this.state !== 'install' && isNewer(sent.knownWatermark, response.watermark))) {
+      this.#resetProgress(now);
       return null;
     }
-    this.incarnation = answer.incarnation;
-    // A follower that hears from a leader which does not know its start only tells that. What it was to hear comes again.
-    const isHandshake = this.start !== answer.start;
+    this.incarnation = response.incarnation;
+    // After its restart, a follower ignores the first request and only reports its new start. The next request repeats the leader's state.
+    const isHandshake = this.start !== response.start;
     if (isHandshake) this.#timer.sendSoon();
-    this.start = answer.start;
-    // It may not have promised the epoch yet, and take writes of an older one until it has. Before the first epoch there was none.
-    const mayMove = isHandshake && answer.watermark.epoch !== this.#epoch && this.#epoch > 1;
-    this.isBlank = answer.isBlank;
-    this.isCounted = answer.isCounted;
+    this.start = response.start;
+    // That follower has not promised this epoch yet, so an older leader can still move its position. Probe it again. Epoch 1 has no older leader.
+    const mayMove = isHandshake && response.watermark.epoch !== this.#epoch && this.#epoch > 1;
+    this.isBlank = response.isBlank;
+    this.isCounted = response.isCounted;
     // Two requests in flight may be answered in either order.
-    this.watermark = this.state === 'install' ? answer.watermark : maxVersion(this.watermark, answer.watermark);
-    if (this.state === 'probe' && !mayMove) this.#found(answer);
+    this.watermark = this.state === 'install' ? response.watermark : maxVersion(this.watermark, response.watermark);
+    if (this.state === 'probe' && !mayMove) this.#onProbed(response);
     else if (this.state === 'catch-up' && sent.page !== null) this.#pageAcked(sent.page);
     else if (this.state === 'stream') this.#closeGap();
     return sent;
   }
 
-  failed(request: number, now: Ms): void {
+  onFailure(request: number, now: Ms): void {
     if (this.#inFlight.take(request) === undefined) return;
     this.isUp = false;
     this.#timer.backOff(now, this.#host.jitter());
@@ -222,8 +222,8 @@ export class Link {
   reset(request: number, now: Ms): void {
     this.#inFlight.take(request);
     this.isUp = true;
-    this.answeredAt = now;
-    this.#startAnew(now);
+    this.respondedAt = now;
+    this.#resetProgress(now);
   }
 
   #pumpStream(now: Ms): void {
@@ -235,11 +235,11 @@ export class Link {
   #pumpCatchUp(now: Ms, durable: Version): void {
     const until = minVersion(this.#queue.before(this.#epoch) ?? durable, durable);
     const { pageRows, batchBytes: maxBytes } = this.#limits;
-    const limit = Math.min(Math.max(pageRows, Math.floor(this.#idleRows * PAGE_SHARE)), pageRows * MAX_PAGE_GROWTH);
+    const limit = Math.min(Math.max(pageRows, Math.floor(this.#idleRows * PAGE_FRACTION)), pageRows * MAX_PAGE_GROWTH);
     // The first page is sent even if it is empty, because it tells the follower up to where it must catch up.
     if (!this.#hasPaged || isNewer(until, this.#cursor))
       this.sendPage(this.#host.scan({ since: this.#cursor, until, limit, maxBytes }), now);
-    else this.#sendNews(now);
+    else this.#sendHeartbeatIfDue(now);
   }
 
   get #idleRows(): number {
@@ -247,13 +247,13 @@ export class Link {
   }
 
   /** Sends an empty request if one is needed, or as a heartbeat. */
-  #sendNews(now: Ms): void {
+  #sendHeartbeatIfDue(now: Ms): void {
     if (this.#timer.mustSend || now >= this.#timer.heartbeatAt) this.#sendEmpty(now);
   }
 
-  #found(answer: ReplicateResponse): void {
-    if (answer.watermark.epoch === this.#epoch || isWithinHistory(answer.watermark, answer.newest, this.#leader.history))
-      this.#catchUpFrom(answer);
+  #onProbed(response: ReplicateResponse): void {
+    if (response.watermark.epoch === this.#epoch || isWithinHistory(response.watermark, response.newest, this.#leader.history))
+      this.#catchUpFrom(response);
     else this.#become('install');
   }
 
@@ -289,7 +289,7 @@ export class Link {
   }
 
   /** Forgets everything that was known about the follower. */
-  #startAnew(now: Ms): void {
+  #resetProgress(now: Ms): void {
     this.incarnation = null;
     this.start = null;
     this.isBlank = true;
@@ -305,7 +305,7 @@ export class Link {
   }
 
   #send(records: readonly KvRecord[], page: PageHeader | null, now: Ms): void {
-    this.#timer.newsSent();
+    this.#timer.onStateSent();
     this.#sent(this.#leader.replicate(this, records, page), records, page, now);
   }
 
@@ -315,13 +315,13 @@ export class Link {
   }
 
   #sent(request: number, records: readonly KvRecord[], page: PageHeader | null, now: Ms): void {
-    this.#timer.requestSent(now);
+    this.#timer.onRequestSent(now);
     this.#inFlight.set(request, { records, page, knownWatermark: this.watermark });
   }
 }
 
 export interface LinkLimits extends QueueLimits {
-  /** Largest number of rows in one page, unless it grows; see `PAGE_SHARE`. */
+  /** Largest number of rows in one page, unless it grows; see `PAGE_FRACTION`. */
   readonly pageRows: number;
   /** Largest number of stream requests in flight. */
   readonly window: number;
@@ -334,7 +334,7 @@ export interface LinkLimits extends QueueLimits {
 }
 
 /**
- * When a link sends a request without records: heartbeats, news that cannot wait, and probes of a follower that failed.
+ * When a link sends a request without records: heartbeats, state that cannot wait, and probes of a follower that failed.
  *
  * A probe waits for the end of the backoff. A write that may need the follower can bring
  * it forward, at most once in `backoffMinMs` unless the write's quorum depends on it.
@@ -369,17 +369,17 @@ class ProbeTimer {
     this.#mustSend = true;
   }
 
-  /** A request with all news was sent. */
-  newsSent(): void {
+  /** A request with the leader's current state was sent. */
+  onStateSent(): void {
     this.#mustSend = false;
   }
 
   /** Any request was sent. */
-  requestSent(now: Ms): void {
+  onRequestSent(now: Ms): void {
     this.#sentAt = now;
   }
 
-  answered(): void {
+  onResponse(): void {
     this.#backoffMs = this.#limits.backoffMinMs;
   }
 

@@ -4,7 +4,7 @@
  *
  * The shell passes inputs in through drive.ts, at any time. Effects are applied in the order of the list, but
  * nothing may rely on that order: what has to come after a durable write is done when the input `persisted` or `hardSaved` reports
- * it. The wire format of the messages is api/internal.ts.
+ * it. The wire format of the messages is api/internal.ts. Their tags (`t`) and members have the same names there, and keep them.
  */
 import type { Ms } from '../../lib/units.ts';
 import type { LinkChange } from './network.ts';
@@ -29,15 +29,15 @@ export interface PutInput {
   readonly timestampMs: number;
 }
 
-/** Why a node wants to lead, and how. */
-export interface Purpose {
+/** Why a node campaigns, and how. */
+export interface ElectionOptions {
   /**
-   * - `start`: it founds the cluster, for which every node must be there and blank; or it led when it stopped. It waits for no
-   *   node beyond a majority, but gathers from all that answer, because it may have lost the end of its log.
-   * - `operator`: it waits until each node has answered or failed once, because every answer makes the change safer.
+   * - `start`: it bootstraps the cluster, for which every node must be there and blank; or it led when it stopped. It waits for no
+   *   node beyond a majority, but gathers from all that respond, because it may have lost the end of its log.
+   * - `operator`: it waits until each node has responded or failed once, because every response makes the change safer.
    * - `handover`: its leader shuts down and named it, or a candidate that cannot lead asked it. It continues as soon as nothing
    *   can be lost.
-   * - `failover`: it misses its leader. Like `handover`, and a majority must miss the leader.
+   * - `failover`: its election timeout has expired. Like `handover`, but a majority must have lost contact with the leader.
    */
   readonly reason: 'start' | 'operator' | 'handover' | 'failover';
   /** True to go on even if acknowledged writes may be lost. */
@@ -49,7 +49,7 @@ export interface Purpose {
 }
 
 /** An operator wants this node to lead. One `promoteReply` answers the request. */
-export interface PromoteInput extends Omit<Purpose, 'reason'> {
+export interface PromoteInput extends Omit<ElectionOptions, 'reason'> {
   readonly t: 'promote';
   readonly id: number;
   /** True to find out what would happen, without changing anything. */
@@ -79,7 +79,7 @@ export type Input =
   | { readonly t: 'hardSaved'; readonly token: number }
   | { readonly t: 'request'; readonly id: number; readonly message: PeerRequest }
   | { readonly t: 'answer'; readonly request: number; readonly message: PeerResponse }
-  /** No answer will come: the connection was refused, reset or partitioned, or the call timed out. */
+  /** No response will come: the connection was refused, reset or partitioned, or the call timed out. */
   | { readonly t: 'failed'; readonly request: number; readonly reason: string }
   | { readonly t: 'setQuorum'; readonly id: number; readonly quorum: number; readonly isForced: boolean }
   | { readonly t: 'setNetwork'; readonly change: LinkChange }
@@ -179,7 +179,7 @@ export interface RecordPage extends PageHeader {
   readonly rows: readonly KvRecord[];
 }
 
-/** The committed rows of this node. Reading takes microseconds, so the core calls it, and does not wait for an answer. */
+/** The committed rows of this node. Reading takes microseconds, so the core calls it, and does not wait for a response. */
 export interface StoredRows {
   /** Returns the row of the key, which may be a tombstone; null if there is none. */
   get(key: string): KvRecord | null;
@@ -193,7 +193,7 @@ export type Effect =
   | { readonly t: 'saveHard'; readonly token: number; readonly state: HardState }
   /** Call the node, then report `answer` or `failed` once, with the same request number. */
   | { readonly t: 'send'; readonly to: NodeId; readonly request: number; readonly message: PeerRequest }
-  /** Answer a request of another node. Everything that the answer reports is durable already. */
+  /** Answer a request of another node. Everything that the response reports is durable already. */
   | { readonly t: 'respond'; readonly id: number; readonly message: PeerResponse }
   /** Answer a client's write. This happens exactly once per `put`, unless the client has `left`. */
   | { readonly t: 'reply'; readonly id: number; readonly result: WriteSuccess | WriteFailure }
@@ -221,20 +221,20 @@ export interface LeaderHeader {
   /** The receiver's incarnation as the leader knows it; null in a probe, which asks for it. */
   readonly incarnation: string | null;
   /**
-   * The receiver's start as it last answered, or null if that is not known. If
+   * The receiver's start as it last responded, or null if that is not known. If
    * it names an older start, the message was sent before the receiver's restart.
    */
   readonly start: number | null;
   readonly members: readonly Member[];
-  /** True if the leader shuts down. The receiver may look for another one at once. */
+  /** True if the leader steps down. The receiver may campaign at once. */
   readonly hasLeft?: boolean;
   /** Sent with `hasLeft`: this node is to lead next. The others leave it a head start. */
   readonly successor?: NodeId;
-  /** True if a majority has not answered the leader for a while. Then it counts for the receiver as if it were silent. */
+  /** True if the leader has lost contact with a majority. The request then does not reset the receiver's election timeout. */
   readonly isAlone?: boolean;
 }
 
-/** Sends records of the stream or a page of catch-up to a follower. Without either, the request is a probe or a heartbeat. */
+/** Sends records of the stream or a page of catch-up to a follower (Raft: AppendEntries). Without either, the request is a probe or a heartbeat. */
 export interface ReplicateRequest extends LeaderHeader {
   readonly t: 'replicate';
   /**
@@ -337,8 +337,8 @@ export interface RowsResponse {
   readonly start?: number;
 }
 
-/** Asks a node for its position. With `isHandover` or `isSuccessor` it also affects when the receiver looks for a leader itself. */
-export interface LookRequest {
+/** Asks a node for its position (Raft: PreVote). A blank node also sends it, to learn what it had promised. */
+export interface PositionRequest {
   readonly t: 'look';
   readonly from: NodeId;
   /**
@@ -346,11 +346,11 @@ export interface LookRequest {
    * receiver has reached a newer one. The receiver agrees only while the sender is the last candidate that it promised an epoch to.
    */
   readonly isHandover: boolean;
-  /** True if the sender misses its leader, and takes over as soon as enough nodes have answered. The receiver leaves it a head start. */
+  /** True if the sender's election timeout has expired. The receiver then delays its own pre-vote. */
   readonly isSuccessor?: boolean;
 }
 
-/** Asks a node to promise an epoch to `from`: it then refuses every leader of an older epoch. */
+/** Asks a node to promise an epoch to `from` (Raft: RequestVote). It then rejects every leader of an older epoch. */
 export interface FenceRequest {
   readonly t: 'fence';
   readonly from: NodeId;
@@ -359,7 +359,7 @@ export interface FenceRequest {
   readonly members: readonly Member[];
   readonly peers: ProgressTable;
   /**
-   * At a birth, the incarnation with which the receiver answered `look`; otherwise null. A late request of a birth must not be
+   * At the bootstrap, the incarnation with which the receiver answered `look`; otherwise null. A late request of it must not be
    * accepted by a data directory that was created since.
    */
   readonly incarnation: string | null;
@@ -368,7 +368,7 @@ export interface FenceRequest {
    * After a restart it refuses, because its data may be an older copy.
    */
   readonly start: number | null;
-  /** True if the cluster is being born: every node is blank, and becomes a member by this promise. */
+  /** True if the cluster is being bootstrapped: every node is blank, and becomes a member by this promise. */
   readonly isBirth: boolean;
   /**
    * True if an operator forces this leader although too few nodes have data. Blank nodes then promise the epoch and are filled by
@@ -377,7 +377,7 @@ export interface FenceRequest {
   readonly refills?: boolean;
 }
 
-/** The position of a node, which is its answer to `look`, and to `fence` when the promise is durable. */
+/** The position of a node, which is its response to `look`, and to `fence` when the promise is durable. */
 export interface NodePosition {
   readonly t: 'standing';
   readonly node: NodeId;
@@ -401,14 +401,15 @@ export interface NodePosition {
   readonly changes: number;
   /** How much data the other nodes had when this node last heard of them. */
   readonly peers: ProgressTable;
-  /** Only in answers to `look`, and only of a node with failover. */
+  /** Only in responses to `look`, and only of a node with failover. */
   readonly contact?: LeaderContact;
 }
 
 /**
- * `heard`: the node follows a leader that speaks, or leads and is answered.
- * `missed`: the node has heard no leader for a while or, if it leads itself, too few nodes have answered it.
- * `candidate`: it has begun to take over, and not long ago.
+ * A node's response to a pre-vote. Only `missed` grants it.
+ * - `heard`: the node has had a recent message of its leader, or it leads and has contact with a majority.
+ * - `missed`: the node has had no such message or, if it leads, has lost the majority.
+ * - `candidate`: the node has recently asked for votes itself.
  */
 export type LeaderContact = 'heard' | 'missed' | 'candidate';
 
@@ -420,7 +421,7 @@ export interface Rejection {
   readonly message: string;
 }
 
-export type PeerRequest = ReplicateRequest | InstallRequest | LookRequest | FenceRequest | RowsRequest;
+export type PeerRequest = ReplicateRequest | InstallRequest | PositionRequest | FenceRequest | RowsRequest;
 export type PeerResponse = ReplicateResponse | InstallResponse | NodePosition | RowsResponse | Rejection;
 
 /** Rows by their keys; null means that the key has no row. */
@@ -431,8 +432,8 @@ export interface Host extends StoredRows {
   /** Returns the time of the current step on the node's monotonic clock. */
   now(): Ms;
   emit(effect: Effect): void;
-  /** Returns a number that is higher than all before it. Requests and store operations are numbered in the same sequence. */
-  number(): number;
+  /** Returns an id that is higher than all before it. Requests and store operations take theirs from the same sequence. */
+  nextId(): number;
   /** Returns false while a commit or a save of the hard state is outstanding, and after the store has failed. */
   isStoreFree(): boolean;
   /** @param then receives the previous rows of the keys in `previousOf` */

@@ -5,8 +5,8 @@
  * others. A benchmark that sets the seed again therefore gives every quorum the same delays. Loss, and the delays of records that
  * are sent again, have sequences of their own. See docs/protocol.md, "Simulated network".
  *
- * Every message between nodes is dropped at this end of a way that is cut: before it is sent, or when it arrives. Requests and answers are
- * both messages. If only the way from B to A is cut, requests of A still reach B and are carried out there, but A does not get the answers.
+ * Every message between nodes is dropped at this end of a way that is cut: before it is sent, or when it arrives. Requests and responses are
+ * both messages. If only the way from B to A is cut, requests of A still reach B and are carried out there, but A does not get the responses.
  */
 import { type Distribution, quantileOf } from '../../lib/distribution.ts';
 import { Prng } from '../../lib/prng.ts';

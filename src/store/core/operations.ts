@@ -11,12 +11,12 @@ import type { Effect, Host, NodeId, PeerRequest, PeerResponse, Rows, StoredRows 
 
 /** A part that sends requests to other nodes. Each of them is answered or fails once. */
 export interface OperationCaller {
-  answered(request: number, answer: PeerResponse): void;
-  failed(request: number, reason: string): void;
+  onResponse(request: number, response: PeerResponse): void;
+  onFailure(request: number, reason: string): void;
 }
 
 /** The store could not be read. */
-export class Unreadable extends Error {}
+export class StoreReadError extends Error {}
 
 export class Operations {
   /** The time of the current step. */
@@ -29,7 +29,7 @@ export class Operations {
   readonly #calls = new Numbered<OperationCaller>();
   /** The commit or save that is outstanding, and what follows from it. */
   #storing: { readonly token: number; readonly then: (previous: Rows) => void } | null = null;
-  #numbers = 0;
+  #lastId = 0;
   #effects: Effect[] = [];
 
   constructor(rows: StoredRows, seed: number) {
@@ -54,22 +54,22 @@ export class Operations {
   }
 
   send(to: NodeId, message: PeerRequest, caller: OperationCaller): number {
-    const request = ++this.#numbers;
+    const request = ++this.#lastId;
     this.#calls.set(request, caller);
     this.emit({ t: 'send', to, request, message });
     return request;
   }
 
-  answered(request: number, answer: PeerResponse): void {
-    this.#calls.take(request)?.answered(request, answer);
+  onResponse(request: number, response: PeerResponse): void {
+    this.#calls.take(request)?.onResponse(request, response);
   }
 
-  failed(request: number, reason: string): void {
-    this.#calls.take(request)?.failed(request, reason);
+  onFailure(request: number, reason: string): void {
+    this.#calls.take(request)?.onFailure(request, reason);
   }
 
   /** The commit or save with this number is durable. */
-  stored(token: number, previous: Rows): void {
+  onStored(token: number, previous: Rows): void {
     const storing = this.#storing;
     if (storing?.token !== token) return;
     this.#storing = null;
@@ -81,7 +81,7 @@ export class Operations {
     return {
       now: () => this.now,
       emit: (effect) => this.emit(effect),
-      number: () => ++this.#numbers,
+      nextId: () => ++this.#lastId,
       isStoreFree: () => this.#storing === null && this.storageFailure === null,
       persist: (commit, then) => this.emit({ t: 'persist', token: this.#store(then), ...commit }),
       saveHard: (state, then) => this.emit({ t: 'saveHard', token: this.#store(then), state }),
@@ -93,7 +93,7 @@ export class Operations {
   }
 
   #store(then: (previous: Rows) => void): number {
-    const token = ++this.#numbers;
+    const token = ++this.#lastId;
     this.#storing = { token, then };
     return token;
   }
@@ -103,6 +103,6 @@ function mustRead<T>(read: () => T): T {
   try {
     return read();
   } catch (cause) {
-    throw new Unreadable(cause instanceof Error ? cause.message : String(cause), { cause });
+    throw new StoreReadError(cause instanceof Error ? cause.message : String(cause), { cause });
   }
 }

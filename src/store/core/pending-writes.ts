@@ -34,7 +34,7 @@ export interface PendingWrite {
   /** True if the key had a value before this write, pending writes included. This is known once the write is stored. */
   existed: boolean;
   /** Since when too few followers have acked the write or are up to ack it; null while there are enough. */
-  shortSince: Ms | null;
+  unmeetableSince: Ms | null;
   /** The lowest seq that counts as committed when this write is: its own, or that of a pending write that it replaced. */
   settles: number;
 }
@@ -145,7 +145,7 @@ export class PendingWrites {
   }
 
   isCommitted(write: PendingWrite): boolean {
-    return write.storedAt !== null && write.acks.count >= write.record.need;
+    return write.storedAt !== null && write.acks.count >= write.record.quorum;
   }
 
   /** Removes a committed write, and the older ones of its key whose clients are not waiting. */

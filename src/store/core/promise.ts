@@ -29,9 +29,9 @@ type Decision =
   /** The request is handled. */
   | 'take'
   /** The node makes no promise, and answers with its position. */
-  | 'standing'
-  /** The leader does not know yet which start of this node it meets. The node tells it, and does nothing else for it. */
-  | 'introduction'
+  | 'report position'
+  /** The leader does not know that this node has restarted. The node reports its new start, and stores nothing. */
+  | 'report start'
   /** The node is blank, and must first learn what it had promised. */
   | 'blank'
   /** This promise must be made durable. Then the node decides again. */
@@ -96,16 +96,16 @@ function refuseOther(promised: DurableState, { nodeId, incarnation }: RunningIde
 
 function onFence(message: FenceRequest, self: RunningIdentity, promised: DurableState): Decision {
   const { hard, position } = promised;
-  // A birth needs the node's incarnation and a store that never held anything. A late
+  // The bootstrap needs the node's incarnation and a store that never held anything. A late
   // request could otherwise turn a node that lost its data into a member that counts.
-  const isBirthHere = hard === null && position.changes === 0 && message.isBirth && message.incarnation !== null;
+  const isBootstrap = hard === null && position.changes === 0 && message.isBirth && message.incarnation !== null;
   // The promise of a blank node counts for nothing, so it makes none, unless an operator forces a leader with the data that is left.
   // If it has restarted since it was asked, it says so below, and is asked again.
   const isRefilled = message.refills === true && message.start !== null;
-  if (hard === null && !isBirthHere && !isRefilled) return 'standing';
+  if (hard === null && !isBootstrap && !isRefilled) return 'report position';
   if (message.start !== null && message.start !== self.start) return refuseOther(promised, self, `start ${message.start}`);
   if (hard !== null && hard.lineage !== message.lineage) return refuseLineage(promised, self, hard.lineage);
-  if (hard !== null && hard.promisedEpoch === message.epoch && hard.promisedTo === message.from) return 'standing';
+  if (hard !== null && hard.promisedEpoch === message.epoch && hard.promisedTo === message.from) return 'report position';
   if (hard !== null && hard.promisedEpoch >= message.epoch) return refuseStale(promised, self, message);
   const state: HardState = {
     lineage: message.lineage,
@@ -114,7 +114,7 @@ function onFence(message: FenceRequest, self: RunningIdentity, promised: Durable
     members: message.members,
     promisedEpoch: message.epoch,
     promisedTo: message.from,
-    blank: hard?.blank ?? !isBirthHere,
+    blank: hard?.blank ?? !isBootstrap,
   };
   return { t: 'promise', state };
 }
@@ -137,7 +137,7 @@ function onLeader(message: ReplicateRequest | InstallRequest, self: RunningIdent
   // After a restart, a leader has to learn first whether the data are still those that it knows: this node may be an older copy.
   if (message.start !== self.start) {
     const isEmpty = message.t === 'replicate' && message.records.length === 0 && message.page === null;
-    return isEmpty ? 'introduction' : refuseOther(promised, self, `start ${message.start}`);
+    return isEmpty ? 'report start' : refuseOther(promised, self, `start ${message.start}`);
   }
   if (message.epoch === hard.promisedEpoch && !isOther) return 'take';
   // This node was away when the leader was promoted, or had promised the epoch to a candidate
@@ -173,7 +173,7 @@ interface PromisedCaller {
  * Every promise that matters was made by a majority. Among a majority of the other nodes is at least one of them, so the highest
  * promise found there is high enough. Blank nodes are not counted.
  *
- * If too few nodes are left that are not blank, the answers of all other nodes are enough, as long as the node that
+ * If too few nodes are left that are not blank, the responses of all other nodes are enough, as long as the node that
  * calls leads the newest epoch among them. A candidate promises its epoch to itself, so a newer leader would have
  * said so, or has lost its data and leads no more. See docs/protocol.md, "Followers that were away".
  */
@@ -182,13 +182,13 @@ export class Recovery {
   readonly #lineage: string;
   readonly #members: readonly Member[];
   readonly #host: Host;
-  /** The newest answers of the nodes that are not blank. */
-  readonly #heard = new Map<NodeId, NodePosition>();
-  /** The nodes whose newest answer was that they are blank. */
+  /** The newest responses of the nodes that are not blank. */
+  readonly #positions = new Map<NodeId, NodePosition>();
+  /** The nodes whose newest response was that they are blank. */
   readonly #blank = new Set<NodeId>();
-  readonly #asked = new Map<number, NodeId>();
+  readonly #inFlight = new Map<number, NodeId>();
   #caller: PromisedCaller;
-  #askAt: Ms = Number.NEGATIVE_INFINITY;
+  #retryAt: Ms = Number.NEGATIVE_INFINITY;
 
   constructor(self: Identity, { lineage, members, from, epoch }: LeaderHeader, host: Host) {
     this.#self = self;
@@ -202,54 +202,54 @@ export class Recovery {
     return this.#lineage;
   }
 
-  /** Returns true if a node of this lineage has answered, so that the lineage exists. */
-  get hasHeard(): boolean {
-    return this.#heard.size > 0;
+  /** Returns true if a node of this lineage has responded, so that the lineage exists. */
+  get hasResponses(): boolean {
+    return this.#positions.size > 0;
   }
 
-  /** Returns the nodes that have not answered yet, or were blank. */
+  /** Returns the nodes that have not responded yet, or were blank. */
   get missing(): NodeId[] {
-    return this.#others.filter((id) => !this.#heard.has(id));
+    return this.#others.filter((id) => !this.#positions.has(id));
   }
 
-  /** Returns the nodes that have not answered at all. */
+  /** Returns the nodes that have not responded at all. */
   get silent(): NodeId[] {
     return this.missing.filter((id) => !this.#blank.has(id));
   }
 
-  /** Says which nodes have to answer, for people; null if all have. */
+  /** Says which nodes have to respond, for people; null if all have. */
   get waitingFor(): string | null {
     const { silent } = this;
     return silent.length === 0 ? null : `this node lost its data, and asks ${silent.join(', ')} what it had promised`;
   }
 
   /** A leader has called. */
-  calledBy({ from, epoch }: LeaderHeader): void {
+  onLeaderContact({ from, epoch }: LeaderHeader): void {
     if (epoch >= this.#caller.epoch) this.#caller = { node: from, epoch };
   }
 
   turn(now: Ms): void {
-    if (now < this.#askAt || this.#asked.size > 0) return;
-    this.#askAt = now + RETRY_MS;
+    if (now < this.#retryAt || this.#inFlight.size > 0) return;
+    this.#retryAt = now + RETRY_MS;
     for (const node of this.missing)
-      this.#asked.set(this.#host.send(node, { t: 'look', from: this.#self.nodeId, isHandover: false }), node);
+      this.#inFlight.set(this.#host.send(node, { t: 'look', from: this.#self.nodeId, isHandover: false }), node);
   }
 
-  /** Returns the hard state to continue with, or null if too few nodes have answered. */
-  answered(request: number, answer: NodePosition): HardState | null {
-    const node = this.#asked.get(request);
-    this.#asked.delete(request);
+  /** Returns the hard state to continue with, or null if too few nodes have responded. */
+  onResponse(request: number, response: NodePosition): HardState | null {
+    const node = this.#inFlight.get(request);
+    this.#inFlight.delete(request);
     if (node === undefined) return null;
-    if (answer.isBlank) this.#blank.add(node);
-    if (!answer.isBlank && answer.lineage !== this.#lineage) return null;
-    if (!answer.isBlank) {
+    if (response.isBlank) this.#blank.add(node);
+    if (!response.isBlank && response.lineage !== this.#lineage) return null;
+    if (!response.isBlank) {
       this.#blank.delete(node);
-      this.#heard.set(node, answer);
+      this.#positions.set(node, response);
     }
-    const heard = [...this.#heard.values()];
+    const positions = [...this.#positions.values()];
     // A node with an older copy of its data has lost its newest promises, too. It is asked again, because it will be filled.
-    const counted = heard.filter((each) => !isOlderCopy(each, heard));
-    for (const each of heard) if (!counted.includes(each)) this.#heard.delete(each.node);
+    const counted = positions.filter((each) => !isOlderCopy(each, positions));
+    for (const each of positions) if (!counted.includes(each)) this.#positions.delete(each.node);
     if (counted.length < majorityOf(this.#others.length) && !this.#isCallerNewest(counted)) return null;
     const highest = counted.reduce((a, b) => (b.promisedEpoch > a.promisedEpoch ? b : a));
     return {
@@ -263,22 +263,22 @@ export class Recovery {
     };
   }
 
-  failed(request: number): void {
-    const node = this.#asked.get(request);
-    this.#asked.delete(request);
+  onFailure(request: number): void {
+    const node = this.#inFlight.get(request);
+    this.#inFlight.delete(request);
     // It may come back with another position.
     if (node !== undefined) this.#blank.delete(node);
   }
 
   wakeAt(): Ms {
-    return this.#asked.size > 0 ? Number.POSITIVE_INFINITY : this.#askAt;
+    return this.#inFlight.size > 0 ? Number.POSITIVE_INFINITY : this.#retryAt;
   }
 
   get #others(): NodeId[] {
     return this.#members.map(({ id }) => id).filter((id) => id !== this.#self.nodeId);
   }
 
-  /** Returns true if every other node has answered, and none that has data knows a newer epoch than that of the calling leader. */
+  /** Returns true if every other node has responded, and none that has data knows a newer epoch than that of the calling leader. */
   #isCallerNewest(counted: readonly NodePosition[]): boolean {
     const { node, epoch } = this.#caller;
     const leads = counted.some((each) => each.node === node && each.promisedTo === node && each.promisedEpoch === epoch);
@@ -290,11 +290,11 @@ export class Recovery {
  * Returns true if the node is known to have stored more than it holds, so that it is outdated; see `Position.changes`.
  * What is known of the running process is ignored, because that number is only late.
  */
-export function hasForgotten(held: Progress, known: Progress | undefined): known is Progress {
+export function hasLostWrites(held: Progress, known: Progress | undefined): known is Progress {
   return known !== undefined && known.incarnation === held.incarnation && known.start !== held.start && known.changes > held.changes;
 }
 
-/** @param positions the answers of all nodes */
+/** @param positions the responses of all nodes */
 export function isOlderCopy(position: NodePosition, positions: readonly NodePosition[]): boolean {
-  return positions.some(({ peers }) => hasForgotten(position, peers.get(position.node)));
+  return positions.some(({ peers }) => hasLostWrites(position, peers.get(position.node)));
 }

@@ -1,9 +1,15 @@
 /**
  * The write quorum: how many followers must ack a write. The leader is not counted, and always needs its own durable copy.
  *
- * The cluster's quorum is part of what every node stores, so that it stays in force under the next leader. A change takes effect when
- * a majority has stored it, unless it is forced: a candidate that hears only the other nodes would otherwise take fewer acks than its
- * operator was told, or promise to keep writes that it cannot know of. See docs/protocol.md, "The write quorum".
+ * Every node stores the cluster's quorum, so that it stays in force under the next leader. A candidate derives from the stored quorum
+ * how many nodes it must gather from. If the leader used a lower quorum than a candidate knows of, the candidate could lose
+ * acknowledged writes. Therefore a change takes effect only when a majority has stored it:
+ *
+ * 1. The leader waits until a majority has responded to a heartbeat. If that fails, nothing has changed.
+ * 2. The leader broadcasts the new setting, and stores it.
+ * 3. When a majority has stored it, writes use it.
+ *
+ * A forced change skips step 1, and takes effect at once. See docs/protocol.md, "The write quorum".
  */
 import { assert } from '../../lib/assert.ts';
 import type { Ms } from '../../lib/units.ts';
@@ -71,13 +77,13 @@ export function floorOf(delays: ArrayLike<number>, quorum: number): number {
 /** A change of the quorum that is not in force on a majority yet. */
 interface QuorumChange {
   readonly quorum: number;
-  /** Null once the change was answered, which a forced one is at once. */
-  readonly answer: ((result: QuorumOutcome) => void) | null;
+  /** Null for a forced change, whose client has got its response already. */
+  readonly respond: ((result: QuorumOutcome) => void) | null;
   readonly deadlineAt: Ms;
-  /** False while the leader only finds out whether a majority answers. */
-  isTold: boolean;
-  /** Answers to requests with higher numbers confirm the present step. */
-  after: number;
+  /** False in step 1, and true from step 2 on. */
+  isBroadcast: boolean;
+  /** Responses to requests with higher ids confirm the current step. */
+  afterRequest: number;
 }
 
 interface QuorumContext {
@@ -88,9 +94,11 @@ interface QuorumContext {
 
 /** The cluster's write quorum while one node leads. */
 export class ClusterQuorum {
+  /** The lower quorums of earlier writes that some node may still lack. */
   readonly #earlier = new QuorumHistory<Version>(isNewer);
-  /** What every node is to store. It is in force, or will be when a majority has stored it. */
+  /** The setting that the leader broadcasts. It is in force, or will be when a majority has stored it. */
   setting: QuorumSetting;
+  /** The quorum that new writes need. */
   #inForce: number;
   /** The last quorum that a majority has stored. */
   #confirmed: number;
@@ -135,8 +143,8 @@ export class ClusterQuorum {
     return this.#change?.deadlineAt ?? Number.POSITIVE_INFINITY;
   }
 
-  /** Writes up to this version were taken with this quorum, and some node may lack them. */
-  ended(quorum: number, through: Version): void {
+  /** Records that writes up to this version were acknowledged with this quorum, until `forget` reports that all nodes have them. */
+  recordEarlier(quorum: number, through: Version): void {
     this.#earlier.add(quorum, through);
   }
 
@@ -147,70 +155,71 @@ export class ClusterQuorum {
 
   /**
    * Begins a change.
-   * @param answer is called once, when the change takes effect or fails
+   * @param respond is called once, when the change takes effect or fails
    */
-  set(quorum: number, isForced: boolean, answer: (result: QuorumOutcome) => void): void {
+  set(quorum: number, isForced: boolean, respond: (result: QuorumOutcome) => void): void {
     this.#fail('another change of the quorum came before a majority had stored this one');
-    const [after, deadlineAt] = [this.#host.number(), this.#host.now() + this.#timeoutMs];
-    this.#change = isForced
-      ? { quorum, answer: null, deadlineAt: Number.POSITIVE_INFINITY, isTold: true, after }
-      : { quorum, answer, deadlineAt, isTold: false, after };
-    if (!isForced) return;
-    this.#tell(quorum);
-    answer(this.#takeEffect());
+    const afterRequest = this.#host.nextId();
+    if (!isForced) {
+      this.#change = { quorum, respond, deadlineAt: this.#host.now() + this.#timeoutMs, isBroadcast: false, afterRequest };
+      return;
+    }
+    this.#change = { quorum, respond: null, deadlineAt: Number.POSITIVE_INFINITY, isBroadcast: true, afterRequest };
+    this.#broadcast(quorum);
+    respond(this.#takeEffect());
   }
 
   /**
-   * Takes the next step of a change. No node is told of it before a majority has answered, so that
-   * a change which fails for lack of a majority is not in the data of the next leader.
+   * Takes the next step of a change.
    * @param stored the setting that the leader's own store has
-   * @returns true if the followers must be asked now
+   * @returns true if the leader must send a heartbeat now
    */
   turn(now: Ms, stored: QuorumSetting | null): boolean {
     const change = this.#change;
     if (change === null) return false;
-    const missing = this.#confirmations.missingSince(change.after);
-    if (missing === 0 && change.isTold && stored === this.setting) {
+    const missing = this.#confirmations.missingSince(change.afterRequest);
+    if (missing === 0 && change.isBroadcast && stored === this.setting) {
       this.#change = null;
       this.#confirmed = change.quorum;
-      if (change.answer !== null) change.answer(this.#takeEffect());
+      if (change.respond !== null) change.respond(this.#takeEffect());
       return false;
     }
     if (now >= change.deadlineAt) this.#expire(change, missing);
-    else if (missing === 0 && !change.isTold) {
-      this.#tell(change.quorum);
-      change.isTold = true;
-      change.after = this.#host.number();
+    else if (missing === 0 && !change.isBroadcast) {
+      this.#broadcast(change.quorum);
+      change.isBroadcast = true;
+      change.afterRequest = this.#host.nextId();
       return true;
     }
     return false;
   }
 
-  /** The node does not lead any more, and the next leader may have heard of the change or not. */
+  /** Fails the change because this node has stepped down. It is unknown whether the next leader has stored it. */
   stop(message: string): void {
-    this.#change?.answer?.({ ok: false, code: 'deposed', message, detail: {} });
+    this.#change?.respond?.({ ok: false, code: 'deposed', message, detail: {} });
     this.#change = null;
   }
 
-  #tell(quorum: number): void {
-    this.setting = { quorum, setAt: { epoch: this.#head().epoch, seq: this.#host.number() } };
+  #broadcast(quorum: number): void {
+    this.setting = { quorum, setAt: { epoch: this.#head().epoch, seq: this.#host.nextId() } };
   }
 
   #takeEffect(): QuorumOutcome {
-    const [previous, { quorum }] = [this.#inForce, this.setting];
-    if (quorum > previous) this.ended(previous, this.#head());
+    const previous = this.#inForce;
+    const { quorum } = this.setting;
+    if (quorum > previous) this.recordEarlier(previous, this.#head());
     this.#inForce = quorum;
     return { ok: true, quorum, previous };
   }
 
-  #expire({ isTold, quorum }: QuorumChange, missing: number): void {
+  #expire({ isBroadcast, quorum }: QuorumChange, missing: number): void {
     const majority = this.#confirmations.majority;
     const recorded = majority - missing;
     const found =
       missing > 0
         ? `a change needs a majority, ${majority} nodes, and had ${recorded} in time`
         : "the leader's own disk has not stored the change";
-    const next = isTold ? `; the next leader may still use ${quorum}` : '';
+    const next = isBroadcast ? `; the next leader may still use ${quorum}` : '';
     this.#fail(`the quorum is still ${this.#inForce}: ${found}${next}; start the other nodes, or use force`, {
       recorded,
       majority,
@@ -218,12 +227,12 @@ export class ClusterQuorum {
     });
   }
 
-  /** Ends a change without effect. */
+  /** Cancels the change. If it was broadcast already, the quorum in force is broadcast again. */
   #fail(message: string, detail: WriteFailure['detail'] = {}): void {
     const change = this.#change;
     this.#change = null;
-    if (change === null || change.answer === null) return;
-    if (change.isTold) this.#tell(this.#inForce);
-    change.answer({ ok: false, code: 'quorum_not_met', message, detail: { ...detail, may_apply_later: change.isTold } });
+    if (change === null || change.respond === null) return;
+    if (change.isBroadcast) this.#broadcast(this.#inForce);
+    change.respond({ ok: false, code: 'quorum_not_met', message, detail: { ...detail, may_apply_later: change.isBroadcast } });
   }
 }

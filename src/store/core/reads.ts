@@ -21,7 +21,7 @@ export class Reads {
   readonly #writes: PendingWrites;
   readonly #host: Host;
   readonly #confirmations: Confirmations;
-  /** Numbers of the reads that are not answered yet. */
+  /** Numbers of the reads that are not responded yet. */
   readonly #waiting = new Set<number>();
 
   constructor(nodeId: string, confirmations: Confirmations, writes: PendingWrites, { limits, host }: ReadContext) {
@@ -40,11 +40,11 @@ export class Reads {
     }
     this.#waiting.add(id);
     if (!isLinearizable) {
-      this.#answer(id, key);
+      this.#respond(id, key);
       return false;
     }
     this.#confirmations.add((missing) => {
-      if (missing === 0) this.#answer(id, key);
+      if (missing === 0) this.#respond(id, key);
       else if (this.#waiting.delete(id)) this.#host.emit({ t: 'readFailed', id, result: this.#unconfirmed(missing) });
     });
     return this.#confirmations.waiting > 0;
@@ -55,7 +55,7 @@ export class Reads {
     this.#waiting.clear();
   }
 
-  #answer(id: number, key: string): void {
+  #respond(id: number, key: string): void {
     this.#writes.committed(key, (record) => {
       if (this.#waiting.delete(id)) this.#host.emit({ t: 'readReady', id, record });
     });
@@ -69,8 +69,8 @@ export class Reads {
   }
 
   #unconfirmed(missing: number): WriteFailure {
-    const wish = `expected a majority to confirm within ${Math.round(this.#limits.quorumTimeoutMs)} ms that there is no other leader`;
-    const message = `${wish}, but ${missing} more would have had to answer ${this.#nodeId}: read=committed answers without asking`;
+    const expected = `expected a majority to confirm within ${Math.round(this.#limits.quorumTimeoutMs)} ms that there is no other leader`;
+    const message = `${expected}, but ${missing} more would have had to answer ${this.#nodeId}: read=committed answers without asking`;
     return { ok: false, code: 'not_caught_up', message, detail: { missing } };
   }
 }

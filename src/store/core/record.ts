@@ -1,13 +1,6 @@
 /**
  * The data that the store, the core and the messages between nodes share. The fields of `HardState`, `QuorumSetting` and
- * `Progress` have these names on disk, too, and keep them.
- *
- * Terms of the core:
- * - The *lineage* is the sequence of writes that the cluster continues after a change of leader. Writes that the new leader does
- *   not have are no longer part of it. Its id also tells clusters apart.
- * - The *incarnation* identifies the data of a node, and the *start* its running process.
- * - A node is *blank* if it has lost its data, and with them its promises. It does not count for any majority or quorum.
- * - The *birth* of a cluster is its first start, when all nodes are blank.
+ * `Progress` have these names on disk, too, and keep them. README.md in this directory defines the terms.
  */
 import { compareVersions, type Version } from './version.ts';
 
@@ -17,8 +10,8 @@ export interface KvRecord {
   /** The JSON text of the value, or null if the record is a tombstone. The leader serialises it once, and followers reuse the text. */
   readonly value: string | null;
   readonly version: Version;
-  /** The write quorum that applied to this write: how many followers must ack it. Only its leader reads it, while the write is pending. */
-  readonly need: number;
+  /** The write quorum that applied to this write: how many followers must ack it. On disk and in the trace it is called `need`. */
+  readonly quorum: number;
   /** The leader's wall clock when it accepted the write. It is shown to people, and no decision depends on it. */
   readonly timestampMs: number;
 }
@@ -75,7 +68,7 @@ export interface Position {
   /** The openings that led to the epoch which this node has reached; see rollback.ts. */
   readonly history: OpenedEpochs;
   /**
-   * Number of commits that changed rows or the terms (`hasSameTerms`). The other nodes remember it, and so does the node's own commit
+   * Number of commits that changed rows, the epoch or a quorum. The other nodes remember it, and so does the node's own commit
    * mark. A node that holds a smaller number is *outdated*: it lost the end of its log, or its data were replaced by an older copy.
    * Writes that it acked are missing, so it does not count until it has been filled again.
    */
@@ -83,7 +76,7 @@ export interface Position {
   readonly peers: ProgressTable;
 }
 
-/** The opening of one epoch. */
+/** The start of one epoch. Every node keeps the recent ones, to find the rows that it must roll back. */
 export interface OpenedEpoch {
   readonly epoch: number;
   readonly leader: string;
@@ -143,7 +136,7 @@ export interface HardState {
   readonly nodeId: string;
   /** Random id of this data directory or, with the memory store, of this start. */
   readonly incarnation: string;
-  /** Every node of the cluster. The ids never change after the birth. For the addresses, see `Follower.members`. */
+  /** Every node of the cluster. The ids never change after the bootstrap. For the addresses, see `Follower.members`. */
   readonly members: readonly Member[];
   /** The node refuses everything of an older epoch. */
   readonly promisedEpoch: number;
@@ -170,7 +163,7 @@ export const EMPTY_POSITION: Position = {
 };
 
 /** Returns true if both positions have the same epoch and the same quorums, by which a candidate decides how many nodes it needs. */
-export function hasSameTerms(a: Position, b: Position): boolean {
+export function hasSameEpochAndQuorums(a: Position, b: Position): boolean {
   return a.watermark.epoch === b.watermark.epoch && a.kMin === b.kMin && isSameSetting(a.quorum, b.quorum);
 }
 

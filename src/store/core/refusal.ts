@@ -9,7 +9,7 @@ export interface NodeAddress {
   readonly leader_url: string | null;
 }
 
-/** Returns the answer of a node that cannot accept writes or serve committed reads. */
+/** Returns the response of a node that cannot accept writes or serve committed reads. */
 export function refusalOf(nodeId: NodeId, status: Status, { leader, leader_url: url }: NodeAddress): WriteFailure {
   const { role, storageFailure, waitingFor, failover } = status;
   if (storageFailure !== null) return { ok: false, code: 'storage_failed', message: waitingFor ?? '', detail: {} };
@@ -23,7 +23,7 @@ export function refusalOf(nodeId: NodeId, status: Status, { leader, leader_url: 
   return { ok: false, code: 'not_leader', message: `${nodeId} is a follower${hint}`, detail: { leader, leader_url: url } };
 }
 
-/** Returns the answer of a leader that is shutting down. */
+/** Returns the response of a leader that is shutting down. */
 export function refusalWhileDraining(nodeId: NodeId, successor: NodeAddress): WriteFailure {
   const { leader, leader_url: url } = successor;
   const hint = leader === null ? '' : `; ask ${leader} at ${url}, which leads next`;
@@ -32,7 +32,7 @@ export function refusalWhileDraining(nodeId: NodeId, successor: NodeAddress): Wr
 }
 
 /**
- * Returns the answer to a write that expected another version of its key.
+ * Returns the response to a write that expected another version of its key.
  * @param found the version of the key; ZERO if the key has no value
  * @param isPending true if that version still waits for its quorum
  */

@@ -13,8 +13,9 @@
 import { assert, unreachable } from '../../lib/assert.ts';
 import { majorityOf } from '../../lib/majority.ts';
 import type { Ms } from '../../lib/units.ts';
-import { Candidate, type Wish } from './candidate.ts';
-import { withFailover } from './election-timer.ts';
+import { Candidate, type PromotionOptions } from './candidate.ts';
+import type { CandidateConfig } from './election.ts';
+import { limitsForFailover } from './election-timer.ts';
 import { Failover } from './failover.ts';
 import { Follower } from './follower.ts';
 import { Leader, type LeaderSettings } from './leader.ts';
@@ -22,19 +23,18 @@ import type {
   Effect,
   Host,
   Input,
-  LookRequest,
   NodeId,
   NodePosition,
   PeerRequest,
   PeerResponse,
+  PositionRequest,
   PromoteResult,
   QuorumOutcome,
   StoredRows,
   WriteFailure,
 } from './message.ts';
 import { type LinkSetting, Network } from './network.ts';
-import type { CandidateConfig } from './opening.ts';
-import { Operations, Unreadable } from './operations.ts';
+import { Operations, StoreReadError } from './operations.ts';
 import type { StoredState } from './promise.ts';
 import type { KvRecord, Member } from './record.ts';
 import { type NodeAddress, refusalOf, refusalWhileDraining } from './refusal.ts';
@@ -47,17 +47,17 @@ interface ReplicaConfig extends CandidateConfig {
   /** The nodes that the environment names. After the cluster's first start, only their addresses count. */
   readonly members: readonly Member[];
   /** True for the node that leads when the cluster is first started. Later the stored state decides. */
-  readonly isBornLeader: boolean;
+  readonly isInitialLeader: boolean;
   /** True for a follower whose name is not known yet. The input `named` brings the name that the others use. */
   readonly isUnnamed?: boolean;
   readonly seed: number;
   /** Settings of the simulated network, by the ids of the other nodes. */
   readonly network: ReadonlyMap<NodeId, LinkSetting>;
   /** The setting for nodes that `network` does not name. */
-  readonly usualLink: LinkSetting;
+  readonly defaultLink: LinkSetting;
   /** URLs for clients, by node, where they differ from those that the nodes use. */
   readonly publicUrls?: ReadonlyMap<NodeId, string>;
-  /** How long a leader may be silent before another node looks whether it can take over; 0 if only an operator changes the leader. */
+  /** How long a leader may be silent before a follower starts a pre-vote; 0 if only an operator changes the leader. */
   readonly failoverMs?: Ms;
 }
 
@@ -81,27 +81,27 @@ export class Replica {
 
   constructor(config: ReplicaConfig, stored: StoredState, rows: StoredRows) {
     const { nodeId, incarnation, start, failoverMs = 0 } = config;
-    this.#config = failoverMs > 0 ? { ...config, limits: withFailover(config.limits, failoverMs) } : config;
+    this.#config = failoverMs > 0 ? { ...config, limits: limitsForFailover(config.limits, failoverMs) } : config;
     this.#identity = { nodeId, incarnation, start };
     this.#isUnnamed = config.isUnnamed ?? false;
     this.#operations = new Operations(rows, start);
-    this.network = new Network(config.seed, config.network, config.usualLink);
+    this.network = new Network(config.seed, config.network, config.defaultLink);
     // The follower itself only calls others to recover. The candidate and the leader have hosts of their own.
     this.#host = this.#operations.hostOf({
-      answered: (request, answer) => this.#recoveryAnswered(request, answer),
-      failed: (request) => this.follower.recovery?.failed(request),
+      onResponse: (request, response) => this.#onRecoveryResponse(request, response),
+      onFailure: (request) => this.follower.recovery?.onFailure(request),
     });
     this.follower = new Follower(this.#identity, config.members, stored, this.#host);
     this.#candidate = new Candidate({
       config: this.#config,
       follower: this.follower,
       host: { ...this.#host, send: (to, message) => this.#operations.send(to, message, this.#candidate) },
-      whenWon: (settings) => this.#lead(settings),
+      onWon: (settings) => this.#becomeLeader(settings),
     });
     this.#failover = failoverMs > 0 ? this.#newFailover(failoverMs) : null;
-    this.#meetMembers();
-    const mayLead = stored.hard === null ? config.isBornLeader : stored.hard.promisedTo === config.nodeId;
-    if (mayLead) this.#candidate.begin();
+    this.#updateNetworkPeers();
+    const mayLead = stored.hard === null ? config.isInitialLeader : stored.hard.promisedTo === config.nodeId;
+    if (mayLead) this.#candidate.resumeAfterRestart();
   }
 
   #newFailover(timeoutMs: Ms): Failover {
@@ -112,7 +112,7 @@ export class Replica {
       candidate: this.#candidate,
       operations: this.#operations,
       mayLead: () => this.#mayLead,
-      promote: (wish, answer) => this.#promote(wish, answer),
+      promote: (options, respond) => this.#promote(options, respond),
     });
   }
 
@@ -122,7 +122,7 @@ export class Replica {
     try {
       this.#dispatch(input);
     } catch (error) {
-      if (!(error instanceof Unreadable)) throw error;
+      if (!(error instanceof StoreReadError)) throw error;
       // What was begun in this step is dropped with everything else that needs the store.
       this.#storeFailed(error.message);
       // A write reads before it is accepted. It is refused now, like all that come after it.
@@ -169,12 +169,12 @@ export class Replica {
     if (this.storageFailure !== null) return `the local store failed: ${this.storageFailure}`;
     if (this.leader !== null && !this.leader.isOpen) return this.leader.waitingFor;
     if (this.phase === 'deposed') return this.#whyDeposed;
-    return this.follower.recovery?.waitingFor ?? this.#candidate.current?.waitingFor ?? this.#whyUncalled;
+    return this.follower.recovery?.waitingFor ?? this.#candidate.current?.waitingFor ?? this.#whyNeverContacted;
   }
 
   /** Says why this node has no leader yet; null if it has one, or looks for one. */
-  get #whyUncalled(): string | null {
-    if (this.follower.hard !== null || this.follower.recovery !== null || this.#config.isBornLeader) return null;
+  get #whyNeverContacted(): string | null {
+    if (this.follower.hard !== null || this.follower.recovery !== null || this.#config.isInitialLeader) return null;
     return 'no leader has called this node yet. A node that was added after the first start of a cluster is never called';
   }
 
@@ -270,7 +270,7 @@ export class Replica {
         return;
       }
       case 'left':
-        return this.leader?.left(input.id, this.#now);
+        return this.leader?.onClientDisconnect(input.id, this.#now);
       case 'read': {
         const refusal = this.refusal();
         if (refusal === null) this.leader?.read(input.id, input.key, input.isLinearizable ?? false);
@@ -280,27 +280,27 @@ export class Replica {
       case 'turn':
         return this.#turn();
       case 'persisted':
-        return this.#operations.stored(input.token, input.previous);
+        return this.#operations.onStored(input.token, input.previous);
       case 'storeFailed':
         return this.#storeFailed(input.reason);
       case 'hardSaved':
-        this.#operations.stored(input.token, new Map());
+        this.#operations.onStored(input.token, new Map());
         // It has promised to follow the node that will fill it.
         if (this.follower.hard?.blank) this.#candidate.abandon();
-        return this.#meetMembers();
+        return this.#updateNetworkPeers();
       case 'request':
-        return this.#request(input.id, input.message);
+        return this.#onRequest(input.id, input.message);
       case 'answer':
-        return this.#operations.answered(input.request, input.message);
+        return this.#operations.onResponse(input.request, input.message);
       case 'failed':
-        return this.#operations.failed(input.request, input.reason);
+        return this.#operations.onFailure(input.request, input.reason);
       case 'promote':
         return this.#promote({ ...input, reason: 'operator' }, (result) => this.#emit({ t: 'promoteReply', id: input.id, result }));
       case 'setQuorum': {
-        const answer = (result: QuorumOutcome) => this.#emit({ t: 'quorumReply', id: input.id, result });
+        const respond = (result: QuorumOutcome) => this.#emit({ t: 'quorumReply', id: input.id, result });
         const refusal = this.refusal();
-        if (refusal === null) this.leader?.setQuorum(input.quorum, input.isForced, answer);
-        else answer(refusal);
+        if (refusal === null) this.leader?.setQuorum(input.quorum, input.isForced, respond);
+        else respond(refusal);
         return;
       }
       case 'setNetwork':
@@ -310,7 +310,7 @@ export class Replica {
         this.#failover?.shutDown(this.leader);
         return;
       case 'named':
-        return this.#named(input.nodeId);
+        return this.#setName(input.nodeId);
       case 'stop':
         this.#candidate.fail(input.message);
         return this.#stepDown(input.message);
@@ -319,23 +319,23 @@ export class Replica {
     }
   }
 
-  /** A node may learn the others from its leader, and lead them later. */
-  #meetMembers(): void {
+  /** Gives the simulated network the current members. A follower may learn them only from its leader. */
+  #updateNetworkPeers(): void {
     this.network.meets(this.members.map(({ id }) => id).filter((id) => id !== this.nodeId && !this.isUnnamed));
   }
 
   #turn(): void {
-    this.#failover?.leave(this.leader);
+    this.#failover?.transferIfShuttingDown(this.leader);
     this.leader?.turn(this.#now);
-    if (this.leader === null) this.#failover?.lookForLeader();
-    else this.#failover?.heard();
+    if (this.leader === null) this.#failover?.campaignIfDue();
+    else this.#failover?.resetTimer();
     this.#whyDeposed = this.#candidate.turn(this.#now, this.isDraining) ?? this.#whyDeposed;
     this.follower.turn();
     // This must come after the follower's turn, which may have started the recovery.
     this.follower.recovery?.turn(this.#now);
   }
 
-  /** Returns true while this node should not end yet: clients wait for its answers, or the next leader for its data. */
+  /** Returns true while this node should not end yet: clients wait for its responses, or the next leader for its data. */
   isNeeded(now: Ms): boolean {
     const { leader } = this;
     const hasClients = leader !== null && leader.pendingWrites.waiting > 0;
@@ -347,30 +347,30 @@ export class Replica {
     return this.storageFailure === null && !this.isDraining && !this.#isUnnamed;
   }
 
-  #promote(wish: Wish, answer: (result: PromoteResult) => void): void {
-    // A query gets the reason why a leader does not serve yet. An operator's request waits until it does.
-    const isWaiting = this.leader !== null && !this.leader.isOpen && wish.isDryRun;
+  #promote(options: PromotionOptions, respond: (result: PromoteResult) => void): void {
+    // A dry run gets the reason why a leader does not serve yet. An operator's request waits until it does.
+    const isWaiting = this.leader !== null && !this.leader.isOpen && options.isDryRun;
     const unfit = isWaiting || !this.#mayLead ? (this.waitingFor ?? `${this.nodeId} is shutting down, or has no name`) : null;
     // Blank followers may wait for nodes that never come back. A new epoch tells them what to promise.
-    const isRefill = wish.isForced && !wish.isDryRun && unfit === null && this.leader?.isOpen && this.leader.lacksHolders;
+    const isRefill = options.isForced && !options.isDryRun && unfit === null && this.leader?.isOpen && this.leader.lacksMajorityWithData;
     if (isRefill) this.#stepDown(`an operator made ${this.nodeId} open a new epoch while the request waited`);
-    this.#candidate.promote(wish, answer, this.leader, unfit);
+    this.#candidate.promote(options, respond, this.leader, unfit);
   }
 
-  #named(nodeId: NodeId): void {
+  #setName(nodeId: NodeId): void {
     assert(this.#isUnnamed, `a node keeps its name: this is ${this.#identity.nodeId}, and was named ${nodeId}`);
     this.#isUnnamed = false;
     this.#identity.nodeId = nodeId;
-    this.#note('info', 'named', { name: nodeId });
+    this.#log('info', 'named', { name: nodeId });
   }
 
-  #recoveryAnswered(request: number, message: PeerResponse): void {
+  #onRecoveryResponse(request: number, message: PeerResponse): void {
     const { follower } = this;
-    const state = message.t === 'standing' ? follower.recovery?.answered(request, message) : undefined;
-    if (message.t !== 'standing') follower.recovery?.failed(request);
+    const state = message.t === 'standing' ? follower.recovery?.onResponse(request, message) : undefined;
+    if (message.t !== 'standing') follower.recovery?.onFailure(request);
     // The node may have got a hard state in another way since.
     if (!state || follower.hard !== null || !this.#host.isStoreFree()) return;
-    // This node had tried to found a cluster. Now it knows that its cluster exists.
+    // The cluster exists already, so an attempt of this node to bootstrap it must end.
     this.#candidate.abandon();
     follower.recover(state);
   }
@@ -390,23 +390,23 @@ export class Replica {
       persist: (commit, then) => this.follower.persist(commit, whileLeading(then)),
       send: (to, message) =>
         this.#operations.send(to, message, {
-          answered: whileLeading((request, answer) => {
-            const newerEpoch = leader.receive(to, request, answer, this.#now);
+          onResponse: whileLeading((request, response) => {
+            const newerEpoch = leader.onResponse(to, request, response, this.#now);
             if (newerEpoch !== null) this.#depose(newerEpoch, to);
-            else if (answer.t === 'replicated') this.#openIfInstalled();
+            else if (response.t === 'replicated') this.#openIfInstalled();
           }),
-          failed: whileLeading((request, reason) => leader.failed(to, request, reason, this.#now)),
+          onFailure: whileLeading((request, reason) => leader.onFailure(to, request, reason, this.#now)),
         }),
     };
     const leader: Leader = new Leader(settings, this.follower, { limits: this.#config.limits, network: this.network, host: leaderHost });
     return leader;
   }
 
-  /** The opening is durable here. The epoch is open when a majority has reached it. */
-  #lead(settings: LeaderSettings): void {
+  /** The start of the epoch is durable here. The epoch is open when a majority has reached it. */
+  #becomeLeader(settings: LeaderSettings): void {
     const leader = this.#newLeader(settings);
     this.leader = leader;
-    this.#note('info', 'installing', { epoch: leader.epoch, head: leader.head.seq });
+    this.#log('info', 'installing', { epoch: leader.epoch, head: leader.head.seq });
     this.#openIfInstalled();
   }
 
@@ -414,7 +414,7 @@ export class Replica {
   #storeFailed(reason: string): void {
     if (this.storageFailure !== null) return;
     this.#operations.storageFailure = reason;
-    this.#note('error', 'storage failed', { reason });
+    this.#log('error', 'storage failed', { reason });
     this.follower.storageFailed(this.#storageFailedText());
     this.#candidate.fail(this.#storageFailedText());
     this.#stepDown(`the local store of ${this.#identity.nodeId} failed while the request waited: ${reason}`);
@@ -424,26 +424,26 @@ export class Replica {
     return `the store of ${this.#identity.nodeId} failed: ${this.storageFailure}`;
   }
 
-  #request(id: number, message: PeerRequest): void {
+  #onRequest(id: number, message: PeerRequest): void {
     // It could promise nothing, so it must not count for a candidate either.
     if (this.storageFailure !== null) {
       const refusal = { t: 'refused', code: 'storage_failed', epoch: this.epoch, message: this.#storageFailedText() } as const;
       this.#emit({ t: 'respond', id, message: refusal });
       return;
     }
-    if (message.t === 'look') return this.#look(id, message);
+    if (message.t === 'look') return this.#onPositionRequest(id, message);
     const isLeading = this.leader !== null || this.#candidate.isActive;
     if (isLeading && isOfNewerLeader(message, this.follower, this.#candidate.promisedEpoch)) this.#depose(message.epoch, message.from);
-    this.#failover?.noteSigns(message);
-    if (showsOpenEpoch(message, this.follower.hard)) this.#candidate.hears(message.from, message.epoch);
+    this.#failover?.onPeerRequest(message);
+    if (showsOpenEpoch(message, this.follower.hard)) this.#candidate.onOpenEpoch(message.from, message.epoch);
     this.follower.request(id, message);
   }
 
-  /** Another node looks around, because it wants to lead or has lost its data. */
-  #look(id: number, message: LookRequest): void {
-    const contact = this.#failover?.lookedAtBy(message, this.leader);
+  /** Responds to a pre-vote, or to a blank node that recovers its promise. */
+  #onPositionRequest(id: number, message: PositionRequest): void {
+    const contact = this.#failover?.onPreVoteRequest(message, this.leader);
     this.#emit({ t: 'respond', id, message: { ...this.nodePosition(), ...(contact !== undefined && { contact }) } });
-    if (message.isHandover && this.leader === null && this.#mayLead) this.#candidate.takeOver(message.from);
+    if (message.isHandover && this.leader === null && this.#mayLead) this.#candidate.onHandoverRequest(message.from);
   }
 
   #openIfInstalled(): void {
@@ -451,13 +451,13 @@ export class Replica {
     if (leader === null || leader.isOpen) return;
     if (leader.installedOn().length < majorityOf(leader.links.length + 1)) return;
     leader.isOpen = true;
-    this.#candidate.opened(leader);
-    this.#note('info', 'open', { epoch: leader.epoch, head: leader.head.seq });
+    this.#candidate.onEpochOpen(leader);
+    this.#log('info', 'open', { epoch: leader.epoch, head: leader.head.seq });
   }
 
   #depose(epoch: number, by: NodeId): void {
-    this.#note('warn', 'deposed', { epoch, by });
-    this.#candidate.deposed(epoch, by);
+    this.#log('warn', 'deposed', { epoch, by });
+    this.#candidate.onDeposed(epoch, by);
     this.#stepDown(`epoch ${epoch} ended the leadership of ${this.#identity.nodeId} while the request waited`);
   }
 
@@ -466,8 +466,8 @@ export class Replica {
     this.#whyDeposed = this.role === 'leader' ? 'the node that leads now has not reached this one yet' : null;
     leader?.stop(message);
     this.leader = null;
-    // The next leader gets time to say so.
-    this.#failover?.heard();
+    // The next leader gets a whole election timeout to contact this node.
+    this.#failover?.resetTimer();
     this.#candidate.abandon();
   }
 
@@ -487,7 +487,7 @@ export class Replica {
     return { leader: node?.id ?? null, leader_url: node === undefined ? null : (this.#config.publicUrls?.get(node.id) ?? node.url) };
   }
 
-  #note(level: 'info' | 'warn' | 'error', event: string, data: Readonly<Record<string, unknown>>): void {
+  #log(level: 'info' | 'warn' | 'error', event: string, data: Readonly<Record<string, unknown>>): void {
     this.#emit({ t: 'note', level, event, data });
   }
 

@@ -1,5 +1,5 @@
 /**
- * The nodes that answered a candidate: what they make certain, and why that may not be enough.
+ * The nodes that responded a candidate: what they make certain, and why that may not be enough.
  *
  * A write with quorum k is on at least k + 1 of the N + 1 nodes. With R responders, N + 1 - R nodes are missing, so the write is
  * among the responders' rows if R >= N - k + 1. The leader of the newest epoch has all writes by itself. BookKeeper fences by the
@@ -8,7 +8,7 @@
 import { majorityOf } from '../../lib/majority.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { keepsAllWrites, losslessQuorum } from './durability.ts';
-import type { LeaderContact, NodeId, NodePosition, Purpose } from './message.ts';
+import type { ElectionOptions, LeaderContact, NodeId, NodePosition } from './message.ts';
 import { isOlderCopy } from './promise.ts';
 import type { Member, QuorumSetting } from './record.ts';
 import { isNewer } from './version.ts';
@@ -18,13 +18,13 @@ export interface Assessment {
   readonly responders: readonly NodeId[];
   /** All nodes that do not count. */
   readonly missing: readonly NodeId[];
-  /** The missing nodes that answered, but hold less than they had stored; see `Position.changes`. */
+  /** The missing nodes that responded, but hold less than they had stored; see `Position.changes`. */
   readonly outdated: readonly NodeId[];
-  /** The missing nodes that answered, but lost their data. */
+  /** The missing nodes that responded, but lost their data. */
   readonly blank: readonly NodeId[];
   readonly isMajority: boolean;
   /**
-   * True if a majority answered, but too few of them have data that count. Only
+   * True if a majority responded, but too few of them have data that count. Only
    * an operator can force a leader then, which fills the others.
    */
   readonly needsRefill: boolean;
@@ -51,7 +51,7 @@ export interface Assessment {
 
 /**
  * An outdated candidate does not count, but the new epoch would continue its data, so it is a source.
- * @param others the positions of the other nodes that answered
+ * @param others the positions of the other nodes that responded
  */
 export function assess(own: NodePosition, others: readonly NodePosition[], members: readonly Member[]): Assessment {
   const positions = [own, ...others];
@@ -102,8 +102,8 @@ export interface Obstacle {
   readonly message: string;
 }
 
-/** Nothing but the reason. */
-export function purposeOf(reason: Purpose['reason']): Purpose {
+/** Returns the options of an election that no operator has asked for. */
+export function electionOptionsFor(reason: ElectionOptions['reason']): ElectionOptions {
   return { reason, isForced: false, gathers: true, quorum: null };
 }
 
@@ -111,7 +111,7 @@ export function purposeOf(reason: Purpose['reason']): Purpose {
 export interface CandidateInfo {
   readonly nodeId: NodeId;
   readonly members: readonly Member[];
-  readonly purpose: Purpose;
+  readonly purpose: ElectionOptions;
 }
 
 /**
@@ -124,43 +124,45 @@ export function obstacleTo(candidate: CandidateInfo, own: NodePosition, assessme
   const { isForced, gathers } = purpose;
   const { outdated, isMajority, needsRefill, reached, isLossless } = assessment;
   if (outdated.includes(nodeId) && !isForced) return obstacleOfOutdated(candidate, assessment);
-  if (needsRefill && !isForced) return notLossless(sayRefill(assessment));
-  if (!isMajority && !needsRefill) return notOpen(sayMinority(candidate, assessment, what));
-  if (gathers && reached > own.watermark.epoch) return notLossless(sayBehind(candidate, own, assessment));
+  if (needsRefill && !isForced) return notLossless(describeRefill(assessment));
+  if (!isMajority && !needsRefill) return notOpen(describeMinority(candidate, assessment, what));
+  if (gathers && reached > own.watermark.epoch) return notLossless(describeBehind(candidate, own, assessment));
   if (isForced || (gathers && isLossless)) return null;
-  const why = gathers ? sayLoss(candidate, assessment, what) : 'the data of one node alone may lack acknowledged writes';
-  const away = awayOf(assessment).join(', ');
-  return notLossless(`${why}${noteCopies(assessment)}; ${away === '' ? '' : `start ${away}, or `}use --force and lose the missing writes`);
+  const why = gathers ? describeLoss(candidate, assessment, what) : 'the data of one node alone may lack acknowledged writes';
+  const unreachable = unreachableNodes(assessment).join(', ');
+  return notLossless(
+    `${why}${outdatedSuffix(assessment)}; ${unreachable === '' ? '' : `start ${unreachable}, or `}use --force and lose the missing writes`,
+  );
 }
 
 /** An outdated node leads only by force, which is needed only if the others cannot elect a leader without a loss. */
 function obstacleOfOutdated({ nodeId }: CandidateInfo, assessment: Assessment): Obstacle {
   const { isMajority, isLossless, needsRefill, sources, responders } = assessment;
-  const why = sayCopies([nodeId]);
+  const why = describeOutdated([nodeId]);
   const other = sources.find((node) => node !== nodeId) ?? responders[0];
   if (isMajority && isLossless) return notOpen(`${why}: promote ${other}, which fills ${nodeId} again`);
-  const away = awayOf(assessment).join(', ');
-  if (!isMajority && !needsRefill) return notOpen(`${why}: start ${away}`);
+  const unreachable = unreachableNodes(assessment).join(', ');
+  if (!isMajority && !needsRefill) return notOpen(`${why}: start ${unreachable}`);
   return notLossless(
-    `${why}: ${away === '' ? '' : `start ${away}, or `}promote ${nodeId} with --force, which may lose acknowledged writes`,
+    `${why}: ${unreachable === '' ? '' : `start ${unreachable}, or `}promote ${nodeId} with --force, which may lose acknowledged writes`,
   );
 }
 
-/** Returns the nodes that did not answer. */
-function awayOf({ missing, blank, outdated }: Assessment): NodeId[] {
+/** Returns the nodes that did not respond. */
+function unreachableNodes({ missing, blank, outdated }: Assessment): NodeId[] {
   return missing.filter((node) => !blank.includes(node) && !outdated.includes(node));
 }
 
 /** Says that too few nodes responded. */
-function sayMinority({ members }: CandidateInfo, assessment: Assessment, what: string): string {
+function describeMinority({ members }: CandidateInfo, assessment: Assessment, what: string): string {
   const { responders, missing } = assessment;
   const needed = majorityOf(members.length);
   const found = `${responders.length} of the ${needed} nodes of a majority ${what}`;
-  return `${found}; missing: ${missing.join(', ')}${noteCopies(assessment)}; start ${needed - responders.length} more`;
+  return `${found}; missing: ${missing.join(', ')}${outdatedSuffix(assessment)}; start ${needed - responders.length} more`;
 }
 
 /** Says which other node has reached an epoch that the candidate has not. */
-function sayBehind({ nodeId, purpose }: CandidateInfo, own: NodePosition, { leader, reached, sources }: Assessment): string {
+function describeBehind({ nodeId, purpose }: CandidateInfo, own: NodePosition, { leader, reached, sources }: Assessment): string {
   if (leader === null)
     return `${sources.join(', ')} reached epoch ${reached}, and ${nodeId} only ${own.watermark.epoch}: promote ${sources[0]}`;
   const advice = purpose.reason === 'start' ? '' : `: ask again in a moment, if ${nodeId} is to lead instead`;
@@ -168,44 +170,47 @@ function sayBehind({ nodeId, purpose }: CandidateInfo, own: NodePosition, { lead
 }
 
 /** Says which writes may be missing. */
-function sayLoss({ members }: CandidateInfo, { responders, kMin, losslessForQuorum }: Assessment, what: string): string {
+function describeLoss({ members }: CandidateInfo, { responders, kMin, losslessForQuorum }: Assessment, what: string): string {
   const found = `${responders.length} of ${members.length} nodes ${what}, and writes were acknowledged with a quorum of ${kMin}`;
   return `${found}: only those with ${losslessForQuorum} or more are certainly there`;
 }
 
-function noteCopies({ outdated }: Assessment): string {
-  return outdated.length === 0 ? '' : ` (${sayCopies(outdated)})`;
+function outdatedSuffix({ outdated }: Assessment): string {
+  return outdated.length === 0 ? '' : ` (${describeOutdated(outdated)})`;
 }
 
 /** Says why only force helps, and what it may lose. */
-function sayRefill(assessment: Assessment): string {
+function describeRefill(assessment: Assessment): string {
   const { responders, blank, outdated, missing } = assessment;
-  const away = awayOf(assessment);
-  const others = away.length === 0 ? '' : `start ${away.join(', ')}, or `;
-  const [holders, lost] = [responders.join(', '), missing.join(', ')];
+  const unreachable = unreachableNodes(assessment);
+  const others = unreachable.length === 0 ? '' : `start ${unreachable.join(', ')}, or `;
+  const holders = responders.join(', ');
+  const lost = missing.join(', ');
   const have = responders.length === 1 ? 'has' : 'have';
   const reasons = [
     ...(blank.length === 0 ? [] : [`${blank.join(', ')} lost theirs`]),
-    ...(outdated.length === 0 ? [] : [sayCopies(outdated)]),
+    ...(outdated.length === 0 ? [] : [describeOutdated(outdated)]),
   ];
   const advice = `${others}use --force to fill the others from ${holders}, and lose the writes that only ${lost} had`;
   return `only ${holders} ${have} data that count, because ${reasons.join(', and ')}: ${advice}`;
 }
 
-function sayCopies(nodes: readonly NodeId[]): string {
+function describeOutdated(nodes: readonly NodeId[]): string {
   return `${nodes.join(', ')} lost stored writes (a damaged log, or an older copy of the data)`;
 }
 
 /**
  * Returns why this node may not take over without an operator, as far as its leader is concerned, or null: a majority of all nodes must
  * miss it.
- * @param others the positions of the other nodes that answered
+ * @param others the positions of the other nodes that responded
  */
 export function obstacleOfLeader({ nodeId, members }: CandidateInfo, others: readonly NodePosition[]): Obstacle | null {
   const namesOf = (state: LeaderContact | undefined) => others.filter(({ contact }) => contact === state).map(({ node }) => node);
   const [candidate] = namesOf('candidate');
   if (candidate !== undefined) return notOpen(`${candidate} is taking over already`);
-  const [missing, hearing, unaware] = [[nodeId, ...namesOf('missed')], namesOf('heard'), namesOf(undefined)];
+  const missing = [nodeId, ...namesOf('missed')];
+  const hearing = namesOf('heard');
+  const unaware = namesOf(undefined);
   const needed = majorityOf(members.length);
   if (missing.length >= needed) return null;
   const who = hearing.length === 0 ? '' : `; still in touch with one: ${hearing.join(', ')}`;
@@ -222,15 +227,15 @@ export function obstacleOfRival({ nodeId }: CandidateInfo, others: readonly Node
   return epoch === 0 || rival === undefined ? null : notOpen(`${rival} wants to lead, too, and goes first`);
 }
 
-/** A birth needs every node. Returns null if all have answered. */
-export function missingAtBirth(others: readonly NodeId[], answered: ReadonlyMap<NodeId, NodePosition>): Obstacle | null {
-  const missing = others.filter((node) => !answered.has(node));
+/** The bootstrap needs every node. Returns null if all have responded. */
+export function missingAtBootstrap(others: readonly NodeId[], responded: ReadonlyMap<NodeId, NodePosition>): Obstacle | null {
+  const missing = others.filter((node) => !responded.has(node));
   return missing.length === 0 ? null : notOpen(`the first start needs every node; missing: ${missing.join(', ')}`);
 }
 
-/** A birth needs nodes without data. Returns null if no node that answered has any. */
-export function dataAtBirth(lineage: string, positions: readonly NodePosition[]): Obstacle | null {
-  if (findStranger(lineage, positions) === undefined && !positions.some((position) => position.watermark.epoch > 0)) return null;
+/** The bootstrap needs nodes without data. Returns null if no node that responded has any. */
+export function dataAtBootstrap(lineage: string, positions: readonly NodePosition[]): Obstacle | null {
+  if (findForeignNode(lineage, positions) === undefined && !positions.some((position) => position.watermark.epoch > 0)) return null;
   const who = positions
     .filter((position) => position.lineage !== null)
     .map((position) => position.node)
@@ -240,11 +245,11 @@ export function dataAtBirth(lineage: string, positions: readonly NodePosition[])
 }
 
 /** Returns a node that belongs to another cluster, if one answered. */
-export function findStranger(lineage: string, positions: readonly NodePosition[]): NodePosition | undefined {
+export function findForeignNode(lineage: string, positions: readonly NodePosition[]): NodePosition | undefined {
   return positions.find((position) => position.lineage !== null && position.lineage !== lineage);
 }
 
-export function strangerObstacle({ node, lineage }: NodePosition, ours?: string): Obstacle {
+export function foreignNodeObstacle({ node, lineage }: NodePosition, ours?: string): Obstacle {
   return notOpen(`${node} belongs to another cluster (lineage ${lineage}${ours === undefined ? '' : `, ours is ${ours}`})`);
 }
 

@@ -2,7 +2,7 @@
  * What happens to the writes that a node has and the leader's lineage does not.
  *
  * A node that was away while the leader changed may hold such writes. It names its suspects page by page: all rows above the last
- * version that both lineages certainly share. The leader answers with the rows that its lineage has for their keys. Where they
+ * version that both lineages certainly share. The leader responds with the rows that its lineage has for their keys. Where they
  * differ, the node keeps its own row in the rollback file and takes over the leader's. MongoDB calls this "rollback via refetch".
  * See docs/protocol.md, "Followers that were away".
  */
@@ -13,9 +13,9 @@ import { compareVersions, isNewer, maxVersion, minVersion, type Version, ZERO } 
 /** A version that is newer than every other one. */
 export const LAST: Version = { epoch: Number.MAX_SAFE_INTEGER, seq: 0 };
 
-/** Largest number of suspects in one answer. */
+/** Largest number of suspects in one response. */
 const SUSPECT_ROWS = 256;
-/** Approximate number of bytes that are read for one answer. */
+/** Approximate number of bytes that are read for one response. */
 const SUSPECT_BYTES = 1_048_576;
 
 /** What must be durable before the next suspects are named. */
@@ -24,7 +24,7 @@ interface RollbackCommit {
   readonly position: Position;
 }
 
-/** What the answer to an install request names. */
+/** What the response to an install request names. */
 export type SuspectPage = Pick<InstallResponse, 'suspects' | 'checkedTo'>;
 
 /**
@@ -90,12 +90,12 @@ export class Rollback {
  * Returns true if the lineage may have lost an acknowledged write with this row.
  * @param instead the row that the lineage has for the key
  */
-function mayLoseAcknowledged({ version, need }: KvRecord, instead: KvRecord | null, history: OpenedEpochs): boolean {
+function mayLoseAcknowledged({ version, quorum }: KvRecord, instead: KvRecord | null, history: OpenedEpochs): boolean {
   const isOverwritten = instead !== null && isNewer(instead.version, version);
   if (isOverwritten && instead.version.epoch === version.epoch) return false;
   if (fateOf(version, history.at(-1)?.epoch ?? 0, history) === 'kept') return !isOverwritten;
   const leaving = history.find(({ completeTo }) => completeTo.epoch === version.epoch);
-  return need < (leaving?.certainForQuorum ?? Number.POSITIVE_INFINITY);
+  return quorum < (leaving?.certainForQuorum ?? Number.POSITIVE_INFINITY);
 }
 
 const NO_ROWS: Rows = new Map();

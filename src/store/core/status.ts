@@ -42,7 +42,7 @@ export interface Status {
 }
 
 export interface FollowerStatus extends Pick<Link, 'node' | 'state' | 'isUp' | 'isBlank' | 'watermark' | 'inFlight' | 'queued'> {
-  /** Time since its last answer; null if it never answered. */
+  /** Time since its last response; null if it never responded. */
   readonly silentMs: Ms | null;
   readonly lagRecords: number | null;
   readonly lagMs: Ms;

@@ -42,7 +42,7 @@ export interface NodeConfig {
   readonly isUnnamed: boolean;
   /** NODE_ID as it was given, or null. Clients see this name, even if the other nodes use another one. */
   readonly label: string | null;
-  readonly isBornLeader: boolean;
+  readonly isInitialLeader: boolean;
   readonly host: string;
   readonly port: number;
   /** The address at which clients and other nodes reach this node. */
@@ -64,7 +64,7 @@ export interface NodeConfig {
   readonly seed: number;
   readonly network: ReadonlyMap<string, LinkSetting>;
   /** The setting for nodes that this one learns from its leader. */
-  readonly usualLink: LinkSetting;
+  readonly defaultLink: LinkSetting;
   readonly store: 'sqlite' | 'memory';
   readonly dataDir: string | null;
   readonly token: string | null;
@@ -119,7 +119,7 @@ export function parseEnvironment(given: Environment): { readonly config: NodeCon
     nodeId,
     isUnnamed,
     label,
-    isBornLeader: role === 'leader',
+    isInitialLeader: role === 'leader',
     host,
     port,
     publicUrl,
@@ -320,16 +320,16 @@ class Reader {
   }
 
   /** Reads the delays from DELAY, or from MIN_DELAY_MS and MAX_DELAY_MS. */
-  network(members: readonly Member[], selfId: string): Pick<NodeConfig, 'network' | 'usualLink'> {
+  network(members: readonly Member[], selfId: string): Pick<NodeConfig, 'network' | 'defaultLink'> {
     const min = this.number('MIN_DELAY_MS', 0, 0, 3_600_000);
     const max = this.number('MAX_DELAY_MS', Math.max(1000, min), 0, 3_600_000);
     if (min > max) this.mistake('MIN_DELAY_MS', `at most MAX_DELAY_MS, ${max}`, `${min}`);
     const uniform: Distribution = min === max ? { kind: 'constant', value: min } : { kind: 'uniform', min, max };
     const others = members.filter((member) => member.id !== selfId).map(({ id }) => id);
     const plan = this.#env.DELAY ? this.#delays(this.#env.DELAY, others, selfId) : null;
-    const usualLink = { delay: plan?.all ?? uniform, loss: 0, cut: null };
-    const network = new Map(others.map((id) => [id, { ...usualLink, delay: plan?.perNode.get(id) ?? usualLink.delay }]));
-    return { network, usualLink };
+    const defaultLink = { delay: plan?.all ?? uniform, loss: 0, cut: null };
+    const network = new Map(others.map((id) => [id, { ...defaultLink, delay: plan?.perNode.get(id) ?? defaultLink.delay }]));
+    return { network, defaultLink };
   }
 
   /** Returns null after a mistake. The text may also name this node, so that all nodes can have the same setting. */
@@ -368,7 +368,7 @@ class Reader {
       unsettledBytes: 64 * 1024 * 1024,
       quorumTimeoutMs: this.setting('QUORUM_TIMEOUT_MS'),
       failEarlyMs: this.setting('FAIL_EARLY_MS'),
-      aloneMs: 2_000,
+      checkQuorumMs: 2_000,
       tracedWrites: 100_000,
     };
   }

@@ -42,10 +42,10 @@ export class ConfiguredQuorum {
    * @param stored the cluster's setting in this node's data
    */
   static async open(config: NodeConfig, stored: QuorumSetting | null, runtime: Runtime, log: Log): Promise<ConfiguredQuorum | null> {
-    const { dataDir, quorum, isQuorumGiven, managedCluster, isBornLeader } = config;
+    const { dataDir, quorum, isQuorumGiven, managedCluster, isInitialLeader } = config;
     if (dataDir === null || quorum === null || !isQuorumGiven || managedCluster !== null) return null;
     const configured = new ConfiguredQuorum(runtime, log, dataDir, quorum);
-    await configured.#compare(stored, isBornLeader);
+    await configured.#compare(stored, isInitialLeader);
     return configured;
   }
 
@@ -69,12 +69,12 @@ export class ConfiguredQuorum {
     await this.#lastSave;
   }
 
-  async #compare(stored: QuorumSetting | null, isBornLeader: boolean): Promise<void> {
+  async #compare(stored: QuorumSetting | null, isInitialLeader: boolean): Promise<void> {
     const remembered = await loadRememberedQuorum(this.#dataDir).catch((error: Error) => {
       this.#log.warn(`the WRITE_QUORUM of the last start cannot be read: ${error.message}`);
       return null;
     });
-    const before = remembered ?? (isBornLeader ? firstStartIn(stored) : null);
+    const before = remembered ?? (isInitialLeader ? firstStartIn(stored) : null);
     const differs = stored !== null && stored.quorum !== this.#quorum;
     const facts = { write_quorum: stored?.quorum, configured: this.#quorum };
     if (before?.quorum === this.#quorum) this.#replaces = before.replaces;

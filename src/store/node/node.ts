@@ -174,12 +174,12 @@ function inMemory(): Kept {
   return { store: new MemoryStore(sha256), hardStates: { save: async () => {} }, hard: null };
 }
 
-async function onDisk({ isBornLeader, diskFault, nodeId, logLevel }: NodeConfig, dataDir: string): Promise<Kept> {
+async function onDisk({ isInitialLeader, diskFault, nodeId, logLevel }: NodeConfig, dataDir: string): Promise<Kept> {
   const megabytes = (statSync(join(dataDir, DATA_FILE), { throwIfNoEntry: false })?.size ?? 0) / 1e6;
   // The node does not answer until then, which a command that waits for it can show.
   if (megabytes >= LARGE_MB)
     openLog(() => nodeId, logLevel).info({ megabytes: Math.round(megabytes) }, 'checking the data before the start');
-  const store = await openSqliteStore({ dataDir, hasWriterThread: isBornLeader, fault: diskFault });
+  const store = await openSqliteStore({ dataDir, hasWriterThread: isInitialLeader, fault: diskFault });
   const hardStates = new HardStateFile(dataDir);
   const hard = await hardStates.load();
   await hardStates.bind((name) => store.nameOpening(name));

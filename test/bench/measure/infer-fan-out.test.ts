@@ -37,7 +37,7 @@ interface Circumstances {
   /** What the machine adds to each write of a quorum. */
   readonly costMs?: (quorum: number) => number;
   /** The mean latency of a load, from that of a single client. */
-  readonly underLoad?: (aloneMs: number) => number;
+  readonly underLoad?: (checkQuorumMs: number) => number;
   readonly isBusy?: boolean;
 }
 

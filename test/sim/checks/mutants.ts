@@ -93,11 +93,11 @@ const MEMORY_STORE = Object.getPrototypeOf(new MemoryStore(sha256)) as object;
 /** The acks of each write that came again. */
 const repeated = new WeakMap<AckSet, number>();
 const firstPages = new WeakMap<Watermark, { head: Version; from: Version }>();
-const isLost = (link: Link) => !link.isUp && link.answeredAt !== null;
+const isLost = (link: Link) => !link.isUp && link.respondedAt !== null;
 
 export const MUTANTS: readonly Mutant[] = [
   mutant('success at one ack less than needed', PendingWrites.prototype, 'isCommitted', (_right, write: PendingWrite) => {
-    return write.storedAt !== null && write.acks.count >= write.record.need - 1;
+    return write.storedAt !== null && write.acks.count >= write.record.quorum - 1;
   }),
   together(
     'an ack that comes twice counts twice',
@@ -130,10 +130,10 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'the leader takes the cursor for the watermark',
     Leader.prototype,
-    'answered',
+    'onReplicated',
     (right, link, request, answer: ReplicateResponse, now) => right(link, request, { ...answer, watermark: answer.cursor }, now),
   ),
-  mutant('the ack of a stream record is lent to older versions', Link.prototype, 'answered', (right, ...args) => {
+  mutant('the ack of a stream record is lent to older versions', Link.prototype, 'onResponse', (right, ...args) => {
     const sent = right(...args);
     return sent === null ? null : { ...sent, page: { since: ZERO, coversTo: ZERO, head: ZERO } };
   }),
@@ -180,7 +180,7 @@ export const MUTANTS: readonly Mutant[] = [
     answer.t === 'replicated' ? { ...answer, isBlank: false, isCounted: true } : answer,
   ),
   mutant('a blank node does not stay blank', Follower.prototype, 'recover', (right, state) => right({ ...state, blank: false })),
-  mutant('a blank node takes over the lowest promise', Recovery.prototype, 'answered', (right, ...args) => {
+  mutant('a blank node takes over the lowest promise', Recovery.prototype, 'onResponse', (right, ...args) => {
     const state = right(...args) as HardState | null;
     return state === null ? null : { ...state, promisedEpoch: 1, promisedTo: 'n1' };
   }),
@@ -220,7 +220,7 @@ export const MUTANTS: readonly Mutant[] = [
     right(id, key, false, now);
   }),
   // What the simulator found in the core, once more.
-  mutant('a stranger keeps a blank node from being filled', Recovery.prototype, 'hasHeard', () => true),
+  mutant('a stranger keeps a blank node from being filled', Recovery.prototype, 'hasResponses', () => true),
   mutant("a birth's fence counts all nodes that respond", Replica.prototype, 'step', function (right, now, input: Input) {
     if (input.t !== 'request' || input.message.t !== 'fence' || !input.message.isBirth) return right(now, input);
     const { incarnation, start } = this.nodePosition();

@@ -1,9 +1,10 @@
 /** Cores that are broken in a change of leader, one mistake each (see mutants.ts). */
+
+import { Election, type WonEpoch } from '../../../src/store/core/election.ts';
 import { Follower } from '../../../src/store/core/follower.ts';
 import { Leader } from '../../../src/store/core/leader.ts';
 import type { Link } from '../../../src/store/core/link.ts';
 import type { Effect, Input, NodePosition, PeerResponse } from '../../../src/store/core/message.ts';
-import { Opening, type WonEpoch } from '../../../src/store/core/opening.ts';
 import { Recovery } from '../../../src/store/core/promise.ts';
 import { Replica } from '../../../src/store/core/replica.ts';
 import { Rollback, type SuspectPage } from '../../../src/store/core/rollback.ts';
@@ -13,7 +14,7 @@ import { effects, type Mutant, mutant, together } from './mutants.ts';
 
 /** Changes what an opening was won with. */
 function opened(name: string, change: (opened: WonEpoch) => WonEpoch): Mutant {
-  return mutant(name, Opening.prototype, 'result', (right) => {
+  return mutant(name, Election.prototype, 'result', (right) => {
     const won = right() as WonEpoch | string;
     return typeof won === 'string' ? won : change(won);
   });
@@ -26,7 +27,7 @@ function heard(name: string, change: (answer: PeerResponse, replica: Replica) =>
   });
 }
 
-const hasRows = new WeakSet<Opening>();
+const hasRows = new WeakSet<Election>();
 const storing = new WeakSet<Replica>();
 const boundaries = new WeakMap<Rollback, number>();
 
@@ -38,8 +39,8 @@ export const PROMOTION_MUTANTS: readonly Mutant[] = [
   heard('the candidate takes its own data for everything', (answer) => (answer.t === 'rows' ? { ...answer, rows: [] } : answer)),
   mutant(
     'the best single node is taken instead of all together',
-    Opening.prototype,
-    'answered',
+    Election.prototype,
+    'onResponse',
     function (right, request, answer: PeerResponse, now) {
       const isLater = answer.t === 'rows' && hasRows.has(this);
       if (answer.t === 'rows' && answer.rows.length > 0) hasRows.add(this);
@@ -84,14 +85,14 @@ export const PROMOTION_MUTANTS: readonly Mutant[] = [
   mutant(
     'a blank node takes any leader that calls it for the newest',
     Recovery.prototype,
-    'answered',
+    'onResponse',
     (right, request, answer: NodePosition) => right(request, { ...answer, promisedEpoch: Math.min(answer.promisedEpoch, 1) }),
   ),
   mutant('a node does not notice that a row was damaged', Disk.prototype, 'isDamaged', () => false),
   mutant('a node has no commit mark', Disk.prototype, 'syncMark', function () {
     this.markedChanges = 0;
   }),
-  mutant('a restarted leader gathers nothing', Opening.prototype, 'answered', function (right, request, answer: PeerResponse, now) {
+  mutant('a restarted leader gathers nothing', Election.prototype, 'onResponse', function (right, request, answer: PeerResponse, now) {
     if (answer.t !== 'rows' || this.assessment.losslessForQuorum > 0) return right(request, answer, now);
     right(request, { ...answer, rows: [] }, now);
   }),

@@ -1,13 +1,13 @@
 /** Cores that are broken where the environment and the operator set quorum and addresses, one mistake each (see mutants.ts). */
 import { Confirmations } from '../../../src/store/core/confirmations.ts';
+import { Election } from '../../../src/store/core/election.ts';
 import { Follower } from '../../../src/store/core/follower.ts';
-import { Opening } from '../../../src/store/core/opening.ts';
 import { ClusterQuorum } from '../../../src/store/core/quorum.ts';
 import { Replica } from '../../../src/store/core/replica.ts';
 import { effects, type Mutant, mutant } from './mutants.ts';
 
 export const SETTINGS_MUTANTS: readonly Mutant[] = [
-  mutant('a new epoch takes the quorum of the environment', Opening.prototype, 'assessment', (right) => ({ ...right(), quorum: null })),
+  mutant('a new epoch takes the quorum of the environment', Election.prototype, 'assessment', (right) => ({ ...right(), quorum: null })),
   mutant('a node keeps the addresses that it has stored', Follower.prototype, 'members', function (right) {
     return this.hard?.members ?? right();
   }),

@@ -8,10 +8,10 @@ import type {
   FenceRequest,
   InstallRequest,
   InstallResponse,
-  LookRequest,
   NodePosition,
   PeerRequest,
   PeerResponse,
+  PositionRequest,
   ReplicateRequest,
   ReplicateResponse,
   RowsRequest,
@@ -40,7 +40,7 @@ const value = fc.option(
   fc.jsonValue({ stringUnit: character }).map((parsed) => JSON.stringify(parsed)),
   { nil: null },
 );
-const record: fc.Arbitrary<KvRecord> = fc.record({ key: anyText, value, version, need: count, timestampMs: fc.maxSafeInteger() });
+const record: fc.Arbitrary<KvRecord> = fc.record({ key: anyText, value, version, quorum: count, timestampMs: fc.maxSafeInteger() });
 const peers = fc
   .array(fc.tuple(anyText, fc.record({ incarnation: anyText, start: count, changes: count })), { maxLength: 4 })
   .map((pairs) => new Map(pairs));
@@ -76,7 +76,7 @@ const install: fc.Arbitrary<InstallRequest> = fc.record({
     .map(([found, absent]) => new Map([...absent.map((key) => [key, null] as const), ...found.map((row) => [row.key, row] as const)])),
 });
 const fence: fc.Arbitrary<FenceRequest> = fc.record({ t: fc.constant('fence'), ...leader, peers, isBirth: fc.boolean() });
-const look: fc.Arbitrary<LookRequest> = fc.record({ t: fc.constant('look'), from: anyName, isHandover: fc.boolean() });
+const look: fc.Arbitrary<PositionRequest> = fc.record({ t: fc.constant('look'), from: anyName, isHandover: fc.boolean() });
 const wellFormed = anyText.filter((text) => text.isWellFormed());
 const rowsAbove: fc.Arbitrary<RowsRequest> = fc.record({
   ...{ t: fc.constant('rows'), from: fc.constant('n3'), lineage: wellFormed, epoch: fc.constant(7), incarnation: wellFormed },
@@ -145,7 +145,7 @@ describe('an internal message', () => {
       const { replicateRequest } = await import(${JSON.stringify(import.meta.resolve('./replicate-request.ts'))});
       for (let seq = 1; seq <= 40; seq++) {
         const value = JSON.stringify(String(seq).padEnd(1_000_000, 'x'));
-        encodeRequest(replicateRequest({ records: [{ key: 'k', value, version: { epoch: 1, seq }, need: 1, timestampMs: 3 }] }));
+        encodeRequest(replicateRequest({ records: [{ key: 'k', value, version: { epoch: 1, seq }, quorum: 1, timestampMs: 3 }] }));
       }`;
     const run = spawnSync(process.execPath, ['--max-old-space-size=32', '--input-type=module', '--eval', program], { encoding: 'utf8' });
     expect(run.status, run.stderr).toBe(0);

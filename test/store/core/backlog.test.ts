@@ -5,7 +5,7 @@ import { Backlog, SendQueue } from '../../../src/store/core/send-queue.ts';
 import { ZERO } from '../../../src/store/core/version.ts';
 
 function recordOf(seq: number): KvRecord {
-  return { key: `k${seq}`, value: '1', version: { epoch: 1, seq }, need: 1, timestampMs: 0 };
+  return { key: `k${seq}`, value: '1', version: { epoch: 1, seq }, quorum: 1, timestampMs: 0 };
 }
 
 /** A simple model of the backlog: a list of all records that are held back. */

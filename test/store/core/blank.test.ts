@@ -58,7 +58,7 @@ describe('a leader of another lineage', () => {
   const stranger = heartbeat({ lineage: 'another' });
 
   test('does not keep a node from bringing its own to life', () => {
-    const node = startN2({ isBornLeader: true });
+    const node = startN2({ isInitialLeader: true });
     take(node, 1, stranger);
     expect([node.role, node.phase]).toEqual(['leader', 'looking']);
   });

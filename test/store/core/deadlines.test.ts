@@ -8,13 +8,13 @@ const FAIL_EARLY_MS = 250;
 const TIMEOUT_MS = 5000;
 
 function writeOf(seq: number, now: number, timeoutMs: number | null): PendingWrite {
-  const record = { key: 'a', value: '1', version: { epoch: 1, seq }, need: 1, timestampMs: 0 };
+  const record = { key: 'a', value: '1', version: { epoch: 1, seq }, quorum: 1, timestampMs: 0 };
   return pendingWrite(record, { admittedAt: now, timeoutMs: timeoutMs ?? TIMEOUT_MS, mayFailEarly: timeoutMs === null });
 }
 
 /** Returns when the model gives up a write. */
-function endOf({ admittedAt, timeoutMs, shortSince }: PendingWrite): number {
-  return Math.min(admittedAt + timeoutMs, shortSince === null ? Number.POSITIVE_INFINITY : shortSince + FAIL_EARLY_MS);
+function endOf({ admittedAt, timeoutMs, unmeetableSince }: PendingWrite): number {
+  return Math.min(admittedAt + timeoutMs, unmeetableSince === null ? Number.POSITIVE_INFINITY : unmeetableSince + FAIL_EARLY_MS);
 }
 
 test('a write is given up at its deadline, or 250 ms after it became impossible, and no other write is', () => {
@@ -41,12 +41,12 @@ test('a write is given up at its deadline, or 250 ms after it became impossible,
           const added = writeOf(++seq, now, step.timeoutMs);
           waiting.push(added);
           deadlines.add(added);
-          if (step.isShort) deadlines.setShort(added, now);
+          if (step.isShort) deadlines.markUnmeetable(added, now);
           // A write with a timeout of its own is not given up earlier.
-          if (step.timeoutMs !== null) expect(added.shortSince).toBe(null);
+          if (step.timeoutMs !== null) expect(added.unmeetableSince).toBe(null);
         } else if (step.t === 'answer' && write !== undefined) answer(write);
-        else if (step.t === 'short' && write?.shortSince === null) deadlines.setShort(write, now);
-        else if (step.t === 'enough' && write !== undefined) deadlines.clearShort(write);
+        else if (step.t === 'short' && write?.unmeetableSince === null) deadlines.markUnmeetable(write, now);
+        else if (step.t === 'enough' && write !== undefined) deadlines.clearUnmeetable(write);
         else if (step.t === 'pass') {
           now += step.ms;
           const expected = waiting.filter((each) => endOf(each) <= now).map((each) => each.id);

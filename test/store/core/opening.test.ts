@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { LIMITS } from '../../../src/cluster/simulation/stepped-cluster.ts';
+import { Election } from '../../../src/store/core/election.ts';
 import { Follower } from '../../../src/store/core/follower.ts';
 import type { PeerRequest } from '../../../src/store/core/message.ts';
-import { Opening } from '../../../src/store/core/opening.ts';
 import { EMPTY_POSITION, type HardState, type OpenedEpoch, type OpenedEpochs } from '../../../src/store/core/record.ts';
-import { purposeOf } from '../../../src/store/core/responders.ts';
+import { electionOptionsFor } from '../../../src/store/core/responders.ts';
 import { extendHistory, fateOf } from '../../../src/store/core/rollback.ts';
 import { ZERO } from '../../../src/store/core/version.ts';
 import { idleHost, MEMBERS, PROMISE, standingOf } from './replicas.ts';
@@ -16,7 +16,7 @@ class Restart {
   now = 0;
   readonly sent: { readonly to: string; readonly message: PeerRequest }[] = [];
   readonly follower: Follower;
-  readonly opening: Opening;
+  readonly opening: Election;
 
   constructor() {
     const host = idleHost({
@@ -30,21 +30,21 @@ class Restart {
     const self = { nodeId: 'n1', incarnation: 'n1-now', start: 1 };
     this.follower = new Follower(self, MEMBERS, { hard: HARD, position, head }, host);
     const config = { ...self, newLineage: 'other', quorum: 1, limits: LIMITS };
-    this.opening = new Opening({ config, purpose: purposeOf('start'), follower: this.follower, host, whenWon: () => {} });
+    this.opening = new Election({ config, purpose: electionOptionsFor('start'), follower: this.follower, host, onWon: () => {} });
     this.opening.turn(0);
   }
 
   /** The node answers its newest request. */
   answers(node: string, promisedEpoch: number, promisedTo: string, request = this.newest(node)): void {
     const watermark = { epoch: 1, seq: 5 };
-    this.opening.answered(request, standingOf(node, { promisedEpoch, promisedTo, watermark, kMin: 3 }), this.now);
+    this.opening.onResponse(request, standingOf(node, { promisedEpoch, promisedTo, watermark, kMin: 3 }), this.now);
   }
 
   /** The node has promised the epoch, and answers that it has no newer rows. */
   handsOver(node: string): void {
     const head = { epoch: 1, seq: 5 };
     this.opening.turn(this.now);
-    this.opening.answered(this.newest(node), { t: 'rows', page: { since: head, coversTo: head, head }, rows: [] }, this.now);
+    this.opening.onResponse(this.newest(node), { t: 'rows', page: { since: head, coversTo: head, head }, rows: [] }, this.now);
     this.opening.turn(this.now);
   }
 
@@ -78,7 +78,7 @@ test('a refusal that comes after the epoch was won changes nothing', () => {
   restart.answers('n2', 2, 'n1');
   restart.handsOver('n2');
   expect(restart.opening.phase).toBe('storing');
-  restart.opening.answered(restart.newest('n3'), { t: 'refused', code: 'stale_epoch', epoch: 5, message: '' }, restart.now);
+  restart.opening.onResponse(restart.newest('n3'), { t: 'refused', code: 'stale_epoch', epoch: 5, message: '' }, restart.now);
   expect([restart.opening.phase, restart.opening.epoch]).toEqual(['storing', 2]);
 });
 
@@ -100,7 +100,7 @@ test('a promise for an epoch that was given up does not count for the next one',
   restart.now = 1000;
   restart.opening.turn(restart.now);
   expect(restart.sent.at(-1)).toMatchObject({ to: 'n3', message: { t: 'fence', epoch: 2 } });
-  restart.opening.answered(restart.newest('n3'), { t: 'refused', code: 'stale_epoch', epoch: 5, message: '' }, restart.now);
+  restart.opening.onResponse(restart.newest('n3'), { t: 'refused', code: 'stale_epoch', epoch: 5, message: '' }, restart.now);
   restart.now = 2000;
   restart.opening.turn(restart.now);
   restart.answers('n3', 5, 'n3');
@@ -119,7 +119,7 @@ test('a promise for an epoch that was given up does not count for the next one',
 test('a leader that lost its newest epoch to another does not lead again', () => {
   const restart = new Restart();
   const newer = standingOf('n2', { promisedEpoch: 4, promisedTo: 'n2', ledEpoch: 4, watermark: { epoch: 4, seq: 9 } });
-  restart.opening.answered(restart.newest('n2'), newer, 0);
+  restart.opening.onResponse(restart.newest('n2'), newer, 0);
   restart.answers('n3', 1, 'n1');
   expect(restart.promise()).toBe(null);
   expect(restart.opening.waitingFor).toBe('n2 leads epoch 4, which n1 has not reached yet');

@@ -29,7 +29,7 @@ const EMPTY: ReplicateResponse = {
 function pageSizes(isWriting: boolean): number[] {
   const store = new MemoryStore(sha256);
   store.apply({
-    records: Array.from({ length: ROWS }, (_, i) => ({ key: `k${i}`, value: '1', version: at(i + 1), need: 1, timestampMs: 0 })),
+    records: Array.from({ length: ROWS }, (_, i) => ({ key: `k${i}`, value: '1', version: at(i + 1), quorum: 1, timestampMs: 0 })),
   });
   const sizes: number[] = [];
   const leader = {
@@ -42,7 +42,7 @@ function pageSizes(isWriting: boolean): number[] {
   const link = new Link('n2', 0, leader, { limits: { ...LIMITS, pageRows: 10 }, network: new Network(1, new Map(), PROMPT), host });
   while (link.state !== 'stream') {
     link.pump(0, at(ROWS));
-    link.answered(sizes.length, EMPTY, 0);
+    link.onResponse(sizes.length, EMPTY, 0);
     if (isWriting) leader.head = at(leader.head.seq + 1);
     if (sizes.reduce((sum, size) => sum + size, 0) === ROWS) break;
   }

@@ -65,7 +65,7 @@ test('k_min is the smallest need above the lowest watermark', () => {
         if (isNewEpoch) head = { epoch: head.epoch + 1, seq: head.seq };
         for (const need of needs) {
           head = { epoch: head.epoch, seq: head.seq + 1 };
-          window.ended(need, head);
+          window.recordEarlier(need, head);
           all.push({ version: head, need });
         }
         const above = all.filter((each) => compareVersions(each.version, watermark) > 0);

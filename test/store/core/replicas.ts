@@ -24,7 +24,7 @@ export const PROMISE: HardState = {
 };
 
 interface Start {
-  readonly isBornLeader?: boolean;
+  readonly isInitialLeader?: boolean;
   /** True for a node that was told no name. */
   readonly isUnnamed?: boolean;
   readonly hard?: HardState | null;
@@ -32,19 +32,19 @@ interface Start {
 }
 
 /** Returns n2 in its first start, by default without any data on its disk. */
-export function startN2({ isBornLeader = false, isUnnamed = false, hard = null, position = EMPTY_POSITION }: Start = {}): Replica {
+export function startN2({ isInitialLeader = false, isUnnamed = false, hard = null, position = EMPTY_POSITION }: Start = {}): Replica {
   const nodeId = isUnnamed ? 'unnamed' : 'n2';
   const config = {
     nodeId,
     isUnnamed,
     incarnation: 'n2-now',
     members: isUnnamed ? [{ id: nodeId, url: 'http://n2' }] : MEMBERS,
-    isBornLeader,
+    isInitialLeader,
     newLineage: 'x',
     quorum: 1,
     seed: 1,
     network: new Map(),
-    usualLink: PROMPT,
+    defaultLink: PROMPT,
     start: 1,
     limits: LIMITS,
   };
@@ -88,7 +88,7 @@ export function idleHost(changes: Partial<Host> = {}): Host {
   return {
     now: () => 0,
     emit: () => {},
-    number: () => 0,
+    nextId: () => 0,
     isStoreFree: () => true,
     persist: () => {},
     saveHard: () => {},

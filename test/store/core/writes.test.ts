@@ -33,7 +33,7 @@ class Comparison {
 
   put(key: string, value: string | null, need: number): void {
     const seq = this.all.length + 1;
-    const record: KvRecord = { key, value, version: { epoch: 1, seq }, need, timestampMs: 0 };
+    const record: KvRecord = { key, value, version: { epoch: 1, seq }, quorum: need, timestampMs: 0 };
     const write = pendingWrite(record);
     if (this.writes.admit(write)) this.#asked.push(key);
     this.#gathering.push(write);
@@ -147,7 +147,7 @@ const step = fc.oneof(
       t: fc.constant('put' as const),
       key,
       value: fc.option(fc.constant('1'), { freq: 3 }),
-      need: fc.nat(FOLLOWERS),
+      quorum: fc.nat(FOLLOWERS),
     }),
   },
   { weight: 3, arbitrary: fc.record({ t: fc.constant('store' as const) }) },
@@ -161,7 +161,7 @@ test('the table of writes shows the newest committed record, and calls nothing c
     fc.property(fc.array(step, { maxLength: 80, size: 'max' }), fc.boolean(), (steps, isSettledAtTheEnd) => {
       const both = new Comparison();
       for (const step of steps) {
-        if (step.t === 'put') both.put(step.key, step.value, step.need);
+        if (step.t === 'put') both.put(step.key, step.value, step.quorum);
         else if (step.t === 'store') both.store();
         else if (step.t === 'ack') both.ack(both.all.length - step.back, step.follower);
         else if (step.t === 'give up') both.giveUp(both.all.length - step.back);

@@ -20,9 +20,9 @@ function textOf(value: unknown): string {
   return typeof value === 'object' ? JSON.stringify(value) : `${value}`;
 }
 
-function settingsOf({ dialect, seed, limits, members, network, usualLink, publicUrls, ...rest }: NodeConfig, hasSeed = false): Texts {
+function settingsOf({ dialect, seed, limits, members, network, defaultLink, publicUrls, ...rest }: NodeConfig, hasSeed = false): Texts {
   const delays = [...network].map(([id, { delay }]) => `${id}=${formatDistribution(delay)}`);
-  const usual = formatDistribution(usualLink.delay);
+  const usual = formatDistribution(defaultLink.delay);
   const all = {
     dialect: dialect?.name ?? 'native',
     members: members.map(({ id, url }) => `${id}=${url}`),

@@ -214,7 +214,7 @@ describe('a message between nodes', () => {
   test('is refused for another lineage, incarnation, leader or epoch, and stores nothing (failure 26)', async () => {
     const { lineage, epoch, members } = (await cluster.leader.status()) ?? expect.unreachable();
     const from = { lineage: lineage ?? '', epoch, members, incarnation: null, start: null };
-    const records = [{ key: 'poison', value: '1', version: { epoch: 9, seq: 9 }, need: 0, timestampMs: 1 }];
+    const records = [{ key: 'poison', value: '1', version: { epoch: 9, seq: 9 }, quorum: 0, timestampMs: 1 }];
     const follower = cluster.follower().port;
     const replicate = (more: Partial<ReplicateRequest>) => send(follower, replicateRequest({ ...from, order: 0, records, ...more }));
     expectRefusal(await replicate({ lineage: 'another' }), 'wrong_lineage');

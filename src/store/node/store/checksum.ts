@@ -22,9 +22,9 @@ const BITS = new Uint32Array(NUMBER.buffer);
  * A value is JSON text, which is never empty, so a tombstone has another checksum than every value.
  * @param entry the checksum of key and version, if the caller has it
  */
-export function checksumOf({ key, value, version, need, timestampMs }: KvRecord, entry = checksumOfEntry(key, version)): number {
+export function checksumOf({ key, value, version, quorum, timestampMs }: KvRecord, entry = checksumOfEntry(key, version)): number {
   // The numbers are part of the seed, because each call of the hash function costs as much as the sums.
-  return withText(plus(plus(entry, bitsOf(need)), bitsOf(timestampMs)), value ?? '');
+  return withText(plus(plus(entry, bitsOf(quorum)), bitsOf(timestampMs)), value ?? '');
 }
 
 /** Returns the checksum of a key and its version, which are what the index has of a row. */

@@ -9,7 +9,7 @@
 import { closeSync, constants, fdatasync, fdatasyncSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { hasSameTerms, type Position } from '../../core/record.ts';
+import { hasSameEpochAndQuorums, type Position } from '../../core/record.ts';
 import { withNumber } from './checksum.ts';
 import { storageError } from './file-errors.ts';
 
@@ -52,7 +52,7 @@ export class CommitMark {
     } catch (error) {
       this.#fail(error);
     }
-    if (hasSameTerms(before, after)) return null;
+    if (hasSameEpochAndQuorums(before, after)) return null;
     const synced = syncData(this.#descriptor).catch((error: unknown) => this.#fail(error));
     this.#lastSync = synced.catch(() => {});
     return synced;

@@ -95,9 +95,9 @@ async function endsWithinLine(handle: FileHandle): Promise<boolean> {
 }
 
 function lineOf({ rolledBack, record, mayLoseAcknowledged }: Replacement): string {
-  const { key, value, version, need, timestampMs } = rolledBack;
+  const { key, value, version, quorum, timestampMs } = rolledBack;
   const instead = record && formatVersion(record.version);
-  const row = { version: formatVersion(version), key, value, need, timestamp_ms: timestampMs };
+  const row = { version: formatVersion(version), key, value, need: quorum, timestamp_ms: timestampMs };
   const text = JSON.stringify({ ...row, instead, may_lose_acknowledged: mayLoseAcknowledged });
   return `${text.slice(0, -1)},"checksum":${withText(0, text)}}\n`;
 }
@@ -119,7 +119,7 @@ function parseLine(line: string): RolledBack[] {
   const version = parseVersion(String(row?.version));
   if (row === null || version === null || typeof row.key !== 'string') return [];
   const value = typeof row.value === 'string' ? row.value : null;
-  const record: KvRecord = { key: row.key, value, version, need: Number(row.need), timestampMs: Number(row.timestamp_ms) };
+  const record: KvRecord = { key: row.key, value, version, quorum: Number(row.need), timestampMs: Number(row.timestamp_ms) };
   const instead = typeof row.instead === 'string' ? parseVersion(row.instead) : null;
   return [{ record, instead, mayLoseAcknowledged: typeof row.may_lose_acknowledged === 'boolean' ? row.may_lose_acknowledged : null }];
 }

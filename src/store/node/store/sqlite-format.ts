@@ -126,7 +126,7 @@ export function recordOf(row: SqliteRow): KvRecord {
 }
 
 export function unchecked(row: SqliteRow): KvRecord {
-  return { key: row[0], value: row[1], version: { epoch: row[2], seq: row[3] }, need: row[4], timestampMs: row[5] };
+  return { key: row[0], value: row[1], version: { epoch: row[2], seq: row[3] }, quorum: row[4], timestampMs: row[5] };
 }
 
 /** The number of columns in `PositionRow`, and the index of the last one. */

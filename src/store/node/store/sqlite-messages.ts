@@ -59,12 +59,12 @@ export function packRows(records: readonly KvRecord[]): Columns {
   const values: (string | null)[] = [];
   const numbers = new Float64Array(records.length * NUMBERS_PER_ROW);
   let at = 0;
-  for (const { key, value, version, need, timestampMs } of records) {
+  for (const { key, value, version, quorum, timestampMs } of records) {
     keys.push(key);
     values.push(value);
     numbers[at++] = version.epoch;
     numbers[at++] = version.seq;
-    numbers[at++] = need;
+    numbers[at++] = quorum;
     numbers[at++] = timestampMs;
   }
   return { keys, values, numbers };
@@ -77,7 +77,7 @@ export function unpackRows({ keys, values, numbers }: Columns): KvRecord[] {
       key,
       value: values[i] as string | null,
       version: { epoch: numbers[at] as number, seq: numbers[at + 1] as number },
-      need: numbers[at + 2] as number,
+      quorum: numbers[at + 2] as number,
       timestampMs: numbers[at + 3] as number,
     };
   });

@@ -186,17 +186,17 @@ export class SqliteWriter {
 
   /** Every change of a row must be made here, because digest and checksums need the previous row. */
   #put(held: CheckedRecord | null, record: CheckedRecord): void {
-    const { key, value, version, need, timestampMs, checksum } = record;
+    const { key, value, version, quorum, timestampMs, checksum } = record;
     const statement = held === null ? this.#insert : this.#update;
-    statement.run(value, version.epoch, version.seq, need, timestampMs, checksum, key);
+    statement.run(value, version.epoch, version.seq, quorum, timestampMs, checksum, key);
     this.#digest.replace(held, record);
     this.#rowSum = plus(held === null ? this.#rowSum : minus(this.#rowSum, held.checksum), checksum);
   }
 }
 
 function withChecksum(record: KvRecord): CheckedRecord {
-  const { key, value, version, need, timestampMs } = record;
-  return { key, value, version, need, timestampMs, checksum: checksumOf(record) };
+  const { key, value, version, quorum, timestampMs } = record;
+  return { key, value, version, quorum, timestampMs, checksum: checksumOf(record) };
 }
 
 function openFile(file: string, isChecked: boolean): DatabaseSync {

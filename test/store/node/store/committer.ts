@@ -19,7 +19,7 @@ function commitFive(store: Store, seq: number): Promise<unknown> {
     key: `key${(seq + i) % 10}`,
     value: JSON.stringify('x'.repeat(Number(valueBytes))),
     version: { epoch: 1, seq: seq + i },
-    need: 3,
+    quorum: 3,
     timestampMs: 0,
   }));
   const end = { epoch: 1, seq: seq + 5 };

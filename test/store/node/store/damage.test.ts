@@ -161,7 +161,7 @@ test('an older kvctl can write to the file in between, although it leaves the ch
   change(dataDir, `UPDATE node SET opening = 'of the older one', k_min = 1; UPDATE kv SET need = 3, timestamp_ms = 5 WHERE key = 'key1'`);
   const again = await open(dataDir);
   expect(again.position().kMin).toBe(1);
-  expect(again.get('key1')).toMatchObject({ need: 3, timestampMs: 5 });
+  expect(again.get('key1')).toMatchObject({ quorum: 3, timestampMs: 5 });
   await again.close();
   await (await open(dataDir)).close();
 });

@@ -97,7 +97,7 @@ export function version(seq: number, epoch = 1): Version {
 
 /** `value` is JSON text, or null for a tombstone. */
 export function record(key: string, at: Version, value: string | null = `"${key.length}-${at.seq}"`): KvRecord {
-  return { key, value, version: at, need: at.seq % 4, timestampMs: 1_700_000_000_000.5 + at.seq };
+  return { key, value, version: at, quorum: at.seq % 4, timestampMs: 1_700_000_000_000.5 + at.seq };
 }
 
 /** Of a node that has stored everything up to this version of its epoch. */

@@ -1,0 +1,530 @@
+/**
+ * One attempt of this node to become the leader of a new epoch. `turn` takes these steps, and each is durable before the next begins:
+ *
+ * 1. Pre-vote (phase `looking`, request `look`): ask the other nodes for their positions. This changes nothing, so an attempt that
+ *    cannot succeed is rejected here.
+ * 2. Vote (phase `fencing`, request `fence`): promise the epoch to this node itself, and then ask the others to promise it. A node
+ *    that has promised an epoch rejects all older leaders.
+ * 3. Gather (request `rows`): copy the rows that this node lacks from the nodes that voted. Raft elects a node with an up-to-date log
+ *    instead. That is impossible here, because followers receive writes in any order, so that each may have writes that the others lack.
+ * 4. Store the start of the epoch (phase `storing`). The node then leads, and the epoch is open once a majority has reached it.
+ *
+ * See docs/protocol.md, "Opening an epoch".
+ */
+import type { Ms } from '../../lib/units.ts';
+import { ElectionRequests } from './election-requests.ts';
+import type { Follower } from './follower.ts';
+import { Gathering } from './gathering.ts';
+import type { LeaderLimits, LeaderSettings } from './leader.ts';
+import type {
+  ElectionOptions,
+  FenceRequest,
+  Host,
+  NodeId,
+  NodePosition,
+  PeerResponse,
+  PositionRequest,
+  Rejection,
+  RowsRequest,
+  RowsResponse,
+} from './message.ts';
+import { DEFAULT_WRITE_QUORUM } from './quorum.ts';
+import type { OpenedEpoch, Position, QuorumSetting, RunningIdentity } from './record.ts';
+import {
+  type Assessment,
+  assess,
+  type CandidateInfo,
+  dataAtBootstrap,
+  findForeignNode,
+  foreignNodeObstacle,
+  isAhead,
+  missingAtBootstrap,
+  notOpen,
+  type Obstacle,
+  obstacleOfLeader,
+  obstacleOfRival,
+  obstacleTo,
+} from './responders.ts';
+import { extendHistory } from './rollback.ts';
+import { maxVersion, type Version } from './version.ts';
+
+/**
+ * If a majority has lost its data, the remaining nodes may not know the newest epoch. A forced leader then skips about this many epochs,
+ * because two leaders of the same epoch could not depose each other. The exact number is random, because the nodes may also have
+ * forgotten another forced leader.
+ */
+const SKIPPED_EPOCHS = 1_000;
+
+/** These rejections restart the pre-vote: the node has promised a newer epoch, or has restarted. */
+const RESTARTING_REJECTIONS: ReadonlySet<Rejection['code']> = new Set(['stale_epoch', 'wrong_incarnation'] as const);
+
+export interface CandidateConfig extends RunningIdentity {
+  /** The id for the lineage if this election bootstraps the cluster. */
+  readonly newLineage: string;
+  /** The cluster's quorum at its first start; null for the default. */
+  readonly quorum: number | null;
+  readonly limits: LeaderLimits;
+}
+
+export interface ElectionParts {
+  readonly config: CandidateConfig;
+  readonly purpose: ElectionOptions;
+  /** Holds the hard state and the position of this node. */
+  readonly follower: Follower;
+  readonly host: Host;
+  /** Called when the start of the epoch is durable here. The leader then replicates it to a majority. */
+  readonly onWon: (settings: LeaderSettings) => void;
+}
+
+/** The outcome of a successful election. */
+export interface WonEpoch {
+  readonly kMin: number | null;
+  /** Nothing up to this version is missing; see `OpenedEpoch`. */
+  readonly completeTo: Version;
+  readonly isForced: boolean;
+  readonly assessment: Assessment;
+}
+
+/** The outcome of the pre-vote so far. */
+type PreVoteResult =
+  /** The vote can begin. */
+  | { readonly t: 'go' }
+  | {
+      /** `stuck`: this node cannot lead unless something changes. `wait`: too few nodes have responded to decide that. */
+      readonly t: 'stuck' | 'wait';
+      readonly obstacle: Obstacle;
+      /** These nodes are polled again, because their positions may change. */
+      readonly askAgain: readonly NodePosition[];
+    };
+
+type ElectionRequest = PositionRequest | FenceRequest | RowsRequest;
+
+export class Election {
+  /** The names are those of the HTTP API. The file's header describes the phases. */
+  phase: 'looking' | 'fencing' | 'storing' = 'looking';
+  /** Why the election does not proceed, for people. */
+  waitingFor = 'not every node has answered yet';
+  /** True if this node gives up, because another one has reached a newer epoch or wins the tie-break. */
+  isOvertaken = false;
+  /** The newest epoch that this node has promised to itself, or is about to; 0 if there is none. */
+  promisedEpoch = 0;
+  /** Null until the epoch is won. */
+  won: WonEpoch | null = null;
+
+  readonly #parts: ElectionParts;
+  readonly #host: Host;
+  readonly #candidate: CandidateInfo;
+  readonly #others: readonly NodeId[];
+  readonly #lineage: string;
+  readonly #isBootstrap: boolean;
+  /** The responses to the pre-vote. */
+  readonly #positions = new Map<NodeId, NodePosition>();
+  readonly #gathering: Gathering;
+  readonly #requests = new ElectionRequests<ElectionRequest['t']>();
+  /**
+   * The node that is asked to lead instead; null if this node may still lead. This node may learn only after the vote that another one has
+   * reached a newer epoch. The voters then reject their old leader, so without a handover the cluster would stay without one.
+   */
+  #handoverTarget: NodeId | null = null;
+  #highestEpoch: number;
+  readonly #skippedEpochs: number;
+  #isAbandoned = false;
+
+  constructor(parts: ElectionParts) {
+    const { config, purpose, follower, host } = parts;
+    const { hard, position } = follower;
+    this.#parts = parts;
+    this.#host = host;
+    this.#gathering = new Gathering(follower, host);
+    this.#candidate = { nodeId: follower.nodeId, members: follower.members, purpose };
+    this.#others = this.#candidate.members.map((member) => member.id).filter((id) => id !== follower.nodeId);
+    this.#isBootstrap = position.watermark.epoch === 0 && purpose.reason === 'start';
+    this.#lineage = hard?.lineage ?? config.newLineage;
+    this.#highestEpoch = hard?.promisedEpoch ?? 0;
+    this.#skippedEpochs = purpose.isForced ? Math.round(SKIPPED_EPOCHS * host.jitter()) : 0;
+  }
+
+  /** Takes the next step. A step that writes to the store waits until the store is free. */
+  turn(now: Ms): void {
+    if (this.phase === 'looking') this.#turnPreVote(now);
+    else if (this.phase === 'fencing') this.#turnVote(now);
+  }
+
+  #turnPreVote(now: Ms): void {
+    const preVote = this.preVoteResult();
+    if (preVote.t === 'go' && this.#host.isStoreFree()) return this.#voteForSelf();
+    if (preVote.t !== 'go') {
+      this.waitingFor = preVote.obstacle.message;
+      this.isOvertaken = preVote.t === 'stuck' && this.#isSuperseded;
+      this.#requests.askAgain(preVote.askAgain, now);
+    }
+    this.#sendRequests(now);
+  }
+
+  #turnVote(now: Ms): void {
+    if (!this.#host.isStoreFree() || this.#gathering.storePages()) return;
+    const own = this.#ownPosition;
+    const isVoterAhead = this.#gathers && this.#gathering.positions().some((position) => isAhead(position, own));
+    if (isVoterAhead) {
+      this.#restartPreVote();
+    } else {
+      const result = this.result();
+      if (typeof result !== 'string') return this.#storeEpochStart(result);
+      this.waitingFor = result;
+    }
+    this.#sendRequests(now);
+  }
+
+  /** Gives up. A write to the store that is under way still becomes durable, but this node does not become the leader. */
+  abandon(): void {
+    this.#isAbandoned = true;
+  }
+
+  onResponse(request: number, response: PeerResponse, now: Ms): void {
+    const asked = this.#requests.take(request);
+    // Once the epoch is won, no response changes that.
+    if (asked === undefined || this.phase === 'storing') return;
+    const { node, kind } = asked;
+    if (response.t === 'standing') {
+      this.#highestEpoch = Math.max(this.#highestEpoch, response.promisedEpoch);
+      this.#requests.onResponse(node);
+      if (kind === 'look') this.#onPreVote(node, response, now);
+      else this.#onVote(node, response, now);
+    } else if (response.t === 'rows') {
+      this.#requests.onResponse(node);
+      this.#onRows(node, response);
+    } else {
+      this.#requests.onFailure(node, now);
+      if (response.t !== 'refused') return;
+      this.#highestEpoch = Math.max(this.#highestEpoch, response.epoch);
+      if (kind !== 'look' && RESTARTING_REJECTIONS.has(response.code)) this.#restartPreVote();
+    }
+  }
+
+  #onPreVote(node: NodeId, position: NodePosition, now: Ms): void {
+    this.#positions.set(node, position);
+    this.#chooseHandoverTarget(now);
+  }
+
+  #onVote(node: NodeId, position: NodePosition, now: Ms): void {
+    // The node may have promised an earlier attempt instead, or it is blank and has promised nothing.
+    const isGranted = position.promisedEpoch === this.promisedEpoch && position.promisedTo === this.#candidate.nodeId;
+    if (isGranted) this.#gathering.addPromise(node, position, this.#isSource(position) ? this.#ownPosition.watermark : null);
+    else this.#requests.onFailure(node, now);
+  }
+
+  #onRows(node: NodeId, response: RowsResponse): void {
+    // A node that has restarted since its vote may hold less than it reported then.
+    const startAtVote = this.#gathering.promisedBy(node)?.position.start;
+    const hasRestarted = startAtVote !== undefined && response.start !== undefined && response.start !== startAtVote;
+    if (hasRestarted) this.#restartPreVote();
+    else this.#gathering.addPage(node, response);
+  }
+
+  onFailure(request: number, now: Ms): void {
+    const asked = this.#requests.take(request);
+    // Once the epoch is won, no response changes that.
+    if (asked === undefined || this.phase === 'storing') return;
+    this.#requests.onFailure(asked.node, now);
+    if (asked.kind !== 'look') return;
+    this.#positions.delete(asked.node);
+    this.#chooseHandoverTarget(now);
+  }
+
+  wakeAt(now: Ms): Ms {
+    let at = Number.POSITIVE_INFINITY;
+    if (this.phase === 'storing') return at;
+    for (const node of this.#others) {
+      const isWaitedFor = this.phase === 'looking' ? this.#needsPosition(node) : this.#gathering.promisedBy(node)?.cursor !== null;
+      if (isWaitedFor) at = Math.min(at, this.#requests.nextAt(node, now));
+    }
+    return at;
+  }
+
+  /** Returns the epoch for which this node campaigns. */
+  get epoch(): number {
+    if (this.phase !== 'looking') return this.promisedEpoch;
+    const skipped = this.assessment.needsRefill ? this.#skippedEpochs : 0;
+    return Math.max(this.#highestEpoch, this.#ownPosition.promisedEpoch) + 1 + skipped;
+  }
+
+  /** Returns the cluster's quorum for the epoch: the one that is in force, unless an operator asked for another one. */
+  get quorum(): QuorumSetting {
+    const { config, purpose } = this.#parts;
+    const { quorum: known, kMin } = this.assessment;
+    if (purpose.quorum === null && known !== null) return known;
+    // Data of an older kvctl have no quorum yet. The environment then still has the one in force.
+    const quorum = purpose.quorum ?? config.quorum ?? kMin ?? DEFAULT_WRITE_QUORUM;
+    return { quorum: Math.min(quorum, this.#others.length), setAt: { epoch: this.epoch, seq: 0 } };
+  }
+
+  /** Returns the number of rows that this node took over from others. */
+  get recovered(): number {
+    return this.#gathering.recovered;
+  }
+
+  /** Returns true if other nodes may have promised an epoch to this one. */
+  get hasFenced(): boolean {
+    return this.promisedEpoch > 0;
+  }
+
+  /** Returns what is known of the other nodes or, once the epoch is won, of those that promised it. */
+  get assessment(): Assessment {
+    return this.won?.assessment ?? this.#assess(this.#positions);
+  }
+
+  /**
+   * Returns what this node can do next, according to the pre-vote.
+   * @param hasTimedOut true if the requester waits no longer, so that nodes without a response count as missing
+   */
+  preVoteResult(hasTimedOut = false): PreVoteResult {
+    const positions = [...this.#positions.values()];
+    if (this.#isBootstrap) {
+      const held = dataAtBootstrap(this.#lineage, positions);
+      const obstacle = held ?? missingAtBootstrap(this.#others, this.#positions);
+      return obstacle === null ? { t: 'go' } : { t: 'wait', obstacle, askAgain: held === null ? [] : positions };
+    }
+    if (this.#handoverTarget !== null) {
+      const why = `${this.#handoverTarget} reached an epoch that this node did not, and is asked to lead`;
+      return { t: 'wait', obstacle: notOpen(why), askAgain: [] };
+    }
+    const obstacle = this.#obstacle(positions);
+    const haveAllResponded = hasTimedOut || this.#haveRespondedOrFailed(this.#others, this.#positions);
+    if (obstacle === null)
+      return haveAllResponded || this.#needsOnlyMajority || !this.#waitsForAllNodes
+        ? { t: 'go' }
+        : { t: 'wait', obstacle: notOpen(this.waitingFor), askAgain: [] };
+    if (!haveAllResponded && !this.#isSuperseded) return { t: 'wait', obstacle, askAgain: [] };
+    if (this.#isContested && this.#candidate.purpose.reason !== 'start') return { t: 'wait', obstacle, askAgain: positions };
+    // A blank node may still be filled by its last leader, and a node of another cluster be replaced.
+    return { t: 'stuck', obstacle, askAgain: positions.filter(({ isBlank, lineage }) => isBlank || lineage !== this.#lineage) };
+  }
+
+  /** Returns the outcome if the votes and the gathered rows are enough to win. Otherwise returns what is missing, for people. */
+  result(): WonEpoch | string {
+    const { purpose } = this.#candidate;
+    // A node counts only when all its rows are here.
+    const complete = this.#gathering.completePositions();
+    const assessment = this.#assess(complete);
+    const obstacle = this.#isBootstrap
+      ? missingAtBootstrap(this.#others, complete)
+      : obstacleTo(this.#candidate, this.#ownPosition, assessment, `promised epoch ${this.promisedEpoch} and handed over what they hold`);
+    if (obstacle !== null) return obstacle.message;
+    const isEnough = this.#haveRespondedOrFailed(this.#awaitedNodes(assessment), complete);
+    if (!isEnough) return `missing: ${assessment.missing.join(', ')}`;
+    const sources = this.#gathers ? assessment.sources.flatMap((node) => complete.get(node) ?? []) : [];
+    const completeTo = sources.reduce((newest, { watermark }) => maxVersion(newest, watermark), this.#ownPosition.watermark);
+    const isForced = purpose.isForced && (!assessment.isLossless || !purpose.gathers || assessment.needsRefill);
+    return { kMin: assessment.kMin, completeTo, isForced, assessment };
+  }
+
+  /** Promises the next epoch to this node itself. Only then are the others asked for their promises. */
+  #voteForSelf(): void {
+    const { config, follower } = this.#parts;
+    const { nodeId, members } = this.#candidate;
+    if (this.#candidate.purpose.reason === 'failover' && !this.hasFenced) {
+      const data = { epoch: this.epoch, missing: this.assessment.missing };
+      this.#host.emit({ t: 'note', level: 'warn', event: 'takes over by itself', data });
+    }
+    this.promisedEpoch = this.epoch;
+    this.phase = 'fencing';
+    // Promises for another epoch do not count for this one.
+    this.#gathering.clear();
+    this.#requests.resetForVote();
+    const promise = { promisedEpoch: this.promisedEpoch, promisedTo: nodeId, blank: false };
+    const state = { lineage: this.#lineage, nodeId, incarnation: config.incarnation, members, ...promise };
+    this.#host.saveHard(state, () => follower.hardStateSaved(state));
+  }
+
+  /** Stores the start of the epoch. The leader sends nothing before that is durable. */
+  #storeEpochStart(won: WonEpoch): void {
+    this.won = won;
+    this.phase = 'storing';
+    this.waitingFor = 'the local store takes the opening of the epoch';
+    const { follower, onWon } = this.#parts;
+    const { nodeId } = follower;
+    const { position, newest, peers } = follower;
+    const { quorum } = this;
+    const kMin = won.kMin ?? quorum.quorum;
+    const head: Version = { epoch: this.promisedEpoch, seq: maxVersion(newest, position.watermark).seq };
+    const { completeTo, isForced, assessment } = won;
+    const certainForQuorum = this.#candidate.purpose.gathers ? assessment.certainForQuorum : this.#candidate.members.length;
+    const opening: OpenedEpoch = { epoch: head.epoch, leader: nodeId, seq: head.seq, completeTo, isForced, certainForQuorum };
+    const opened: Position = {
+      watermark: head,
+      cursor: head,
+      movedInEpoch: head.epoch,
+      quorum,
+      kMin: Math.min(quorum.quorum, kMin),
+      history: extendHistory(position.history, opening),
+      changes: this.#highestKnownChanges + 1,
+      peers,
+    };
+    follower.persist({ records: [], position: opened }, () => {
+      if (!this.#isAbandoned) onWon({ nodeId, quorum, kMin });
+    });
+  }
+
+  /** Sends a request to each node that may be asked now. */
+  #sendRequests(now: Ms): void {
+    for (const node of this.#others) {
+      if (!this.#requests.mayAsk(node, now)) continue;
+      const promised = this.#gathering.promisedBy(node);
+      if (this.phase === 'looking') {
+        if (!this.#needsPosition(node)) continue;
+        this.#send(node, {
+          t: 'look',
+          from: this.#candidate.nodeId,
+          isHandover: node === this.#handoverTarget,
+          ...(this.#candidate.purpose.reason === 'failover' && { isSuccessor: true }),
+        });
+      } else if (promised === undefined) this.#send(node, this.#fenceFor(node));
+      else if (promised.cursor !== null) this.#send(node, this.#rowsSince(promised.cursor, promised.position));
+    }
+  }
+
+  #send(node: NodeId, message: ElectionRequest): void {
+    this.#requests.onSent(this.#host.send(node, message), node, message.t);
+  }
+
+  #fenceFor(node: NodeId): FenceRequest {
+    const { nodeId, members } = this.#candidate;
+    const known = this.#positions.get(node);
+    return {
+      t: 'fence',
+      from: nodeId,
+      lineage: this.#lineage,
+      epoch: this.promisedEpoch,
+      incarnation: this.#isBootstrap ? (known?.incarnation ?? null) : null,
+      start: known?.start ?? null,
+      members,
+      peers: this.#parts.follower.peers,
+      isBirth: this.#isBootstrap,
+      ...(this.#refillsBlankNodes && { refills: true }),
+    };
+  }
+
+  #rowsSince(since: Version, { incarnation }: NodePosition): RowsRequest {
+    const { pageRows: limit, batchBytes: maxBytes } = this.#parts.config.limits;
+    return {
+      t: 'rows',
+      from: this.#candidate.nodeId,
+      lineage: this.#lineage,
+      epoch: this.promisedEpoch,
+      incarnation,
+      since,
+      limit,
+      maxBytes,
+    };
+  }
+
+  /** Discards all responses, because some nodes may have another position now. */
+  #restartPreVote(): void {
+    this.phase = 'looking';
+    this.#gathering.clear();
+    this.#positions.clear();
+    this.#requests.resetForPreVote();
+  }
+
+  /** Prefers the leader of the newest epoch, which has every write. The handover request is repeated until another candidate takes over. */
+  #chooseHandoverTarget(now: Ms): void {
+    const own = this.#ownPosition;
+    const ahead = [...this.#positions.values()].filter((each) => isAhead(each, own) && each.watermark.epoch < own.promisedEpoch);
+    const blocksOthers = own.promisedTo === this.#candidate.nodeId && ahead.length > 0;
+    const [best] = ahead.sort((a, b) => b.watermark.epoch - a.watermark.epoch || b.ledEpoch - a.ledEpoch);
+    const target = blocksOthers && best !== undefined ? best : null;
+    // A new target is asked at once.
+    if (target !== null) this.#requests.askAgain([target], now, target.node === this.#handoverTarget ? undefined : 0);
+    this.#handoverTarget = target?.node ?? null;
+  }
+
+  /** True if the pre-vote waits for a response or a failure from every node, because each response makes the change of leader safer. */
+  get #waitsForAllNodes(): boolean {
+    const { reason } = this.#candidate.purpose;
+    return reason === 'start' || reason === 'operator';
+  }
+
+  get #ownPosition(): NodePosition {
+    return this.#parts.follower.nodePosition();
+  }
+
+  #assess(positions: ReadonlyMap<NodeId, NodePosition>): Assessment {
+    return assess(this.#ownPosition, [...positions.values()], this.#candidate.members);
+  }
+
+  /** Returns the nodes to wait for even if the votes of the others are enough. The wait for a node ends when a request to it fails. */
+  #awaitedNodes({ certainForQuorum, losslessForQuorum }: Assessment): NodeId[] {
+    const promised = this.#gathering.positions().map(({ node }) => node);
+    // The old leader is fenced, so the cluster accepts no writes now. Therefore, do not wait again for a node that missed the pre-vote.
+    if (this.#waitsForAllNodes && !this.#needsOnlyMajority) return [...this.#positions.keys(), ...promised];
+    // A voter that has restarted may have lost the end of its log undetected, so the rows of all other voters are needed, too.
+    // A node whose disk hangs cannot vote, and so cannot delay the election here.
+    return certainForQuorum > losslessForQuorum ? promised : [];
+  }
+
+  /** Returns the highest `Position.changes` that any node remembers of this one. The new epoch starts above it, so that this node no longer counts as outdated. */
+  get #highestKnownChanges(): number {
+    const own = this.#ownPosition;
+    const known = [own, ...this.#positions.values(), ...this.#gathering.positions()].flatMap(({ peers }) => peers.get(own.node) ?? []);
+    return Math.max(own.changes, ...known.map(({ incarnation, changes }) => (incarnation === own.incarnation ? changes : 0)));
+  }
+
+  /** Returns true if the node's rows are gathered. An outdated node is blank once it promises, but still has the rows of its epoch. */
+  #isSource(promised: NodePosition): boolean {
+    const held = promised.isBlank ? this.#positions.get(promised.node) : promised;
+    return this.#gathers && held?.isBlank === false && held.watermark.epoch === this.#ownPosition.watermark.epoch;
+  }
+
+  /** True if this node bootstraps the cluster, or was the leader when it stopped. It has every write, so it waits for no optional node. */
+  get #needsOnlyMajority(): boolean {
+    const { ledEpoch, watermark } = this.#ownPosition;
+    return this.#isBootstrap || (this.#candidate.purpose.reason === 'start' && ledEpoch === watermark.epoch);
+  }
+
+  /** Returns true if an operator forces this node to lead, although a majority has lost its data. */
+  get #refillsBlankNodes(): boolean {
+    return this.#candidate.purpose.isForced && this.#assess(this.#positions).needsRefill;
+  }
+
+  /** Returns true if other nodes may have rows that this one lacks. */
+  get #gathers(): boolean {
+    return !this.#isBootstrap && this.#candidate.purpose.gathers;
+  }
+
+  /** Returns why this node cannot win, according to the pre-vote; null if it can. */
+  #obstacle(positions: readonly NodePosition[]): Obstacle | null {
+    const own = this.#ownPosition;
+    if (own.isBlank) return notOpen(`${own.node} is blank: it holds nothing that counts, so promote another node`);
+    const stranger = findForeignNode(this.#lineage, positions);
+    if (stranger !== undefined) return foreignNodeObstacle(stranger, this.#lineage);
+    const obstacle = obstacleTo(this.#candidate, own, this.assessment, 'answer');
+    if (obstacle !== null || this.#candidate.purpose.reason !== 'failover') return obstacle;
+    // After the vote has begun, the voters reject their old leader, so only a rival candidate can stop this one.
+    return this.hasFenced ? obstacleOfRival(this.#candidate, positions, this.promisedEpoch) : obstacleOfLeader(this.#candidate, positions);
+  }
+
+  /** Returns true if no operator waits for this node to lead, and another one has reached a newer epoch or wins the tie-break. */
+  get #isSuperseded(): boolean {
+    const { reason } = this.#candidate.purpose;
+    const positions = [...this.#positions.values()];
+    const own = this.#ownPosition;
+    if (reason === 'failover') return this.hasFenced && obstacleOfRival(this.#candidate, positions, this.promisedEpoch) !== null;
+    return reason === 'start' && positions.some((each) => isAhead(each, own));
+  }
+
+  /** Returns true if another candidate is about to lead nodes that are ahead of this one, so that it is not known yet who leads. */
+  get #isContested(): boolean {
+    const { reached } = this.assessment;
+    const isRival = ({ promisedEpoch, promisedTo }: NodePosition) => promisedEpoch > reached && promisedTo !== this.#candidate.nodeId;
+    return reached > this.#ownPosition.watermark.epoch && [...this.#positions.values()].some(isRival);
+  }
+
+  /** Returns true if each of the nodes has responded, or its last request has failed. */
+  #haveRespondedOrFailed(nodes: readonly NodeId[], responded: ReadonlyMap<NodeId, NodePosition>): boolean {
+    return nodes.every((node) => responded.has(node) || this.#requests.hasFailed(node));
+  }
+
+  #needsPosition(node: NodeId): boolean {
+    return !this.#positions.has(node) || this.#requests.mustAskAgain(node);
+  }
+}
