@@ -10,6 +10,7 @@ import { parseSpec } from '../../src/cluster/spec/spec.ts';
 import { clusterPaths } from '../../src/cluster/state/paths.ts';
 import { type ClusterState, listNames } from '../../src/cluster/state/state-file.ts';
 import { thisMachine } from '../../src/io/process.ts';
+import { claimPorts } from '../support/port-claims.ts';
 
 /** Creates a state directory. At the end of the test every cluster in it is stopped. */
 export function makeHome(): string {
@@ -40,26 +41,19 @@ export function stateOf(name: string, home: string): ClusterState {
   };
 }
 
-/** Returns the first and the last port that tests may take. The default ones are below those that the system gives to outgoing connections. */
-function portRange(text = process.env['KVCTL_TEST_PORTS'] ?? '10000-29999'): readonly [first: number, last: number] {
-  const [, first, last] = (/^(\d+)-(\d+)$/.exec(text) ?? []).map(Number);
-  if (first === undefined || last === undefined || first < 1 || last > 65_535 || last - first < 99) {
-    throw new Error(`KVCTL_TEST_PORTS: expected at least a hundred ports, like 20000-21999, got ${JSON.stringify(text)}`);
-  }
-  return [first, last];
-}
-
-/** Returns the first of `count` consecutive free ports. They are chosen at random, because test files run at the same time. */
+/**
+ * Returns the first of `count` consecutive free ports. No other test of this run gets them until all ports of the range have been
+ * handed out, so they stay free while a node restarts.
+ */
 export async function freePorts(count: number): Promise<number> {
-  const [first, last] = portRange();
   for (let attempt = 0; attempt < 100; attempt += 1) {
-    const base = first + Math.floor(Math.random() * (last - first + 2 - count));
+    const base = claimPorts(count);
     const servers = await Promise.all(Array.from({ length: count }, (_, index) => listen(base + index)));
     const isFree = servers.every((server) => server !== null);
     await Promise.all(servers.map((server) => server?.close()));
     if (isFree) return base;
   }
-  throw new Error(`found no ${count} free ports beside each other in ${first}-${last}`);
+  throw new Error(`found no ${count} consecutive free ports`);
 }
 
 /** Keeps a port in use until the test ends. */

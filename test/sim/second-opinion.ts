@@ -26,7 +26,7 @@ export function askJudge(ops: readonly RegisterOp[]): RegisterMistake | null {
 function ask(ops: readonly RegisterOp[], judge: 'zones' | 'linearizability'): RegisterMistake | null {
   if (!ops.some(({ f }) => f === 'read')) return null;
   const events = ops.flatMap(eventsOf).sort((a, b) => (a.time ?? 0) - (b.time ?? 0));
-  const history = parseHistory(events.map(formatEvent));
+  const history = parseHistory(events.map((event) => formatEvent(event).trimEnd()));
   assert(history.ok, `a history of the simulator is one: ${history.ok ? '' : history.message}`);
   const { violations, verdict, why } = judgeHistory(history.value, { only: [judge] });
   const [violation] = violations;

@@ -45,7 +45,7 @@ export interface PortOptions {
  * free for every program, and the node cannot start again while another program has it.
  */
 export function seldomUsedPort(): number {
-  return 10_000 + Math.floor(Math.random() * 19_000);
+  return 20_000 + Math.floor(Math.random() * 12_000);
 }
 
 /**

@@ -18,7 +18,7 @@ export const FAILOVER_MUTANTS: readonly Mutant[] = [
   ),
   mutant('a leader without responses does not report it', Leader.prototype, 'replicate', function (right, ...args) {
     // Its followers would have to answer for it to know.
-    for (const link of this.links) link.heardAt = Number.POSITIVE_INFINITY;
+    for (const link of this.links) link.lastContactAt = Number.POSITIVE_INFINITY;
     return right(...args);
   }),
   mutant(

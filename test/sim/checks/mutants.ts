@@ -159,7 +159,7 @@ export const MUTANTS: readonly Mutant[] = [
     }),
   ),
   mutant('another incarnation is not forgotten', Link.prototype, 'reset', function (_right, request: number, now: number) {
-    this.failed(request, now);
+    this.onFailure(request, now);
   }),
   mutant('a read sees what is pending', PendingWrites.prototype, 'committed', (_right, _key, then) => then(undefined)),
   mutant('a write that expects a version forgets what is pending', PendingWrites.prototype, 'newest', () => undefined),
