@@ -6,6 +6,10 @@
 //   'store:types'      only its types (`import type`)
 //   'store/api'        one part of a module, or one file
 // A part with a row of its own follows only that row, and may also import from its own module only what the row names.
+//
+// The README.md of each module adds two rules: which of its files other modules may import, and the order of its directories.
+import { readFileSync } from 'node:fs';
+
 /** @type {Record<string, string[]>} */
 const TABLE = {
   lib: [],
@@ -145,10 +149,42 @@ function rulesOf(row) {
   ];
 }
 
+/**
+ * Returns the rules that the README of a module states.
+ * @param {string} name
+ * @returns {import('dependency-cruiser').IForbiddenRuleType[]}
+ */
+function readmeRules(name) {
+  const readme = `src/${name}/README.md`;
+  const text = readFileSync(new URL(readme, import.meta.url), 'utf8');
+  /** @param {string} part */
+  const patternsIn = (part) => [...part.matchAll(/`([^`]+)`/g)].map(([, path]) => `^src/${name}/${path}`);
+  const [, exported] = /^Other modules may import (.+)$/m.exec(text) ?? [];
+  if (exported === undefined) throw new Error(`${readme} needs a line that begins with "Other modules may import"`);
+  const interfaceRule = {
+    name: `interface-of-${name}`,
+    comment: `${readme} lists the files that other modules may import`,
+    severity,
+    from: { path: '^src/', pathNot: [pattern(name), '^src/commands[.]ts$'] },
+    to: { path: pattern(name), pathNot: exported === 'every file.' ? [pattern(name)] : ['^$', ...patternsIn(exported)] },
+  };
+  const isLayered = text.includes('Each directory imports values only from those above it.');
+  const layers = isLayered ? patternsIn((text.match(/^\| `[^`]+\/`/gm) ?? []).join('\n')) : [];
+  const layerRules = layers.slice(0, -1).map((layer, index) => ({
+    name: `order-of-${name}`,
+    comment: `A directory imports values only from those above it in ${readme}`,
+    severity,
+    from: { path: layer },
+    to: { path: layers.slice(index + 1), dependencyTypesNot: TYPE_ONLY },
+  }));
+  return [interfaceRule, ...layerRules];
+}
+
 /** @type {import('dependency-cruiser').IConfiguration} */
 export default {
   forbidden: [
     ...Object.keys(TABLE).flatMap(rulesOf),
+    ...modules.flatMap(readmeRules),
     {
       name: 'a-module-without-a-row',
       comment: 'Every directory of src/ needs a row in the table of .dependency-cruiser.mjs',

@@ -6,7 +6,7 @@
  *   export function describe(command: Command): void {
  *     command
  *       .argument('<key>', 'the key')
- *       .option('--timeout <duration>', 'timeout, for example 2s', duration) // options.ts has the parsers
+ *       .option('--timeout <duration>', 'timeout, for example 2s', duration) // options/parsers.ts has the parsers
  *       .addHelpText('after', examples('kvctl put greeting hello'));
  *   }
  *

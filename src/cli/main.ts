@@ -72,7 +72,7 @@ function typedProgram(): string {
   return process.env['npm_config_user_agent'] === undefined ? 'kvctl' : 'npx kvctl';
 }
 
-/** Tries again if the first attempt failed because nodes of an older kvctl have lost their files (older-nodes.ts). */
+/** Tries again if the first attempt failed because nodes of an older kvctl have lost their files (cluster/lifecycle/restart-after-upgrade.ts). */
 async function afterUpgrade(
   error: unknown,
   { clusterName, remote, out, signal }: Context,
@@ -99,7 +99,7 @@ async function printCandidates(words: readonly string[], commands: CommandTable)
   process.stdout.write(lines.join(''));
 }
 
-/** output.ts is imported here and not above, because help does not need it and should be fast. */
+/** output/output.ts is imported here and not above, because help does not need it and should be fast. */
 async function createContext(program: Command, entry: CommandEntry, interrupts: Interrupts): Promise<Context> {
   const { Output } = await import('./output/output.ts');
   const globals = program.opts<GlobalOptions>();

@@ -1,6 +1,6 @@
 /**
  * What is particular to a database that kvctl can start and measure, as data. Each directory here has one such record, which
- * records.ts lists. Commands, plans, reports and pages ask it and compare no names.
+ * descriptors.ts lists. Commands, plans, reports and pages ask it and compare no names.
  */
 import type { Ms } from '../lib/units.ts';
 import type { EngineName } from '../store/api/store.ts';

@@ -1,4 +1,4 @@
-/** The code of a database. records.ts has its data. */
+/** The code of a database. descriptors.ts has its data. */
 import type { Address } from './address.ts';
 import type { ApplicationAccess } from './application.ts';
 import type { Engine, EngineOptions } from './engine.ts';

@@ -1,6 +1,6 @@
 /**
  * What differs between the stores of a cluster: kvctl's own nodes, and databases. A further database is a directory here, its
- * name in `ENGINES`, and a line each in records.ts and modules.ts.
+ * name in `ENGINES`, and a line each in descriptors.ts and modules.ts.
  */
 import { type DatabaseName, type EngineName, MEASURED_DATABASES, type MeasuredStore } from '../store/api/store.ts';
 import type { DatabaseDescriptor, MeasuredDescriptor, StoreTraits } from './descriptor.ts';

@@ -37,8 +37,8 @@ test('a learner of etcd does not count for the majority', async (ctx) => {
   const { members } = await etcd.ask<{ members: readonly object[] }>('cluster/member/add', learner);
   expect(members).toHaveLength(4);
 
-  const { stdout } = await home.kvctl(['bench', '--database', `etcd://127.0.0.1:${etcd.ports[0]}`, '--writes', '5', '-o', 'json']);
+  const { stdout, stderr } = await home.kvctl(['bench', '--database', `http://127.0.0.1:${etcd.ports[0]}`, '--writes', '5', '-o', 'json']);
   // With four voters, a write would wait for two followers.
-  expect(JSON.parse(stdout).results).toMatchObject([{ quorum: 1, successes: 5 }]);
+  expect(JSON.parse(stdout).results, stderr).toMatchObject([{ quorum: 1, successes: 5 }]);
   expect(JSON.parse(stdout).database.replicas).toHaveLength(2);
 });

@@ -1,4 +1,4 @@
-/** Adds to the result of a run what it answers about the write quorum: it makes the plain data of answer.ts from rows and requests. */
+/** Adds to the result of a run what it answers about the write quorum: it makes the plain data of quorum-tradeoffs.ts from rows and requests. */
 
 import { descriptorOf, traitsOf } from '../../databases/traits.ts';
 import { survivedFailures } from '../../lib/majority.ts';
@@ -57,7 +57,7 @@ function costOf({ quorum, verdict, row_locks_ms: locksMs = 0 }: QuorumResult, sa
   return {
     quorum,
     latencies: Array.from(writes, (write) => (write?.ok ? latencyOf(write) : null)),
-    // Waiting for a row lock does not count as a cost of the machine: it grows with the delays (row-locks.ts).
+    // Waiting for a row lock does not count as a cost of the machine: it grows with the delays (stats/row-locks.ts).
     waits: Array.from(writes, (write) => (write?.ok && write.floorMs !== null ? write.floorMs + locksMs : null)),
     isUnreliable: verdict !== 'ok',
   };

@@ -1,4 +1,4 @@
-/** What only one kind of run measures: stale reads, durability, chaos, an existing database, and the user's own program. See result.ts. */
+/** What only one kind of run measures: stale reads, durability, chaos, an existing database, and the user's own program. See result-schema.ts. */
 import { z } from 'zod';
 import { topologySchema } from '../../databases/advice/topology.ts';
 import type { Judgement } from '../../history/judgement.ts';
@@ -137,7 +137,7 @@ export const databaseSchema = z.object({
   forecast: z.array(count),
   /** Medians of the quorums that were computed from the writes of quorum 0 and also measured. */
   compared: z.array(z.object({ quorum: count, forecast_ms: number, waited_ms: number })),
-  /** How much longer a write takes on average because writers share rows (row-locks.ts); absent without row locks. */
+  /** How much longer a write takes on average because writers share rows (stats/row-locks.ts); absent without row locks. */
   row_locks: z.object({ writers: count, keys: count, waits: z.array(z.object({ quorum: count, wait_ms: number })) }).optional(),
   /** PostgreSQL as it is set, by its levels of `synchronous_commit`. */
   commit_levels: z.array(
@@ -187,7 +187,7 @@ export const labSchema = z.object({
       writes: z.array(z.object({ ok: z.boolean(), latency_ms: number, stored_on: z.array(z.string()).nullable() })),
     })
     .optional(),
-  /** Writes that looked for the cause of `differences` (lab/cause-experiment.ts); absent if there were none. */
+  /** Writes that looked for the cause of `differences` (testbeds/program/cause-experiment.ts); absent if there were none. */
   experiments: z
     .array(
       z.object({

@@ -1,6 +1,6 @@
 /**
  * The metrics of a measured row: their names in CSV files and thresholds, and their columns on the screen. A new metric is added
- * here and to the schema in result.ts.
+ * here and to the schema in result-schema.ts.
  */
 
 import type { ParityTotals } from '../../cluster/model/parity-schema.ts';

@@ -48,7 +48,7 @@ type JudgedRow = Pick<
  * with the same fault have the same reason. `changes` are reasons from outside the row.
  */
 export function judgeRow(row: JudgedRow, changes: readonly string[] = []): Pick<QuorumResult, 'verdict' | 'reasons'> {
-  // That every write fails is a clear result. Whether it should be so is a question of the scenario (conclusion.ts).
+  // That every write fails is a clear result. Whether it should be so is a question of the scenario (run-verdict.ts).
   if (row.requests > 0 && row.successes === 0) return { verdict: changes.length === 0 ? 'ok' : 'inconclusive', reasons: [...changes] };
   const { quorum, requests, successes, fails, dropped, model_ms, overhead_ms, row_locks_ms = 0, generator_busy, leader_busy } = row;
   // Waiting for a lock does not count as a cost of the machine: it grows with the delays. Quorum 0 waits for no follower.

@@ -1,4 +1,4 @@
-/** The tables of a run's document: their rows, what other quorums would have cost, and which quorum to choose. See result.ts. */
+/** The tables of a run's document: their rows, what other quorums would have cost, and which quorum to choose. See result-schema.ts. */
 import { z } from 'zod';
 import { parityRowSchema, parityTotalsSchema } from '../../cluster/model/parity-schema.ts';
 import { adviceSchema } from '../../databases/advice/topology.ts';
@@ -56,7 +56,7 @@ const row = reads.extend({
   floor_ms: maybe,
   /** Latency minus that smallest possible latency, write by write; null with simulated loss. */
   overhead_ms: z.object({ mean: number, p99: number }).nullable(),
-  /** How much of the overhead is waiting for other writes of the same key, by the model of row-locks.ts; absent without row locks. */
+  /** How much of the overhead is waiting for other writes of the same key, by the model of stats/row-locks.ts; absent without row locks. */
   row_locks_ms: number.optional(),
   /** From the admission of a write to a follower's acknowledgement, of all followers, late ones too. */
   replication_ms: z.object({ mean: number, median: number, p95: number, p99: number }).nullable(),

@@ -1,4 +1,4 @@
-/** The tables of `kvctl compare`, and the sentences that it ends with. measure/compare.ts decides what counts as a change. */
+/** The tables of `kvctl compare`, and the sentences that it ends with. measure/compare-runs.ts decides what counts as a change. */
 import { capitalised, count, list } from '../../lib/text.ts';
 import type { FollowerCounts, ParityChange } from '../measure/compare-parity.ts';
 import { type Change, nameOfFigure } from '../measure/compare-runs.ts';

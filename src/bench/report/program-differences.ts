@@ -1,6 +1,6 @@
 /**
  * Explains why followers of the user's own program stay different from its leader. A cause is named only if an experiment observed it
- * (lab/cause-experiment.ts). Otherwise the possible causes are listed.
+ * (testbeds/program/cause-experiment.ts). Otherwise the possible causes are listed.
  */
 import { capitalised, visible } from '../../lib/text.ts';
 import type { LabResult, QuorumResult } from '../measure/result-schema.ts';

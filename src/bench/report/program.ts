@@ -1,6 +1,6 @@
 /**
- * The parts of a report that only the user's own program has: its headline, its settings and the method. lab-latency.ts and
- * lab-differences.ts explain what was measured.
+ * The parts of a report that only the user's own program has: its headline, its settings and the method. program-latency.ts and
+ * program-differences.ts explain what was measured.
  */
 import { capitalised, count, list, shellWord, visible } from '../../lib/text.ts';
 import { labCurveOf } from '../measure/program-curve.ts';

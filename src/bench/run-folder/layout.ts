@@ -1,6 +1,6 @@
 /**
  * Writes the directory of a run, `runs/<time>-<name>/`. It is created, and tested to be writable, before the run begins, so that no
- * results are lost for want of a place. saved-run.ts reads it again.
+ * results are lost for want of a place. reader.ts reads it again.
  *
  * Whenever the process dies, each file is either complete or absent. Only the NDJSON files grow line by line.
  */

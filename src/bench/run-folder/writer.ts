@@ -1,5 +1,5 @@
 /**
- * Writes the run folder: created before the run, extended after each step, and completed with the outcome. run-directory.ts
+ * Writes the run folder: created before the run, extended after each step, and completed with the outcome. layout.ts
  * describes its files.
  */
 

@@ -9,7 +9,7 @@ import { list } from '../../lib/text.ts';
 import { type LoadedScenario, loadScenario } from './loader.ts';
 
 const DIRECTORY = 'scenarios';
-/** More than the longest text that is parsed (scenario/source.ts), whose message tells how long that is. */
+/** More than the longest text that is parsed (overrides.ts), whose message tells how long that is. */
 const MAX_BYTES = 2 ** 20;
 /** The JSON schema with which editors complete and check scenario files. */
 export const SCENARIO_SCHEMA = join(packageRoot, DIRECTORY, 'scenario.schema.json');

@@ -16,6 +16,7 @@ import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { count } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
+import { temporaryName } from '../experiment/temporary-name.ts';
 import { usage } from '../options/parsers.ts';
 import { clusterOf } from '../target.ts';
 
@@ -67,11 +68,6 @@ async function restoreFirst({ out }: Context, cluster: Cluster): Promise<void> {
   const failures = await restoreAfterKilled(cluster);
   if (failures?.length === 0) out.note('restored the settings that a killed `kvctl bench` had left');
   for (const failure of failures ?? []) out.warn(failure);
-}
-
-/** The process id keeps two runs at the same time apart, and `kvctl ls` shows to whom the cluster belongs. */
-export function temporaryName(command: string): string {
-  return `${command}-${process.pid}`;
 }
 
 /** Returns the selected cluster if it runs, or the one elsewhere; null if a cluster has to be made. */

@@ -24,7 +24,7 @@ export async function run(context: Context, _options: object, shell: Shell): Pro
   context.out.result({ table: () => SCRIPTS[shell], json: { shell, script: SCRIPTS[shell] }, content: 'value' });
 }
 
-/** bash splits words at `=`, which candidates.ts takes into account. `:files` asks the shell to complete file names. bash 3.2 of macOS has no `compopt`. */
+/** bash splits words at `=`, which completion.ts takes into account. `:files` asks the shell to complete file names. bash 3.2 of macOS has no `compopt`. */
 const BASH = `\
 # kvctl completion for bash
 _kvctl() {

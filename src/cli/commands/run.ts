@@ -5,9 +5,9 @@ import { inFile, readScenario, type ScenarioFile } from '../../bench/scenario/fi
 import { planScenario } from '../../bench/scenario/plan-scenario.ts';
 import { parseSpec } from '../../cluster/spec/spec.ts';
 import { EXIT, KvctlError } from '../../lib/errors.ts';
-import { temporaryName } from '../bench/choose-cluster.ts';
 import type { Context } from '../context.ts';
 import { runExperiment } from '../experiment/run-experiment.ts';
+import { temporaryName } from '../experiment/temporary-name.ts';
 import { duration, examples, integer, path, repeatable, usage } from '../options/parsers.ts';
 import { initialWarmUpOption, withInitialWarmUp } from '../options/warm-up.ts';
 import { afterwards, announceScenario, describeScenario, planDocument } from '../views/plan.ts';

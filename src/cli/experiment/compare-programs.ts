@@ -11,12 +11,12 @@ import { RUN_FILES } from '../../bench/run-folder/layout.ts';
 import { findRun } from '../../bench/run-folder/reader.ts';
 import { describeLab } from '../../bench/testbeds/program/plan.ts';
 import { DEFAULT_DELAY, DEFAULT_SEED, parseSpec } from '../../cluster/spec/spec.ts';
-import { findComposeFile } from '../../labs/submission/files.ts';
-import { temporaryName } from '../bench/choose-cluster.ts';
+import { findComposeFile } from '../../labs/source-files.ts';
 import type { Context } from '../context.ts';
 import { orUsage, usage } from '../options/parsers.ts';
 import { opening, planProgram } from './bench-program.ts';
 import { type ExperimentOptions, measureVisibly } from './run-experiment.ts';
+import { temporaryName } from './temporary-name.ts';
 
 const KVCTL = 'kvctl';
 const LOAD = LAB_LOAD;

@@ -53,7 +53,7 @@ async function runLive(steps: readonly ShownStep[], { paint, stderr }: ProgressS
   const list = new Listr(tasks, {
     renderer: StderrRenderer,
     rendererOptions: { logger: new ListrLogger({ processOutput }), color, showErrorMessage: false, formatOutput: 'wrap' },
-    // interrupts.ts handles Ctrl-C. listr2 would exit with code 127.
+    // signals.ts handles Ctrl-C. listr2 would exit with code 127.
     registerSignalListeners: false,
   });
   process.once('exit', showCursor);

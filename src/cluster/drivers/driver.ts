@@ -1,7 +1,7 @@
 /**
  * The interface between starting and stopping a cluster and the place where its nodes run: processes of this machine
- * (local-driver.ts), containers (compose/driver.ts), or a real database, in processes (engine/driver.ts) or containers
- * (engine/container-driver.ts). drivers.ts chooses between them. HTTP requests to the nodes are not part of it, because they are the same
+ * (drivers/process/driver.ts), containers (drivers/compose/driver.ts), or a real database, in processes (drivers/database/process-driver.ts) or containers
+ * (drivers/database/container-driver.ts). select-driver.ts chooses between them. HTTP requests to the nodes are not part of it, because they are the same
  * everywhere.
  *
  * Invariant: a driver touches only what belongs to the cluster whose state it is given. Callers that change something hold the

@@ -1,4 +1,4 @@
-/** Kills and pauses nodes on purpose. links.ts cuts the network between them. Repeating a fault is not an error. */
+/** Kills and pauses nodes on purpose. partitions.ts cuts the network between them. Repeating a fault is not an error. */
 
 import { reapplySettings } from '../admin/change-settings.ts';
 import type { Driver } from '../drivers/driver.ts';

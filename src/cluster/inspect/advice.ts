@@ -1,5 +1,5 @@
 /**
- * Finds out what helps if a cluster has no leader, or too few nodes are there for a write. trouble.ts decides that, from what is seen here.
+ * Finds out what helps if a cluster has no leader, or too few nodes are there for a write. model/diagnosis.ts decides that, from what is seen here.
  */
 import { KvClient } from '../../store/client/kv-client.ts';
 import {

@@ -1,6 +1,6 @@
 /**
  * Turns a copied directory of a cluster into a separate cluster, with its own ports, token and name in Docker. The original stays
- * as it is. state.ts recognises copies.
+ * as it is. state/state-file.ts recognises copies.
  *
  * Members of etcd store each other's addresses, and no option changes them. So a copy of etcd has the ports of the original, and
  * only one of the two can run.

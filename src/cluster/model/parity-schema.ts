@@ -1,4 +1,4 @@
-/** What a comparison of replicas found, as documents and `kvctl parity` have it. comparison.ts compares them. */
+/** What a comparison of replicas found, as documents and `kvctl parity` have it. replica-diff.ts compares them. */
 import { z } from 'zod';
 import type { Document } from '../../lib/document.ts';
 

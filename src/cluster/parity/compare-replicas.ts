@@ -1,5 +1,5 @@
 /**
- * Reads the data of all nodes and compares them, once or until the replicas are equal. watch/comparison.ts has the rules of the comparison;
+ * Reads the data of all nodes and compares them, once or until the replicas are equal. model/replica-diff.ts has the rules of the comparison;
  * this file decides which node is asked for what, in which order and for how long.
  *
  * `compareDigests` asks for checksums, and reads all rows only from nodes whose checksums differ. `compareReplicas`

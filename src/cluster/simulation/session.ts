@@ -1,6 +1,6 @@
 /**
  * The actions on a cluster in a page, with their times. They determine the whole run, so a user can go back, and a link can
- * contain a run (run-text.ts).
+ * contain a run (session-text.ts).
  *
  * Going back computes the past again. Other clusters of the same run follow the present one at a distance, and one of them takes
  * its place. So going back takes no longer after an hour than after a minute.

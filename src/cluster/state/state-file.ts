@@ -6,7 +6,7 @@
  * the original.
  *
  * A second copy of the file takes its place if it is damaged. If both are, `kvctl up` restores it from the data of the nodes
- * (restore-state.ts).
+ * (lifecycle/rebuild-state-file.ts).
  *
  * It records what was started, not what runs, so every command first compares it with the processes (observe). Writing it
  * requires the cluster's lock. Reading needs none, because the file is replaced by a rename.
@@ -86,7 +86,7 @@ const clusterState = z.object({
   /** The kvctl process that made the cluster for a run and will remove it; absent for a cluster that the user started. */
   owner: z.optional(z.object({ pid: z.int(), start_time: z.string() })),
   /**
-   * The process of a `kvctl bench` that uses this cluster, and the settings that it restores at its end (interrupted-run.ts).
+   * The process of a `kvctl bench` that uses this cluster, and the settings that it restores at its end (admin/settings-backup.ts).
    * Absent without one.
    */
   run: z.optional(
@@ -280,7 +280,7 @@ function refuse(paths: ClusterPaths, text: string, cause: unknown): never {
   throw new KvctlError('io', `the state file ${stateFile} is damaged: ${advice}`, { damaged: stateFile }, cause);
 }
 
-/** Returns true if the state file is damaged or missing, although nodes of kvctl have stored data. restore-state.ts writes it again. */
+/** Returns true if the state file is damaged or missing, although nodes of kvctl have stored data. lifecycle/rebuild-state-file.ts writes it again. */
 export function isStateLost(paths: ClusterPaths): boolean {
   requirePrivateHome(paths.home);
   if (!hasNodeData(paths)) return false;
@@ -360,7 +360,7 @@ export function listNames(home = stateHome()): string[] {
 
 /**
  * Compares the state file with the processes of this machine. It looks once and neither
- * signals nor asks them. For containers, see driver.ts.
+ * signals nor asks them. For containers, see drivers/driver.ts.
  */
 export function observe({ nodes, machine }: ClusterState): ObservedNode[] {
   const found = findProcesses(nodes.flatMap((node) => node.pid ?? []));

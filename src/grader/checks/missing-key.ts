@@ -1,4 +1,4 @@
-/** The check of deletes that find nothing to delete. What becomes of a key that there was is asked in overtaking.ts. */
+/** The check of deletes that find nothing to delete. What becomes of a key that there was is asked in reordering.ts. */
 import { isRouteMissing } from '../../labs/api/client.ts';
 import { isCrash, wordsOf } from '../../labs/api/exchange.ts';
 import { type Check, failed, pass, unknown } from '../harness/check.ts';

@@ -1,6 +1,6 @@
 /**
  * The definition of a check: a question in a student's words, and the function that answers
- * it. all.ts lists the checks, and grade.ts runs them.
+ * it. checks/all.ts lists the checks, and run-checks.ts runs them.
  */
 import type { LabExchange } from '../../labs/api/exchange.ts';
 import type { Ms } from '../../lib/units.ts';

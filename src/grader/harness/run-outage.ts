@@ -1,6 +1,6 @@
 /**
  * Stops followers, writes meanwhile, starts them again, and records what leader and followers show. First it stops as many as the
- * quorum allows, then one more. Four checks judge the record (checks/outage-checks.ts); this file judges nothing.
+ * quorum allows, then one more. Four checks judge the record (checks/outage.ts); this file judges nothing.
  */
 
 import { pollFor } from '../../io/wait.ts';

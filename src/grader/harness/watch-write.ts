@@ -1,6 +1,6 @@
 /**
  * Sends one write to the leader and polls every follower until it shows the value, and once more at the moment of the leader's answer.
- * judge/timed-write.ts explains what can be concluded from that.
+ * inference/timed-write.ts explains what can be concluded from that.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Reply } from '../../labs/api/client.ts';

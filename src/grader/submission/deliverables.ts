@@ -1,7 +1,7 @@
 /** Reads the test and the analysis of a submission, and runs the test in a container beside the servers. */
 
 import type { ProgramRun } from '../../labs/servers.ts';
-import { textsOf } from '../../labs/submission/files.ts';
+import { textsOf } from '../../labs/source-files.ts';
 import type { Submission } from '../../labs/submission/submission.ts';
 import type { HandedIn } from '../harness/graded-servers.ts';
 import { submittedFiles } from './generated-files.ts';

@@ -2,7 +2,7 @@
 import { basename, dirname, join, relative } from 'node:path';
 import { REPORT_FILE } from '../../bench/report/files.ts';
 import { RUN_FILES } from '../../bench/run-folder/layout.ts';
-import { filesIn, textsOf } from '../../labs/submission/files.ts';
+import { filesIn, textsOf } from '../../labs/source-files.ts';
 import { parseJson } from '../../lib/text.ts';
 
 /** Paths are relative to the submission. */

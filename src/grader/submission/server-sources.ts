@@ -1,6 +1,6 @@
 /** Finds the sources of a submission's servers. */
 
-import { filesIn, isSource, textsOf } from '../../labs/submission/files.ts';
+import { filesIn, isSource, textsOf } from '../../labs/source-files.ts';
 import type { SourceFile } from '../../labs/submission/source-settings.ts';
 import { testFiles } from './integration-test.ts';
 import { plotFiles } from './manual-review.ts';

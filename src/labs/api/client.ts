@@ -1,6 +1,6 @@
 /**
  * Calls the API of the servers as a mapping describes it, and interprets the answers. A status of 200 to 299 is a success, as for any
- * client, unless the body plainly says that the request failed, or is what this server says of keys without a value (acquaintance.ts).
+ * client, unless the body plainly says that the request failed, or is what this server says of keys without a value (verify-api.ts).
  */
 
 import { type PollOptions, pollFor } from '../../io/wait.ts';

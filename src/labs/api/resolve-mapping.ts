@@ -2,7 +2,7 @@
 import type { ProgressOutput } from '../../io/progress.ts';
 import type { Mapping } from '../../store/api/labs/dialect.ts';
 import type { LabNode, LabServers } from '../servers.ts';
-import { filesIn, sourcesIn, textsOf } from '../submission/files.ts';
+import { filesIn, sourcesIn, textsOf } from '../source-files.ts';
 import type { SourceFile } from '../submission/source-settings.ts';
 import { withFollowerReads } from './follower-reads.ts';
 import { readMapping } from './mapping-file.ts';

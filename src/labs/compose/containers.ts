@@ -1,7 +1,7 @@
 /**
  * The containers of one submission: their Compose file, the commands for Docker and Compose, and the limits that they reach.
  *
- * The file is a restricted copy (compose-sandbox.ts). Docker may see other files than this process, so Compose gets the text of
+ * The file is a restricted copy (sandbox.ts). Docker may see other files than this process, so Compose gets the text of
  * the file, and what containers may write to is copied into volumes.
  */
 import { statSync } from 'node:fs';

@@ -14,7 +14,7 @@ export interface ComposeSettings {
   readonly quorum: { readonly name: string; readonly value: number | null } | null;
   /** null if the program has no such variables, or they have unusual names. */
   readonly delay: DelaySettings | null;
-  /** Those of these variables that the sources only seem to read (source-settings.ts). */
+  /** Those of these variables that the sources only seem to read (submission/source-settings.ts). */
   readonly guessed: readonly string[];
 }
 

@@ -9,7 +9,7 @@ import { type Document, parse, parseDocument, type ScalarTag, visit } from 'yaml
 import { decodeText } from '../../lib/decode.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { advised } from '../grading-error.ts';
-import { readable } from '../submission/files.ts';
+import { readable } from '../source-files.ts';
 import { type Members, members } from './sandbox.ts';
 
 const MAX_ALIASES = 1000;

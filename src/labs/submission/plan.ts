@@ -1,6 +1,6 @@
 /**
  * Reads a submission's Compose file without running anything of it: who leads and who follows, what sets the quorum and the delays, and the
- * restricted file that runs instead (compose-sandbox.ts).
+ * restricted file that runs instead (compose/sandbox.ts).
  */
 import { basename, dirname, relative } from 'node:path';
 import { compose, findCompose } from '../../cluster/drivers/compose/docker.ts';
@@ -14,7 +14,7 @@ import { type ComposeNodes, findComposeNodes, type PublishedPort, publishedPorts
 import { type ComposeSettings, settingsOf } from '../compose/settings.ts';
 import { parseResolved, profilesIn, readComposeFile } from '../compose/text.ts';
 import { advised } from '../grading-error.ts';
-import { findComposeFile, overrideOf, sourcesIn } from './files.ts';
+import { findComposeFile, overrideOf, sourcesIn } from '../source-files.ts';
 import { variablesNamed } from './source-settings.ts';
 
 export interface SubmissionOptions {

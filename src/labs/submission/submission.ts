@@ -1,6 +1,6 @@
 /**
  * The life of a submission, a directory with a Compose file: it is started for the check, its leader is restarted with other
- * settings, and finally everything is removed. Its nodes run in containers (containers.ts) that can be reached only from this
+ * settings, and finally everything is removed. Its nodes run in containers (compose/containers.ts) that can be reached only from this
  * machine. Its files are not changed.
  */
 import { randomInt } from 'node:crypto';

@@ -4,7 +4,7 @@
  */
 
 export interface Named {
-  /** The run as run-text.ts reads it, or `lesson=NAME step=2`. */
+  /** The run as cluster/simulation/session-text.ts reads it, or `lesson=NAME step=2`. */
   readonly text: string;
   /** The quorum with which the run is compared; null if it is shown alone. */
   readonly compared: number | null;

@@ -1,4 +1,4 @@
-/** Shows a running cluster: it reads the stream of `kvctl dashboard`, and sends what a user asks for to that process (line.ts). */
+/** Shows a running cluster: it reads the stream of `kvctl dashboard`, and sends what a user asks for to that process (cluster/model/dashboard-protocol.ts). */
 
 import type { PageAction } from '../../cluster/model/action.ts';
 import { formatAction } from '../../cluster/model/action-text.ts';

@@ -3,7 +3,7 @@
  * `/internal/install` and `GET /internal/changes`.
  *
  * Requests are untrusted input. Each `decode…` function checks its input and
- * throws `bad_request` if it is invalid. The answers are in internal-answers.ts.
+ * throws `bad_request` if it is invalid. The answers are in internal-responses.ts.
  */
 
 import { unreachable } from '../../lib/assert.ts';

@@ -1,5 +1,5 @@
 /**
- * The connections of an undici pool to one node. Each begins with an introduction (introduction.ts), so no request reaches a
+ * The connections of an undici pool to one node. Each begins with an introduction (handshake.ts), so no request reaches a
  * program that does not know the token.
  *
  * undici takes the headers of a request before it connects. If they do not fit the process that answers, as after a restart of

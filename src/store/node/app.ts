@@ -1,6 +1,6 @@
 /**
  * The HTTP server of a node. It handles the two most frequent routes itself
- * (hot.ts), those of a lab by dialect.ts, and all others by a Koa application.
+ * (fast-path.ts), those of a lab by dialect.ts, and all others by a Koa application.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
@@ -98,7 +98,7 @@ export function createApp(parts: NodeParts): Server {
   return server;
 }
 
-/** Returns the application that has all calls but those of hot.ts and of a lab's API. */
+/** Returns the application that has all calls but those of fast-path.ts and of a lab's API. */
 function koaApp(node: NodeContext, prover: Prover | null, dialect: DialectRoutes | null): Koa {
   const formatError = dialect?.formatError ?? nativeErrorFormat;
   const router = new Router({ strict: true, sensitive: true });

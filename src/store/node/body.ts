@@ -1,6 +1,6 @@
 /**
  * Reads the bodies of requests that Koa's body parser does not read. There is a limit for each body, and one for all bodies that are being
- * read at the same time. answer.ts deals with the rest of a body that was refused.
+ * read at the same time. response.ts deals with the rest of a body that was refused.
  */
 import { isUtf8 } from 'node:buffer';
 import type { IncomingMessage } from 'node:http';

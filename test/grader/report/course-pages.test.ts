@@ -6,7 +6,7 @@ import { dockerError } from '../../../src/cluster/drivers/compose/docker.ts';
 import { namesOf, Pages } from '../../../src/grader/report/course-pages.ts';
 import { withReason } from '../../../src/labs/compose/containers.ts';
 import { blameOf, failedStart, forStudent, gradingErrorOf, inItsWords } from '../../../src/labs/grading-error.ts';
-import { findComposeFile } from '../../../src/labs/submission/files.ts';
+import { findComposeFile } from '../../../src/labs/source-files.ts';
 import { KvctlError } from '../../../src/lib/errors.ts';
 import { directoryWith } from '../../labs/directory.ts';
 

@@ -1,6 +1,6 @@
 /**
  * Writes to the user's own program with a single client, and reads each write at all followers after its acknowledgement. Several ways of
- * sending give similar latencies under load, and these writes tell them apart (measure/sending.ts).
+ * sending give similar latencies under load, and these writes tell them apart (measure/infer-fan-out.ts).
  */
 import { Api, shows } from '../../../labs/api/client.ts';
 import type { Lab } from '../../../labs/lab.ts';

@@ -1,5 +1,5 @@
 /**
- * The driver for clusters whose data a real database keeps in containers (containers.ts). The gateway in front of them is a process of this
+ * The driver for clusters whose data a real database keeps in containers (compose-file.ts). The gateway in front of them is a process of this
  * machine, as it is for a database in processes.
  */
 

@@ -1,4 +1,4 @@
-/** The calls between nodes except `/replicate`, which hot.ts handles. */
+/** The calls between nodes except `/replicate`, which node/fast-path.ts handles. */
 import type { ServerResponse } from 'node:http';
 import type Router from '@koa/router';
 import type { RouterContext } from '@koa/router';

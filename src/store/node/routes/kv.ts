@@ -1,4 +1,4 @@
-/** Reads, deletes and lists keys. `PUT /kv/:key` is in hot.ts. */
+/** Reads, deletes and lists keys. `PUT /kv/:key` is in node/fast-path.ts. */
 import type { ServerResponse } from 'node:http';
 import type Router from '@koa/router';
 import { KvctlError } from '../../../lib/errors.ts';

@@ -2,9 +2,9 @@
 import { chmodSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { profilesIn, readComposeFile } from '../../../src/labs/compose/text.ts';
-import { findComposeFile, sourcesIn } from '../../../src/labs/submission/files.ts';
-import { directoryWith } from '../directory.ts';
+import { profilesIn, readComposeFile } from '../../src/labs/compose/text.ts';
+import { findComposeFile, sourcesIn } from '../../src/labs/source-files.ts';
+import { directoryWith } from './directory.ts';
 
 /** Calls it as a user without access to all files, because root can read everything. */
 function asOrdinaryUser<T>(work: () => T): T {

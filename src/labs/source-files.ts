@@ -7,9 +7,9 @@
 import { type Dirent, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { getSystemErrorMessage } from 'node:util';
-import { KvctlError } from '../../lib/errors.ts';
-import { advised } from '../grading-error.ts';
-import type { SourceFile } from './source-settings.ts';
+import { KvctlError } from '../lib/errors.ts';
+import { advised } from './grading-error.ts';
+import type { SourceFile } from './submission/source-settings.ts';
 
 const FILES = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml'];
 /** Compose adds the first of these that stands beside the file. */
