@@ -1,4 +1,5 @@
-import { test } from 'vitest';
-import { expectGatewayPlay } from './gateway-play.ts';
+/** kvctl's HTTP API in front of PostgreSQL and MariaDB. */
+import { goldenTests } from '../support/datadriven/golden-tests.ts';
+import { gatewayFixture } from './gateway-fixture.ts';
 
-test.for(['postgres', 'mariadb'] as const)('%s.txt (failures 92, 100)', { timeout: 240_000 }, expectGatewayPlay);
+goldenTests(import.meta, gatewayFixture);

@@ -1,5 +1,5 @@
-import { test } from 'vitest';
-import { expectGatewayPlay } from './gateway-play.ts';
+/** kvctl's HTTP API in front of Redis and etcd. redis.txt has what is the same for all databases. */
+import { goldenTests } from '../support/datadriven/golden-tests.ts';
+import { gatewayFixture } from './gateway-fixture.ts';
 
-// redis.txt has what is the same for all databases.
-test.for(['redis', 'etcd'] as const)('%s.txt (failures 91, 92, 94, 98, 99)', { timeout: 240_000 }, expectGatewayPlay);
+goldenTests(import.meta, gatewayFixture);

@@ -3,7 +3,7 @@ import { createClient } from '@redis/client';
 import { Connection } from '../../src/databases/mariadb/connection.ts';
 import { managedClient } from '../../src/databases/postgres/client.ts';
 import type { EngineName } from '../../src/store/api/store.ts';
-import { wordsOf } from '../support/play.ts';
+import { wordsOf } from '../support/datadriven/words.ts';
 
 /** Sends a command to a database itself. Only PostgreSQL's first value is returned. */
 export async function sendPast(name: EngineName, port: number, password: string, text: string): Promise<unknown> {

@@ -1,13 +1,42 @@
-/** Servers that speak the protocol of a database, and answer as a play tells them: for versions and states that are hard to come by. */
+/** Servers that speak the protocol of a database, and answer as a test tells them. A request without an answer gets an error, and fails the test. */
 import { once } from 'node:events';
 import { createServer as createHttpServer } from 'node:http';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { text as textOf } from 'node:stream/consumers';
-import { onTestFinished } from 'vitest';
+import { expect, onTestFinished } from 'vitest';
 import { parseJson } from '../../src/lib/text.ts';
 
-/** Returns the answer to a request, if the play has one. */
-type Ask = (request: string) => string | undefined;
+export type Protocol = 'redis' | 'etcd' | 'mysql';
+
+/** Returns the answer to a request. */
+type Ask = (request: string) => string;
+
+/** The answers that a test need not give, by the beginning of their request. */
+export const ORDINARY: Readonly<Record<Protocol, Readonly<Record<string, string>>>> = {
+  redis: {
+    PING: 'PONG',
+    'CLIENT SET': 'OK',
+    'SET ': 'OK',
+    'GET ': '"a"',
+    'UNLINK ': '1',
+    'EXISTS ': '0',
+    'CONFIG GET save': '["save","3600 1"]',
+  },
+  etcd: { 'kv/put': '{}', 'kv/range': '{}', 'lease/revoke': '{}', '/metrics': '' },
+  mysql: {
+    'do 0': '[]',
+    'show replica status': '[]',
+    'show slave status': '[]',
+    "show global variables like 'rpl_semi_sync%'": '[]',
+    "show global status like 'rpl_semi_sync%'": '[]',
+    'show binary log status': '[{"File":"binlog.000001","Position":158,"Binlog_Do_DB":"","Binlog_Ignore_DB":""}]',
+    'select table_name': '[]',
+    'set wait_timeout': '[]',
+    'do get_lock': '[]',
+    'drop table if exists': '[]',
+  },
+};
+const UNKNOWN: Readonly<Record<Protocol, string>> = { redis: '-ERR not scripted', etcd: '501 not scripted', mysql: '1235' };
 
 /** An answer is JSON, or the fields of INFO, or an error with its minus. */
 function redis(ask: Ask): Server {
@@ -20,7 +49,7 @@ function redis(ask: Ask): Server {
   return createServer((socket) =>
     socket.on('data', (data) => {
       for (const command of `${data}`.split(/^\*\d+\r\n/m).slice(1)) {
-        const answer = ask(command.replace(/\$\d+\r\n(.*)\r\n/g, '$1 ').trim()) ?? 'OK';
+        const answer = ask(command.replace(/\$\d+\r\n(.*)\r\n/g, '$1 ').trim());
         if (answer === 'close') socket.destroy();
         else socket.write(encode(parseJson(answer) ?? answer));
       }
@@ -33,9 +62,9 @@ function etcd(ask: Ask): Server {
   return createHttpServer(async (request, response) => {
     const decoded = (await textOf(request)).replace(/(?<="(?:key|value|range_end)":")[^"]*/g, atob);
     const words = [request.url?.replace('/v3/', ''), decoded, request.headers.authorization];
-    const [, status = 200, body = ''] = /^(\d{3})? ?(.*)/.exec(ask(words.join(' ').trim()) ?? '{}') ?? [];
+    const [, status = 200, body = ''] = /^(\d{3})? ?(.*)/s.exec(ask(words.join(' ').trim())) ?? [];
     if (body === 'close') request.socket.destroy();
-    else response.writeHead(Number(status)).end(body.replaceAll('; ', '\n'));
+    else response.writeHead(Number(status)).end(body);
   });
 }
 
@@ -43,7 +72,7 @@ function etcd(ask: Ask): Server {
 function mysql(ask: Ask): Server {
   const cell = (value: unknown) => String.fromCharCode(`${value}`.length) + value;
   const [ok, eof] = ['\0\0\0\x02\0\0\0', '\xfe\0\0\x02\0'];
-  const packetsOf = (answer = '[]'): string[] => {
+  const packetsOf = (answer: string): string[] => {
     if (/^\d+$/.test(answer)) return [`\xff${String.fromCharCode(Number(answer) % 256, Number(answer) >> 8)}#HY000error ${answer}`];
     const variables = answer.split(' ').map((pair) => ({ Variable_name: pair.split('=')[0], Value: pair.split('=')[1] }));
     const rows = (parseJson(answer) ?? variables) as Record<string, unknown>[];
@@ -71,6 +100,8 @@ export class Scripted {
   port = 0;
   /** The requests since `forget`. */
   readonly heard = new Set<string>();
+  /** The requests that had no answer. */
+  readonly unknown: string[] = [];
   /** The newest answer to a request counts. */
   answers: { readonly beginning: string; readonly answer: string; readonly isLasting: boolean }[] = [];
 
@@ -79,17 +110,21 @@ export class Scripted {
     this.answers = this.answers.filter(({ isLasting }) => isLasting);
   }
 
-  static async start(protocol: 'redis' | 'etcd' | 'mysql'): Promise<Scripted> {
+  static async start(protocol: Protocol): Promise<Scripted> {
     const scripted = new Scripted();
     const server = { redis, etcd, mysql }[protocol]((request) => {
       scripted.heard.add(request);
-      return scripted.answers.findLast(({ beginning }) => request.startsWith(beginning))?.answer;
+      const [, ordinary] = Object.entries(ORDINARY[protocol]).find(([beginning]) => request.startsWith(beginning)) ?? [];
+      const answer = scripted.answers.findLast(({ beginning }) => request.startsWith(beginning))?.answer ?? ordinary;
+      if (answer === undefined) scripted.unknown.push(request);
+      return answer ?? UNKNOWN[protocol];
     });
     const sockets: Socket[] = [];
     server.on('connection', (socket) => sockets.push(socket.on('error', () => undefined)));
     onTestFinished(() => {
       server.close();
       for (const socket of sockets) socket.destroy();
+      expect([...new Set(scripted.unknown)], 'requests without a scripted answer').toEqual([]);
     });
     await once(server.listen(0, '127.0.0.1'), 'listening');
     scripted.port = (server.address() as AddressInfo).port;

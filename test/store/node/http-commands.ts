@@ -62,7 +62,7 @@ export function httpCommands({ token, portOf, isNative }: HttpNodes): Commands {
       options: { token: flag, background: flag, show: text.optional() },
       rest: 'HEADER:VALUE',
       body: 'optional',
-      isRead: ({ background }) => method === 'GET' && !background,
+      isRead: ({ background, body }) => !background && (method === 'GET' || body === '{"dry_run":true}'),
       run: async ({ node, target, token: hasToken, background, show, rest, body }) => {
         const headers = { ...(hasToken ? authorization : {}), ...headersOf(rest) };
         const answered = send(portOf(node), method, target, body, headers).then((answer) => {

@@ -1,9 +1,10 @@
-/** Plays of kvctl's HTTP API in front of real databases (see api-play.ts). n1 leads at first, and n2 and n3 follow. */
+/** The fixture of golden tests of kvctl's HTTP API in front of real databases. n1 leads at first, and n2 and n3 follow. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, existsSync, mkdirSync, openSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, type TestContext } from 'vitest';
+import { z } from 'zod';
 import { primaryOf, requireRefill, startRefilled, termFileOf } from '../../src/cluster/drivers/database/reseed.ts';
 import type { StartOptions } from '../../src/cluster/drivers/driver.ts';
 import { type NodePlan, planCluster } from '../../src/cluster/spec/node-plan.ts';
@@ -19,7 +20,10 @@ import { openLog } from '../../src/io/log.ts';
 import { findChildren, findProcess, readText, signalProcess } from '../../src/io/process.ts';
 import type { EngineName } from '../../src/store/api/store.ts';
 import { freePorts, makeHome, stateOf, until } from '../cluster/sandbox.ts';
-import { expectApiPlay } from '../support/api-play.ts';
+import { httpCommands } from '../store/node/http-commands.ts';
+import { command, text } from '../support/datadriven/command.ts';
+import { DATABASE_SERVER, GATEWAY, MEASURED } from '../support/datadriven/masks.ts';
+import type { Fixture } from '../support/datadriven/run.ts';
 import { RawConnection, requestText } from '../support/raw-http.ts';
 import { requireEngine } from '../support/require.ts';
 import { sendPast } from './other-client.ts';
@@ -28,7 +32,7 @@ const IDS = ['n1', 'n2', 'n3'];
 const TOKEN = 'secret';
 const ADMIN = { authorization: `Bearer ${TOKEN}` };
 
-/** Starts three servers as `kvctl up` configures them, and the gateway in front of them. Returns the nodes and the verbs of a play. */
+/** Starts three servers as `kvctl up` configures them, and the gateway in front of them. Returns the nodes, and what a test can do to them. */
 async function start(name: EngineName) {
   const [home, spec, { server }] = [makeHome(), parseSpec({ name: 'lab', followers: 2, store: name }), DATABASES[name]];
   const paths = clusterPaths('lab', home);
@@ -97,29 +101,57 @@ async function start(name: EngineName) {
   await gateway.open(log);
   const areLevel = async () => (await gateway.replicas(await gateway.standing(0))).every(({ is_up, link }) => is_up && link === 'stream');
   await expect.poll(areLevel).toBe(true);
-  const verbs: Record<string, (id: string, rest: string) => Promise<unknown>> = {
+  return {
+    nodes,
     start: run,
-    kill: (id) => signal(id, 'SIGKILL'),
-    pause: (id) => signal(id, 'SIGSTOP'),
-    resume: (id) => signal(id, 'SIGCONT'),
+    signal,
     wipe,
-    purge: (ids) => requireRefill(state, paths, ids.split(',')).then(() => wipe(ids).then(() => run(ids))),
-    on: (id, text) => sendPast(name, ports[IDS.indexOf(id)] as number, TOKEN, text),
+    purge: (ids: string) => requireRefill(state, paths, ids.split(',')).then(() => wipe(ids).then(() => run(ids))),
+    send: (id: string, statement: string) => sendPast(name, ports[IDS.indexOf(id)] as number, TOKEN, statement),
+    follows: async (leader: string, id: string) => {
+      const replicas = await gateway.replicas(await gateway.standing(IDS.indexOf(leader)));
+      return replicas.some(({ node, is_up, link }) => node === id && is_up && link === 'stream');
+    },
   };
-  return { nodes, verbs };
 }
 
-/** After a promotion it depends on the time which numbers PostgreSQL skips. A connection to a killed server may break or be refused. */
-const UNSTEADY = [
-  /(?<="2\.)\d+/g,
-  /(?<="version":"(?:PostgreSQL|MariaDB|etcd) )[\d.]+|(?:Redis|Valkey) \d[\d.]+/g,
-  /(?<=it does not \(|apply the log \()(?!nothing came).*(?=\): )|(?<=WRONGTYPE).*(?= \{)/g,
-];
+export function gatewayFixture(context: TestContext): Fixture {
+  let cluster: Awaited<ReturnType<typeof start>>;
+  const names: Record<string, string> = {};
+  const node = z.enum(IDS);
+  const signalling = (signal: NodeJS.Signals) => command({ args: { id: node }, run: ({ id }) => cluster.signal(id, signal) });
+  const portOf = (id: string) => cluster.nodes[IDS.indexOf(id)]?.port ?? expect.fail(`there is no node ${id}`);
+  const commands = {
+    database: command({
+      args: { name: z.enum(['postgres', 'mariadb', 'redis', 'etcd']) },
+      run: async ({ name }) => {
+        requireEngine(context, name);
+        cluster = await start(name);
+        for (const { id, url } of cluster.nodes) names[`http://${id}`] = url;
+      },
+    }),
+    start: command({ args: { ids: text }, run: ({ ids }) => cluster.start(ids) }),
+    kill: signalling('SIGKILL'),
+    pause: signalling('SIGSTOP'),
+    resume: signalling('SIGCONT'),
+    wipe: command({ args: { id: node }, run: ({ id }) => cluster.wipe(id) }),
+    purge: command({ args: { ids: text }, run: ({ ids }) => cluster.purge(ids) }),
+    on: command({
+      args: { id: node },
+      body: 'required',
+      isRead: ({ body }) => body.startsWith('select count(*)'),
+      run: async ({ id, body }) => `${(await cluster.send(id, body)) ?? ''}`,
+    }),
+    'wait-follows': command({
+      args: { leader: node, id: node },
+      run: ({ leader, id }) => until(`${id} follows`, () => cluster.follows(leader, id)),
+    }),
+    ...httpCommands({ token: TOKEN, portOf, isNative: () => true }),
+  };
+  return { commands, names, masks: [...MEASURED, ...DATABASE_SERVER, ...GATEWAY], checkEnd: () => expectOrderAndMetrics(cluster.nodes) };
+}
 
-export async function expectGatewayPlay(name: EngineName, ctx: TestContext): Promise<void> {
-  requireEngine(ctx, name);
-  const { nodes, verbs } = await start(name);
-  await expectApiPlay(`test/databases/plays/${name}.txt`, { nodes, token: TOKEN, verbs, unsteady: UNSTEADY });
+async function expectOrderAndMetrics(nodes: readonly NodePlan[]): Promise<void> {
   const statuses = await Promise.all(nodes.map(async (node) => (await fetch(`${node.url}/admin/quorum`, { headers: ADMIN })).status));
   const { port, url } = nodes[statuses.indexOf(200)] as NodePlan;
   // Requests on one connection take effect in their order.
