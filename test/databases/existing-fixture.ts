@@ -12,7 +12,7 @@ import { openExisting } from '../../src/databases/databases.ts';
 import type { ExternalDatabase } from '../../src/databases/existing.ts';
 import type { LoadClient } from '../../src/store/client/load-client.ts';
 import { type CliFixture, cliFixture } from '../cli/fixture.ts';
-import { type Commands, command, flag, number, type Output, text } from '../support/datadriven/command.ts';
+import { type Command, type Commands, command, flag, number, type Output, text } from '../support/datadriven/command.ts';
 import { DATABASE_RUN, type Mask, mask, SYSTEM_ERRORS } from '../support/datadriven/masks.ts';
 import type { Fixture } from '../support/datadriven/run.ts';
 
@@ -174,11 +174,19 @@ export function existingFixture(commandsOf: (stage: Stage) => Commands, serverMa
       process.env = Object.fromEntries([...inherited, ...own]);
     },
   };
+  // The variables of an earlier `open` must not reach the command line.
+  const kvctl: Command = {
+    usage: 'WORD…',
+    bind: (call) => {
+      stage.setVariables({});
+      return (commands['kvctl'] as Command).bind(call);
+    },
+  };
   const masks = [...DATABASE_RUN, ...SYSTEM_ERRORS, ...serverMasks];
   return {
     names,
     masks,
-    commands: { ...commands, ...commandsOf(stage), ...databaseCommands(stage, masks) },
+    commands: { ...commands, kvctl, ...commandsOf(stage), ...databaseCommands(stage, masks) },
     checkOutput: ({ text: output }) => expect(output, 'no output has a password').not.toMatch(/s3cret|wr0ng/),
     checkEnd: async () => {
       for (const check of stage.checks) await check();

@@ -49,7 +49,7 @@ async function inventedFields(
   return [...invented].sort();
 }
 
-test('Redis', async (context) => {
+test('a real Redis reports what the scripted one does', async (context) => {
   requireEngine(context, 'redis');
   const server = await startRedis([0, 0, 0], ['--min-replicas-to-write', '1']);
   onTestFinished(() => server.stop());
@@ -72,7 +72,7 @@ test('Redis', async (context) => {
   }
 });
 
-test('etcd', async (context) => {
+test('a real etcd reports what the scripted one does', async (context) => {
   requireEngine(context, 'etcd');
   const server = await startEtcd();
   onTestFinished(() => server.stop());
@@ -91,7 +91,7 @@ test('etcd', async (context) => {
   });
 });
 
-test('MySQL', async (context) => {
+test('a real MySQL reports what the scripted one does', async (context) => {
   requireOrSkip(context, 'mysql', hasMysql(), 'there is no mysqld of MySQL on the PATH');
   const server = await startMariadb('mysql', [0]);
   onTestFinished(() => server.stop());
@@ -111,8 +111,8 @@ test('MySQL', async (context) => {
   );
   expect(await inventedFields(newNames, fieldsOf, realFieldsOf)).toEqual(['aurora_version', 'group_replication_group_name', 'wsrep_on']);
 
-  await server.query("create user guest@localhost identified by 'a'");
-  const guest = await Connection.open({ place: { host: '127.0.0.1', port: server.port }, user: 'guest', password: 'a', timeoutMs: 20_000 });
+  await server.query('create user guest@localhost');
+  const guest = await Connection.open({ place: { host: '127.0.0.1', port: server.port }, user: 'guest', timeoutMs: 20_000 });
   onTestFinished(() => guest.close());
   for (const request of ['show replica status', 'show replicas', 'show binary log status', 'create table app.a (a int)']) {
     const refusal = await guest.query(request).catch((error: { errno: number }) => `${error.errno}`);
