@@ -47,7 +47,7 @@ const MAX_CONCURRENCY = 8;
 const MIN_MARGIN_MS = 5;
 /**
  * How many reads fit between the arrivals at two followers, on average, for the checks to
- * tell them apart (test/grader/timing-odds.test.ts).
+ * tell them apart (test/grader/timing-odds.slow.test.ts).
  */
 const POLLS_PER_GAP = 1;
 /** Most systems catch up within seconds; some look for missing data only every ten seconds. */

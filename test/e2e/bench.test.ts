@@ -1,4 +1,4 @@
-/** `kvctl bench` as a process that gets signals, and on nodes that are killed. test/cli/running.test.ts has its options, and what it restores. */
+/** `kvctl bench` as a process that gets signals, and on nodes that are killed. test/cli/running.integration.test.ts has its options, and what it restores. */
 import { spawn, spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** Linearizability of small histories, for which every order can be tried. linearizability.test.ts has more and longer ones. */
+/** Linearizability of small histories, for which every order can be tried. linearizability.slow.test.ts has more and longer ones. */
 import { expect, test } from 'vitest';
 import { Prng } from '../../src/lib/prng.ts';
 import { ALL, interleavings, randomHistory, tuples, verdictOf } from './histories.ts';

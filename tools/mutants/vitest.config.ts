@@ -1,6 +1,6 @@
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
-import { THOROUGH } from '../../vitest.config.ts';
+import { E2E, SLOW } from '../../vitest.config.ts';
 
 /** The longest time that each file has taken. Later runs have only some of its tests. */
 const durations = new Map<string, number>();
@@ -26,13 +26,7 @@ export default defineConfig({
     include: ['test/!(e2e|docs|deploy|docker|prerelease)/**/*.test.ts'],
     // `saved-run` changes the working directory, which the threads of StrykerJS cannot do. `file` notices every change of a source.
     // `submission-files` becomes another user if root runs it, which the threads cannot do either.
-    exclude: [
-      ...THOROUGH,
-      'test/*/e2e/**',
-      'test/bench/run-folder/reader.test.ts',
-      'test/pages/browser/file.test.ts',
-      'test/labs/source-files.test.ts',
-    ],
+    exclude: [SLOW, ...E2E, 'test/bench/run-folder/reader.test.ts', 'test/pages/browser/file.test.ts', 'test/labs/source-files.test.ts'],
     // All tests run in one thread first, with the sources that note which lines they run. StrykerJS has its own limit for the mistakes.
     testTimeout: 200_000,
     hookTimeout: 200_000,

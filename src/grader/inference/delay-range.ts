@@ -5,7 +5,7 @@
  * A Kolmogorov-Smirnov test decides. It fails only if no overhead and no inaccuracy of the observation can explain the distance,
  * and passes only if the distance is small for one constant overhead.
  *
- * Reliability (test/grader/timing-odds.test.ts): writes are counted and not arrivals, because a server's delays may be shared.
+ * Reliability (test/grader/timing-odds.slow.test.ts): writes are counted and not arrivals, because a server's delays may be shared.
  * With n writes, a correct server fails with probability at most 2 exp(-2 * 2.3^2) = 5e-5. Delays of twice or half the range, or
  * constant ones, never pass.
  *

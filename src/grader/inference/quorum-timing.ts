@@ -11,7 +11,7 @@
  * passes only if it waits for certain: if its answers came at random, a number of them would have been too early. Slow reads explain every
  * answer, and a busy machine delays answers and reads alike, so that it is not enough that the correct rule fits best.
  *
- * Reliability (test/grader/timing-odds.test.ts): a leader is accused only if the correct rule loses with p < 1e-6, and no noise of a
+ * Reliability (test/grader/timing-odds.slow.test.ts): a leader is accused only if the correct rule loses with p < 1e-6, and no noise of a
  * correct leader makes a wrong rule fit better in more than half of the writes.
  *
  * Source of the sign test: J. Arbuthnot (1710); p is the upper tail of a binomial distribution with probability 1/2.

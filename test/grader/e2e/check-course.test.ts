@@ -49,7 +49,7 @@ const VARIABLE_FOR_EACH = 'FOLLOWER_1_URL: "http://f1:8000", FOLLOWER_2_URL: "ht
 
 const COURSE: Readonly<Record<string, string>> = {
   'profile-and-a-variable-for-each': fileOf(`WRITE_QUORUM: 2, ${DELAYS}, ${VARIABLE_FOR_EACH}`, ', profiles: [cluster]'),
-  // Their settings take most of a minute to find out. test/labs/submission/leader-settings.test.ts has the same without containers.
+  // Their settings take most of a minute to find out. test/labs/submission/leader-settings.integration.test.ts has the same without containers.
   ...(WHOLE && {
     'slow-at-first': fileOf(`ODD: cold, WRITE_QUORUM: 2, ${DELAYS}, ${LIST}`),
     'majority-only': fileOf(`ODD: majority, WRITE_QUORUM: 2, ${DELAYS}, ${LIST}`),

@@ -1,4 +1,4 @@
-/** What Compose gets when it reads a submission. submission.test.ts has what kvctl makes of the result. */
+/** What Compose gets when it reads a submission. submission.integration.test.ts has what kvctl makes of the result. */
 import { chmodSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';

@@ -11,6 +11,9 @@ const filters = paths.flatMap((path) => (ownersOf(path).length > 0 ? ownersOf(pa
 const isGoldenTest = (path: string): boolean =>
   path.endsWith('.txt') && !path.endsWith('.snap.txt') && existsSync(path) && ownersOf(path).length > 0;
 const titles = paths.map((path) => `(^|/)${RegExp.escape(basename(path))}`).join('|');
-const selection = paths.length === 0 ? ['--project', 'fast'] : [...filters, ...(paths.every(isGoldenTest) ? ['-t', titles] : [])];
+const selection =
+  paths.length === 0
+    ? ['--project', 'unit', '--project', 'integration']
+    : [...filters, ...(paths.every(isGoldenTest) ? ['-t', titles] : [])];
 const vitest = join(packageRoot, 'node_modules', 'vitest', 'vitest.mjs');
 process.exitCode = spawnSync(process.execPath, [vitest, 'run', ...selection, '--update'], { stdio: 'inherit' }).status ?? 1;

@@ -1,4 +1,4 @@
-/** The real Docker gives the results that contract.test.ts expects of the stand-in. */
+/** The real Docker gives the results that contract.integration.test.ts expects of the stand-in. */
 import { goldenTests } from '../datadriven/golden-tests.ts';
 import { composeCommand } from '../docker.ts';
 import { requireDocker } from '../require.ts';

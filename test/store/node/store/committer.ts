@@ -1,5 +1,5 @@
 /**
- * A program for sqlite-process.test.ts that commits until it is stopped or its disk fails. It writes one line for
+ * A program for sqlite-process.slow.test.ts that commits until it is stopped or its disk fails. It writes one line for
  * each event to stdout: `refused <message>` if the store cannot be opened, `acked <seq>` when a commit is
  * durable, and `failed <message>` and `again <message>` for the first rejected commit and the one after it.
  *

@@ -1,6 +1,6 @@
 /**
  * What the checks say of servers with one mistake. These servers replicate a write before they answer it, so that no verdict depends on the speed of the machine.
- * testdata/checks.txt has the verdicts. verdicts.test.ts is about times.
+ * testdata/checks.txt has the verdicts. verdicts.integration.test.ts is about times.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { test } from 'vitest';

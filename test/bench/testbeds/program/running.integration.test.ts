@@ -1,4 +1,4 @@
-/** `bench` on a user's program that is already running, and its options. programs.test.ts has programs that kvctl starts. */
+/** `bench` on a user's program that is already running, and its options. programs.slow.test.ts has programs that kvctl starts. */
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';

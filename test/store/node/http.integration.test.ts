@@ -1,4 +1,4 @@
-/** What nodes within this process answer to requests. requests.test.ts has what a text cannot show: slow clients and large bodies. */
+/** What nodes within this process answer to requests. requests.slow.test.ts has what a text cannot show: slow clients and large bodies. */
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** Clusters of processes, and programs that do not start as a node does. test/cli/cluster.test.ts has the commands. */
+/** Clusters of processes, and programs that do not start as a node does. test/cli/cluster.integration.test.ts has the commands. */
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
