@@ -7,13 +7,13 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { readRun } from '../../src/bench/run-folder/reader.ts';
-import { entriesOf, surface } from './surface.ts';
+import { surface } from './surface.ts';
 
 const testdata = fileURLToPath(new URL('testdata', import.meta.url));
 const runs = join(testdata, 'runs');
 
 test('every verb, option, choice, member, error and scenario field is still there', async () => {
-  const released = entriesOf(readFileSync(join(testdata, 'surface.txt'), 'utf8'));
+  const released = readFileSync(join(testdata, 'surface.txt'), 'utf8').trimEnd().split('\n');
   expect(released.length).toBeGreaterThan(1_000);
   const today = new Set(await surface());
   expect(released.filter((line) => !today.has(line))).toEqual([]);

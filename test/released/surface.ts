@@ -1,7 +1,6 @@
 /**
  * Lists what programs and files may use of kvctl: verbs with their arguments, options and choices, the members of every answer and document, errors
- * with their codes, and the fields of a scenario. `testdata/surface.txt` has the list of the first release. There, entries that differ only in their last word share a
- * line: `kvctl put --from | --string`.
+ * with their codes, and the fields of a scenario. `testdata/surface.txt` has the list of the first release.
  *
  *   node test/released/surface.ts > test/released/testdata/surface.txt
  */
@@ -98,24 +97,4 @@ function linesOf(name: string, root: Schema): string[] {
   return [...lines];
 }
 
-const beginningOf = (entry: string) => entry.slice(0, entry.lastIndexOf(' ') + 1);
-
-function joined(entries: readonly string[]): string[] {
-  const groups = Object.values(Object.groupBy(entries, (entry) => beginningOf(entry) || entry));
-  return groups.map(([first = '', ...others] = []) =>
-    [first, ...others.map((entry) => entry.slice(beginningOf(entry).length))].join(' | '),
-  );
-}
-
-/** Returns the entries of such a file. */
-export function entriesOf(text: string): string[] {
-  return text
-    .trim()
-    .split('\n')
-    .flatMap((line) => {
-      const [first = '', ...others] = line.split(' | ');
-      return [first, ...others.map((word) => `${beginningOf(first)}${word}`)];
-    });
-}
-
-if (process.argv[1] === fileURLToPath(import.meta.url)) process.stdout.write(`${joined(await surface()).join('\n')}\n`);
+if (process.argv[1] === fileURLToPath(import.meta.url)) process.stdout.write(`${(await surface()).join('\n')}\n`);
