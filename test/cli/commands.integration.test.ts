@@ -9,6 +9,7 @@ import { makeBenchRun } from '../bench/report/run-fixture.ts';
 import { writeRunFolder } from '../bench/run-folder/run-folder.ts';
 import { type Commands, command, flag, list, number, text } from '../support/datadriven/command.ts';
 import { goldenTests } from '../support/datadriven/golden-tests.ts';
+import { TIMES_OF_DAY } from '../support/datadriven/masks.ts';
 import { changeClusterState, writeClusterState } from './cluster-state.ts';
 import { type CliFixture, cliFixture } from './fixture.ts';
 
@@ -61,5 +62,5 @@ goldenTests(import.meta, () => {
     for (const file of existsSync(copy) ? ['spec.json', 'outcome.json', 'summary.json', 'trials.ndjson'] : [])
       expect(readFileSync(join(copy, file)), 'no command changes raw data').toEqual(readFileSync(join(RELEASED, 'durability', file)));
   };
-  return { ...fixture, checkEnd };
+  return { ...fixture, masks: TIMES_OF_DAY, checkEnd };
 });

@@ -8,8 +8,7 @@ import { afterAll, expect, test } from 'vitest';
 import type { NodePlan } from '../../src/cluster/spec/node-plan.ts';
 import { EtcdEngine } from '../../src/databases/etcd/engine.ts';
 import { etcdOptions } from '../../src/databases/etcd/server.ts';
-import { retryUntilSuccess } from '../../src/io/wait.ts';
-import { freePorts } from '../cluster/sandbox.ts';
+import { freePorts, until } from '../cluster/sandbox.ts';
 import { requireEngine } from '../support/require.ts';
 
 const TIMEOUT_MS = 25_000;
@@ -26,7 +25,12 @@ async function withMember(port: number, more: readonly string[], work: (engine: 
   const ended = once(member, 'exit');
   try {
     const engine = new EtcdEngine({ ports: [port], linkPorts: [port + 1], password: 'secret', primary: 0 });
-    await retryUntilSuccess(() => engine.lead(0), { withinMs: TIMEOUT_MS, everyMs: 20 });
+    const isLed = async () => {
+      const response = await fetch(`http://127.0.0.1:${port}/v3/maintenance/status`, { method: 'POST', body: '{}' }).catch(() => null);
+      return /"leader":"[1-9]/.test((await response?.text()) ?? '');
+    };
+    await until('the member leads', isLed, TIMEOUT_MS);
+    await engine.lead(0);
     await work(engine);
   } finally {
     member.kill('SIGKILL');

@@ -1,6 +1,7 @@
 /** Clusters of containers: the same commands as for processes, with real containers, volumes and networks. */
 import { spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeEach, describe, expect, test } from 'vitest';
 import { imageName } from '../../src/cluster/drivers/compose/image.ts';
 import { kill, pause, resume } from '../../src/cluster/faults/process-faults.ts';
@@ -177,19 +178,14 @@ describe('a cluster of containers', () => {
 
   test('lives beside another one, whose `up` is interrupted and leaves no container, volume or network, exit 105', async () => {
     const before = belongingsOf(hash);
-    const interrupt = async () => {
-      const child = home.start(['up', '-n', 'cut', '--target', 'compose', '--followers', '1', '--port', `${await freePorts(2)}`]);
-      const end = finished(child);
-      await until('there is a container', () => belongingsOf(`kvctl-cut${hash}`).some((line) => line.startsWith('container')), 60_000);
-      child.kill('SIGINT');
-      return end;
-    };
-    let ended = await interrupt();
-    // On a busy machine the cluster may be ready before the container is seen.
-    for (let tries = 1; ended.stdout !== '' && tries < 5; tries += 1) {
-      await kvctl(['down', '-n', 'cut', '--purge']);
-      ended = await interrupt();
+    // Compose sends Ctrl-C to kvctl as soon as it has started the containers.
+    using programs = new Home();
+    for (const name of ['docker', 'docker-compose']) {
+      const script = `PATH=\${PATH#*:} ${name} "$@" || exit\ncase " $* " in *' up --detach '*) kill -INT $PPID ;; esac`;
+      writeFileSync(join(programs.path, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
     }
+    const words = ['up', '-n', 'cut', '--target', 'compose', '--followers', '1', '--port', `${await freePorts(2)}`];
+    const ended = await home.kvctl(words, { env: { PATH: `${programs.path}:${process.env['PATH']}` } });
     expect(ended).toMatchObject({ exitCode: 105, stdout: '' });
     expect(belongingsOf(hash)).toEqual(before);
     expect(await json(['ls'])).toMatchObject({ clusters: [{ name: 'default' }] });

@@ -71,12 +71,10 @@ test('chaos finds the writes that Redis acknowledged and lost, because a replica
   requireEngine(ctx, 'redis');
   // n2 confirms the writes of n1 at once, and n3 has them long after that.
   const cluster = ['--followers', '2', '--quorum', '1', '--delay', 'n2=0,n3=2000', '--seed', '10', '--wait-timeout', '100s'];
-  // With this seed n3 is promoted three times, twice after n1 has led for 0.8 s. With this number of keys most are written only once, so that the reads at the end find what was lost.
-  const load = ['--faults', 'promote', '--keys', '100', '--for', '4s'];
-  const look = () => home.kvctl(['chaos', '--engine', 'redis', ...cluster, ...load]);
-  // On a busy machine n1 may lead for too short a time to lose anything.
-  let ran = await look();
-  for (let attempt = 1; ran.exitCode === 0 && attempt < 10; attempt += 1) ran = await look();
+  // n3 is promoted about ten times, so that on a busy machine, too, another node has acknowledged writes before one of them. With this number of keys
+  // many are not written again, so that the reads find what was lost.
+  const load = ['--faults', 'promote', '--keys', '100', '--for', '20s'];
+  const ran = await home.kvctl(['chaos', '--engine', 'redis', ...cluster, ...load]);
   expect(ran.exitCode, `${ran.stderr}\n${ran.stdout}`).toBe(3);
   expect(ran.stdout).toMatch(/is not linearizable: these \d of its/);
   expect(ran.stdout).toContain('a replica was promoted that lacked writes which clients had been told of');

@@ -150,21 +150,20 @@ test('a candidate that dies during its promotion does not lead; promoted again, 
   await candidate.kill('SIGTERM');
   for (const FAILPOINT of ['after-promise', 'after-gather', 'after-opening']) {
     candidate.start({ FAILPOINT });
+    // If its promise is on its disk, the candidate goes on by itself, and may die before it answers.
     let isDead = false;
-    candidate.ended.then(() => {
+    void candidate.ended.then(() => {
       isDead = true;
     });
-    // If its promise is on its disk, the candidate goes on by itself.
-    await until(`it dies ${FAILPOINT}`, async () => {
-      expect(await failureOf(client.promote(candidate.url, {}))).toMatchObject({ code: 'unreachable' });
-      return isDead;
-    });
+    await until('it answers or has died', async () => isDead || (await candidate.status()) !== null);
+    expect(await failureOf(client.promote(candidate.url, { timeout_ms: 60_000 }))).toMatchObject({ code: 'unreachable' });
     expect((await candidate.ended).signal).toBe('SIGKILL');
     // There is no leader, whatever the others have promised, and no node accepts a write.
     expect(await failureOf(client.put(other.url, 'meanwhile', '0'))).toMatchObject({ code: 'not_leader' });
   }
   candidate.start();
-  await until('it leads', async () => (await client.promote(candidate.url, { timeout_ms: 5_000 }).catch(() => null)) !== null);
+  await candidate.reaches('answers', () => true);
+  await client.promote(candidate.url, { timeout_ms: 60_000 });
   expect(await client.get(candidate.url, 'gathered')).toMatchObject({ value: 2 });
   expect((await roles())[0]).toBe(candidate);
 });

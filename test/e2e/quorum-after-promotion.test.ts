@@ -8,8 +8,9 @@ import { KvClient } from '../../src/store/client/kv-client.ts';
 import { freePorts } from '../cluster/sandbox.ts';
 import { RealCluster, RealNode, TOKEN } from '../support/real-node.ts';
 
-const FAILOVER_MS = '1000';
-const PATIENCE = { withinMs: 30_000, everyMs: 20 };
+/** Long enough that a busy machine does not replace a healthy leader. */
+const FAILOVER_MS = '3000';
+const PATIENCE = { withinMs: 60_000, everyMs: 20 };
 
 function clientOf(): KvClient {
   const client = new KvClient({ token: TOKEN });
@@ -23,9 +24,14 @@ async function leaderOf(nodes: readonly RealNode[]): Promise<RealNode> {
   return retryUntilSuccess(async () => (await find()) ?? expect.fail('no node leads'), PATIENCE);
 }
 
-/** Asks the node that leads. On a busy machine that may be another one at any time, and then it is asked again. */
-function atLeader<T>(nodes: readonly RealNode[], ask: (url: string) => Promise<T>): Promise<T> {
-  return retryUntilSuccess(async () => ask((await leaderOf(nodes)).url), PATIENCE);
+/** Waits until one of the nodes leads and streams to the others, and then asks it once. */
+async function atLeader<T>(nodes: readonly RealNode[], ask: (url: string) => Promise<T>): Promise<T> {
+  const leader = await leaderOf(nodes);
+  await leader.reaches(
+    'streams to the others',
+    ({ replicas }) => replicas.filter(({ link, is_up }) => link === 'stream' && is_up).length >= nodes.length - 1,
+  );
+  return ask(leader.url);
 }
 
 test('the quorum that an operator set is that of the next leader, and a write that asks for less says what it risks (failure 156)', async () => {

@@ -9,6 +9,7 @@ import { listNames } from '../../src/cluster/state/state-file.ts';
 import { runHere } from '../cli/here.ts';
 import type { Home, Ran } from '../cli/kvctl.ts';
 import { homeOfTest } from './home-per-test.ts';
+import { expectPromisesKept, IS_TIMED } from './scenario-result.ts';
 
 interface Case {
   readonly scenario: string;
@@ -51,8 +52,14 @@ const CASES: readonly Case[] = [
   { scenario: 'flaky-network', shorter: ['steps.0.load.writes=40'] },
   { scenario: 'anomalies', shorter: ['cluster.network.delay=5,n4=1000'] },
   { scenario: 'split-brain', shorter: [] },
-  { scenario: 'frozen-leader', shorter: [] },
-  { scenario: 'failover-timeout', shorter: ['steps.0.sweep.failover=[500ms, 4s]'] },
+  // On a busy machine, a short failover timeout also replaces a healthy leader.
+  { scenario: 'frozen-leader', shorter: IS_TIMED ? [] : ['cluster.failover=3s', 'steps.2.wait=9s'] },
+  {
+    scenario: 'failover-timeout',
+    shorter: IS_TIMED
+      ? ['steps.0.sweep.failover=[500ms, 4s]']
+      : ['steps.0.sweep.failover=[2s, 4s]', 'expect={ all: [lost==0], failover=4s: [gap>4000] }'],
+  },
   {
     scenario: 'stale-reads',
     shorter: [
@@ -76,25 +83,12 @@ function account(ran: Ran): string {
   return `${ran.stderr}\n${JSON.stringify(unmet)}\n${JSON.stringify(result?.steps.filter(({ status }) => status !== 'done'))}`;
 }
 
-/**
- * Attempts of a run that other processes may have disturbed: its latencies (exit code 99), or its leader, which a short failover timeout replaces when the
- * machine is busy (1, with a message about the leader). A wrong replica (3) is never accepted.
- */
-const ATTEMPTS = 3;
-const isDisturbed = ({ exitCode, stderr }: Ran) =>
-  exitCode === 99 || (exitCode === 1 && /leader/.test(stderr) && !/unexpected error|bug in kvctl/.test(stderr));
 /** Waits more than it works, so it runs beside other tests. */
 const ELSEWHERE = ['failover'];
 
-test.for(CASES)('$scenario shows what it promises', async (each, { expect }) => {
+test.for(CASES)('$scenario shows what it promises', async (each, context) => {
   const home = homeOfTest();
-  let ran = await runScenario(home, each);
-  for (let attempt = 1; isDisturbed(ran) && attempt < ATTEMPTS; attempt += 1) ran = await runScenario(home, each);
-  // Exit code 5 means that a busy machine disturbed the latencies. The expectations were met anyway.
-  expect([0, 5], account(ran)).toContain(ran.exitCode);
-  const result = JSON.parse(ran.stdout) as RunResult;
-  expect(result.steps.every(({ status }) => status === 'done')).toBe(true);
-  expect(result.expectations.length).toBeGreaterThan(0);
+  await expectPromisesKept(await runScenario(home, each), context);
   expect(listNames(home.path)).toEqual([]);
 });
 

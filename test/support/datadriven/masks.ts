@@ -7,15 +7,18 @@ export type Names = Readonly<Record<string, string>>;
 /** A result shows `<label>` instead of what the pattern matches. Quotes are not matched, so a JSON string stays a string. */
 export type Mask = readonly [label: 'time' | 'number' | 'id' | 'version' | 'host' | 'text', pattern: RegExp];
 
+/** They depend on the time zone, too. */
+export const TIMES_OF_DAY: readonly Mask[] = [['time', /\b(?:\d{4}-\d\d-\d\d[ T])?\d\d:\d\d(?::[\d.]+Z?)?\b/g]];
+
 /** For everything that runs on the real clock. */
 export const MEASURED: readonly Mask[] = [
   ['time', /(?<=(?:written in|deleted in|anyway in|ready after|again after|mean|took) )[\d.]+ m?s\b/g],
-  ['time', /\b(?:\d{4}-\d\d-\d\d[ T])?\d\d:\d\d(?::[\d.]+Z?)?\b/g],
+  ...TIMES_OF_DAY,
   ['time', /(?<="\w*(?:latency|elapsed|timestamp|now|silent|at|stored|ended|sent|acked|wall_clock)_ms": ?)[\d.e-]+/g],
   ['time', /(?<=quorum;dur=|"replication_latencies":\[)[\d.]+/g],
   ['host', /(?<="host": ")[^"]*/g],
   ['id', /[\da-f]{8}-[\da-f-]{27}|(?<=checkkey)[\da-f]+/g],
-  ['number', /(?<=pid |"pid": ?)[1-9]\d*|\d+(?= messages were dropped)|(?<=^seed \d+, )\d+(?= writes?)/gm],
+  ['number', /(?<=pid |"pid": ?)[1-9]\d*|\d+(?= messages were dropped)|(?<=^seed \d+, )\d+ writes?/gm],
 ];
 
 /** The versions of writes, if they depend on what happened at the same time. */
