@@ -1,4 +1,4 @@
-/** Finds links in the manual whose file or heading does not exist. */
+/** Finds links in the manual whose file or heading does not exist, in the repository or in the installed package. */
 import { dirname, join } from 'node:path';
 import { exists, filesLike, textOf } from './project-files.ts';
 
@@ -12,8 +12,15 @@ function brokenLinksIn(page: string): string[] {
   return [...textOf(page).matchAll(LOCAL_LINK)].flatMap(([link, path = '', heading]) => {
     const target = path === '' ? page : join(dirname(page), path);
     const isThere = exists(target) && (heading === undefined || anchorsOf(target).includes(heading));
-    return isThere ? [] : [`${page}: the target of ${link.slice(1)} does not exist`];
+    if (!isThere) return [`${page}: the target of ${link.slice(1)} does not exist`];
+    return isPackaged(page) && !isPackaged(target) ? [`${page}: the target of ${link.slice(1)} is not in the package`] : [];
   });
+}
+
+/** npm adds README.md, LICENSE and package.json to every package. */
+function isPackaged(path: string): boolean {
+  const { files } = JSON.parse(textOf('package.json')) as { files: string[] };
+  return [...files, 'README.md', 'LICENSE', 'package.json'].some((entry) => path === entry || path.startsWith(`${entry}/`));
 }
 
 /** Returns the anchors that GitHub makes of the headings. */

@@ -1,5 +1,4 @@
 /** Finds what is missing on pages that list all things of a kind. */
-import { ACTION_KINDS } from '../../src/bench/scenario/schema.ts';
 import { FAULT_KINDS } from '../../src/cluster/model/action.ts';
 import { COMMANDS } from '../../src/commands.ts';
 import { DELAY_KINDS } from '../../src/lib/distribution.ts';
@@ -11,7 +10,6 @@ export function incompleteLists(): string[] {
   const manual = filesLike('README.md', 'docs/*.md').map(textOf).join('\n');
   const code = manual.match(/`[^`\n]*`/g) ?? [];
   return [
-    ...missingOn('docs/scenarios.md', 'action', ACTION_KINDS),
     ...missingOn('docs/histories.md', 'fault', FAULT_KINDS),
     ...missingOn('docs/measuring.md', 'kind of delay', delayKinds),
     ...missingOn('test/README.md', 'member of /admin/faults', Object.keys(faultsRequest.shape)),

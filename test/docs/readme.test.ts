@@ -1,11 +1,12 @@
 /** The tables in the documents must agree with the code. */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { describe, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
+import { PARITY_MEANINGS, ROW_MEANINGS, STALE_MEANINGS, WAIT_MEANINGS } from '../../src/bench/measure/threshold-meanings.ts';
+import { PARITY_METRICS, ROW_METRICS, STALE_METRICS, WAIT_METRICS } from '../../src/bench/measure/threshold-metrics.ts';
 import { API_ERRORS } from '../../src/lib/errors.ts';
 import { type NodeSetting, NUMBER_SETTINGS } from '../../src/store/api/settings.ts';
 import { isUpdating } from '../support/datadriven/golden-tests.ts';
-
-const HTTP = new URL('../../docs/http.md', import.meta.url);
+import { metricTable, scenarioTables } from './scenario-tables.ts';
 
 const errorTable = [
   '| error | status | when |',
@@ -23,16 +24,24 @@ const settingTable = [
   ),
 ];
 
-describe('the documents', () => {
-  it.each([
-    { name: 'errors', source: 'src/lib/errors.ts', table: errorTable },
-    { name: 'settings', source: 'src/store/api/settings.ts', table: settingTable },
-  ])('list the $name of $source', ({ name, source, table }) => {
-    const open = `<!-- ${name}: made from ${source} by \`npm run test:update\` -->\n`;
-    const text = readFileSync(HTTP, 'utf8');
-    const [before, rest] = text.split(open) as [string, string];
-    const made = `${before}${open}${table.join('\n')}\n${rest.slice(rest.indexOf(`<!-- /${name} -->`))}`;
-    if (isUpdating()) writeFileSync(HTTP, made);
-    else expect(text).toBe(made);
-  });
+const SCHEMA = 'src/bench/scenario/schema.ts';
+const MEANINGS = 'src/bench/measure/threshold-meanings.ts';
+const REFERENCE = 'scenario-reference.md';
+
+it.each([
+  { page: 'http.md', name: 'errors', source: 'src/lib/errors.ts', table: errorTable },
+  { page: 'http.md', name: 'settings', source: 'src/store/api/settings.ts', table: settingTable },
+  ...Object.entries(scenarioTables()).map(([name, table]) => ({ page: REFERENCE, name, source: SCHEMA, table })),
+  { page: REFERENCE, name: 'row-metrics', source: MEANINGS, table: metricTable(ROW_METRICS, ROW_MEANINGS) },
+  { page: REFERENCE, name: 'stale-metrics', source: MEANINGS, table: metricTable(STALE_METRICS, STALE_MEANINGS) },
+  { page: REFERENCE, name: 'parity-metrics', source: MEANINGS, table: metricTable(PARITY_METRICS, PARITY_MEANINGS) },
+  { page: REFERENCE, name: 'wait-metrics', source: MEANINGS, table: metricTable(WAIT_METRICS, WAIT_MEANINGS) },
+])('$page has the table $name of $source', ({ page, name, source, table }) => {
+  const file = new URL(`../../docs/${page}`, import.meta.url);
+  const open = `<!-- ${name}: made from ${source} by \`npm run test:update\` -->\n`;
+  const text = readFileSync(file, 'utf8');
+  const [before, rest] = text.split(open) as [string, string];
+  const made = `${before}${open}${table.join('\n')}\n${rest.slice(rest.indexOf(`<!-- /${name} -->`))}`;
+  if (isUpdating()) writeFileSync(file, made);
+  else expect(text).toBe(made);
 });

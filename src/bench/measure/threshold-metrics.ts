@@ -1,6 +1,6 @@
 /**
  * Defines the figures that the thresholds of a scenario may name. There is one vocabulary for each thing that can have thresholds: a
- * measured row, a point of a stale-reads step, a parity check, and a step that waits.
+ * measured row, a point of a stale-reads step, a parity check, and a step that waits. threshold-meanings.ts describes each name.
  */
 
 import type { ParityRow } from '../../cluster/model/parity-schema.ts';
@@ -47,13 +47,6 @@ const ROW_WORDS: RowFigures = {
   verdict: ({ row }) => row.verdict,
 };
 
-/**
- * Figures of a measured row, in ms unless noted. Latencies are those of successful writes.
- * - `rate`: acknowledged writes per second
- * - `gap`: longest time without a successful write
- * - `failed_max`: longest time until a failed write got its response
- * - `lost`: number of acknowledged writes that were gone after faults
- */
 export const ROW_METRICS: Vocabulary = {
   numbers: Object.keys(ROW_NUMBERS),
   functions: ['p'],

@@ -30,7 +30,7 @@ const name = z
   .regex(NAME, {
     error: ({ input }) => `expected 1 to 40 of a-z, 0-9 and "-", beginning with a letter or digit${likeName(`${input}`)}`,
   })
-  .describe('By this name results, errors and expectations speak of it.');
+  .describe('The name by which `expect`, `--set` and the results refer to the step.');
 
 const MAX_TITLE = 80;
 /** No characters that move the cursor or change the direction of a line. */
@@ -41,7 +41,7 @@ const title = z
   .min(1)
   .max(MAX_TITLE)
   .regex(VISIBLE, 'expected a text without control characters')
-  .describe('Any text, like Lab 4. Reports begin with it, and the directory of the run is named after it.');
+  .describe('The title of the report, and part of the name of the run folder.');
 
 const A_DURATION = 'expected a duration with its unit, like 500ms, 30s, 2m or 1h, of at most 24h';
 const duration = z
@@ -78,8 +78,8 @@ const nodes = z
   .transform((given) => `${given}`)
   .describe('A name, several in a list or with commas, leader, followers or all.');
 const groups = z.union([selector, z.array(nodes).min(1)]).describe('Groups of nodes; one alone is cut from all the others.');
-const followers = z.int().min(0).max(31).describe('Default 5.');
-const store = z.enum(STORES).describe(`${list(ENGINES)} are real databases, which must be installed.`);
+const followers = z.int().min(0).max(31).describe('The number of followers (default 5).');
+const store = z.enum(STORES).describe(`What stores the data (default sqlite). ${list(ENGINES)} must be installed.`);
 const A_SHARE = 'expected a share from 0 to 1, or a percentage like 10%';
 const percentage = z
   .string()
@@ -88,7 +88,7 @@ const percentage = z
 const share = z.union([z.number().min(0).max(1), percentage]);
 /** As with `--failover`, off and 0 mean that only a step promotes. */
 const failover = z.union([duration, z.literal(['off', 0]).transform(() => '0ms')]);
-const quorum = z.int().min(0).describe('Follower acks that a write needs; the leader is not counted.');
+const quorum = z.int().min(0).describe('The write quorum: the number of followers that must store a write.');
 const count = z.int().min(1).max(MAX_REQUESTS);
 
 const stage = z.strictObject({ duration, target: z.number().min(0).max(MAX_RATE).describe('At the end of the stage.') });
@@ -98,33 +98,35 @@ const load = z
     executor: z
       .enum(EXECUTORS)
       .optional()
-      .describe(
-        "By k6's names; -iterations make writes, -vus last, -arrival-rate is an open loop. " +
-          'Default: constant-arrival-rate with a rate, constant-vus with only a duration, else shared-iterations.',
-      ),
-    writes: count.optional().describe('Reads and warm-up not counted; per-vu-iterations: of each client.'),
-    concurrency: count.max(MAX_CLOSED_LOOP_REQUESTS).optional().describe('Requests in flight of a closed loop (default 10).'),
-    keys: count.optional().describe('Keys that are written (default 10).'),
-    value_bytes: z.int().min(0).max(MAX_VALUE_BYTES).optional().describe('Bytes of each value (default 16).'),
-    read_share: share.optional().describe('Share of requests that read; they come on top of the writes (default 0).'),
-    rate: z.number().gt(0).max(MAX_RATE).optional().describe('Requests per second of constant-arrival-rate.'),
-    duration: duration.optional(),
-    start: z.number().min(0).max(MAX_RATE).optional().describe('Of what ramps: where the first stage begins (default 0).'),
+      .describe('How requests are scheduled, by the names of k6. By default it follows from the other fields.'),
+    writes: count.optional().describe('The number of measured writes.'),
+    concurrency: count.max(MAX_CLOSED_LOOP_REQUESTS).optional().describe('The number of clients (default 10).'),
+    keys: count.optional().describe('The number of keys (default 10).'),
+    value_bytes: z.int().min(0).max(MAX_VALUE_BYTES).optional().describe('The size of each value (default 16).'),
+    read_share: share.optional().describe('Additional reads, as a share of all requests (default 0).'),
+    rate: z.number().gt(0).max(MAX_RATE).optional().describe('Requests per second.'),
+    duration: duration.optional().describe('How long the load runs (default 5s if it has no other limit).'),
+    start: z
+      .number()
+      .min(0)
+      .max(MAX_RATE)
+      .optional()
+      .describe('The number of clients, or the rate, at which the first stage begins (default 0).'),
     stages: z
       .array(stage)
       .min(1)
       .max(MAX_ENTRIES)
       .optional()
-      .describe('Of ramping-vus (requests in flight) and ramping-arrival-rate (requests per second).'),
-    warmup: z.int().min(0).max(MAX_REQUESTS).optional().describe('Writes before each row that are not counted (default 0).'),
+      .describe('A list of `{ duration, target }`. The number of clients, or the rate, moves linearly to each target.'),
+    warmup: z.int().min(0).max(MAX_REQUESTS).optional().describe('Unmeasured writes before each row (default 0).'),
   })
-  .describe('A row of writes (and reads).');
+  .describe('Sends writes and reads, and measures them as one row.');
 
 const network = z
   .strictObject({
     delay: delay.optional(),
-    loss: share.optional().describe('Probability per record and attempt.'),
-    nodes: nodes.optional().describe('Followers that it is for (default: all of them).'),
+    loss: share.optional().describe('The probability that a message to a follower is lost.'),
+    nodes: nodes.optional().describe('The affected followers (default: all).'),
   })
   .refine((change) => change.delay !== undefined || change.loss !== undefined, 'expected delay or loss, got neither');
 
@@ -133,19 +135,19 @@ type ActionOfChaos = 'one-way' | 'disk' | 'clock';
 
 /** The actions on a cluster. A step of this kind, and each entry of `during`, has exactly one of these members. */
 const ACTIONS = {
-  quorum,
-  network,
-  kill: nodes.describe('SIGKILL, as in a crash; data stays.'),
-  pause: nodes.describe('SIGSTOP: the node keeps its connections and does nothing.'),
-  resume: nodes.describe('SIGCONT.'),
-  promote: nodes.describe('One node, which leads from then on. Refused if an acknowledged write could be lost.'),
-  restart: nodes.describe('Starts what is dead, with the same data; returns when it streams or is open.'),
-  partition: groups.describe('Cuts the network between groups. Clients still reach all nodes.'),
-  heal: groups.describe('Undoes partitions: all, or between groups.'),
+  quorum: quorum.describe('Sets the write quorum.'),
+  network: network.describe('Sets `delay` or `loss` for the followers in `nodes` (default: all).'),
+  kill: nodes.describe('Kills nodes with SIGKILL. Their data stay.'),
+  pause: nodes.describe('Pauses nodes with SIGSTOP. They keep their connections.'),
+  resume: nodes.describe('Resumes paused nodes.'),
+  promote: nodes.describe('Makes a node the leader. Fails if an acknowledged write could be lost.'),
+  restart: nodes.describe('Restarts nodes with their data, and waits until they have caught up.'),
+  partition: groups.describe('Cuts one group off from the other nodes, or several groups from each other. Clients still reach all nodes.'),
+  heal: groups.describe('Ends all partitions, or those between groups.'),
   'slow-disk': z
     .strictObject({ nodes, by: slownessOf('slow-disk') })
-    .describe('Every durable write of these nodes takes longer, also after a restart. Only nodes of kvctl can do this.'),
-  'mend-disk': nodes.describe('Their disks are as quick as before.'),
+    .describe("Delays every durable write of nodes by a time or a distribution. Only for kvctl's nodes."),
+  'mend-disk': nodes.describe('Ends `slow-disk`.'),
 } as const satisfies Record<Exclude<Action['kind'], ActionOfChaos>, z.ZodType>;
 
 export type ActionKind = keyof typeof ACTIONS;
@@ -168,38 +170,42 @@ export type SweepParameter = keyof typeof SWEPT_VALUES;
 export const SWEEP_PARAMETERS = Object.keys(SWEPT_VALUES) as SweepParameter[];
 export const SWEPT_LOAD = Object.keys(SWEPT_OF_LOAD) as (keyof typeof SWEPT_OF_LOAD)[];
 const sweep = anyOf(SWEEP_PARAMETERS.map((parameter) => z.strictObject({ [parameter]: values }))).describe(
-  'One parameter and its values: a range 1-5, or a list. followers, store and failover make another cluster for each value.',
+  'Runs `load` for each value of one parameter, given as a range or a list.',
 );
 
 const key = z
   .string()
   .refine(isKey, `expected a key of 1 to ${MAX_KEY_BYTES} bytes of UTF-8`)
-  .describe(`Any text of 1 to ${MAX_KEY_BYTES} bytes.`);
+  .describe(`The key, of 1 to ${MAX_KEY_BYTES} bytes.`);
 /** z.json() cannot be used, because it drops members named `__proto__`. */
 const json = z.unknown().refine(isJson, { message: 'expected a JSON value', abort: true }).describe('Any JSON value.');
 const refusal = z.strictObject({ error: z.enum([...(Object.keys(API_ERRORS) as (keyof typeof API_ERRORS)[]), 'unreachable']) });
 const writeResponse = z.union([z.literal('ok'), refusal]);
 const readResponse = z.union([z.literal('ok'), z.strictObject({ value: json }), refusal]);
 const data = {
-  node: nodes.optional().describe('One node (default: leader).'),
-  timeout: duration.optional().describe('How long the node waits for its quorum.'),
+  node: nodes.optional().describe('The node that gets the request (default: leader).'),
+  timeout: duration.optional().describe('The timeout of the request.'),
 };
-const write = { quorum: quorum.optional(), ...data, expect: writeResponse.optional().describe('What has to be answered (default: ok).') };
-const put = z.strictObject({ key, value: json, ...write });
-const del = z.strictObject({ key, ...write });
+const write = {
+  quorum: quorum.optional(),
+  ...data,
+  expect: writeResponse.optional().describe('The expected response: `ok` (default), or `{ error: CODE }`.'),
+};
+const put = z.strictObject({ key, value: json, ...write }).describe('Writes one key.');
+const del = z.strictObject({ key, ...write }).describe('Deletes one key.');
 const get = z.strictObject({
   key,
-  read: z.enum(['committed', 'local']).optional(),
-  within: duration.optional().describe('Try again until the answer is the expected one, at most this long.'),
+  read: z.enum(['committed', 'local']).optional().describe('The kind of read (default: committed at the leader, local at a follower).'),
+  within: duration.optional().describe('Repeats the read for at most this long, until the response is the expected one.'),
   ...data,
-  expect: readResponse.optional().describe('What has to be answered (default: ok).'),
+  expect: readResponse.optional().describe('The expected response: `ok` (default), `{ value: 1 }`, or `{ error: CODE }`.'),
 });
 
 const staleReads = z.strictObject({
-  writes: count,
-  keys: count.optional().describe('Keys that are written in turn (default: 50).'),
-  nodes: nodes.optional().describe('Followers that are read in turn (default: followers).'),
-  after: z.array(duration).min(1).max(MAX_ENTRIES).describe('When to read, after the answer to the write.'),
+  writes: count.describe('The number of writes.'),
+  keys: count.optional().describe('The number of keys (default 50).'),
+  nodes: nodes.optional().describe('The followers that are read in turn (default: all).'),
+  after: z.array(duration).min(1).max(MAX_ENTRIES).describe('A list of times from the acknowledgement to a read.'),
   quorum: quorum.optional(),
 });
 
@@ -222,12 +228,15 @@ const parity = z.union([
 export const STEPS = {
   load: z.strictObject({ name: name.optional(), quorum: quorum.optional(), load, during: during.optional() }),
   sweep: z.strictObject({ name: name.optional(), sweep, load, during: during.optional() }),
-  'stale-reads': step('stale-reads', staleReads),
-  parity: step('parity', parity),
+  'stale-reads': step(
+    'stale-reads',
+    staleReads.describe('Reads each write at a follower after its acknowledgement, and counts stale reads.'),
+  ),
+  parity: step('parity', parity.describe('Expects all followers to be in sync in time. `parity: now` compares once, and allows lag.')),
   put: step('put', put),
-  get: step('get', get),
+  get: step('get', get.describe('Reads one key.')),
   del: step('del', del),
-  wait: step('wait', wait),
+  wait: step('wait', wait.describe('Waits for a duration, or until a threshold holds for the followers in `nodes` (default: all).')),
   quorum: step('quorum', ACTIONS.quorum),
   network: step('network', ACTIONS.network),
   kill: step('kill', ACTIONS.kill),
@@ -247,50 +256,44 @@ const setting = z.union([z.string(), z.number()]).optional();
 
 export const scenarioSchema = z
   .strictObject({
-    $schema: z.string().optional(),
+    $schema: z.string().optional().describe('The path of the JSON Schema, for editors.'),
     name: title,
-    why: z.string().min(1).describe('What it shows, in a sentence or a few.').default(''),
-    shows: z
-      .string()
-      .min(1)
-      .optional()
-      .describe('The answer in one sentence, if all expectations are met. The report begins with it (default: what the loads found).'),
-    target: z.enum(['local', 'compose']).default('local'),
-    seed: z.int().min(0).max(Number.MAX_SAFE_INTEGER).default(1).describe('Of keys, operations and delays.'),
+    why: z.string().min(1).describe('The question that the scenario answers.').default(''),
+    shows: z.string().min(1).optional().describe('The headline of the report if all expectations are met.'),
+    target: z.enum(['local', 'compose']).default('local').describe('Where the nodes run (default local).'),
+    seed: z.int().min(0).max(Number.MAX_SAFE_INTEGER).default(1).describe('The seed of keys, operations and delays (default 1).'),
     cluster: z
       .strictObject({
         followers: followers.optional(),
-        quorum: quorum.optional().describe('Default 3, or the number of followers if there are fewer.'),
+        quorum: quorum.optional().describe('The first write quorum (default 3, or the number of followers if there are fewer).'),
         store: store.optional(),
-        network: z.strictObject({ delay: delay.optional(), loss: share.optional() }).optional(),
-        delay: delay.optional().describe('The same as network.delay, as in `kvctl up --delay`.'),
-        failover: failover
+        network: z
+          .strictObject({ delay: delay.optional(), loss: share.optional() })
           .optional()
-          .describe('Automatic failover after the leader has been silent for this long (default: only a step promotes).'),
+          .describe('`delay` (default 0-1000) and `loss` (default 0) of messages to followers.'),
+        delay: delay.optional().describe('The same as `network.delay`.'),
+        failover: failover.optional().describe('The election timeout of automatic failover (default off).'),
         settings: z
           .strictObject(Object.fromEntries(SETTINGS.map((variable) => [variable, setting])))
           .optional()
-          .describe('Environment of the nodes, like QUORUM_TIMEOUT_MS.'),
+          .describe('Settings of the nodes, as in `kvctl up --set`.'),
       })
       .refine((cluster) => cluster.delay === undefined || cluster.network?.delay === undefined, {
         path: ['delay'],
         message: 'expected either delay or network.delay, got both',
       })
-      .prefault({}),
+      .prefault({})
+      .describe('The temporary cluster.'),
     steps: z
       .array(anyOf(Object.values(STEPS)))
       .min(1)
-      .max(MAX_STEPS),
+      .max(MAX_STEPS)
+      .describe('The steps, in order.'),
     expect: z
       .record(z.string(), z.array(z.string().describe('p(95)<900, failed==0, parity==match, abs(mean-model)<50')).min(1))
       .optional()
-      .describe('Thresholds by what they are about: all (rows), the name of a step, quorum=3 (rows of a sweep), or both, sweep quorum=3.'),
-    accept_inconclusive: z
-      .boolean()
-      .default(false)
-      .describe(
-        'Rows whose mean cannot be trusted (delays below the cost of a request) are part of this scenario: do not exit 5 for them.',
-      ),
+      .describe('Lists of thresholds, by the rows or the step that they apply to.'),
+    accept_inconclusive: z.boolean().default(false).describe('True if rows with an unreliable mean do not cause exit code 5.'),
   })
   .describe('A scenario of kvctl: a cluster, steps in order, and what they have to show.')
   // The loader leaves these out before it checks the rest.

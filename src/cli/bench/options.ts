@@ -164,7 +164,7 @@ export function addBenchOptions(command: Command): void {
     .option('--trials <n>', `trials per quorum and kind of promotion (default: ${DEFAULT_TRIALS})`, integer(1, MAX_TRIALS));
   command
     .optionsGroup('An existing database:')
-    .option('--database <url>', 'benchmark an existing database, for example postgres://bench@db1.internal/test (docs/choose-a-quorum.md)')
+    .option('--database <url>', 'benchmark an existing database, for example postgres://bench@db1.internal/test (docs/existing-database.md)')
     .addOption(separateLoads)
     .addOption(formerName('--change-settings', separateLoads));
   command

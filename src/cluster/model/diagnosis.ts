@@ -130,7 +130,7 @@ export function reachedFrom<Node extends Pick<SeenNode, 'id' | 'condition' | 'is
 
 /**
  * Returns true if nodes without data can be filled again. They first ask for their old promises: a majority of the other nodes
- * that has data, or else all other nodes. See docs/protocol.md, "Followers that were away".
+ * that has data, or else all other nodes. See docs/protocol.md, "Followers that were down".
  */
 function canBeFilled(nodes: readonly Holding[]): boolean {
   return nodes.every(isThere) || holdersAmong(nodes).length >= majorityOf(nodes.length - 1);

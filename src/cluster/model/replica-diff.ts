@@ -5,7 +5,7 @@
  * two dumps, and versions above the follower's watermark are still on their way to it. Every other difference is an error.
  *
  * Versions are compared here and not by the code of the store, so that an error in that code cannot hide itself.
- * Source: docs/protocol.md, "Followers that were away", for what a watermark promises.
+ * Source: docs/protocol.md, "Followers that were down", for what a watermark promises.
  */
 
 import type { DumpedRow, DumpHeader } from '../../store/api/api.ts';

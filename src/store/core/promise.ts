@@ -175,7 +175,7 @@ interface PromisedCaller {
  *
  * If too few nodes are left that are not blank, the responses of all other nodes are enough, as long as the node that
  * calls leads the newest epoch among them. A candidate promises its epoch to itself, so a newer leader would have
- * said so, or has lost its data and leads no more. See docs/protocol.md, "Followers that were away".
+ * said so, or has lost its data and leads no more. See docs/protocol.md, "Followers that were down".
  */
 export class Recovery {
   readonly #self: Identity;

@@ -1,75 +1,46 @@
-/**
- * Runs the commands of each page's `console` blocks in an 80-column terminal, one page after the other, and finds the lines that the page
- * shows in their output, in the same order. Numbers are masked, and the output may have further lines, because a busy machine adds notes.
- */
+/** Runs the commands of each page's `console` blocks in an 80-column terminal, and compares their output with the page. */
 import { spawn, spawnSync } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { packageRoot } from '#entry';
 import { finished, KVCTL, NODE } from '../../cli/kvctl.ts';
 import { homeOfTest } from '../../e2e/home-per-test.ts';
+import { claimPorts } from '../../support/port-claims.ts';
+import { requireDocker, requireEngine } from '../../support/require.ts';
+import { exchangesOf, filesOf, firstMissing } from '../transcript.ts';
 
 /** A program of util-linux that runs a command on its own terminal. */
 const PSEUDO_TERMINAL = 'script';
-const OMITTED = '…';
+const DEFAULT_PORT = 8000;
+const PORTS_PER_PAGE = 24;
 
-interface Exchange {
-  readonly command: string;
-  readonly lines: readonly string[];
+/** Moves a command from the default ports, which another program may have, to those of this test. */
+function onPorts(command: string, first: number): string {
+  return command
+    .replace(/^kvctl up\b/, `kvctl up --port ${first}`)
+    .replace(/(?<=127\.0\.0\.1:)800\d/g, (port) => `${first + Number(port) - DEFAULT_PORT}`);
 }
 
-function exchangesOf(page: string): Exchange[] {
-  const blocks = readFileSync(join(packageRoot, page), 'utf8').matchAll(/^```console\n(.*?)^```/gms);
-  return [...blocks].flatMap(([, block = '']) =>
-    block
-      .split(/^\$ /m)
-      .slice(1)
-      .map((text) => {
-        const [command = '', ...lines] = text.trimEnd().split('\n');
-        return { command, lines: lines.filter((line) => line !== '' && line !== OMITTED) };
-      }),
-  );
-}
+const pages = ['README.md', ...readdirSync(join(packageRoot, 'docs')).flatMap((file) => (file.endsWith('.md') ? `docs/${file}` : []))]
+  .map((path) => ({ path, text: readFileSync(join(packageRoot, path), 'utf8') }))
+  .filter(({ text }) => exchangesOf(text).length > 0);
 
-/** Replaces what differs between runs: numbers with their units and marks, and the cells of followers, which are a number or a tick. */
-function masked(line: string): string {
-  return line
-    .replace(/(?:about )?[+−]?\d[\d.]*[?*]*(?: m?s\b)?|(?<= )✓/g, '#')
-    .replace(/\s+/g, ' ')
-    .trim();
-}
+test.for(pages)('the transcripts of $path are true', { timeout: 300_000 }, async ({ text }, ctx) => {
+  if (spawnSync(PSEUDO_TERMINAL, ['--version']).status !== 0) return ctx.skip(`${PSEUDO_TERMINAL} of util-linux is not installed`);
+  const exchanges = exchangesOf(text);
+  const startsWith = (option: string): boolean => exchanges.some(({ command }) => command.startsWith(`kvctl up ${option}`));
+  if (startsWith('--target compose')) requireDocker(ctx);
+  for (const engine of ['postgres', 'redis'] as const) if (startsWith(`--engine ${engine}`)) requireEngine(ctx, engine);
 
-/** Returns the first expected line that does not follow the earlier ones in the output; undefined if all do. */
-function firstMissing(expected: readonly string[], output: string): string | undefined {
-  const printed = output.split('\n').map(masked);
-  let position = 0;
-  return expected.find((line) => {
-    position = printed.indexOf(masked(line), position) + 1;
-    return position === 0;
-  });
-}
-
-const pages = ['README.md', ...readdirSync(join(packageRoot, 'docs')).flatMap((file) => (file.endsWith('.md') ? `docs/${file}` : []))];
-
-test.for(pages.filter((page) => exchangesOf(page).length > 0))(
-  'the transcripts of %s are true',
-  { timeout: 240_000 },
-  async (page, ctx) => {
-    if (spawnSync(PSEUDO_TERMINAL, ['--version']).status !== 0) return ctx.skip(`${PSEUDO_TERMINAL} of util-linux is not installed`);
-    const home = homeOfTest();
-    const env = home.env({ PATH: `${dirname(KVCTL)}:${dirname(NODE)}:${process.env['PATH']}`, NO_COLOR: '1', ACCESSIBLE: '1' });
-    for (const { command, lines } of exchangesOf(page)) {
-      const terminal = spawn(PSEUDO_TERMINAL, ['-qec', `stty cols 80 rows 24; ${command}`, '/dev/null'], { cwd: home.path, env });
-      const { stdout } = await finished(terminal);
-      expect(firstMissing(lines, stdout), `$ ${command}\n${stdout}`).toBeUndefined();
-    }
-  },
-);
-
-test('a transcript with another word, or with lines in another order, is not true', () => {
-  const output = 'greeting: written in 1.20 s\nhello\n';
-  expect(firstMissing(['greeting: written in 449 ms', 'hello'], output)).toBeUndefined();
-  expect(firstMissing(['greeting: stored in 449 ms'], output)).toBe('greeting: stored in 449 ms');
-  expect(firstMissing(['hello', 'greeting: written in 449 ms'], output)).toBe('greeting: written in 449 ms');
+  const home = homeOfTest();
+  symlinkSync(join(packageRoot, 'docs'), join(home.path, 'docs'));
+  for (const [name, content] of filesOf(text)) writeFileSync(join(home.path, name), content);
+  const env = home.env({ PATH: `${dirname(KVCTL)}:${dirname(NODE)}:${process.env['PATH']}`, NO_COLOR: '1', ACCESSIBLE: '1' });
+  const firstPort = claimPorts(PORTS_PER_PAGE);
+  for (const { command, lines } of exchanges) {
+    const script = `stty cols 80 rows 24; ${onPorts(command, firstPort)}`;
+    const { stdout } = await finished(spawn(PSEUDO_TERMINAL, ['-qec', script, '/dev/null'], { cwd: home.path, env }));
+    expect(firstMissing(lines, stdout), `$ ${command}\n${stdout}`).toBeUndefined();
+  }
 });

@@ -1,0 +1,28 @@
+import { expect, test } from 'vitest';
+import { firstMissing } from './transcript.ts';
+
+const OUTPUT = `greeting: written in 1.20 s, version 1.1, with
+write quorum 3
+quorum  mean  n2  in sync
+     1   73?   ✓   2 of 3
+hello
+`;
+
+test.for([
+  ['another time', ['greeting: written in 449 ms, version 1.1, with', 'hello']],
+  ['another line break', ['version 1.1, with write', 'quorum 3']],
+  ['other measured cells', ['     1   80   3   1 of 3']],
+  ['omitted words and lines', ['greeting: … version 1.1', '…', 'hello']],
+] as const)('a transcript with %s is true', ([, lines]) => {
+  expect(firstMissing(lines, OUTPUT)).toBeUndefined();
+});
+
+test.for([
+  ['another word', ['greeting: stored in 449 ms']],
+  ['another version', ['version 1.2']],
+  ['another quorum', ['write quorum 2']],
+  ['another column', ['quorum  median  n2  in sync']],
+  ['lines in another order', ['hello', 'greeting: written in 449 ms']],
+] as const)('a transcript with %s is not true', ([, lines]) => {
+  expect(firstMissing(lines, OUTPUT)).toBe(lines.at(-1));
+});

@@ -1,0 +1,57 @@
+/** Reads the `console` blocks of a page, and compares what they show with the output of their commands. */
+
+const OMITTED = '…';
+
+export interface Exchange {
+  readonly command: string;
+  readonly lines: readonly string[];
+}
+
+export function exchangesOf(page: string): Exchange[] {
+  return [...page.matchAll(/^```console\n(.*?)^```/gms)].flatMap(([, block = '']) =>
+    block
+      .split(/^\$ /m)
+      .slice(1)
+      .map((text) => {
+        const [command = '', ...lines] = text.trimEnd().split('\n');
+        return { command, lines };
+      }),
+  );
+}
+
+/** Returns the files that the page tells the reader to save, by their names. */
+export function filesOf(page: string): Map<string, string> {
+  return new Map([...page.matchAll(/Save it as `([\w.-]+)`:\n\n```\w+\n(.*?)^```/gms)].map(([, name = '', text = '']) => [name, text]));
+}
+
+/** What differs between runs, outside tables. */
+const VARYING: readonly RegExp[] = [
+  /(?:about )?(?<![\d.-])\d[\d.]{0,20} m?s\b/g,
+  /(?<=127\.0\.0\.1:|\bpid |: got |PostgreSQL |"lag_records":|"follower_acks":)\d[\d.]*/g,
+  /(?<=\band )\d(?= followers \()/g,
+  /(?<![\d.])\d{1,9}\.\d{6,20}/g,
+];
+
+/** A number with its sign and marks, or the state of a follower. */
+const TABLE_CELL = /(?<!\S)(?:[+−>]?\d[\d.]{0,20}[?*]{0,2}(?: m?s)?|✓|behind)(?!\S)/g;
+
+/** Returns the words of a text on one line, with `#` for each measured value. */
+function masked(text: string): string {
+  const lines = text.split('\n').map((line) => (/\S {2}/.test(line) ? line.replace(TABLE_CELL, '#') : line));
+  return VARYING.reduce((words, varying) => words.replace(varying, '#'), lines.join(' ').replace(/\s+/g, ' ').trim());
+}
+
+/**
+ * Returns the first line of a page that does not follow the earlier ones in the output, or undefined if all do. The output may have more
+ * lines, because a busy machine adds notes, and may be wrapped at other words.
+ */
+export function firstMissing(lines: readonly string[], output: string): string | undefined {
+  const printed = masked(output);
+  let position = 0;
+  const isNext = (part: string): boolean => {
+    const found = printed.indexOf(part, position);
+    position = found + part.length;
+    return found >= 0;
+  };
+  return lines.find((line) => !masked(line).split(OMITTED).every(isNext));
+}
