@@ -1,7 +1,7 @@
 /** Chooses the cluster that `kvctl bench` measures: the one that runs, or one that is made for the run. */
 
+import type { MeasureOptions } from '../../bench/measure-run.ts';
 import type { ClusterChoice } from '../../bench/plan/plan.ts';
-import type { MeasureOptions } from '../../bench/run-experiment.ts';
 import { openRunningCluster, restoreAfterKilled, viewRunningCluster } from '../../bench/testbeds/cluster/open-cluster.ts';
 import { ClusterTestbed } from '../../bench/testbeds/cluster/testbed.ts';
 import { type Cluster, storeOf } from '../../cluster/inspect/cluster-ref.ts';

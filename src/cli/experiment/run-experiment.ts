@@ -1,7 +1,7 @@
 /** Runs a plan for `bench`, `run` and `chaos`, shows its progress, and prints the result. */
 
 import { describeUnmet, unmetOf } from '../../bench/measure/run-verdict.ts';
-import { type MeasuredRun, type MeasureOptions, measureRun } from '../../bench/run-experiment.ts';
+import { type MeasuredRun, type MeasureOptions, measureRun } from '../../bench/measure-run.ts';
 import { reportPath } from '../../bench/run-folder/write-report.ts';
 import { withoutPassword } from '../../databases/address.ts';
 import { EXIT } from '../../lib/errors.ts';

@@ -7,9 +7,9 @@
 
 import type { ExperimentEvent, PlanOutcome, StepProgress } from '../../bench/execute/execute-plan.ts';
 import type { QuorumResult, RunResult } from '../../bench/measure/result-schema.ts';
+import type { ExperimentHooks } from '../../bench/measure-run.ts';
 import { type ExperimentPlan, isOnCluster, type Step as PlannedStep } from '../../bench/plan/plan.ts';
 import { warmUpOf } from '../../bench/plan/warm-up.ts';
-import type { ExperimentHooks } from '../../bench/run-experiment.ts';
 import type { ProgressText } from '../../io/progress.ts';
 import { count, visible } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
