@@ -105,7 +105,7 @@ export class EtcdEngine implements Engine {
     try {
       if (leader !== node) await this.#call(leader, 'maintenance/transfer-leadership', { targetID: this.#members[node] });
     } catch (cause) {
-      const message = `expected the leader to hand over, but it does not: etcd elects the next leader by itself, and ${suggest('status')} tells which`;
+      const message = `expected the leader to hand over, but it does not: etcd elects the next leader by itself, and ${suggest('status')} shows it`;
       throw new KvctlError('not_open', message, {}, cause);
     }
     this.primary = node;

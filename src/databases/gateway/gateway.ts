@@ -181,7 +181,7 @@ export class Gateway {
     const why = (cause as Error).message;
     const message = this.engine.isAnswer(cause)
       ? `expected ${this.title} of ${id} to do this, but it answered: ${why}`
-      : `expected ${this.title} of ${id} to answer, but it does not (${why}): ${suggest('status')} tells whether it runs`;
+      : `expected ${this.title} of ${id} to answer, but it does not (${why}): ${suggest('status')} shows whether it runs`;
     return new KvctlError('storage_failed', message, { node: id }, cause);
   }
 

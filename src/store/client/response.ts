@@ -51,7 +51,7 @@ export function failureOf(call: Call, cause: unknown): KvctlError {
   const reason = `${reasonOf(cause)}${isOnlyV6 ? ' at ::1, the only address of localhost here (try 127.0.0.1)' : ''}`;
   return new KvctlError(
     'unreachable',
-    `${call.method} ${call.path}: expected an answer from ${call.url}, got ${reason}. Is the node running? ${suggest('status')} tells.`,
+    `${call.method} ${call.path}: expected an answer from ${call.url}, got ${reason}. ${suggest('status')} shows whether the node runs.`,
     { url: call.url, method: call.method, path: call.path, reason },
     cause,
   );
