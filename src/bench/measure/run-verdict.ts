@@ -140,10 +140,10 @@ function praise({ durability, chaos, expectations, sweeps }: Findings): string {
     const outside = durability.results.filter((row) => row.alone.is_expected === false).map(({ quorum }) => quorum);
     const within =
       outside.length === 0
-        ? 'the 95 % interval of every quorum holds the expected (N − k)/N'
-        : `the expected (N − k)/N lies outside the 95 % interval at quorum ${outside.join(', ')}, ` +
+        ? 'the expected share of lost writes lies within the 95 % interval at every quorum'
+        : `the expected share of lost writes lies outside the 95 % interval at quorum ${outside.join(', ')}, ` +
           'as it does in one row of twenty by chance';
-    return `none of ${safe} safe promotions lost an acknowledged write; alone, ${within}`;
+    return `none of ${safe} safe promotions lost an acknowledged write; for unsafe promotions, ${within}`;
   }
   const rows = sweeps.flatMap(({ results }) => results);
   const areAcknowledged = rows.some(({ requests }) => requests > 0) && rows.every(({ fails }) => fails === 0);

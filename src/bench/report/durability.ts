@@ -104,7 +104,7 @@ export function durabilitySentence(result: DurabilityResult): string {
       : [`If it asks the others first, ${safeLost === 0 ? 'none' : safeLost} of ${safeTrials} ${safeLost > 1 ? 'were' : 'was'} lost.`]),
     ...(rows.some(({ safe }) => safe.refused > 0)
       ? [
-          'With quorum 0 only the leader need hold a write, ' +
+          'With quorum 0 a write may be only on the leader, ' +
             'so the safe promotion was refused, and the leader had the write when it was back.',
         ]
       : []),

@@ -139,6 +139,7 @@ export function everyFaultTable({ faults }: ChaosResult): Table {
 }
 
 export function localReadsText({ reads, violations }: NonNullable<ChaosResult['local_reads']>): string {
-  if (violations.length === 0) return `Reads at followers: ${reads}, none showed what was never written or had failed.`;
+  if (violations.length === 0)
+    return `Reads at followers: ${reads}. None returned a value that was never written, or whose write had failed.`;
   return `${violations.join('; ')}.`;
 }

@@ -45,7 +45,7 @@ export async function run(context: Context, options: RestartFlags, selectors: re
   const rows = nodes.map(({ id, url, pid, data_dir }) => ({ node: id, url, pid, removed: purge ? data_dir : null }));
   const lines = rows.map(({ node, url, pid, removed }) => {
     const line = `${node} runs again at ${url}${pid === null ? '' : ` (pid ${pid})`}`;
-    return removed === null ? line : `${line}; its data was removed, ${removed}, and the leader fills it again`;
+    return removed === null ? line : `${line}; its data was removed, ${removed}, and a leader will fill it again`;
   });
   const nothing = `no node is stopped or has failed; to restart one that runs, name it: ${suggest('restart n2', nameOption(name))}`;
   context.out.result({ table: () => lines.join('\n') || nothing, json: { name, nodes: rows }, rows });

@@ -100,13 +100,13 @@ test.each([
 
 test('a durability run is in violation if a safe promotion lost a write, else it tells what was seen', () => {
   const of = (lab: Parameters<typeof makeDurability>[0]) => textOf({ ...NOTHING, durability: makeDurability(lab) });
-  const seen = 'ok: none of 20 safe promotions lost an acknowledged write; alone, the';
+  const seen = 'ok: none of 20 safe promotions lost an acknowledged write; for unsafe promotions, the';
   expect(of({ quorums: [2], lostSafely: 1 })).toBe(
     'violation: n2 was promoted safely and lost the acknowledged write 1.1 of "quorum-2-safe-0"',
   );
-  expect(of({ quorums: [2] })).toBe(`${seen} 95 % interval of every quorum holds the expected (N − k)/N`);
+  expect(of({ quorums: [2] })).toBe(`${seen} expected share of lost writes lies within the 95 % interval at every quorum`);
   expect(of({ quorums: [4], lostAlone: 9 })).toBe(
-    `${seen} expected (N − k)/N lies outside the 95 % interval at quorum 4, as it does in one row of twenty by chance`,
+    `${seen} expected share of lost writes lies outside the 95 % interval at quorum 4, as it does in one row of twenty by chance`,
   );
   expect(of({ quorums: [4], lostAlone: 16 })).toBe('inconclusive: 16 of 20 lost is far from the expected 20 %');
 });
