@@ -1,8 +1,8 @@
 /**
- * What the gateway asks of an engine: a primary and N replicas that were started by the cluster's driver, each reached at a port of this
- * machine. Nodes are named by their index, 0 for n1. The load of a benchmark writes and reads by the same code, past the gateway.
+ * The interface between the gateway and a database engine: a primary and N replicas that the cluster's driver started, each at a local
+ * port. Nodes are identified by their index, 0 for n1. Benchmarks use this interface directly, without the gateway.
  *
- * A write that waits for its replicas keeps its connection busy, so each request has one of its own (connections.ts).
+ * A write that waits for its replicas keeps its connection busy, so each request has a separate one (connections.ts).
  */
 import { parseJson } from '../lib/text.ts';
 import type { Ms } from '../lib/units.ts';
@@ -10,22 +10,22 @@ import type { Ms } from '../lib/units.ts';
 export interface EngineOptions {
   /** The port at which each node takes clients. */
   readonly ports: readonly number[];
-  /** The port at which a node finds the present primary, with the delay of that node. */
+  /** For each node, the port of the proxy through which it replicates from the current primary, with its simulated delay. */
   readonly linkPorts: readonly number[];
   /** Password of the engine, where it has one: the cluster's token. */
   readonly password: string;
   /** The node that is to take the writes. */
   readonly primary: number;
-  /** Returns false if another program than the node's has its port, which then gets neither the password nor a value. */
-  readonly isOwn?: ((node: number) => boolean) | undefined;
+  /** Returns false if an unrelated program listens on the node's port. Neither the password nor a value is then sent there. */
+  readonly isManagedServer?: ((node: number) => boolean) | undefined;
 }
 
 /**
- * Throws the error of a closed port if another program has that of the node. Call it on a new connection, before anything secret
- * is sent.
+ * Throws ECONNREFUSED, like a closed port, if an unrelated program listens on the node's port. Call it on a new connection,
+ * before anything secret is sent.
  */
-export function requireManagedServer({ isOwn, ports }: EngineOptions, node: number): void {
-  if (isOwn === undefined || isOwn(node)) return;
+export function requireManagedServer({ isManagedServer, ports }: EngineOptions, node: number): void {
+  if (isManagedServer === undefined || isManagedServer(node)) return;
   const message = `connect ECONNREFUSED 127.0.0.1:${ports[node]}: another program listens there`;
   throw Object.assign(new Error(message), { code: 'ECONNREFUSED' });
 }
@@ -46,39 +46,39 @@ export interface EngineWrite {
   readonly value: string | null;
   readonly quorum: number;
   readonly timeoutMs: Ms;
-  /** The write happens only if the newest one of the key has this number, or if this is 0 and the key has no value. Absent: in any case. */
+  /** Compare-and-set: write only if the key's current `seq` equals this; 0 means that the key must have no value. */
   readonly ifSeq?: number;
 }
 
-export type EngineWritten = AcknowledgedWrite | Unacknowledged;
+export type WriteOutcome = AcknowledgedWrite | Unacknowledged;
 
 /** A write that has met its quorum. */
 export interface AcknowledgedWrite {
-  readonly unmet: null;
+  readonly failureReason: null;
   readonly seq: number;
-  /** How many replicas have it, as far as the engine tells. */
+  /** How many replicas have it; the quorum if the engine reports no count. */
   readonly acks: number;
   readonly existed: boolean;
 }
 
 interface Unacknowledged {
-  /** What the engine said, which may have been "success". */
-  readonly unmet: string;
+  /** Why the quorum counts as not met. Some engines report success even then. */
+  readonly failureReason: string;
   /** Null if it is unknown whether the write took place. */
   readonly seq: number | null;
   readonly acks: number;
 }
 
-/** Returns the result of a write that the engine has said nothing of. */
-export function unanswered(unmet: string): Unacknowledged {
-  return { unmet, seq: null, acks: 0 };
+/** Returns the result of a write that may or may not have happened. */
+export function unknownOutcome(reason: string): Unacknowledged {
+  return { failureReason: reason, seq: null, acks: 0 };
 }
 
-/** What the rows of a node are worth that were read at one moment. */
-export interface Extent {
+/** How current the snapshot was that `Engine.scan` read. */
+export interface ScanResult {
   /** The number of the newest write that the node shows. */
   readonly head: number;
-  /** Whether the node certainly lacks nothing up to there. */
+  /** True if the snapshot is known to contain every write up to `head`. */
   readonly isComplete: boolean;
 }
 
@@ -89,19 +89,19 @@ export interface EngineRange {
   readonly limit: number;
 }
 
-/** How far a node has come. */
+/** The replication progress of a node. */
 export interface EngineStatus {
   /** The number of the newest write that it has. */
   readonly head: number;
   /** Position in the engine's log: a node with the same position has the same data, because a log has no holes. */
   readonly position: number;
-  /** The position up to which it has received the log. It may not show the end of it yet. */
+  /** The position up to which it has received the log. It may not have applied all of that yet. */
   readonly received: number;
   /** Whether it receives the log of the present primary; true for the primary itself. */
   readonly isStreaming: boolean;
   /** True if it may lack writes that it has acknowledged, because it has not recovered or received them again. */
-  readonly mayHaveForgotten?: boolean;
-  /** Present if `position` counts only kvctl's writes: the offset in the log of all clients. Only those of one log can be compared. */
+  readonly mayHaveLostWrites?: boolean;
+  /** Present if `position` counts only kvctl's writes: the offset in the full log. Comparable only if `log` is equal. */
   readonly offset?: { readonly log: string; readonly bytes: number };
 }
 
@@ -114,13 +114,13 @@ export function hasApplied({ position, offset }: EngineStatus, primary: EngineSt
 export interface Engine {
   /** The node that takes the writes. */
   readonly primary: number;
-  /** The node whose log all others receive: the primary, except while the next one takes over what it lacks. */
+  /** The node whose log all others receive: the primary, except while the candidate of a promotion catches up from a replica. */
   readonly source: number;
-  /** True if a replica that has more than a new primary gives it up by itself; else it follows only with a new copy of the data. */
+  /** True if a replica that is ahead of a new primary discards its extra writes by itself. Otherwise it must be reseeded. */
   readonly rollsBack: boolean;
   /** Changes the source. It may be a replica. */
   follow(node: number): void;
-  /** Ends the server of the primary before another node replaces it, if two primaries at once would be two databases. */
+  /** Fences the primary before another node replaces it, in engines where two primaries would diverge. */
   retire(): Promise<void>;
   /** Makes a node the primary of an epoch, with the log that it has, unless it is already. Returns when it can take writes. */
   lead(node: number, epoch: number): Promise<void>;
@@ -128,36 +128,40 @@ export interface Engine {
   version(): Promise<string>;
   /** Returns the settings that a real cluster needs for this quorum, by name. */
   settings(quorum: number): Readonly<Record<string, string>>;
-  /** Returns why the engine cannot have a single write wait for this quorum while all others wait for `usual`; null if it can. */
-  refusalOf(quorum: number, usual: number): string | null;
-  /** Sets the quorum of all writes, where it does not travel with each of them. Returns when it is in force. */
+  /** Returns why a single write cannot use `quorum` while the cluster is set to `clusterQuorum`; null if it can. */
+  whyQuorumUnsupported(quorum: number, clusterQuorum: number): string | null;
+  /** Sets the quorum of all writes, in engines where it is a server setting. Returns when it is in force. */
   setQuorum(quorum: number): Promise<void>;
   /**
    * Rejects if the write certainly did not happen, with `bad_request` for a key that the engine cannot hold, and
    * `version_differs` because of `ifSeq`. If that is unknown, it reports the quorum as unmet. It always settles soon after
    * `timeoutMs`. All other calls wait for a frozen server without limit.
    */
-  write(write: EngineWrite): Promise<EngineWritten>;
+  write(write: EngineWrite): Promise<WriteOutcome>;
   /** Returns null for a key without a value. Rejects with `bad_request` for one that the engine cannot hold. */
   read(node: number, key: string): Promise<EngineRow | null>;
   /**
    * Reads all rows of a node as they are at one moment, with deleted keys if the engine keeps them. They come in batches, in no
    * certain order, and each batch after `take` has resolved. If `take` rejects, so does this.
    */
-  scan(node: number, take: (rows: Iterable<EngineRow>) => Promise<void>): Promise<Extent>;
+  scan(node: number, onBatch: (rows: Iterable<EngineRow>) => Promise<void>): Promise<ScanResult>;
   /** Returns the next rows that have a value, in the order of the keys' UTF-8 bytes: none if there are no more, else at least one. */
   list(node: number, range: EngineRange): Promise<readonly EngineRow[]>;
-  standing(node: number): Promise<EngineStatus>;
+  /**
+   * Polls the replication progress of a node. This is also the step that reconciles roles, so it has side effects: it may
+   * reconfigure replication (MariaDB, Redis), stop a deposed primary (PostgreSQL) or update `primary` (etcd).
+   */
+  status(node: number): Promise<EngineStatus>;
   /** Returns when the primary's position includes all commits so far. Absent if it always does. */
   flush?(): Promise<void>;
   /** True if the error came from the server. False if there was no response, for example because the connection broke. */
-  isAnswer(error: unknown): boolean;
+  isServerError(error: unknown): boolean;
   /**
-   * Returns why a replica will never catch up by itself, and what to type; null if it will, or if that is unknown.
+   * Returns why a replica will never catch up by itself, and the command that repairs it; null if it will, or if that is unknown.
    *
    * @param behind how far its position is behind that of the primary; Infinity if that is not known
    */
-  obstacleOf(node: number, behind: number): Promise<string | null>;
+  whyReplicaIsStuck(node: number, behind: number): Promise<string | null>;
   /** True if a read at the primary shows only writes that have met their quorum. */
   readonly hidesPending: boolean;
   /** True if a write can ask for `ifSeq`. */
@@ -171,8 +175,8 @@ export function formatSeq(seq: number): string {
 
 /** How many rows are asked of an engine at once. As each may have 1 MiB, more would occupy the gateway for too long. */
 export const SCAN_ROWS = 100;
-/** How long a scan waits to learn whether a replica has everything; if it does not, the replica counts as one that may lack something. */
-export const LEVEL_MS = 1_000;
+/** How long a scan waits to learn whether a replica has caught up. After that, the scan counts as incomplete. */
+export const CAUGHT_UP_CHECK_MS = 1_000;
 
 /** Returns the text if it is JSON, else a JSON string of it: other clients may have written to the engine directly. */
 export function asJson(text: string): string {
@@ -193,7 +197,7 @@ export async function within<T>(timeoutMs: Ms, work: Promise<T>): Promise<T | nu
   }
 }
 
-/** The same, and null also if the work fails. */
+/** Like `within`, but also returns null if the work fails. */
 export function tryWithin<T>(timeoutMs: Ms, work: Promise<T>): Promise<T | null> {
   return within(timeoutMs, work).catch(() => null);
 }

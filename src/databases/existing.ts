@@ -37,9 +37,9 @@ export interface FoundDatabase {
   readonly hidesReplicas: boolean;
   /** The settings that decide for how many replicas a write waits. */
   readonly settings: Readonly<Record<string, string>>;
-  /** What a reader of the result has to know about this server or user, and the command that changes it. */
+  /** Caveats of a measurement with this server or user, as sentences, each with the command that removes it. */
   readonly limits: readonly string[];
-  /** Why no write succeeds at this moment, and how to end that; null if writes go on, or if the server does not tell. */
+  /** A sentence on why all writes fail or block now, and the remedy; null if no outage was detected. */
   readonly outage: string | null;
   /** Present if it is unknown whether the server is a primary whose commits return: why, and how to let kvctl find out. */
   readonly unverified?: string;
@@ -47,9 +47,9 @@ export interface FoundDatabase {
   readonly waitsFor: number | null;
   /** Present if the writes of a run wait for these replicas, too, so that no load can have a lower quorum. */
   readonly alwaysWaits?: true;
-  /** A failure that deletes data whatever the quorum is, and how to prevent that; null if none is known. */
+  /** A sentence on a failure that loses data at any quorum, and how to prevent that; null if none is known. */
   readonly risk: string | null;
-  /** What a run writes to the server, and when that is removed. */
+  /** A phrase that describes what a run creates on the server, and when that is removed. */
   readonly makes: string;
   /** Null if the server reports none. */
   readonly space: Space | null;
@@ -94,7 +94,7 @@ export interface ExternalDatabase {
   readonly stages?: ReadonlyMap<string, { readonly written: readonly Ms[]; readonly replayed: readonly Ms[] }>;
   /** Returns the ids of the replicas that do not apply the last write of `lags` in time. Absent if `found` has that already. */
   notApplying?(signal: AbortSignal): Promise<readonly string[]>;
-  standing(): Promise<ServerStatus>;
+  status(): Promise<ServerStatus>;
   /** Removes what this run wrote. Returns a message for each thing that it could not remove. */
   close(): Promise<readonly string[]>;
 }
@@ -108,7 +108,7 @@ export function requireWritable({ outage, unverified }: FoundDatabase): void {
   if (reason !== undefined) throw new KvctlError('not_ready', `${reason} Nothing was written.`);
 }
 
-/** Returns the obstacle to advice for a server that shows this sign of a managed service. */
+/** Returns why no recommendation is given for a server that shows this sign of being a managed service. */
 export function managedObstacle(sign: string): string {
   return `the server has ${sign} of a managed service, whose storage may be replicated in a way that kvctl cannot see`;
 }
@@ -125,13 +125,13 @@ export const NAME = 'kvctl_bench';
 /** When they expire, in s, if kvctl is killed before it removes them. */
 export const EXPIRE_S = 3_600;
 /** How long kvctl tries to remove them, and the pause between two attempts. */
-const RETURN_MS = 10_000;
-const AGAIN_MS = 250;
+const REMOVE_TIMEOUT_MS = 10_000;
+const REMOVE_RETRY_MS = 250;
 
 /** Removes the keys of a run. Returns a message if that was not possible. */
 export async function removeKeys(prefix: string, remove: () => Promise<unknown>): Promise<readonly string[]> {
   try {
-    await retryUntilSuccess(remove, { withinMs: RETURN_MS, everyMs: AGAIN_MS });
+    await retryUntilSuccess(remove, { withinMs: REMOVE_TIMEOUT_MS, everyMs: REMOVE_RETRY_MS });
     return [];
   } catch (error) {
     return [`could not remove the keys that begin with ${prefix} (${(error as Error).message}): they expire within an hour`];
@@ -167,10 +167,10 @@ export function readNamed(name: string, file: string): string {
 
 const NOTHING = { version: null, acks: null, storeMs: null, quorumMs: null, floorMs: null };
 
-/** Times a request, and returns its answer: what `ask` resolves to, or `unreachable` if it rejects. */
-export async function timed(ask: () => Promise<Partial<LoadResponse>>): Promise<LoadResponse> {
+/** Times a request, and returns its response: what `send` resolves to, or `unreachable` if it rejects. */
+export async function timed(send: () => Promise<Partial<LoadResponse>>): Promise<LoadResponse> {
   const startMs = performance.now();
-  const outcome = await ask().catch(() => ({ error: 'unreachable' }));
+  const outcome = await send().catch(() => ({ error: 'unreachable' }));
   const { error = null } = outcome;
   const isOk = error === null;
   return { ...NOTHING, ...outcome, startMs, endMs: performance.now(), ok: isOk, status: isOk ? 200 : 0, error };

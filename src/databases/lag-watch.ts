@@ -25,8 +25,8 @@ export class LagWatch {
    */
   async follow(
     ids: readonly string[],
-    look: (id: string) => Arrival,
-    ask: () => Promise<void>,
+    arrivalAt: (id: string) => Arrival,
+    poll: () => Promise<void>,
     signal: AbortSignal,
     count = ids.length,
   ): Promise<Lags> {
@@ -37,14 +37,14 @@ export class LagWatch {
     let nowMs = 0;
     do {
       if (nowMs > 0) await sleep(POLL_MS, signal);
-      await ask();
-      const lookedMs = nowMs;
+      await poll();
+      const previousPollMs = nowMs;
       nowMs = performance.now() - beganMs;
       for (const id of ids) {
-        const arrival = look(id);
+        const arrival = arrivalAt(id);
         if (arrival === 'gone') gone.add(id);
         // It arrived between this poll and the one before.
-        else if (arrival !== 'not yet' && !lags.has(id)) lags.set(id, arrival === 'there' ? (lookedMs + nowMs) / 2 : arrival);
+        else if (arrival !== 'not yet' && !lags.has(id)) lags.set(id, arrival === 'there' ? (previousPollMs + nowMs) / 2 : arrival);
       }
     } while (lags.size < count && ids.some(isAwaited) && nowMs < WRITE_MS && !signal.aborted);
     if (lags.size < count || count === ids.length) {

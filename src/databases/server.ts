@@ -17,15 +17,15 @@ export interface ServerNode {
 export interface Server {
   /**
    * Makes the data directories of nodes that have none, and replaces those that the primary's log does not continue.
-   * @param isOwn returns false if another program has the port of the primary
+   * @param isManagedServer returns false if another program has the port of the primary
    */
-  prepare(nodes: readonly ServerNode[], primary: ServerNode, isOwn: () => boolean): Promise<void>;
+  prepare(nodes: readonly ServerNode[], primary: ServerNode, isManagedServer: () => boolean): Promise<void>;
   /** @param isFirst whether the cluster has no data yet */
   commandOf(node: ServerNode, all: readonly ServerNode[], isFirst: boolean): ExecCommand;
   /** Lets a node use data that were copied from a node with other ports, if that is not done at each start. */
-  adopt?(node: ServerNode): Promise<void>;
+  adoptCopiedData?(node: ServerNode): Promise<void>;
   /** Removes what a server that was killed has left outside of its data directory. */
-  removeRemains?(dataDir: string): void;
+  removeLeftovers?(dataDir: string): void;
   /** What is in the data directory of a node that has data. */
   readonly dataIn: string;
   /** How a server is told to end, and how long it may take. */

@@ -44,11 +44,11 @@ test('a write that etcd has no room for is refused for certain, and written afte
   const write = { key: 'a', value: VALUE, quorum: 0, timeoutMs: TIMEOUT_MS };
   await withMember(port, ['--quota-backend-bytes=4000000'], async (engine) => {
     const writeOften = async () => {
-      for (let round = 0; round < 20; round += 1) expect(await engine.write(write)).toMatchObject({ unmet: null });
+      for (let round = 0; round < 20; round += 1) expect(await engine.write(write)).toMatchObject({ failureReason: null });
     };
     await expect(writeOften()).rejects.toThrow('database space exceeded');
   });
   await withMember(port, [], async (engine) => {
-    expect(await engine.write(write)).toMatchObject({ unmet: null });
+    expect(await engine.write(write)).toMatchObject({ failureReason: null });
   });
 }, 120_000);

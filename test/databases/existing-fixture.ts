@@ -131,7 +131,7 @@ function databaseCommands(stage: Stage, masks: readonly Mask[]): Commands {
         return JSON.stringify(Object.fromEntries([...lags].map(([id, ms]) => [id, ms !== null && ms >= 0 ? 'stored' : ms])));
       },
     }),
-    standing: command({ isRead: true, run: async () => JSON.stringify(await database.standing()) }),
+    standing: command({ isRead: true, run: async () => JSON.stringify(await database.status()) }),
     close: command({ run: async () => (await close()).join('\n') }),
     // The run closes the database.
     measure: command({

@@ -75,7 +75,7 @@ async function start(name: EngineName) {
     );
     const isKept = () => findSegments().some((each) => each.id === segment);
     expect(isKept()).toBe(segment >= 0);
-    server.removeRemains?.(dataOf(id));
+    server.removeLeftovers?.(dataOf(id));
     expect(isKept()).toBe(false);
     rmSync(dataOf(id), { recursive: true, force: true });
   };
@@ -99,7 +99,8 @@ async function start(name: EngineName) {
   mkdirSync(paths.dataRoot, { recursive: true, mode: 0o700 });
   await run(`${IDS}`);
   await gateway.open(log);
-  const areLevel = async () => (await gateway.replicas(await gateway.standing(0))).every(({ is_up, link }) => is_up && link === 'stream');
+  const areLevel = async () =>
+    (await gateway.replicas(await gateway.engineStatus(0))).every(({ is_up, link }) => is_up && link === 'stream');
   await expect.poll(areLevel).toBe(true);
   return {
     nodes,
@@ -109,7 +110,7 @@ async function start(name: EngineName) {
     purge: (ids: string) => requireRefill(state, paths, ids.split(',')).then(() => wipe(ids).then(() => run(ids))),
     send: (id: string, statement: string) => sendPast(name, ports[IDS.indexOf(id)] as number, TOKEN, statement),
     follows: async (leader: string, id: string) => {
-      const replicas = await gateway.replicas(await gateway.standing(IDS.indexOf(leader)));
+      const replicas = await gateway.replicas(await gateway.engineStatus(IDS.indexOf(leader)));
       return replicas.some(({ node, is_up, link }) => node === id && is_up && link === 'stream');
     },
   };

@@ -92,7 +92,7 @@ async function end(server: ChildProcess, signal: NodeJS.Signals): Promise<void> 
 async function untilReady(engine: Engine, count: number, quorum: number): Promise<void> {
   const isReady = async () => {
     await engine.lead(0, 1);
-    const standings = await Promise.all(Array.from({ length: count }, (_, node) => engine.standing(node)));
+    const standings = await Promise.all(Array.from({ length: count }, (_, node) => engine.status(node)));
     return engine.primary === 0 && standings.every(({ isStreaming }) => isStreaming);
   };
   const deadline = performance.now() + READY_MS;

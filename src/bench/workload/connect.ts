@@ -43,8 +43,9 @@ export async function connectorOf(
   const primary = nodes.findIndex(({ id }) => id === leader.id);
   const DatabaseEngine = await DATABASES[engine].engine();
   const owns = ownersIn(clusterPaths(name).stateFile);
-  const isOwn = (node: number) => owns(node, ports[node] as number);
-  return () => new DatabaseConnection(new DatabaseEngine({ ports, linkPorts: [], password: access.token ?? '', primary, isOwn }), settings);
+  const isManagedServer = (node: number) => owns(node, ports[node] as number);
+  return () =>
+    new DatabaseConnection(new DatabaseEngine({ ports, linkPorts: [], password: access.token ?? '', primary, isManagedServer }), settings);
 }
 
 export function toNode(url: string): Connect {
@@ -114,8 +115,8 @@ class DatabaseConnection implements LoadClient {
     const quorum = requested ?? this.#settings.quorum;
     const timeoutMs = NUMBER_SETTINGS.QUORUM_TIMEOUT_MS.default;
     return this.#time(async () => {
-      const { seq, acks, unmet } = await this.#engine.write({ key, value, quorum, timeoutMs });
-      return unmet === null
+      const { seq, acks, failureReason } = await this.#engine.write({ key, value, quorum, timeoutMs });
+      return failureReason === null
         ? { error: null, version: formatSeq(seq), acks, floorMs: this.#floorMs(quorum) }
         : { error: 'quorum_not_met', ...NOTHING };
     });

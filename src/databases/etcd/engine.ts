@@ -1,7 +1,7 @@
 /**
  * etcd (3.4 or newer) as an engine, by its JSON API. A write always waits for a majority of the members, so the quorum follows
- * from their number. The members elect their leader themselves. At its start, the gateway has it hand over to the node that led
- * before; later it asks who leads.
+ * from their number. The members elect their leader themselves. At its start, the gateway transfers leadership to the node that
+ * led before; afterwards `status` tracks the elected leader.
  */
 import type { Socket } from 'node:net';
 import { buildConnector } from 'undici';
@@ -11,21 +11,21 @@ import { compareKeys, successorOfPrefix } from '../../store/node/store/key-order
 import {
   type AcknowledgedWrite,
   asJson,
+  CAUGHT_UP_CHECK_MS,
   type Engine,
   type EngineOptions,
   type EngineRange,
   type EngineRow,
   type EngineStatus,
   type EngineWrite,
-  type EngineWritten,
-  type Extent,
   formatSeq,
   isRefused,
-  LEVEL_MS,
   requireManagedServer,
   SCAN_ROWS,
+  type ScanResult,
   tryWithin,
-  unanswered,
+  unknownOutcome,
+  type WriteOutcome,
   within,
 } from '../engine.ts';
 import { EtcdClient, EtcdError, encode } from './client.ts';
@@ -47,17 +47,17 @@ interface KeyValue {
 /** Name of etcd's administrator, and of the role that may do everything. */
 const ROOT = 'root';
 /** As key and end of a range: all keys. */
-const ALL = encode('\0');
+const FIRST_KEY = encode('\0');
 /**
- * A key that no text has, because no UTF-8 contains this byte. It is written when a missing key is deleted: etcd would make no
- * new revision for that, and the answer would have the version of another write. As the end of a range, it is not part of it.
+ * A key that no client can use, because 0xff never occurs in UTF-8. Deleting a missing key writes this one instead: etcd would
+ * create no revision, and the response would carry the version of another write. It also serves as the exclusive end of ranges.
  */
-const NO_TEXT = Buffer.from([0xff]).toString('base64');
-/** How long a member may take to begin its answer to any request. A write that a majority lacks gets an error from etcd before that. */
-const ANSWER_MS = 30_000;
+const SENTINEL_KEY = Buffer.from([0xff]).toString('base64');
+/** How long a member may take to begin its response to any request. A write that a majority lacks gets an error from etcd before that. */
+const RESPONSE_TIMEOUT_MS = 30_000;
 
-/** What etcd answers to a write that it has refused. After any other error a majority may have the write anyway. */
-const REFUSAL = /space exceeded|request is too large|too many requests/;
+/** The errors after which a write has certainly not happened. After any other error a majority may have the write anyway. */
+const DEFINITE_FAILURE = /space exceeded|request is too large|too many requests/;
 
 export class EtcdEngine implements Engine {
   readonly hidesPending = true;
@@ -65,7 +65,7 @@ export class EtcdEngine implements Engine {
   readonly rollsBack = true;
   readonly #options: EngineOptions;
   /** The id that etcd gave each node; empty until the members have found each other. */
-  #members: readonly string[] = [];
+  #memberIds: readonly string[] = [];
   primary: number;
   readonly #clients: readonly EtcdClient[];
 
@@ -86,7 +86,12 @@ export class EtcdEngine implements Engine {
           }
           callback(null, socket as Socket);
         });
-      return new EtcdClient(`http://127.0.0.1:${port}`, { user: ROOT, password: options.password, timeoutMs: ANSWER_MS, connect });
+      return new EtcdClient(`http://127.0.0.1:${port}`, {
+        user: ROOT,
+        password: options.password,
+        timeoutMs: RESPONSE_TIMEOUT_MS,
+        connect,
+      });
     });
   }
 
@@ -100,10 +105,10 @@ export class EtcdEngine implements Engine {
 
   /** Throws `not_open` if there is no leader, because only a leader can hand over. */
   async lead(node: number): Promise<void> {
-    if (this.#members.length === 0) this.#members = await this.#findMembers(node);
-    const leader = this.#members.indexOf((await this.#status(node)).leader ?? '');
+    if (this.#memberIds.length === 0) this.#memberIds = await this.#findMembers(node);
+    const leader = this.#memberIds.indexOf((await this.#memberStatus(node)).leader ?? '');
     try {
-      if (leader !== node) await this.#call(leader, 'maintenance/transfer-leadership', { targetID: this.#members[node] });
+      if (leader !== node) await this.#call(leader, 'maintenance/transfer-leadership', { targetID: this.#memberIds[node] });
     } catch (cause) {
       const message = `expected the leader to hand over, but it does not: etcd elects the next leader by itself, and ${suggest('status')} shows it`;
       throw new KvctlError('not_open', message, {}, cause);
@@ -112,21 +117,21 @@ export class EtcdEngine implements Engine {
   }
 
   async version(): Promise<string> {
-    return `etcd ${(await this.#status(this.primary)).version}`;
+    return `etcd ${(await this.#memberStatus(this.primary)).version}`;
   }
 
   settings(): Readonly<Record<string, string>> {
     return { 'initial-cluster': `${this.#options.ports.length} members: a write waits for a majority of them` };
   }
 
-  refusalOf(quorum: number, usual: number): string | null {
-    return quorum === usual || quorum === 0 ? null : adviceOnMajority(this.#options.ports.length);
+  whyQuorumUnsupported(quorum: number, clusterQuorum: number): string | null {
+    return quorum === clusterQuorum || quorum === 0 ? null : majorityOnlyMessage(this.#options.ports.length);
   }
 
   /** Throws `invalid_quorum` for anything but a majority. */
   async setQuorum(quorum: number): Promise<void> {
     const { length } = this.#options.ports;
-    if (quorum !== Math.floor(length / 2)) throw new KvctlError('invalid_quorum', adviceOnMajority(length), { got: quorum });
+    if (quorum !== Math.floor(length / 2)) throw new KvctlError('invalid_quorum', majorityOnlyMessage(length), { got: quorum });
   }
 
   /**
@@ -139,41 +144,48 @@ export class EtcdEngine implements Engine {
     return node === -1 ? null : node;
   }
 
-  /** Whether a majority answers this node in time, which it asks for a read that is not its own. */
+  /** Probes with a linearizable read, which succeeds only if the node reaches a leader that has a majority. */
   async hasMajority(node: number, timeoutMs: number): Promise<boolean> {
-    const read = this.#call(node, 'kv/range', { key: ALL, count_only: true }).then(() => true);
+    const read = this.#call(node, 'kv/range', { key: FIRST_KEY, count_only: true }).then(() => true);
     return (await tryWithin(timeoutMs, read)) === true;
   }
 
   /**
-   * Has the cluster forget some members and take them in again under new ids. etcd refuses a member that it has seen before and that starts
-   * without data. Doing this again is not an error.
+   * Removes members and adds them again under new ids, because etcd rejects a known member that starts without data. It is safe
+   * to repeat.
    *
-   * @param asked the member that is told
+   * @param viaNode the running member that receives the requests
    */
-  async renew(nodes: readonly number[], asked: number): Promise<void> {
+  async readdMembers(nodes: readonly number[], viaNode: number): Promise<void> {
     const urlOf = (node: number) => `http://127.0.0.1:${this.#options.linkPorts[node]}`;
-    const { members } = await this.#call<{ members: { ID: string; peerURLs: string[] }[] }>(asked, 'cluster/member/list', {});
+    const { members } = await this.#call<{ members: { ID: string; peerURLs: string[] }[] }>(viaNode, 'cluster/member/list', {});
     for (const { ID, peerURLs } of members) {
-      if (nodes.some((node) => peerURLs.includes(urlOf(node)))) await this.#call(asked, 'cluster/member/remove', { ID });
+      if (nodes.some((node) => peerURLs.includes(urlOf(node)))) await this.#call(viaNode, 'cluster/member/remove', { ID });
     }
-    for (const node of nodes) await this.#call(asked, 'cluster/member/add', { peerURLs: [urlOf(node)] });
+    for (const node of nodes) await this.#call(viaNode, 'cluster/member/add', { peerURLs: [urlOf(node)] });
   }
 
-  async write({ key, value, quorum, timeoutMs, ifSeq }: EngineWrite): Promise<EngineWritten> {
+  async write({ key, value, quorum, timeoutMs, ifSeq }: EngineWrite): Promise<WriteOutcome> {
     const write = () => (value === null ? this.#delete(encode(key)) : this.#put(encode(key), encode(value)));
     const written = ifSeq === undefined ? write() : this.#writeIf(key, value, ifSeq);
-    const answer = await within(
+    const response = await within(
       timeoutMs,
       written.catch((error: Error) => error),
     );
-    if (answer === null) return unanswered(`etcd has not answered after ${timeoutMs} ms: it does so when a majority has the write`);
+    if (response === null) return unknownOutcome(`etcd has not answered after ${timeoutMs} ms: it does so when a majority has the write`);
     // The result is unknown for a request that failed on the way: only a refused one has certainly written nothing.
-    if (answer instanceof Error) {
-      if (answer instanceof KvctlError || isRefused(answer) || (this.isAnswer(answer) && REFUSAL.test(answer.message))) throw answer;
-      return unanswered(this.isAnswer(answer) ? `etcd answered: ${answer.message}` : `the connection broke: ${answer.message}`);
+    if (response instanceof Error) {
+      if (
+        response instanceof KvctlError ||
+        isRefused(response) ||
+        (this.isServerError(response) && DEFINITE_FAILURE.test(response.message))
+      )
+        throw response;
+      return unknownOutcome(
+        this.isServerError(response) ? `etcd answered: ${response.message}` : `the connection broke: ${response.message}`,
+      );
     }
-    return { ...answer, acks: quorum, unmet: null };
+    return { ...response, acks: quorum, failureReason: null };
   }
 
   async #put(key: string, value: string): Promise<Pick<AcknowledgedWrite, 'seq' | 'existed'>> {
@@ -186,7 +198,7 @@ export class EtcdEngine implements Engine {
     const { header, succeeded = false } = await this.#call<{ header: { revision: string }; succeeded?: boolean }>(this.primary, 'kv/txn', {
       compare: [{ key, target: 'CREATE', result: 'GREATER', create_revision: '0' }],
       success: [{ request_delete_range: { key } }],
-      failure: [{ request_put: { key: NO_TEXT } }],
+      failure: [{ request_put: { key: SENTINEL_KEY } }],
     });
     return { seq: Number(header.revision), existed: succeeded };
   }
@@ -196,7 +208,7 @@ export class EtcdEngine implements Engine {
     type Answer = { header: { revision: string }; succeeded?: boolean; responses?: { response_range?: { kvs?: KeyValue[] } }[] };
     const key = encode(text);
     const existed = ifSeq > 0;
-    const remove = existed ? { request_delete_range: { key } } : { request_put: { key: NO_TEXT } };
+    const remove = existed ? { request_delete_range: { key } } : { request_put: { key: SENTINEL_KEY } };
     const { header, succeeded, responses } = await this.#call<Answer>(this.primary, 'kv/txn', {
       compare: [{ key, target: 'MOD', result: 'EQUAL', mod_revision: `${ifSeq}` }],
       success: [value === null ? remove : { request_put: { key, value: encode(value) } }],
@@ -204,7 +216,9 @@ export class EtcdEngine implements Engine {
     });
     if (succeeded) return { seq: Number(header.revision), existed };
     const newest = responses?.[0]?.response_range?.kvs?.[0];
-    const [expected, version] = [ifSeq, Number(newest?.mod_revision ?? 0)].map((seq) => (seq === 0 ? null : formatSeq(seq)));
+    const currentSeq = Number(newest?.mod_revision ?? 0);
+    const expected = ifSeq === 0 ? null : formatSeq(ifSeq);
+    const version = currentSeq === 0 ? null : formatSeq(currentSeq);
     const wanted = expected === null ? 'without a value' : `at version ${expected}`;
     const states = `expected ${JSON.stringify(text)} ${wanted}, but it ${version === null ? 'has no value' : `is at ${version}`}`;
     const message = `${states}: nothing was written. Read the key again before you retry`;
@@ -224,47 +238,48 @@ export class EtcdEngine implements Engine {
     const end = successorOfPrefix(prefix);
     const { kvs = [] } = await this.#call<{ kvs?: KeyValue[] }>(node, 'kv/range', {
       key: begin,
-      range_end: end === null ? NO_TEXT : encode(end),
+      range_end: end === null ? SENTINEL_KEY : encode(end),
       limit: Math.min(limit, SCAN_ROWS),
       serializable: true,
     });
     return kvs.map(rowOf);
   }
 
-  async scan(node: number, take: (rows: Iterable<EngineRow>) => Promise<void>): Promise<Extent> {
-    const level = await tryWithin(LEVEL_MS, this.standing(this.primary));
+  async scan(node: number, onBatch: (rows: Iterable<EngineRow>) => Promise<void>): Promise<ScanResult> {
+    const leaderStatus = await tryWithin(CAUGHT_UP_CHECK_MS, this.status(this.primary));
     type Answer = { header: { revision: string }; kvs?: KeyValue[]; more?: boolean };
-    const options = { range_end: NO_TEXT, limit: SCAN_ROWS, serializable: true };
+    const options = { range_end: SENTINEL_KEY, limit: SCAN_ROWS, serializable: true };
+    // Revision 0 means the latest.
     let revision = '0';
-    for (let key: string | null = ALL; key !== null; ) {
+    for (let key: string | null = FIRST_KEY; key !== null; ) {
       const { header, kvs = [], more = false }: Answer = await this.#call(node, 'kv/range', { ...options, key, revision });
-      // All further pages are of the moment of the first one.
+      // Read all further pages at the revision of the first one.
       if (revision === '0') revision = header.revision;
-      await take(kvs.values().map(rowOf));
+      await onBatch(kvs.values().map(rowOf));
       const last = kvs.at(-1);
       key = more && last !== undefined ? successorOf(last.key) : null;
     }
     const head = Number(revision);
-    // A deleted key leaves nothing behind, so a member that lacks the deletion would seem to have a key too many.
-    return { head, isComplete: level !== null && head >= level.head };
+    // etcd returns no tombstones, so a lagging member's extra key would look like divergence. Only a caught-up member is complete.
+    return { head, isComplete: leaderStatus !== null && head >= leaderStatus.head };
   }
 
-  async standing(node: number): Promise<EngineStatus> {
-    const { header, leader } = await this.#status(node);
+  async status(node: number): Promise<EngineStatus> {
+    const { header, leader } = await this.#memberStatus(node);
     // A member that lost its data comes back with another id.
-    if (this.#members.length > 0) this.#members = this.#members.with(node, header.member_id);
-    const leads = this.#members.indexOf(leader ?? '');
-    if (leads !== -1) this.primary = leads;
+    if (this.#memberIds.length > 0) this.#memberIds = this.#memberIds.with(node, header.member_id);
+    const leaderNode = this.#memberIds.indexOf(leader ?? '');
+    if (leaderNode !== -1) this.primary = leaderNode;
     const head = Number(header.revision ?? 0);
     return { head, position: head, received: head, isStreaming: leader !== undefined && leader !== '0' };
   }
 
-  isAnswer(error: unknown): boolean {
+  isServerError(error: unknown): boolean {
     return error instanceof EtcdError;
   }
 
-  /** A replica that lacks too much of the log gets all data instead. */
-  async obstacleOf(): Promise<null> {
+  /** A member is never stuck: if it lags too far, the leader sends it a snapshot. */
+  async whyReplicaIsStuck(): Promise<null> {
     return null;
   }
 
@@ -273,25 +288,25 @@ export class EtcdEngine implements Engine {
   }
 
   async #findMembers(node: number): Promise<readonly string[]> {
-    await this.#protect(node);
+    await this.#enableAuth(node);
     const { members } = await this.#call<{ members: { ID: string; name?: string }[] }>(node, 'cluster/member/list', {});
     const ids = this.#options.ports.flatMap((_, index) => members.find(({ name }) => name === `n${index + 1}`)?.ID ?? []);
     if (ids.length < this.#options.ports.length) throw new Error('expected all members');
-    await this.#takeWritesAgain(node);
+    await this.#clearSpaceAlarms(node);
     return ids;
   }
 
-  /** Members whose file was full refuse writes until this is said, even if there is room again, as after a start with a larger limit. */
-  async #takeWritesAgain(node: number): Promise<void> {
+  /** A NOSPACE alarm blocks writes until it is deactivated, even after a restart with a larger quota. */
+  async #clearSpaceAlarms(node: number): Promise<void> {
     const { alarms = [] } = await this.#call<{ alarms?: object[] }>(node, 'maintenance/alarm', { action: 'GET', alarm: 'NOSPACE' });
     for (const alarm of alarms) await this.#call(node, 'maintenance/alarm', { action: 'DEACTIVATE', ...alarm });
   }
 
   /**
-   * Creates the password at the first start of the cluster. Without it, every program and web page of this machine could read and
-   * write.
+   * Signs in. That fails at the first start of the cluster, so it then creates the root user and enables authentication. Without
+   * it, every program and web page of this machine could read and write.
    */
-  async #protect(node: number): Promise<void> {
+  async #enableAuth(node: number): Promise<void> {
     try {
       await this.#clients[node]?.signIn();
     } catch {
@@ -302,7 +317,7 @@ export class EtcdEngine implements Engine {
     }
   }
 
-  #status(node: number): Promise<MemberStatus> {
+  #memberStatus(node: number): Promise<MemberStatus> {
     return this.#call(node, 'maintenance/status', {});
   }
 
@@ -311,7 +326,7 @@ export class EtcdEngine implements Engine {
   }
 }
 
-function adviceOnMajority(members: number): string {
+function majorityOnlyMessage(members: number): string {
   const majority = Math.floor(members / 2);
   return (
     `etcd always waits for a majority, which is the leader and ${majority} of ${members - 1} followers: ` +

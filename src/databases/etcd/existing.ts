@@ -1,6 +1,6 @@
 /**
- * An existing etcd, by its JSON API. A write always waits for a majority of the voting members, so there is one row, and nothing
- * to configure.
+ * An existing etcd, by its JSON API. A write always waits for a majority of the voting members, so there is one quorum to measure,
+ * and nothing to configure.
  *
  * The keys of a run belong to a lease: revoking it removes them all, and it expires if kvctl is killed. etcd keeps the history of
  * removed keys until a compaction, so kvctl cannot free the space of a run.
@@ -24,10 +24,10 @@ import {
 } from '../existing.ts';
 import { EtcdClient, EtcdError, encode } from './client.ts';
 
-const RENEW_MS = 600_000;
+const LEASE_KEEPALIVE_MS = 600_000;
 const DEFAULT_PORT = 2379;
 /** The quota of an etcd that does not report it. Source: the documentation of etcd 3.6, "System limits". */
-const DEFAULT_QUOTA = 2 * 2 ** 30;
+const DEFAULT_QUOTA_BYTES = 2 * 2 ** 30;
 
 interface Member {
   readonly ID: string;
@@ -54,38 +54,42 @@ export class EtcdDatabase implements ExternalDatabase {
   readonly found: FoundDatabase;
   readonly levels = [];
   readonly refusal = new ConnectFailure();
-  readonly #server: EtcdClient;
+  readonly #client: EtcdClient;
   readonly #prefix = `${NAME}/${randomBytes(4).toString('hex')}/`;
   /** Negative without a limit. */
-  readonly #quota: number;
+  readonly #quotaBytes: number;
   readonly #header: MemberStatus['header'];
   #lease: string | null = null;
-  #renewal: NodeJS.Timeout | undefined;
+  #keepAliveTimer: NodeJS.Timeout | undefined;
 
   private constructor(server: EtcdClient, found: FoundDatabase, quota: number, header: MemberStatus['header']) {
     this.#header = header;
-    this.#server = server;
+    this.#client = server;
     this.found = found;
-    this.#quota = quota;
+    this.#quotaBytes = quota;
   }
 
   /** Reads, and changes nothing. Throws `unreachable`, and `not_ready` for a cluster that has no leader or no space. */
   static async open(address: Address): Promise<EtcdDatabase> {
-    const server = clientOf(address);
+    const server = createClient(address);
     try {
       await server.signIn();
       const { members, header } = await server.call<Pick<MemberStatus, 'header'> & { members: readonly Member[] }>('cluster/member/list');
-      const status = await statusOf(server, header);
+      const status = await fetchStatus(server, header);
       const leader = members.find(({ ID }) => ID === status.leader);
       if (leader === undefined && status.hidesLeader !== true)
         throw new KvctlError('not_ready', `${address.shown} has no leader now, so it takes no writes`);
       if (status.errors?.some((error) => error.includes('NOSPACE')))
-        throw new KvctlError('not_ready', `${address.shown} takes no writes, because its space quota is used up: ${recovery(status)}`);
+        throw new KvctlError(
+          'not_ready',
+          `${address.shown} takes no writes, because its space quota is used up: ${spaceRecoveryHint(status)}`,
+        );
       if (status.errors?.length) throw new KvctlError('not_ready', `${address.shown} reports a problem: ${status.errors.join('; ')}`);
-      const quota = Number(status.dbSizeQuota ?? 0) || (await server.metric('etcd_server_quota_backend_bytes')) || DEFAULT_QUOTA;
+      const quota = Number(status.dbSizeQuota ?? 0) || (await server.metric('etcd_server_quota_backend_bytes')) || DEFAULT_QUOTA_BYTES;
       // A negative quota turns the limit off.
       const freeBytes = quota < 0 ? null : Math.max(0, quota - Number(status.dbSize ?? 0));
-      const [voters, learners] = [members.filter((member) => !member.isLearner), members.filter((member) => member.isLearner)];
+      const voters = members.filter((member) => !member.isLearner);
+      const learners = members.filter((member) => member.isLearner);
       const self = members.find(({ ID }) => ID === header.member_id);
       const found: FoundDatabase = {
         engine: 'etcd',
@@ -121,68 +125,67 @@ export class EtcdDatabase implements ExternalDatabase {
 
   async prepare(): Promise<void> {
     try {
-      this.#lease = (await this.#server.call<{ ID: string }>('lease/grant', { TTL: `${EXPIRE_S}` })).ID;
-      await this.#server.call('kv/put', { key: encode(`${this.#prefix}probe`), lease: this.#lease });
+      this.#lease = (await this.#client.call<{ ID: string }>('lease/grant', { TTL: `${EXPIRE_S}` })).ID;
+      await this.#client.call('kv/put', { key: encode(`${this.#prefix}probe`), lease: this.#lease });
     } catch (error) {
       const { message } = error as Error;
-      const text = `could not write a key that begins with ${NAME}/: ${message}${adviceOn(message)}`;
+      const text = `could not write a key that begins with ${NAME}/: ${message}${permissionHint(message)}`;
       throw new KvctlError('not_ready', text, {}, error);
     }
-    this.#renewal = setInterval(
-      () => void this.#server.call('lease/keepalive', { ID: this.#lease }).catch(() => undefined),
-      RENEW_MS,
-    ).unref();
+    const keepLeaseAlive = () => void this.#client.call('lease/keepalive', { ID: this.#lease }).catch(() => undefined);
+    this.#keepAliveTimer = setInterval(keepLeaseAlive, LEASE_KEEPALIVE_MS).unref();
   }
 
   writer(quorum: number): LoadClient {
     const closing = new AbortController();
-    const ask = (path: string, body: object, found: () => Partial<LoadResponse>) =>
+    const timedCall = (path: string, body: object, onSuccess: () => Partial<LoadResponse>) =>
       timed(async () => {
         try {
-          await this.#server.call(path, body, closing.signal);
-          return found();
+          await this.#client.call(path, body, closing.signal);
+          return onSuccess();
         } catch (error) {
           if (!(error instanceof EtcdError)) throw error;
-          if (!NO_MAJORITY.includes(error.code)) await this.#refuse(error);
+          if (!NO_MAJORITY.includes(error.code)) await this.#abortRun(error);
           return { error: 'quorum_not_met' };
         }
       });
     const fullKey = (key: string) => encode(this.#prefix + key);
     return {
-      open: async () => void (await ask('kv/range', { key: fullKey('') }, () => ({}))),
-      put: (key, valueText) => ask('kv/put', { key: fullKey(key), value: encode(valueText), lease: this.#lease }, () => ({ acks: quorum })),
-      get: (key) => ask('kv/range', { key: fullKey(key) }, () => ({})),
+      open: async () => void (await timedCall('kv/range', { key: fullKey('') }, () => ({}))),
+      put: (key, valueText) =>
+        timedCall('kv/put', { key: fullKey(key), value: encode(valueText), lease: this.#lease }, () => ({ acks: quorum })),
+      get: (key) => timedCall('kv/range', { key: fullKey(key) }, () => ({})),
       close: async () => closing.abort(),
     };
   }
 
   /** Ends the run with the error of the server, and with the commands that make it writable again if its space is used up. */
-  async #refuse(error: EtcdError): Promise<void> {
+  async #abortRun(error: EtcdError): Promise<void> {
     const status = /space exceeded/.test(error.message)
-      ? await this.#server.call<MemberStatus>('maintenance/status').catch(() => null)
+      ? await this.#client.call<MemberStatus>('maintenance/status').catch(() => null)
       : null;
-    this.refusal.refuse(error, status === null ? '' : `. No client can write now: ${recovery(status)}`);
+    this.refusal.refuse(error, status === null ? '' : `. No client can write now: ${spaceRecoveryHint(status)}`);
   }
 
-  async standing(): Promise<ServerStatus> {
-    const { dbSize = 0 } = await statusOf(this.#server, this.#header);
-    return { connected: null, behindBytes: null, ...(this.#quota < 0 ? {} : { freeBytes: this.#quota - Number(dbSize) }) };
+  async status(): Promise<ServerStatus> {
+    const { dbSize = 0 } = await fetchStatus(this.#client, this.#header);
+    return { connected: null, behindBytes: null, ...(this.#quotaBytes < 0 ? {} : { freeBytes: this.#quotaBytes - Number(dbSize) }) };
   }
 
   async close(): Promise<readonly string[]> {
-    clearInterval(this.#renewal);
-    const revoke = () => this.#server.call('lease/revoke', { ID: this.#lease });
+    clearInterval(this.#keepAliveTimer);
+    const revoke = () => this.#client.call('lease/revoke', { ID: this.#lease });
     const failures = this.#lease === null ? [] : await removeKeys(this.#prefix, revoke);
-    await this.#server.close();
+    await this.#client.close();
     return failures;
   }
 }
 
-/** PERMISSION_DENIED, and INVALID_ARGUMENT for a request without a user: etcd 3.6.0 to 3.6.11 tells the status only to root. */
+/** PERMISSION_DENIED, and INVALID_ARGUMENT for a request without a user: etcd 3.6.0 to 3.6.11 returns the status only to root. */
 const NOT_ALLOWED = [3, 7];
 
-/** Returns the status of this member; if this user may not ask for it, as much of it as etcd tells everybody. */
-async function statusOf(server: EtcdClient, header: MemberStatus['header']): Promise<MemberStatus> {
+/** Returns the status of this member; if this user may not read it, the part that the public metrics contain. */
+async function fetchStatus(server: EtcdClient, header: MemberStatus['header']): Promise<MemberStatus> {
   try {
     return await server.call<MemberStatus>('maintenance/status');
   } catch (error) {
@@ -193,13 +196,13 @@ async function statusOf(server: EtcdClient, header: MemberStatus['header']): Pro
       server.metric('etcd_server_has_leader'),
       server.metric('etcd_mvcc_db_total_size_in_bytes'),
     ]);
-    const led = isLeader === 1 ? { leader: header.member_id } : { hidesLeader: hasLeader === 1 };
-    return { version: version ?? '', header, dbSize: `${size ?? 0}`, ...led };
+    const leadership = isLeader === 1 ? { leader: header.member_id } : { hidesLeader: hasLeader === 1 };
+    return { version: version ?? '', header, dbSize: `${size ?? 0}`, ...leadership };
   }
 }
 
-/** Returns what allows a write that was refused. */
-function adviceOn(message: string): string {
+/** Returns a hint to append to an authentication or permission error; empty for other errors. */
+function permissionHint(message: string): string {
   if (/user name is empty/.test(message)) return '; ETCDCTL_USER=name:password names a user';
   if (!/permission denied/.test(message)) return '';
   return `; \`etcdctl role grant-permission ROLE readwrite ${NAME}/ --prefix=true\` allows it`;
@@ -209,12 +212,12 @@ function nameOf({ name, ID }: Member): string {
   return name || ID;
 }
 
-function recovery({ header }: MemberStatus): string {
+function spaceRecoveryHint({ header }: MemberStatus): string {
   return `\`etcdctl compact ${header.revision}\`, then \`etcdctl defrag --cluster\` and \`etcdctl alarm disarm\` make it writable again`;
 }
 
 /** Takes the password and the certificates from where etcdctl does. */
-function clientOf({ host, port, isEncrypted, user, password }: Address): EtcdClient {
+function createClient({ host, port, isEncrypted, user, password }: Address): EtcdClient {
   const [name = '', ...rest] = (process.env['ETCDCTL_USER'] ?? '').split(':');
   const [ca, cert, key] = ['ETCDCTL_CACERT', 'ETCDCTL_CERT', 'ETCDCTL_KEY'].map((variable) => {
     const file = process.env[variable];

@@ -1,58 +1,58 @@
 /**
- * The connections to the nodes of a database: one for each concurrent request, and one per node for questions about its state and
- * data, so that no write delays these.
+ * The connections to the nodes of a database: one for each concurrent request, and one control connection per node for status
+ * queries and administration, so that blocked writes do not delay these.
  */
 import { KvctlError } from '../../lib/errors.ts';
 
 interface Sources<Connection> {
   /** Opens a connection to a node for one request at a time. */
-  readonly forRequests: (node: number) => Promise<Connection>;
-  readonly forQuestions: (node: number) => Promise<Connection>;
+  readonly openPooled: (node: number) => Promise<Connection>;
+  readonly openControl: (node: number) => Promise<Connection>;
   readonly close: (connection: Connection) => void;
 }
 
 export class Connections<Connection extends { readonly isOpen: boolean }> {
   readonly #pools: readonly Pool<Connection>[];
-  readonly #watchers: readonly Watcher<Connection>[];
+  readonly #controls: readonly ControlConnection<Connection>[];
 
   /** @param limit how many requests may wait for one node */
-  constructor(nodes: number, limit: number, { forRequests, forQuestions, close }: Sources<Connection>) {
+  constructor(nodes: number, limit: number, { openPooled, openControl, close }: Sources<Connection>) {
     const indices = Array.from({ length: nodes }, (_, node) => node);
-    this.#pools = indices.map((node) => new Pool(() => forRequests(node), close, limit));
-    this.#watchers = indices.map((node) => new Watcher(() => forQuestions(node), close));
+    this.#pools = indices.map((node) => new Pool(() => openPooled(node), close, limit));
+    this.#controls = indices.map((node) => new ControlConnection(() => openControl(node), close));
   }
 
-  /** See `Pool.use`. */
+  /** Runs a client's read or write on a pooled connection. See `Pool.use`. */
   use<T>(node: number, work: (connection: Connection) => Promise<T>): Promise<T> {
     return (this.#pools[node] as Pool<Connection>).use(work);
   }
 
-  /** See `Watcher.ask`. */
-  ask<T>(node: number, question: (connection: Connection) => Promise<T>): Promise<T> {
-    return (this.#watchers[node] as Watcher<Connection>).ask(question);
+  /** Runs a status query or an administrative command on the node's control connection. See `ControlConnection.withControl`. */
+  withControl<T>(node: number, work: (connection: Connection) => Promise<T>): Promise<T> {
+    return (this.#controls[node] as ControlConnection<Connection>).withControl(work);
   }
 
-  /** The next question to each node opens a new connection. */
-  askAnew(): void {
-    for (const watcher of this.#watchers) watcher.close();
+  /** Closes the control connections. The next `withControl` for each node opens a new one. */
+  resetControlConnections(): void {
+    for (const control of this.#controls) control.close();
   }
 
-  /** Breaks all connections, those included that wait for an answer. */
+  /** Breaks all connections, those included that wait for a response. */
   close(): void {
     for (const pool of this.#pools) pool.close();
-    this.askAnew();
+    this.resetControlConnections();
   }
 }
 
-/** How many questions may wait for one node. */
-const MAX_QUESTIONS = 50;
+/** How many calls may wait for one control connection. */
+const MAX_QUEUED_CALLS = 50;
 
 /** Connections to one node, each used by one request at a time. */
 class Pool<Connection extends { readonly isOpen: boolean }> {
   readonly #open: () => Promise<Connection>;
   readonly #close: (connection: Connection) => void;
   readonly #limit: number;
-  /** The connections that wait for an answer. */
+  /** The connections that wait for a response. */
   readonly #inUse = new Set<Connection>();
   #idle: Connection[] = [];
   #busy = 0;
@@ -65,7 +65,7 @@ class Pool<Connection extends { readonly isOpen: boolean }> {
   }
 
   /**
-   * Throws `overloaded` if all connections wait for answers, and the errors of opening one. A connection that failed is not used
+   * Throws `overloaded` if all connections wait for responses, and the errors of opening one. A connection that failed is not used
    * again.
    */
   async use<T>(work: (connection: Connection) => Promise<T>): Promise<T> {
@@ -95,7 +95,7 @@ class Pool<Connection extends { readonly isOpen: boolean }> {
     }
   }
 
-  /** Breaks all connections, those included that wait for an answer. */
+  /** Breaks all connections, those included that wait for a response. */
   close(): void {
     this.#isClosed = true;
     for (const connection of [...this.#idle, ...this.#inUse]) this.#close(connection);
@@ -103,12 +103,12 @@ class Pool<Connection extends { readonly isOpen: boolean }> {
   }
 }
 
-/** One connection to a node for questions about its state and its data, which no write ever occupies. It is opened again after it broke. */
-class Watcher<Connection> {
+/** One connection to a node for status queries and administration, which no write ever occupies. It is opened again after it broke. */
+class ControlConnection<Connection> {
   readonly #open: () => Promise<Connection>;
   readonly #close: (connection: Connection) => void;
   #connection: Promise<Connection> | null = null;
-  /** The questions that wait, the last one included: each is asked when the one before it was answered. */
+  /** The number of unfinished calls. They run one at a time, each after `#last` has settled. */
   #waiting = 0;
   #last: Promise<unknown> = Promise.resolve();
 
@@ -117,26 +117,26 @@ class Watcher<Connection> {
     this.#close = close;
   }
 
-  /** Rejects with what the connection fails with, and at once if too many questions wait, because a frozen node answers none. */
-  async ask<T>(question: (connection: Connection) => Promise<T>): Promise<T> {
-    if (this.#waiting >= MAX_QUESTIONS) throw new Error('no answer in time');
+  /** Rejects with what the connection fails with, and at once if too many calls wait, as they do for a frozen node. */
+  async withControl<T>(work: (connection: Connection) => Promise<T>): Promise<T> {
+    if (this.#waiting >= MAX_QUEUED_CALLS) throw new Error('no answer in time');
     this.#waiting += 1;
-    const answer = this.#last.then(() => this.#ask(question));
-    this.#last = answer.catch(() => undefined);
+    const result = this.#last.then(() => this.#runNow(work));
+    this.#last = result.catch(() => undefined);
     try {
-      return await answer;
+      return await result;
     } finally {
       this.#waiting -= 1;
     }
   }
 
-  async #ask<T>(question: (connection: Connection) => Promise<T>): Promise<T> {
+  async #runNow<T>(work: (connection: Connection) => Promise<T>): Promise<T> {
     this.#connection ??= this.#open();
-    const asked = this.#connection;
+    const connection = this.#connection;
     try {
-      return await question(await asked);
+      return await work(await connection);
     } catch (error) {
-      if (this.#connection === asked) this.close();
+      if (this.#connection === connection) this.close();
       throw error;
     }
   }

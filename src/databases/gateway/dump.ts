@@ -9,7 +9,7 @@ import { hash } from 'node:crypto';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Ms } from '../../lib/units.ts';
 import type { DumpHeader } from '../../store/api/api.ts';
-import { type EngineRange, type EngineRow, type Extent, formatSeq, within } from '../engine.ts';
+import { type EngineRange, type EngineRow, formatSeq, type ScanResult, within } from '../engine.ts';
 import type { Gateway } from './gateway.ts';
 
 /** How long rows are worked on before everything else that waits gets its turn. */
@@ -78,7 +78,7 @@ export async function listRows(
   for (;;) {
     const last = rows.at(-1)?.key ?? after;
     const range = { prefix, after: last, limit: limit + 1 - rows.length };
-    const found = await gateway.answerOf(node, SILENCE_MS, gateway.engine.list(node, range));
+    const found = await gateway.awaitResponse(node, SILENCE_MS, gateway.engine.list(node, range));
     if (found.length === 0) return { rows, next: null };
     for (const row of found) {
       bytes += Buffer.byteLength(row.value ?? '');
@@ -93,7 +93,7 @@ export function itemText({ key, value, seq }: EngineRow): string {
 }
 
 /** Gives each row to `visit`. Throws `storage_failed` if the database stops answering. */
-async function scan(gateway: Gateway, node: number, visit: (row: EngineRow) => void): Promise<Extent> {
+async function scan(gateway: Gateway, node: number, visit: (row: EngineRow) => void): Promise<ScanResult> {
   let [turnedAt, heardAt] = [0, performance.now()];
   const scanned = gateway.engine.scan(node, async (rows) => {
     for (const row of rows) {
@@ -107,7 +107,8 @@ async function scan(gateway: Gateway, node: number, visit: (row: EngineRow) => v
   for (;;) {
     const extent = await within(BEAT_MS, scanned);
     if (extent !== null) return extent;
-    if (performance.now() - heardAt > SILENCE_MS) throw gateway.failure(node, new Error(`no more rows came within ${SILENCE_MS / 1000} s`));
+    if (performance.now() - heardAt > SILENCE_MS)
+      throw gateway.translateError(node, new Error(`no more rows came within ${SILENCE_MS / 1000} s`));
   }
 }
 

@@ -20,12 +20,12 @@ import {
   type AcknowledgedWrite,
   type Engine,
   type EngineStatus,
-  type EngineWritten,
   EPOCH_SIZE,
   formatSeq,
   hasApplied,
   isRefused,
   tryWithin,
+  type WriteOutcome,
   within,
 } from '../engine.ts';
 import { quorumLimit, traitsOf } from '../traits.ts';
@@ -45,7 +45,7 @@ export interface GatewayConfig {
   readonly lineage: string;
   /** The cluster's state file, which says by which process each node runs. */
   readonly stateFile: string;
-  /** Where the gateway notes who leads, for its next start and for the driver, which copies the data of the primary. */
+  /** The file in which the gateway persists the primary and the epoch, for its next start and for the driver, which copies the data of the primary. */
   readonly termFile: string;
   readonly epoch: number;
   readonly quorumTimeoutMs: Ms;
@@ -57,12 +57,12 @@ export interface AcceptedWrite extends AcknowledgedWrite {
   readonly floorMs: Ms | null;
 }
 
-/** How long a node of the engine may take to tell where it stands: a frozen one never does. */
-const STANDING_MS = 400;
-/** The same where the answer is about this node alone. It is longer, because a node that is only slow must not be called silent. */
+/** The timeout for polling one node among many. A frozen node never responds. */
+const POLL_TIMEOUT_MS = 400;
+/** The timeout if a request is about this node alone. It is longer, so that a slow node is not reported as unreachable. */
 export const NODE_STATUS_TIMEOUT_MS = 2_000;
 /** How long a change of the quorum may take. After that time it may still come into force. */
-const CHANGE_MS = 20_000;
+const QUORUM_CHANGE_MS = 20_000;
 const START_POLL_MS = 20;
 
 export class Gateway {
@@ -79,17 +79,17 @@ export class Gateway {
   isOpen = false;
   isPromoting = false;
   /** Writes that are under way. */
-  waiting = 0;
+  pendingWrites = 0;
   /** The metrics of each node. A write counts for the primary. */
   readonly #metrics: readonly CommonMetrics[];
-  /** When each node last answered; null: never. */
+  /** When each node last responded; null: never. */
   readonly #heardAt: (Ms | null)[];
-  /** When each node was last seen with all that the primary had. */
-  readonly #levelAt: Ms[];
+  /** When each node was last seen caught up with the primary. */
+  readonly #caughtUpAt: Ms[];
   readonly #refills: RefillWatch;
   #version = '';
   /** Why the last attempt to open the primary failed; null before it has failed. */
-  #obstacle: string | null = null;
+  #openError: string | null = null;
 
   constructor(config: GatewayConfig, engine: Engine, network: GatewayNetwork, rolePorts: RolePorts | null = null) {
     this.rolePorts = rolePorts;
@@ -101,7 +101,7 @@ export class Gateway {
     this.epoch = config.epoch;
     this.#metrics = config.members.map(() => new CommonMetrics());
     this.#heardAt = config.members.map(() => null);
-    this.#levelAt = config.members.map(() => performance.now());
+    this.#caughtUpAt = config.members.map(() => performance.now());
   }
 
   /**
@@ -117,12 +117,12 @@ export class Gateway {
         this.#version = await this.engine.version();
         await this.quorum.set(this.quorum.inForce);
         this.isOpen = true;
-        this.#obstacle = null;
+        this.#openError = null;
         return;
       } catch (error) {
         const { message } = error as Error;
-        if (message !== this.#obstacle) log.warn({ err: error, node: this.idOf(this.engine.primary) }, 'the primary takes no writes yet');
-        this.#obstacle = message;
+        if (message !== this.#openError) log.warn({ err: error, node: this.idOf(this.engine.primary) }, 'the primary takes no writes yet');
+        this.#openError = message;
         await sleep(START_POLL_MS);
       }
     }
@@ -141,7 +141,7 @@ export class Gateway {
   }
 
   /** Throws `not_leader`, naming the leader. */
-  mustLead(node: number): void {
+  requireLeader(node: number): void {
     if (node === this.engine.primary) return;
     const { id, url } = this.config.members[this.engine.primary] as GatewayConfig['members'][number];
     throw new KvctlError('not_leader', `expected a call to the leader ${id}, got one to ${this.idOf(node)}`, {
@@ -150,36 +150,36 @@ export class Gateway {
     });
   }
 
-  /** Throws `storage_failed` if the engine's process does not answer in time, or refuses to tell. */
-  async standing(node: number, timeoutMs = STANDING_MS): Promise<EngineStatus> {
-    const standing = await this.answerOf(node, timeoutMs, this.engine.standing(node));
+  /** Calls `Engine.status`, with its side effects. Throws `storage_failed` after a timeout or an error of the database. */
+  async engineStatus(node: number, timeoutMs = POLL_TIMEOUT_MS): Promise<EngineStatus> {
+    const status = await this.awaitResponse(node, timeoutMs, this.engine.status(node));
     this.#heardAt[node] = performance.now();
-    if (standing.isStreaming && node !== this.engine.primary) this.network.begin(node);
-    // A replica that does not roll back is replaced by a complete copy.
-    if (!this.engine.rollsBack) return standing;
-    const { received, mayHaveForgotten: hasDiscarded = false } = standing;
+    if (status.isStreaming && node !== this.engine.primary) this.network.begin(node);
+    // An engine that rolls back may empty a replica and refill it, during which the replica lacks acknowledged writes; `#refills`
+    // tracks that. In other engines a replica is replaced by a complete copy.
+    if (!this.engine.rollsBack) return status;
+    const { received, mayHaveLostWrites: hasDiscarded = false } = status;
     const isPrimary = node === this.engine.primary;
-    return { ...standing, mayHaveForgotten: this.#refills.observe(node, { received, isPrimary, hasDiscarded }) };
+    return { ...status, mayHaveLostWrites: this.#refills.observe(node, { received, isPrimary, hasDiscarded }) };
   }
 
-  /** Returns the answer of a node's database. Throws `storage_failed` at the end of the time, because a frozen one never answers. */
-  async answerOf<T>(node: number, timeoutMs: Ms, work: Promise<T>): Promise<T> {
-    const answer = await within(
-      timeoutMs,
-      work.then((value) => ({ value })),
-    ).catch((error) => {
-      throw this.failure(node, error);
+  /** Awaits a call to a node's database. Throws `storage_failed` if it fails or times out. */
+  async awaitResponse<T>(node: number, timeoutMs: Ms, work: Promise<T>): Promise<T> {
+    // Wrapped, so that a result of null differs from a timeout.
+    const wrapped = work.then((value) => ({ value }));
+    const response = await within(timeoutMs, wrapped).catch((error) => {
+      throw this.translateError(node, error);
     });
-    if (answer === null) throw this.failure(node, new Error(`nothing came within ${timeoutMs} ms`));
-    return answer.value;
+    if (response === null) throw this.translateError(node, new Error(`nothing came within ${timeoutMs} ms`));
+    return response.value;
   }
 
-  /** Translates an error of the engine: the database is silent, it has refused, or this is a bug of kvctl. */
-  failure(node: number, cause: unknown): KvctlError {
+  /** Translates an error of the engine: the database did not respond, it returned an error, or this is a bug of kvctl. */
+  translateError(node: number, cause: unknown): KvctlError {
     if (cause instanceof KvctlError || cause instanceof TypeError || cause instanceof RangeError) return asKvctlError(cause);
     const id = this.idOf(node);
     const why = (cause as Error).message;
-    const message = this.engine.isAnswer(cause)
+    const message = this.engine.isServerError(cause)
       ? `expected ${this.title} of ${id} to do this, but it answered: ${why}`
       : `expected ${this.title} of ${id} to answer, but it does not (${why}): ${suggest('status')} shows whether it runs`;
     return new KvctlError('storage_failed', message, { node: id }, cause);
@@ -188,24 +188,24 @@ export class Gateway {
   async status(node: number): Promise<NodeStatus> {
     const isPrimary = node === this.engine.primary;
     const isOpening = isPrimary && !this.isOpen;
-    // A primary that cannot be asked yet has to report what it waits for. One that does not run waits for nothing: another node
-    // may have to lead.
-    const standing = await this.standing(node, NODE_STATUS_TIMEOUT_MS).catch((error) => {
-      if (isOpening && this.#obstacle !== null && !isRefused(error.cause)) return null;
+    // A primary that is still starting gets a status that says what it waits for. If its port is closed, it is down: the error
+    // is passed on, so that another node can be promoted.
+    const status = await this.engineStatus(node, NODE_STATUS_TIMEOUT_MS).catch((error) => {
+      if (isOpening && this.#openError !== null && !isRefused(error.cause)) return null;
       throw error;
     });
     const { active, idle } = performance.eventLoopUtilization();
     const { spunMs } = this.network;
     const { user, system } = process.cpuUsage();
-    const version = standing === null ? '0.0' : formatSeq(standing.head);
-    const obstacle = this.#obstacle === null ? '' : ` (${this.#obstacle})`;
+    const version = status === null ? '0.0' : formatSeq(status.head);
+    const detail = this.#openError === null ? '' : ` (${this.#openError})`;
     const phase = isOpening ? 'installing' : 'open';
-    const waitingFor = isPrimary ? null : await this.obstacleOf(node, Infinity);
+    const waitingFor = isPrimary ? null : await this.whyReplicaIsStuck(node, Infinity);
     return {
       node: this.idOf(node),
       role: this.roleOf(node),
       phase: isPrimary ? phase : 'following',
-      waiting_for: isOpening ? `${this.title} to take writes${obstacle}` : waitingFor,
+      waiting_for: isOpening ? `${this.title} to take writes${detail}` : waitingFor,
       epoch: this.epoch,
       lineage: this.config.lineage,
       incarnation: this.idOf(node),
@@ -219,7 +219,7 @@ export class Gateway {
       write_quorum: this.quorum.inForce,
       k_min: this.quorum.kMin,
       forced_epoch: null,
-      waiting_writes: this.waiting,
+      waiting_writes: this.pendingWrites,
       keys: 0,
       store: this.config.engine,
       engine: { version: this.#version, settings: this.engine.settings(this.quorum.inForce) },
@@ -235,51 +235,51 @@ export class Gateway {
         rss_bytes: process.memoryUsage.rss(),
       },
       notices: [],
-      replicas: isPrimary && standing !== null ? await this.replicas(standing) : [],
+      replicas: isPrimary && status !== null ? await this.replicas(status) : [],
     };
   }
 
-  /** Compares each follower with where the primary stood a moment ago. */
+  /** Polls each follower, and compares it with a status of the primary that was read just before. */
   async replicas(primary: EngineStatus): Promise<ReplicaStatus[]> {
     const followers = this.config.members.map((_, node) => node).filter((node) => node !== this.engine.primary);
-    const standings = await Promise.all(followers.map((node) => this.standing(node).catch(() => null)));
-    this.quorum.replicatedThrough(Math.min(primary.position, ...standings.map((standing) => standing?.received ?? -1)));
-    return Promise.all(followers.map((node, index) => this.#replica(node, standings[index] ?? null, primary)));
+    const statuses = await Promise.all(followers.map((node) => this.engineStatus(node).catch(() => null)));
+    this.quorum.replicatedThrough(Math.min(primary.position, ...statuses.map((status) => status?.received ?? -1)));
+    return Promise.all(followers.map((node, index) => this.#replicaStatus(node, statuses[index] ?? null, primary)));
   }
 
-  async #replica(node: number, standing: EngineStatus | null, primary: EngineStatus): Promise<ReplicaStatus> {
+  async #replicaStatus(node: number, status: EngineStatus | null, primary: EngineStatus): Promise<ReplicaStatus> {
     const { id, url } = this.config.members[node] as GatewayConfig['members'][number];
     const now = performance.now();
-    const isLevel = standing !== null && hasApplied(standing, primary);
-    if (isLevel) this.#levelAt[node] = now;
+    const isCaughtUp = status !== null && hasApplied(status, primary);
+    if (isCaughtUp) this.#caughtUpAt[node] = now;
     const heardAt = this.#heardAt[node] ?? null;
-    // Such a replica connects again and again.
-    const isLost = standing !== null && (await this.obstacleOf(node, primary.position - standing.received)) !== null;
-    const lag = standing && (isLevel ? 0 : lagOf(standing, primary));
+    // A stuck replica keeps reconnecting, so `isStreaming` alternates. It is reported steadily as up and catching up.
+    const isStuck = status !== null && (await this.whyReplicaIsStuck(node, primary.position - status.received)) !== null;
+    const lag = status && (isCaughtUp ? 0 : lagOf(status, primary));
     return {
       node: id,
       url,
-      link: standing?.isStreaming === false || isLost ? 'catch-up' : 'stream',
-      is_up: (standing?.isStreaming === true || isLost) && !this.network.isCut(node, this.engine.primary),
+      link: status?.isStreaming === false || isStuck ? 'catch-up' : 'stream',
+      is_up: (status?.isStreaming === true || isStuck) && !this.network.isCut(node, this.engine.primary),
       silent_ms: heardAt === null ? null : now - heardAt,
       is_blank: false,
-      watermark: formatSeq(standing?.head ?? 0),
+      watermark: formatSeq(status?.head ?? 0),
       lag_records: lag,
-      ...(standing !== null && lag === null && { is_behind: true }),
-      lag_ms: isLevel ? 0 : now - (this.#levelAt[node] ?? now),
+      ...(status !== null && lag === null && { is_behind: true }),
+      lag_ms: isCaughtUp ? 0 : now - (this.#caughtUpAt[node] ?? now),
       in_flight: 0,
       queued: 0,
     };
   }
 
-  /** See `Engine.obstacleOf`. */
-  obstacleOf(node: number, behind: number): Promise<string | null> {
-    return tryWithin(STANDING_MS, this.engine.obstacleOf(node, behind));
+  /** See `Engine.whyReplicaIsStuck`. */
+  whyReplicaIsStuck(node: number, behind: number): Promise<string | null> {
+    return tryWithin(POLL_TIMEOUT_MS, this.engine.whyReplicaIsStuck(node, behind));
   }
 
   async setQuorum(quorum: number): Promise<void> {
     this.checkQuorum(quorum);
-    await this.answerOf(this.engine.primary, CHANGE_MS, this.quorum.set(quorum));
+    await this.awaitResponse(this.engine.primary, QUORUM_CHANGE_MS, this.quorum.set(quorum));
   }
 
   /** Throws `invalid_quorum`. */
@@ -290,12 +290,12 @@ export class Gateway {
     throw new KvctlError('invalid_quorum', message, { got: quorum });
   }
 
-  /** Returns the text for Prometheus. Without an answer of the database it lacks what only that can tell. */
+  /** Returns the text for Prometheus. The replica metrics are omitted if the database does not respond. */
   async metricsOf(node: number): Promise<string> {
     const isPrimary = node === this.engine.primary;
     const replicas = isPrimary
-      ? await this.standing(node)
-          .then((standing) => this.replicas(standing))
+      ? await this.engineStatus(node)
+          .then((status) => this.replicas(status))
           .catch(() => [])
       : [];
     return (this.#metrics[node] as CommonMetrics).textOf({ epoch: this.epoch, quorum: isPrimary ? this.quorum.inForce : null, replicas });
@@ -311,7 +311,7 @@ export class Gateway {
       metrics.acknowledged(performance.now() - beganMs, accepted.floorMs);
       return accepted;
     } catch (error) {
-      metrics.failed(this.failure(node, error).code);
+      metrics.failed(this.translateError(node, error).code);
       throw error;
     }
   }
@@ -319,13 +319,13 @@ export class Gateway {
   async #write(
     key: string,
     value: string | null,
-    { quorum, timeoutMs: clientMs, ifVersion, ...others }: RequestedWrite,
+    { quorum, timeoutMs: clientMs, ifVersion, ...unhandledOptions }: RequestedWrite,
   ): Promise<AcceptedWrite> {
-    // Whatever else a write may ask for has to be refused here, or done: a database would ignore it, and write.
-    others satisfies Record<string, never>;
+    // Fails to compile when `RequestedWrite` gains an option, which must be implemented or rejected here instead of being ignored.
+    unhandledOptions satisfies Record<string, never>;
     const required = quorum ?? this.quorum.inForce;
     this.checkQuorum(required);
-    const refusal = this.engine.refusalOf(required, this.quorum.inForce);
+    const refusal = this.engine.whyQuorumUnsupported(required, this.quorum.inForce);
     if (refusal !== null) throw new KvctlError('invalid_quorum', refusal, { got: required });
     if (ifVersion !== null && !this.engine.comparesVersions) {
       const message =
@@ -343,21 +343,21 @@ export class Gateway {
     if (!this.isOpen) throw new KvctlError('not_open', `expected a primary that takes writes, but ${this.title} is changing it: ask again`);
     const timeoutMs = clientMs ?? this.config.quorumTimeoutMs;
     const epoch = this.epoch;
-    this.waiting += 1;
+    this.pendingWrites += 1;
     const traceEnd = this.trace.begin(required, () => this.#tracedFollowers());
-    let written: EngineWritten | undefined;
+    let outcome: WriteOutcome | undefined;
     try {
-      written = await this.quorum.track(this.engine.write({ key, value, quorum: required, timeoutMs, ...(ifSeq !== null && { ifSeq }) }));
+      outcome = await this.quorum.track(this.engine.write({ key, value, quorum: required, timeoutMs, ...(ifSeq !== null && { ifSeq }) }));
     } finally {
-      this.waiting -= 1;
-      traceEnd(written?.seq ?? null, written?.unmet === null && epoch === this.epoch);
+      this.pendingWrites -= 1;
+      traceEnd(outcome?.seq ?? null, outcome?.failureReason === null && epoch === this.epoch);
     }
     this.network.writes += 1;
-    // Replicas may have confirmed it to the old primary without the new one.
-    if (written.unmet === null && epoch === this.epoch) return { ...written, required, floorMs: this.network.floorMs(required) };
-    const { acks, seq } = written;
+    // If the epoch changed meanwhile, the write is not acknowledged: the new primary may not be among the replicas that confirmed it.
+    if (outcome.failureReason === null && epoch === this.epoch) return { ...outcome, required, floorMs: this.network.floorMs(required) };
+    const { acks, seq } = outcome;
     const isKept = seq !== null && epoch === this.epoch;
-    const why = epoch === this.epoch ? written.unmet : 'another node became the primary meanwhile';
+    const why = epoch === this.epoch ? outcome.failureReason : 'another node became the primary meanwhile';
     const fate = isKept ? 'it is kept, and may still reach them' : 'it may still be committed';
     const message = `expected ${count(required, 'follower')} to have the write, but ${why}; ${fate}`;
     throw new KvctlError('quorum_not_met', message, {
@@ -373,7 +373,7 @@ export class Gateway {
     return followers.map(({ id, node }) => ({
       id,
       delayMs: this.network.delayOf(node),
-      head: async () => (await this.standing(node)).head,
+      head: async () => (await this.engineStatus(node)).head,
     }));
   }
 

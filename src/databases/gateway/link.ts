@@ -1,6 +1,6 @@
 /**
- * The simulated network between the primary of an engine and one replica: a TCP proxy that the replica takes for the primary. It holds
- * back what the primary sends; what the replica answers passes at once.
+ * The simulated network between the primary of an engine and one replica: a TCP proxy to which the replica connects instead of the
+ * primary. It delays what the primary sends; what the replica sends passes at once.
  *
  * A stream keeps its order, so a chunk never leaves before the one in front of it. Delays drawn again for each chunk would therefore add up
  * to more than their mean, depending on how the engine cuts its stream into chunks. This is why a link has one constant delay.
@@ -28,35 +28,35 @@ export class ProxyLink {
   loss = 0;
   readonly #upstream: () => number;
   readonly #ownerOf: ((greeting: string) => ProxyLink | null) | null;
-  readonly #isOwn: (port: number) => boolean;
-  readonly #server = createServer({ noDelay: true }, (replica) => this.#join(replica));
+  readonly #isManagedServer: (port: number) => boolean;
+  readonly #server = createServer({ noDelay: true }, (replica) => this.#accept(replica));
   /** The connections that have the delay and the cuts of this link. In etcd's cluster they may have been made through another link. */
   readonly #connections = new Set<Connection>();
   /** The connections that were made through the port of this link. */
-  readonly #own = new Set<Connection>();
+  readonly #accepted = new Set<Connection>();
   #prng = new Prng(1);
   #isCut = false;
-  #blocked = 0;
-  /** The part of `spunMs` that belongs to connections which have ended. */
+  #blockedChunks = 0;
+  /** The busy-wait time of connections that have ended. */
   #spunMs: Ms = 0;
 
   /**
    * @param upstream returns the port of the present primary
    * @param ownerOf for an engine whose nodes all connect to each other: returns the link whose delay a connection has, by its
    * first bytes, which identify the node that made it; null for no delay. Without it, all connections are those of one replica.
-   * @param isOwn returns false if another program than the primary has its port. What a replica sends begins with the password,
-   * so that program gets nothing.
+   * @param isManagedServer returns false if an unrelated program listens on the primary's port. The connection is then closed
+   * before anything is forwarded, because a replica begins by sending the password.
    */
   constructor(
     port: number,
     upstream: () => number,
     ownerOf: ((greeting: string) => ProxyLink | null) | null = null,
-    isOwn: (port: number) => boolean = () => true,
+    isManagedServer: (port: number) => boolean = () => true,
   ) {
     this.port = port;
     this.#upstream = upstream;
     this.#ownerOf = ownerOf;
-    this.#isOwn = isOwn;
+    this.#isManagedServer = isManagedServer;
   }
 
   /** Rejects with the error of `listen`, for example EADDRINUSE. */
@@ -66,9 +66,9 @@ export class ProxyLink {
     });
   }
 
-  /** How long the event loop has turned without work to wait for the end of a delay (clock.ts). */
+  /** How long the event loop has busy-waited to end delays precisely (clock.ts). */
   get spunMs(): Ms {
-    return [...this.#own].reduce((sum, connection) => sum + connection.spunMs, this.#spunMs);
+    return [...this.#accepted].reduce((sum, connection) => sum + connection.spunMs, this.#spunMs);
   }
 
   seed(seed: number): void {
@@ -81,7 +81,7 @@ export class ProxyLink {
 
   /** How many chunks of the primary were held back by cuts. */
   get blocked(): number {
-    return this.#blocked;
+    return this.#blockedChunks;
   }
 
   /** While the link is cut nothing passes, and no connection breaks: the bytes wait, like packets that TCP goes on repeating. */
@@ -100,10 +100,10 @@ export class ProxyLink {
     this.reset();
   }
 
-  #join(replica: Socket): void {
+  #accept(replica: Socket): void {
     let greeting: string | null = null;
     let adopted: ProxyLink | null = null;
-    // Asked for every chunk, because who leads may change, and is not known while the nodes find each other.
+    // Evaluated for every chunk, because the leader may change, and is unknown until the first election.
     const ownerOf = (): ProxyLink | null => {
       if (this.#ownerOf === null) return this;
       const owner = greeting === null ? null : this.#ownerOf(greeting);
@@ -111,15 +111,15 @@ export class ProxyLink {
       adopted = owner ?? adopted;
       return owner;
     };
-    const delayOfNext = () => {
+    const drawDelay = () => {
       const owner = ownerOf();
-      return owner === null ? 0 : owner.#delayOfNext();
+      return owner === null ? 0 : owner.#drawDelay();
     };
-    const connection = new Connection(replica, this.#upstream(), delayOfNext, this.#isOwn);
+    const connection = new Connection(replica, this.#upstream(), drawDelay, this.#isManagedServer);
     this.#adopt(connection, replica);
-    this.#own.add(connection);
+    this.#accepted.add(connection);
     replica.once('close', () => {
-      this.#own.delete(connection);
+      this.#accepted.delete(connection);
       this.#spunMs += connection.spunMs;
     });
     replica.once('data', (data) => {
@@ -127,14 +127,15 @@ export class ProxyLink {
     });
   }
 
+  /** Subjects a connection to the cuts and resets of this link. */
   #adopt(connection: Connection, replica: Socket): void {
     this.#connections.add(connection);
     replica.once('close', () => this.#connections.delete(connection));
     if (this.#isCut) connection.setCut(true);
   }
 
-  #delayOfNext(): Ms {
-    if (this.#isCut) this.#blocked += 1;
+  #drawDelay(): Ms {
+    if (this.#isCut) this.#blockedChunks += 1;
     let delayMs = this.delayMs;
     while (this.loss > 0 && this.#prng.next() < this.loss) delayMs += RETRANSMIT_MS;
     return delayMs;
@@ -146,28 +147,32 @@ class Connection {
   readonly #replica: Socket;
   readonly #primary: Socket;
   readonly #queue: Chunk[] = [];
-  readonly #clock = new Clock(() => this.#pass());
+  readonly #clock = new Clock(() => this.#forwardDueChunks());
   #queuedBytes = 0;
   #lastLeaveAt: Ms = 0;
   #isCut = false;
 
-  constructor(replica: Socket, port: number, delayOfNext: () => Ms, isOwn: (port: number) => boolean) {
+  constructor(replica: Socket, port: number, drawDelay: () => Ms, isManagedServer: (port: number) => boolean) {
     this.#replica = replica;
     this.#primary = connect({ host: HOST, port, noDelay: true });
-    // This comes before Node writes what the replica has sent meanwhile.
-    this.#primary.once('connect', () => isOwn(port) || this.end());
+    // Node emits `connect` before it flushes buffered writes, so an unrelated program receives nothing.
+    this.#primary.once('connect', () => {
+      if (!isManagedServer(port)) this.end();
+    });
     this.#primary.on('data', (data) => {
-      this.#lastLeaveAt = Math.max(this.#lastLeaveAt, performance.now() + delayOfNext());
+      this.#lastLeaveAt = Math.max(this.#lastLeaveAt, performance.now() + drawDelay());
       this.#queue.push({ data, leaveAt: this.#lastLeaveAt });
       this.#queuedBytes += data.length;
       if (this.#queuedBytes > MAX_QUEUED_BYTES) this.#primary.pause();
-      if (this.#queue.length === 1) this.#pass();
+      if (this.#queue.length === 1) this.#forwardDueChunks();
     });
     replica.on('data', (data) => {
       if (!this.#primary.write(data)) replica.pause();
     });
-    this.#primary.on('drain', () => this.#isCut || replica.resume());
-    replica.on('drain', () => this.#pass());
+    this.#primary.on('drain', () => {
+      if (!this.#isCut) replica.resume();
+    });
+    replica.on('drain', () => this.#forwardDueChunks());
     // What a primary had not delivered when it ended is lost with it. A refused connection must end the replica's, or it would
     // wait forever.
     for (const socket of [replica, this.#primary]) socket.on('error', () => undefined).on('close', () => this.end());
@@ -184,7 +189,7 @@ class Connection {
       this.#clock.disarm();
     } else {
       if (!this.#primary.writableNeedDrain) this.#replica.resume();
-      this.#pass();
+      this.#forwardDueChunks();
     }
   }
 
@@ -196,7 +201,7 @@ class Connection {
   }
 
   /** Passes on what is due. What the replica does not read stays in the queue, so that it counts for the limit. */
-  #pass(): void {
+  #forwardDueChunks(): void {
     while (!this.#isCut && !this.#replica.writableNeedDrain) {
       const [next] = this.#queue;
       if (next === undefined) return;

@@ -36,11 +36,11 @@ export async function catchUp(gateway: Gateway, waitMs: Ms, signal: AbortSignal)
 export async function logStatusOf(gateway: Gateway, { waitMs, waitsForStopped, signal }: Waiting): Promise<FollowerLog[]> {
   const { engine } = gateway;
   const { primary } = engine;
-  if (engine.flush !== undefined) await gateway.answerOf(primary, FLUSH_MS, engine.flush());
-  let goal = await gateway.standing(primary, NODE_STATUS_TIMEOUT_MS);
+  if (engine.flush !== undefined) await gateway.awaitResponse(primary, FLUSH_MS, engine.flush());
+  let goal = await gateway.engineStatus(primary, NODE_STATUS_TIMEOUT_MS);
   const look = async (node: number): Promise<FollowerLog> => {
     // A Redis that has restarted begins another log when the first replica connects.
-    const now = goal.offset === undefined ? goal : await gateway.standing(primary, NODE_STATUS_TIMEOUT_MS);
+    const now = goal.offset === undefined ? goal : await gateway.engineStatus(primary, NODE_STATUS_TIMEOUT_MS);
     if (now.offset?.log !== goal.offset?.log) goal = now;
     return followerLogOf(gateway, node, goal);
   };
@@ -53,9 +53,9 @@ export async function logStatusOf(gateway: Gateway, { waitMs, waitsForStopped, s
 
 async function followerLogOf(gateway: Gateway, index: number, goal: EngineStatus): Promise<FollowerLog> {
   const node = gateway.idOf(index);
-  const standing = await gateway.standing(index, NODE_STATUS_TIMEOUT_MS).catch((error: Error) => error);
-  if (standing instanceof Error) return { node, state: isRefused(standing.cause) ? 'stopped' : 'unknown', error: null };
-  if (hasApplied(standing, goal)) return { node, state: 'applied', error: null };
-  const error = await gateway.obstacleOf(index, goal.position - standing.received);
+  const status = await gateway.engineStatus(index, NODE_STATUS_TIMEOUT_MS).catch((error: Error) => error);
+  if (status instanceof Error) return { node, state: isRefused(status.cause) ? 'stopped' : 'unknown', error: null };
+  if (hasApplied(status, goal)) return { node, state: 'applied', error: null };
+  const error = await gateway.whyReplicaIsStuck(index, goal.position - status.received);
   return { node, state: error === null ? 'behind' : 'failed', error };
 }

@@ -23,8 +23,8 @@ const HOST = '127.0.0.1';
 
 /** A replica of PostgreSQL or Redis connects to one other node only, by a link of its own. */
 function linksToPrimary(engine: Engine, { ports, linkPorts }: EngineOptions, owns: OwnsPort): readonly ProxyLink[] {
-  const isOwn = (port: number) => owns(ports.indexOf(port), port);
-  return linkPorts.map((port) => new ProxyLink(port, () => ports[engine.source] as number, null, isOwn));
+  const isManagedServer = (port: number) => owns(ports.indexOf(port), port);
+  return linkPorts.map((port) => new ProxyLink(port, () => ports[engine.source] as number, null, isManagedServer));
 }
 
 /**
@@ -56,11 +56,14 @@ function rolePortsOf(
   [leaderPort = 0, replicaPort = 0]: readonly number[],
   owns: OwnsPort,
 ): RolePorts {
-  const isOwn = (port: number): boolean => owns(ports.indexOf(port), port);
+  const isManagedServer = (port: number): boolean => owns(ports.indexOf(port), port);
   const primary = (): number[] => ports.filter((_, node) => node === engine.primary);
   const followers = (): number[] => ports.filter((_, node) => node !== engine.primary);
-  const leader = new RolePort(leaderPort, primary, isOwn);
-  return { leader, replica: replicaPort === leaderPort ? leader : new RolePort(replicaPort, () => [...followers(), ...primary()], isOwn) };
+  const leader = new RolePort(leaderPort, primary, isManagedServer);
+  return {
+    leader,
+    replica: replicaPort === leaderPort ? leader : new RolePort(replicaPort, () => [...followers(), ...primary()], isManagedServer),
+  };
 }
 
 async function main(): Promise<void> {
@@ -83,8 +86,8 @@ async function main(): Promise<void> {
   const term = readTerm(termFile);
   const stateFile = setting('STATE_FILE');
   const owns = ownersIn(stateFile);
-  const isOwn = (node: number) => owns(node, ports[node] as number);
-  const options = { ports, linkPorts, password: token, primary: term.primary, isOwn };
+  const isManagedServer = (node: number) => owns(node, ports[node] as number);
+  const options = { ports, linkPorts, password: token, primary: term.primary, isManagedServer };
   const name = setting('ENGINE') as EngineName;
   const engine = new (await DATABASES[name].engine())(options);
   const links =

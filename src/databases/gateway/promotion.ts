@@ -1,6 +1,6 @@
 /**
- * Makes another node the primary. First it receives everything that any other node has more of the log, so that no acknowledged
- * write is lost. A log has no holes, so the node with most of it has everything.
+ * Makes another node the primary. The candidate first catches up from the node with the longest log, so that no acknowledged
+ * write is lost. A log has no holes, so the longest one contains all others.
  */
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { type PollOptions, retryUntilSuccess, until } from '../../io/wait.ts';
@@ -22,9 +22,9 @@ interface Term {
 const PROMOTE_MS = 30_000;
 /** How long a promotion waits at most for writes that are under way. */
 const DRAIN_MS = 1_000;
-/** How long after its deadline a promotion waits for a node that was told to lead, before it leaves it to itself. */
+/** How long after its deadline a promotion waits for `engine.lead`. After that it reports an error, and the call continues. */
 const LEAD_MS = 2_000;
-/** How long a promotion waits at most for the other nodes to follow. Redis looks for its primary once a second. */
+/** How long a promotion waits at most for the other nodes to follow. Redis reconnects to its primary once a second. */
 const FOLLOW_MS = 3_000;
 const POLL_MS = 5;
 
@@ -37,35 +37,41 @@ export async function promoteReplica(gateway: Gateway, node: number, request: Pr
   const { engine } = gateway;
   const { quorum = gateway.quorum.inForce } = request;
   gateway.checkQuorum(quorum);
-  const all = gateway.config.members.map((_, other) => other);
-  const found = await standingsSeenBy(gateway, node);
-  const silent = all.filter((other) => found[other] === null);
+  const all = [...gateway.config.members.keys()];
   const namesOf = (nodes: readonly number[]) => nodes.map((other) => gateway.idOf(other));
-  const forgetful = all.filter((other) => found[other]?.mayHaveForgotten === true);
-  const losslessForQuorum = losslessQuorum(silent.length + forgetful.length, !silent.includes(engine.primary));
-  // The writes up to the furthest responder's position are there, whatever their quorum was.
-  const kMin = gateway.quorum.kMinAfter(Math.max(...found.map((standing) => standing?.received ?? -1)));
-  const isLossless = gather === 'all' && keepsAllWrites(losslessForQuorum, kMin);
+  const statuses = await pollStatusesFrom(gateway, node);
+
+  // The candidate cannot recover an acknowledged write from these two kinds of nodes.
+  const unreachable = all.filter((other) => statuses[other] === null);
+  const possiblyIncomplete = all.filter((other) => statuses[other]?.mayHaveLostWrites === true);
+  // The smallest write quorum at which every acknowledged write is also on one of the remaining nodes.
+  const minSafeQuorum = losslessQuorum(unreachable.length + possiblyIncomplete.length, !unreachable.includes(engine.primary));
+  // Only writes beyond the longest reachable log are at risk. `kMin` is the smallest quorum that any of them may have used.
+  const longestLog = Math.max(...statuses.map((status) => status?.received ?? -1));
+  const kMin = gateway.quorum.kMinAfter(longestLog);
+  const isLossless = gather === 'all' && keepsAllWrites(minSafeQuorum, kMin);
   if (!isLossless && !force) {
     const earlierQuorum = kMin < gateway.quorum.inForce ? kMin : null;
-    throw notLossless(gather, { silent: namesOf(silent), forgetful: namesOf(forgetful), earlierQuorum });
+    throw notLosslessError(gather, { unreachable: namesOf(unreachable), possiblyIncomplete: namesOf(possiblyIncomplete), earlierQuorum });
   }
 
   const isChange = !isDryRun && node !== engine.primary;
-  const { recovered, strays } = isChange ? await takeOver(gateway, node, found, request) : { recovered: 0, strays: [] };
-  const missing = [...silent, ...strays];
+  const { recovered, needingReseed } = isChange ? await takeOver(gateway, node, statuses, request) : { recovered: 0, needingReseed: [] };
+  // The nodes that do not replicate from the new primary afterwards.
+  const notFollowing = [...unreachable, ...needingReseed];
   if (!isDryRun) {
     await gateway.setQuorum(quorum);
-    const others = all.filter((other) => !missing.includes(other));
-    missing.push(...(await strangersAmong(gateway, others)));
+    const others = all.filter((other) => !notFollowing.includes(other));
+    const timedOut = await waitUntilFollowing(gateway, others);
+    notFollowing.push(...timedOut);
   }
   return {
     node: gateway.idOf(node),
     dry_run: isDryRun,
     epoch: gateway.epoch,
-    responders: namesOf(all.filter((other) => !missing.includes(other))),
-    missing: namesOf(missing),
-    lossless_for_quorum: losslessForQuorum,
+    responders: namesOf(all.filter((other) => !notFollowing.includes(other))),
+    missing: namesOf(notFollowing),
+    lossless_for_quorum: minSafeQuorum,
     k_min: Math.min(kMin, quorum),
     forced: !isLossless,
     recovered,
@@ -73,64 +79,67 @@ export async function promoteReplica(gateway: Gateway, node: number, request: Pr
   };
 }
 
-/** By node; null for one that does not answer, or that `node` does not reach. */
-type Standings = readonly (EngineStatus | null)[];
+/** By node; null for one that does not respond, or that `node` does not reach. */
+type Statuses = readonly (EngineStatus | null)[];
 
-/** Throws if `node` itself does not answer. */
-function standingsSeenBy(gateway: Gateway, node: number): Promise<Standings> {
-  const standingOf = (other: number) => {
-    if (other === node) return gateway.standing(node, NODE_STATUS_TIMEOUT_MS);
-    return gateway.network.isCut(node, other) ? null : gateway.standing(other).catch(() => null);
+/** Throws if `node` itself does not respond. */
+function pollStatusesFrom(gateway: Gateway, node: number): Promise<Statuses> {
+  const poll = (other: number) => {
+    if (other === node) return gateway.engineStatus(node, NODE_STATUS_TIMEOUT_MS);
+    return gateway.network.isCut(node, other) ? null : gateway.engineStatus(other).catch(() => null);
   };
-  return Promise.all(gateway.config.members.map((_, other) => standingOf(other)));
+  return Promise.all(gateway.config.members.map((_, other) => poll(other)));
 }
 
-interface Exposure {
-  readonly silent: readonly string[];
-  readonly forgetful: readonly string[];
-  /** A quorum below the present one, if the responders lack writes from its time. */
+/** Why a promotion could lose acknowledged writes. */
+interface LossRisk {
+  readonly unreachable: readonly string[];
+  /** Nodes that respond, but may have lost writes that they had acknowledged. */
+  readonly possiblyIncomplete: readonly string[];
+  /** An earlier, lower quorum, if the reachable nodes may lack writes that were acknowledged under it. */
   readonly earlierQuorum: number | null;
 }
 
-function notLossless(gather: PromoteRequest['gather'], { silent, forgetful, earlierQuorum }: Exposure): KvctlError {
-  const restarted = forgetful.length === 0 ? '' : `, because ${forgetful.join(', ')} may have lost data and not caught up`;
+function notLosslessError(gather: PromoteRequest['gather'], { unreachable, possiblyIncomplete, earlierQuorum }: LossRisk): KvctlError {
+  const restarted =
+    possiblyIncomplete.length === 0 ? '' : `, because ${possiblyIncomplete.join(', ')} may have lost data and not caught up`;
   const earlier = earlierQuorum === null ? '' : ` (the quorum was ${earlierQuorum} before it was raised)`;
   const why =
     gather === 'none'
       ? 'other nodes may have more writes'
-      : `${silent.join(', ')} may have writes that no other node has${restarted}${earlier}`;
+      : `${unreachable.join(', ')} may have writes that no other node has${restarted}${earlier}`;
   const message = `expected to lose no acknowledged write, but ${why}: start what is missing, or go on with --force`;
-  return new KvctlError('not_lossless', message, { missing: silent });
+  return new KvctlError('not_lossless', message, { missing: unreachable });
 }
 
 /** Makes `node` the primary. Returns how many writes it received for that, and the nodes that may need a new copy of the data. */
 async function takeOver(
   gateway: Gateway,
   node: number,
-  found: Standings,
+  statuses: Statuses,
   { gather, timeout_ms: timeoutMs = PROMOTE_MS }: PromoteRequest,
-): Promise<{ readonly recovered: number; readonly strays: readonly number[] }> {
-  const { primary: before, rollsBack } = gateway.engine;
-  const best = found[before] === null ? furthest(found) : before;
-  const source = gather === 'none' ? node : best;
-  const standing = await within(timeoutMs + LEAD_MS, replacePrimary(gateway, node, source, performance.now() + timeoutMs));
-  if (standing === null) {
+): Promise<{ readonly recovered: number; readonly needingReseed: readonly number[] }> {
+  const { primary: oldPrimary, rollsBack } = gateway.engine;
+  const mostAdvanced = statuses[oldPrimary] === null ? nodeWithLongestLog(statuses) : oldPrimary;
+  const source = gather === 'none' ? node : mostAdvanced;
+  const status = await within(timeoutMs + LEAD_MS, replacePrimary(gateway, node, source, performance.now() + timeoutMs));
+  if (status === null) {
     const expected = `expected ${gateway.idOf(node)} to lead within ${timeoutMs} ms`;
     const got = 'it has not answered since it was told to: the promotion goes on when it does';
     throw new KvctlError('not_open', `${expected}, but ${got}`);
   }
-  const { head, received } = standing;
-  const { head: headBefore } = found[node] as EngineStatus;
+  const { head, received } = status;
+  const { head: headBefore } = statuses[node] as EngineStatus;
   // A replica that has more than the new primary, or a primary that was replaced, may need a new copy of the data.
-  const isStray = (each: EngineStatus | null, other: number) =>
-    each !== null && (other === before || (gather === 'none' && each.received > received));
+  const needsReseed = (each: EngineStatus | null, other: number) =>
+    each !== null && (other === oldPrimary || (gather === 'none' && each.received > received));
   return {
     recovered: (head % EPOCH_SIZE) - (headBefore % EPOCH_SIZE),
-    strays: rollsBack ? [] : found.flatMap((each, other) => (isStray(each, other) ? [other] : [])),
+    needingReseed: rollsBack ? [] : statuses.flatMap((each, other) => (needsReseed(each, other) ? [other] : [])),
   };
 }
 
-/** Returns where the node stood when it had received all that the source has, and became the primary. */
+/** Blocks writes, lets the node catch up from the source, and promotes it. Returns its status just before the promotion. */
 async function replacePrimary(gateway: Gateway, node: number, source: number, deadline: Ms): Promise<EngineStatus> {
   const { engine, network } = gateway;
   const { termFile } = gateway.config;
@@ -140,18 +149,18 @@ async function replacePrimary(gateway: Gateway, node: number, source: number, de
   gateway.isPromoting = true;
   gateway.isOpen = false;
   try {
-    if (source !== node) await until(() => gateway.waiting === 0, pollUntil(Math.min(deadline, performance.now() + DRAIN_MS)));
+    if (source !== node) await until(() => gateway.pendingWrites === 0, pollUntil(Math.min(deadline, performance.now() + DRAIN_MS)));
     gateway.epoch += 1;
     if (source !== node) await catchUp(gateway, node, source, deadline);
-    const standing = await statusWithRetry(gateway, node, deadline);
+    const status = await statusWithRetry(gateway, node, deadline);
     await engine.retire();
-    // The promotion is noted before it happens, as in a write-ahead log: a gateway that dies meanwhile goes on with it at its next start.
-    note(termFile, { primary: node, epoch: gateway.epoch });
+    // Persist the decision before acting on it, so that a gateway that crashes here completes the promotion at its next start.
+    persistTerm(termFile, { primary: node, epoch: gateway.epoch });
     await engine.lead(node, gateway.epoch);
     gateway.isOpen = true;
-    return standing;
+    return status;
   } catch (error) {
-    note(termFile, { primary: engine.primary, epoch: gateway.epoch });
+    persistTerm(termFile, { primary: engine.primary, epoch: gateway.epoch });
     engine.follow(engine.primary);
     gateway.isOpen = wasOpen;
     throw error;
@@ -168,41 +177,43 @@ async function catchUp(gateway: Gateway, node: number, source: number, deadline:
     gateway.network.reconnect();
   }
   const goal = await statusWithRetry(gateway, source, deadline);
-  const isLevel = async (): Promise<boolean> => {
-    const standing = await gateway.standing(node).catch(() => null);
-    if (standing === null || standing.position < goal.received) return false;
-    // Only the offset counts the writes of other clients.
-    return standing.offset?.log !== goal.offset?.log || hasApplied(standing, goal);
+  const isCaughtUp = async (): Promise<boolean> => {
+    const status = await gateway.engineStatus(node).catch(() => null);
+    if (status === null || status.position < goal.received) return false;
+    // In Redis, `position` counts only kvctl's writes. If the offsets are comparable, also wait for the writes of other clients.
+    return status.offset?.log !== goal.offset?.log || hasApplied(status, goal);
   };
-  if (await until(isLevel, pollUntil(deadline))) return;
-  const [id, other] = [gateway.idOf(node), gateway.idOf(source)];
+  if (await until(isCaughtUp, pollUntil(deadline))) return;
+  const id = gateway.idOf(node);
+  const other = gateway.idOf(source);
   throw new KvctlError('not_open', `expected ${id} to receive in time what only ${other} has: ask again, or promote ${other}`);
 }
 
-/** Waits until the nodes follow the primary, and returns those that do not in time. Redis learns whom to follow when it is asked. */
-async function strangersAmong(gateway: Gateway, nodes: readonly number[]): Promise<readonly number[]> {
+/** Waits until the nodes follow the primary, and returns those that do not in time. Polling also reconfigures them. */
+async function waitUntilFollowing(gateway: Gateway, nodes: readonly number[]): Promise<readonly number[]> {
   const { engine, network } = gateway;
   const deadline = performance.now() + FOLLOW_MS + Math.max(0, ...nodes.map((node) => network.delayOf(node)));
   const { position: goal } = await statusWithRetry(gateway, engine.primary, deadline);
-  let strangers = nodes;
-  const isLevel = async () => {
-    const standings = await Promise.all(strangers.map((node) => gateway.standing(node).catch(() => null)));
-    // A replica that gives up what it has too much will get there. One that does not may connect again and again.
-    const hasArrived = ({ isStreaming, position }: EngineStatus) => (engine.rollsBack ? isStreaming : position >= goal);
-    strangers = strangers.filter((_, index) => !(standings[index] && hasArrived(standings[index])));
-    return strangers.length === 0;
+  let pending = nodes;
+  const isCaughtUp = async () => {
+    const statuses = await Promise.all(pending.map((node) => gateway.engineStatus(node).catch(() => null)));
+    // If the engine rolls back, a streaming replica always converges. Otherwise a diverged replica may stream briefly, fail and
+    // reconnect forever, so it has to reach the primary's position.
+    const isFollowing = ({ isStreaming, position }: EngineStatus) => (engine.rollsBack ? isStreaming : position >= goal);
+    pending = pending.filter((_, index) => !(statuses[index] && isFollowing(statuses[index])));
+    return pending.length === 0;
   };
-  await until(isLevel, pollUntil(deadline));
-  return strangers;
+  await until(isCaughtUp, pollUntil(deadline));
+  return pending;
 }
 
-/** Asks until the deadline: a server whose connections have just been changed may be slow. Throws what `standing` throws. */
+/** Retries until the deadline, because a server that was just reconfigured may be slow. Then throws the last error. */
 function statusWithRetry(gateway: Gateway, node: number, deadline: Ms): Promise<EngineStatus> {
-  return retryUntilSuccess(() => gateway.standing(node), pollUntil(deadline));
+  return retryUntilSuccess(() => gateway.engineStatus(node), pollUntil(deadline));
 }
 
-function furthest(standings: Standings): number {
-  const ranked = standings.flatMap((standing, node) => (standing === null ? [] : [{ ...standing, node }]));
+function nodeWithLongestLog(statuses: Statuses): number {
+  const ranked = statuses.flatMap((status, node) => (status === null ? [] : [{ ...status, node }]));
   ranked.sort((a, b) => b.received - a.received || (b.offset?.bytes ?? 0) - (a.offset?.bytes ?? 0));
   return ranked[0]?.node ?? 0;
 }
@@ -211,14 +222,14 @@ function pollUntil(deadline: Ms): PollOptions {
   return { withinMs: deadline - performance.now(), everyMs: POLL_MS };
 }
 
-/** Replaces the file as a whole: half of one would make n1 the primary again after a crash. */
-function note(file: string, term: Term): void {
-  const draft = `${file}.draft`;
-  writeFileSync(draft, JSON.stringify(term));
-  renameSync(draft, file);
+/** Replaces the file atomically, because `readTerm` would fall back to n1 for a half-written one. */
+function persistTerm(file: string, term: Term): void {
+  const temporary = `${file}.draft`;
+  writeFileSync(temporary, JSON.stringify(term));
+  renameSync(temporary, file);
 }
 
-/** Reads what a gateway has noted; n1 leads first. */
+/** Reads the persisted term. Without one, n1 is the primary of epoch 1. */
 export function readTerm(file: string): Term {
   try {
     return JSON.parse(readFileSync(file, 'utf8')) as Term;

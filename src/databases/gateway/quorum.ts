@@ -87,7 +87,7 @@ export class DatabaseQuorum {
     try {
       await Promise.allSettled(this.#writes);
       const { primary } = this.#engine;
-      const { position } = await this.#engine.standing(primary);
+      const { position } = await this.#engine.status(primary);
       if (this.#begun !== changes || this.#engine.primary !== primary || this.#recent >= this.#inForce) return;
       this.#history.add(this.#recent, position);
       this.#recent = this.#inForce;

@@ -17,17 +17,17 @@ export class RolePort {
   connections = 0;
   readonly #port: number;
   readonly #candidates: () => readonly number[];
-  readonly #isOwn: (port: number) => boolean;
+  readonly #isManagedServer: (port: number) => boolean;
   readonly #server = createServer({ noDelay: true, allowHalfOpen: true }, (client) => void this.#serve(client));
 
   /**
    * @param candidates returns the ports of the servers that may take a connection, the preferred one first
-   * @param isOwn returns false if another program has the port of a server. It gets no connection, and so no password
+   * @param isManagedServer returns false if another program has the port of a server. It gets no connection, and so no password
    */
-  constructor(port: number, candidates: () => readonly number[], isOwn: (port: number) => boolean) {
+  constructor(port: number, candidates: () => readonly number[], isManagedServer: (port: number) => boolean) {
     this.#port = port;
     this.#candidates = candidates;
-    this.#isOwn = isOwn;
+    this.#isManagedServer = isManagedServer;
   }
 
   /** Rejects with the error of `listen`, for example EADDRINUSE. */
@@ -52,7 +52,7 @@ export class RolePort {
     for (const port of this.#candidates()) {
       const server = connect({ host: HOST, port, noDelay: true, allowHalfOpen: true }).on('error', () => undefined);
       const isConnected = await once(server, 'connect').then(Boolean, () => false);
-      if (isConnected && this.#isOwn(port)) return server;
+      if (isConnected && this.#isManagedServer(port)) return server;
       server.destroy();
     }
     return null;

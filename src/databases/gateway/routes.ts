@@ -1,6 +1,6 @@
 /**
- * Serves kvctl's HTTP API in front of an engine: the calls of docs/http.md that an engine can answer, with the same answers and errors. The
- * port that a request arrives at says which node it is for.
+ * Serves kvctl's HTTP API in front of an engine: the calls of docs/http.md that an engine supports, with the same responses and errors.
+ * Each node has a separate port.
  */
 import { createServer, type Server } from 'node:http';
 import { Readable } from 'node:stream';
@@ -44,7 +44,7 @@ import { promoteReplica } from './promotion.ts';
 const ANY_KEY = /^\/kv\/.*$/s;
 const MAX_CONTROL_BYTES = 64 * 1024;
 const MAX_VALUE_BYTES = NUMBER_SETTINGS.MAX_VALUE_BYTES.default;
-/** A value may be written with more bytes than it is stored with, by escapes and blanks. */
+/** A request body may be larger than the stored value, because of JSON escapes and whitespace. */
 const MAX_WRITE_BYTES = 8 * MAX_VALUE_BYTES;
 const MAX_BODIES_BYTES = 64 * 1024 * 1024;
 /** How long a database may take to answer a read by default. */
@@ -55,8 +55,8 @@ const MAX_LIST_LIMIT = 1_000;
 const CATCH_UP_MS = 10_000;
 const MAX_DUMPS = 16;
 /** How long a client may read nothing of a dump that waits for it, before the connection is closed. */
-const UNREAD_MS = 30_000;
-const IDLE_MS = 65_000;
+const STALLED_DUMP_MS = 30_000;
+const KEEP_ALIVE_MS = 65_000;
 /** How long a request may take to arrive whole, and how often that is checked. */
 const REQUEST_MS = 1_000 * NUMBER_SETTINGS.REQUEST_TIMEOUT.default;
 const CHECK_MS = 500;
@@ -82,24 +82,24 @@ export function createServers(gateway: Gateway, token: string, log: Log, cluster
           throw new KvctlError('not_found', `no such call of ${gateway.title}'s gateway: ${context.method} ${context.path}`);
       } catch (thrown) {
         context.respond = false;
-        sendError(context.res, errorOf(thrown, gateway, node, log));
+        sendError(context.res, logAndTranslate(thrown, gateway, node, log));
       }
     });
-    app.use(routesOf(gateway, node, prover).routes());
-    // A database may run two writes of one client in any order, because they take different connections to it.
+    app.use(createRouter(gateway, node, prover).routes());
+    // Pipelined requests are served one at a time: they would use different database connections, and could be reordered there.
     const serve = inOrder(new BrokenRequests(nativeErrorFormat), app.callback());
     const limits = { headersTimeout: REQUEST_MS, requestTimeout: REQUEST_MS, connectionsCheckingInterval: CHECK_MS };
-    return createServer({ ...limits, keepAliveTimeout: IDLE_MS, requireHostHeader: false, joinDuplicateHeaders: true }, serve);
+    return createServer({ ...limits, keepAliveTimeout: KEEP_ALIVE_MS, requireHostHeader: false, joinDuplicateHeaders: true }, serve);
   });
 }
 
-function errorOf(thrown: unknown, gateway: Gateway, node: number, log: Log): KvctlError {
+function logAndTranslate(thrown: unknown, gateway: Gateway, node: number, log: Log): KvctlError {
   if (!(thrown instanceof KvctlError) || thrown.code === 'internal') log.warn({ err: thrown, node: gateway.idOf(node) }, 'request failed');
-  return gateway.failure(node, thrown);
+  return gateway.translateError(node, thrown);
 }
 
 /** What the routes of a node share. */
-interface Routed {
+interface RouteContext {
   readonly router: Router;
   readonly gateway: Gateway;
   readonly node: number;
@@ -107,24 +107,29 @@ interface Routed {
   readonly bodies: Bodies;
 }
 
-function routesOf(gateway: Gateway, node: number, prover: Prover): Router {
+function createRouter(gateway: Gateway, node: number, prover: Prover): Router {
   const router = new Router({ strict: true, sensitive: true });
   const routed = { router, gateway, node, id: gateway.idOf(node), bodies: new Bodies(MAX_BODIES_BYTES) };
-  addKeys(routed);
-  addState(routed, prover);
-  addAdministration(routed);
+  addKeyRoutes(routed);
+  addStatusRoutes(routed, prover);
+  addAdminRoutes(routed);
   return router;
 }
 
-function addKeys({ router, gateway, node, id, bodies }: Routed): void {
+function addKeyRoutes({ router, gateway, node, id, bodies }: RouteContext): void {
   router.put(ANY_KEY, async (context) => {
-    const { value, others } = parseWriteBody(await bodies.text(context.req, MAX_WRITE_BYTES), MAX_VALUE_BYTES);
-    await write(context, value, others);
+    const { value, others: otherMembers } = parseWriteBody(await bodies.text(context.req, MAX_WRITE_BYTES), MAX_VALUE_BYTES);
+    await write(context, value, otherMembers);
   });
   router.delete(ANY_KEY, (context) => write(context, null, null));
 
-  async function write(context: Koa.Context, value: string | null, others: Readonly<Record<string, unknown>> | null): Promise<void> {
-    gateway.mustLead(node);
+  /**
+   * The response is assembled as text, because `value` already is JSON text.
+   * @param value null deletes the key
+   * @param otherMembers the members of the request body besides `value`; the response lists them as ignored
+   */
+  async function write(context: Koa.Context, value: string | null, otherMembers: Readonly<Record<string, unknown>> | null): Promise<void> {
+    gateway.requireLeader(node);
     const key = keyInUrl(context.req.url);
     const beganMs = performance.now();
     const options = parseWriteOptions(context.querystring);
@@ -135,23 +140,24 @@ function addKeys({ router, gateway, node, id, bodies }: Routed): void {
     const item = `"key":${JSON.stringify(key)},${what},"version":"${formatSeq(seq)}"`;
     const quorum = `"follower_acks":${acks},"required":${required},"quorum_met":true`;
     context.type = 'application/json';
-    context.body = `{${item},${quorum},"node":"${id}"${ignoredMembers(others)}}`;
+    context.body = `{${item},${quorum},"node":"${id}"${ignoredMembers(otherMembers)}}`;
   }
 
   router.get(ANY_KEY, async (context) => {
-    const { read: mode = 'local', min_version: token, timeout_ms: timeout } = parseQuery(context.querystring, READ_PARAMETERS);
+    const { read: mode = 'local', min_version: minVersion, timeout_ms: timeout } = parseQuery(context.querystring, READ_PARAMETERS);
     const read = wordParameter('read', mode, READ_MODES);
     const timeoutMs = timeout === undefined ? READ_MS : integerParameter('timeout_ms', timeout, 1, MAX_TIMEOUT_MS);
-    if (token !== undefined || read === 'linearizable') {
-      const what = token === undefined ? 'read=linearizable' : 'min_version';
+    if (minVersion !== undefined || read === 'linearizable') {
+      const what = minVersion === undefined ? 'read=linearizable' : 'min_version';
       throw new KvctlError('bad_request', `expected no ${what} with ${gateway.title}, which has no such read: ask the leader`);
     }
-    if (read === 'committed') gateway.mustLead(node);
+    if (read === 'committed') gateway.requireLeader(node);
     const key = keyInUrl(context.req.url);
-    const row = await gateway.answerOf(node, timeoutMs, gateway.engine.read(node, key));
+    const row = await gateway.awaitResponse(node, timeoutMs, gateway.engine.read(node, key));
     if (row === null) throw new KvctlError('key_not_found', `${JSON.stringify(key)} has no value on ${id}`, { key });
     context.type = 'application/json';
-    context.body = `${itemText(row).slice(0, -1)},"committed":${gateway.isCommitted(node)},"node":"${id}"}`;
+    const itemWithoutClosingBrace = itemText(row).slice(0, -1);
+    context.body = `${itemWithoutClosingBrace},"committed":${gateway.isCommitted(node)},"node":"${id}"}`;
   });
 
   router.get('/kv', async (context) => {
@@ -163,14 +169,15 @@ function addKeys({ router, gateway, node, id, bodies }: Routed): void {
   });
 }
 
-function addState({ router, gateway, node, id }: Routed, prover: Prover): void {
+function addStatusRoutes({ router, gateway, node, id }: RouteContext, prover: Prover): void {
   router.get(PROOF_PATH, (context) => {
     context.type = 'application/json';
     context.body = proofFor(prover, context.querystring, () => id);
   });
 
   router.get('/health', async (context) => {
-    await gateway.standing(node, NODE_STATUS_TIMEOUT_MS);
+    // Throws if the database does not respond.
+    await gateway.engineStatus(node, NODE_STATUS_TIMEOUT_MS);
     const role = gateway.roleOf(node);
     context.body = { status: 'ok', role, node_id: id, epoch: gateway.epoch } satisfies z.infer<typeof healthResponse>;
   });
@@ -181,7 +188,7 @@ function addState({ router, gateway, node, id }: Routed, prover: Prover): void {
 
   router.post('/catch-up', async (context) => {
     const { timeout_ms: timeout = `${CATCH_UP_MS}` } = parseQuery(context.querystring, ['timeout_ms']);
-    const followers = await catchUp(gateway, integerParameter('timeout_ms', timeout, 0, MAX_LOG_WAIT_MS), signalOf(context));
+    const followers = await catchUp(gateway, integerParameter('timeout_ms', timeout, 0, MAX_LOG_WAIT_MS), abortOnDisconnect(context));
     context.body = { followers } satisfies z.infer<typeof logStatusResponse>;
   });
 
@@ -190,27 +197,28 @@ function addState({ router, gateway, node, id }: Routed, prover: Prover): void {
     context.body = await gateway.metricsOf(node);
   });
 
-  let dumps = 0;
+  let openDumps = 0;
   router.get('/dump', async (context) => {
     const { tombstones = '0', rows: wanted = '1' } = parseQuery(context.querystring, ['tombstones', 'rows']);
-    if (dumps === MAX_DUMPS) throw new KvctlError('overloaded', `expected at most ${MAX_DUMPS} dumps of ${id} at once: ask again later`);
-    dumps += 1;
+    if (openDumps === MAX_DUMPS)
+      throw new KvctlError('overloaded', `expected at most ${MAX_DUMPS} dumps of ${id} at once: ask again later`);
+    openDumps += 1;
     context.res.once('close', () => {
-      dumps -= 1;
+      openDumps -= 1;
     });
     const rows = tombstones === '1' ? 'values and tombstones' : 'values';
     const text = dumpText(gateway, node, wanted === '0' ? 'none' : rows);
-    // Before anything is sent, an error can be answered as one. Later the answer just ends without its rest.
+    // Read the first chunk before sending headers, so that an early failure gets an error response. A later one aborts the stream.
     const { value: first } = await text.next();
-    const body = Readable.from(resumed(first, text)).once('error', () => context.res.destroy());
-    context.res.setTimeout(UNREAD_MS, () => context.res.destroy());
+    const body = Readable.from(prepend(first, text)).once('error', () => context.res.destroy());
+    context.res.setTimeout(STALLED_DUMP_MS, () => context.res.destroy());
     context.type = 'application/x-ndjson';
     context.body = body;
   });
 }
 
-function addAdministration({ router, gateway, node, id, bodies }: Routed): void {
-  const controlOf = async (context: Koa.Context): Promise<unknown> => {
+function addAdminRoutes({ router, gateway, node, id, bodies }: RouteContext): void {
+  const readJsonBody = async (context: Koa.Context): Promise<unknown> => {
     const text = await bodies.text(context.req, MAX_CONTROL_BYTES);
     try {
       return JSON.parse(text);
@@ -220,14 +228,14 @@ function addAdministration({ router, gateway, node, id, bodies }: Routed): void 
   };
 
   router.get('/admin/quorum', (context) => {
-    gateway.mustLead(node);
+    gateway.requireLeader(node);
     const { inForce } = gateway.quorum;
     context.body = { write_quorum: inForce, previous: inForce } satisfies z.infer<typeof quorumResponse>;
   });
 
   router.post('/admin/quorum', async (context) => {
-    gateway.mustLead(node);
-    const { write_quorum: quorum } = parseBody(quorumRequest, await controlOf(context), '{"write_quorum": 3}');
+    gateway.requireLeader(node);
+    const { write_quorum: quorum } = parseBody(quorumRequest, await readJsonBody(context), '{"write_quorum": 3}');
     const previous = gateway.quorum.inForce;
     await gateway.setQuorum(quorum);
     context.body = { write_quorum: quorum, previous } satisfies z.infer<typeof quorumResponse>;
@@ -238,23 +246,26 @@ function addAdministration({ router, gateway, node, id, bodies }: Routed): void 
   });
 
   router.post('/admin/network', async (context) => {
-    gateway.network.change(node, parseBody(networkRequest, await controlOf(context), '{"seed": 1, "nodes": {"n2": {"delay": "0-100"}}}'));
+    gateway.network.change(
+      node,
+      parseBody(networkRequest, await readJsonBody(context), '{"seed": 1, "nodes": {"n2": {"delay": "0-100"}}}'),
+    );
     context.body = gateway.network.answer(node);
   });
 
   router.get('/admin/replica-status', async (context) => {
-    gateway.mustLead(node);
-    const standing = await gateway.standing(node, NODE_STATUS_TIMEOUT_MS);
-    const replicas = await gateway.replicas(standing);
-    const head = formatSeq(standing.head);
+    gateway.requireLeader(node);
+    const status = await gateway.engineStatus(node, NODE_STATUS_TIMEOUT_MS);
+    const replicas = await gateway.replicas(status);
+    const head = formatSeq(status.head);
     context.body = { node: id, epoch: gateway.epoch, head, replicas } satisfies z.infer<typeof replicaStatusResponse>;
   });
 
   router.get('/admin/log-status', async (context) => {
-    gateway.mustLead(node);
+    gateway.requireLeader(node);
     const { wait_ms: wait = '0' } = parseQuery(context.querystring, ['wait_ms']);
     const waitMs = integerParameter('wait_ms', wait, 0, MAX_LOG_WAIT_MS);
-    const followers = await logStatusOf(gateway, { waitMs, signal: signalOf(context), waitsForStopped: true });
+    const followers = await logStatusOf(gateway, { waitMs, signal: abortOnDisconnect(context), waitsForStopped: true });
     context.body = { followers } satisfies z.infer<typeof logStatusResponse>;
   });
 
@@ -264,7 +275,7 @@ function addAdministration({ router, gateway, node, id, bodies }: Routed): void 
     context.body = { leader: leader.connections, replica: replica.connections } satisfies z.infer<typeof roleConnectionsResponse>;
   });
 
-  /** The trace is exact enough only for watching, which is what `stride` is for. Measurements get none. */
+  /** The gateway's trace is too coarse for measurements. Only live views, which sample it with `stride`, get any items. */
   router.get('/admin/trace', (context) => {
     const { since = '0.0', stride } = parseQuery(context.querystring, ['since', 'limit', 'stride']);
     const version = parseVersion(since);
@@ -275,18 +286,18 @@ function addAdministration({ router, gateway, node, id, bodies }: Routed): void 
   });
 
   router.post('/admin/promote', async (context) => {
-    context.body = await promoteReplica(gateway, node, parseBody(promoteRequest, await controlOf(context), '{"dry_run": true}'));
+    context.body = await promoteReplica(gateway, node, parseBody(promoteRequest, await readJsonBody(context), '{"dry_run": true}'));
   });
 }
 
 /** Aborts when the client has gone. */
-function signalOf({ res }: Koa.Context): AbortSignal {
+function abortOnDisconnect({ res }: Koa.Context): AbortSignal {
   const gone = new AbortController();
   res.once('close', () => gone.abort());
   return gone.signal;
 }
 
-async function* resumed(first: string, rest: AsyncIterable<string>): AsyncGenerator<string> {
+async function* prepend(first: string, rest: AsyncIterable<string>): AsyncGenerator<string> {
   yield first;
   yield* rest;
 }

@@ -9,34 +9,34 @@ import { suggest } from '../../lib/suggested-command.ts';
 import type { Ms } from '../../lib/units.ts';
 import {
   asJson,
+  CAUGHT_UP_CHECK_MS,
   type Engine,
   type EngineOptions,
   type EngineRange,
   type EngineRow,
   type EngineStatus,
   type EngineWrite,
-  type EngineWritten,
-  type Extent,
-  LEVEL_MS,
   requireManagedServer,
   SCAN_ROWS,
+  type ScanResult,
   tryWithin,
-  unanswered,
+  unknownOutcome,
+  type WriteOutcome,
   within,
 } from '../engine.ts';
 import { Connections } from '../gateway/connections.ts';
 import { Connection, isRejected, ServerError } from './connection.ts';
-import { becomePrimary, becomeReplica, forget, headOf, type Role, resumeReplication, roleOf, setQuorum, stepDown } from './roles.ts';
+import { becomePrimary, becomeReplica, discardData, headOf, type Role, resumeReplication, roleOf, setQuorum, stepDown } from './roles.ts';
 import { DATABASE, USERS } from './schema.ts';
 
-/** Below max_connections of the configuration that kvctl writes, so that questions about the state always find one. */
+/** Below max_connections of the configuration that kvctl writes, so that the control connection can always be opened. */
 const MAX_CONNECTIONS = 150;
-/** How long a server may take to answer a question about its state. */
-const CONNECT_MS = 1_000;
-/** How long one may take to let a client in, of whom many may come at once. It is less than a write waits for its quorum. */
-const CLIENT_MS = 4_000;
+/** The timeout for opening the control connection. */
+const CONTROL_CONNECT_MS = 1_000;
+/** The timeout for opening a pooled connection, of which many may be opened at once. It is below the quorum timeout. */
+const POOL_CONNECT_MS = 4_000;
 
-/** The numbers of a key are in the order of its writes: one that was overtaken while it waited for the row takes another number. */
+/** Keeps `seq` increasing for each key: a write that was overtaken while it waited for the row lock draws a new number. */
 const WRITE = `
 insert into kv values (?, ?, nextval(kv_seq), false)
 on duplicate key update existed = value is not null, value = values(value), seq = if(values(seq) > seq, values(seq), nextval(kv_seq))
@@ -48,7 +48,8 @@ const SCAN = `select name, value, seq from kv where name >= ? order by name limi
 /** No UTF-8 text has this byte, so a prefix followed by it comes after all keys with that prefix. */
 const LAST_BYTE = Buffer.of(0xff);
 
-const UNPROTECTED = 'MariaDB has committed it without waiting: no replica acknowledged a commit within rpl_semi_sync_master_timeout';
+const SEMI_SYNC_OFF_REASON =
+  'MariaDB has committed it without waiting: no replica acknowledged a commit within rpl_semi_sync_master_timeout';
 
 interface StoredRow {
   readonly name: Buffer;
@@ -64,50 +65,53 @@ export class MariadbEngine implements Engine {
   source: number;
   readonly #options: EngineOptions;
   readonly #connections: Connections<Connection>;
-  /** What a primary that starts again is told. The epoch is null until a node was made to lead. */
+  /** The epoch and quorum to restore on a primary that restarts. The epoch is null until the first `lead`. */
   #epoch: number | null = null;
   #quorum = 0;
-  /** By node: its position when it was last asked, and that of its source when it was last told to connect. */
+  /** By node: its log position at the last poll. */
   readonly #positions = new Map<number, number>();
-  readonly #goals = new Map<number, number>();
+  /** By node: the source's position when the node last began to connect to it. The node has caught up once it gets there. */
+  readonly #catchUpTargets = new Map<number, number>();
 
   constructor(options: EngineOptions) {
     this.#options = options;
     this.primary = options.primary;
     this.source = options.primary;
     this.#connections = new Connections(options.ports.length, MAX_CONNECTIONS, {
-      forRequests: (node) => this.#connectClient(node),
-      forQuestions: (node) => this.#connect(node, USERS.admin, CONNECT_MS),
+      openPooled: (node) => this.#connectClient(node),
+      openControl: (node) => this.#connect(node, USERS.admin, CONTROL_CONNECT_MS),
       close: (connection) => connection.close(),
     });
   }
 
-  /** A replica can pass on the log, too. All others find it behind the same port as before: that of their link. */
+  /** The source may be a replica (cascading replication). The others keep their link port, whose proxy connects to the new source. */
   follow(node: number): void {
-    if (node !== this.source) this.#goals.clear();
+    if (node !== this.source) this.#catchUpTargets.clear();
     this.source = node;
   }
 
-  /** A server that does not answer in time steps down when it does. */
+  /** A server that does not respond in time steps down when it does. */
   async retire(): Promise<void> {
-    await tryWithin(CONNECT_MS, this.#connections.ask(this.primary, stepDown));
+    await tryWithin(CONTROL_CONNECT_MS, this.#connections.withControl(this.primary, stepDown));
   }
 
   async lead(node: number, epoch: number): Promise<void> {
     this.follow(node);
-    await this.#connections.ask(node, async (server) => {
-      // A frozen node may answer when another one has taken its place.
-      const isWanted = (): boolean => this.source === node;
-      if ((await roleOf(server)).isReadOnly && isWanted()) await becomePrimary(server, epoch, this.#quorum);
+    await this.#connections.withControl(node, async (server) => {
+      // A frozen node may resume after another one has been promoted, so check again after each wait.
+      const isStillChosen = (): boolean => this.source === node;
+      if ((await roleOf(server)).isReadOnly && isStillChosen()) await becomePrimary(server, epoch, this.#quorum);
       this.#positions.set(node, (await roleOf(server)).position);
-      if (!isWanted()) throw new Error('another node leads');
+      if (!isStillChosen()) throw new Error('another node leads');
       this.primary = node;
       this.#epoch = epoch;
     });
   }
 
   async version(): Promise<string> {
-    const [row] = await this.#connections.ask(this.primary, (server) => server.query<{ version: string }>('select @@version as version'));
+    const [row] = await this.#connections.withControl(this.primary, (server) =>
+      server.query<{ version: string }>('select @@version as version'),
+    );
     return `MariaDB ${row?.version.split('-')[0]}`;
   }
 
@@ -115,35 +119,35 @@ export class MariadbEngine implements Engine {
     return { rpl_semi_sync_master_enabled: quorum === 0 ? 'OFF' : 'ON', rpl_semi_sync_slave_enabled: 'ON', sync_binlog: '1' };
   }
 
-  refusalOf(quorum: number, usual: number): string | null {
-    if (quorum === usual) return null;
+  whyQuorumUnsupported(quorum: number, clusterQuorum: number): string | null {
+    if (quorum === clusterQuorum) return null;
     return (
       'MariaDB has one quorum for all writes (rpl_semi_sync_master_enabled): ' +
-      `expected ${usual}, got ${quorum}; ${suggest(`quorum ${quorum}`)} changes it`
+      `expected ${clusterQuorum}, got ${quorum}; ${suggest(`quorum ${quorum}`)} changes it`
     );
   }
 
   setQuorum(quorum: number): Promise<void> {
-    return this.#connections.ask(this.primary, async (server) => {
+    return this.#connections.withControl(this.primary, async (server) => {
       await setQuorum(server, quorum);
       this.#quorum = quorum;
     });
   }
 
-  async write({ key, value, quorum, timeoutMs }: EngineWrite): Promise<EngineWritten> {
+  async write({ key, value, quorum, timeoutMs }: EngineWrite): Promise<WriteOutcome> {
     const values = [Buffer.from(key), value === null ? null : Buffer.from(value)];
-    const written = this.#connections.use(this.primary, async (client): Promise<EngineWritten> => {
+    const written = this.#connections.use(this.primary, async (client): Promise<WriteOutcome> => {
       try {
         const [{ seq, existed }] = (await client.execute(WRITE, values)) as [{ seq: number; existed: number }];
-        if (quorum > 0 && !(await isSemiSynchronous(client))) return { seq, acks: 0, unmet: UNPROTECTED };
-        return { seq, existed: existed === 1, acks: quorum, unmet: null };
+        if (quorum > 0 && !(await isSemiSynchronous(client))) return { seq, acks: 0, failureReason: SEMI_SYNC_OFF_REASON };
+        return { seq, existed: existed === 1, acks: quorum, failureReason: null };
       } catch (error) {
         if (isRejected(error)) throw error;
-        return unanswered(`the connection broke: ${(error as Error).message}`);
+        return unknownOutcome(`the connection broke: ${(error as Error).message}`);
       }
     });
-    const late = `MariaDB has not answered after ${timeoutMs} ms: a commit waits for a replica for up to 10 s, and readers see it meanwhile`;
-    return (await within(timeoutMs, written)) ?? unanswered(late);
+    const timeoutReason = `MariaDB has not answered after ${timeoutMs} ms: a commit waits for a replica for up to 10 s, and readers see it meanwhile`;
+    return (await within(timeoutMs, written)) ?? unknownOutcome(timeoutReason);
   }
 
   async read(node: number, key: string): Promise<EngineRow | null> {
@@ -159,8 +163,8 @@ export class MariadbEngine implements Engine {
   }
 
   /** Commits need not be in the order of their numbers, so only the position in the log tells whether a replica has everything. */
-  async scan(node: number, take: (rows: Iterable<EngineRow>) => Promise<void>): Promise<Extent> {
-    const isComplete = node === this.primary || (await tryWithin(LEVEL_MS, this.#isLevel(node))) === true;
+  async scan(node: number, onBatch: (rows: Iterable<EngineRow>) => Promise<void>): Promise<ScanResult> {
+    const isComplete = node === this.primary || (await tryWithin(CAUGHT_UP_CHECK_MS, this.#isCaughtUp(node))) === true;
     let head = 0;
     await this.#connections.use(node, async (client) => {
       await client.query('set transaction isolation level repeatable read');
@@ -170,7 +174,7 @@ export class MariadbEngine implements Engine {
         const last = rows.at(-1);
         if (last === undefined) break;
         head = Math.max(head, ...rows.map(({ seq }) => seq));
-        await take(rows.values().map(rowOf));
+        await onBatch(rows.values().map(rowOf));
         from = Buffer.concat([last.name, Buffer.of(0)]);
       }
       await client.query('commit');
@@ -179,25 +183,27 @@ export class MariadbEngine implements Engine {
   }
 
   /** Also gives the server its role, which it does not have after a start or a promotion. */
-  standing(node: number): Promise<EngineStatus> {
-    return this.#connections.ask(node, async (server) => {
-      const found = await roleOf(server);
-      const { position, received, link } = (await this.#steer(node, server, found)) ? await roleOf(server) : found;
+  status(node: number): Promise<EngineStatus> {
+    return this.#connections.withControl(node, async (server) => {
+      let role = await roleOf(server);
+      const wasReconfigured = await this.#reconcileRole(node, server, role);
+      if (wasReconfigured) role = await roleOf(server);
+      const { position, received, link } = role;
       this.#positions.set(node, position);
-      if (!this.#goals.has(node)) this.#aim(node);
-      const hasCaughtUp = link?.state === 'streaming' && position >= (this.#goals.get(node) ?? 0);
+      if (!this.#catchUpTargets.has(node)) this.#setCatchUpTarget(node);
+      const hasCaughtUp = link?.state === 'streaming' && position >= (this.#catchUpTargets.get(node) ?? 0);
       const isStreaming = node === this.primary || hasCaughtUp;
-      return { head: await headOf(server), position, received, isStreaming, mayHaveForgotten: link?.hasConnected === false };
+      return { head: await headOf(server), position, received, isStreaming, mayHaveLostWrites: link?.hasConnected === false };
     });
   }
 
-  isAnswer(error: unknown): boolean {
+  isServerError(error: unknown): boolean {
     return error instanceof ServerError;
   }
 
-  async obstacleOf(node: number, behind: number): Promise<string | null> {
+  async whyReplicaIsStuck(node: number, behind: number): Promise<string | null> {
     if (behind <= 0) return null;
-    const { link } = await this.#connections.ask(node, roleOf);
+    const { link } = await this.#connections.withControl(node, roleOf);
     if (link?.state !== 'failed') return null;
     const id = `n${node + 1}`;
     return `${id} cannot apply the log (${link.error}): ${suggest(`restart ${id} --purge`)} gives it all data again`;
@@ -207,37 +213,39 @@ export class MariadbEngine implements Engine {
     this.#connections.close();
   }
 
-  /** Returns true if the server was told something. */
-  async #steer(node: number, server: Connection, { isReadOnly, position, link }: Role): Promise<boolean> {
-    // During a promotion, the old primary and the source keep their roles.
+  /** Makes the server a primary or a connected replica, whichever it should be. Returns true if it changed anything. */
+  async #reconcileRole(node: number, server: Connection, { isReadOnly, position, link }: Role): Promise<boolean> {
     if (node === this.primary || node === this.source) {
-      if (!isReadOnly || this.primary !== this.source || this.#epoch === null) return false;
+      // During a promotion, the old primary and the source keep their roles. Otherwise a read-only primary has restarted.
+      const isPromoting = this.primary !== this.source;
+      if (!isReadOnly || isPromoting || this.#epoch === null) return false;
       await becomePrimary(server, this.#epoch, this.#quorum);
       return true;
     }
     const port = this.#options.linkPorts[node] as number;
     const isConfigured = link?.port === port;
     if (isConfigured && link.state !== 'stopped' && link.state !== 'rejected') return false;
-    // A source that was further and still lacked the last transaction of this replica will never have it.
-    const hasDiverged = link?.state === 'rejected' && (this.#goals.get(node) ?? 0) > position;
-    this.#aim(node);
-    if (hasDiverged) await forget(server);
+    // A source rejects a replica whose last transaction it lacks. If the source was behind, it may still receive that transaction.
+    // If it was already ahead at that attempt, the logs have diverged, and the replica must start over.
+    const hasDiverged = link?.state === 'rejected' && (this.#catchUpTargets.get(node) ?? 0) > position;
+    this.#setCatchUpTarget(node);
+    if (hasDiverged) await discardData(server);
     if (hasDiverged || !isConfigured) await becomeReplica(server, port, this.#options.password);
     else await resumeReplication(server);
     return true;
   }
 
-  #aim(node: number): void {
-    this.#goals.set(node, this.#positions.get(this.source) ?? 0);
+  #setCatchUpTarget(node: number): void {
+    this.#catchUpTargets.set(node, this.#positions.get(this.source) ?? 0);
   }
 
-  async #isLevel(node: number): Promise<boolean> {
-    return (await this.standing(this.primary)).position <= (await this.standing(node)).position;
+  async #isCaughtUp(node: number): Promise<boolean> {
+    return (await this.status(this.primary)).position <= (await this.status(node)).position;
   }
 
-  /** The server's isolation level is that of applications. Its gap locks would let kvctl's writes wait for each other. */
+  /** Uses READ COMMITTED, because the gap locks of the server's default isolation level would make kvctl's writes block each other. */
   async #connectClient(node: number): Promise<Connection> {
-    const client = await this.#connect(node, USERS.client, CLIENT_MS);
+    const client = await this.#connect(node, USERS.client, POOL_CONNECT_MS);
     await client.query('set session transaction isolation level read committed').catch((error: unknown) => {
       client.close();
       throw error;

@@ -146,7 +146,7 @@ export async function resumeReplication(server: Connection): Promise<void> {
 }
 
 /** Deletes the data and the log of a replica, which then gets all transactions of its source again. */
-export async function forget(server: Connection): Promise<void> {
+export async function discardData(server: Connection): Promise<void> {
   await server.query('stop slave');
   await server.query('set sql_log_bin = 0, foreign_key_checks = 0');
   try {

@@ -52,8 +52,8 @@ const NOT_AUTHORIZED = '28000';
 
 /** Returns an open connection. Throws `unreachable` with the message of the server, and `usage` for invalid parameters. */
 export async function connectPostgres(address: Address): Promise<Client> {
-  const parameters = parametersOf(address);
-  const [first, second] = encryptionsOf(parameters);
+  const parameters = resolveParameters(address);
+  const [first, second] = sslAttempts(parameters);
   try {
     return await open(parameters, first).catch((error: Error) => {
       const isRefused = /does not support SSL/.test(error.message) || (error instanceof DatabaseError && error.code === NOT_AUTHORIZED);
@@ -62,7 +62,7 @@ export async function connectPostgres(address: Address): Promise<Client> {
     });
   } catch (error) {
     if (error instanceof KvctlError) throw error;
-    throw new KvctlError('unreachable', `could not connect to ${address.shown}: ${explain(error as Error)}`, {}, error);
+    throw new KvctlError('unreachable', `could not connect to ${address.shown}: ${describeConnectError(error as Error)}`, {}, error);
   }
 }
 
@@ -75,32 +75,33 @@ export function managedClient(port: number, password: string | (() => Promise<st
   return client;
 }
 
-/** Returns the number by which the server calls this connection. A connection pooler returns one of its own. */
-export function processOf(client: Client): number | null {
+/** Returns the backend pid that the client was given when it connected. A connection pooler gives a made-up one. */
+export function backendPidOf(client: Client): number | null {
   // The driver's types do not have it.
   return (client as Client & { readonly processID: number | null }).processID;
 }
 
-function parametersOf({ host, port, user, password, database, options }: Address): Parameters {
-  const typed = { host: host || null, port: port === null ? null : `${port}`, user, password, dbname: database };
-  const given = { ...Object.fromEntries(Object.entries(typed).filter(([, value]) => value !== null)), ...Object.fromEntries(options) };
+/** Merges the sources of parameters. From weakest to strongest: defaults, environment, service file, URL. */
+function resolveParameters({ host, port, user, password, database, options }: Address): Parameters {
+  const urlParts = { host: host || null, port: port === null ? null : `${port}`, user, password, dbname: database };
+  const given = { ...Object.fromEntries(Object.entries(urlParts).filter(([, value]) => value !== null)), ...Object.fromEntries(options) };
   const service = options.get('service') ?? process.env['PGSERVICE'];
   const names = Object.entries(VARIABLES);
   const environment = Object.fromEntries(
     names.flatMap(([name, variable]) => (process.env[variable] ? [[name, process.env[variable]]] : [])),
   );
   const merged: Parameters = { ...environment, ...(service === undefined ? {} : serviceParameters(service)), ...given };
-  const { port: number = '5432', user: name = userInfo().username, hostaddr, sslrootcert, sslmode } = merged;
+  const { port: portText = '5432', user: name = userInfo().username, hostaddr, sslrootcert, sslmode } = merged;
   if (`${merged.host} ${hostaddr}`.includes(',')) throw new KvctlError('usage', ONE_HOST);
-  const directory = SOCKET_DIRECTORIES.find((path) => existsSync(join(path, `.s.PGSQL.${number}`)));
-  const usualMode = options.get('ssl') === 'true' ? 'require' : 'prefer';
+  const directory = SOCKET_DIRECTORIES.find((path) => existsSync(join(path, `.s.PGSQL.${portText}`)));
+  const defaultMode = options.get('ssl') === 'true' ? 'require' : 'prefer';
   return {
     host: hostaddr ?? directory ?? 'localhost',
-    port: number,
+    port: portText,
     user: name,
     dbname: name,
     ...merged,
-    sslmode: sslmode ?? (sslrootcert === 'system' ? 'verify-full' : usualMode),
+    sslmode: sslmode ?? (sslrootcert === 'system' ? 'verify-full' : defaultMode),
   };
 }
 
@@ -129,7 +130,7 @@ async function open(parameters: Parameters, ssl: NonNullable<ClientConfig['ssl']
     user,
     database: dbname,
     // The driver calls this only if the server asks for a password.
-    password: () => password ?? passwordFor(parameters),
+    password: () => password ?? lookUpPassword(parameters),
     ssl,
     options,
     enableChannelBinding: binding === 'require',
@@ -144,54 +145,55 @@ async function open(parameters: Parameters, ssl: NonNullable<ClientConfig['ssl']
     return client;
   } catch (error) {
     // Without this, the process waits until the server closes the connection.
-    cut(client);
+    destroySocket(client);
     throw error;
   }
 }
 
 /** Ends a connection, also one whose server no longer responds. Never rejects. */
 export async function disconnect(client: Client): Promise<void> {
-  const timer = setTimeout(() => cut(client), END_MS);
+  const timer = setTimeout(() => destroySocket(client), END_MS);
   await client.end().catch(() => undefined);
   clearTimeout(timer);
 }
 
-function cut(client: Client): void {
+function destroySocket(client: Client): void {
   // The driver's types do not have it.
   (client as Client & { readonly connection: { readonly stream: { destroy(): void } } }).connection.stream.destroy();
 }
 
-function explain({ message }: Error): string {
+function describeConnectError({ message }: Error): string {
   if (/must be a (?:non-empty )?string/.test(message))
     return 'the server asks for a password: set PGPASSWORD, or add a line to ~/.pgpass, which only you may read';
   return message;
 }
 
 /** Returns how to encrypt the connection, and how to try it again if the server rejects that. */
-function encryptionsOf(parameters: Parameters): readonly [NonNullable<ClientConfig['ssl']>, NonNullable<ClientConfig['ssl']>?] {
+function sslAttempts(parameters: Parameters): readonly [NonNullable<ClientConfig['ssl']>, NonNullable<ClientConfig['ssl']>?] {
   const { host = '', sslmode = '', sslrootcert } = parameters;
   if (!MODES.includes(sslmode))
     throw new KvctlError('usage', `sslmode: expected one of ${MODES.join(', ')}, got ${JSON.stringify(sslmode)}`);
   if (sslrootcert === 'system' && sslmode !== 'verify-full')
     throw new KvctlError('usage', `sslrootcert=system needs sslmode=verify-full, got ${sslmode}`);
   if (sslmode === 'disable' || host.startsWith('/')) return [false];
-  const encrypted = encryptionOf(parameters, sslmode);
+  const encrypted = tlsOptions(parameters, sslmode);
   if (sslmode === 'allow') return [false, encrypted];
   return sslmode === 'prefer' ? [encrypted, false] : [encrypted];
 }
 
 /** As in libpq, `require` accepts any certificate unless there is a root certificate to check it with. */
-function encryptionOf({ host = '', hostaddr, sslrootcert, sslcert, sslkey }: Parameters, mode: string): ConnectionOptions {
+function tlsOptions({ host = '', hostaddr, sslrootcert, sslcert, sslkey }: Parameters, mode: string): ConnectionOptions {
   const fileOf = (name: string) => join(homedir(), '.postgresql', name);
   const root = sslrootcert ?? fileOf('root.crt');
   const ca = root === 'system' ? null : readIfThere(root);
-  const [cert, key] = [readIfThere(sslcert ?? fileOf('postgresql.crt')), readIfThere(sslkey ?? fileOf('postgresql.key'))];
+  const cert = readIfThere(sslcert ?? fileOf('postgresql.crt'));
+  const key = readIfThere(sslkey ?? fileOf('postgresql.key'));
   const isChecked = mode.startsWith('verify') || (mode === 'require' && ca !== null);
   if (isChecked && ca === null && root !== 'system')
     throw new KvctlError('usage', `sslmode=${mode}: expected the root certificate in ${root}; PGSSLROOTCERT names another file`);
   return {
     rejectUnauthorized: isChecked,
-    // The certificate has the name, not the address.
+    // When connecting to `hostaddr`, verify the certificate against the host name.
     ...(hostaddr === undefined || isIP(host) !== 0 ? {} : { servername: host }),
     ...(ca === null ? {} : { ca }),
     ...(cert === null || key === null ? {} : { cert, key }),
@@ -208,7 +210,7 @@ function readIfThere(file: string): string | null {
 }
 
 /** Returns the password of the first matching line of the password file; an empty text if none matches, or if others may read the file. */
-function passwordFor({ host = '', port, dbname, user, passfile }: Parameters): string {
+function lookUpPassword({ host = '', port, dbname, user, passfile }: Parameters): string {
   const file = passfile ?? join(homedir(), '.pgpass');
   const text = readIfThere(file);
   if (text === null || (statSync(file).mode & 0o077) !== 0) return '';

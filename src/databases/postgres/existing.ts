@@ -1,7 +1,7 @@
 /**
  * An existing PostgreSQL, measured without changing anything on it.
  *
- * Each write is a message in the WAL (`pg_logical_emit_message`). Its commit takes the same way to the standbys as that of a row,
+ * Each write is a message in the WAL (`pg_logical_emit_message`). Its commit is replicated like that of a row,
  * but needs no table, and logical subscribers get no row. The commit waits for no standby. `pg_stat_replication` reports how long
  * each standby took to flush it, which is the delay that a synchronous commit adds.
  */
@@ -23,8 +23,8 @@ import {
 } from '../existing.ts';
 import { type Arrival, LagWatch } from '../lag-watch.ts';
 import { SingleFlight } from '../single-flight.ts';
-import { APPLICATION_NAME, connectPostgres, disconnect, processOf } from './client.ts';
-import { leftoverOf, REMAINS, type Remains } from './leftover.ts';
+import { APPLICATION_NAME, backendPidOf, connectPostgres, disconnect } from './client.ts';
+import { describeLeftovers, LEFTOVER_COLUMN, type LeftoverColumns } from './leftover.ts';
 import { outageOf, presentQuorum, waitsFor } from './outage.ts';
 import { type Configuration, hidesLevel, MANAGED_ROLES, postgresTopology } from './topology.ts';
 import { isBroken, PostgresWriter, PREFIX } from './writer.ts';
@@ -32,117 +32,130 @@ import { isBroken, PostgresWriter, PREFIX } from './writer.ts';
 /** The levels of `synchronous_commit`, from the weakest to the strongest. */
 const LEVELS = ['off', 'local', 'remote_write', 'on', 'remote_apply'];
 /** Without synchronous standbys, all levels from `local` on are the same. */
-const LEVELS_ALONE = ['off', 'on'];
+const LEVELS_WITHOUT_STANDBYS = ['off', 'on'];
 
 const REPLAY_POLL_MS = 20;
 
-interface Look extends Remains, Configuration {
+/** The settings and state of the server, read once by `open`. */
+interface ServerSnapshot extends LeftoverColumns, Configuration {
   readonly version: string;
   readonly isStandby: boolean;
+  /** The backend of this connection. It differs from the pid that the client was given if a pooler is in between. */
   readonly pid: number;
-  /** Those of the two settings that the command line of the server has. */
-  readonly fixed: readonly string[];
-  /** The users and databases whose own level waits for no standby. */
-  readonly exempt: readonly string[];
+  /** Which of `synchronous_commit` and `synchronous_standby_names` are set on the server's command line. */
+  readonly commandLineSettings: readonly string[];
+  /** The users and databases that override `synchronous_commit` with `off` or `local`. */
+  readonly asyncOverrides: readonly string[];
   readonly isReadOnly: boolean;
   readonly user: string;
-  readonly slots: readonly string[];
-  /** The transactions that wait for standbys now and began seconds ago. */
-  readonly waiting: readonly string[];
+  readonly logicalSlots: readonly string[];
+  /** The transactions that wait for standbys now, in a statement that began more than `HANG_MS` ago. */
+  readonly waitingXids: readonly string[];
 }
 
-const LOOK = `
+interface CheckedSnapshot extends ServerSnapshot {
+  /** True if one of `waitingXids` was still waiting `HANG_MS` later. */
+  readonly hasWaited: boolean;
+}
+
+const SNAPSHOT_QUERY = `
 select current_setting('server_version') as version, pg_is_in_recovery() as "isStandby", pg_backend_pid() as pid,
   current_setting('synchronous_standby_names') as names, current_setting('synchronous_commit') as level,
   pg_has_role('pg_read_all_stats', 'usage') as "maySeeStandbys", current_setting('transaction_read_only') = 'on' as "isReadOnly", current_user as user,
-  array(select slot_name::text from pg_replication_slots where slot_type = 'logical' and database = current_database() order by 1) as slots,
-  array(select backend_xid::text from pg_stat_activity where wait_event = 'SyncRep' and query_start < clock_timestamp() - interval '${HANG_MS} ms') as waiting,
+  array(select slot_name::text from pg_replication_slots where slot_type = 'logical' and database = current_database() order by 1) as "logicalSlots",
+  array(select backend_xid::text from pg_stat_activity where wait_event = 'SyncRep' and query_start < clock_timestamp() - interval '${HANG_MS} ms') as "waitingXids",
   (select source from pg_settings where name = 'synchronous_commit') as "levelSource",
-  array(select name from pg_settings where name in ('synchronous_commit', 'synchronous_standby_names') and source = 'command line') as fixed,
+  array(select name from pg_settings where name in ('synchronous_commit', 'synchronous_standby_names') and source = 'command line') as "commandLineSettings",
   array(select rolname::text from pg_roles where rolname in ('${MANAGED_ROLES.join(`', '`)}') order by 1) as "managedRoles",
   array(select concat_ws(' in ', 'user ' || r.rolname, 'database ' || d.datname)
     from pg_db_role_setting s left join pg_roles r on r.oid = s.setrole left join pg_database d on d.oid = s.setdatabase
-    where exists (select from unnest(s.setconfig) entry where entry ~* '^synchronous_commit=(off|local|false|no|0)$') order by 1) as exempt,
-  ${REMAINS}`;
+    where exists (select from unnest(s.setconfig) entry where entry ~* '^synchronous_commit=(off|local|false|no|0)$') order by 1) as "asyncOverrides",
+  ${LEFTOVER_COLUMN}`;
 
-/** A process of the server that sends WAL to a client. */
-interface Sender {
+/** A row of `pg_stat_replication`. */
+interface WalSender {
   readonly pid: number;
   readonly name: string;
-  readonly place: string;
+  readonly host: string;
   readonly state: string;
-  readonly sync: string;
+  readonly syncState: string;
   /** False for logical subscribers, WAL receivers and base backups: none of them can be promoted. */
   readonly isStandby: boolean;
 }
 
-/** A standby reports how far it has replayed, and its sender is connected to no database. */
-const SENDERS = `
-select r.pid, r.application_name as name, coalesce(host(r.client_addr), 'this machine') as place, r.state, r.sync_state as sync,
+/** A physical standby is recognised by two signs: it reports `replay_lsn`, and its WAL sender is connected to no database. */
+const SENDERS_QUERY = `
+select r.pid, r.application_name as name, coalesce(host(r.client_addr), 'this machine') as host, r.state, r.sync_state as "syncState",
   r.replay_lsn is not null and a.datid is null as "isStandby"
 from pg_stat_replication r join pg_stat_activity a using (pid) order by 2, 3, 1`;
 
 interface Standby extends ExistingReplica {
   readonly pid: number;
-  readonly place: string;
+  readonly host: string;
 }
 
-/** How far a standby is, in bytes of the WAL, and how long it took for the latest commit, in ms. */
+/** The progress of one WAL sender. LSNs are byte offsets in the WAL; lags are those of the latest commit. */
 interface StandbyProgress {
-  /** Where the primary is. */
-  readonly end: number;
+  readonly primaryFlushLsn: number;
   readonly pid: number | null;
-  readonly position: number | null;
-  readonly replayPosition: number | null;
-  readonly written: number | null;
-  readonly flushed: number | null;
-  readonly replayed: number | null;
+  readonly flushLsn: number | null;
+  readonly replayLsn: number | null;
+  readonly writeLagMs: number | null;
+  readonly flushLagMs: number | null;
+  readonly replayLagMs: number | null;
 }
 
-const PROGRESS = `
-select pg_wal_lsn_diff(pg_current_wal_flush_lsn(), '0/0')::float8 as end, pid, pg_wal_lsn_diff(flush_lsn, '0/0')::float8 as position,
-  pg_wal_lsn_diff(replay_lsn, '0/0')::float8 as "replayPosition",
-  extract(epoch from write_lag)::float8 * 1000 as written, extract(epoch from flush_lag)::float8 * 1000 as flushed,
-  extract(epoch from replay_lag)::float8 * 1000 as replayed
+/** The left join yields a row with the primary's LSN even if there is no WAL sender. */
+const PROGRESS_QUERY = `
+select pg_wal_lsn_diff(pg_current_wal_flush_lsn(), '0/0')::float8 as "primaryFlushLsn", pid,
+  pg_wal_lsn_diff(flush_lsn, '0/0')::float8 as "flushLsn", pg_wal_lsn_diff(replay_lsn, '0/0')::float8 as "replayLsn",
+  extract(epoch from write_lag)::float8 * 1000 as "writeLagMs", extract(epoch from flush_lag)::float8 * 1000 as "flushLagMs",
+  extract(epoch from replay_lag)::float8 * 1000 as "replayLagMs"
 from (values (1)) always left join pg_stat_get_wal_senders() on true`;
 
 export class PostgresDatabase implements ExternalDatabase {
   readonly found: FoundDatabase;
   readonly levels: readonly string[];
   readonly refusal = new ConnectFailure();
+  /** By standby id: the samples of `write_lag` and `replay_lag`, in ms. */
   readonly stages = new Map<string, { written: number[]; replayed: number[] }>();
   readonly #address: Address;
   readonly #maySeeStandbys: boolean;
   #standbys: readonly Standby[];
-  /** The connection for everything but the writes, once it is free: the driver takes one query at a time. Null after it broke. */
+  /** Resolves to the connection for everything but the writes when its queued queries have ended (`#query`). Null after it broke. */
   #control: Promise<Client> | null;
   readonly #writers = new Set<PostgresWriter>();
-  /** Whether some standbys were disconnected at the last look. */
-  #isIncomplete = false;
-  /** Where the first and the last write that `lags` followed end in the WAL. */
-  #followed: { readonly first: number; readonly last: number } | null = null;
-  readonly #watch = new LagWatch();
-  readonly #progress = new SingleFlight(() => this.#ask<StandbyProgress>(PROGRESS));
+  /** Whether some standbys were disconnected at the last poll. */
+  #hasDisconnectedStandbys = false;
+  /** The LSNs that the first and the latest call of `lags` waited for. */
+  #trackedLsns: { readonly first: number; readonly last: number } | null = null;
+  readonly #lagWatch = new LagWatch();
+  readonly #progress = new SingleFlight(() => this.#query<StandbyProgress>(PROGRESS_QUERY));
 
-  private constructor(address: Address, control: Client, look: Look & { readonly hasWaited: boolean }, senders: readonly Sender[]) {
+  private constructor(address: Address, control: Client, snapshot: CheckedSnapshot, senders: readonly WalSender[]) {
     this.#address = address;
     this.#control = Promise.resolve(control);
-    this.#maySeeStandbys = look.maySeeStandbys;
+    this.#maySeeStandbys = snapshot.maySeeStandbys;
     this.#standbys = senders
-      .filter(isFollowing)
-      .map(({ pid, name, place, sync }, index) => ({ id: `n${index + 2}`, pid, name, place, state: `${sync}, at ${place}` }));
-    this.levels = look.names === '' ? LEVELS_ALONE : LEVELS;
+      .filter(isStreamingStandby)
+      .map(({ pid, name, host, syncState }, index) => ({ id: `n${index + 2}`, pid, name, host, state: `${syncState}, at ${host}` }));
+    this.levels = snapshot.names === '' ? LEVELS_WITHOUT_STANDBYS : LEVELS;
+    const isBehindPooler = backendPidOf(control) !== snapshot.pid;
     this.found = {
       engine: 'postgres',
-      version: `PostgreSQL ${look.version.split(' ')[0]}`,
+      version: `PostgreSQL ${snapshot.version.split(' ')[0]}`,
       address: address.shown,
       replicas: this.#standbys.map(({ id, name, state }) => ({ id, name, state })),
-      topology: postgresTopology(look, connectedOf(senders)),
-      hidesReplicas: !look.maySeeStandbys,
-      settings: { synchronous_standby_names: `'${look.names}'`, synchronous_commit: look.level },
-      limits: [...limitsOf(look, processOf(control) !== look.pid), ...othersOf(look, senders), ...leftoverOf(look)],
-      ...commitsOf(look, senders),
-      waitsFor: hidesLevel(look) && look.names !== '' ? null : presentQuorum(look, this.#standbys),
+      topology: postgresTopology(snapshot, topologyReplicas(senders)),
+      hidesReplicas: !snapshot.maySeeStandbys,
+      settings: { synchronous_standby_names: `'${snapshot.names}'`, synchronous_commit: snapshot.level },
+      limits: [
+        ...describeServerCaveats(snapshot, isBehindPooler),
+        ...describeSenderCaveats(snapshot, senders),
+        ...describeLeftovers(snapshot),
+      ],
+      ...diagnoseBlockedCommits(snapshot, senders),
+      waitsFor: hidesLevel(snapshot) && snapshot.names !== '' ? null : presentQuorum(snapshot, this.#standbys),
       risk: null,
       makes: 'no table: each write is a message in the WAL',
       space: null,
@@ -153,11 +166,11 @@ export class PostgresDatabase implements ExternalDatabase {
   static async open(address: Address): Promise<PostgresDatabase> {
     const control = await connectPostgres(address);
     try {
-      const [look] = (await control.query<Look>(LOOK)).rows as [Look];
-      refuseReadOnly(look, address);
-      const senders = look.maySeeStandbys ? (await control.query<Sender>(SENDERS)).rows : [];
-      const hasWaited = await isWaitingStill(control, look.waiting);
-      return new PostgresDatabase(address, control, { ...look, hasWaited }, senders);
+      const [snapshot] = (await control.query<ServerSnapshot>(SNAPSHOT_QUERY)).rows as [ServerSnapshot];
+      requireWritablePrimary(snapshot, address);
+      const senders = snapshot.maySeeStandbys ? (await control.query<WalSender>(SENDERS_QUERY)).rows : [];
+      const hasWaited = await isWaitingStill(control, snapshot.waitingXids);
+      return new PostgresDatabase(address, control, { ...snapshot, hasWaited }, senders);
     } catch (error) {
       await disconnect(control);
       throw openError(error, address);
@@ -169,80 +182,81 @@ export class PostgresDatabase implements ExternalDatabase {
   }
 
   writerAt(level: string): PostgresWriter {
-    const writer = new PostgresWriter(this.#address, level, this.refusal, (pid) => this.#release(pid));
+    const writer = new PostgresWriter(this.#address, level, this.refusal, (pid) => this.#cancelCommit(pid));
     this.#writers.add(writer);
     return writer;
   }
 
-  /** Returns the times that the server itself measured. */
+  /** Polls until `count` standbys have flushed the WAL up to the primary's current LSN. Returns each one's `flush_lag`. */
   async lags(signal: AbortSignal, count = this.#standbys.length): Promise<Lags> {
     if (this.#standbys.length === 0) return new Map();
-    if (this.#isIncomplete) await this.#findAgain();
+    if (this.#hasDisconnectedStandbys) await this.#refreshSenderPids();
     let senders = await this.#progress.ask();
-    const written = senders[0]?.end ?? 0;
-    this.#followed = { first: this.#followed?.first ?? written, last: written };
+    const targetLsn = senders[0]?.primaryFlushLsn ?? 0;
+    this.#trackedLsns = { first: this.#trackedLsns?.first ?? targetLsn, last: targetLsn };
     const senderOf = (id: string) => {
       const pid = this.#standbys.find((standby) => standby.id === id)?.pid;
       return senders.find((each) => each.pid === pid);
     };
-    const look = (id: string): Arrival => {
+    const arrivalAt = (id: string): Arrival => {
       const sender = senderOf(id);
       if (sender === undefined) return 'gone';
-      // The server resets the time when a standby has reported twice that it is up to date.
-      return (sender.position ?? 0) >= written ? (sender.flushed ?? 'there') : 'not yet';
+      if ((sender.flushLsn ?? 0) < targetLsn) return 'not yet';
+      // The server resets `flush_lag` to null when a standby has reported twice that it is up to date.
+      return sender.flushLagMs ?? 'there';
     };
-    const ask = async () => {
+    const poll = async () => {
       senders = await this.#progress.ask();
     };
     const ids = this.#standbys.map(({ id }) => id);
-    const lags = await this.#watch.follow(ids, look, ask, signal, count);
-    this.#isIncomplete = ids.some((id) => look(id) === 'gone');
-    for (const id of ids) this.#noteStages(id, senderOf(id));
+    const lags = await this.#lagWatch.follow(ids, arrivalAt, poll, signal, count);
+    this.#hasDisconnectedStandbys = ids.some((id) => arrivalAt(id) === 'gone');
+    for (const id of ids) this.#recordStageLags(id, senderOf(id));
     return lags;
   }
 
-  #noteStages(id: string, sender: StandbyProgress | undefined): void {
+  #recordStageLags(id: string, sender: StandbyProgress | undefined): void {
     const stages = this.stages.get(id) ?? { written: [], replayed: [] };
     this.stages.set(id, stages);
-    if (sender?.written != null) stages.written.push(sender.written);
-    // Until a standby has replayed a write of the run, the server reports how long it has been waiting for that.
-    const hasReplayed = (sender?.replayPosition ?? 0) >= (this.#followed?.first ?? 0);
-    if (sender?.replayed != null && hasReplayed) stages.replayed.push(sender.replayed);
+    if (sender?.writeLagMs != null) stages.written.push(sender.writeLagMs);
+    // Until a standby has replayed a write of this run, `replay_lag` is only the time that it has been waiting so far.
+    const hasReplayed = (sender?.replayLsn ?? 0) >= (this.#trackedLsns?.first ?? 0);
+    if (sender?.replayLagMs != null && hasReplayed) stages.replayed.push(sender.replayLagMs);
   }
 
-  /** Only a standby knows its `recovery_min_apply_delay`, and whether its replay is paused. The primary sees the effect. */
+  /** Detects delayed or paused replay by its effect on `replay_lsn`, because the primary cannot read a standby's settings. */
   async notApplying(signal: AbortSignal): Promise<readonly string[]> {
-    const last = this.#followed?.last ?? 0;
+    const last = this.#trackedLsns?.last ?? 0;
     let behind: readonly Standby[] = [];
     const isReplayed = async (): Promise<boolean> => {
       const senders = await this.#progress.ask();
-      behind = this.#standbys.filter(({ pid }) => senders.some((sender) => sender.pid === pid && (sender.replayPosition ?? 0) < last));
+      behind = this.#standbys.filter(({ pid }) => senders.some((sender) => sender.pid === pid && (sender.replayLsn ?? 0) < last));
       return behind.length === 0 || signal.aborted;
     };
     await until(isReplayed, { withinMs: HANG_MS, everyMs: REPLAY_POLL_MS });
     return behind.map(({ id }) => id);
   }
 
-  /** A standby that connects again has another process on the server. */
-  async #findAgain(): Promise<void> {
-    const senders = (await this.#ask<Sender>(SENDERS)).filter(isFollowing);
+  /** A standby that reconnects gets a new WAL sender. Finds its pid by the standby's name and host. */
+  async #refreshSenderPids(): Promise<void> {
+    const senders = (await this.#query<WalSender>(SENDERS_QUERY)).filter(isStreamingStandby);
     const known = new Set(this.#standbys.filter(({ pid }) => senders.some((sender) => sender.pid === pid)).map(({ pid }) => pid));
     this.#standbys = this.#standbys.map((standby) => {
       if (known.has(standby.pid)) return standby;
-      const again = senders.find(({ pid, name, place }) => !known.has(pid) && name === standby.name && place === standby.place);
-      if (again === undefined) return standby;
-      known.add(again.pid);
-      return { ...standby, pid: again.pid };
+      const reconnected = senders.find(({ pid, name, host }) => !known.has(pid) && name === standby.name && host === standby.host);
+      if (reconnected === undefined) return standby;
+      known.add(reconnected.pid);
+      return { ...standby, pid: reconnected.pid };
     });
   }
 
-  async standing(): Promise<ServerStatus> {
+  async status(): Promise<ServerStatus> {
     if (!this.#maySeeStandbys || this.#standbys.length === 0) return { connected: null, behindBytes: null };
-    const senders = await this.#ask<{ pid: number; behind: number }>(
+    const senders = await this.#query<{ pid: number; behind: number }>(
       'select pid, pg_wal_lsn_diff(pg_current_wal_lsn(), flush_lsn)::float8 as behind from pg_stat_get_wal_senders()',
     );
-    const own = senders.filter(({ pid }) => this.#standbys.some((standby) => standby.pid === pid));
-    return { connected: own.length, behindBytes: Math.max(0, ...own.map(({ behind }) => behind)) };
+    const measured = senders.filter(({ pid }) => this.#standbys.some((standby) => standby.pid === pid));
+    return { connected: measured.length, behindBytes: Math.max(0, ...measured.map(({ behind }) => behind)) };
   }
 
   async close(): Promise<readonly string[]> {
@@ -253,35 +267,44 @@ export class PostgresDatabase implements ExternalDatabase {
   }
 
   /** Cancels a commit of this run that waits for the server's own synchronous standbys. */
-  async #release(pid: number): Promise<void> {
-    await this.#ask(
+  async #cancelCommit(pid: number): Promise<void> {
+    await this.#query(
       `select pg_cancel_backend(${pid}) from pg_stat_activity where pid = ${pid} and application_name = '${APPLICATION_NAME}'`,
     );
   }
 
-  /** After a broken connection the next call makes another. Calls that were waiting for the broken one fail with it. */
-  async #ask<T extends object>(text: string): Promise<T[]> {
-    const free = this.#control ?? connectPostgres(this.#address);
-    // The driver's types have this time only for all queries of a connection.
+  /**
+   * Runs a query on the control connection, after all earlier ones, because the driver takes one at a time. If the connection
+   * breaks, the queued queries fail with it, and the next call reconnects.
+   */
+  async #query<T extends object>(text: string): Promise<T[]> {
+    const idleClient = this.#control ?? connectPostgres(this.#address);
+    // A variable, because the driver's types lack `query_timeout` for a single query.
     const query = { text, query_timeout: WRITE_MS };
-    const answer = free.then((client) => client.query<T>(query));
-    const next = answer.then(
-      () => free,
-      (error: unknown) => {
-        if (!isBroken(error)) return free;
-        free.then(disconnect).catch(() => undefined);
-        throw error;
-      },
-    );
-    this.#control = next;
-    next.catch(() => {
-      if (this.#control === next) this.#control = null;
+    const result = idleClient.then((client) => client.query<T>(query));
+    const idleAgain = clientAfter(result, idleClient);
+    this.#control = idleAgain;
+    idleAgain.catch(() => {
+      if (this.#control === idleAgain) this.#control = null;
     });
-    return (await answer).rows;
+    return (await result).rows;
   }
 }
 
-/** Looks again after some seconds, because a long statement may make one commit after the other. */
+/** Resolves to the client when the query has ended, even with an SQL error. Disconnects and rejects if the connection broke. */
+async function clientAfter(query: Promise<unknown>, client: Promise<Client>): Promise<Client> {
+  try {
+    await query;
+  } catch (error) {
+    if (isBroken(error)) {
+      client.then(disconnect).catch(() => undefined);
+      throw error;
+    }
+  }
+  return client;
+}
+
+/** Checks that the same transactions still wait after `HANG_MS`. One sample is not enough: a long statement may commit many times. */
 async function isWaitingStill(control: Client, transactions: readonly string[]): Promise<boolean> {
   if (transactions.length === 0) return false;
   await sleep(HANG_MS);
@@ -289,62 +312,70 @@ async function isWaitingStill(control: Client, transactions: readonly string[]):
   return (await control.query(same, [transactions])).rows.length > 0;
 }
 
-function isFollowing({ isStandby, state }: Sender): boolean {
+function isStreamingStandby({ isStandby, state }: WalSender): boolean {
   return isStandby && state === 'streaming';
 }
 
-/** Backups and archives count for PostgreSQL, too. */
-function isSynchronous({ state, sync }: Sender): boolean {
-  return state === 'streaming' && sync !== 'async';
+/** Does not require a standby, because PostgreSQL also accepts acknowledgements from clients such as `pg_receivewal`. */
+function isSynchronous({ state, syncState }: WalSender): boolean {
+  return state === 'streaming' && syncState !== 'async';
 }
 
 /** Begins with the measured standbys. A base backup is left out, because it acknowledges nothing. */
-function connectedOf(senders: readonly Sender[]): readonly Pick<TopologyReplica, 'name' | 'condition'>[] {
-  const others = senders.filter((sender) => !isFollowing(sender) && sender.state !== 'backup');
+function topologyReplicas(senders: readonly WalSender[]): readonly Pick<TopologyReplica, 'name' | 'condition'>[] {
+  const others = senders.filter((sender) => !isStreamingStandby(sender) && sender.state !== 'backup');
   return [
-    ...senders.filter(isFollowing).map(({ name }) => ({ name, condition: 'streaming' as const })),
+    ...senders.filter(isStreamingStandby).map(({ name }) => ({ name, condition: 'streaming' as const })),
     ...others.map(({ name, isStandby }) => ({ name, condition: isStandby ? ('not connected' as const) : ('no standby' as const) })),
   ];
 }
 
-/** The level of this connection says nothing about other clients if it is not that of the server. */
-function commitsOf(look: Look & { readonly hasWaited: boolean }, senders: readonly Sender[]): Pick<FoundDatabase, 'outage' | 'unverified'> {
-  const isHidden = hidesLevel(look) && waitsFor(look.names, look.level) === 0;
-  const level = isHidden ? 'on' : look.level;
-  if (!look.maySeeStandbys) return { outage: null, ...(waitsFor(look.names, level) > 0 ? { unverified: unknownCommits(look) } : {}) };
-  const outage = outageOf({ ...look, level }, senders.filter(isSynchronous));
+/** Returns `outage` if commits are known to block for lack of synchronous standbys, and `unverified` if they might. */
+function diagnoseBlockedCommits(snapshot: CheckedSnapshot, senders: readonly WalSender[]): Pick<FoundDatabase, 'outage' | 'unverified'> {
+  // If this session overrides `synchronous_commit` with a level that does not wait, the server's level is unknown. Assume `on`.
+  const isHidden = hidesLevel(snapshot) && waitsFor(snapshot.names, snapshot.level) === 0;
+  const level = isHidden ? 'on' : snapshot.level;
+  if (!snapshot.maySeeStandbys) {
+    const waitsForStandbys = waitsFor(snapshot.names, level) > 0;
+    return waitsForStandbys ? { outage: null, unverified: unverifiedCommitsMessage(snapshot) } : { outage: null };
+  }
+  const outage = outageOf({ ...snapshot, level }, senders.filter(isSynchronous));
   if (outage === null || !isHidden) return { outage };
-  const doubt = `This holds unless the whole server has synchronous_commit = off or local, which the own value of this connection hides.`;
-  return { outage: null, unverified: `${outage} ${doubt}` };
+  const caveat = `This holds unless the whole server has synchronous_commit = off or local, which the own value of this connection hides.`;
+  return { outage: null, unverified: `${outage} ${caveat}` };
 }
 
-function limitsOf({ maySeeStandbys, user, slots, fixed, exempt }: Look, isBehindPooler: boolean): string[] {
+function describeServerCaveats(
+  { maySeeStandbys, user, logicalSlots, commandLineSettings, asyncOverrides }: ServerSnapshot,
+  isBehindPooler: boolean,
+): string[] {
   return [
     !maySeeStandbys &&
       'this user may not see how far the standbys are, so only quorum 0 is measured: ' +
         `\`grant pg_monitor to ${escapeIdentifier(user)}\` allows the others`,
-    fixed.length > 0 && `the command line of the server sets ${fixed.join(' and ')}, which overrides ALTER SYSTEM: remove it there`,
-    exempt.length > 0 &&
-      `synchronous_commit is off or local for ${exempt.map((whom) => whom || 'all users').join(', ')}, so no setting protects these commits`,
+    commandLineSettings.length > 0 &&
+      `the command line of the server sets ${commandLineSettings.join(' and ')}, which overrides ALTER SYSTEM: remove it there`,
+    asyncOverrides.length > 0 &&
+      `synchronous_commit is off or local for ${asyncOverrides.map((whom) => whom || 'all users').join(', ')}, so no setting protects these commits`,
     isBehindPooler && 'a connection pooler adds its time to every value: use the URL of the server itself to leave it out',
-    slots.length > 0 &&
-      `consumers of the logical replication slots (${slots.join(', ')}) may receive the messages, ` +
+    logicalSlots.length > 0 &&
+      `consumers of the logical replication slots (${logicalSlots.join(', ')}) may receive the messages, ` +
         `which have the prefix ${PREFIX}; subscriptions of PostgreSQL ignore them`,
   ].filter((line) => line !== false);
 }
 
-function unknownCommits({ user }: Look): string {
+function unverifiedCommitsMessage({ user }: ServerSnapshot): string {
   const reason = 'the server waits for standbys, and this user may not see them';
   return `It is unknown whether commits return: ${reason}. Run \`grant pg_monitor to ${escapeIdentifier(user)}\`.`;
 }
 
-function othersOf({ names }: Look, senders: readonly Sender[]): string[] {
+/** Returns caveats about WAL senders that are not measured, and about standbys that share a name. */
+function describeSenderCaveats({ names }: ServerSnapshot, senders: readonly WalSender[]): string[] {
   const counted = names.includes('*') ? '. PostgreSQL counts them, because synchronous_standby_names has a *' : '';
-  const repeated = [...Map.groupBy(senders.filter(isFollowing), ({ name }) => name)].flatMap(([name, own]) =>
-    own.length > 1 ? [name] : [],
-  );
+  const standbysByName = Map.groupBy(senders.filter(isStreamingStandby), ({ name }) => name);
+  const repeated = [...standbysByName].filter(([, standbys]) => standbys.length > 1).map(([name]) => name);
   const others = [...new Set(senders.filter(({ isStandby }) => !isStandby).map(({ name }) => name))];
-  const late = senders.filter((sender) => sender.isStandby && !isFollowing(sender)).map(({ name }) => name);
+  const catchingUp = senders.filter((sender) => sender.isStandby && !isStreamingStandby(sender)).map(({ name }) => name);
   return [
     others.length > 0 &&
       'not counted as standbys, because they cannot be promoted (backup, ' +
@@ -352,11 +383,11 @@ function othersOf({ names }: Look, senders: readonly Sender[]): string[] {
     repeated.length > 0 &&
       `several standbys are called ${repeated.join(', ')}: ` +
         'give each an application_name of its own, so that synchronous_standby_names can name it',
-    late.length > 0 && `not counted, because they are still catching up: ${late.join(', ')}`,
+    catchingUp.length > 0 && `not counted, because they are still catching up: ${catchingUp.join(', ')}`,
   ].filter((line) => line !== false);
 }
 
-function refuseReadOnly({ isStandby, isReadOnly }: Look, { shown }: Address): void {
+function requireWritablePrimary({ isStandby, isReadOnly }: ServerSnapshot, { shown }: Address): void {
   if (isStandby) throw new KvctlError('not_ready', `${shown} is a standby: specify the primary`);
   if (isReadOnly) throw new KvctlError('not_ready', `${shown} is read-only: name a database that takes writes`);
 }

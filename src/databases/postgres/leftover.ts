@@ -7,19 +7,19 @@ import { escapeLiteral } from 'pg';
 import { parseJson } from '../../lib/text.ts';
 
 /** Columns of a query: the comment of the table, and the setting as it is now. */
-export interface Remains {
+export interface LeftoverColumns {
   readonly names: string;
   readonly leftover: string | null;
 }
 
-export const REMAINS = `obj_description(to_regclass('kvctl_bench'), 'pg_class') as leftover`;
+export const LEFTOVER_COLUMN = `obj_description(to_regclass('kvctl_bench'), 'pg_class') as leftover`;
 
 const OWNER = 'kvctl bench made this table, and removes it when it ends.';
 /** Only kvctl's own runs set such a value: any k of all standbys. */
 const CHANGED = /^ANY \d+ \(\*\)$/;
 
 /** Returns the remarks, each with the commands that an administrator can run. */
-export function leftoverOf({ names, leftover }: Remains): string[] {
+export function describeLeftovers({ names, leftover }: LeftoverColumns): string[] {
   if (leftover?.startsWith(OWNER) !== true) return [];
   const before = valueIn(leftover.slice(OWNER.length));
   const isChanged = before !== null && CHANGED.test(names) && before !== names;

@@ -28,10 +28,10 @@ import type { Server, ServerNode } from '../server.ts';
 import { isControlFileWhole, recoveryBeginOf } from './control-file.ts';
 import { removeSegment } from './shared-memory.ts';
 
-/** How long a primary may take to answer, in ms: a frozen one never does. */
+/** How long a primary may take to respond, in ms: a frozen one never does. */
 const CONNECT_MS = 10_000;
-/** For how long a copy of a running primary that fails is begun again, and the pause before that, in ms. */
-const COPY_AGAIN_MS = 3_000;
+/** How long a failed copy of a running primary is retried, and the pause between attempts. */
+const COPY_RETRY_MS = 3_000;
 const COPY_PAUSE_MS = 200;
 
 type User = NonNullable<ExecCommand['user']>;
@@ -46,6 +46,9 @@ const POSTGRES_DATA = '/var/lib/postgresql/data';
  * they are of the same timeline and the primary still has the log that they lack (`preparePostgres`); otherwise it gets a copy.
  * The image's own script creates the database of the first node. With another --wal-method, each copy would take a replication
  * slot and a second connection, of which there are too few for 31 at once.
+ *
+ * `theirs` is the timeline of the primary, and `ours` that of this node. `od -j40 -N8` reads the redo LSN of the last checkpoint,
+ * which is at byte 40 of pg_control (control-file.ts). The query `log` checks that the primary still has the WAL segment of that LSN.
  */
 const START_POSTGRES = `
 export PGPASSWORD="$CLUSTER_TOKEN" POSTGRES_PASSWORD="$CLUSTER_TOKEN"
@@ -72,24 +75,26 @@ export const postgresServer: Server = {
   prepare: preparePostgres,
   commandOf: (node) => {
     const user = postgresUser();
+    // Under root, the server runs as the user `postgres`, who may not be able to traverse the parents of the data directory. So
+    // the directory is opened as stdin before the user changes (exec.ts), and the server reaches it through that descriptor.
     const dataDir = user === null ? dataDirOf(node) : '/proc/self/fd/0';
     const args = ['-D', dataDir, '-p', `${node.environment['PORT']}`];
     return { file: findProgram('postgres'), args, user, stdin: user === null ? null : dataDirOf(node), environment: LOCALE };
   },
-  adopt: async (node) => {
+  adoptCopiedData: async (node) => {
     const dataDir = dataDirOf(node);
     if (!existsSync(dataDir)) return;
-    // It names the process and the shared memory of the original.
+    // The copied lock file names the process and the shared memory of the original server.
     removePath(join(dataDir, 'postmaster.pid'));
-    appendFileSync(join(dataDir, 'postgresql.conf'), primaryOf(node));
+    appendFileSync(join(dataDir, 'postgresql.conf'), primaryConninfoLine(node));
     // Not every way to copy keeps the mode and the owner, without which PostgreSQL does not start.
     chmodSync(dataDir, 0o700);
     const user = postgresUser();
     if (user !== null) await execa('chown', ['-R', `${user.uid}:${user.gid}`, dataDir]);
   },
   dataIn: 'PG_VERSION',
-  removeRemains: removeSegment,
-  // The polite ways to end wait for clients, or for standbys that may be cut off. After this one it recovers from its log.
+  removeLeftovers: removeSegment,
+  // Immediate shutdown, with crash recovery at the next start. Smart and fast shutdown wait for clients or partitioned standbys.
   end: { signal: 'SIGQUIT', graceMs: Number.POSITIVE_INFINITY },
   image: 'postgres:17',
   serviceOf: ({ id, role, environment: { PORT, LINK_PORT } }, all) => {
@@ -106,7 +111,7 @@ export const postgresServer: Server = {
         PRIMARY: `host=${hosts} port=${ports} user=postgres dbname=postgres connect_timeout=10 target_session_attrs=primary`,
         POSTGRES_INITDB_ARGS: INITDB_OPTIONS.join(' '),
       },
-      // The polite ways to end wait for standbys that may be cut off. After this one it recovers from its log.
+      // Immediate shutdown, for the same reason as in `end`.
       stop_signal: 'SIGQUIT',
       directory: POSTGRES_DATA,
     };
@@ -121,7 +126,7 @@ const POSTGRES_SETTINGS = {
   wal_keep_size: '256MB',
   // A standby whose primary is not there yet looks for it again after this time; the default is 5 s.
   wal_retrieve_retry_interval: '100ms',
-  // A commit that waits is looked at again when a standby reports. By default that may take 10 s after the quorum was lowered.
+  // A waiting commit is re-evaluated only when a standby reports. By default that may take 10 s after the quorum was lowered.
   wal_receiver_status_interval: '1s',
   // By default a server that is killed leaves its shared memory in /dev/shm, which is not removed with the data.
   dynamic_shared_memory_type: 'mmap',
@@ -129,56 +134,56 @@ const POSTGRES_SETTINGS = {
   ...(process.platform === 'linux' ? { recovery_init_sync_method: 'syncfs' } : {}),
 };
 
-/** The size of the files of the log, which INITDB_OPTIONS say in MB. */
+/** The size of a WAL segment. It must match `--wal-segsize` (in MB) below. */
 const SEGMENT_BYTES = 1024n * 1024n;
 
 const INITDB_OPTIONS = ['--auth=scram-sha-256', '--encoding=UTF8', '--no-locale', '--no-sync', '--no-instructions', '--wal-segsize=1'];
 
 /**
- * Creating a database takes about a second, copying it a tenth. A copy of one that does not run is a valid base for a standby. A
+ * Creating a database takes about a second, copying it a tenth. A copy of a stopped primary is a valid base for a standby. A
  * standby that joins later, or was away for longer than the primary keeps its log, gets a copy of the running primary.
  *
  * Each promotion begins a new timeline. A standby that has not reached that of the primary may have writes that the primary
  * lacks, as an old primary has. It gets a copy, too, because that is faster than finding out.
  */
-async function preparePostgres(nodes: readonly ServerNode[], primary: ServerNode, isOwn: () => boolean): Promise<void> {
-  for (const node of nodes) removeOldLock(node);
-  const isStarting = nodes.some(({ id }) => id === primary.id);
+async function preparePostgres(nodes: readonly ServerNode[], primary: ServerNode, isManagedServer: () => boolean): Promise<void> {
+  for (const node of nodes) removeStaleLock(node);
+  const isPrimaryStarting = nodes.some(({ id }) => id === primary.id);
   if (!existsSync(dataDirOf(primary))) {
-    // A replica of a primary that lost its data goes on with its own, so that it can become the primary.
-    if (!isStarting) return;
+    // A replica of a primary that lost its data keeps its data, so that it can be promoted.
+    if (!isPrimaryStarting) return;
     await createDatabase(primary);
   }
-  const timeline = timelineOf(primary);
-  const isStandby = (node: ServerNode) =>
-    existsSync(join(dataDirOf(node), 'standby.signal')) && timelineOf(node) === timeline && hasLogFor(node, primary);
-  const outdated = nodes.filter((node) => node.id !== primary.id && !isStandby(node));
+  const timeline = readTimeline(primary);
+  const isUsableStandby = (node: ServerNode) =>
+    existsSync(join(dataDirOf(node), 'standby.signal')) && readTimeline(node) === timeline && primaryHasWalFor(node, primary);
+  const outdated = nodes.filter((node) => node.id !== primary.id && !isUsableStandby(node));
   if (outdated.length === 0) return;
-  if (!isStarting && !(isOwn() && (await isListening(Number(primary.environment['PORT']))))) {
+  if (!isPrimaryStarting && !(isManagedServer() && (await isListening(Number(primary.environment['PORT']))))) {
     const ids = outdated.map(({ id }) => id).join(', ');
     const message =
       `expected ${primary.id} to run, because ${ids} needs a copy of its data: ` +
       `start it first, with ${suggest(`restart ${primary.id}`)}`;
     throw new KvctlError('node_failed', message);
   }
-  await Promise.all(outdated.map((node) => copyPrimary(node, primary, !isStarting)));
+  await Promise.all(outdated.map((node) => copyPrimary(node, primary, !isPrimaryStarting)));
 }
 
 /**
  * Removes the lock file of a server that was killed. PostgreSQL refuses to start while the process that is named there exists,
  * even if it has ended and its parent has not collected it yet, which in a container may never happen.
  */
-function removeOldLock(node: ServerNode): void {
+function removeStaleLock(node: ServerNode): void {
   const file = join(dataDirOf(node), 'postmaster.pid');
   const pid = Number.parseInt(readText(file), 10);
   if (!(pid > 0) || findProcess(pid) !== null) return;
-  // The file tells which segment it is.
+  // The lock file identifies the shared memory segment, so remove that first.
   removeSegment(dataDirOf(node));
   removePath(file);
 }
 
-/** The files of the log begin with their timeline, in 8 hexadecimal digits. */
-function timelineOf(node: ServerNode): string {
+/** Returns the node's newest timeline. The name of a WAL segment begins with its timeline, in 8 hexadecimal digits. */
+function readTimeline(node: ServerNode): string {
   const files = readdirSync(join(dataDirOf(node), 'pg_wal')).filter((name) => /^[0-9A-F]{24}$/.test(name));
   return files.map((name) => name.slice(0, 8)).reduce((newest, next) => (next > newest ? next : newest), '');
 }
@@ -187,10 +192,11 @@ function timelineOf(node: ServerNode): string {
  * Returns true if the primary still has the log with which the recovery of a standby begins. It keeps `wal_keep_size` of it. A
  * replication slot for each standby could fill the disk, because it keeps everything for a standby that never returns.
  */
-function hasLogFor(node: ServerNode, primary: ServerNode): boolean {
-  const begin = recoveryBeginOf(dataDirOf(node));
+function primaryHasWalFor(node: ServerNode, primary: ServerNode): boolean {
+  const redoLsn = recoveryBeginOf(dataDirOf(node));
   const hex = (part: bigint) => part.toString(16).toUpperCase().padStart(8, '0');
-  const file = `${hex(begin >> 32n)}${hex((begin & 0xffffffffn) / SEGMENT_BYTES)}`;
+  // After the timeline, a segment's name has the upper 32 bits of the LSN, then the segment number within the lower 32 bits.
+  const file = `${hex(redoLsn >> 32n)}${hex((redoLsn & 0xffffffffn) / SEGMENT_BYTES)}`;
   return readdirSync(join(dataDirOf(primary), 'pg_wal')).some((name) => name.length === 24 && name.endsWith(file));
 }
 
@@ -203,13 +209,13 @@ async function createDatabase(node: ServerNode): Promise<void> {
   if (user !== null) chownSync(draft, user.uid, user.gid);
   writeAsUser(password, `${node.environment['CLUSTER_TOKEN']}\n`, user);
   try {
-    await initialize(draft, password, user);
+    await runInitdb(draft, password, user);
   } finally {
     removePath(password);
   }
   const settings = Object.entries({ ...POSTGRES_SETTINGS, unix_socket_directories: '' }).map(([name, value]) => `${name} = '${value}'\n`);
   appendFileSync(join(draft, 'postgresql.conf'), settings.join(''));
-  appendFileSync(join(draft, 'postgresql.conf'), primaryOf(node));
+  appendFileSync(join(draft, 'postgresql.conf'), primaryConninfoLine(node));
   renameSync(draft, dataDirOf(node));
 }
 
@@ -223,13 +229,13 @@ async function copyPrimary(node: ServerNode, primary: ServerNode, isRunning: boo
       removePath(`${dataDirOf(node)}.draft`);
       throw error;
     });
-  await retryUntilSuccess(copy, { withinMs: isRunning ? COPY_AGAIN_MS : 0, everyMs: COPY_PAUSE_MS }).catch((cause: Error) => {
+  await retryUntilSuccess(copy, { withinMs: isRunning ? COPY_RETRY_MS : 0, everyMs: COPY_PAUSE_MS }).catch((cause: Error) => {
     const message = `expected to copy the data of ${primary.id} to ${node.id}, but ${cause.message.trim()}`;
     throw new KvctlError('node_failed', message, { node: node.id }, cause);
   });
 }
 
-/** The files of a running primary change during the copy. PostgreSQL's label says from where its log repairs that. */
+/** The files of a running primary change during the copy. `backup_label` tells recovery from which LSN to replay to repair that. */
 async function copyOnce(node: ServerNode, primary: ServerNode, isRunning: boolean): Promise<void> {
   const draft = `${dataDirOf(node)}.draft`;
   removePath(draft);
@@ -238,16 +244,16 @@ async function copyOnce(node: ServerNode, primary: ServerNode, isRunning: boolea
     await client?.query(`select pg_backup_start('kvctl', fast => true)`);
     await execa('cp', ['-Rp', dataDirOf(primary), draft]);
     if (!isControlFileWhole(draft)) throw new Error('its file global/pg_control was written meanwhile');
-    const answer = await client?.query<{ labelfile: string }>('select labelfile from pg_backup_stop(wait_for_archive => false)');
-    if (answer !== undefined) writeAsUser(join(draft, 'backup_label'), answer.rows[0]?.labelfile ?? '', postgresUser());
+    const result = await client?.query<{ labelfile: string }>('select labelfile from pg_backup_stop(wait_for_archive => false)');
+    if (result !== undefined) writeAsUser(join(draft, 'backup_label'), result.rows[0]?.labelfile ?? '', postgresUser());
   } finally {
     await client?.end();
   }
-  // It names the process of the other server.
+  // The copied lock file names the process of the primary.
   removePath(join(draft, 'postmaster.pid'));
   writeFileSync(join(draft, 'standby.signal'), '', { mode: 0o644 });
-  // The last line of a setting holds.
-  appendFileSync(join(draft, 'postgresql.conf'), primaryOf(node));
+  // This overrides the copied `primary_conninfo`, because the last occurrence of a setting wins.
+  appendFileSync(join(draft, 'postgresql.conf'), primaryConninfoLine(node));
   removeSegment(dataDirOf(node));
   removePath(dataDirOf(node));
   renameSync(draft, dataDirOf(node));
@@ -265,17 +271,18 @@ function writeAsUser(path: string, text: string, user: User | null): void {
   if (user !== null) chownSync(path, user.uid, user.gid);
 }
 
-function primaryOf({ id, environment }: ServerNode): string {
+function primaryConninfoLine({ id, environment }: ServerNode): string {
   const { LINK_PORT, CLUSTER_TOKEN } = environment;
   return `primary_conninfo = 'host=127.0.0.1 port=${LINK_PORT} user=postgres password=${CLUSTER_TOKEN} application_name=${id}'\n`;
 }
 
-/** Runs initdb with open files instead of paths, which that user may not be able to reach (exec.ts). */
-async function initialize(directory: string, password: string, user: User | null): Promise<void> {
-  // A link to the server may stand where its other programs have none.
+/** Runs initdb. For another user, it passes the directory and the password file as descriptors 3 and 4, as explained in `commandOf`. */
+async function runInitdb(directory: string, password: string, user: User | null): Promise<void> {
+  // `postgres` may be a symbolic link in a directory that has no `initdb`, so look next to its target.
   const file = join(dirname(realpathSync(findProgram('postgres'))), 'initdb');
   const files = user === null ? [] : [openSync(directory, 'r'), openSync(password, 'r')];
-  const [data, secret] = user === null ? [directory, password] : ['/proc/self/fd/3', '/proc/self/fd/4'];
+  const data = user === null ? directory : '/proc/self/fd/3';
+  const secret = user === null ? password : '/proc/self/fd/4';
   const child = execa(file, ['--username=postgres', ...INITDB_OPTIONS, `--pwfile=${secret}`, `--pgdata=${data}`], {
     cwd: '/',
     env: { PATH: process.env['PATH'], ...LOCALE },

@@ -4,7 +4,7 @@ import { sleep } from '../../io/wait.ts';
 import type { LoadClient, LoadResponse } from '../../store/client/load-client.ts';
 import type { Address } from '../address.ts';
 import { type ConnectFailure, timed, WRITE_MS } from '../existing.ts';
-import { connectPostgres, disconnect, processOf } from './client.ts';
+import { backendPidOf, connectPostgres, disconnect } from './client.ts';
 
 /** The prefix of the messages, by which consumers of a logical replication slot can recognise them. */
 export const PREFIX = 'kvctl_bench';
@@ -71,7 +71,7 @@ export class PostgresWriter implements LoadClient {
     this.#closing.abort();
     const client = await connecting?.catch(() => null);
     if (!client) return;
-    if (isWaiting) await this.#release(processOf(client) ?? 0).catch(() => undefined);
+    if (isWaiting) await this.#release(backendPidOf(client) ?? 0).catch(() => undefined);
     await disconnect(client);
   }
 
@@ -93,7 +93,7 @@ export class PostgresWriter implements LoadClient {
     const end = async () => {
       isLate = true;
       // A server that does not respond does not cancel it, either.
-      this.#release(processOf(client) ?? 0).catch(() => undefined);
+      this.#release(backendPidOf(client) ?? 0).catch(() => undefined);
       await sleep(RELEASE_MS);
       giveUp();
     };

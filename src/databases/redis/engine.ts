@@ -1,8 +1,8 @@
 /**
- * Redis (7 or newer) and Valkey as an engine. A write is a SET followed by `WAIT k`, which returns how many replicas have it in memory. It
- * never takes a write back: what too few replicas have stays, and readers see it at once.
+ * Redis (7 or newer) and Valkey as an engine. A write is a SET followed by `WAIT k`, which returns how many replicas have it in memory. A
+ * write that misses its quorum is not rolled back, and readers see it at once.
  *
- * Each key has a number in the hash VERSIONS beside it, written in the same script, so that replicas can be compared write by write.
+ * The script that writes a key also stores its sequence number in the hash VERSIONS, so that replicas can be compared write by write.
  */
 import { ErrorReply } from '@redis/client';
 import { KvctlError } from '../../lib/errors.ts';
@@ -15,11 +15,11 @@ import {
   type EngineRow,
   type EngineStatus,
   type EngineWrite,
-  type EngineWritten,
   EPOCH_SIZE,
-  type Extent,
   requireManagedServer,
-  unanswered,
+  type ScanResult,
+  unknownOutcome,
+  type WriteOutcome,
   within,
 } from '../engine.ts';
 import { Connections } from '../gateway/connections.ts';
@@ -30,8 +30,8 @@ const COUNTER = `${PREFIX}seq`;
 const VERSIONS = `${PREFIX}versions`;
 /** Redis accepts 10,000 clients by default; kvctl never needs that many. */
 const MAX_CONNECTIONS = 5_000;
-const CONNECT_MS = 1_000;
-/** How much later than its timeout the answer of WAIT may come. The server counts that time itself, from when it gets the command. */
+const CONTROL_CONNECT_MS = 1_000;
+/** How much later than its timeout the response of WAIT may come. The server counts that time itself, from when it gets the command. */
 const WAIT_GRACE_MS = 1_000;
 
 const WRITE = `
@@ -41,7 +41,7 @@ if ARGV[1] then redis.call('SET', KEYS[1], ARGV[1]) else redis.call('DEL', KEYS[
 redis.call('HSET', '${VERSIONS}', KEYS[1], seq)
 return {seq, existed}`;
 const READ = `return {redis.call('GET', KEYS[1]), redis.call('HGET', '${VERSIONS}', KEYS[1])}`;
-/** Reads some keys, and stops after 1 MiB of values. The last cell tells how many it has looked at. */
+/** Reads some keys, and stops after 1 MiB of values. Returns key, seq and value of each, then the number of keys that it examined. */
 const LIST = `
 local rows, bytes, seen = {}, 0, 0
 for i, key in ipairs(ARGV) do
@@ -79,81 +79,83 @@ export class RedisEngine implements Engine {
     this.primary = options.primary;
     this.source = options.primary;
     this.#connections = new Connections(options.ports.length, MAX_CONNECTIONS, {
-      forRequests: (node) => this.#connect(node),
-      forQuestions: (node) => this.#watch(node),
+      openPooled: (node) => this.#connect(node),
+      openControl: (node) => this.#connectAndAssignRole(node),
       close: (client) => client.destroy(),
     });
   }
 
-  /** Every server is told on its next connection (#watch), one that is frozen or dead when it is back. */
+  /** Closes the control connections, so that each server gets its new role when it is next polled (`#connectAndAssignRole`). */
   follow(node: number): void {
     if (node === this.source) return;
     this.source = node;
-    this.#connections.askAnew();
+    this.#connections.resetControlConnections();
   }
 
-  /** The old primary becomes a replica when it is told whom to follow. */
+  /** Nothing to do: the old primary becomes a replica when it receives REPLICAOF. */
   async retire(): Promise<void> {}
 
   async lead(node: number, epoch: number): Promise<void> {
     this.follow(node);
-    await this.#connections.ask(node, async (client) => {
+    await this.#connections.withControl(node, async (client) => {
       const seq = Number((await client.sendCommand<string | null>(['GET', COUNTER])) ?? 0);
       await client.sendCommand(['SET', COUNTER, `${(epoch - 1) * EPOCH_SIZE + (seq % EPOCH_SIZE)}`]);
     });
-    // A frozen node may answer when another one has taken its place.
+    // A frozen node may resume after another one has been promoted.
     if (this.source !== node) throw new Error('another node leads');
     this.primary = node;
   }
 
   async version(): Promise<string> {
-    return versionIn(await this.#connections.ask(this.primary, (client) => infoOf(client, 'server')));
+    return versionIn(await this.#connections.withControl(this.primary, (client) => infoOf(client, 'server')));
   }
 
   settings(quorum: number): Readonly<Record<string, string>> {
     return { 'after each write': `WAIT ${quorum} <ms>`, appendonly: 'yes', appendfsync: 'everysec' };
   }
 
-  refusalOf(): null {
+  whyQuorumUnsupported(): null {
     return null;
   }
 
   async setQuorum(): Promise<void> {}
 
-  async write({ key, value, quorum, timeoutMs }: EngineWrite): Promise<EngineWritten> {
-    refuseOwn(key);
-    let isAlive = false;
-    const written = this.#connections.use(this.primary, async (client): Promise<EngineWritten> => {
-      // Both travel together and are answered in their order. Redis takes a timeout of 0 for "forever".
+  async write({ key, value, quorum, timeoutMs }: EngineWrite): Promise<WriteOutcome> {
+    rejectReservedKey(key);
+    let hasEvalSettled = false;
+    const written = this.#connections.use(this.primary, async (client): Promise<WriteOutcome> => {
+      // EVAL and WAIT are pipelined. The timeout is rounded up, because 0 would mean "forever".
       const isWaiting = quorum > 0;
       const stored = client.sendCommand<[number, number]>(['EVAL', WRITE, '1', key, ...(value === null ? [] : [value])]);
       const waited = isWaiting ? client.sendCommand<number>(['WAIT', `${quorum}`, `${Math.ceil(timeoutMs)}`]) : Promise.resolve(0);
       const acked = waited.catch((error: Error) => error);
-      const answer = await stored.catch((error: Error) => error);
-      isAlive = true;
+      const response = await stored.catch((error: Error) => error);
+      hasEvalSettled = true;
       const acks = await acked;
-      if (answer instanceof ErrorReply) throw answer;
+      if (response instanceof ErrorReply) throw response;
       // It is unknown whether a write happened whose connection broke.
-      if (answer instanceof Error) return unanswered(`the connection broke: ${answer.message}`);
-      const [seq, existed] = answer;
-      if (acks instanceof Error) return { seq, acks: 0, unmet: `the connection broke while WAIT ${quorum} waited` };
-      if (acks < quorum) return { seq, acks, unmet: `WAIT ${quorum} returned ${acks} after ${timeoutMs} ms` };
-      return { seq, acks, existed: existed === 1, unmet: null };
+      if (response instanceof Error) return unknownOutcome(`the connection broke: ${response.message}`);
+      const [seq, existed] = response;
+      if (acks instanceof Error) return { seq, acks: 0, failureReason: `the connection broke while WAIT ${quorum} waited` };
+      if (acks < quorum) return { seq, acks, failureReason: `WAIT ${quorum} returned ${acks} after ${timeoutMs} ms` };
+      return { seq, acks, existed: existed === 1, failureReason: null };
     });
     const inTime = await within(timeoutMs, written);
     if (inTime !== null) return inTime;
-    return (isAlive ? await within(WAIT_GRACE_MS, written) : null) ?? unanswered(`Redis has not answered after ${timeoutMs} ms`);
+    // A server that has responded to EVAL is not frozen, so WAIT is about to time out there and return the number of replicas.
+    const late = hasEvalSettled ? await within(WAIT_GRACE_MS, written) : null;
+    return late ?? unknownOutcome(`Redis has not answered after ${timeoutMs} ms`);
   }
 
   async read(node: number, key: string): Promise<EngineRow | null> {
-    refuseOwn(key);
+    rejectReservedKey(key);
     return this.#connections.use(node, async (client) => {
       const [value, seq] = await client.sendCommand<[string | null, string | null]>(['EVAL_RO', READ, '1', key]);
       return value === null ? null : { key, value: asJson(value), seq: Number(seq ?? 0) };
     });
   }
 
-  /** Redis keeps no order of keys, so each call looks at all of them, but at few of the values. */
+  /** Redis keeps no order of keys, so each call fetches and sorts all keys, and then reads only the values of one page. */
   list(node: number, { prefix, after, limit }: EngineRange): Promise<readonly EngineRow[]> {
     return this.#connections.use(node, async (client) => {
       const known = await client.sendCommand<string[]>(['HKEYS', VERSIONS]);
@@ -168,14 +170,14 @@ export class RedisEngine implements Engine {
     });
   }
 
-  async scan(node: number, take: (rows: Iterable<EngineRow>) => Promise<void>): Promise<Extent> {
+  async scan(node: number, onBatch: (rows: Iterable<EngineRow>) => Promise<void>): Promise<ScanResult> {
     const [head, ...cells] = await this.#connections.use(node, (client) => client.sendCommand<(string | null)[]>(['EVAL_RO', DUMP, '0']));
-    await take(rowsOf(cells));
+    await onBatch(rowsOf(cells));
     return { head: Number(head ?? 0), isComplete: true };
   }
 
-  standing(node: number): Promise<EngineStatus> {
-    return this.#connections.ask(node, async (client) => {
+  status(node: number): Promise<EngineStatus> {
+    return this.#connections.withControl(node, async (client) => {
       const info = await infoOf(client, 'replication');
       const head = Number((await client.sendCommand<string | null>(['GET', COUNTER])) ?? 0);
       // The offset begins at 0 after a restart, so it cannot tell which of two nodes has more.
@@ -185,12 +187,12 @@ export class RedisEngine implements Engine {
     });
   }
 
-  isAnswer(error: unknown): boolean {
+  isServerError(error: unknown): boolean {
     return error instanceof ErrorReply;
   }
 
-  /** A replica that lacks too much of the log gets all data instead. */
-  async obstacleOf(): Promise<null> {
+  /** A replica is never stuck: if it lags too far, it does a full resynchronization. */
+  async whyReplicaIsStuck(): Promise<null> {
     return null;
   }
 
@@ -205,12 +207,12 @@ export class RedisEngine implements Engine {
       return { password };
     };
     const credentialsProvider = { type: 'async-credentials-provider', credentials } as const;
-    const client = clientOf({ host: '127.0.0.1', port: ports[node], connectTimeout: CONNECT_MS }, { credentialsProvider });
+    const client = clientOf({ host: '127.0.0.1', port: ports[node], connectTimeout: CONTROL_CONNECT_MS }, { credentialsProvider });
     return (await client.connect()) as Client;
   }
 
-  /** A Redis server forgets whom it followed when it ends, so it is told again whenever a new connection to it is made. */
-  async #watch(node: number): Promise<Client> {
+  /** Opens the control connection. REPLICAOF does not survive a restart, so it is sent on each new connection. */
+  async #connectAndAssignRole(node: number): Promise<Client> {
     const client = await this.#connect(node);
     const source = node === this.source ? ['NO', 'ONE'] : ['127.0.0.1', `${this.#options.linkPorts[node]}`];
     await client.sendCommand(['REPLICAOF', ...source]);
@@ -218,7 +220,7 @@ export class RedisEngine implements Engine {
   }
 }
 
-/** Makes each row when it is asked for, because all of them at once would take long. */
+/** Parses triples of key, seq and value lazily, because parsing a whole dump at once would block the event loop. */
 function* rowsOf(cells: readonly (string | null)[]): Generator<EngineRow> {
   for (let at = 0; at < cells.length; at += 3) {
     const value = cells[at + 2] ?? null;
@@ -226,7 +228,7 @@ function* rowsOf(cells: readonly (string | null)[]): Generator<EngineRow> {
   }
 }
 
-function refuseOwn(key: string): void {
+function rejectReservedKey(key: string): void {
   if (key.startsWith(PREFIX))
     throw new KvctlError('bad_request', `expected a key that does not begin with ${PREFIX}, where kvctl numbers the writes of Redis`);
 }

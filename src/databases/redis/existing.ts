@@ -33,15 +33,15 @@ import { type Mode, requirePrimary } from './role.ts';
 
 const DEFAULT_PORT = 6379;
 /** How long a response may take. `WAIT` may use all of `WRITE_MS`. */
-const ANSWER_MS = WRITE_MS + 1_000;
-/** More names than a cluster has primaries, so that each primary owns at least one of them. */
+const RESPONSE_TIMEOUT_MS = WRITE_MS + 1_000;
+/** How many hash tags are tried in a Redis Cluster to find one whose slot belongs to this primary. */
 const MAX_TAGS = 1_000;
 
 interface Follower extends ExistingReplica {
   readonly offset: number;
   readonly isOnline: boolean;
   /** True if another replica announces the same address, as behind the same router. */
-  readonly isShared: boolean;
+  readonly sharesAddress: boolean;
 }
 
 interface Replication {
@@ -56,15 +56,17 @@ export class RedisDatabase implements ExternalDatabase {
   readonly #address: Address;
   readonly #prefix: string;
   /** For everything but the writes. */
-  readonly #control: Line;
+  readonly #control: ReconnectingClient;
+  /** The keys that `close` has to remove. */
   readonly #keys = new Set<string>();
-  readonly #writers: Line[] = [];
-  readonly #watch = new LagWatch();
+  readonly #writers: ReconnectingClient[] = [];
+  readonly #lagWatch = new LagWatch();
+  /** The connection for the probe writes of `lags`. */
   #probe: Client | null = null;
 
   private constructor(address: Address, control: Client, prefix: string, found: FoundDatabase) {
     this.#address = address;
-    this.#control = new Line(() => connect(address), control);
+    this.#control = new ReconnectingClient(() => connect(address), control);
     this.#prefix = prefix;
     this.found = found;
   }
@@ -75,12 +77,13 @@ export class RedisDatabase implements ExternalDatabase {
     try {
       const server = await infoOf(control, 'server');
       const mode = await requirePrimary(control, address.shown);
-      const replication = server === null ? null : await replicationOf(control);
+      const replication = server === null ? null : await fetchReplication(control);
       const followers = replication?.followers.filter(({ isOnline }) => isOnline) ?? [];
-      const prefix = await ownPrefix(control, mode === 'cluster');
-      const memory = await memoryOf(control);
-      const hasLog = (await infoOf(control, 'persistence'))?.get('aof_enabled');
-      const topology = topologyOf(followers, hasLog === '1', obstacleOf(server, mode, hasLog));
+      const prefix = await chooseKeyPrefix(control, mode === 'cluster');
+      const memory = await fetchMemory(control);
+      const aofEnabled = (await infoOf(control, 'persistence'))?.get('aof_enabled');
+      const topology = topologyOf(followers, aofEnabled === '1', whyNoRecommendation(server, mode, aofEnabled));
+      const losesDataOnRestart = followers.length > 0 && aofEnabled === '0' && !isManaged(server);
       return new RedisDatabase(address, control, prefix, {
         engine: 'redis',
         version: versionIn(server),
@@ -89,10 +92,10 @@ export class RedisDatabase implements ExternalDatabase {
         topology,
         hidesReplicas: server === null,
         settings: { 'after each write': 'WAIT k' },
-        limits: limitsOf(address, server !== null, memory, followers),
-        outage: await outageOf(control),
+        limits: describeCaveats(address, server !== null, memory, followers),
+        outage: await diagnoseOutage(control),
         waitsFor: null,
-        risk: followers.length > 0 && hasLog === '0' && !isManaged(server) ? NO_LOG : null,
+        risk: losesDataOnRestart ? NO_AOF_WARNING : null,
         makes: `keys that begin with ${NAME}:, which are removed afterwards and expire after an hour in any case`,
         space: memory === null || memory.evicts ? null : { freeBytes: memory.freeBytes, keepsHistory: false },
       });
@@ -103,27 +106,27 @@ export class RedisDatabase implements ExternalDatabase {
   }
 
   writer(quorum: number): LoadClient {
-    const line = new Line(() => connect(this.#address));
-    this.#writers.push(line);
-    const ask = (work: (client: Client) => Promise<Partial<LoadResponse>>) =>
+    const connection = new ReconnectingClient(() => connect(this.#address));
+    this.#writers.push(connection);
+    const timedRequest = (work: (client: Client) => Promise<Partial<LoadResponse>>) =>
       timed(async () => {
         try {
-          return await line.ask(work);
+          return await connection.run(work);
         } catch (error) {
           if (error instanceof ErrorReply) this.refusal.refuse(error);
           throw error;
         }
       });
-    const command = (...words: readonly string[]) => ask((client) => client.sendCommand(words).then(() => ({})));
+    const command = (...words: readonly string[]) => timedRequest((client) => client.sendCommand(words).then(() => ({})));
     return {
       open: async () => void (await command('PING')),
-      put: (key, valueText) => ask((client) => this.#put(client, `${this.#prefix}${key}`, valueText, quorum)),
+      put: (key, valueText) => timedRequest((client) => this.#put(client, `${this.#prefix}${key}`, valueText, quorum)),
       get: (key) => command('GET', `${this.#prefix}${key}`),
-      close: () => line.close(),
+      close: () => connection.close(),
     };
   }
 
-  /** Sends both commands together. They are answered in this order. */
+  /** Pipelines SET and WAIT. */
   async #put(client: Client, key: string, valueText: string, quorum: number): Promise<Partial<LoadResponse>> {
     const stored = client.sendCommand(['SET', key, valueText, 'EX', `${EXPIRE_S}`]).then(
       () => this.#keys.add(key),
@@ -138,43 +141,43 @@ export class RedisDatabase implements ExternalDatabase {
     return acks < quorum ? { error: 'quorum_not_met' } : { acks };
   }
 
-  /** Makes a write of its own and follows it, because replicas report their progress at once only while a client waits for them. */
+  /** Times a probe write to each replica. It is followed by WAIT, because replicas otherwise report their offset only once a second. */
   async lags(signal: AbortSignal): Promise<Lags> {
     const { replicas } = this.found;
     this.#probe ??= await connect(this.#address);
-    const before = await this.#control.ask(replicationOf);
+    const before = await this.#control.run(fetchReplication);
     const key = `${this.#prefix}probe`;
     this.#keys.add(key);
     const stored = this.#probe.sendCommand(['SET', key, '', 'EX', `${EXPIRE_S}`]);
     const waited = this.#probe.sendCommand(['WAIT', `${replicas.length}`, `${WRITE_MS}`]).catch(() => null);
-    await inTime(this.#probe, () => stored);
+    await withResponseTimeout(this.#probe, () => stored);
     let followers: readonly Follower[] = [];
-    const ask = async () => {
-      followers = (await this.#control.ask(replicationOf))?.followers ?? [];
+    const poll = async () => {
+      followers = (await this.#control.run(fetchReplication))?.followers ?? [];
     };
-    const look = (id: string): Arrival => {
+    const arrivalAt = (id: string): Arrival => {
       const name = replicas.find((replica) => replica.id === id)?.name;
       const follower = followers.find((each) => each.name === name);
       if (follower === undefined) return 'gone';
       return follower.offset > (before?.offset ?? 0) ? 'there' : 'not yet';
     };
     const ids = replicas.map(({ id }) => id);
-    const lags = await this.#watch.follow(ids, look, ask, signal);
+    const lags = await this.#lagWatch.follow(ids, arrivalAt, poll, signal);
     if (lags.values().every((ms) => ms !== null)) {
       await waited;
     } else {
-      // It would wait on, and hold up the next one.
+      // WAIT is still blocking this connection, and would delay the next probe.
       this.#probe.destroy();
       this.#probe = null;
     }
     return lags;
   }
 
-  async standing(): Promise<ServerStatus> {
-    const now = await this.#control.ask(replicationOf);
+  async status(): Promise<ServerStatus> {
+    const now = await this.#control.run(fetchReplication);
     const online = now?.followers.filter(({ isOnline }) => isOnline) ?? [];
     if (now === null) return { connected: null, behindBytes: null };
-    const memory = await this.#control.ask(memoryOf);
+    const memory = await this.#control.run(fetchMemory);
     const behindBytes = Math.max(0, ...online.map(({ offset }) => now.offset - offset));
     return { connected: online.length, behindBytes, ...(memory === null ? {} : { freeBytes: memory.freeBytes }) };
   }
@@ -182,15 +185,15 @@ export class RedisDatabase implements ExternalDatabase {
   async close(): Promise<readonly string[]> {
     await Promise.all(this.#writers.map((writer) => writer.close()));
     this.#probe?.destroy();
-    const remove = () => this.#control.ask((client) => client.sendCommand(['UNLINK', ...this.#keys]));
+    const remove = () => this.#control.run((client) => client.sendCommand(['UNLINK', ...this.#keys]));
     const failures = this.#keys.size === 0 ? [] : await removeKeys(this.#prefix, remove);
     await this.#control.close();
     return failures;
   }
 }
 
-/** One connection. After it broke, the next question makes another. */
-class Line {
+/** One connection. After it breaks, the next call of `run` opens another. */
+class ReconnectingClient {
   readonly #connect: () => Promise<Client>;
   #client: Promise<Client> | null;
   #isClosed = false;
@@ -200,14 +203,14 @@ class Line {
     this.#client = client && Promise.resolve(client);
   }
 
-  async ask<T>(question: (client: Client) => Promise<T>): Promise<T> {
+  async run<T>(work: (client: Client) => Promise<T>): Promise<T> {
     if (this.#isClosed) throw new Error('closed');
     this.#client ??= this.#connect();
-    const asked = this.#client;
+    const pendingClient = this.#client;
     try {
-      return await inTime(await asked, question);
+      return await withResponseTimeout(await pendingClient, work);
     } catch (error) {
-      if (!(error instanceof ErrorReply) && this.#client === asked) this.#client = null;
+      if (!(error instanceof ErrorReply) && this.#client === pendingClient) this.#client = null;
       throw error;
     }
   }
@@ -218,17 +221,17 @@ class Line {
   }
 }
 
-/** Ends the connection if the server does not respond in time, which rejects what was asked. */
-async function inTime<T>(client: Client, question: (client: Client) => Promise<T>): Promise<T> {
+/** Ends the connection if the server does not respond in time, which rejects the pending commands. */
+async function withResponseTimeout<T>(client: Client, work: (client: Client) => Promise<T>): Promise<T> {
   let isLate = false;
   const timer = setTimeout(() => {
     isLate = true;
     client.destroy();
-  }, ANSWER_MS);
+  }, RESPONSE_TIMEOUT_MS);
   try {
-    return await question(client);
+    return await work(client);
   } catch (error) {
-    throw isLate ? new Error(`no response in ${ANSWER_MS / 1_000} s`) : error;
+    throw isLate ? new Error(`no response in ${RESPONSE_TIMEOUT_MS / 1_000} s`) : error;
   } finally {
     clearTimeout(timer);
   }
@@ -241,13 +244,13 @@ async function connect(address: Address): Promise<Client> {
   if (!Number.isInteger(number))
     throw new KvctlError('usage', `--database: expected the number of a database after the host, got ${JSON.stringify(database)}`);
   const socket = { host: host || '127.0.0.1', port: port ?? DEFAULT_PORT, connectTimeout: CONNECT_MS };
-  const client = clientOf(isEncrypted ? { ...socket, tls: true, ...certificatesOf(address) } : socket, {
+  const client = clientOf(isEncrypted ? { ...socket, tls: true, ...readCertificates(address) } : socket, {
     ...(user === null ? {} : { username: user }),
     ...(password === undefined ? {} : { password }),
     database: number,
   });
   try {
-    return await inTime(client, async () => {
+    return await withResponseTimeout(client, async () => {
       const connected = (await client.connect()) as Client;
       await connected.sendCommand(['PING']);
       // The name is for the server's administrator, and some users may not set one.
@@ -263,7 +266,7 @@ async function connect(address: Address): Promise<Client> {
 }
 
 /** Reads the files that the URL names, by the names that redis-py uses. */
-function certificatesOf({ options }: Address): { readonly ca?: string; readonly cert?: string; readonly key?: string } {
+function readCertificates({ options }: Address): { readonly ca?: string; readonly cert?: string; readonly key?: string } {
   const names = { ssl_ca_certs: 'ca', ssl_certfile: 'cert', ssl_keyfile: 'key' };
   const given = Object.entries(names).flatMap(([name, member]) =>
     options.has(name) ? [[member, readNamed(name, options.get(name) ?? '')]] : [],
@@ -279,20 +282,25 @@ interface Memory {
 }
 
 /** Returns null if this user may not read it. */
-async function memoryOf(client: Client): Promise<Memory | null> {
+async function fetchMemory(client: Client): Promise<Memory | null> {
   const memory = await infoOf(client, 'memory');
   if (memory === null) return null;
-  const [used = 0, limit = 0, machine = 0] = ['used_memory', 'maxmemory', 'total_system_memory'].map((field) =>
-    Number(memory.get(field) ?? 0),
-  );
-  const most = limit || machine;
+  const used = Number(memory.get('used_memory') ?? 0);
+  const limit = Number(memory.get('maxmemory') ?? 0);
+  const machine = Number(memory.get('total_system_memory') ?? 0);
+  const capacity = limit || machine;
   // The other policies remove only keys that expire, of which there may be none.
   const evicts = limit > 0 && memory.get('maxmemory_policy')?.startsWith('allkeys') === true;
-  return most === 0 ? null : { freeBytes: Math.max(0, most - used), evicts };
+  return capacity === 0 ? null : { freeBytes: Math.max(0, capacity - used), evicts };
 }
 
-function limitsOf(address: Address, seesReplicas: boolean, memory: Memory | null, followers: readonly Follower[]): readonly string[] {
-  const shared = followers.filter(({ isShared }) => isShared).map(({ id }) => id);
+function describeCaveats(
+  address: Address,
+  seesReplicas: boolean,
+  memory: Memory | null,
+  followers: readonly Follower[],
+): readonly string[] {
+  const shared = followers.filter(({ sharesAddress }) => sharesAddress).map(({ id }) => id);
   return [
     !seesReplicas &&
       'this user may not see the replicas, so only quorum 0 is measured: ' +
@@ -305,7 +313,7 @@ function limitsOf(address: Address, seesReplicas: boolean, memory: Memory | null
 }
 
 /** Snapshots do not prevent this: by default, the last one can be an hour old. */
-const NO_LOG =
+const NO_AOF_WARNING =
   'A restart of the primary deletes acknowledged writes: appendonly is off, so it comes back empty or with its last snapshot, and the replicas copy that. ' +
   '`CONFIG SET appendonly yes` and `CONFIG REWRITE` turn it on without a restart.';
 
@@ -321,19 +329,19 @@ function topologyOf(followers: readonly Follower[], isPersistent: boolean, obsta
   };
 }
 
-/** @param hasLog `aof_enabled` of INFO */
-function obstacleOf(server: Info, mode: Mode, hasLog: string | undefined): string | null {
+/** Returns why kvctl cannot recommend a quorum for this server; null if it can. */
+function whyNoRecommendation(server: Info, mode: Mode, aofEnabled: string | undefined): string | null {
   if (mode === 'cluster') return 'the server belongs to a cluster, whose failover may promote a replica that lacks acknowledged writes';
   if (server === null) return 'this user may not see the replicas';
   if (isManaged(server)) return managedObstacle(`the operating system ${JSON.stringify(server.get('os'))}`);
-  return hasLog === undefined ? 'the server does not report whether appendonly is on' : null;
+  return aofEnabled === undefined ? 'the server does not report whether appendonly is on' : null;
 }
 
 function isManaged(server: Info): boolean {
   return /^Amazon (?:ElastiCache|MemoryDB)/.test(server?.get('os') ?? '');
 }
 
-async function replicationOf(client: Client): Promise<Replication | null> {
+async function fetchReplication(client: Client): Promise<Replication | null> {
   const info = await infoOf(client, 'replication');
   if (info === null) return null;
   const lines = [...info].flatMap(([field, text]) => {
@@ -343,8 +351,8 @@ async function replicationOf(client: Client): Promise<Replication | null> {
   });
   const followers = lines.map(({ address, ...follower }, index) => {
     const before = lines.slice(0, index).filter((other) => other.address === address).length;
-    const isShared = lines.filter((other) => other.address === address).length > 1;
-    return { name: isShared ? `${address} (${before + 1})` : address, isShared, ...follower };
+    const sharesAddress = lines.filter((other) => other.address === address).length > 1;
+    return { name: sharesAddress ? `${address} (${before + 1})` : address, sharesAddress, ...follower };
   });
   followers.sort((a, b) => (a.name < b.name ? -1 : 1));
   return {
@@ -353,30 +361,30 @@ async function replicationOf(client: Client): Promise<Replication | null> {
   };
 }
 
-/** In a cluster each primary takes only some keys. The part in braces decides, so this tries several until this primary takes one. */
-async function ownPrefix(client: Client, isCluster: boolean): Promise<string> {
+/** Returns a key prefix for this run. In a Redis Cluster, it tries hash tags until one maps to a slot of this primary. */
+async function chooseKeyPrefix(client: Client, isCluster: boolean): Promise<string> {
   const run = randomBytes(4).toString('hex');
   if (!isCluster) return `${NAME}:${run}:`;
   for (let tag = 0; tag < MAX_TAGS; tag++) {
     const prefix = `${NAME}:${run}:{${tag}}:`;
-    const isOwn = await client.sendCommand(['EXISTS', prefix]).then(
+    const isServedHere = await client.sendCommand(['EXISTS', prefix]).then(
       () => true,
       (error: Error) => {
         if (/^MOVED/.test(error.message)) return false;
         throw error;
       },
     );
-    if (isOwn) return prefix;
+    if (isServedHere) return prefix;
   }
   throw new KvctlError('not_ready', 'this primary of the cluster takes no keys: name another one');
 }
 
 /** A primary may refuse all writes while it has too few replicas that answer in time. */
-async function outageOf(client: Client): Promise<string | null> {
-  const good = (await infoOf(client, 'replication'))?.get('min_slaves_good_slaves');
-  if (good === undefined) return null;
+async function diagnoseOutage(client: Client): Promise<string | null> {
+  const goodReplicas = (await infoOf(client, 'replication'))?.get('min_slaves_good_slaves');
+  if (goodReplicas === undefined) return null;
   const [, needed = '0'] = await client.sendCommand<string[]>(['CONFIG', 'GET', 'min-replicas-to-write']).catch(() => []);
-  if (Number(good) >= Number(needed)) return null;
+  if (Number(goodReplicas) >= Number(needed)) return null;
   const advice = 'Start the missing replicas, or lower min-replicas-to-write.';
-  return `The server refuses all writes now: min-replicas-to-write is ${needed}, and ${good} of its replicas answer in time. ${advice}`;
+  return `The server refuses all writes now: min-replicas-to-write is ${needed}, and ${goodReplicas} of its replicas answer in time. ${advice}`;
 }

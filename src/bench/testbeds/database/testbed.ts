@@ -251,9 +251,9 @@ export class DatabaseTestbed implements Testbed {
 
   /** Ends the load if it affects other clients (a replica falls behind, space runs out), or if too few replicas are connected. */
   async #guarded<T>(quorum: number, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
-    const before = await this.#database.standing();
+    const before = await this.#database.status();
     const stop = new AbortController();
-    const troubleOf = ({ connected, behindBytes, freeBytes }: Awaited<ReturnType<ExternalDatabase['standing']>>): string | null => {
+    const troubleOf = ({ connected, behindBytes, freeBytes }: Awaited<ReturnType<ExternalDatabase['status']>>): string | null => {
       if (connected !== null && connected < quorum)
         return `quorum ${quorum} needs ${count(quorum, 'connected replica')}, and there ${connected === 1 ? 'is' : 'are'} ${connected}`;
       if ((behindBytes ?? 0) > (before.behindBytes ?? 0) + MAX_BEHIND_BYTES)
@@ -269,7 +269,7 @@ export class DatabaseTestbed implements Testbed {
     let trouble = troubleOf(before);
     if (trouble !== null) throw new KvctlError('not_ready', trouble);
     const look = async () => {
-      trouble ??= troubleOf(await this.#database.standing());
+      trouble ??= troubleOf(await this.#database.status());
       if (trouble !== null) stop.abort();
     };
     const timer = setInterval(() => void look().catch(() => undefined), LOOK_MS);

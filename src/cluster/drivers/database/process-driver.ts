@@ -52,27 +52,27 @@ export function engineDriver(engine: EngineName): Driver {
       for (const identity of identitiesOf(childrenOf(living))) signalProcess(identity, isPaused ? 'SIGSTOP' : 'SIGCONT');
     },
     adopt: async ({ nodes }) => {
-      for (const node of nodes) await DATABASES[engine].server.adopt?.(node);
+      for (const node of nodes) await DATABASES[engine].server.adoptCopiedData?.(node);
     },
     move: async ({ nodes }, before) => {
       const ids = nodes.map(({ id }) => id);
-      removeRemains(engine, before, ids);
-      for (const node of nodes) await DATABASES[engine].server.adopt?.(node);
+      removeLeftovers(engine, before, ids);
+      for (const node of nodes) await DATABASES[engine].server.adoptCopiedData?.(node);
     },
     removeData: async (state, ids) => {
-      removeRemains(engine, state, ids);
+      removeLeftovers(engine, state, ids);
       await localDriver.removeData(state, ids);
     },
     release: async (state, _paths, isPurged) => {
       await endGateway(state);
       const ids = state.nodes.map(({ id }) => id);
-      if (isPurged) removeRemains(engine, state, ids);
+      if (isPurged) removeLeftovers(engine, state, ids);
     },
   };
 }
 
-function removeRemains(engine: EngineName, { nodes }: ClusterState, ids: readonly string[]): void {
-  for (const { id, data_dir } of nodes) if (ids.includes(id) && data_dir !== null) DATABASES[engine].server.removeRemains?.(data_dir);
+function removeLeftovers(engine: EngineName, { nodes }: ClusterState, ids: readonly string[]): void {
+  for (const { id, data_dir } of nodes) if (ids.includes(id) && data_dir !== null) DATABASES[engine].server.removeLeftovers?.(data_dir);
 }
 
 export async function endGateway({ gateway }: ClusterState): Promise<void> {

@@ -69,7 +69,7 @@ export async function startRefilled(
   const others = nodes.filter((node) => !emptied.includes(node));
   const started = others.length === 0 ? [] : await start({ ...options, nodes: others });
   const { etcd, asked } = await findMajority(state, paths, ids, ELECTION_MS);
-  await renew(state, ids, () => etcd.renew(indexesOf(state, ids), asked));
+  await renew(state, ids, () => etcd.readdMembers(indexesOf(state, ids), asked));
   return [...started, ...(await start({ ...options, nodes: emptied }))];
 }
 
@@ -112,8 +112,14 @@ async function findMajority(
   const { nodes } = planOf(state, paths);
   const portsOf = (name: string) => nodes.map(({ environment }) => Number(environment[name]));
   const owns = ownersIn(paths.stateFile);
-  const isOwn = (node: number) => owns(node, portsOf('PORT')[node] as number);
-  const etcd = new EtcdEngine({ ports: portsOf('PORT'), linkPorts: portsOf('LINK_PORT'), password: state.token, primary: 0, isOwn });
+  const isManagedServer = (node: number) => owns(node, portsOf('PORT')[node] as number);
+  const etcd = new EtcdEngine({
+    ports: portsOf('PORT'),
+    linkPorts: portsOf('LINK_PORT'),
+    password: state.token,
+    primary: 0,
+    isManagedServer,
+  });
   const majority = majorityOf(nodes.length);
   const others = state.nodes.flatMap(({ id }, index) => (ids.includes(id) ? [] : index));
   let silent: readonly number[] = others;

@@ -119,7 +119,7 @@ export class MariadbDatabase implements ExternalDatabase {
     return found;
   }
 
-  async standing(): Promise<ServerStatus> {
+  async status(): Promise<ServerStatus> {
     if (this.stages.size === 0) return { connected: null, behindBytes: null };
     const all = await Promise.all(this.#survey.replicas.map(({ replica }) => replica.status().catch(() => null)));
     const connected = all.filter((status) => status !== null);
