@@ -19,7 +19,7 @@ import { count } from '../lib/text.ts';
 import { formatMs } from '../lib/units.ts';
 import { ENGINES } from '../store/api/store.ts';
 import { killedRunLeftovers } from './admin/settings-backup.ts';
-import { dockerVersion, findCompose, requireFittingCompose } from './drivers/compose/docker.ts';
+import { dockerVersion, findCompose, requireCompatibleCompose } from './drivers/compose/docker.ts';
 import { abandonedProjects } from './drivers/compose/submission-projects.ts';
 import { busyPorts, ownerOf } from './drivers/ports.ts';
 import { observeNodes } from './drivers/select-driver.ts';
@@ -48,8 +48,8 @@ const FSYNC_ROUNDS = 50;
 const SLOW_FSYNC_MS = 10;
 /** As many as the requests in flight of a benchmark's open loop, with some for everything else. */
 const MIN_OPEN_FILES = 4_096;
-/** What a benchmark has open besides its connections, about. */
-const OWN_FILES = 50;
+/** Roughly how many files a benchmark has open besides its connections. */
+const OTHER_OPEN_FILES = 50;
 const TIMER_MS = 5;
 const TIMER_ROUNDS = 40;
 /** A timer may always be up to 1 ms late. If it is later than this, in ms, the processor is busy with something else. */
@@ -60,7 +60,8 @@ export async function examine(home = stateHome()): Promise<DoctorCheck[]> {
   const timers = await checkTimers();
   const directory = checkDirectory(home);
   const isUsable = directory.verdict === 'ok';
-  const [disk, ofClusters] = isUsable ? [[checkDisk(home)], [...(await checkClusters(home)), ...(await checkLeftovers(home))]] : [[], []];
+  const disk = isUsable ? [checkDisk(home)] : [];
+  const clusterChecks = isUsable ? [...(await checkClusters(home)), ...(await checkLeftovers(home))] : [];
   return [
     checkNode(),
     checkCores(),
@@ -72,26 +73,26 @@ export async function examine(home = stateHome()): Promise<DoctorCheck[]> {
     await checkDocker(),
     ...(await checkSubmissions(home)),
     checkEngines(),
-    ...ofClusters,
+    ...clusterChecks,
   ];
 }
 
 export function checkNode(version = process.versions.node, oldest = oldestNode()): DoctorCheck {
-  const isNew = isAtLeast(version, oldest);
+  const isSupported = isAtLeast(version, oldest);
   return check(
     'node',
-    isNew ? 'ok' : 'fail',
+    isSupported ? 'ok' : 'fail',
     `Node.js v${version}`,
-    isNew ? null : `install Node.js ${oldest} or newer`,
+    isSupported ? null : `install Node.js ${oldest} or newer`,
     Number.parseInt(version, 10),
   );
 }
 
-export function checkCores(ofMachine = cpus().length, quota = readCpuQuota(), usable = availableParallelism()): DoctorCheck {
-  const available = Math.min(ofMachine, usable);
-  const isLimited = quota !== null && quota.processors < ofMachine;
+export function checkCores(machineCores = cpus().length, quota = readCpuQuota(), usable = availableParallelism()): DoctorCheck {
+  const available = Math.min(machineCores, usable);
+  const isLimited = quota !== null && quota.processors < machineCores;
   const cores = isLimited ? Number(quota.processors.toPrecision(2)) : available;
-  const limit = `the CPU limit of this container is ${cores} of ${count(ofMachine, 'core')},`;
+  const limit = `the CPU limit of this container is ${cores} of ${count(machineCores, 'core')},`;
   const found = `${isLimited ? limit : count(cores, 'core')} for ${NODES} nodes and a load generator`;
   if (cores > NODES) return check('cores', 'ok', found, null, cores);
   const advice =
@@ -100,18 +101,18 @@ export function checkCores(ofMachine = cpus().length, quota = readCpuQuota(), us
   return check('cores', 'warn', found, `${advice} ${Math.max(1, Math.floor(cores) - 2)} or trust ratios, not absolute figures`, cores);
 }
 
-/** A soft limit does not matter, because Node raises it as far as it may. */
-function mostOpenFiles(): number {
+/** Returns the hard limit, or NaN. The soft limit does not matter, because Node raises it to the hard one. */
+function openFilesLimit(): number {
   const report = process.report.getReport() as { readonly userLimits?: { readonly open_files?: { readonly hard: number | string } } };
   return Number(report.userLimits?.open_files?.hard ?? Number.NaN);
 }
 
-export function checkOpenFiles(hard = mostOpenFiles()): DoctorCheck {
+export function checkOpenFiles(hard = openFilesLimit()): DoctorCheck {
   // Without a number there is no limit, or none that is known.
   if (Number.isNaN(hard) || hard >= MIN_OPEN_FILES)
     return check('open files', 'ok', `a process may open ${Number.isNaN(hard) ? 'any number of' : hard} files`, null);
   const advice =
-    `a load of more than about ${Math.max(1, hard - OWN_FILES)} requests in flight fails: ` +
+    `a load of more than about ${Math.max(1, hard - OTHER_OPEN_FILES)} requests in flight fails: ` +
     `\`ulimit -n ${MIN_OPEN_FILES}\`, or ask who administers this machine`;
   return check('open files', 'warn', `a process may open ${hard} files`, advice, hard);
 }
@@ -130,21 +131,27 @@ function checkDirectory(home: string): DoctorCheck {
 
 function checkDisk(home: string): DoctorCheck {
   try {
-    return judgeDisk(home, fsyncMs(join(home, `.doctor-${process.pid}`)));
+    return judgeDisk(home, measureFsyncMs(join(home, `.doctor-${process.pid}`)));
   } catch (error) {
     return unwritable('disk', home, error);
   }
 }
 
-export function judgeDisk(home: string, p50: number): DoctorCheck {
-  const isSlow = p50 > SLOW_FSYNC_MS;
+export function judgeDisk(home: string, medianMs: number): DoctorCheck {
+  const isSlow = medianMs > SLOW_FSYNC_MS;
   const advice = isSlow
     ? `durable writes cannot be quicker: set KVCTL_HOME to a faster disk than that of ${home}, or use --store memory`
     : null;
-  return check('disk', isSlow ? 'warn' : 'ok', `write and fsync of ${FSYNC_BYTES} bytes take ${formatMs(p50)} (median)`, advice, p50);
+  return check(
+    'disk',
+    isSlow ? 'warn' : 'ok',
+    `write and fsync of ${FSYNC_BYTES} bytes take ${formatMs(medianMs)} (median)`,
+    advice,
+    medianMs,
+  );
 }
 
-function fsyncMs(path: string): number {
+function measureFsyncMs(path: string): number {
   const file = openSync(path, 'w', 0o600);
   try {
     const block = Buffer.alloc(FSYNC_BYTES, 1);
@@ -162,19 +169,19 @@ function fsyncMs(path: string): number {
 }
 
 async function checkTimers(): Promise<DoctorCheck> {
-  const late: number[] = [];
+  const latenessMs: number[] = [];
   for (let round = 0; round < TIMER_ROUNDS; round += 1) {
     const start = performance.now();
     await sleep(TIMER_MS);
-    late.push(performance.now() - start - TIMER_MS);
+    latenessMs.push(performance.now() - start - TIMER_MS);
   }
-  return judgeTimers(percentile(Float64Array.from(late).sort(), 90));
+  return judgeTimers(percentile(Float64Array.from(latenessMs).sort(), 90));
 }
 
-export function judgeTimers(p90: number): DoctorCheck {
-  const isLate = p90 > LATE_TIMER_MS;
+export function judgeTimers(p90Ms: number): DoctorCheck {
+  const isLate = p90Ms > LATE_TIMER_MS;
   const advice = isLate ? 'the machine is busy: close other programs, or measure with longer delays' : null;
-  return check('timers', isLate ? 'warn' : 'ok', `a timer is ${formatMs(Math.max(0, p90))} late (9 of 10)`, advice, p90);
+  return check('timers', isLate ? 'warn' : 'ok', `a timer is ${formatMs(Math.max(0, p90Ms))} late (9 of 10)`, advice, p90Ms);
 }
 
 export function judgePorts(first: number, busy: readonly number[]): DoctorCheck {
@@ -197,7 +204,7 @@ async function checkDocker(): Promise<DoctorCheck> {
   try {
     const engine = await dockerVersion();
     const { command, version } = await findCompose();
-    await requireFittingCompose();
+    await requireCompatibleCompose();
     return check('docker', 'ok', `Docker ${engine} answers, with Compose ${version} (\`${command.join(' ')}\`)`, null);
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
@@ -228,10 +235,10 @@ function checkEngines(): DoctorCheck {
   return check('engines', 'ok', found.length === 0 ? 'no databases for --engine' : found.join(', '), advice, found.length);
 }
 
-/** Finds clusters whose processes ended without `down`, and what killed runs have left: clusters made for them, and settings. */
+/** Finds clusters whose processes ended without `down`, and the temporary clusters and changed settings of runs that were killed. */
 async function checkLeftovers(home: string): Promise<DoctorCheck[]> {
   const leftOver = leftOverNames(home);
-  const ofClusters = listNames(home).map(async (name): Promise<DoctorCheck[]> => {
+  const clusterChecks = listNames(home).map(async (name): Promise<DoctorCheck[]> => {
     if (leftOver.includes(name))
       return [
         check(
@@ -262,17 +269,17 @@ async function checkLeftovers(home: string): Promise<DoctorCheck[]> {
       return [check('leftovers', 'warn', error instanceof Error ? error.message : String(error), advice)];
     }
   });
-  const found = (await Promise.all(ofClusters)).flat();
+  const found = (await Promise.all(clusterChecks)).flat();
   return found.length > 0 ? found : [check('leftovers', 'ok', 'no nodes left over from interrupted runs', null, 0)];
 }
 
 /** Finds clusters that run and can take no write. */
 async function checkClusters(home: string): Promise<DoctorCheck[]> {
-  const look = async (state: ClusterState): Promise<DoctorCheck[]> => {
-    const trouble = await diagnoseNodes(state).catch(() => null);
-    return trouble === null ? [] : [check('clusters', 'warn', `cluster "${state.name}": ${trouble.finding}`, trouble.advice)];
+  const checkCluster = async (state: ClusterState): Promise<DoctorCheck[]> => {
+    const diagnosis = await diagnoseNodes(state).catch(() => null);
+    return diagnosis === null ? [] : [check('clusters', 'warn', `cluster "${state.name}": ${diagnosis.finding}`, diagnosis.advice)];
   };
-  return (await Promise.all(readableStates(home).map(look))).flat();
+  return (await Promise.all(readableStates(home).map(checkCluster))).flat();
 }
 
 function unwritable(id: string, home: string, error: unknown): DoctorCheck {

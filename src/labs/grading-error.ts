@@ -1,7 +1,7 @@
 /** The message for a submission that could not be graded, with the cause. Students must not lose marks because of the grader's network. */
 import { existsSync, realpathSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { LOCAL } from '../cluster/drivers/compose/docker.ts';
+import { USE_LOCAL_HINT } from '../cluster/drivers/compose/docker.ts';
 import { KvctlError } from '../lib/errors.ts';
 
 /**
@@ -54,7 +54,7 @@ export function gradingErrorOf(thrown: unknown): KvctlError {
  * kvctl's own.
  */
 export function inItsWords(error: KvctlError, addresses: ReadonlyMap<string, string>): KvctlError {
-  let message = error.message.replace(`, or ${LOCAL}`, '');
+  let message = error.message.replace(`, or ${USE_LOCAL_HINT}`, '');
   for (const [ours, theirs] of addresses) message = message.replaceAll(new RegExp(`${RegExp.escape(ours)}(?!\\d)`, 'g'), theirs);
   return message === error.message ? error : new KvctlError(error.code, message, error.detail, error);
 }

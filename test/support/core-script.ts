@@ -116,13 +116,13 @@ class Player {
       case 'drop':
         return this.#each(words, (message) => this.#on.drop(message));
       case 'timeout':
-        return this.#each(words, (message) => this.#on.giveUp(message));
+        return this.#each(words, (message) => this.#on.timeOut(message));
       case 'duplicate':
         return this.#each(words, (message) => this.#on.duplicate(message));
       case 'fence':
         return this.#fence(first, second, words[2] ?? '');
       case 'stored':
-        for (const node of this.#nodes(first)) this.#on.stored(node);
+        for (const node of this.#nodes(first)) this.#on.completeCommit(node);
         return;
       case 'diskfails':
         return this.#on.diskFails(this.#node(first), 'no space left on device');

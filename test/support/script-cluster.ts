@@ -31,7 +31,7 @@ export class ScriptCluster extends CoreCluster {
 
   override drive(node: CoreNode, ...inputs: readonly Input[]): void {
     super.drive(node, ...inputs);
-    if (!this.#isDiskManual) this.stored(node);
+    if (!this.#isDiskManual) this.completeCommit(node);
   }
 
   override start(node: CoreNode, environment?: ReplicaEnvironment): void {
@@ -41,7 +41,7 @@ export class ScriptCluster extends CoreCluster {
 
   /** Stops the node when its disk has just completed what it was storing. */
   crashStored(node: CoreNode): void {
-    if (node.committing !== null) this.keep(node, node.committing);
+    if (node.committing !== null) this.applyCommit(node, node.committing);
     this.crash(node);
   }
 
@@ -61,8 +61,8 @@ export class ScriptCluster extends CoreCluster {
 
   /** Breaks the connection: the message is lost, and the caller notices. */
   drop(message: Message): void {
-    this.take(message);
-    this.giveUp(message);
+    this.removeFromPool(message);
+    this.timeOut(message);
   }
 
   duplicate(message: Message): void {
@@ -85,7 +85,7 @@ export class ScriptCluster extends CoreCluster {
   #move(): boolean {
     const storing = this.nodes.find(({ committing, isRunning }) => committing !== null && isRunning);
     const [message] = this.pool;
-    if (storing !== undefined) this.stored(storing);
+    if (storing !== undefined) this.completeCommit(storing);
     else if (message !== undefined) this.deliver(message);
     return storing !== undefined || message !== undefined;
   }

@@ -5,7 +5,7 @@
  * writes go on when another node leads, so a later epoch that counts on from before a write never had it.
  */
 
-import { compareFollower, versionOf } from '../../cluster/model/replica-diff.ts';
+import { compareDumpedVersions, versionOf } from '../../cluster/model/replica-diff.ts';
 import type { DumpedRow } from '../../store/api/api.ts';
 import type { Sample } from '../../store/client/sample.ts';
 
@@ -38,7 +38,7 @@ export class LostWrites {
   count(): number {
     return this.#acknowledged.filter(({ key, version }) => {
       const now = this.#rows.get(key) ?? null;
-      return now === null || compareFollower(now, version) < 0 || this.#isPassedOver(version);
+      return now === null || compareDumpedVersions(now, version) < 0 || this.#isPassedOver(version);
     }).length;
   }
 

@@ -34,7 +34,7 @@ const LOCK_TIMEOUT_MS = 1_000;
 const FOLLOWER_TIMEOUT_MS = 2_000;
 
 /**
- * Throws like the node. If too few nodes answer, the error says what helps.
+ * Throws the node's error. If too few nodes respond, a hint is added to it.
  * @returns `isKept` false if a database will start with the old quorum, because the new one could not be recorded. Nodes of kvctl
  * store it themselves.
  */
@@ -55,8 +55,8 @@ export async function changeQuorum(
 }
 
 /**
- * Sets the quorum for a measurement, and returns the previous one. Unless it is lower, it takes effect at once, even if most
- * nodes are down. The next leader may not know it, which loses nothing.
+ * Sets the quorum for a measurement, and returns the previous one. A quorum that is not lower is forced, so it takes effect at
+ * once even if most nodes are down. That is safe: a next leader that missed the change only assumes a lower quorum.
  */
 export async function setMeasuredQuorum(client: KvClient, leaderUrl: string, quorum: number): Promise<number> {
   const { write_quorum: before } = await client.status(leaderUrl);
@@ -88,9 +88,10 @@ export async function changeNetwork(
   const isDatabase = traitsOf(storeOf(cluster)).hasGateway;
   const isKept = await changeState(cluster, { signal }, (state) => {
     // The leader may have settings that it got over HTTP. A database reports a constant for each follower instead of a distribution.
-    const others = state.run?.links ?? (isDatabase ? {} : answer.nodes);
-    const settings = withLinks(withLinks(recorded(state), others), request.nodes ?? {});
+    const baseLinks = state.run?.links ?? (isDatabase ? {} : answer.nodes);
+    const settings = withLinks(withLinks(recordedSettings(state), baseLinks), request.nodes ?? {});
     const seed = request.seed ?? state.run?.seed ?? answer.seed;
+    // A running benchmark restores `state.run` at its end, so the change is recorded there, too.
     const run = state.run === undefined ? {} : { run: { ...state.run, seed, links: encodeLinks(settings.links) } };
     return { ...withNetwork(state, settings, seed), ...run };
   });
@@ -98,7 +99,7 @@ export async function changeNetwork(
   if (isDatabase) return { answer, isKept };
   const followerClient = new KvClient({ ...accessTo(cluster), timeoutMs: FOLLOWER_TIMEOUT_MS });
   const send = ({ id, url }: Cluster['nodes'][number]) => {
-    // They get the leader's whole network, because they may have missed earlier changes. Settings for all nodes apply to the
+    // Each follower gets all of the leader's link settings except the one to itself, because they may have missed earlier changes. Settings for all nodes apply to the
     // leader, too.
     const { [id]: _, ...links } = answer.nodes;
     const nodes = Object.entries(links).map(([other, { delay, loss }]) => [other, { delay, loss }] as const);
@@ -108,9 +109,9 @@ export async function changeNetwork(
       nodes: { ...(forAll === undefined ? {} : { '*': forAll }), ...Object.fromEntries(nodes) },
     });
   };
-  // A node that is down gets the settings when it is started, or promoted. Another program may have its port.
-  const down =
-    cluster.target === 'remote' ? [] : (await observeNodes(cluster)).flatMap(({ node, state }) => (state === 'stopped' ? node.id : []));
+  // Skip stopped nodes: another program may have their ports, and they get the settings when they are started or promoted.
+  const observed = cluster.target === 'remote' ? [] : await observeNodes(cluster);
+  const down = observed.filter(({ state }) => state === 'stopped').map(({ node }) => node.id);
   await Promise.allSettled(cluster.nodes.filter(({ id }) => id !== leader.id && !down.includes(id)).map(send));
   return { answer, isKept };
 }
@@ -143,7 +144,7 @@ export async function reapplySettings(state: ClusterState, ids: readonly string[
 /** Sends these nodes the settings and the seed of the state file. */
 async function sendRecorded(state: ClusterState, ids: readonly string[], parts: readonly SettingsPart[]): Promise<void> {
   const { seed } = state.spec;
-  const settings = recorded(state);
+  const settings = recordedSettings(state);
   const client = new KvClient(accessTo(state));
   const send = async (node: NodeAddress) => {
     await sendSettings(client, node, settings, parts);
@@ -169,7 +170,7 @@ export async function settingsInForce(
 }
 
 /** Returns the settings of the state file, for nodes that are started again. */
-export function recorded({ spec, nodes, loss = {}, cut = [] }: ClusterState): Settings {
+export function recordedSettings({ spec, nodes, loss = {}, cut = [] }: ClusterState): Settings {
   const ids = nodes.map(({ id }) => id);
   const losses = Object.fromEntries(Object.entries(loss).map(([id, share]) => [id, { loss: share }]));
   const settings = withLinks(settingsWith(spec.quorum, delaysByNode(specDelays(spec), ids)), losses);

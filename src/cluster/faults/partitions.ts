@@ -9,7 +9,7 @@
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
-import { recorded } from '../admin/change-settings.ts';
+import { recordedSettings } from '../admin/change-settings.ts';
 import { accessTo, adviceFor, type Cluster, REMOTE_RESPONSE_TIMEOUT_MS, type RemoteCluster, reach } from '../inspect/cluster-ref.ts';
 import { requireRunning } from '../inspect/liveness.ts';
 import type { LifecycleOptions } from '../lifecycle/up-down-restart.ts';
@@ -124,7 +124,9 @@ async function setLinks(
 function noteCuts(paths: ClusterPaths, state: ClusterState, pairs: readonly Pair[], change: CutChange): void {
   const { cut: _, ...others } = state;
   // `kvctl partition` replaces what was cut between these nodes before.
-  const cut = [...withCuts(withCuts(recorded(state), 'open', pairs), change, pairs).cut].flatMap(([way, isCut]) => (isCut ? [way] : []));
+  const cut = [...withCuts(withCuts(recordedSettings(state), 'open', pairs), change, pairs).cut].flatMap(([way, isCut]) =>
+    isCut ? [way] : [],
+  );
   try {
     writeState(paths, cut.length === 0 ? others : { ...others, cut });
   } catch {}
@@ -151,7 +153,7 @@ function awayFrom({ name }: ClusterState, observed: readonly ObservedNode[], nam
   return away;
 }
 
-/** Returns the nodes elsewhere that do not answer. Throws `unreachable` if both nodes of a pair are among them. */
+/** Returns the nodes elsewhere that do not respond. Throws `unreachable` if both nodes of a pair are among them. */
 async function unreachedOf(
   cluster: RemoteCluster,
   affected: readonly string[],
@@ -167,7 +169,7 @@ async function unreachedOf(
   throw new KvctlError('unreachable', `${what}: ${adviceFor(unreachablePair)}`, { nodes: unreachablePair });
 }
 
-/** Returns whether the node answers. Throws other errors, for example if another node answers at its address. */
+/** Returns whether the node responds. Throws other errors, for example if another node responds at its address. */
 async function isReached(cluster: RemoteCluster, id: string): Promise<boolean> {
   try {
     await reach(cluster, id);

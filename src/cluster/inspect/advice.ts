@@ -41,7 +41,7 @@ export async function diagnoseStatus(cluster: Cluster, status: ClusterStatus, qu
 /** Returns what to type if no node leads. */
 export async function adviceOnLeader(cluster: Cluster): Promise<string> {
   const seen = await seenCluster(cluster, await clusterStatus(cluster));
-  return formatRemedies(diagnose({ ...seen, leader: null })?.ways ?? [], commandsFor(cluster));
+  return formatRemedies(diagnose({ ...seen, leader: null })?.plans ?? [], commandsFor(cluster));
 }
 
 /**
@@ -51,7 +51,7 @@ export async function adviceOnLeader(cluster: Cluster): Promise<string> {
 export async function adviceOnDamage(cluster: Cluster, changed: readonly string[]): Promise<string | null> {
   const seen = await seenCluster(cluster, await clusterStatus(cluster), changed);
   const purge = { kind: 'purge', nodes: changed.join(), isForced: false } as const;
-  const ways = seen.leader === null ? (diagnose(seen)?.ways ?? []) : [[purge]];
+  const ways = seen.leader === null ? (diagnose(seen)?.plans ?? []) : [[purge]];
   return ways.flat().some(({ kind }) => kind === 'accept') ? null : formatRemedies(ways, commandsFor(cluster));
 }
 

@@ -14,7 +14,7 @@ import { accessTo, type Cluster, failoverMsOf, REMOTE_RESPONSE_TIMEOUT_MS } from
 import { askNodes, explainMissingFailover, isReplaced, leaderOf, newestOf } from './leader-rules.ts';
 import { failuresOf, type InspectedNode, inspectNodes, refusalsOf } from './node-reports.ts';
 
-/** The document that `kvctl status` prints. Fields that only a node could tell are null if it does not answer. */
+/** The document that `kvctl status` prints. Fields that only a node could tell are null if it does not respond. */
 export interface ClusterStatus {
   readonly name: string;
   readonly target: string;
@@ -40,7 +40,7 @@ export interface NodeRow extends Pick<InspectedNode, 'url' | 'pid' | 'data_dir' 
   readonly node: string;
   readonly role: 'leader' | 'follower' | null;
   /**
-   * unreachable: it runs but does not answer. failed: it runs and answers, but takes nothing more until it is started again. elsewhere: it
+   * unreachable: it runs but does not respond. failed: it runs and responds, but takes nothing more until it is started again. elsewhere: it
    * was started by another machine that shares the state directory.
    */
   readonly state: ProcessState | 'unreachable' | 'failed';
@@ -64,29 +64,29 @@ export interface NodeRow extends Pick<InspectedNode, 'url' | 'pid' | 'data_dir' 
   readonly waiting_for: string | null;
   /** True if the node lost its data and has not been filled again; null if it does not tell. */
   readonly is_blank: boolean | null;
-  /** True if the node lost the end of its log or has an older copy of its data, and no leader has called it since. */
+  /** True if the node lost the end of its log or has an older copy of its data, and no leader has contacted it since. */
   readonly is_outdated: boolean | null;
   /** Number of rolled-back writes that may have been acknowledged, and were not listed yet. */
   readonly unseen_rollbacks: number | null;
 }
 
-/** How long a local node may take to answer, in ms, if the leader cannot reach it either. */
-const ANSWER_MS = 800;
+/** How long a local node may take to respond, in ms, if the leader cannot reach it either. */
+const QUICK_TIMEOUT_MS = 800;
 /** How long every other local node may take, in ms. On a busy machine a healthy node needs seconds. */
-const SLOW_ANSWER_MS = 5_000;
-const offNetwork = (): string => `it was taken off the network (${suggest('heal')} puts it back)`;
+const SLOW_TIMEOUT_MS = 5_000;
+const disconnectedMessage = (): string => `it was taken off the network (${suggest('heal')} puts it back)`;
 
 /** Returns the status of all nodes. Never throws because nodes are dead, paused or silent. */
 export async function clusterStatus(cluster: Cluster): Promise<ClusterStatus> {
   const inspected = await inspectNodes(cluster);
   const running = inspected.filter(({ process }) => process === 'running');
-  const client = new KvClient({ ...accessTo(cluster), timeoutMs: SLOW_ANSWER_MS });
-  const [answers, refusals] = await Promise.all([askRunning(cluster, running), refusalsOf(inspected)]);
-  const answerOf = ({ id }: InspectedNode) => answers.find(({ node }) => node === id) ?? null;
-  const said = await Promise.all(inspected.map(async (item) => ({ item, ...(await completeAnswer(client, item, answerOf(item))) })));
-  const leader = leaderOf(answers);
-  const newest = newestOf(answers);
-  const kMins = answers.flatMap(({ k_min: kMin }) => kMin ?? []);
+  const client = new KvClient({ ...accessTo(cluster), timeoutMs: SLOW_TIMEOUT_MS });
+  const [statuses, refusals] = await Promise.all([fetchStatuses(cluster, running), refusalsOf(inspected)]);
+  const statusOf = ({ id }: InspectedNode) => statuses.find(({ node }) => node === id) ?? null;
+  const reports = await Promise.all(inspected.map(async (item) => ({ item, ...(await completeReport(client, item, statusOf(item))) })));
+  const leader = leaderOf(statuses);
+  const newest = newestOf(statuses);
+  const kMins = statuses.flatMap(({ k_min: kMin }) => kMin ?? []);
   return {
     name: cluster.name,
     target: cluster.target,
@@ -96,32 +96,32 @@ export async function clusterStatus(cluster: Cluster): Promise<ClusterStatus> {
     epoch: newest?.epoch ?? null,
     write_quorum: leader?.write_quorum ?? null,
     k_min: kMins.length === 0 ? null : Math.min(...kMins),
-    failover: failoverOf(cluster, leader, answers, running),
-    nodes: said.map(({ item, answer, failure, cutFrom }) => {
-      const isOld = answer !== null && isReplaced(answer, answers);
-      const row = rowOf(item, { answer, failure: refusals.get(item.id) ?? failure, cutFrom }, leader);
-      return { ...row, is_replaced: isOld, is_outdated: answer?.is_outdated ?? null, unseen_rollbacks: answer?.unseen_rollbacks ?? null };
+    failover: failoverOf(cluster, leader, statuses, running),
+    nodes: reports.map(({ item, status, failure, cutFrom }) => {
+      const isOld = status !== null && isReplaced(status, statuses);
+      const row = rowOf(item, { status, failure: refusals.get(item.id) ?? failure, cutFrom }, leader);
+      return { ...row, is_replaced: isOld, is_outdated: status?.is_outdated ?? null, unseen_rollbacks: status?.unseen_rollbacks ?? null };
     }),
   };
 }
 
-/** Returns the status of each node that answers. A silent one is asked again for longer, unless something else shows that it is away. */
-async function askRunning(cluster: Cluster, running: readonly InspectedNode[]): Promise<NodeStatus[]> {
+/** Returns the status of each node that responds. The others are retried with a longer timeout, unless they are known to be down. */
+async function fetchStatuses(cluster: Cluster, running: readonly InspectedNode[]): Promise<NodeStatus[]> {
   if (cluster.target === 'remote') return askNodes(running, { timeoutMs: REMOTE_RESPONSE_TIMEOUT_MS, lineage: cluster.lineage });
-  const quick = await askNodes(running, { timeoutMs: ANSWER_MS });
-  const lost = leaderOf(quick)?.replicas.filter(({ is_up }) => !is_up) ?? [];
-  const slow = running.filter(({ id, isDisconnected }) => !isDisconnected && ![...quick, ...lost].some(({ node }) => node === id));
-  return slow.length === 0 ? quick : [...quick, ...(await askNodes(slow, { timeoutMs: SLOW_ANSWER_MS }))];
+  const quick = await askNodes(running, { timeoutMs: QUICK_TIMEOUT_MS });
+  const downLinks = leaderOf(quick)?.replicas.filter(({ is_up }) => !is_up) ?? [];
+  const slow = running.filter(({ id, isDisconnected }) => !isDisconnected && ![...quick, ...downLinks].some(({ node }) => node === id));
+  return slow.length === 0 ? quick : [...quick, ...(await askNodes(slow, { timeoutMs: SLOW_TIMEOUT_MS }))];
 }
 
 /** Adds the failure and the partitions of a node to its status. Only databases and the nodes of an older kvctl need more requests for them. */
-async function completeAnswer(client: KvClient, node: InspectedNode, answer: NodeStatus | null): Promise<NodeAnswers> {
-  if (answer === null) return { answer, failure: null, cutFrom: null };
-  if (answer.cut_from !== undefined) return { answer, failure: answer.failure ?? null, cutFrom: answer.cut_from };
-  // A database may be down for many reasons. Its own state tells that already.
-  const checked = traitsOf(answer.store).hasGateway ? [] : [node];
+async function completeReport(client: KvClient, node: InspectedNode, status: NodeStatus | null): Promise<NodeReport> {
+  if (status === null) return { status, failure: null, cutFrom: null };
+  if (status.cut_from !== undefined) return { status, failure: status.failure ?? null, cutFrom: status.cut_from };
+  // Databases get no health check, because the state of their process already shows a failure.
+  const checked = traitsOf(status.store).hasGateway ? [] : [node];
   const [failures, cutFrom] = await Promise.all([failuresOf(client, checked), client.network(node.url).then(cutsIn, () => null)]);
-  return { answer, failure: failures.get(node.id) ?? null, cutFrom };
+  return { status, failure: failures.get(node.id) ?? null, cutFrom };
 }
 
 function cutsIn({ nodes }: NetworkResponse): string[] {
@@ -131,7 +131,9 @@ function cutsIn({ nodes }: NetworkResponse): string[] {
 /** Returns the ids of the nodes that run, but take nothing more until they are started again. */
 export async function crashedNodes(state: ClusterState, observed: readonly ObservedNode[]): Promise<string[]> {
   const running = observed.flatMap((item) => (item.state === 'running' ? item.node : []));
-  return traitsOf(state.spec.store).hasGateway ? [] : [...(await failuresOf(new KvClient({ timeoutMs: ANSWER_MS }), running)).keys()];
+  return traitsOf(state.spec.store).hasGateway
+    ? []
+    : [...(await failuresOf(new KvClient({ timeoutMs: QUICK_TIMEOUT_MS }), running)).keys()];
 }
 
 /** One line of `kvctl ls`. */
@@ -140,7 +142,7 @@ export interface ClusterRow {
   readonly target: string;
   /**
    * degraded: some nodes do not run. elsewhere: another machine started them. copy: the files of a cluster in another directory.
-   * unreadable: the state file is broken. unknown: Docker does not answer.
+   * unreadable: the state file is broken. unknown: Docker does not respond.
    */
   readonly state: 'running' | 'degraded' | 'stopped' | 'elsewhere' | 'copy' | 'unreadable' | 'unknown';
   readonly nodes: number;
@@ -155,13 +157,15 @@ export interface ClusterRow {
 /** Returns all clusters that were started and not purged, by name. Sends no request to any node. */
 export async function listClusters(home = stateHome()): Promise<ClusterRow[]> {
   const rows = await Promise.all(readableStates(home).map(clusterRow));
-  return listNames(home).map((name) => rows.find((row) => row.name === name) ?? unreadable(name, home));
+  return listNames(home).map((name) => rows.find((row) => row.name === name) ?? unreadableRow(name, home));
 }
 
 async function clusterRow(state: ClusterState): Promise<ClusterRow> {
   const observed = await observeNodes(state).catch(() => null);
   const count = (wanted: string) => observed?.filter((item) => item.state === wanted).length ?? 0;
-  const [running, paused, all] = [count('running'), count('paused'), state.nodes.length];
+  const running = count('running');
+  const paused = count('paused');
+  const all = state.nodes.length;
   const conditionOf = (): ClusterRow['state'] => {
     if (observed === null) return 'unknown';
     if (running === all) return 'running';
@@ -182,71 +186,71 @@ async function clusterRow(state: ClusterState): Promise<ClusterRow> {
   };
 }
 
-function unreadable(name: string, home: string): ClusterRow {
+function unreadableRow(name: string, home: string): ClusterRow {
   const counts = { nodes: 0, running: 0, paused: 0, first_port: null, last_port: null };
   const state = readCopy(clusterPaths(name, home)) !== null ? 'copy' : 'unreadable';
   return { name, target: 'local', state, ...counts, store: null, created_at: null };
 }
 
-/** What one node misses while others lead or follow is said of its link already. */
+/** With an open leader, `missing_ms` is null even if one follower does not hear from it: that follower's `link` already shows it. */
 function failoverOf(
   cluster: Cluster,
   leader: NodeStatus | null,
-  answers: readonly NodeStatus[],
+  statuses: readonly NodeStatus[],
   running: readonly { readonly id: string }[],
 ): ClusterStatus['failover'] {
   const timeoutMs = failoverMsOf(cluster);
   if (timeoutMs === 0) return null;
   if (leader?.phase === 'open') return { timeout_ms: timeoutMs, missing_ms: null, waiting_for: null };
-  const missing = answers.flatMap(({ failover }) => (failover?.missing_ms == null ? [] : [failover]));
-  const longest = missing.reduce<number | null>((most, { missing_ms }) => Math.max(most ?? 0, missing_ms ?? 0), null);
+  const missing = statuses.flatMap(({ failover }) => (failover?.missing_ms == null ? [] : [failover]));
+  const longest = missing.reduce<number | null>((maxMs, { missing_ms }) => Math.max(maxMs ?? 0, missing_ms ?? 0), null);
   const seen = cluster.target === 'remote' ? null : running.map(({ id }) => id);
-  return { timeout_ms: timeoutMs, missing_ms: longest, waiting_for: explainMissingFailover(answers, seen) };
+  return { timeout_ms: timeoutMs, missing_ms: longest, waiting_for: explainMissingFailover(statuses, seen) };
 }
 
-/** What a node says of itself. What it did not answer is null. */
-interface NodeAnswers {
-  readonly answer: NodeStatus | null;
+/** What a node says of itself. What it did not report is null. */
+interface NodeReport {
+  readonly status: NodeStatus | null;
   readonly failure: string | null;
   readonly cutFrom: readonly string[] | null;
 }
 
 function rowOf(
   { id, url, process: state, pid, isDisconnected, data_dir, log }: InspectedNode,
-  { answer, failure, cutFrom }: NodeAnswers,
+  { status, failure, cutFrom }: NodeReport,
   leader: NodeStatus | null,
 ): Omit<NodeRow, 'is_replaced' | 'is_outdated' | 'unseen_rollbacks'> {
-  const isLeader = answer !== null && answer.node === leader?.node && !answer.is_outdated;
+  const isLeader = status !== null && status.node === leader?.node && !status.is_outdated;
   const link = leader?.replicas.find((replica) => replica.node === id);
   return {
     node: id,
-    role: answer?.role ?? null,
+    role: status?.role ?? null,
     url,
     pid,
-    state: stateOf(state, answer, failure),
-    phase: answer?.phase ?? null,
+    state: stateOf(state, status, failure),
+    phase: status?.phase ?? null,
     link: link?.is_up === false ? 'down' : (link?.link ?? null),
-    epoch: answer?.epoch ?? null,
-    head: answer?.head ?? null,
-    watermark: answer?.watermark ?? null,
+    epoch: status?.epoch ?? null,
+    head: status?.head ?? null,
+    watermark: status?.watermark ?? null,
     lag_records: isLeader ? 0 : (link?.lag_records ?? null),
     ...(link?.is_behind && { is_behind: true }),
     lag_ms: isLeader ? 0 : (link?.lag_ms ?? null),
     cut_from: cutFrom,
-    waiting_for: isDisconnected ? offNetwork() : (failure ?? answer?.waiting_for ?? null),
-    data_dir: data_dir ?? answer?.data_dir ?? null,
+    waiting_for: isDisconnected ? disconnectedMessage() : (failure ?? status?.waiting_for ?? null),
+    data_dir: data_dir ?? status?.data_dir ?? null,
     log,
-    is_blank: answer?.is_blank ?? null,
+    is_blank: status?.is_blank ?? null,
   };
 }
 
-function stateOf(state: ProcessState, answer: NodeStatus | null, failure: string | null): NodeRow['state'] {
+function stateOf(state: ProcessState, status: NodeStatus | null, failure: string | null): NodeRow['state'] {
   if (state !== 'running') return state;
-  if (answer === null) return 'unreachable';
+  if (status === null) return 'unreachable';
   return failure === null ? state : 'failed';
 }
 
-/** Returns the condition of a node, and says the same as the dashboard. */
+/** Returns the condition of a node by the same rules as the dashboard. */
 export function conditionOfRow({ state, link }: NodeRow): NodeCondition {
   return conditionOf({
     process: state === 'paused' || state === 'stopped' ? state : 'running',

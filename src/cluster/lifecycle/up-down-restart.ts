@@ -88,7 +88,7 @@ export interface UpOutcome {
 export const DEFAULT_WAIT_MS = 30_000;
 /** How long nodes that are told to end may take to answer the requests they have accepted, in ms. */
 const DOWN_GRACE_MS = 10_000;
-/** The same for a cluster that never became ready and so has no client requests to answer, in ms. */
+/** The same for a cluster that never became ready and so has no client requests to finish, in ms. */
 const ABORT_GRACE_MS = 1_000;
 /** How long the ports of an ended process may stay in use, in ms. Linux frees them at once; other systems do not promise that. */
 const PORT_RELEASE_TIMEOUT_MS = 2_000;
@@ -119,11 +119,11 @@ export async function up(spec: ClusterSpec, options: WaitOptions = {}): Promise<
       requireSame(running, isQuorumExplicit ? spec : { ...spec, quorum: running.spec.quorum });
       return reuseRunning(running, paths, options);
     }
-    const kept = await reusableState(spec, paths);
+    const reused = await reusableState(spec, paths);
     await (await driverOf(spec)).prepare(spec, options);
-    if (existing !== null) await (await driverOf(existing)).release(existing, paths, kept === null);
-    if (kept === null) discard(paths);
-    const state = await startCluster({ spec, kept, paths, isQuorumExplicit, deadlineMs }, options);
+    if (existing !== null) await (await driverOf(existing)).release(existing, paths, reused === null);
+    if (reused === null) discard(paths);
+    const state = await startCluster({ spec, reused, paths, isQuorumExplicit, deadlineMs }, options);
     return { state, isAlreadyRunning: false, stopped: [], paused: [] };
   });
 }
@@ -131,7 +131,7 @@ export async function up(spec: ClusterSpec, options: WaitOptions = {}): Promise<
 interface ClusterStart {
   readonly spec: ClusterSpec;
   /** The state of a stopped cluster whose data are used again; null for a new cluster. */
-  readonly kept: ClusterState | null;
+  readonly reused: ClusterState | null;
   readonly paths: ClusterPaths;
   readonly isQuorumExplicit: boolean;
   /** When the nodes have to be ready, by performance.now(). */
@@ -140,21 +140,21 @@ interface ClusterStart {
 
 /** Starts all nodes. If another program takes a port between its choice and the start, chooses other ports. */
 async function startCluster(request: ClusterStart, options: WaitOptions): Promise<ClusterState> {
-  const { spec, kept, paths, deadlineMs } = request;
-  const hasFixedPorts = kept !== null || spec.port !== null;
+  const { spec, reused, paths, deadlineMs } = request;
+  const hasFixedPorts = reused !== null || spec.port !== null;
   for (let attempt = 1; ; attempt += 1) {
     const skip = Math.floor(Math.random() * PORT_SPREAD * (attempt - 1));
-    const planned = await reserve(spec, kept, paths, { ...options, skip });
+    const planned = await reserve(spec, reused, paths, { ...options, skip });
     try {
       return await startAndConfigure(planned, request, options);
     } catch (error) {
       // The nodes of a cluster with data keep running, because `promote` and `restart --purge` need them for a repair.
-      if (kept !== null && kept.born_at !== null && isNotReady(error)) {
-        await waitForSurvivors({ state: loadState(spec.name, paths.home), wanted: idsOf(kept), stoppedAt: null }, deadlineMs, options);
+      if (reused !== null && reused.born_at !== null && isNotReady(error)) {
+        await waitForSurvivors({ state: loadState(spec.name, paths.home), wanted: idsOf(reused), stoppedAt: null }, deadlineMs, options);
         throw error;
       }
       options.onStep?.('stopping what was started');
-      await stopAfterFailure(paths, kept === null);
+      await stopAfterFailure(paths, reused === null);
       const isPortTaken = error instanceof KvctlError && error.code === 'port_taken';
       if (!isPortTaken || hasFixedPorts || attempt === PORT_ATTEMPTS) throw error;
       options.onStep?.('others took the ports that were chosen: choosing again');
@@ -163,11 +163,11 @@ async function startCluster(request: ClusterStart, options: WaitOptions): Promis
 }
 
 async function startAndConfigure(planned: ClusterState, request: ClusterStart, options: WaitOptions): Promise<ClusterState> {
-  const { kept, paths, isQuorumExplicit } = request;
+  const { reused, paths, isQuorumExplicit } = request;
   const started = await start(planned, idsOf(planned), paths, options);
   const leader = await untilReady(started, options);
   await pushSettings(started.state, idsOf(started.state), leader);
-  if (kept === null) return recordReady(started.state, leader, paths);
+  if (reused === null) return recordReady(started.state, leader, paths);
   // Nodes with data have stored a quorum, which takes precedence over their environment.
   if (isQuorumExplicit) await pushQuorum(started.state, leader);
   return recordReady(await withQuorumInForce(started.state), leader, paths);
@@ -214,7 +214,7 @@ export interface DownOutcome {
  */
 export async function down(name: string, options: LifecycleOptions & { purge?: boolean } = {}): Promise<DownOutcome> {
   const paths = clusterPaths(name, options.home);
-  // To another user the directory would seem not to be there.
+  // Check this first: to another user, the directory would seem not to exist.
   requirePrivateHome(paths.home);
   const isPurged = options.purge === true && existsSync(paths.directory);
   if (!existsSync(paths.directory)) return { ended: [], isPurged, store: null };
@@ -222,7 +222,7 @@ export async function down(name: string, options: LifecycleOptions & { purge?: b
     const copy = isPurged ? readCopy(paths) : null;
     if (copy !== null) {
       // The processes and containers that its state file names are those of the original.
-      remove(paths);
+      removeClusterDirectory(paths);
       return { ended: [], isPurged, store: copy.state.spec.store };
     }
     const state = readState(paths);
@@ -231,7 +231,7 @@ export async function down(name: string, options: LifecycleOptions & { purge?: b
     if (state !== null) await (await driverOf(state)).release(state, paths, isPurged);
     // Without the state file, the nodes were found in its backup copy. An older kvctl may have started others without updating that.
     if (!hasStateFile) requireNoOrphans(paths, { purge: isPurged, isRecorded: state !== null });
-    if (isPurged) remove(paths);
+    if (isPurged) removeClusterDirectory(paths);
     else if (state !== null) recordStop(state, paths);
     return { ended, isPurged, store: state?.spec.store ?? null };
   });
@@ -267,7 +267,7 @@ export interface RestartOptions extends WaitOptions {
    * other node has.
    */
   readonly force?: boolean;
-  /** Is told what `force` gives up, before that happens. */
+  /** Called with a warning about the data that `force` loses, before that happens. */
   readonly onLoss?: (warning: string) => void;
 }
 
@@ -379,7 +379,7 @@ async function start(planned: ClusterState, wanted: readonly string[], paths: Cl
   const nodes = plan.nodes
     .filter(({ id }) => wanted.includes(id))
     .map((node) => ({ ...node, environment: { ...node.environment, ...environment[node.id] } }));
-  await requireFreePorts(listeningPorts(planned, nodes), 0, adviceOnPort(planned));
+  await requireFreePorts(listeningPorts(planned, nodes), 0, portHint(planned));
   onStep?.(`starting ${wanted.join(', ') || 'the process in front of the database'}`);
   const onStarted = (id: string, identity: ProcessIdentity) => {
     state = withProcess(state, id, identity);
@@ -390,7 +390,7 @@ async function start(planned: ClusterState, wanted: readonly string[], paths: Cl
   return { state, wanted, started, stoppedAt };
 }
 
-/** Starts the gateway of a database whose nodes run, and returns as `wanted` those that are reached by it again. */
+/** Starts the gateway of a database whose nodes run, and returns those nodes as `wanted`. */
 async function startGateway(
   state: ClusterState,
   observed: readonly ObservedNode[],
@@ -478,13 +478,13 @@ async function requireFreePorts(ports: readonly number[], timeoutMs: number, adv
   if (taken !== undefined) throw portTaken(taken, advice);
 }
 
-function adviceOnPort({ name, spec }: ClusterState): string | undefined {
+function portHint({ name, spec }: ClusterState): string | undefined {
   if (traitsOf(spec.store).storesPorts) return undefined;
   return `stop that first, or move the stopped cluster with its data: ${suggest('up --port PORT', nameOption(name))}`;
 }
 
 /** Removes the cluster's directory, even if the state file is missing. Throws `node_failed` if a process still uses the data. */
-function remove({ directory, dataRoot }: ClusterPaths): void {
+function removeClusterDirectory({ directory, dataRoot }: ClusterPaths): void {
   for (const id of existsSync(dataRoot) ? readdirSync(dataRoot) : []) {
     const holder = holderOf(join(dataRoot, id));
     if (holder === null) continue;
@@ -498,8 +498,8 @@ function withoutProcesses(state: ClusterState): ClusterState {
 }
 
 /**
- * Returns the ports at which the processes that are to be started will listen. Those of a database's nodes are beside the ports of its
- * gateway, which is started with them unless it runs.
+ * Returns the ports at which the processes that are to be started will listen. A database's servers use the block of ports after
+ * the gateway's. The gateway's ports are included unless it already runs.
  */
 function listeningPorts(state: ClusterState, wanted: readonly { readonly port: number }[]): number[] {
   const { spec, nodes, gateway } = state;

@@ -2,6 +2,9 @@
  * Turns the observer's results into the lines that pages read (src/cluster/model/dashboard-protocol.ts), and keeps those of the last minute for
  * pages that open later.
  *
+ * A line is one JSON message of the stream. A mark is a labelled event on the timeline, such as "n2 paused". Under a high load,
+ * only every `stride`-th write is shown.
+ *
  * Marks are derived from changes of the cluster, not from clicks, so a `kvctl kill` in a terminal and a running scenario are
  * shown in the same way. There is no clock here: times are passed in, on the clock of this process.
  */
@@ -11,49 +14,49 @@ import type { Ms } from '../../lib/units.ts';
 import type { NetworkResponse, NodeStatus, ReplicaStatus, TraceItem, TraceResponse } from '../../store/api/api.ts';
 import { isNewer, parseVersion, type Version, ZERO } from '../../store/core/version.ts';
 import type { ClusterLine, DashboardLine, MarkLine, RefusedWrite, ShownCluster, ShownNode, ShownWrite } from './dashboard-protocol.ts';
-import { conditionOf, type NodeCondition, type Signs } from './diagnosis.ts';
+import { conditionOf, type NodeCondition, type NodeSignals } from './diagnosis.ts';
 import { toWriteTrace } from './write-trace.ts';
 
 /** One node, as far as it can be told from outside. */
-export interface NodeLook extends Pick<ShownNode, 'id' | 'isEqual' | 'candidacy'> {
+export interface NodeSnapshot extends Pick<ShownNode, 'id' | 'isEqual' | 'candidacy'> {
   readonly process: 'running' | 'paused' | 'stopped' | 'elsewhere';
-  /** True if the node has answered lately. */
+  /** True if the node has responded lately. */
   readonly isAnswering: boolean;
   /** True if its container was taken off the network. */
   readonly isDisconnected: boolean;
-  /** Up to which version the node lacks nothing, as it said itself; null if it has not said so lately. */
+  /** The version up to which the node has every write; null if it has not reported that lately. */
   readonly watermark: string | null;
   /** True if it said that it has lost its data. */
   readonly isBlank: boolean;
 }
 
 /** What the leader says of itself and its followers. */
-export interface LeaderLook extends Pick<NodeStatus, 'node' | 'epoch' | 'forced_epoch' | 'head' | 'write_quorum'> {
-  /** When it said so. If it is slow, one answer is seen several times. */
+export interface LeaderSnapshot extends Pick<NodeStatus, 'node' | 'epoch' | 'forced_epoch' | 'head' | 'write_quorum'> {
+  /** When the leader responded. If it is slow, several snapshots contain the same response. */
   readonly answeredMs: Ms;
   readonly replicas: readonly Pick<ReplicaStatus, 'node' | 'link' | 'is_up' | 'is_blank' | 'lag_records'>[];
 }
 
-export interface ClusterLook
+export interface ClusterSnapshot
   extends Pick<ShownCluster, 'name' | 'store' | 'isOwn' | 'hasProcesses' | 'failoverMs' | 'hasSuccessor' | 'rate' | 'lost'> {
   /** The node that takes writes; null if none does. */
-  readonly leader: LeaderLook | null;
+  readonly leader: LeaderSnapshot | null;
   /** The network of the leader, or of the last one that was seen; null before the first. */
   readonly network: Pick<NetworkResponse, 'nodes'> | null;
-  readonly nodes: readonly NodeLook[];
+  readonly nodes: readonly NodeSnapshot[];
 }
 
 /** For how long lines are kept. */
-const KEPT_MS: Ms = 60_000;
+const RETENTION_MS: Ms = 60_000;
 /** Most writes in the stream, per second. */
 const SHOWN_PER_SECOND = 100;
 /** After this time a write has ended for its client: the quorum timeout of a node, plus the time to detect it. */
-const ENDED_MS: Ms = 6_000;
+const WRITE_TIMEOUT_MS: Ms = 6_000;
 /** Added to the longest delay, for an ack to arrive and be noticed. */
-const ACK_MS: Ms = 500;
-/** Of the delays of the writes, the share that is waited for; a lognormal delay may be of any length. */
-const WAITED_SHARE = 0.999;
-/** How many writes a page sees at first of a cluster that ran before the dashboard did. */
+const ACK_MARGIN_MS: Ms = 500;
+/** The quantile of a delay distribution that counts as its maximum, because a lognormal delay is unbounded. */
+const MAX_DELAY_QUANTILE = 0.999;
+/** How many past writes are shown if the cluster was running before the dashboard started. */
 const FIRST_WRITES = 200;
 
 interface KeptWrite {
@@ -72,48 +75,48 @@ export class DashboardFeed {
   /** The line of the cluster that was sent last. */
   #last: ClusterLine | null = null;
   /** The leader's newest write at several times of the last second. */
-  #heads: { readonly atMs: Ms; readonly epoch: number; readonly seq: number }[] = [];
+  #headSamples: { readonly atMs: Ms; readonly epoch: number; readonly seq: number }[] = [];
   /** What to add to the clock of the leader's process to get that of this one. */
   #clock: { readonly process: string; readonly offsetMs: Ms } | null = null;
 
-  /** Returns the lines that say what has changed since the last look: the cluster itself, and a mark for each thing that was done to it. */
-  see(look: ClusterLook | null, atMs: Ms): DashboardLine[] {
-    this.#forgetBefore(atMs - KEPT_MS);
-    if (look === null) {
+  /** Returns the lines that say what has changed since the last snapshot: the new state of the cluster, and a mark for each event. */
+  observe(snapshot: ClusterSnapshot | null, atMs: Ms): DashboardLine[] {
+    this.#forgetBefore(atMs - RETENTION_MS);
+    if (snapshot === null) {
       // A recreated cluster begins with the same versions.
       this.#writes.clear();
       this.#newest = '0.0';
     }
     const before = this.#last?.cluster ?? null;
-    const cluster = look === null ? null : this.#shown(look, before?.name === look.name ? before : null);
+    const cluster = snapshot === null ? null : this.#toShownCluster(snapshot, before?.name === snapshot.name ? before : null);
     if (this.#last !== null && JSON.stringify(cluster) === JSON.stringify(before)) return [];
     const line: ClusterLine = { kind: 'cluster', atMs, cluster };
     const marks =
       before === null || cluster === null ? [] : marksBetween(before, cluster).map((mark) => ({ kind: 'mark', atMs, ...mark }) as const);
-    if (this.#last === null || outlineOf(cluster) !== outlineOf(before)) this.#clusters.push(line);
+    if (this.#last === null || stableFingerprint(cluster) !== stableFingerprint(before)) this.#clusters.push(line);
     this.#last = line;
     this.#marks.push(...marks);
     return [line, ...marks];
   }
 
   /** Returns what to ask the leader's trace for: every write that is new or may still change, but not more of them than are shown. */
-  traceQuery({ head }: Pick<LeaderLook, 'head'>, atMs: Ms): { readonly since: string; readonly stride: number } {
+  traceQuery({ head }: Pick<LeaderSnapshot, 'head'>, atMs: Ms): { readonly since: string; readonly stride: number } {
     const { stride = 1, nodes = [] } = this.#last?.cluster ?? {};
     const { epoch, seq: headSeq } = versionOf(head);
     const delays = nodes.flatMap(({ delay }) => delay ?? []);
     const running = new Set(nodes.flatMap(({ id, condition }) => (condition === 'running' ? [id] : [])));
-    const ackedMs = ACK_MS + Math.max(0, ...delays.map((delay) => quantileOf(delay, WAITED_SHARE)));
+    const ackedMs = ACK_MARGIN_MS + Math.max(0, ...delays.map((delay) => quantileOf(delay, MAX_DELAY_QUANTILE)));
     const mayChange = ({ atMs: admittedMs, ended, followers }: ShownWrite): boolean => {
       const ageMs = atMs - admittedMs;
-      if (ended === null) return ageMs < ENDED_MS;
-      // On a busy machine an ack takes longer, but it comes. That of a node that is away would keep all writes in question.
+      if (ended === null) return ageMs < WRITE_TIMEOUT_MS;
+      // On a busy machine an ack takes longer, but it comes. Acks of unavailable nodes are not awaited, or no write would ever be final.
       const isAwaited = ([id, follower]: [string, ShownWrite['followers'][string]]): boolean =>
         follower.ackedMs === null && (ageMs < ackedMs || running.has(id));
-      return ageMs < Math.max(ENDED_MS, ackedMs) && Object.entries(followers).some(isAwaited);
+      return ageMs < Math.max(WRITE_TIMEOUT_MS, ackedMs) && Object.entries(followers).some(isAwaited);
     };
     for (const { write } of this.#writes.values()) {
       // Most are too old to change, and these are looked through several times a second.
-      if (atMs - write.atMs > Math.max(ENDED_MS, ackedMs) || !mayChange(write)) continue;
+      if (atMs - write.atMs > Math.max(WRITE_TIMEOUT_MS, ackedMs) || !mayChange(write)) continue;
       const { epoch: writeEpoch, seq } = versionOf(write.version);
       if (writeEpoch === epoch) return { since: `${epoch}.${seq - 1}`, stride };
     }
@@ -121,28 +124,28 @@ export class DashboardFeed {
     return { since: isKnown ? this.#newest : `${epoch}.${Math.max(0, headSeq - FIRST_WRITES * stride)}`, stride };
   }
 
-  /** Takes over a part of the leader's trace. `process` names the process that answered, because each has a clock of its own. */
-  trace({ now_ms, items }: TraceResponse, process: string, atMs: Ms): DashboardLine[] {
-    // The answer took some time, so the true offset is at most this.
+  /** Merges a page of the leader's trace. `process` identifies the process that responded, because each has a separate clock. */
+  mergeTrace({ now_ms, items }: TraceResponse, process: string, atMs: Ms): DashboardLine[] {
+    // The response took some time, so the true offset is at most this.
     const offsetMs = Math.min(atMs - now_ms, this.#clock?.process === process ? this.#clock.offsetMs : Number.POSITIVE_INFINITY);
     this.#clock = { process, offsetMs };
     const changed: ShownWrite[] = [];
     for (const item of items) {
       const known = this.#writes.get(item.version)?.write;
-      // Of writes that were passed over none is added later, when the stride is smaller.
+      // A write that an earlier, larger stride skipped is not added afterwards.
       if (known === undefined && !isNewer(versionOf(item.version), versionOf(this.#newest))) continue;
       const write = toShownWrite(item, known?.atMs ?? item.at_ms + offsetMs);
-      if (atMs - write.atMs > KEPT_MS || (known !== undefined && JSON.stringify(known) === JSON.stringify(write))) continue;
+      if (atMs - write.atMs > RETENTION_MS || (known !== undefined && JSON.stringify(known) === JSON.stringify(write))) continue;
       this.#writes.set(item.version, { write, changedMs: atMs });
       if (known === undefined) this.#newest = item.version;
       changed.push(write);
     }
-    this.#noteHead(this.#newest, atMs);
+    this.#recordHead(this.#newest, atMs);
     return changed.length === 0 ? [] : [{ kind: 'writes', atMs, writes: changed, refused: [] }];
   }
 
-  /** Notes that the present leader does not have these writes, although they were acknowledged. */
-  lose(versions: readonly string[], atMs: Ms): DashboardLine[] {
+  /** Records that the current leader does not have these writes, although they were acknowledged. */
+  markLost(versions: readonly string[], atMs: Ms): DashboardLine[] {
     const writes = versions.flatMap((version) => {
       const kept = this.#writes.get(version);
       if (kept === undefined) return [];
@@ -153,8 +156,8 @@ export class DashboardFeed {
     return writes.length === 0 ? [] : [{ kind: 'writes', atMs, writes, refused: [] }];
   }
 
-  /** Takes over writes of the dashboard that no leader took; a part of them, if there are more than are shown. */
-  refuse(refused: readonly RefusedWrite[], atMs: Ms): DashboardLine[] {
+  /** Records writes of the dashboard that no leader accepted, up to `SHOWN_PER_SECOND`. */
+  recordRefused(refused: readonly RefusedWrite[], atMs: Ms): DashboardLine[] {
     const since = atMs - 1_000;
     const room = SHOWN_PER_SECOND - this.#refused.filter((write) => write.atMs + write.endedMs > since).length;
     const shown = refused.slice(0, Math.max(0, room));
@@ -172,31 +175,32 @@ export class DashboardFeed {
     return [{ kind: 'time', atMs }, ...lines, ...last, { kind: 'writes', atMs, writes, refused }];
   }
 
-  #shown(look: ClusterLook, before: ShownCluster | null): ShownCluster {
-    const { leader, network, ...others } = look;
+  #toShownCluster(snapshot: ClusterSnapshot, before: ShownCluster | null): ShownCluster {
+    const { leader, network, ...others } = snapshot;
     const lastLeader = leader?.node ?? before?.lastLeader ?? null;
-    if (leader === null) this.#heads = [];
-    else this.#noteHead(leader.head, leader.answeredMs);
+    if (leader === null) this.#headSamples = [];
+    else this.#recordHead(leader.head, leader.answeredMs);
     const writesPerSecond = this.#writesPerSecond();
     const stride = before?.stride ?? 1;
     const isLeaderCut = isCutFromAll(leader, network);
-    const nodes = look.nodes.map((node): ShownNode => {
+    const nodes = snapshot.nodes.map((node): ShownNode => {
       const link = node.id === lastLeader ? undefined : network?.nodes[node.id];
       const delay = link === undefined ? null : parseDistribution(link.delay);
       const replica = leader?.replicas.find((each) => each.node === node.id);
       const behind = replica === undefined ? 0 : replica.lag_records;
+      const signals = isLeaderCut
+        ? { ...signalsOf(node, undefined, undefined), isCut: node.id === leader?.node }
+        : signalsOf(node, link, replica);
       return {
         id: node.id,
-        condition: conditionOf(
-          isLeaderCut ? { ...signsOf(node, undefined, undefined), isCut: node.id === leader?.node } : signsOf(node, link, replica),
-        ),
+        condition: conditionOf(signals),
         ...((replica?.is_blank ?? node.isBlank) && { isBlank: true }),
         behind: leader === null ? null : behind,
         isEqual: node.isEqual,
         delay: delay?.ok ? delay.value : null,
         loss: link?.loss ?? 0,
         candidacy: node.candidacy,
-        lacks: leader !== null || node.watermark === null ? null : this.#lackedBy(node.id, versionOf(node.watermark)),
+        lacks: leader !== null || node.watermark === null ? null : this.#countMissingWrites(node.id, versionOf(node.watermark)),
       };
     });
     return {
@@ -212,28 +216,29 @@ export class DashboardFeed {
     };
   }
 
-  /** That no ack of a write was noted says nothing if the watermark covers it: the ack may have come late, or for many writes at once. */
-  #lackedBy(follower: string, watermark: Version): number {
+  /** Counts the acknowledged writes that a follower lacks. A missing ack is not enough, because acks can be late or cumulative. */
+  #countMissingWrites(follower: string, watermark: Version): number {
     const isLacked = ({ write }: KeptWrite): boolean =>
       write.ended === 'ok' && write.followers[follower]?.ackedMs === null && isNewer(versionOf(write.version), watermark);
     return [...this.#writes.values()].filter(isLacked).length;
   }
 
-  /** Notes how many writes the leader had taken at `atMs`. */
-  #noteHead(version: string, atMs: Ms): void {
+  /** Records a sample of the leader's newest version, from which `#writesPerSecond` is computed. */
+  #recordHead(version: string, atMs: Ms): void {
     const { epoch, seq } = versionOf(version);
-    const last = this.#heads.at(-1);
+    const last = this.#headSamples.at(-1);
     if (last !== undefined && (last.atMs >= atMs || last.epoch > epoch)) return;
-    // One from before the last second is kept, so that they reach over all of it.
-    const from = this.#heads.findLastIndex((head) => head.atMs <= atMs - 1_000);
-    const before = this.#heads.slice(Math.max(0, from)).filter((head) => head.epoch === epoch);
-    // The trace does not tell of writes that are passed over.
-    this.#heads = [...before, { atMs, epoch, seq: Math.max(seq, before.at(-1)?.seq ?? 0) }];
+    // Keep one sample that is older than a second, so that the samples span a whole second.
+    const from = this.#headSamples.findLastIndex((head) => head.atMs <= atMs - 1_000);
+    const before = this.#headSamples.slice(Math.max(0, from)).filter((head) => head.epoch === epoch);
+    // A version from the trace may be behind the previous sample, because the stride skips writes.
+    this.#headSamples = [...before, { atMs, epoch, seq: Math.max(seq, before.at(-1)?.seq ?? 0) }];
   }
 
   /** Returns null if that is not known yet. */
   #writesPerSecond(): number | null {
-    const [first, last] = [this.#heads[0], this.#heads.at(-1)];
+    const first = this.#headSamples[0];
+    const last = this.#headSamples.at(-1);
     if (first === undefined || last === undefined || first === last) return null;
     return Math.round(((last.seq - first.seq) * 1_000) / (last.atMs - first.atMs));
   }
@@ -263,45 +268,45 @@ function strideFor(writesPerSecond: number, before: number): number {
 }
 
 /** If every link of the leader is cut, the leader is the node that is cut off, and not each of its followers. */
-function isCutFromAll(leader: LeaderLook | null, network: ClusterLook['network']): boolean {
+function isCutFromAll(leader: LeaderSnapshot | null, network: ClusterSnapshot['network']): boolean {
   if (leader === null || network === null) return false;
   const links = Object.entries(network.nodes).filter(([id]) => id !== leader.node);
   return links.length > 1 && links.every(([, link]) => link.is_partitioned);
 }
 
 /** @param link the leader's link to the node; undefined for the leader itself, and if all of its links are cut */
-function signsOf(
-  { process, isDisconnected, isAnswering }: NodeLook,
+function signalsOf(
+  { process, isDisconnected, isAnswering }: NodeSnapshot,
   link: NetworkResponse['nodes'][string] | undefined,
-  replica: LeaderLook['replicas'][number] | undefined,
-): Signs {
+  replica: LeaderSnapshot['replicas'][number] | undefined,
+): NodeSignals {
   const isCut = isDisconnected || link?.is_partitioned === true || (link?.one_way ?? null) !== null;
   return { process, isCut, isAnswering, isStreaming: replica === undefined || (replica.is_up && replica.link === 'stream') };
 }
 
 /** The part of a cluster that does not change with every write. */
-function outlineOf(cluster: ShownCluster | null): string {
+function stableFingerprint(cluster: ShownCluster | null): string {
   if (cluster === null) return '';
   const nodes = cluster.nodes.map((node) => ({ ...node, behind: null, lacks: null, isEqual: null }));
   return JSON.stringify({ ...cluster, nodes, writesPerSecond: 0, stride: 0 });
 }
 
-/** What one sees of a node when it comes back from being away. */
-const RETURNS: Partial<Record<NodeCondition, string>> = { stopped: 'restarted', paused: 'resumed', 'cut off': 'connected again' };
+/** The text of the mark for a node that leaves this condition. */
+const RECOVERY_LABELS: Partial<Record<NodeCondition, string>> = { stopped: 'restarted', paused: 'resumed', 'cut off': 'connected again' };
 
 type FeedMark = Pick<MarkLine, 'text' | 'nodes'>;
 
-/** Says in a few words what was done to the cluster between two looks at it. */
+/** Returns a mark for each change between two snapshots of the cluster. */
 function marksBetween(before: ShownCluster, after: ShownCluster): FeedMark[] {
   const marks = new Map<string, string[]>();
-  // A node is cut off from the leader. Another leader sees the same cut from its own side.
-  const isCut = (what: string) => what === 'cut off' || what === RETURNS['cut off'];
-  const hasNewView = before.lastLeader !== after.lastLeader;
+  // "Cut off" is relative to the leader. After a change of leader, the same partition affects other nodes, which is not an event.
+  const isCut = (what: string) => what === 'cut off' || what === RECOVERY_LABELS['cut off'];
+  const hasLeaderChanged = before.lastLeader !== after.lastLeader;
   for (const node of after.nodes) {
     const was = before.nodes.find(({ id }) => id === node.id)?.condition ?? node.condition;
     if (was === node.condition) continue;
-    const what = node.condition in RETURNS ? node.condition : RETURNS[was];
-    if (what !== undefined && !(hasNewView && isCut(what))) marks.set(what, [...(marks.get(what) ?? []), node.id]);
+    const what = node.condition in RECOVERY_LABELS ? node.condition : RECOVERY_LABELS[was];
+    if (what !== undefined && !(hasLeaderChanged && isCut(what))) marks.set(what, [...(marks.get(what) ?? []), node.id]);
   }
   const done: FeedMark[] = [...marks].map(([what, nodes]) => ({ text: `${nodes.join(', ')} ${what}`, nodes }));
   // Only a leader tells the quorum and the delays, so before the first one there is nothing that could have changed.
@@ -313,7 +318,7 @@ function marksBetween(before: ShownCluster, after: ShownCluster): FeedMark[] {
   return done;
 }
 
-/** Not of a new leader: it delays other nodes than the one before. */
+/** Returns marks for changed delays. Not called after a change of leader, which changes the set of followers that have a delay. */
 function delayMarks(before: ShownCluster, after: ShownCluster): FeedMark[] {
   const textOf = (delay: Distribution | null): string => (delay === null ? '' : formatDistribution(delay));
   const followers = after.nodes.filter(({ delay }) => delay !== null);

@@ -13,30 +13,30 @@ import { formatAction } from './action-text.ts';
 /**
  * `cut off`: no message passes between the node and the leader, or only in one direction.
  * `catching up`: it was away, or is new, and gets what it missed.
- * `unreachable`: its process runs, or runs elsewhere, and does not answer.
+ * `unreachable`: its process runs, or runs elsewhere, and does not respond.
  */
 export type NodeCondition = 'running' | 'catching up' | 'cut off' | 'paused' | 'stopped' | 'unreachable';
 
 /** What is known of a node, from outside and by its leader. */
-export interface Signs {
+export interface NodeSignals {
   readonly process: 'running' | 'paused' | 'stopped' | 'elsewhere';
   /** True if no message passes between the node and the leader, or only in one direction. */
   readonly isCut: boolean;
-  /** True if it answers, or if the leader says so: only the leader has to reach it. */
+  /** True if it responds, or if the leader says so: only the leader has to reach it. */
   readonly isAnswering: boolean;
   /** False if the leader still sends it what it missed. */
   readonly isStreaming: boolean;
 }
 
 /** Every part of kvctl that names the condition of a node has it from here. */
-export function conditionOf({ process, isCut, isAnswering, isStreaming }: Signs): NodeCondition {
+export function conditionOf({ process, isCut, isAnswering, isStreaming }: NodeSignals): NodeCondition {
   if (process === 'paused' || process === 'stopped') return process;
   if (isCut) return 'cut off';
   if (!isAnswering) return 'unreachable';
   return isStreaming ? 'running' : 'catching up';
 }
 
-/** What would become of a promotion of a node, as the node itself says. */
+/** The result of a dry run of promoting a node. */
 export type Candidacy =
   /** It could lead, and no acknowledged write would be lost. */
   | { readonly kind: 'safe' }
@@ -48,9 +48,9 @@ export type Candidacy =
 export interface SeenNode {
   readonly id: string;
   readonly condition: NodeCondition;
-  /** What would become of a promotion of the node; null while there is a leader, and if the node has not reported it yet. */
+  /** Null while there is a leader, and if the node has not reported it yet. */
   readonly candidacy: Candidacy | null;
-  /** True for a node that lost its data and has not been filled again. It cannot store a write yet, and counts for no majority. */
+  /** True for a node that lost its data and has not been refilled by a leader. It cannot store a write yet, and counts for no majority. */
   readonly isBlank?: boolean;
   /** True for a node that lost the end of its log. It counts for no majority, but can be forced to lead. */
   readonly isOutdated?: boolean;
@@ -79,14 +79,14 @@ export interface SeenCluster {
   readonly hasSuccessor?: boolean;
 }
 
-/** What to do: an action, or something else. */
+/** One step that is recommended to the operator. `nodes` is a comma-separated list of ids. */
 export type Remedy =
-  | Return
+  | Recovery
   | Extract<Action, { readonly kind: 'quorum' }>
   | (Extract<Action, { readonly kind: 'promote' }> & { readonly isLastLeader?: true })
   /** The nodes choose a leader by themselves. */
   | { readonly kind: 'wait' }
-  /** No node has data any more. */
+  /** Recreate the cluster, because no node has data any more. */
   | { readonly kind: 'renew' }
   /** The leader opens a new epoch by force, so that nodes without data need not wait for others. */
   | { readonly kind: 'refill'; readonly nodes: string }
@@ -94,10 +94,10 @@ export type Remedy =
   | { readonly kind: 'purge'; readonly nodes: string; readonly isForced: boolean }
   /** The nodes go on with their damaged data. */
   | { readonly kind: 'accept'; readonly nodes: string }
-  /** No node has said that it could lead; asked with more time, it says why not. */
+  /** No node has reported that it could lead. A dry run of a promotion, which has a longer timeout, shows why. */
   | { readonly kind: 'ask'; readonly nodes: string };
 /** What makes nodes available again. */
-export type Return =
+export type Recovery =
   | { readonly kind: 'restart' | 'resume'; readonly nodes: string }
   | { readonly kind: 'heal'; readonly groups: readonly [string] };
 
@@ -105,142 +105,147 @@ export interface Diagnosis {
   /** `too few`: a node leads, but fewer followers than the quorum can have a write. */
   readonly kind: 'too few' | 'no leader';
   /** How many nodes can have a write: followers if one leads, else all. */
-  readonly there: number;
-  /** The last leader, if its process runs and does not answer: perhaps it is only slow. */
-  readonly silent: string | null;
-  /** Each of them helps. One that needs several steps has them all. */
-  readonly ways: readonly (readonly Remedy[])[];
+  readonly available: number;
+  /** The last leader, if its process runs and does not respond: perhaps it is only slow. */
+  readonly unresponsiveLeader: string | null;
+  /** Alternative plans. Each is a sequence of steps that is enough by itself. */
+  readonly plans: readonly (readonly Remedy[])[];
 }
 
 /** Whether the node can store writes now, so that a quorum may count on it. */
-export function isThere({ condition }: Pick<SeenNode, 'condition'>): boolean {
+export function isAvailable({ condition }: Pick<SeenNode, 'condition'>): boolean {
   return condition === 'running' || condition === 'catching up';
 }
 
 /** Returns the followers that can store what the leader sends now. A leader that is cut off reaches none. */
-export function reachedFrom<Node extends Pick<SeenNode, 'id' | 'condition' | 'isBlank'>>(cluster: {
+export function reachableFollowers<Node extends Pick<SeenNode, 'id' | 'condition' | 'isBlank'>>(cluster: {
   readonly nodes: readonly Node[];
   readonly leader: string | null;
 }): readonly Node[] {
   const { nodes, leader } = cluster;
   if (nodes.some(({ id, condition }) => id === leader && condition === 'cut off')) return [];
-  const isFilling = canBeFilled(nodes);
-  return nodes.filter((node) => node.id !== leader && isThere(node) && (isFilling || !node.isBlank));
+  const canRefill = canRefillBlankNodes(nodes);
+  return nodes.filter((node) => node.id !== leader && isAvailable(node) && (canRefill || !node.isBlank));
 }
 
 /**
- * Returns true if nodes without data can be filled again. They first ask for their old promises: a majority of the other nodes
- * that has data, or else all other nodes. See docs/protocol.md, "Followers that were down".
+ * Returns true if nodes without data can be filled again. They must first recover the epochs that they promised, from a
+ * majority of the other nodes that has data, or else from all other nodes. See docs/protocol.md, "Followers that were down".
  */
-function canBeFilled(nodes: readonly Holding[]): boolean {
-  return nodes.every(isThere) || holdersAmong(nodes).length >= majorityOf(nodes.length - 1);
+function canRefillBlankNodes(nodes: readonly DataState[]): boolean {
+  return nodes.every(isAvailable) || intactNodes(nodes).length >= majorityOf(nodes.length - 1);
 }
 
-type Holding = Pick<SeenNode, 'condition' | 'isBlank' | 'isOutdated'>;
+type DataState = Pick<SeenNode, 'condition' | 'isBlank' | 'isOutdated'>;
 
-/** Returns the nodes that are there and have all their data. */
-function holdersAmong<Node extends Holding>(nodes: readonly Node[]): readonly Node[] {
-  return nodes.filter((node) => isThere(node) && !node.isBlank && !node.isOutdated);
+/** Returns the nodes that are available and have all their data. */
+function intactNodes<Node extends DataState>(nodes: readonly Node[]): readonly Node[] {
+  return nodes.filter((node) => isAvailable(node) && !node.isBlank && !node.isOutdated);
 }
 
 /** Returns null if the cluster can take writes. */
 export function diagnose(cluster: SeenCluster): Diagnosis | null {
   const { leader, nodes, quorum, store } = cluster;
-  if (leader === null) return withLastLeader(noLeader(cluster), cluster.lastLeader);
+  if (leader === null) return markLastLeader(diagnoseNoLeader(cluster), cluster.lastLeader);
   const followers = nodes.filter(({ id }) => id !== leader);
-  const there = reachedFrom(cluster).length;
-  if (quorum <= there) return null;
-  const cut = nodes.find(({ id, condition }) => id === leader && condition === 'cut off');
-  if (cut !== undefined) return { kind: 'too few', there, silent: null, ways: [bringBack([cut])] };
-  const away = followers.filter((node) => !isThere(node)).sort((a, b) => Number(isDamaged(a)) - Number(isDamaged(b)));
+  const available = reachableFollowers(cluster).length;
+  if (quorum <= available) return null;
+  const cutOffLeader = nodes.find(({ id, condition }) => id === leader && condition === 'cut off');
+  if (cutOffLeader !== undefined) return { kind: 'too few', available, unresponsiveLeader: null, plans: [bringBack([cutOffLeader])] };
+  // Undamaged nodes come first, because they are cheaper to bring back.
+  const unavailable = followers.filter((node) => !isAvailable(node)).sort((a, b) => Number(isDamaged(a)) - Number(isDamaged(b)));
   // Blank followers wait until all other nodes are back, unless an operator decides that those never will.
-  const areWaiting = followers.some((node) => node.isBlank && isThere(node)) && !canBeFilled(nodes);
+  const areBlanksBlocked = followers.some((node) => node.isBlank && isAvailable(node)) && !canRefillBlankNodes(nodes);
   // Nodes that kept their data in memory come back without them, and are filled under the same condition.
-  const needsAll = areWaiting || (store === 'memory' && !canBeFilled(nodes));
-  const needed = needsAll ? away : away.slice(0, quorum - there);
-  const back = [...bringBack(needed.filter((node) => !isDamaged(node))), ...(needed.some(isDamaged) ? purge(nodes, true) : [])];
-  const refill: readonly Remedy[] = areWaiting ? [{ kind: 'refill', nodes: leader }] : [];
-  const ways = [back, refill, areWaiting ? [] : lower(cluster, there)];
-  return { kind: 'too few', there, silent: null, ways: ways.filter((way) => way.length > 0) };
+  const needsAll = areBlanksBlocked || (store === 'memory' && !canRefillBlankNodes(nodes));
+  const needed = needsAll ? unavailable : unavailable.slice(0, quorum - available);
+  const recoverySteps: Remedy[] = bringBack(needed.filter((node) => !isDamaged(node)));
+  if (needed.some(isDamaged)) recoverySteps.push(...purgeSteps(nodes, true));
+  const refill: readonly Remedy[] = areBlanksBlocked ? [{ kind: 'refill', nodes: leader }] : [];
+  const plans = [recoverySteps, refill, areBlanksBlocked ? [] : lowerQuorumSteps(cluster, available)];
+  return { kind: 'too few', available, unresponsiveLeader: null, plans: plans.filter((plan) => plan.length > 0) };
 }
 
-function withLastLeader(diagnosis: Diagnosis, lastLeader: string | null): Diagnosis {
+function markLastLeader(diagnosis: Diagnosis, lastLeader: string | null): Diagnosis {
   const marked = (step: Remedy): Remedy => (step.kind === 'promote' && step.nodes === lastLeader ? { ...step, isLastLeader: true } : step);
-  return { ...diagnosis, ways: diagnosis.ways.map((steps) => steps.map(marked)) };
+  return { ...diagnosis, plans: diagnosis.plans.map((steps) => steps.map(marked)) };
 }
 
-function noLeader(cluster: SeenCluster): Diagnosis {
+function diagnoseNoLeader(cluster: SeenCluster): Diagnosis {
   const { nodes, lastLeader, quorum, store, hasSuccessor = false } = cluster;
-  const there = holdersAmong(nodes).length;
-  if (hasSuccessor && there >= majorityOf(nodes.length)) return { kind: 'no leader', there, silent: null, ways: [[{ kind: 'wait' }]] };
-  if (nodes.some(isDamaged)) return { kind: 'no leader', there, silent: null, ways: waysPastDamage(cluster) };
-  const away = nodes.filter((node) => !isThere(node));
-  const last = away.find(({ id }) => id === lastLeader);
-  const silent = last?.condition === 'unreachable' ? last.id : null;
+  const available = intactNodes(nodes).length;
+  if (hasSuccessor && available >= majorityOf(nodes.length))
+    return { kind: 'no leader', available, unresponsiveLeader: null, plans: [[{ kind: 'wait' }]] };
+  if (nodes.some(isDamaged)) return { kind: 'no leader', available, unresponsiveLeader: null, plans: plansForDamage(cluster) };
+  const unavailable = nodes.filter((node) => !isAvailable(node));
+  const last = unavailable.find(({ id }) => id === lastLeader);
+  const unresponsiveLeader = last?.condition === 'unreachable' ? last.id : null;
   // A leader that kept its data in memory starts empty, and must not lead those that have some.
-  const isEmptied = store === 'memory' && last?.condition === 'stopped' && away.length < nodes.length;
-  const others = away.filter((node) => node !== last);
-  // The last leader needs a majority of the nodes, too.
+  const isEmptied = store === 'memory' && last?.condition === 'stopped' && unavailable.length < nodes.length;
+  const others = unavailable.filter((node) => node !== last);
+  // Unless the store can promote any node by itself, every leader needs the votes of a majority, even the last one.
   const { successor } = traitsOf(store);
-  const hasVotes = successor !== 'any';
-  const missing = hasVotes ? Math.max(0, majorityOf(nodes.length) - there) : 0;
+  const needsVotes = successor !== 'any';
+  const missingVotes = needsVotes ? Math.max(0, majorityOf(nodes.length) - available) : 0;
   // The next leader takes writes only if enough followers can store them.
-  const absent = Math.max(missing, Math.min(quorum + 1 - there, away.length));
-  if (successor === 'elected')
-    return { kind: 'no leader', there, silent, ways: [missing === 0 ? [{ kind: 'wait' }] : bringBack(away.slice(0, missing))] };
+  const neededNodes = Math.max(missingVotes, Math.min(quorum + 1 - available, unavailable.length));
+  if (successor === 'elected') {
+    const steps: readonly Remedy[] = missingVotes === 0 ? [{ kind: 'wait' }] : bringBack(unavailable.slice(0, missingVotes));
+    return { kind: 'no leader', available, unresponsiveLeader, plans: [steps] };
+  }
   // Nodes that kept their data in memory come back without them.
-  const returning = away.filter(({ condition }) => store !== 'memory' || condition !== 'stopped');
-  if (hasVotes && there + returning.length < majorityOf(nodes.length))
-    return { kind: 'no leader', there, silent, ways: [refillFrom(nodes, returning, quorum)] };
-  const next = missing > 0 ? [] : promotion(nodes);
-  const byPromotion = [...bringBack(others.slice(0, absent)), ...next];
+  const returning = unavailable.filter(({ condition }) => store !== 'memory' || condition !== 'stopped');
+  if (needsVotes && available + returning.length < majorityOf(nodes.length))
+    return { kind: 'no leader', available, unresponsiveLeader, plans: [forcedRefillSteps(nodes, returning, quorum)] };
+  const promotionSteps = missingVotes > 0 ? [] : recommendPromotion(nodes);
+  const byPromotion = [...bringBack(others.slice(0, neededNodes)), ...promotionSteps];
   // A leader that lost its data must not lead the others again.
   if (last === undefined || isEmptied) {
-    const mayBecomeSafe = next.some((step) => step.kind === 'promote' && step.isForced) && returning.length > 0;
-    return { kind: 'no leader', there, silent, ways: mayBecomeSafe ? [bringBack(returning), byPromotion] : [byPromotion] };
+    const mayBecomeSafe = promotionSteps.some((step) => step.kind === 'promote' && step.isForced) && returning.length > 0;
+    return { kind: 'no leader', available, unresponsiveLeader, plans: mayBecomeSafe ? [bringBack(returning), byPromotion] : [byPromotion] };
   }
-  const byReturn = bringBack([last, ...others].slice(0, Math.max(1, absent)));
-  return { kind: 'no leader', there, silent, ways: next.length === 0 ? [byReturn] : [byReturn, byPromotion] };
+  const byReturn = bringBack([last, ...others].slice(0, Math.max(1, neededNodes)));
+  return { kind: 'no leader', available, unresponsiveLeader, plans: promotionSteps.length === 0 ? [byReturn] : [byReturn, byPromotion] };
 }
 
 function isDamaged({ damage }: SeenNode): boolean {
   return damage !== undefined;
 }
 
-/** Returns what helps if there is no leader, and some nodes cannot start. A way that may lose data is named only if no other exists. */
-function waysPastDamage({ nodes, lastLeader, quorum, kMin = quorum }: SeenCluster): Diagnosis['ways'] {
+/** Returns the plans for a cluster that has no leader and damaged nodes. One that may lose data is offered only if no other exists. */
+function plansForDamage({ nodes, lastLeader, quorum, kMin = quorum }: SeenCluster): Diagnosis['plans'] {
   const damaged = nodes.filter(isDamaged);
   const safe = nodes.find(({ candidacy }) => candidacy?.kind === 'safe');
-  if (safe !== undefined) return [[{ kind: 'promote', nodes: safe.id, isForced: false }, ...purge(nodes, true)]];
-  const absent = nodes.filter((node) => !isThere(node) && !isDamaged(node));
+  if (safe !== undefined) return [[{ kind: 'promote', nodes: safe.id, isForced: false }, ...purgeSteps(nodes, true)]];
+  const absent = nodes.filter((node) => !isAvailable(node) && !isDamaged(node));
   if (absent.length > 0) return [bringBack(absent)];
-  const holders = holdersAmong(nodes);
-  const next = holders.find(({ id }) => id === lastLeader) ?? holders[0];
-  const refill: readonly Remedy[] = next === undefined ? [] : [...purge(nodes, false), { kind: 'refill', nodes: next.id }];
+  const candidates = intactNodes(nodes);
+  const next = candidates.find(({ id }) => id === lastLeader) ?? candidates[0];
+  const refill: readonly Remedy[] = next === undefined ? [] : [...purgeSteps(nodes, false), { kind: 'refill', nodes: next.id }];
   // An acknowledged write is on its leader and on at least kMin followers.
-  const hasEveryWrite = next !== undefined && (next.id === lastLeader || nodes.length - holders.length <= kMin);
+  const hasEveryWrite = next !== undefined && (next.id === lastLeader || nodes.length - candidates.length <= kMin);
   if (hasEveryWrite && !damaged.some(({ damage }) => damage?.isAhead)) return [refill];
   const acceptable = damaged.filter(({ damage }) => damage?.isAcceptable).map(({ id }) => id);
   const accept: readonly Remedy[] = acceptable.length === 0 ? [] : [{ kind: 'accept', nodes: acceptable.join() }];
-  return [accept, refill].filter((way) => way.length > 0);
+  return [accept, refill].filter((plan) => plan.length > 0);
 }
 
-/** Without force, `restart --purge` needs a leader, and a majority that keeps its data; see ../holders.ts. */
-function purge(nodes: readonly SeenNode[], hasLeader: boolean): readonly Remedy[] {
+/** Without force, `restart --purge` needs a leader, and a majority that keeps its data; see inspect/data-loss-check.ts. */
+function purgeSteps(nodes: readonly SeenNode[], hasLeader: boolean): readonly Remedy[] {
   const kept = nodes.filter((node) => !isDamaged(node) && !node.isBlank).length;
   const isForced = !hasLeader || (kept < majorityOf(nodes.length) && nodes.length > 2);
   return [{ kind: 'purge', nodes: nodes.flatMap((node) => (isDamaged(node) ? node.id : [])).join(), isForced }];
 }
 
-/** Too few nodes have data to elect a leader. One of them has to be forced, as soon as a majority is there to be filled from it. */
-function refillFrom(nodes: readonly SeenNode[], returning: readonly SeenNode[], quorum: number): readonly Remedy[] {
-  const holders = [...outdatedFirst(nodes).filter((node) => isThere(node) && !node.isBlank), ...returning];
-  const next = holders.find(({ candidacy }) => candidacy?.kind === 'unsafe') ?? holders[0];
+/** Too few nodes have data to elect a leader. One of them has to be forced, as soon as a majority runs and can be refilled from it. */
+function forcedRefillSteps(nodes: readonly SeenNode[], returning: readonly SeenNode[], quorum: number): readonly Remedy[] {
+  const candidates = [...outdatedFirst(nodes).filter((node) => isAvailable(node) && !node.isBlank), ...returning];
+  const next = candidates.find(({ candidacy }) => candidacy?.kind === 'unsafe') ?? candidates[0];
   if (next === undefined) return [{ kind: 'renew' }];
-  const away = nodes.filter((node) => !isThere(node) && node !== next);
-  const missing = Math.max(majorityOf(nodes.length), quorum + 1) - nodes.filter((node) => isThere(node) || node === next).length;
-  const back = bringBack([...(isThere(next) ? [] : [next]), ...away.slice(0, Math.max(0, missing))]);
-  return [...back, { kind: 'promote', nodes: next.id, isForced: true }];
+  const unavailable = nodes.filter((node) => !isAvailable(node) && node !== next);
+  const missing = Math.max(majorityOf(nodes.length), quorum + 1) - nodes.filter((node) => isAvailable(node) || node === next).length;
+  const recoverySteps = bringBack([...(isAvailable(next) ? [] : [next]), ...unavailable.slice(0, Math.max(0, missing))]);
+  return [...recoverySteps, { kind: 'promote', nodes: next.id, isForced: true }];
 }
 
 /** The rows of an outdated node are certainly kept only if it is the one that is forced to lead. */
@@ -248,30 +253,30 @@ function outdatedFirst(nodes: readonly SeenNode[]): readonly SeenNode[] {
   return [...nodes.filter(({ isOutdated }) => isOutdated), ...nodes.filter(({ isOutdated }) => !isOutdated)];
 }
 
-/** The node that loses nothing, else one that would have to be forced, else the question who could lead. */
-function promotion(nodes: readonly SeenNode[]): readonly Remedy[] {
-  const those = (kind: Candidacy['kind']) => outdatedFirst(nodes).find(({ candidacy }) => candidacy?.kind === kind);
-  const next = those('safe') ?? those('unsafe');
+/** Recommends a safe promotion if there is one, else a forced one, else a dry run that shows why no node can lead. */
+function recommendPromotion(nodes: readonly SeenNode[]): readonly Remedy[] {
+  const select = (kind: Candidacy['kind']) => outdatedFirst(nodes).find(({ candidacy }) => candidacy?.kind === kind);
+  const next = select('safe') ?? select('unsafe');
   if (next !== undefined) return [{ kind: 'promote', nodes: next.id, isForced: next.candidacy?.kind === 'unsafe' }];
-  const [first] = nodes.filter(isThere);
+  const [first] = nodes.filter(isAvailable);
   return first === undefined ? [] : [{ kind: 'ask', nodes: first.id }];
 }
 
 /** Where a majority decides who leads, a lower quorum is in force once a majority has stored it. */
-function lower({ nodes, store }: SeenCluster, there: number): readonly Remedy[] {
+function lowerQuorumSteps({ nodes, store }: SeenCluster, available: number): readonly Remedy[] {
   const { onlyQuorum, successor } = traitsOf(store);
-  const isPossible = onlyQuorum === null && (successor === 'any' || there + 1 >= majorityOf(nodes.length));
-  return isPossible ? [{ kind: 'quorum', quorum: there }] : [];
+  const isPossible = onlyQuorum === null && (successor === 'any' || available + 1 >= majorityOf(nodes.length));
+  return isPossible ? [{ kind: 'quorum', quorum: available }] : [];
 }
 
-/** Returns a step for each kind of absence. */
-export function bringBack(away: readonly Pick<SeenNode, 'id' | 'condition'>[]): Return[] {
-  const those = (...conditions: readonly NodeCondition[]) =>
-    away.flatMap(({ id, condition }) => (conditions.includes(condition) ? id : [])).join();
-  const steps: readonly Return[] = [
-    { kind: 'resume', nodes: those('paused') },
-    { kind: 'restart', nodes: those('stopped', 'unreachable') },
-    { kind: 'heal', groups: [those('cut off')] },
+/** Returns the steps that make these nodes available: resume, restart or heal, depending on their conditions. */
+export function bringBack(unavailable: readonly Pick<SeenNode, 'id' | 'condition'>[]): Recovery[] {
+  const select = (...conditions: readonly NodeCondition[]) =>
+    unavailable.flatMap(({ id, condition }) => (conditions.includes(condition) ? id : [])).join();
+  const steps: readonly Recovery[] = [
+    { kind: 'resume', nodes: select('paused') },
+    { kind: 'restart', nodes: select('stopped', 'unreachable') },
+    { kind: 'heal', groups: [select('cut off')] },
   ];
   return steps.filter((step) => nodesOf(step) !== '');
 }
@@ -290,20 +295,21 @@ export interface CommandsFor {
   readonly hasProcesses: boolean;
 }
 
-/** Puts it into words for a terminal. */
+/** Returns the diagnosis as text for a terminal. */
 export function formatDiagnosis(
   { quorum }: Pick<SeenCluster, 'quorum'>,
-  { kind, there, silent, ways }: Diagnosis,
+  { kind, available, unresponsiveLeader, plans }: Diagnosis,
   target: CommandsFor,
 ): DiagnosisText {
   const followers = quorum === 1 ? '1 follower' : `${quorum} followers`;
-  const why = kind === 'no leader' ? 'there is no leader' : `${followers} must store it, and ${there === 0 ? 'none' : `only ${there}`} can`;
-  const finding = silent === null ? `every write fails: ${why}` : `the last leader, ${silent}, does not respond`;
-  return { finding, advice: formatRemedies(ways, target) };
+  const why =
+    kind === 'no leader' ? 'there is no leader' : `${followers} must store it, and ${available === 0 ? 'none' : `only ${available}`} can`;
+  const finding = unresponsiveLeader === null ? `every write fails: ${why}` : `the last leader, ${unresponsiveLeader}, does not respond`;
+  return { finding, advice: formatRemedies(plans, target) };
 }
 
-export function formatRemedies(ways: Diagnosis['ways'], target: CommandsFor): string {
-  return ways.map((steps) => steps.map((step) => formatRemedy(step, target)).join(' and ')).join(', or ');
+export function formatRemedies(plans: Diagnosis['plans'], target: CommandsFor): string {
+  return plans.map((steps) => steps.map((step) => formatRemedy(step, target)).join(' and ')).join(', or ');
 }
 
 export function formatRemedy(step: Remedy, { option, hasProcesses }: CommandsFor): string {

@@ -1,5 +1,5 @@
 /**
- * Compares the data of a follower with those of the leader, key by key, and tells lag from errors of replication.
+ * Compares the data of a follower with those of the leader, key by key, and distinguishes lag from errors of replication.
  *
  * The leader must be asked first, and both dumps must contain tombstones. Versions above the leader's head were then written between the
  * two dumps, and versions above the follower's watermark are still on their way to it. Every other difference is an error.
@@ -34,7 +34,7 @@ interface Positions {
 
 const MAX_KEYS = 5;
 const MAX_REASONS = 20;
-const NOTHING = { missing: 0, stale: 0, extra: 0, corrupt: 0, keys: [], reasons: [], altered: [] } as const;
+const NO_DIFFERENCES = { missing: 0, stale: 0, extra: 0, corrupt: 0, keys: [], reasons: [], altered: [] } as const;
 
 /**
  * Returns whether the headers prove that both nodes have the same data; false proves nothing. Digests can be compared only if both nodes
@@ -49,7 +49,7 @@ export function haveSameContent(leader: DumpHeader, follower: DumpHeader): boole
 
 /** Returns the row of a follower that has the same data as the leader by its digest. */
 export function sameRow(node: string, url: string, leader: DumpHeader): ParityRow {
-  return { url, node, status: 'match', ...NOTHING, compared_by: 'digest', compared_keys: leader.count };
+  return { url, node, status: 'match', ...NO_DIFFERENCES, compared_by: 'digest', compared_keys: leader.count };
 }
 
 /** A row as it is compared. `content` is the value, or a digest of it; null for a tombstone. */
@@ -63,73 +63,78 @@ export interface ComparedRow {
  * side has not sent yet. These are few if both sides send the same rows at the same pace.
  */
 export class ReplicaComparison {
-  readonly #at: Positions;
+  readonly #positions: Positions;
   readonly #follower: DumpHeader;
   readonly #leaderKeys: number;
-  readonly #ofLeader = new Map<string, ComparedRow>();
-  readonly #ofFollower = new Map<string, ComparedRow>();
+  readonly #unmatchedLeaderRows = new Map<string, ComparedRow>();
+  readonly #unmatchedFollowerRows = new Map<string, ComparedRow>();
   readonly #counts: Record<KeyDifferenceKind, number> = { missing: 0, stale: 0, extra: 0, corrupt: 0 };
-  /** The first reasons of each kind, and how many there were. */
-  readonly #late = { count: 0, reasons: [] as ParityReason[] };
-  readonly #wrong = { count: 0, reasons: [] as ParityReason[] };
+  /** The differences that are lag, and those that are errors: their number, and the first `MAX_REASONS` of them. */
+  readonly #lagging = { count: 0, reasons: [] as ParityReason[] };
+  readonly #errors = { count: 0, reasons: [] as ParityReason[] };
 
   constructor(leader: DumpHeader, follower: DumpHeader) {
     this.#follower = follower;
     this.#leaderKeys = leader.count;
-    this.#at = { leaderEpoch: leader.epoch, leaderHead: versionOf(leader.head), watermark: versionOf(follower.watermark) };
+    this.#positions = { leaderEpoch: leader.epoch, leaderHead: versionOf(leader.head), watermark: versionOf(follower.watermark) };
   }
 
-  leaderHas(key: string, row: ComparedRow): void {
-    const theirs = this.#ofFollower.get(key);
-    if (theirs === undefined) this.#ofLeader.set(key, row);
+  addLeaderRow(key: string, row: ComparedRow): void {
+    const followerRow = this.#unmatchedFollowerRows.get(key);
+    if (followerRow === undefined) this.#unmatchedLeaderRows.set(key, row);
     else {
-      this.#ofFollower.delete(key);
-      this.#compare(key, row, theirs);
+      this.#unmatchedFollowerRows.delete(key);
+      this.#compare(key, row, followerRow);
     }
   }
 
-  followerHas(key: string, row: ComparedRow): void {
-    const mine = this.#ofLeader.get(key);
-    if (mine === undefined) this.#ofFollower.set(key, row);
+  addFollowerRow(key: string, row: ComparedRow): void {
+    const leaderRow = this.#unmatchedLeaderRows.get(key);
+    if (leaderRow === undefined) this.#unmatchedFollowerRows.set(key, row);
     else {
-      this.#ofLeader.delete(key);
-      this.#compare(key, mine, row);
+      this.#unmatchedLeaderRows.delete(key);
+      this.#compare(key, leaderRow, row);
     }
   }
 
-  /** Returns the follower's row of the result, after all rows of both. `altered` are the nodes whose rows do not fit their digest. */
+  /** Returns the follower's row of the result, after all rows of both. `altered` are the nodes whose rows do not match their digest. */
   finish(url: string, altered: readonly string[]): ParityRow {
-    for (const [key, row] of this.#ofLeader) this.#compare(key, row, undefined);
-    for (const [key, row] of this.#ofFollower) this.#compare(key, undefined, row);
-    const isWrong = this.#wrong.count + altered.length > 0;
-    const lag = this.#late.count > 0 ? 'lag' : 'match';
+    for (const [key, row] of this.#unmatchedLeaderRows) this.#compare(key, row, undefined);
+    for (const [key, row] of this.#unmatchedFollowerRows) this.#compare(key, undefined, row);
+    const isWrong = this.#errors.count + altered.length > 0;
+    const lag = this.#lagging.count > 0 ? 'lag' : 'match';
     const status = isWrong ? 'mismatch' : lag;
-    const reasons = [...this.#wrong.reasons, ...this.#late.reasons].slice(0, MAX_REASONS);
+    const reasons = [...this.#errors.reasons, ...this.#lagging.reasons].slice(0, MAX_REASONS);
     const keys = reasons.slice(0, MAX_KEYS).map(({ key }) => key);
     const differences = { ...this.#counts, keys, reasons };
     const { node } = this.#follower;
     return { url, node, status, ...differences, compared_by: 'rows', altered: [...altered], compared_keys: this.#leaderKeys };
   }
 
-  #compare(key: string, mine: ComparedRow | undefined, theirs: ComparedRow | undefined): void {
-    const finding = compareKey(mine, theirs, this.#at);
+  #compare(key: string, leaderRow: ComparedRow | undefined, followerRow: ComparedRow | undefined): void {
+    const finding = compareKey(leaderRow, followerRow, this.#positions);
     if (finding === null) return;
     this.#counts[finding.difference] += 1;
-    const kind = finding.isLag ? this.#late : this.#wrong;
+    const kind = finding.isLag ? this.#lagging : this.#errors;
     kind.count += 1;
     if (kind.count > MAX_REASONS) return;
-    kind.reasons.push({ key, reason: finding.isLag ? 'lag' : FAULTS[finding.difference], leader: textOf(mine), replica: textOf(theirs) });
+    kind.reasons.push({
+      key,
+      reason: finding.isLag ? 'lag' : FAULTS[finding.difference],
+      leader: versionText(leaderRow),
+      replica: versionText(followerRow),
+    });
   }
 }
 
-/** Returns the row of a node that did not answer. */
+/** Returns the row of a node that did not respond. */
 export function unreachableRow(node: string, url: string): ParityRow {
-  return { url, node, status: 'unreachable', ...NOTHING, compared_by: null };
+  return { url, node, status: 'unreachable', ...NO_DIFFERENCES, compared_by: null };
 }
 
-/** Returns the row of a node that answers, but did not give its data. */
+/** Returns the row of a node that responds, but did not give its data. */
 export function unknownRow(node: string, url: string, why: string): ParityRow {
-  return { url, node, status: 'unknown', ...NOTHING, compared_by: null, why };
+  return { url, node, status: 'unknown', ...NO_DIFFERENCES, compared_by: null, why };
 }
 
 /** Returns the number of nodes with each status, and the sums of their missing and stale keys. */
@@ -150,35 +155,35 @@ export function parityTotals(rows: readonly ParityRow[]): ParityTotals {
   return totals;
 }
 
-function compareKey(leader: ComparedRow | undefined, follower: ComparedRow | undefined, at: Positions): KeyDifference {
-  if (leader === undefined) return follower === undefined ? null : beyond(follower.version, at);
-  if (follower === undefined) return { difference: 'missing', isLag: isUnderWay(leader.version, at) };
-  const order = compareFollower(follower.version, leader.version);
+function compareKey(leader: ComparedRow | undefined, follower: ComparedRow | undefined, positions: Positions): KeyDifference {
+  if (leader === undefined) return follower === undefined ? null : judgeNewerVersion(follower.version, positions);
+  if (follower === undefined) return { difference: 'missing', isLag: isInFlight(leader.version, positions) };
+  const order = compareDumpedVersions(follower.version, leader.version);
   if (order === 0) return follower.content === leader.content ? null : { difference: 'corrupt', isLag: false };
-  return order < 0 ? { difference: 'stale', isLag: isUnderWay(leader.version, at) } : beyond(follower.version, at);
+  return order < 0 ? { difference: 'stale', isLag: isInFlight(leader.version, positions) } : judgeNewerVersion(follower.version, positions);
 }
 
 /** Judges a version that is newer than what the leader has for the same key. */
-function beyond(version: DumpedVersion, at: Positions): KeyDifference {
-  if (version.epoch === at.leaderEpoch && !isAtMost(version, at.leaderHead)) return null;
+function judgeNewerVersion(version: DumpedVersion, positions: Positions): KeyDifference {
+  if (version.epoch === positions.leaderEpoch && !isAtMost(version, positions.leaderHead)) return null;
   // A node that is still in an older epoch has writes that it will roll back: docs/protocol.md, "Opening an epoch".
-  return { difference: 'extra', isLag: at.watermark.epoch < at.leaderEpoch };
+  return { difference: 'extra', isLag: positions.watermark.epoch < positions.leaderEpoch };
 }
 
-function isUnderWay(version: DumpedVersion, at: Positions): boolean {
-  return !isAtMost(version, at.watermark);
+function isInFlight(version: DumpedVersion, positions: Positions): boolean {
+  return !isAtMost(version, positions.watermark);
 }
 
 function isAtMost(a: DumpedVersion, b: DumpedVersion): boolean {
-  return compareFollower(a, b) <= 0;
+  return compareDumpedVersions(a, b) <= 0;
 }
 
 /** Returns a negative number, zero or a positive number if `a` is older than, the same as, or newer than `b`. */
-export function compareFollower(a: DumpedVersion, b: DumpedVersion): number {
+export function compareDumpedVersions(a: DumpedVersion, b: DumpedVersion): number {
   return a.epoch === b.epoch ? a.seq - b.seq : a.epoch - b.epoch;
 }
 
-function textOf(row: ComparedRow | undefined): string | null {
+function versionText(row: ComparedRow | undefined): string | null {
   return row === undefined ? null : `${row.version.epoch}.${row.version.seq}`;
 }
 

@@ -27,17 +27,17 @@ export interface Replicas {
 export interface SettleResult {
   /** Time from the call until all replicas were equal; null if they were not equal in time, or one of them never will be. */
   readonly settleMs: Ms | null;
-  /** The last comparison, with one row for each follower, or only one for a leader that did not answer. */
+  /** The last comparison, with one row for each follower, or only one for a leader that did not respond. */
   readonly rows: readonly ParityRow[];
 }
 
 /**
- * How long a follower may take to answer a request for its health, longer than a gateway waits for its database. A paused node accepts
- * connections but never answers, so it is asked this before its data, which may rightly take long. For those there is no limit but silence.
+ * The timeout of a follower's health check, longer than a gateway waits for its database. The check comes before the dump, because
+ * a paused node accepts connections and never responds. A dump may rightly take long, so it has only an idle timeout.
  */
-const ANSWER_MS = 3_000;
+const HEALTH_TIMEOUT_MS = 3_000;
 /** The same for the leader, which is busier. */
-const LEADER_ANSWER_MS = 5_000;
+const LEADER_HEALTH_TIMEOUT_MS = 5_000;
 /** Experiments read all rows of a cluster up to this number of keys. */
 const MAX_ROWS = 10_000;
 /** Pause between two requests for the leader's replication status; about as long as one request takes. */
@@ -46,10 +46,10 @@ const POLL_MS = 5;
 const GIVE_UP_ON_DOWN_MS = 1_000;
 
 /**
- * Compares all rows of every follower with those of the leader, and returns one row for each follower. A follower that does not answer is
- * `unreachable`. Throws if the leader cannot be read. If the leader has more than `mostRows` keys, checksums are compared instead.
+ * Compares all rows of every follower with those of the leader, and returns one row for each follower. A follower that does not respond is
+ * `unreachable`. Throws if the leader cannot be read. If the leader has more than `maxRows` keys, checksums are compared instead.
  */
-export async function compareReplicas(client: KvClient, replicas: Replicas, mostRows = Number.POSITIVE_INFINITY): Promise<ParityRow[]> {
+export async function compareReplicas(client: KvClient, replicas: Replicas, maxRows = Number.POSITIVE_INFINITY): Promise<ParityRow[]> {
   const { leader, followers } = replicas;
   const dumps: ReceivedDump[] = [];
   const openDump = async ({ url }: NodeAddress) => {
@@ -59,7 +59,7 @@ export async function compareReplicas(client: KvClient, replicas: Replicas, most
   };
   try {
     const dump = await readLeader(leader, () => openDump(leader));
-    return dump.count > mostRows ? await compareDigests(client, replicas) : await compareRows(dump, followers, openDump);
+    return dump.count > maxRows ? await compareDigests(client, replicas) : await compareRows(dump, followers, openDump);
   } finally {
     for (const { end } of dumps) end();
   }
@@ -71,33 +71,34 @@ async function compareRows(
   openDump: (node: NodeAddress) => Promise<ReceivedDump>,
 ): Promise<ParityRow[]> {
   const comparisons: ReplicaComparison[] = [];
-  /** The leader's rows so far, as long as a follower has not answered yet. */
-  let early: (readonly [key: string, row: ComparedRow])[] = [];
+  /** The leader's rows so far, buffered for followers whose dumps are not open yet. */
+  let buffered: (readonly [key: string, row: ComparedRow])[] = [];
   let awaited = followers.length;
-  const pace = new Lockstep();
-  const leaderIsRead = pace.read(dump.batches, (batch) => {
+  const lockstep = new Lockstep();
+  const leaderIsRead = lockstep.read(dump.batches, (batch) => {
     for (const { key, version, digest } of batch) {
       const row = { version, content: digest };
-      if (awaited > 0) early.push([key, row]);
-      for (const comparison of comparisons) comparison.leaderHas(key, row);
+      if (awaited > 0) buffered.push([key, row]);
+      for (const comparison of comparisons) comparison.addLeaderRow(key, row);
     }
   });
   const compare = async (follower: NodeAddress): Promise<ParityRow> => {
     const read = await readFollower(follower, dump, () => openDump(follower));
+    // A result with `status` is the final row of a follower that could not be read.
     const comparison = 'status' in read ? null : new ReplicaComparison(dump, read);
     if (comparison !== null) {
-      for (const [key, row] of early) comparison.leaderHas(key, row);
+      for (const [key, row] of buffered) comparison.addLeaderRow(key, row);
       comparisons.push(comparison);
     }
     awaited -= 1;
-    if (awaited === 0) early = [];
+    if (awaited === 0) buffered = [];
     if ('status' in read || comparison === null) return read as ParityRow;
     try {
-      await pace.read(read.batches, (batch) => {
-        for (const { key, version, digest } of batch) comparison.followerHas(key, { version, content: digest });
+      await lockstep.read(read.batches, (batch) => {
+        for (const { key, version, digest } of batch) comparison.addFollowerRow(key, { version, content: digest });
       });
     } catch (error) {
-      return unreadRow(follower, error as KvctlError);
+      return rowForReadFailure(follower, error as KvctlError);
     }
     await leaderIsRead;
     const altered = [dump, read].filter((each) => !each.isIntact()).map(({ node }) => node);
@@ -109,16 +110,17 @@ async function compareRows(
 
 /** Does the same as compareReplicas, but reads all rows only of followers whose checksum differs from the leader's. */
 export async function compareDigests(client: KvClient, { leader, followers }: Replicas): Promise<ParityRow[]> {
-  const reading = readLeader(leader, () => client.dumpHeader(leader.url));
+  const leaderHeader = readLeader(leader, () => client.dumpHeader(leader.url));
   const [, ...found] = await Promise.all([
-    reading,
+    leaderHeader,
     ...followers.map(async (follower): Promise<ParityRow | null> => {
-      const read = await readFollower(follower, reading, () => client.dumpHeader(follower.url));
+      const read = await readFollower(follower, leaderHeader, () => client.dumpHeader(follower.url));
       if ('status' in read) return read;
-      const header = await reading;
+      const header = await leaderHeader;
       return haveSameContent(header, read) ? sameRow(follower.id, follower.url, header) : null;
     }),
   ]);
+  // Null marks a follower whose digest proves nothing. Its place is filled from a full comparison, in the same order.
   const rest = followers.filter((_, i) => found[i] === null);
   const read = rest.length === 0 ? [] : await compareReplicas(client, { leader, followers: rest });
   return found.map((row) => row ?? (read.shift() as ParityRow));
@@ -126,7 +128,7 @@ export async function compareDigests(client: KvClient, { leader, followers }: Re
 
 /** Compares the replicas for an experiment. Never throws: if the leader cannot be read, there is only its row, which says so. */
 export function tryCompareReplicas(client: KvClient, replicas: Replicas): Promise<ParityRow[]> {
-  return compareReplicas(client, replicas, MAX_ROWS).catch(async (error: KvctlError) => [await unreadRow(replicas.leader, error)]);
+  return compareReplicas(client, replicas, MAX_ROWS).catch(async (error: KvctlError) => [await rowForReadFailure(replicas.leader, error)]);
 }
 
 /**
@@ -143,51 +145,51 @@ export async function waitForParity(
 ): Promise<SettleResult> {
   const startMs = performance.now();
   const unsettled = async () => ({ settleMs: null, rows: await tryCompareReplicas(client, replicas) });
-  const look = async (): Promise<SettleResult | null> => {
-    const account = await replicationState(client, replicas.leader, gone);
-    const levelMs = performance.now() - startMs;
-    if (account === 'level') {
+  const poll = async (): Promise<SettleResult | null> => {
+    const progress = await fetchReplicationState(client, replicas.leader, gone);
+    const elapsedMs = performance.now() - startMs;
+    if (progress === 'caught up') {
       const rows = await tryCompareReplicas(client, replicas);
-      if (rows.every((row) => row.status === 'match')) return { settleMs: levelMs, rows };
+      if (rows.every((row) => row.status === 'match')) return { settleMs: elapsedMs, rows };
       if (rows.some((row) => row.status === 'mismatch')) return { settleMs: null, rows };
-      // The leader reaches the unreachable ones, but this process does not. That will not change by waiting.
-      const isSeen = rows.some((row) => row.status === 'lag' || row.status === 'unknown');
+      // If the only other rows are `unreachable`, the leader reaches those nodes but this process does not. Waiting will not help.
+      const mayStillConverge = rows.some((row) => row.status === 'lag' || row.status === 'unknown');
       const isExplained = rows.every((row) => row.status === 'match' || gone.has(row.node));
-      if (!isSeen && (isExplained || levelMs > GIVE_UP_ON_DOWN_MS)) return { settleMs: null, rows };
+      if (!mayStillConverge && (isExplained || elapsedMs > GIVE_UP_ON_DOWN_MS)) return { settleMs: null, rows };
     }
-    const isHopeless = account === 'gone' || (account === 'down' && levelMs > GIVE_UP_ON_DOWN_MS);
+    const isHopeless = progress === 'gone' || (progress === 'down' && elapsedMs > GIVE_UP_ON_DOWN_MS);
     return isHopeless || signal.aborted ? unsettled() : null;
   };
-  return (await until(look, { withinMs: timeoutMs, everyMs: POLL_MS })) ?? unsettled();
+  return (await until(poll, { withinMs: timeoutMs, everyMs: POLL_MS })) ?? unsettled();
 }
 
 /**
  * Returns how far replication is, according to the leader:
- * - `level`: all followers have everything.
+ * - `caught up`: all followers have everything.
  * - `behind`: a follower is still receiving writes.
  * - `down`: only followers whose link is down lack writes.
  * - `gone`: only nodes in `gone` lack writes.
  */
-async function replicationState(
+async function fetchReplicationState(
   client: KvClient,
   leader: NodeAddress,
   gone: ReadonlySet<string>,
-): Promise<'level' | 'gone' | 'down' | 'behind'> {
-  const answer = await client.replicaStatus(leader.url).catch(() => null);
-  if (answer === null) return gone.has(leader.id) ? 'gone' : 'down';
+): Promise<'caught up' | 'gone' | 'down' | 'behind'> {
+  const response = await client.replicaStatus(leader.url).catch(() => null);
+  if (response === null) return gone.has(leader.id) ? 'gone' : 'down';
   // While other clients write to a database, its followers are always behind by writes that are not compared.
-  const hasOwnWrites = ({ lag_records, is_behind, watermark }: ReplicaStatus): boolean =>
-    lag_records === 0 || (is_behind === true && watermark === answer.head);
-  const late = answer.replicas.filter((replica) => !hasOwnWrites(replica));
-  if (late.length === 0) return 'level';
-  const awaited = late.filter(({ node }) => !gone.has(node));
+  const hasComparedWrites = ({ lag_records, is_behind, watermark }: ReplicaStatus): boolean =>
+    lag_records === 0 || (is_behind === true && watermark === response.head);
+  const lagging = response.replicas.filter((replica) => !hasComparedWrites(replica));
+  if (lagging.length === 0) return 'caught up';
+  const awaited = lagging.filter(({ node }) => !gone.has(node));
   if (awaited.length === 0) return 'gone';
   return awaited.some((replica) => replica.is_up) ? 'behind' : 'down';
 }
 
-/** Throws `node_failed` for a candidate. It may lack writes of its followers, which would pass for writes that are under way. */
+/** Throws `node_failed` if the node is only a candidate: writes that it lacks would be mistaken for writes made between the dumps. */
 async function readLeader<Read>({ id, url }: NodeAddress, read: () => Promise<Read>): Promise<Read> {
-  const client = new KvClient({ timeoutMs: LEADER_ANSWER_MS });
+  const client = new KvClient({ timeoutMs: LEADER_HEALTH_TIMEOUT_MS });
   const [found, status] = await Promise.all([read(), client.status(url).catch(() => null), client.health(url)]);
   if (status?.phase !== 'looking' && status?.phase !== 'fencing') return found;
   throw new KvctlError('node_failed', `there is no leader to compare with, because ${id} waits: ${status.waiting_for}`, { node: id });
@@ -200,19 +202,19 @@ async function readFollower<Read extends DumpHeader>(
   read: () => Promise<Read>,
 ): Promise<Read | ParityRow> {
   const { id, url } = follower;
-  if (!(await isAnswering(url))) return unreachableRow(id, url);
-  const found = await read().catch((error: KvctlError) => unreadRow(follower, error));
+  if (!(await respondsToHealthCheck(url))) return unreachableRow(id, url);
+  const found = await read().catch((error: KvctlError) => rowForReadFailure(follower, error));
   return 'status' in found || isReplicaOf(await leader, found, id) ? found : unreachableRow(id, url);
 }
 
 /** Returns the row of a node whose data could not be read. It is `unreachable` only if it answers nothing else either. */
-async function unreadRow({ id, url }: NodeAddress, { message, detail }: KvctlError): Promise<ParityRow> {
-  if (!(await isAnswering(url))) return unreachableRow(id, url);
+async function rowForReadFailure({ id, url }: NodeAddress, { message, detail }: KvctlError): Promise<ParityRow> {
+  if (!(await respondsToHealthCheck(url))) return unreachableRow(id, url);
   return unknownRow(id, url, typeof detail['reason'] === 'string' ? detail['reason'] : message);
 }
 
-function isAnswering(url: string): Promise<boolean> {
-  return new KvClient({ timeoutMs: ANSWER_MS }).health(url).then(
+function respondsToHealthCheck(url: string): Promise<boolean> {
+  return new KvClient({ timeoutMs: HEALTH_TIMEOUT_MS }).health(url).then(
     () => true,
     () => false,
   );

@@ -1,7 +1,7 @@
 /**
  * N+1 replicas of the core under full control: time is virtual, and messages and disks move only when told to.
  *
- * It makes no random choices and checks nothing. In the golden plays of the core, the script decides what moves. In
+ * It makes no random choices and checks nothing. In the golden tests of the core, the script decides what moves. In
  * timed-cluster.ts, everything moves by itself after a delay.
  */
 
@@ -48,7 +48,7 @@ export const LIMITS: LeaderLimits = {
   tracedWrites: 5_000,
 };
 
-/** Tells contents apart, which is all that is asked of it here. */
+/** A cheap, non-cryptographic digest, which is enough to tell contents apart in a simulation. */
 export const digestOf: Hash = (text) => hash53(1, text).toString(16).padStart(14, '0').repeat(3);
 
 export type VirtualCommit = Extract<Effect, { t: 'persist' | 'saveHard' }>;
@@ -64,7 +64,7 @@ export interface CoreNode {
   /** How often the node was started. */
   life: number;
   isRunning: boolean;
-  /** What has arrived while its process was stopped (SIGSTOP); null while it runs on. */
+  /** The inputs that have queued up while the node is paused (SIGSTOP); null if it is not paused. */
   paused: Input[] | null;
   /** When it needs its next turn; Infinity if it needs none. */
   wakeAt: Ms;
@@ -81,7 +81,7 @@ interface VirtualCall {
   isOver: boolean;
 }
 
-/** A request on its way to a node, or the answer on its way back. */
+/** A request on its way to a node, or the response on its way back. */
 export interface Message {
   readonly id: number;
   readonly from: NodeId;
@@ -102,8 +102,8 @@ export class CoreCluster {
   readonly watchers: Watcher[] = [];
   readonly members: readonly Member[];
   readonly limits: LeaderLimits;
-  /** Requests that a node has received and not yet answered, by the id that the node knows. */
-  readonly #taken = new Map<number, { readonly by: CoreNode; readonly call: VirtualCall }>();
+  /** Requests that a node has received and not yet responded to, by the id that the node knows. */
+  readonly #pendingRequests = new Map<number, { readonly by: CoreNode; readonly call: VirtualCall }>();
   /** Number of messages so far, from which each gets its id. */
   messages = 0;
   #requests = 0;
@@ -118,7 +118,7 @@ export class CoreCluster {
       return {
         id,
         replica,
-        drive: this.#driveOf(id, replica),
+        drive: this.#createDrive(id, replica),
         store,
         hard: null,
         life: 0,
@@ -147,14 +147,14 @@ export class CoreCluster {
   }
 
   /** Lets the disk complete what it was asked to store. */
-  stored(node: CoreNode): void {
+  completeCommit(node: CoreNode): void {
     const { committing } = node;
     if (committing === null || !node.isRunning) return;
     node.committing = null;
-    this.drive(node, this.keep(node, committing));
+    this.drive(node, this.applyCommit(node, committing));
   }
 
-  /** Gives the next node its turn, if it is due until then. Returns false if none is. */
+  /** Runs the turn of the node whose timer is next, if that is due by `until`. Returns false if none is. */
   tick(until: Ms): boolean {
     const next = this.nodes.reduce((first, node) => (node.wakeAt < first.wakeAt ? node : first));
     if (next.wakeAt > until) return false;
@@ -181,23 +181,23 @@ export class CoreCluster {
   }
 
   deliver(message: Message): void {
-    this.take(message);
+    this.removeFromPool(message);
     const { call, body } = message;
     const to = this.node(message.to);
     if (body.t === 'answer') {
-      this.#end(call, { t: 'answer', request: call.request, message: body.message });
+      this.#finishCall(call, { t: 'answer', request: call.request, message: body.message });
     } else if (!to.isRunning || to.replica.network.dropIfCut('in', message.from)) {
-      this.#end(call, { t: 'failed', request: call.request, reason: to.isRunning ? 'partitioned' : 'refused' });
+      this.#finishCall(call, { t: 'failed', request: call.request, reason: to.isRunning ? 'partitioned' : 'refused' });
     } else {
       const id = ++this.#requests;
-      this.#taken.set(id, { by: to, call });
+      this.#pendingRequests.set(id, { by: to, call });
       this.drive(to, { t: 'request', id, message: body.message });
     }
   }
 
-  /** Ends the caller's waiting. The message stays on its way. */
-  giveUp(message: Message): void {
-    this.#end(message.call, { t: 'failed', request: message.call.request, reason: 'timed out' });
+  /** Times out the call at its sender. The message stays in the pool, and may still be delivered. */
+  timeOut(message: Message): void {
+    this.#finishCall(message.call, { t: 'failed', request: message.call.request, reason: 'timed out' });
   }
 
   /** Stops the node without warning. What its disk was storing is lost. */
@@ -209,12 +209,12 @@ export class CoreCluster {
     node.wakeAt = Number.POSITIVE_INFINITY;
     const broken: VirtualCall[] = this.pool.filter((each) => each.to === node.id && each.body.t === 'request').map((each) => each.call);
     this.pool = this.pool.filter((each) => each.to !== node.id);
-    for (const [id, { by, call }] of this.#taken) {
+    for (const [id, { by, call }] of this.#pendingRequests) {
       if (by !== node) continue;
-      this.#taken.delete(id);
+      this.#pendingRequests.delete(id);
       broken.push(call);
     }
-    for (const call of broken) this.#end(call, { t: 'failed', request: call.request, reason: 'reset' });
+    for (const call of broken) this.#finishCall(call, { t: 'failed', request: call.request, reason: 'reset' });
   }
 
   /** @param environment what this start is configured with, if it differs from the options */
@@ -223,18 +223,19 @@ export class CoreCluster {
     node.life += 1;
     node.isRunning = true;
     node.replica = this.#newReplica(node, environment);
-    node.drive = this.#driveOf(node.id, node.replica);
+    node.drive = this.#createDrive(node.id, node.replica);
     this.drive(node);
   }
 
-  take(message: Message): void {
+  /** Removes a message from the pool without delivering it. */
+  removeFromPool(message: Message): void {
     const at = this.pool.indexOf(message);
     assert(at !== -1, `message #${message.id} is in the pool`);
     this.pool.splice(at, 1);
   }
 
   /** Tells the caller how its call ended, once, if the caller still runs. */
-  #end(call: VirtualCall, input: Input): void {
+  #finishCall(call: VirtualCall, input: Input): void {
     const from = this.node(call.from);
     if (call.isOver || !from.isRunning || from.life !== call.fromLife) return;
     call.isOver = true;
@@ -242,18 +243,21 @@ export class CoreCluster {
     this.drive(from, isCut ? { t: 'failed', request: call.request, reason: 'partitioned' } : input);
   }
 
-  #driveOf(id: NodeId, replica: Replica): Drive {
+  #createDrive(id: NodeId, replica: Replica): Drive {
     return new Drive(replica, (effect) => {
       const node = this.node(id);
-      const done = this.#carryOut(node, effect);
-      const [message, result] = done !== null && 't' in done ? [null, done] : [done, null];
+      const done = this.#execute(node, effect);
+      // Only an input has the member `t`.
+      const isInput = done !== null && 't' in done;
+      const message = isInput ? null : done;
+      const result = isInput ? done : null;
       for (const watcher of this.watchers) watcher(node, effect, message);
       return result;
     });
   }
 
-  /** Returns the message that is under way now, or the input that the effect brings at once. */
-  #carryOut(node: CoreNode, effect: Effect): Message | Input | null {
+  /** Returns the message that the effect put into the pool, or the input for a call that failed at once; else null. */
+  #execute(node: CoreNode, effect: Effect): Message | Input | null {
     switch (effect.t) {
       case 'persist':
       case 'saveHard':
@@ -273,10 +277,10 @@ export class CoreCluster {
         return { t: 'failed', request: effect.request, reason: isCut ? 'partitioned' : 'refused' };
       }
       case 'respond': {
-        const taken = this.#taken.get(effect.id);
-        assert(taken !== undefined && taken.by === node, `${node.id} answers request ${effect.id} once`);
-        this.#taken.delete(effect.id);
-        const { call } = taken;
+        const pending = this.#pendingRequests.get(effect.id);
+        assert(pending !== undefined && pending.by === node, `${node.id} answers request ${effect.id} once`);
+        this.#pendingRequests.delete(effect.id);
+        const { call } = pending;
         const message = {
           id: ++this.messages,
           from: node.id,
@@ -293,7 +297,7 @@ export class CoreCluster {
   }
 
   /** Stores the commit, and returns the input that tells the node so. */
-  keep(node: CoreNode, committing: VirtualCommit): Input {
+  applyCommit(node: CoreNode, committing: VirtualCommit): Input {
     if (committing.t === 'saveHard') {
       node.hard = committing.state;
       return { t: 'hardSaved', token: committing.token };

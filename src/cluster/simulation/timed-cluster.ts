@@ -1,5 +1,5 @@
 /**
- * A cluster with its own time: messages arrive, disks finish and clients write by themselves. The actions of a user are
+ * A discrete-event simulation of a cluster: messages, disk commits and client writes are scheduled in virtual time. The actions of a user are
  * `PageAction`s, as on the dashboard.
  *
  * Invariant: the settings, and the actions with their times, decide everything. So any moment of the past can be computed again
@@ -29,19 +29,19 @@ export type ActionOutcome =
   | { readonly ok: true; readonly version: string | null }
   | { readonly ok: false; readonly error: string; readonly message: string };
 
-/** One way from node to node, and a commit: about what processes on one machine take. */
+/** The one-way latency of a message, and the duration of a commit. Both are typical of processes on one machine. */
 const MESSAGE_MS: Ms = 0.25;
 const COMMIT_MS: Ms = 0.5;
-const CALL_MS: Ms = 5_000;
-/** How long a client waits for an answer, and an operator for a promotion. */
-const CLIENT_MS: Ms = 10_000;
+const CALL_TIMEOUT_MS: Ms = 5_000;
+/** How long a client waits for a response, and an operator for a promotion. */
+const CLIENT_TIMEOUT_MS: Ms = 10_000;
 /** How often the nodes are asked who could lead, while there is no leader. */
 export const ASK_MS: Ms = 500;
 const NO_DELAY: Distribution = { kind: 'constant', value: 0 };
 const UNKNOWN_OUTCOME = 'the write may still be committed';
 const KEYS = ['a', 'b', 'c', 'd', 'e'];
 /** Minimum number of recent acknowledged writes that are kept, to detect which of them a new leader lacks. */
-const REMEMBERED = 2_000;
+const RECENT_WRITES = 2_000;
 
 interface Write {
   readonly atMs: Ms;
@@ -58,7 +58,7 @@ interface ClientWrite {
 export class TimedCluster {
   readonly core: CoreCluster;
   rate: number;
-  /** What the nodes said when there was no leader, by their ids. */
+  /** By node id: the result of the latest dry run of a promotion, while there is no leader. */
   readonly candidacies = new Map<NodeId, Candidacy>();
   /** Acknowledged writes that the node which leads now does not have. */
   readonly lost: ClientWrite[] = [];
@@ -66,31 +66,31 @@ export class TimedCluster {
   lostBefore = 0;
   /** When the last of them were lost; null if none was. */
   lostMs: Ms | null = null;
-  /** Writes that no leader took, since they were last taken from here. */
+  /** Writes that no leader accepted. The reader empties this list. */
   refused: RefusedWrite[] = [];
   readonly #schedule = new EventQueue();
-  /** What the last writes say, by their versions. */
-  readonly #texts = new Map<string, string>();
+  /** The labels of recent writes, like `a = 17`, by version. */
+  readonly #labels = new Map<string, string>();
   readonly #delays: Map<NodeId, Distribution>;
   readonly #cut = new Set<NodeId>();
   readonly #writes = new Map<number, Write>();
   readonly #operations = new Map<number, (result: { readonly ok: true } | WriteFailure) => void>();
   #acknowledged: ClientWrite[] = [];
   #lastLeader: CoreNode;
-  #ids = 0;
-  #written = 0;
-  /** Counts the changes of `rate`, each of which ends the writes of the rate before. */
-  #rates = 0;
+  #lastId = 0;
+  #lastValue = 0;
+  /** Incremented at each change of `rate`, which cancels the writes that were scheduled at the previous rate. */
+  #rateGeneration = 0;
 
   constructor({ followers, quorum, delays, failoverMs, rate, seed }: Simulation) {
     this.core = new CoreCluster({ followers, quorum, delays, seed, failoverMs });
     this.#delays = new Map(this.core.nodes.map(({ id }) => [id, delays.perNode.get(id) ?? delays.all ?? NO_DELAY]));
     this.#lastLeader = this.core.node('n1');
-    this.core.watchers.push((node, effect, message) => this.#follow(node, effect, message));
+    this.core.watchers.push((node, effect, message) => this.#onEffect(node, effect, message));
     for (const node of this.core.nodes) this.core.drive(node);
     this.rate = 0;
     this.#setRate(rate);
-    this.#askWhoCouldLead();
+    this.#pollCandidacies();
   }
 
   get now(): Ms {
@@ -108,7 +108,7 @@ export class TimedCluster {
     this.core.now = Math.max(this.core.now, until);
   }
 
-  /** Lets the next thing happen, if it does so until then. Returns null if nothing does; `message` is true if a node received one. */
+  /** Runs the next event if it is due by `until`, else returns null. `message` is true if the event delivered a message. */
   next(until: Ms): { readonly message: boolean } | null {
     const at = this.#schedule.nextAt;
     if (this.core.tick(Math.min(at, until))) return { message: false };
@@ -119,13 +119,13 @@ export class TimedCluster {
     return { message: this.core.pool.length < before };
   }
 
-  /** Calls back when it is done, which may need some time to go by. */
+  /** Starts an action. `done` is called when it has ended, which may be only after virtual time has advanced. */
   act(action: PageAction, done: (outcome: ActionOutcome) => void): void {
-    this.#carryOut(action, done);
+    this.#execute(action, done);
     if (this.leader !== null) return;
     // What the nodes said before may no longer hold.
     this.candidacies.clear();
-    this.#askNodes();
+    this.#dryRunPromotions();
   }
 
   /** True while there is no leader, and a node has not said yet whether it could lead. */
@@ -133,7 +133,7 @@ export class TimedCluster {
     return this.leader === null && this.core.nodes.some((node) => node.isRunning && node.paused === null && !this.candidacies.has(node.id));
   }
 
-  #carryOut(action: PageAction, done: (outcome: ActionOutcome) => void): void {
+  #execute(action: PageAction, done: (outcome: ActionOutcome) => void): void {
     const { nodes } = this.core;
     const refuse = (message: string) => done({ ok: false, error: 'usage', message });
     const succeed = () => done({ ok: true, version: null });
@@ -146,13 +146,13 @@ export class TimedCluster {
       case 'quorum': {
         const { leader } = this;
         if (leader === null) return refuse('expected a leader that takes the quorum, but there is no leader');
-        return this.#operate(leader, (id) => ({ t: 'setQuorum', id, quorum: action.quorum, isForced: false }), done);
+        return this.#startOperation(leader, (id) => ({ t: 'setQuorum', id, quorum: action.quorum, isForced: false }), done);
       }
       case 'network': {
         const { nodes: selected, delay } = action.change;
         const changed = nodes.filter(({ id }) => selected === 'followers' || selected === id);
         for (const { id } of changed) this.#delays.set(id, delay?.perNode.get(id) ?? delay?.all ?? NO_DELAY);
-        for (const node of nodes) this.#tellNetwork(node);
+        for (const node of nodes) this.#sendNetworkSettings(node);
         return succeed();
       }
     }
@@ -166,7 +166,7 @@ export class TimedCluster {
       case 'restart':
         this.#kill(node);
         this.core.start(node);
-        this.#tellNetwork(node);
+        this.#sendNetworkSettings(node);
         return succeed();
       case 'pause':
         if (!node.isRunning) return refuse(`expected a node that runs, but ${node.id} is stopped: restart it first`);
@@ -179,12 +179,18 @@ export class TimedCluster {
       case 'heal':
         if (action.kind === 'heal') this.#cut.delete(node.id);
         else this.#cut.add(node.id);
-        for (const each of nodes) this.#tellNetwork(each);
+        for (const each of nodes) this.#sendNetworkSettings(each);
         return succeed();
       case 'promote': {
         if (!node.isRunning || node.paused !== null) return refuse(`expected a node that can answer, but ${node.id} cannot`);
-        const how = { isDryRun: false, isForced: action.isForced ?? false, gathers: true, quorum: null, timeoutMs: CLIENT_MS };
-        return this.#operate(node, (operation) => ({ t: 'promote', id: operation, ...how }), done);
+        const promotion = {
+          isDryRun: false,
+          isForced: action.isForced ?? false,
+          gathers: true,
+          quorum: null,
+          timeoutMs: CLIENT_TIMEOUT_MS,
+        };
+        return this.#startOperation(node, (operation) => ({ t: 'promote', id: operation, ...promotion }), done);
       }
       default:
         unreachable(action);
@@ -202,13 +208,13 @@ export class TimedCluster {
     return this.#cut.has(id);
   }
 
-  /** Returns what a write says, like `a = 17`. */
+  /** Returns the label of a write, like `a = 17`. */
   textOf(version: string | null): string {
-    return this.#texts.get(version ?? '') ?? `${version}`;
+    return this.#labels.get(version ?? '') ?? `${version}`;
   }
 
   /** Tells a node what belongs to the whole cluster: delays, and which links are cut. */
-  #tellNetwork(node: CoreNode): void {
+  #sendNetworkSettings(node: CoreNode): void {
     const nodes = new Map<NodeId, Partial<LinkSetting>>();
     for (const { id } of this.core.nodes) {
       if (id === node.id) continue;
@@ -218,16 +224,18 @@ export class TimedCluster {
     this.core.drive(node, { t: 'setNetwork', change: { nodes } });
   }
 
-  #operate(node: CoreNode, inputOf: (id: number) => Input, done: (outcome: ActionOutcome) => void): void {
-    const id = ++this.#ids;
+  #startOperation(node: CoreNode, inputOf: (id: number) => Input, done: (outcome: ActionOutcome) => void): void {
+    const id = ++this.#lastId;
     this.#operations.set(id, (result) =>
       done(result.ok ? { ok: true, version: null } : { ok: false, error: result.code, message: result.message }),
     );
     this.core.drive(node, inputOf(id));
-    this.#in(CLIENT_MS, () => this.#ended(id, { ok: false, code: 'not_open', message: `${node.id} has not answered`, detail: {} }));
+    this.#after(CLIENT_TIMEOUT_MS, () =>
+      this.#finishOperation(id, { ok: false, code: 'not_open', message: `${node.id} has not answered`, detail: {} }),
+    );
   }
 
-  #ended(id: number, result: { readonly ok: true } | WriteFailure): void {
+  #finishOperation(id: number, result: { readonly ok: true } | WriteFailure): void {
     const done = this.#operations.get(id);
     this.#operations.delete(id);
     done?.(result);
@@ -235,28 +243,28 @@ export class TimedCluster {
 
   #setRate(rate: number): void {
     this.rate = rate;
-    const mine = ++this.#rates;
+    const generation = ++this.#rateGeneration;
     const next = (): void => {
-      if (mine !== this.#rates) return;
+      if (generation !== this.#rateGeneration) return;
       this.#write(() => undefined);
-      this.#in(1_000 / rate, next);
+      this.#after(1_000 / rate, next);
     };
-    if (rate > 0) this.#in(1_000 / rate, next);
+    if (rate > 0) this.#after(1_000 / rate, next);
   }
 
   /** While there is no leader, writes go where the last leader was, as those of any client would. */
   #write(done: (outcome: ActionOutcome) => void): void {
     const at = this.leader ?? this.#lastLeader;
     this.#lastLeader = at;
-    const id = ++this.#ids;
-    const value = ++this.#written;
+    const id = ++this.#lastId;
+    const value = ++this.#lastValue;
     const key = KEYS[value % KEYS.length] as string;
     this.#writes.set(id, { atMs: this.now, at, key, done });
     if (!at.isRunning) return this.#refuse(id, 'unreachable', `${at.id} is down, so nothing was written`);
     this.core.drive(at, { t: 'put', id, key, value: `${value}`, quorum: null, timeoutMs: null, timestampMs: 0 });
-    this.#texts.set(formatVersion(at.replica.head), `${key} = ${value}`);
-    if (this.#texts.size > REMEMBERED) this.#texts.delete(this.#texts.keys().next().value as string);
-    this.#in(CLIENT_MS, () => this.#refuse(id, 'unreachable', `${at.id} did not respond in time: ${UNKNOWN_OUTCOME}`));
+    this.#labels.set(formatVersion(at.replica.head), `${key} = ${value}`);
+    if (this.#labels.size > RECENT_WRITES) this.#labels.delete(this.#labels.keys().next().value as string);
+    this.#after(CLIENT_TIMEOUT_MS, () => this.#refuse(id, 'unreachable', `${at.id} did not respond in time: ${UNKNOWN_OUTCOME}`));
   }
 
   #refuse(id: number, error: string, message: string): void {
@@ -267,43 +275,43 @@ export class TimedCluster {
     write.done({ ok: false, error, message });
   }
 
-  #in(ms: Ms, run: () => void): void {
+  #after(ms: Ms, run: () => void): void {
     this.#schedule.push(this.now + ms, run);
   }
 
-  /** Plans what follows from something that a node did. */
-  #follow(node: CoreNode, effect: Effect, message: Message | null): void {
+  /** Schedules the events that follow from an effect of a node. */
+  #onEffect(node: CoreNode, effect: Effect, message: Message | null): void {
     const { life } = node;
     switch (effect.t) {
       case 'persist':
       case 'saveHard':
-        this.#in(COMMIT_MS, () => {
-          if (node.life === life && node.committing === effect) this.core.stored(node);
+        this.#after(COMMIT_MS, () => {
+          if (node.life === life && node.committing === effect) this.core.completeCommit(node);
         });
         return;
       case 'send':
       case 'respond':
         if (message === null) return;
-        this.#in(MESSAGE_MS, () => {
+        this.#after(MESSAGE_MS, () => {
           if (this.core.pool.includes(message)) this.core.deliver(message);
         });
-        if (effect.t === 'send') this.#in(CALL_MS, () => this.core.giveUp(message));
+        if (effect.t === 'send') this.#after(CALL_TIMEOUT_MS, () => this.core.timeOut(message));
         return;
       case 'reply':
-        return this.#answered(effect);
+        return this.#onWriteReply(effect);
       case 'quorumReply':
       case 'promoteReply':
-        return this.#ended(effect.id, effect.result);
+        return this.#finishOperation(effect.id, effect.result);
       case 'note':
-        if (effect.event === 'open') this.#led(node);
+        if (effect.event === 'open') this.#onLeaderOpen(node);
         return;
     }
   }
 
-  #answered({ id, result }: Extract<Effect, { t: 'reply' }>): void {
+  #onWriteReply({ id, result }: Extract<Effect, { t: 'reply' }>): void {
     const write = this.#writes.get(id);
     if (write === undefined) return;
-    // A write without its quorum was taken, and is in the leader's trace.
+    // A write that missed its quorum does not count as refused: the leader accepted it, and has it in its trace.
     if (!result.ok && result.code !== 'quorum_not_met') return this.#refuse(id, result.code, result.message);
     this.#writes.delete(id);
     if (!result.ok) return write.done({ ok: false, error: result.code, message: result.message });
@@ -311,12 +319,12 @@ export class TimedCluster {
     // A replaced leader that has not learned of its successor acknowledges writes that will be rolled back.
     if ((this.leader?.replica.epoch ?? 0) > result.version.epoch) this.lost.push(acknowledged);
     else this.#acknowledged.push(acknowledged);
-    if (this.#acknowledged.length > 2 * REMEMBERED) this.#acknowledged = this.#acknowledged.slice(-REMEMBERED);
+    if (this.#acknowledged.length > 2 * RECENT_WRITES) this.#acknowledged = this.#acknowledged.slice(-RECENT_WRITES);
     write.done({ ok: true, version: formatVersion(result.version) });
   }
 
-  /** Notes which acknowledged writes a new leader does not have: it will never get them. */
-  #led(node: CoreNode): void {
+  /** Records which acknowledged writes a new leader does not have: it will never get them. */
+  #onLeaderOpen(node: CoreNode): void {
     this.#lastLeader = node;
     this.candidacies.clear();
     const lacks = ({ key, version }: ClientWrite) => isNewer(version, node.store.get(key)?.version ?? { epoch: 0, seq: 0 });
@@ -326,23 +334,18 @@ export class TimedCluster {
     this.#acknowledged = [];
   }
 
-  #askWhoCouldLead(): void {
-    this.#in(ASK_MS, () => this.#askWhoCouldLead());
-    if (this.leader === null) this.#askNodes();
+  #pollCandidacies(): void {
+    this.#after(ASK_MS, () => this.#pollCandidacies());
+    if (this.leader === null) this.#dryRunPromotions();
   }
 
-  #askNodes(): void {
+  #dryRunPromotions(): void {
     for (const node of this.core.nodes) {
       if (!node.isRunning || node.paused !== null) this.candidacies.delete(node.id);
       else {
-        const how = { isDryRun: true, isForced: false, gathers: true, quorum: null, timeoutMs: ASK_MS };
-        this.#operate(
-          node,
-          (id) => ({ t: 'promote', id, ...how }),
-          (outcome) => {
-            this.candidacies.set(node.id, candidacyOf(outcome));
-          },
-        );
+        const promotion = { isDryRun: true, isForced: false, gathers: true, quorum: null, timeoutMs: ASK_MS };
+        const recordCandidacy = (outcome: ActionOutcome) => void this.candidacies.set(node.id, candidacyOf(outcome));
+        this.#startOperation(node, (id) => ({ t: 'promote', id, ...promotion }), recordCandidacy);
       }
     }
   }

@@ -65,7 +65,7 @@ export function parseSpec(input: ClusterSpecInput): ClusterSpec {
   if (port !== null) integer('--port', port, 1024, 65_536 - portCount({ followers, store }));
   const target = oneOf('--target', input.target ?? 'local', TARGETS);
   const settings = parseSettings(input.settings ?? {});
-  if (traitsOf(store).hasGateway) refuseSettings(traitsOf(store), settings);
+  if (traitsOf(store).hasGateway) rejectSettings(traitsOf(store), settings);
   return {
     name,
     followers,
@@ -98,7 +98,7 @@ function requireMajority(store: StoreName, followers: number, majority: number, 
 }
 
 /** Throws `usage` if there are any: only kvctl's own nodes have them. */
-function refuseSettings({ title, failoverBy }: StoreTraits, settings: ClusterSpec['settings']): void {
+function rejectSettings({ title, failoverBy }: StoreTraits, settings: ClusterSpec['settings']): void {
   const [setting] = Object.keys(settings);
   if (settings['FAILOVER_MS'] !== undefined) throw usage(`--failover: expected none with ${title}: ${failoverBy}`);
   if (setting !== undefined) throw usage(`--set: expected none, because ${setting} is a setting of kvctl's own nodes, not of ${title}`);
@@ -109,23 +109,25 @@ function refuseSettings({ title, failoverBy }: StoreTraits, settings: ClusterSpe
  * one was asked for, because without `--port` any port will do.
  */
 export function differences(existing: ClusterSpec, existingPort: number | null, wanted: ClusterSpec): string[] {
-  const has = { ...existing, port: wanted.port === null ? null : (existingPort ?? wanted.port) };
+  const current = { ...existing, port: wanted.port === null ? null : (existingPort ?? wanted.port) };
   const options = ['followers', 'quorum', 'delay', 'store', 'port', 'seed', 'target'] as const;
   // Another number of followers resets the quorum and the delay, so they may differ although the user did not give them.
   const isReset = (name: string): boolean =>
-    has.followers !== wanted.followers && (name === 'quorum' || (name === 'delay' && wanted.delay === DEFAULT_DELAY));
+    current.followers !== wanted.followers && (name === 'quorum' || (name === 'delay' && wanted.delay === DEFAULT_DELAY));
   const compared = [
-    ...options.filter((name) => !isReset(name)).map((name) => [name, has[name], wanted[name]]),
+    ...options.filter((name) => !isReset(name)).map((name) => [name, current[name], wanted[name]]),
     ...SETTINGS.map((name) => [name, settingOf(existing, name), settingOf(wanted, name)]),
   ];
-  return compared.filter(([, own, asked]) => own !== asked).map(([name, own, asked]) => `${name}: it has ${own}, asked for ${asked}`);
+  return compared
+    .filter(([, actual, requested]) => actual !== requested)
+    .map(([name, actual, requested]) => `${name}: it has ${actual}, asked for ${requested}`);
 }
 
 /** Returns the same text for a setting that is absent and for one that is given with its default. */
 function settingOf({ settings }: ClusterSpec, name: string): string {
   const text = settings[name];
-  const usual = Object.hasOwn(NUMBER_SETTINGS, name) ? NUMBER_SETTINGS[name as keyof typeof NUMBER_SETTINGS].default : null;
-  return text === undefined || (usual !== null && Number(text) === usual) ? 'its default' : text;
+  const defaultValue = Object.hasOwn(NUMBER_SETTINGS, name) ? NUMBER_SETTINGS[name as keyof typeof NUMBER_SETTINGS].default : null;
+  return text === undefined || (defaultValue !== null && Number(text) === defaultValue) ? 'its default' : text;
 }
 
 /**
@@ -147,8 +149,8 @@ export function parseStore(name: string): StoreName {
 }
 
 /**
- * Returns the number of followers in `n2=0.4,n3=0.9,n4=12`, a list of them all. A single entry is more likely an exception
- * without the others' delay.
+ * Returns the number of followers in `n2=0.4,n3=0.9,n4=12`, a list of them all. Returns null for a single entry, which
+ * more likely means that the user forgot the delay of the other followers.
  */
 export function followersNamed({ all, perNode }: DelayPlan): number | null {
   if (all !== null || perNode.size < 2) return null;

@@ -1,11 +1,11 @@
 /**
  * The state file of a cluster: one JSON file, replaced as a whole.
  *
- * Invariant: the cluster's name and all paths come from the place of the state file. Those in the file only show whether the
+ * Invariant: the cluster's name and all paths are derived from the location of the state file. Those in the file only show whether the
  * cluster's directory was copied. The state of a copy is refused, because its processes, ports and Docker volumes are those of
  * the original.
  *
- * A second copy of the file takes its place if it is damaged. If both are, `kvctl up` restores it from the data of the nodes
+ * A backup of the file is read if it is damaged. If both are, `kvctl up` restores it from the data of the nodes
  * (lifecycle/rebuild-state-file.ts).
  *
  * It records what was started, not what runs, so every command first compares it with the processes (observe). Writing it
@@ -81,7 +81,7 @@ const clusterState = z.object({
   asked: z.optional(z.object({ delay: z.string(), seed: z.int() })),
   /** The share of messages to a node that get lost, by its id, as `kvctl network` has set it; absent if none do. */
   loss: z.optional(z.record(z.string(), z.number())),
-  /** The ways that `kvctl partition` has cut: `n1 n2` if messages from n1 to n2 are lost; absent if none are. */
+  /** The directed links that `kvctl partition` has cut: `n1 n2` if messages from n1 to n2 are lost; absent if none are. */
   cut: z.optional(z.array(z.string())),
   /** The kvctl process that made the cluster for a run and will remove it; absent for a cluster that the user started. */
   owner: z.optional(z.object({ pid: z.int(), start_time: z.string() })),
@@ -166,8 +166,8 @@ export function readState(paths: ClusterPaths): ClusterState | null {
 /** `original` is the directory of the original cluster for a copy, else null. */
 function readWithOriginal(paths: ClusterPaths): { readonly state: ClusterState; readonly original: string | null } | null {
   requirePrivateHome(paths.home);
-  const noted = parseState(paths);
-  return noted === null ? null : { state: placed(noted, paths), original: originalOf(noted, paths) };
+  const recorded = parseState(paths);
+  return recorded === null ? null : { state: withActualPaths(recorded, paths), original: findOriginal(recorded, paths) };
 }
 
 /** Returns the state of a copy, and the directory of the original cluster; null for any other cluster, and if the file cannot be read. */
@@ -180,8 +180,8 @@ export function readCopy(paths: ClusterPaths): { readonly state: ClusterState; r
   }
 }
 
-/** Returns the state with the name and the paths that follow from the place of its file. */
-function placed(state: ClusterState, { directory, dataRoot, logRoot }: ClusterPaths): ClusterState {
+/** Returns the state with the name and the paths that follow from the location of its file. */
+function withActualPaths(state: ClusterState, { directory, dataRoot, logRoot }: ClusterPaths): ClusterState {
   const { project, spec, nodes } = state;
   const name = basename(directory);
   const dataDirOf = (id: string) => (project === undefined ? join(dataRoot, id) : `${project}_${id}`);
@@ -199,19 +199,21 @@ function placed(state: ClusterState, { directory, dataRoot, logRoot }: ClusterPa
 }
 
 /**
- * Returns the directory of the cluster from which this one was copied, or null if this is the original. A directory that was
- * moved is an original, because there is no such cluster any more at the place in the file. If a copy was made before, only the
- * inode tells the two apart, and processes and Docker volumes belong to the one that was moved.
+ * Returns the directory of the cluster from which this one was copied, or null if this is the original. If the paths in the file
+ * point to another directory, this one was either moved or copied. It is a copy if
+ * - it refers to processes or Docker volumes and its inode has changed, which also holds after the original was moved away, or
+ * - the same cluster still exists in the other directory.
  */
-function originalOf({ nodes, token, project, inode, machine }: ClusterState, { directory }: ClusterPaths): string | null {
-  const noted = dirname(dirname(nodes[0]?.log ?? join(directory, 'logs', 'n1.log')));
-  if (noted === directory) return null;
+function findOriginal({ nodes, token, project, inode, machine }: ClusterState, { directory }: ClusterPaths): string | null {
+  // A node's log is DIRECTORY/logs/ID.log.
+  const recorded = dirname(dirname(nodes[0]?.log ?? join(directory, 'logs', 'n1.log')));
+  if (recorded === directory) return null;
   try {
-    if (isSameFile(noted, directory)) return null;
-    const isShared = project !== undefined || nodes.some(({ pid }) => pid !== null);
-    if (isShared && inode !== undefined && inode !== inodeOf(directory) && isThisMachine(machine)) return noted;
-    const there = JSON.parse(readFileSync(join(noted, 'state.json'), 'utf8')) as Partial<ClusterState>;
-    return there.token === token || (project !== undefined && there.project === project) ? noted : null;
+    if (isSameFile(recorded, directory)) return null;
+    const hasExternalResources = project !== undefined || nodes.some(({ pid }) => pid !== null);
+    if (hasExternalResources && inode !== undefined && inode !== inodeOf(directory) && isThisMachine(machine)) return recorded;
+    const otherState = JSON.parse(readFileSync(join(recorded, 'state.json'), 'utf8')) as Partial<ClusterState>;
+    return otherState.token === token || (project !== undefined && otherState.project === project) ? recorded : null;
   } catch {
     return null;
   }
@@ -233,13 +235,13 @@ function parseState(paths: ClusterPaths): ClusterState | null {
   try {
     return clusterState.parse(JSON.parse(text));
   } catch (error) {
-    return readSecondCopy(paths) ?? refuse(paths, text, error);
+    return readBackup(paths) ?? throwUnreadable(paths, text, error);
   }
 }
 
-/** Earlier versions left the second copy behind when they removed the data of a cluster. Such a copy describes nothing. */
+/** Earlier versions left the backup behind when they removed the data of a cluster. Such a backup is ignored. */
 function stateOfMissingFile(paths: ClusterPaths): ClusterState | null {
-  const copy = readSecondCopy(paths);
+  const copy = readBackup(paths);
   if (copy === null) return null;
   const isOutsideDataRoot = copy.target === 'compose' || copy.spec.store === 'memory';
   return isOutsideDataRoot || existsSync(paths.dataRoot) ? copy : null;
@@ -256,16 +258,16 @@ function readStateFile(path: string): string | null {
   }
 }
 
-/** Returns the state of the second file that `writeState` writes, or null if that is missing or damaged, too. */
-function readSecondCopy({ stateFile }: ClusterPaths): ClusterState | null {
+/** Returns the state in the backup, or null if that is missing or damaged, too. */
+function readBackup({ stateFile }: ClusterPaths): ClusterState | null {
   try {
-    return clusterState.parse(JSON.parse(readFileSync(secondCopyOf(stateFile), 'utf8')));
+    return clusterState.parse(JSON.parse(readFileSync(backupPath(stateFile), 'utf8')));
   } catch {
     return null;
   }
 }
 
-function refuse(paths: ClusterPaths, text: string, cause: unknown): never {
+function throwUnreadable(paths: ClusterPaths, text: string, cause: unknown): never {
   const { stateFile, directory } = paths;
   const format = (parseJson(text) as { readonly schema_version?: unknown } | null | undefined)?.schema_version;
   if (typeof format === 'number' && format > SCHEMA_VERSION)
@@ -294,7 +296,7 @@ export function isStateLost(paths: ClusterPaths): boolean {
 
 /** Returns true if nodes of kvctl's own store have stored data. */
 export function hasNodeData({ dataRoot }: ClusterPaths): boolean {
-  // The name is that of node/store/hard-state.ts, which few commands need.
+  // The file name is repeated from node/store/hard-state.ts, so that most commands need not load that module.
   return existsSync(dataRoot) && readdirSync(dataRoot).some((id) => existsSync(join(dataRoot, id, 'hard-state.json')));
 }
 
@@ -317,30 +319,30 @@ export function leftOverNames(home = stateHome()): string[] {
     .map(({ name }) => name);
 }
 
-/** Replaces the state file, and its second copy. The caller holds the cluster's lock. Throws `io`. */
+/** Replaces the state file and its backup. The caller holds the cluster's lock. Throws `io`. */
 export function writeState(paths: ClusterPaths, state: ClusterState): void {
   const text = `${JSON.stringify(state, null, 2)}\n`;
   replaceFile(paths.stateFile, text);
   try {
-    replaceFile(secondCopyOf(paths.stateFile), text);
+    replaceFile(backupPath(paths.stateFile), text);
   } catch {
-    // No copy is better than an old one.
-    removePath(secondCopyOf(paths.stateFile));
+    // A stale backup would be worse than none.
+    removePath(backupPath(paths.stateFile));
   }
 }
 
-/** Removes the state file and its second copy. */
+/** Removes the state file and its backup. */
 export function removeState({ stateFile }: ClusterPaths): void {
-  removePath(secondCopyOf(stateFile));
+  removePath(backupPath(stateFile));
   removePath(stateFile);
 }
 
-/** Is read if the state file is damaged or missing. */
-function secondCopyOf(stateFile: string): string {
+/** The backup is read if the state file is damaged or missing. */
+function backupPath(stateFile: string): string {
   return `${stateFile}.copy`;
 }
 
-/** Returns true if the state file or its second copy describes a cluster. */
+/** Returns true if the state file or its backup describes a cluster. */
 export function hasState(paths: ClusterPaths): boolean {
   return existsSync(paths.stateFile) || stateOfMissingFile(paths) !== null;
 }
@@ -368,7 +370,7 @@ export function observe({ nodes, machine }: ClusterState): ObservedNode[] {
     const process = pid === null ? undefined : found.get(pid);
     return process?.start_time === start_time ? process : undefined;
   });
-  // A laptop may have another name in another network. If one of the processes is found here, all nodes belong here.
+  // A laptop's host name may change with the network. If one of the processes is found here, all nodes belong here.
   const isHere = isThisMachine(machine) || processes.some((process) => process !== undefined);
   return nodes.map((node, index) => {
     const process = processes[index];

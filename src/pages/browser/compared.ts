@@ -1,6 +1,6 @@
 /** What differs between two runs of the same writes, delays and failures: latency, and which acknowledged writes are lost. */
 import type { ClusterLine, ShownCluster } from '../../cluster/model/dashboard-protocol.ts';
-import { isThere } from '../../cluster/model/diagnosis.ts';
+import { isAvailable } from '../../cluster/model/diagnosis.ts';
 import type { Ms } from '../../lib/units.ts';
 import { costsOf } from './costs.ts';
 import { type Column, holdersAt } from './matrix.ts';
@@ -78,8 +78,8 @@ function failuresIn({ clusters }: Feed, sinceMs: Ms): readonly { readonly atMs: 
   return clusters.flatMap(({ atMs, cluster }, index) => {
     const before = clusters[index - 1]?.cluster;
     if (atMs < sinceMs || !cluster || !before) return [];
-    const wasThere = (id: string): boolean => before.nodes.some((node) => node.id === id && isThere(node));
-    const nodes = cluster.nodes.filter((node) => !isThere(node) && wasThere(node.id)).length;
+    const wasThere = (id: string): boolean => before.nodes.some((node) => node.id === id && isAvailable(node));
+    const nodes = cluster.nodes.filter((node) => !isAvailable(node) && wasThere(node.id)).length;
     return nodes === 0 ? [] : [{ atMs, nodes }];
   });
 }

@@ -1,6 +1,6 @@
 /** Two runs side by side: the one that was seen, and the same writes, delays and failures with another quorum. */
 import type { VNode } from 'preact';
-import { isThere } from '../../cluster/model/diagnosis.ts';
+import { isAvailable } from '../../cluster/model/diagnosis.ts';
 import { count, list } from '../../lib/text.ts';
 import { MARKS } from './cluster.ts';
 import { type Compared, type ComparedRun, compare } from './compared.ts';
@@ -85,8 +85,8 @@ function run({ cluster, quorum, latencyMs, lost, columns }: ComparedRun, failure
       el('span', {}, 'told “stored”'),
       ...columns.map((column) => el('span', { class: `fate ${column?.fate ?? 'failed'}` }, markOf(column))),
       ...cluster.nodes.flatMap((node, index) => [
-        el('span', { class: isThere(node) ? '' : 'away' }, el('strong', {}, node.id), ` ${roleOf(cluster, node)}`),
-        ...columns.map((column) => cell(column, index, node.id === cluster.leader, isThere(node))),
+        el('span', { class: isAvailable(node) ? '' : 'away' }, el('strong', {}, node.id), ` ${roleOf(cluster, node)}`),
+        ...columns.map((column) => cell(column, index, node.id === cluster.leader, isAvailable(node))),
       ]),
     ),
   );

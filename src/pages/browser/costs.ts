@@ -5,7 +5,7 @@
 
 import { expectedKth } from '../../bench/stats/order-statistic.ts';
 import type { ShownCluster, ShownWrite } from '../../cluster/model/dashboard-protocol.ts';
-import { reachedFrom } from '../../cluster/model/diagnosis.ts';
+import { reachableFollowers } from '../../cluster/model/diagnosis.ts';
 import { responseTime } from '../../cluster/model/write-trace.ts';
 import { quorumLimit, traitsOf } from '../../databases/traits.ts';
 import { type Distribution, quantileOf } from '../../lib/distribution.ts';
@@ -43,7 +43,7 @@ const ENOUGH = 0.95;
 /** Returns the costs of the quorums from 0 to the highest one of the cluster. */
 export function costsOf(feed: Feed, cluster: ShownCluster): readonly Cost[] {
   const followers = followersOf(cluster);
-  const there = reachedFrom(cluster);
+  const there = reachableFollowers(cluster);
   const ids = there.map(({ id }) => id);
   const writes = countedWrites(feed);
   const { most } = quorumLimit(cluster.store, followers.length);
@@ -72,7 +72,7 @@ export function predictedMs(cluster: ShownCluster, quorum = cluster.quorum): Ms 
 }
 
 export function delaysOf(cluster: ShownCluster): readonly Distribution[] {
-  return reachedFrom(cluster).map(({ delay }) => delay ?? { kind: 'constant', value: 0 });
+  return reachableFollowers(cluster).map(({ delay }) => delay ?? { kind: 'constant', value: 0 });
 }
 
 /** Returns a delay that hardly any write exceeds. */
@@ -107,7 +107,7 @@ function countedWrites({ atMs, clusters, writes }: Feed): readonly ShownWrite[] 
 
 /** Returns a text that is equal for two states of a cluster if writes take equally long in both, whatever the quorum. */
 export function networkOf(cluster: ShownCluster): string {
-  const followers = reachedFrom(cluster);
+  const followers = reachableFollowers(cluster);
   return JSON.stringify(followers.map(({ id, condition, delay, loss }) => [id, condition, delay, loss]));
 }
 

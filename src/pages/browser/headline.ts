@@ -2,7 +2,7 @@
 
 import { nodesOf } from '../../cluster/model/action.ts';
 import type { ShownCluster, ShownNode } from '../../cluster/model/dashboard-protocol.ts';
-import { bringBack, diagnose, isThere, type Remedy, type Return } from '../../cluster/model/diagnosis.ts';
+import { bringBack, diagnose, isAvailable, type Recovery, type Remedy } from '../../cluster/model/diagnosis.ts';
 import { quorumLimit, traitsOf } from '../../databases/traits.ts';
 import { meanOf } from '../../lib/distribution.ts';
 import { majorityOf } from '../../lib/majority.ts';
@@ -77,8 +77,8 @@ function noLeader({ cluster, feed, nowMs, source }: FactsOfCluster): PageHeadlin
   const last = nodes.find(({ id }) => id === lastLeader);
   const finding = 'No leader: every write fails.';
   if (last === undefined) return alarm(finding, 'The nodes have just started and are looking for each other.');
-  if (isThere(last)) return alarm(finding, sayReturned(last.id, nodes));
-  const { there, ways } = diagnose(cluster) ?? { there: 0, ways: [] };
+  if (isAvailable(last)) return alarm(finding, sayReturned(last.id, nodes));
+  const { available: there, plans: ways } = diagnose(cluster) ?? { available: 0, plans: [] };
   const steps = ways.flat();
   if (steps.some((step) => step.kind === 'wait')) {
     if (failoverMs === 0) return alarm(finding, `${last.id} is ${last.condition}. The other nodes elect a new leader.`);
@@ -94,7 +94,7 @@ function noLeader({ cluster, feed, nowMs, source }: FactsOfCluster): PageHeadlin
     return alarm(finding, `${capitalised(back)}, then promote ${promotion.nodes}${price}`);
   }
   const endangered = columnsAt(feed, cluster, nowMs).filter(
-    ({ fate, has }) => fate === 'acknowledged' && !nodes.some((node, index) => has[index] && isThere(node)),
+    ({ fate, has }) => fate === 'acknowledged' && !nodes.some((node, index) => has[index] && isAvailable(node)),
   );
   if (endangered.length > 0 && steps.some((step) => step.kind === 'promote' || step.kind === 'ask')) {
     const writes =
@@ -120,8 +120,8 @@ function noLeader({ cluster, feed, nowMs, source }: FactsOfCluster): PageHeadlin
 /** Says why the last leader, which is back, does not lead yet. */
 function sayReturned(leader: string, nodes: readonly ShownNode[]): string {
   const needed = majorityOf(nodes.length);
-  const missing = needed - nodes.filter((node) => isThere(node) && !node.isBlank).length;
-  const away = nodes.filter((node) => !isThere(node));
+  const missing = needed - nodes.filter((node) => isAvailable(node) && !node.isBlank).length;
+  const away = nodes.filter((node) => !isAvailable(node));
   if (missing <= 0 || away.length === 0) return `${leader} is running again. It contacts the other nodes before it leads.`;
   const kinds = bringBack(away).map((step) => `${step.kind} ${list(nodesOf(step)?.split(',') ?? []).replace(' and ', ' or ')}`);
   const ways = missing === away.length ? sayBack(bringBack(away)) : kinds.join(', or ');
@@ -138,18 +138,18 @@ function tooFew(cluster: ShownCluster): PageHeadline | null {
       failoverMs === 0 ? 'or promote another node' : `or wait ${failoverMs / 1000} to ${(2 * failoverMs) / 1000} s for another leader`;
     return alarm(`Every write fails: the leader, ${leader}, is cut off from all followers.`, `Heal ${leader}, ${next}.`);
   }
-  const steps = trouble.ways.flat();
+  const steps = trouble.plans.flat();
   const lower = steps.flatMap((step) => (step.kind === 'quorum' ? `lower the quorum to ${step.quorum}` : []));
   const ways = [sayBack(steps), ...lower].filter((way) => way !== '');
   return alarm(
-    `Every write fails: ${count(cluster.quorum, 'follower')} must store it, and ${trouble.there === 0 ? 'none' : `only ${trouble.there}`} can.`,
+    `Every write fails: ${count(cluster.quorum, 'follower')} must store it, and ${trouble.available === 0 ? 'none' : `only ${trouble.available}`} can.`,
     `${capitalised(ways.join(', or '))}.`,
   );
 }
 
 /** Returns what brings nodes back, like `restart n1 and n2`; an empty text if none is needed. */
 function sayBack(steps: readonly Remedy[]): string {
-  const isReturn = (step: Remedy): step is Return => ['restart', 'resume', 'heal'].includes(step.kind);
+  const isReturn = (step: Remedy): step is Recovery => ['restart', 'resume', 'heal'].includes(step.kind);
   return list(steps.filter(isReturn).map((step) => `${step.kind} ${list(nodesOf(step)?.split(',') ?? [])}`));
 }
 
@@ -220,7 +220,7 @@ function newLeader({ feed, cluster, source }: FactsOfCluster): PageHeadline | nu
   const isAgain = before.lastLeader === cluster.leader;
   const loss = lossOf(cluster, source);
   const old = cluster.nodes.find(({ id }) => id === before.lastLeader);
-  const what = old === undefined || isThere(old) ? 'follows it now' : `is ${old.condition}. When it is available again, it follows`;
+  const what = old === undefined || isAvailable(old) ? 'follows it now' : `is ${old.condition}. When it is available again, it follows`;
   return calm(
     `${cluster.leader} leads ${isAgain ? 'again' : 'now'}, and ${loss}.`,
     isAgain
@@ -297,7 +297,7 @@ function theCost({ feed, cluster, costs, source }: FactsOfCluster): PageHeadline
 
 function sidesOf(cluster: ShownCluster) {
   const followers = followersOf(cluster);
-  return { followers, there: followers.filter(isThere), away: followers.filter((node) => !isThere(node)) };
+  return { followers, there: followers.filter(isAvailable), away: followers.filter((node) => !isAvailable(node)) };
 }
 
 function asThere(node: ShownNode): ShownNode {

@@ -1,6 +1,6 @@
 /** What opens above the page: the help, the question before a promotion that may lose writes, and the reason why an action failed. */
 import type { VNode } from 'preact';
-import { isThere } from '../../cluster/model/diagnosis.ts';
+import { isAvailable } from '../../cluster/model/diagnosis.ts';
 import { list } from '../../lib/text.ts';
 import { button, el } from './element.ts';
 import type { Controls, Shown } from './shown.ts';
@@ -52,7 +52,7 @@ export function question({ state, cluster }: Shown, { act, tell }: Controls): VN
   const { question: asked } = state;
   if (asked === null) return null;
   const close = (): void => tell({ kind: 'set', change: { question: null } });
-  const down = (cluster?.nodes ?? []).filter((node) => !isThere(node)).map(({ id }) => id);
+  const down = (cluster?.nodes ?? []).filter((node) => !isAvailable(node)).map(({ id }) => id);
   const why =
     cluster === null || down.length === 0
       ? 'Some acknowledged writes may be on no node that can be reached.'

@@ -1,6 +1,6 @@
 /** Reports a cluster that runs in the page itself, in the same form as an observer reports processes. */
 
-import type { ClusterLook, LeaderLook, NodeLook } from '../../cluster/model/dashboard-feed.ts';
+import type { ClusterSnapshot, LeaderSnapshot, NodeSnapshot } from '../../cluster/model/dashboard-feed.ts';
 import type { CoreNode } from '../../cluster/simulation/stepped-cluster.ts';
 import type { TimedCluster } from '../../cluster/simulation/timed-cluster.ts';
 import type { NodeStatus, TraceResponse } from '../../store/api/api.ts';
@@ -11,7 +11,7 @@ import { formatVersion, parseVersion, ZERO } from '../../store/core/version.ts';
 const TRACED = 1_000;
 
 /** @param name of the cluster, for the commands that the page shows */
-export function lookAt(cluster: TimedCluster, name: string): ClusterLook {
+export function lookAt(cluster: TimedCluster, name: string): ClusterSnapshot {
   const { leader, core, rate, candidacies } = cluster;
   const { failoverMs = 0 } = core.options;
   const mayTakeOver = ({ isRunning, paused, replica }: CoreNode): boolean =>
@@ -27,7 +27,7 @@ export function lookAt(cluster: TimedCluster, name: string): ClusterLook {
     lost: cluster.lost.length - cluster.lostBefore,
     leader: leader === null ? null : leaderLook(leader, core.now),
     network: leader === null ? null : toNetworkResponse(leader.replica.network),
-    nodes: core.nodes.map((node): NodeLook => {
+    nodes: core.nodes.map((node): NodeSnapshot => {
       const [own, leaders] = [node.store.content(), leader?.store.content()];
       const isComparable = leaders !== undefined && formatVersion(node.store.head()) === formatVersion((leader as CoreNode).store.head());
       return {
@@ -49,7 +49,7 @@ function processOf({ paused, isRunning }: CoreNode): 'paused' | 'running' | 'sto
   return isRunning ? 'running' : 'stopped';
 }
 
-function leaderLook(node: CoreNode, now: number): LeaderLook {
+function leaderLook(node: CoreNode, now: number): LeaderSnapshot {
   const status = node.replica.status(now);
   return {
     node: node.id,

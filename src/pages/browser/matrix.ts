@@ -4,7 +4,7 @@
  */
 
 import type { ShownCluster, ShownNode, ShownWrite } from '../../cluster/model/dashboard-protocol.ts';
-import { isThere } from '../../cluster/model/diagnosis.ts';
+import { isAvailable } from '../../cluster/model/diagnosis.ts';
 import type { Ms } from '../../lib/units.ts';
 import { delaysOf, longestDelay } from './costs.ts';
 import type { Feed } from './state.ts';
@@ -46,10 +46,10 @@ export function holdersAt({ clusters }: Pick<Feed, 'clusters'>, cluster: ShownCl
     const isNoted = ({ id }: ShownNode): boolean => isPast(id in write.followers ? write.followers[id]?.ackedMs : write.storedMs);
     const isOld = epochOf(write) < cluster.epoch && cluster.leader !== null;
     // A new leader collects what the nodes have that it reaches.
-    const isKept = !isOld || (!isLost && (isAcknowledged || cluster.nodes.some((node) => isThere(node) && isNoted(node))));
+    const isKept = !isOld || (!isLost && (isAcknowledged || cluster.nodes.some((node) => isAvailable(node) && isNoted(node))));
     const has = cluster.nodes.map((node, index) => {
       // A node that is away keeps what it has, and rolls it back when it returns.
-      const isAway = !isThere(node) && node.id !== cluster.leader;
+      const isAway = !isAvailable(node) && node.id !== cluster.leader;
       if (!isKept && !isAway) return false;
       const isOwed = isOld || ageMs > (write.followers[node.id]?.delayMs ?? 0) + LATE_MS;
       return isNoted(node) || (isKept && isOwed && write.atMs <= (complete[index] ?? 0));

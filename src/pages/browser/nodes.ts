@@ -3,7 +3,7 @@ import type { VNode } from 'preact';
 import { nodesOf, type PageAction, TRAITS } from '../../cluster/model/action.ts';
 import { delayAction } from '../../cluster/model/action-text.ts';
 import type { ShownCluster, ShownNode } from '../../cluster/model/dashboard-protocol.ts';
-import { bringBack, isThere } from '../../cluster/model/diagnosis.ts';
+import { bringBack, isAvailable } from '../../cluster/model/diagnosis.ts';
 import { formatDistribution } from '../../lib/distribution.ts';
 import { button, el, type Icon, icon } from './element.ts';
 import type { Controls, ShownWithCluster } from './shown.ts';
@@ -32,8 +32,9 @@ function box({ cluster, state, source }: ShownWithCluster, node: ShownNode, cont
   // What was recorded is over.
   const canAct = source !== 'recorded';
   const name = [el('strong', {}, id), el('span', { class: 'role' }, role)];
-  const isCandidate = canAct && cluster.leader === null && isThere(node) && node.candidacy !== null && node.candidacy.kind !== 'impossible';
-  const kind = `${id === cluster.leader ? ' leader' : ''}${isThere(node) ? '' : ' away'}${isOpen ? ' open' : ''}`;
+  const isCandidate =
+    canAct && cluster.leader === null && isAvailable(node) && node.candidacy !== null && node.candidacy.kind !== 'impossible';
+  const kind = `${id === cluster.leader ? ' leader' : ''}${isAvailable(node) ? '' : ' away'}${isOpen ? ' open' : ''}`;
   return el(
     'div',
     // With a key, the focus never moves on to the buttons of another node when the order changes.
@@ -66,7 +67,7 @@ export function roleOf({ leader }: ShownCluster, { id, condition }: ShownNode): 
 }
 
 function menu(cluster: ShownCluster, node: ShownNode, buttons: Buttons): VNode {
-  const isRunning = isThere(node);
+  const isRunning = isAvailable(node);
   const acts: readonly NodeAct[] = [
     ...(isRunning && cluster.hasProcesses ? (['pause'] as const) : []),
     ...(isRunning ? (['partition'] as const) : []),

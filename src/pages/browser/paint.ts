@@ -4,7 +4,7 @@
  */
 
 import type { ClusterLine } from '../../cluster/model/dashboard-protocol.ts';
-import { reachedFrom } from '../../cluster/model/diagnosis.ts';
+import { reachableFollowers } from '../../cluster/model/diagnosis.ts';
 import type { Ms } from '../../lib/units.ts';
 import { predictedMs } from './costs.ts';
 import { ms } from './element.ts';
@@ -63,7 +63,7 @@ export function paintLinks(brush: Brush, places: Places, { cluster, state }: Sho
   if (leader === undefined) return;
   const isLed = cluster.leader !== null;
   const isBeside = clients.right < leader.left;
-  const reached = new Set(reachedFrom(cluster).map(({ id }) => id));
+  const reached = new Set(reachableFollowers(cluster).map(({ id }) => id));
   const ways = cluster.nodes.map(({ id }, index): Curve | null => {
     const node = nodes[index];
     if (node === undefined || index === leads) return null;

@@ -37,15 +37,15 @@ export class WatchedSession {
     const { cluster, now } = this.session;
     const [feed, seen] = [this.#feed, lookAt(cluster, this.#name)];
     this.#lookedMs = now;
-    const lines = [...feed.see(seen, now), ...feed.refuse(cluster.refused, now)];
+    const lines = [...feed.observe(seen, now), ...feed.recordRefused(cluster.refused, now)];
     cluster.refused = [];
     if (seen.leader !== null && cluster.leader !== null) {
       const trace = traceOf(cluster.leader, feed.traceQuery(seen.leader, now), now);
-      lines.push(...feed.trace(trace, seen.leader.node, now));
+      lines.push(...feed.mergeTrace(trace, seen.leader.node, now));
     }
     const lost = cluster.lost.slice(this.#lost).map(({ version }) => formatVersion(version));
     this.#lost = cluster.lost.length;
-    return [...lines, ...feed.lose(lost, now), { kind: 'time', atMs: now }];
+    return [...lines, ...feed.markLost(lost, now), { kind: 'time', atMs: now }];
   }
 
   /** Computes a piece of the run up to `toMs`, and looks at its last minute. Returns false if nothing is left to compute. */

@@ -89,9 +89,9 @@ export async function run(context: Context, options: DashboardOptions): Promise<
     recording?.add(lines);
     server.send(lines);
   };
-  const onRefused = (write: Parameters<DashboardFeed['refuse']>[0][number]) => send(feed.refuse([write], nowMs()));
+  const onRefused = (write: Parameters<DashboardFeed['recordRefused']>[0][number]) => send(feed.recordRefused([write], nowMs()));
   // The number of lost writes is told before them, because the page stops to show them.
-  const onLost = (versions: readonly string[]) => void observer.lookAgain().then(() => send(feed.lose(versions, nowMs())));
+  const onLost = (versions: readonly string[]) => void observer.lookAgain().then(() => send(feed.markLost(versions, nowMs())));
   const load = new Load(options.rate ?? lesson?.rate ?? (isOwn ? OWN_RATE : 0), () => observer.leaderUrl, onRefused, onLost);
   const observer = new Observer({ find, feed, rate: () => load.rate, lost: () => load.lost, onLines: send });
   const actions = { name, find, load, look: () => observer.lookAgain(), signal: ending.signal, entry: nodeEntry() };

@@ -9,7 +9,7 @@
 import { accessTo, type Cluster, failoverMsOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
 import { explainMissingFailover, leaderOf } from '../../cluster/inspect/leader-rules.ts';
 import { candidacyOf, failuresOf, type InspectedNode, inspectNodes } from '../../cluster/inspect/node-reports.ts';
-import type { ClusterLook, DashboardFeed, NodeLook } from '../../cluster/model/dashboard-feed.ts';
+import type { ClusterSnapshot, DashboardFeed, NodeSnapshot } from '../../cluster/model/dashboard-feed.ts';
 import type { DashboardLine } from '../../cluster/model/dashboard-protocol.ts';
 import type { Candidacy } from '../../cluster/model/diagnosis.ts';
 import { sleep } from '../../io/wait.ts';
@@ -116,19 +116,19 @@ export class Observer {
     else if (isDue || cluster.target !== 'compose') this.#processes = await inspectNodes(cluster);
     if (cluster === null || this.#processes.every(({ process }) => process === 'stopped')) {
       this.#leader = null;
-      return onLines(feed.see(null, nowMs()));
+      return onLines(feed.observe(null, nowMs()));
     }
     await this.#useAccess(cluster);
     const running = this.#processes.filter(({ process }) => process === 'running' || process === 'elsewhere');
     if (isDue || this.#openLeader(running) === null) await this.#lookThoroughly(running);
-    onLines(feed.see(this.#seen(cluster), nowMs()));
+    onLines(feed.observe(this.#seen(cluster), nowMs()));
     const [leader, leaderUrl] = [this.#leader, this.leaderUrl];
     if (leader === null || leaderUrl === null) return;
     const { since, stride } = feed.traceQuery(leader, nowMs());
     const trace = await this.#client.traceSample(leaderUrl, since, stride).catch(() => null);
     // A node that does not answer this perhaps leads no more.
     if (trace === null) this.#thoroughMs = 0;
-    else onLines(feed.trace(trace, `${leader.node} ${leader.pid}`, nowMs()));
+    else onLines(feed.mergeTrace(trace, `${leader.node} ${leader.pid}`, nowMs()));
   }
 
   async #lookThoroughly(running: readonly InspectedNode[]): Promise<void> {
@@ -147,9 +147,9 @@ export class Observer {
     await this.#compare(running);
   }
 
-  #seen(cluster: Cluster): ClusterLook {
+  #seen(cluster: Cluster): ClusterSnapshot {
     const reached = reachedBy(this.#leader);
-    const nodes = this.#processes.map(({ id, process, isDisconnected }): NodeLook => {
+    const nodes = this.#processes.map(({ id, process, isDisconnected }): NodeSnapshot => {
       const answer = this.#answers.get(id);
       const isRecent = nowMs() - (answer?.answeredMs ?? 0) < TIMEOUT_MS;
       const hasAnswered = reached.includes(id) || isRecent;

@@ -9,7 +9,7 @@
  */
 import { expect } from 'vitest';
 import { z } from 'zod';
-import { type ClusterLook, DashboardFeed, type NodeLook } from '../../../src/cluster/model/dashboard-feed.ts';
+import { type ClusterSnapshot, DashboardFeed, type NodeSnapshot } from '../../../src/cluster/model/dashboard-feed.ts';
 import type { DashboardLine, ShownCluster, ShownNode } from '../../../src/cluster/model/dashboard-protocol.ts';
 import { formatDistribution } from '../../../src/lib/distribution.ts';
 import type { TraceItem } from '../../../src/store/api/api.ts';
@@ -38,7 +38,7 @@ const SEEN = {
   n4: nodeState,
 };
 
-function lookOf(seen: z.output<z.ZodObject<typeof SEEN>>): ClusterLook {
+function lookOf(seen: z.output<z.ZodObject<typeof SEEN>>): ClusterSnapshot {
   const { leader, epoch } = seen;
   const said = new Map(Object.entries({ n1: seen.n1, n2: seen.n2, n3: seen.n3, n4: seen.n4 }));
   const others = IDS.filter((id) => id !== leader);
@@ -66,7 +66,7 @@ function lookOf(seen: z.output<z.ZodObject<typeof SEEN>>): ClusterLook {
     rate: 0,
     leader: leader === '-' || leader === 'never' ? null : { ...answer, answeredMs: T + seen.said },
     network: leader === 'never' ? null : { nodes: Object.fromEntries(others.map(link)) },
-    nodes: IDS.map((id): NodeLook => {
+    nodes: IDS.map((id): NodeSnapshot => {
       const state = said.get(id) ?? '';
       const process = state === 'stopped' || state === 'paused' ? state : 'running';
       const watermark = /^\d/.test(state) ? state : null;
@@ -128,15 +128,15 @@ function feedCommands(): Commands {
         feed = new DashboardFeed();
       },
     }),
-    see: command({ args, options: { ...options, ...SEEN }, run: (input) => shown(feed.see(lookOf(input), T + input.at), input.quiet) }),
-    'see-nothing': command({ args, options, run: ({ at, quiet }) => shown(feed.see(null, T + at), quiet) }),
-    lose: command({ args, rest: 'VERSION', run: ({ at, rest }) => shown(feed.lose(rest, T + at), false) }),
+    see: command({ args, options: { ...options, ...SEEN }, run: (input) => shown(feed.observe(lookOf(input), T + input.at), input.quiet) }),
+    'see-nothing': command({ args, options, run: ({ at, quiet }) => shown(feed.observe(null, T + at), quiet) }),
+    lose: command({ args, rest: 'VERSION', run: ({ at, rest }) => shown(feed.markLost(rest, T + at), false) }),
     history: command({ args: { ...args, since: number }, run: ({ at, since }) => shown(feed.history(T + since, T + at), false) }),
     refuse: command({
       args: { ...args, count: number },
       options,
       run: ({ at, count, quiet }) =>
-        shown(feed.refuse(Array(count).fill({ atMs: T + at, endedMs: 1, error: 'unreachable' }), T + at), quiet),
+        shown(feed.recordRefused(Array(count).fill({ atMs: T + at, endedMs: 1, error: 'unreachable' }), T + at), quiet),
     }),
     ask: command({
       args,
@@ -151,7 +151,7 @@ function feedCommands(): Commands {
       options: { ...options, now: number.optional(), process: text.default('') },
       rest: 'WRITES',
       run: ({ at, now = at + 5_000, process, rest, quiet }) =>
-        shown(feed.trace({ now_ms: now, items: rest.flatMap(itemsOf), next: null }, process, T + at), quiet),
+        shown(feed.mergeTrace({ now_ms: now, items: rest.flatMap(itemsOf), next: null }, process, T + at), quiet),
     }),
   };
 }

@@ -6,7 +6,7 @@ import type { Dump } from '../../../src/store/api/api.ts';
 /** Rows in the form `key: [version, value]`; a null value is a tombstone. */
 type Rows = Record<string, readonly [version: string, value: string | null]>;
 
-type Row = Parameters<ReplicaComparison['leaderHas']>;
+type Row = Parameters<ReplicaComparison['addLeaderRow']>;
 
 const DIGEST = '0123456789abcdef0123456789abcdef';
 
@@ -37,8 +37,8 @@ function compare(leader: Dump, follower: Dump) {
   ) as [Row[], Row[]];
   for (let i = 0; i < Math.max(ofLeader.length, ofFollower.length); i += 1) {
     const [mine, theirs] = [ofLeader[i], ofFollower[i]];
-    if (mine !== undefined) comparison.leaderHas(...mine);
-    if (theirs !== undefined) comparison.followerHas(...theirs);
+    if (mine !== undefined) comparison.addLeaderRow(...mine);
+    if (theirs !== undefined) comparison.addFollowerRow(...theirs);
   }
   const altered = [leader, follower].filter(({ isIntact }) => !isIntact).map(({ node }) => node);
   return comparison.finish('http://f', altered);

@@ -71,9 +71,9 @@ for (let minute = 1; minute <= Number(options.minutes); minute += 1) {
     session.advanceTo(session.now + 60_000 / LOOKS_PER_MINUTE);
     session.follow(() => true);
     const seen = lookAt(session.cluster, 'playground');
-    feed.see(seen, session.now);
+    feed.observe(seen, session.now);
     if (seen.leader !== null && session.cluster.leader !== null)
-      feed.trace(traceOf(session.cluster.leader, feed.traceQuery(seen.leader, session.now), session.now), 'n1', session.now);
+      feed.mergeTrace(traceOf(session.cluster.leader, feed.traceQuery(seen.leader, session.now), session.now), 'n1', session.now);
   }
   if (minute === EARLY_MINUTES) earlyMb = heapMb();
 }

@@ -31,19 +31,19 @@ export interface CommandOptions {
   readonly into?: number | undefined;
 }
 
-/** Time limit of a question to Docker or Compose, in ms. docker-compose 1.29 takes half a second even on an idle machine. */
-const ASK_MS = 15_000;
-/** Matches the messages of Docker 20 to 28 and of both versions of Compose. FORBIDDEN is tested first. */
-const FORBIDDEN = /permission denied .*docker (?:daemon|api)|PermissionError/is;
-const SILENT =
+/** Timeout of a read-only command of Docker or Compose, in ms. docker-compose 1.29 takes half a second even on an idle machine. */
+const QUERY_TIMEOUT_MS = 15_000;
+/** These patterns match the messages of Docker 20 to 28 and of both versions of Compose. `dockerError` defines their precedence. */
+const PERMISSION_DENIED = /permission denied .*docker (?:daemon|api)|PermissionError/is;
+const DAEMON_UNREACHABLE =
   /cannot connect to the docker daemon|failed to connect to the docker api|error during connect|couldn't connect to docker daemon|error while fetching server api version/i;
-/** The engine refuses Docker or Compose because one of them is too old for the other. Tested before the other two. */
-const ANOTHER_VERSION = /client version \S+ is too (?:old|new)[^"\n]*/i;
-/** Commands of Docker whose next word says what to do. */
-const GROUPS = new Set(['buildx', 'container', 'image', 'network', 'system', 'volume']);
+/** The engine refuses Docker or Compose because one of them is too old for the other. */
+const VERSION_MISMATCH = /client version \S+ is too (?:old|new)[^"\n]*/i;
+/** Commands of Docker that have subcommands, like `docker network connect`. */
+const COMMAND_GROUPS = new Set(['buildx', 'container', 'image', 'network', 'system', 'volume']);
 /** How many lines of a failed command's output an error shows. */
 const LAST_LINES = 20;
-export const LOCAL = 'omit --target to run the nodes as local processes';
+export const USE_LOCAL_HINT = 'omit --target to run the nodes as local processes';
 
 /**
  * Returns the stdout of `docker ARGS` without its last line feed. Throws `no_engine`,
@@ -59,10 +59,10 @@ export interface ComposeProject {
   readonly file: string;
 }
 
-/** The same for a Compose command on one project. */
+/** Like `docker`, for a Compose command on one project. */
 export async function compose({ project, file }: ComposeProject, args: readonly string[], options: CommandOptions): Promise<string> {
   const { command } = await findCompose();
-  const program = options.inherits === 'none' ? await withoutVariables(command) : command;
+  const program = options.inherits === 'none' ? await standaloneCommand(command) : command;
   return run([...program, '--project-name', project, '--file', file, ...args], options);
 }
 
@@ -70,10 +70,10 @@ export async function compose({ project, file }: ComposeProject, args: readonly 
  * Returns a Compose command that needs no variables: its absolute path, and a plugin as a separate program, because `docker`
  * finds its plugins by HOME and DOCKER_CONFIG.
  */
-async function withoutVariables([program = '', ...plugin]: readonly string[]): Promise<readonly string[]> {
+async function standaloneCommand([program = '', ...plugin]: readonly string[]): Promise<readonly string[]> {
   if (plugin.length > 0) {
     const format = '{{range .ClientInfo.Plugins}}{{if eq .Name "compose"}}{{.Path}}{{end}}{{end}}';
-    const { stdout } = await outcomeOf([program, 'info', '--format', format], { timeoutMs: ASK_MS });
+    const { stdout } = await execute([program, 'info', '--format', format], { timeoutMs: QUERY_TIMEOUT_MS });
     if (stdout !== '') return [stdout];
   }
   const places = (process.env['PATH'] ?? '').split(delimiter).map((directory) => join(directory, program));
@@ -81,7 +81,7 @@ async function withoutVariables([program = '', ...plugin]: readonly string[]): P
 }
 
 /**
- * The same for a compose file of our own, which names no other file. Compose gets its text, because it may see other files than
+ * Like `compose`, for a generated file that refers to no other file. Compose gets it on stdin, because it may see other files than
  * this process: a snap sees no hidden directory, and none in /tmp.
  */
 export async function composeText(project: string, text: string, args: readonly string[], options: CommandOptions): Promise<string> {
@@ -94,53 +94,53 @@ export interface ComposeFound {
   readonly version: string;
 }
 
-/** By the PATH with which it was found. */
-const found = new Map<string | undefined, Promise<ComposeFound>>();
+/** The result of `findCompose`, by the value of PATH. */
+const composeByPath = new Map<string | undefined, Promise<ComposeFound>>();
 
 /** Returns the Compose command of this machine. Throws `no_engine`, which says what was tried. */
 export function findCompose(): Promise<ComposeFound> {
   const path = process.env['PATH'];
-  const known = found.get(path);
+  const known = composeByPath.get(path);
   if (known !== undefined) return known;
   const search = searchCompose();
-  found.set(path, search);
-  // It may be installed while this process runs.
-  search.catch(() => found.delete(path));
+  composeByPath.set(path, search);
+  // Do not cache a failure, because Compose may be installed while this process runs.
+  search.catch(() => composeByPath.delete(path));
   return search;
 }
 
 async function searchCompose(): Promise<ComposeFound> {
   const candidates = [['docker', 'compose'], ['docker-compose']];
   for (const command of candidates) {
-    const { stdout, exitCode } = await outcomeOf([...command, 'version', '--short'], { timeoutMs: ASK_MS });
+    const { stdout, exitCode } = await execute([...command, 'version', '--short'], { timeoutMs: QUERY_TIMEOUT_MS });
     if (exitCode === 0) return { command, version: stdout.replace(/^v/, '') };
   }
-  if ((await outcomeOf(['docker', '--version'], { timeoutMs: ASK_MS })).isMissing) throw noDocker();
+  if ((await execute(['docker', '--version'], { timeoutMs: QUERY_TIMEOUT_MS })).isMissing) throw noDocker();
   throw new KvctlError(
     'no_engine',
     'expected Docker Compose, but neither `docker compose` nor `docker-compose` works: ' +
-      `install the Compose plugin of Docker, or ${LOCAL}`,
+      `install the Compose plugin of Docker, or ${USE_LOCAL_HINT}`,
     { looked_for: candidates.map((words) => words.join(' ')) },
   );
 }
 
-/** Returns the version of the Docker engine. Throws `no_engine` if it does not answer. */
+/** Returns the version of the Docker engine. Throws `no_engine` if it does not respond. */
 export function dockerVersion(): Promise<string> {
-  return docker(['version', '--format', '{{.Server.Version}}'], { timeoutMs: ASK_MS });
+  return docker(['version', '--format', '{{.Server.Version}}'], { timeoutMs: QUERY_TIMEOUT_MS });
 }
 
 /** Throws `no_engine` if Compose cannot talk to this engine, for example because it is too old for it. */
-export async function requireFittingCompose(): Promise<void> {
-  await composeText('kvctl-doctor', 'services: { none: { image: none } }', ['ps', '--quiet'], { timeoutMs: ASK_MS });
+export async function requireCompatibleCompose(): Promise<void> {
+  await composeText('kvctl-doctor', 'services: { none: { image: none } }', ['ps', '--quiet'], { timeoutMs: QUERY_TIMEOUT_MS });
 }
 
-/** Returns what Docker tells of itself, by a template of `docker info`. Throws `no_engine` if it does not answer. */
+/** Returns what Docker tells of itself, by a template of `docker info`. Throws `no_engine` if it does not respond. */
 export function dockerInfo(format: string): Promise<string> {
-  return docker(['info', '--format', format], { timeoutMs: ASK_MS });
+  return docker(['info', '--format', format], { timeoutMs: QUERY_TIMEOUT_MS });
 }
 
 async function run(command: readonly string[], options: CommandOptions): Promise<string> {
-  const { exitCode, isMissing, isCanceled, timedOut, stdout, words } = await outcomeOf(command, options);
+  const { exitCode, isMissing, isCanceled, timedOut, stdout, words } = await execute(command, options);
   if (exitCode === 0) return stdout;
   const shown = nameOf(command);
   if (isMissing) throw command[0] === 'docker' ? noDocker() : new KvctlError('no_engine', `expected ${command[0]} on the PATH, it is gone`);
@@ -166,19 +166,20 @@ interface DockerOutcome {
   readonly words: string;
 }
 
-async function outcomeOf([file = '', ...args]: readonly string[], options: CommandOptions): Promise<DockerOutcome> {
+async function execute([file = '', ...args]: readonly string[], options: CommandOptions): Promise<DockerOutcome> {
   const { timeoutMs, signal, environment = {}, inherits = 'all', onLine, input, into } = options;
+  // execa's types accept only literal numbers as file descriptors.
   const output = into === undefined ? 'pipe' : (into as 3);
   const child = execa(file, args, {
     stdio: [input === undefined ? 'ignore' : 'pipe', output, output],
-    // With a compose file from here, a file .env of the current directory would count.
+    // With its file on stdin, Compose would load `.env` from the current directory, so it runs in `/`.
     ...(input === undefined ? {} : { input, cwd: '/' }),
     all: true,
     reject: false,
     timeout: timeoutMs,
     detached: signal === undefined,
     buffer: timeoutMs > 0,
-    env: { ...inherited(process.env, inherits), ...environment },
+    env: { ...inheritedVariables(process.env, inherits), ...environment },
     extendEnv: false,
     ...(signal === undefined ? {} : { cancelSignal: signal }),
   });
@@ -200,7 +201,7 @@ const DOCKER_VARIABLES = /^(PATH|HOME|TMPDIR|XDG_RUNTIME_DIR|DOCKER_(HOST|CONTEX
 const PLAIN_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
 /** Returns the variables that a command inherits: never COMPOSE_*, which could select another file, project or profile. */
-function inherited(environment: NodeJS.ProcessEnv, which: 'all' | 'docker' | 'none'): Record<string, string> {
+function inheritedVariables(environment: NodeJS.ProcessEnv, which: 'all' | 'docker' | 'none'): Record<string, string> {
   if (which === 'none') return { PATH: PLAIN_PATH };
   const isKept = (name: string) => (which === 'docker' ? DOCKER_VARIABLES.test(name) : !name.startsWith('COMPOSE_'));
   const kept = Object.entries(environment).filter(([name]) => isKept(name));
@@ -210,7 +211,7 @@ function inherited(environment: NodeJS.ProcessEnv, which: 'all' | 'docker' | 'no
 function noDocker(): KvctlError {
   return new KvctlError(
     'no_engine',
-    `expected \`docker\`, with \`docker compose\` or \`docker-compose\`, on the PATH, found no docker: install Docker, or ${LOCAL}`,
+    `expected \`docker\`, with \`docker compose\` or \`docker-compose\`, on the PATH, found no docker: install Docker, or ${USE_LOCAL_HINT}`,
     { looked_for: ['docker', 'docker compose', 'docker-compose'] },
   );
 }
@@ -218,11 +219,12 @@ function noDocker(): KvctlError {
 /** Returns the error if the output says that Docker cannot be reached or used, and null if it is about something else. */
 export function dockerError(words: string): KvctlError | null {
   const refusal = (advice: string) => new KvctlError('no_engine', `expected the Docker engine to answer, but ${advice}`, {}, words);
-  const [refused] = ANOTHER_VERSION.exec(words) ?? [];
+  const [refused] = VERSION_MISMATCH.exec(words) ?? [];
   if (refused !== undefined) return refusal(`it says "${refused.trim()}": install versions of Docker and Compose that fit each other`);
-  if (FORBIDDEN.test(words))
-    return refusal(`its socket is closed to this user: add the user to the group docker (and log in again), or ${LOCAL}`);
-  if (SILENT.test(words)) return refusal(`it does not run: start it (Docker Desktop, or \`sudo systemctl start docker\`), or ${LOCAL}`);
+  if (PERMISSION_DENIED.test(words))
+    return refusal(`its socket is closed to this user: add the user to the group docker (and log in again), or ${USE_LOCAL_HINT}`);
+  if (DAEMON_UNREACHABLE.test(words))
+    return refusal(`it does not run: start it (Docker Desktop, or \`sudo systemctl start docker\`), or ${USE_LOCAL_HINT}`);
   return null;
 }
 
@@ -230,7 +232,7 @@ export function dockerError(words: string): KvctlError | null {
 function nameOf([program = '', ...args]: readonly string[]): string {
   const isOption = (word: string | undefined) => word !== undefined && /^-./.test(word);
   const words = args.filter((word, index) => !isOption(word) && !isOption(args[index - 1]));
-  const isGroup = GROUPS.has(words[0] ?? '') || (words[0] === 'compose' && basename(program) === 'docker');
+  const isGroup = COMMAND_GROUPS.has(words[0] ?? '') || (words[0] === 'compose' && basename(program) === 'docker');
   return [basename(program), ...words.slice(0, isGroup ? 2 : 1)].join(' ');
 }
 

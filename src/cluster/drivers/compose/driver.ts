@@ -47,20 +47,20 @@ export const composeDriver: Driver = {
   prepare: async ({ store }, options) => {
     await dockerVersion();
     await findCompose();
-    await imageOf(store, options);
+    await ensureNodeImage(store, options);
   },
   observe,
   hasData: async (state) => state.spec.store !== 'memory' && (await hasVolumes(state)),
   start,
-  stop: async (living, graceMs) => {
-    if (living.length === 0) return;
+  stop: async (alive, graceMs) => {
+    if (alive.length === 0) return;
     // Docker resumes a paused container when it sends SIGTERM.
     const seconds = Math.ceil(graceMs / 1000);
-    await docker(['stop', '-t', `${seconds}`, ...containersOf(living)], { timeoutMs: graceMs + CHANGE_MS });
+    await docker(['stop', '-t', `${seconds}`, ...containerIds(alive)], { timeoutMs: graceMs + CHANGE_MS });
   },
   kill,
-  setPaused: async (living, isPaused) => {
-    const ids = containersOf(living.filter(({ state }) => (state === 'paused') !== isPaused));
+  setPaused: async (alive, isPaused) => {
+    const ids = containerIds(alive.filter(({ state }) => (state === 'paused') !== isPaused));
     if (ids.length > 0) await docker([isPaused ? 'pause' : 'unpause', ...ids], { timeoutMs: CHANGE_MS });
   },
   setConnected,
@@ -84,9 +84,9 @@ async function observe(state: ClusterState): Promise<ObservedNode[]> {
 
 async function start({ state, paths, nodes, signal, onStep }: StartOptions): Promise<StartedNode[]> {
   // An existing container keeps its image; a new one gets the image of the present sources.
-  const image = await imageOf(state.spec.store, { signal, onStep });
+  const image = await ensureNodeImage(state.spec.store, { signal, onStep });
   if (signal?.aborted) throw new KvctlError('interrupted', 'interrupted before the nodes were started');
-  const text = writeFile(state, paths, image);
+  const text = writeComposeFile(state, paths, image);
   const wanted = nodes.map(({ id }) => id);
   const isWanted = ({ node }: ObservedNode) => wanted.includes(node.id);
   // A restarted node is connected again. This must happen before it starts, because its port is published together with the network.
@@ -97,11 +97,11 @@ async function start({ state, paths, nodes, signal, onStep }: StartOptions): Pro
     environment: secretsOf(state),
   });
   const started = (await observeContainers(state)).filter(isWanted);
-  return started.map(({ node, container }) => ({ id: node.id, exit: watch(container?.id ?? null) }));
+  return started.map(({ node, container }) => ({ id: node.id, exit: exitPoller(container?.id ?? null) }));
 }
 
 /** Returns a function that tells how the container ended. It asks Docker at most once a second. */
-function watch(id: string | null): () => Promise<NodeExit | null> {
+function exitPoller(id: string | null): () => Promise<NodeExit | null> {
   let nextMs = performance.now() + EXIT_POLL_MS;
   return async () => {
     if (id === null) return { exitCode: null, signal: null };
@@ -112,8 +112,8 @@ function watch(id: string | null): () => Promise<NodeExit | null> {
   };
 }
 
-async function kill(living: readonly ObservedNode[], signal: NodeJS.Signals): Promise<void> {
-  const ids = containersOf(living);
+async function kill(alive: readonly ObservedNode[], signal: NodeJS.Signals): Promise<void> {
+  const ids = containerIds(alive);
   if (ids.length === 0) return;
   try {
     await docker(['kill', '--signal', signal, ...ids], { timeoutMs: CHANGE_MS });
@@ -121,15 +121,16 @@ async function kill(living: readonly ObservedNode[], signal: NodeJS.Signals): Pr
   } catch (error) {
     // Docker reports an error for a container that ended by itself meanwhile; here that is a success.
     const ends = await Promise.all(ids.map(exitOf));
-    const left = living.filter((_, index) => ends[index] === null).map(({ node }) => node.id);
-    if (left.length === 0) return;
-    const [are, them] = left.length === 1 ? ['it is', 'it'] : ['they are', 'them'];
-    const message = `expected ${left.join(', ')} to end on ${signal}, but ${are} still there: omit -s to kill ${them} for certain`;
-    throw new KvctlError('node_failed', message, { nodes: left }, error);
+    const survivors = alive.filter((_, index) => ends[index] === null).map(({ node }) => node.id);
+    if (survivors.length === 0) return;
+    const are = survivors.length === 1 ? 'it is' : 'they are';
+    const them = survivors.length === 1 ? 'it' : 'them';
+    const message = `expected ${survivors.join(', ')} to end on ${signal}, but ${are} still there: omit -s to kill ${them} for certain`;
+    throw new KvctlError('node_failed', message, { nodes: survivors }, error);
   }
 }
 
-/** Docker's volumes are not in the copied directory. Throws `node_failed` while the original runs, because its files change then. */
+/** Copies the volumes for a copied cluster directory, which does not contain them. Throws `node_failed` while the original runs. */
 async function copyVolumes({ data_root: project, nodes }: ClusterPlan, original: ClusterState): Promise<void> {
   const existing = await volumesOf(original);
   const running = (await observeContainers(original)).flatMap(({ node, state }) => (state === 'stopped' ? [] : node.id));
@@ -163,8 +164,8 @@ async function copyVolumes({ data_root: project, nodes }: ClusterPlan, original:
 /** Removes volumes, and first their containers, because Docker demands that order. Compose creates both again. */
 async function removeData(state: ClusterState, ids: readonly string[]): Promise<void> {
   const observed = (await observeContainers(state)).filter(({ node }) => ids.includes(node.id));
-  await keepLogs(observed);
-  const containers = containersOf(observed);
+  await saveLogs(observed);
+  const containers = containerIds(observed);
   if (containers.length > 0) await docker(['rm', ...containers], { timeoutMs: CHANGE_MS });
   const volumes = observed.flatMap(({ node }) => node.data_dir ?? []);
   if (volumes.length > 0) await docker(['volume', 'rm', '--force', ...volumes], { timeoutMs: CHANGE_MS });
@@ -172,9 +173,9 @@ async function removeData(state: ClusterState, ids: readonly string[]): Promise<
 
 /** Copies the logs, unless the disk is full, then removes the containers and the network, and with `purge` the volumes. */
 async function release(state: ClusterState, paths: ClusterPaths, purge: boolean): Promise<void> {
-  await keepLogs(await observeContainers(state)).catch(() => {});
-  const file = fileOf(paths);
-  const text = existsSync(file) ? readFileSync(file, 'utf8') : writeFile(state, paths, imageName());
+  await saveLogs(await observeContainers(state)).catch(() => {});
+  const file = composeFilePath(paths);
+  const text = existsSync(file) ? readFileSync(file, 'utf8') : writeComposeFile(state, paths, imageName());
   await composeText(projectOf(state), text, ['down', '--remove-orphans', ...(purge ? ['--volumes'] : [])], {
     timeoutMs: UP_MS,
     environment: secretsOf(state),
@@ -186,29 +187,29 @@ function secretsOf({ token }: ClusterState): Record<string, string> {
   return { CLUSTER_TOKEN: token, APPLICATION_PASSWORD: applicationPassword(token) };
 }
 
-async function keepLogs(observed: readonly ObservedNode[]): Promise<void> {
+async function saveLogs(observed: readonly ObservedNode[]): Promise<void> {
   await Promise.all(observed.map(({ node, container }) => (container === null ? null : keepLog(node, container.id))));
 }
 
-/** Returns the name of the image that the nodes run, once this machine has it. */
-function imageOf(store: StoreName, options: DriverOptions): Promise<string> {
+/** Builds or pulls the image of the nodes if it is missing, and returns its name. */
+function ensureNodeImage(store: StoreName, options: DriverOptions): Promise<string> {
   const { engine } = traitsOf(store);
   return engine === null ? ensureImage(options) : pullImage(DATABASES[engine].server.image, options);
 }
 
 /** Writes the Compose file, so that users can read it, and returns its text. */
-function writeFile(state: ClusterState, paths: ClusterPaths, image: string): string {
+function writeComposeFile(state: ClusterState, paths: ClusterPaths, image: string): string {
   const plan = planOf(state, paths);
   const { engine } = traitsOf(state.spec.store);
   const text = engine === null ? renderClusterFile(plan, image) : renderEngineFile(plan, engine, state.born_at === null);
-  replaceFile(fileOf(paths), text);
+  replaceFile(composeFilePath(paths), text);
   return text;
 }
 
-function fileOf({ directory }: ClusterPaths): string {
+function composeFilePath({ directory }: ClusterPaths): string {
   return join(directory, 'docker-compose.yml');
 }
 
-function containersOf(observed: readonly ObservedNode[]): string[] {
+function containerIds(observed: readonly ObservedNode[]): string[] {
   return observed.flatMap(({ container }) => container?.id ?? []);
 }
