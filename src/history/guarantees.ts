@@ -6,7 +6,7 @@
  * - No acknowledged write is lost: a read after the end of all writes returns it or something newer, whichever replica answers.
  * - A write that certainly failed did not happen: a value that only such writes would have written is never read.
  *
- * A violation found here is certain; in doubt a history passes. Recorded versions decide which of two
+ * A violation found here is certain; an ambiguous history passes. Recorded versions decide which of two
  * values is older, and real time where there are none.
  *
  * Source: Terry et al., "Session guarantees for weakly consistent replicated data" (1994).
@@ -26,33 +26,33 @@ export interface Regression {
  * no client read something older than its own write.
  */
 export function judgeReadYourWrites(operations: readonly Operation[]): Regression | null {
-  return firstRegression(operations, isAcknowledged);
+  return firstRegression(operations, isAcknowledgedWrite);
 }
 
 export function judgeMonotonicReads(operations: readonly Operation[]): Regression | null {
-  return firstRegression(operations, isAnswered);
+  return firstRegression(operations, isSuccessfulRead);
 }
 
-/** `tells` selects the operations after which the client must not read anything older. */
-function firstRegression(operations: readonly Operation[], tells: (operation: Operation) => boolean): Regression | null {
-  const ages = new Ages(operations);
+/** `setsLowerBound` selects the operations after which the client must not read anything older. */
+function firstRegression(operations: readonly Operation[], setsLowerBound: (operation: Operation) => boolean): Regression | null {
+  const valueSpans = new ValueTimeSpans(operations);
   let first: Regression | null = null;
   for (const session of Map.groupBy(operations, ({ process }) => process).values()) {
-    const known = new Newest(ages);
+    const newestSeen = new NewestSeen(valueSpans);
     for (const operation of session) {
-      const before = isAnswered(operation) ? known.missedBy(operation) : null;
+      const before = isSuccessfulRead(operation) ? newestSeen.findNewerThan(operation) : null;
       if (before !== null && (first === null || operation.end < first.read.end)) first = { before, read: operation };
-      if (tells(operation)) known.add(operation);
+      if (setsLowerBound(operation)) newestSeen.add(operation);
     }
   }
   return first;
 }
 
-function isAnswered({ f, outcome }: Operation): boolean {
+function isSuccessfulRead({ f, outcome }: Operation): boolean {
   return f === 'read' && outcome === 'ok';
 }
 
-function isAcknowledged(operation: Operation): boolean {
+function isAcknowledgedWrite(operation: Operation): boolean {
   return operation.outcome === 'ok' && isProducer(operation);
 }
 
@@ -66,25 +66,26 @@ export type AcknowledgedVerdict =
  * without such reads is not_applicable, because it shows nothing.
  */
 export function judgeAcknowledgedWrites(operations: readonly Operation[]): AcknowledgedVerdict {
-  const acknowledged = operations.filter(isAcknowledged);
+  const acknowledged = operations.filter(isAcknowledgedWrite);
   if (acknowledged.length === 0) return { verdict: 'not_applicable', why: 'no write was acknowledged' };
-  const over = operations.filter(({ f }) => f !== 'read').reduce((latest, each) => Math.max(latest, overAt(each)), 0);
-  const finals = operations.filter((operation) => isAnswered(operation) && operation.call > over);
-  if (finals.length === 0) return { verdict: 'not_applicable', why: 'nothing was read after the last write' };
-  const newest = new Newest(new Ages(operations));
+  const lastWriteEnd = operations.filter(({ f }) => f !== 'read').reduce((latest, each) => Math.max(latest, endOrCallTime(each)), 0);
+  const finalReads = operations.filter((operation) => isSuccessfulRead(operation) && operation.call > lastWriteEnd);
+  if (finalReads.length === 0) return { verdict: 'not_applicable', why: 'nothing was read after the last write' };
+  const newest = new NewestSeen(new ValueTimeSpans(operations));
   for (const write of acknowledged) newest.add(write);
-  for (const read of finals) {
-    const write = newest.missedBy(read);
+  for (const read of finalReads) {
+    const write = newest.findNewerThan(read);
     if (write !== null) return { verdict: 'violation', write, read };
   }
   return { verdict: 'ok' };
 }
 
-/** Returns when the operation ended. If its end is unknown it cannot be waited for, so its call counts. */
-function overAt({ end, call }: Operation): number {
+/** Returns when the operation ended. For one without a response, it returns the time of the call. */
+function endOrCallTime({ end, call }: Operation): number {
   return Number.isFinite(end) ? end : call;
 }
 
+/** A write that certainly failed, but whose value was observed. */
 export interface Resurrection {
   readonly write: Operation;
   /** A read that returned the failed write's value, or a cas that found it. */
@@ -93,14 +94,14 @@ export interface Resurrection {
 
 /** `operations` are all operations of one key. Returns null if no value of a failed write was seen. */
 export function judgeDefiniteErrors(operations: readonly Operation[]): Resurrection | null {
-  const possible = new Set<Value>(operations.filter(isProducer).map(({ value }) => value));
-  const failed = new Map<Value, Operation>();
+  const possibleValues = new Set<Value>(operations.filter(isProducer).map(({ value }) => value));
+  const failedWrites = new Map<Value, Operation>();
   for (const operation of operations) {
-    if (operation.f !== 'read' && operation.f !== 'delete' && operation.outcome === 'fail') failed.set(operation.value, operation);
+    if (operation.f !== 'read' && operation.f !== 'delete' && operation.outcome === 'fail') failedWrites.set(operation.value, operation);
   }
   for (const observer of operations) {
     const seen = observer.outcome === 'ok' || isRefusal(observer) ? demandOf(observer) : null;
-    const write = seen === null || possible.has(seen) ? undefined : failed.get(seen);
+    const write = seen === null || possibleValues.has(seen) ? undefined : failedWrites.get(seen);
     if (write !== undefined) return { write, observer };
   }
   return null;
@@ -116,9 +117,9 @@ interface TimeSpan {
 /**
  * Tells which value of a key is certainly older than another by real time, without searching for a linearization.
  *
- * Invariant: if a value is called older, it is older in every order that respects real time. In doubt none is called older.
+ * Invariant: if a value is called older, it is older in every order that respects real time. If the order is ambiguous, neither is.
  */
-class Ages {
+class ValueTimeSpans {
   readonly #spans = new Map<Value, TimeSpan>([[ABSENT, { call: Number.NEGATIVE_INFINITY, end: Number.NEGATIVE_INFINITY }]]);
 
   /** `operations` are all operations of one key. */
@@ -130,7 +131,7 @@ class Ages {
   }
 
   /** Returns when the operations that produced the value can have begun, or -Infinity for a value that was never written. */
-  begun(value: Value): number {
+  earliestCall(value: Value): number {
     return this.#spans.get(value)?.call ?? Number.NEGATIVE_INFINITY;
   }
 
@@ -144,28 +145,32 @@ class Ages {
  * The newest of several writes and reads, by version and by real time. A read that is older
  * than any of them is older than one of these two.
  */
-class Newest {
-  readonly #ages: Ages;
+class NewestSeen {
+  readonly #valueSpans: ValueTimeSpans;
   #byVersion: Operation | null = null;
   #byTime: Operation | null = null;
   /** The earliest time at which the value that `#byTime` wrote or read can have existed. */
   #since = Number.NEGATIVE_INFINITY;
 
-  constructor(ages: Ages) {
-    this.#ages = ages;
+  constructor(valueSpans: ValueTimeSpans) {
+    this.#valueSpans = valueSpans;
   }
 
   add(operation: Operation): void {
-    const since = operation.f === 'read' ? this.#ages.begun(operation.value) : operation.call;
-    if (this.#byTime === null || since > this.#since) [this.#byTime, this.#since] = [operation, since];
+    const since = operation.f === 'read' ? this.#valueSpans.earliestCall(operation.value) : operation.call;
+    if (this.#byTime === null || since > this.#since) {
+      this.#byTime = operation;
+      this.#since = since;
+    }
     const isNewer = (compareVersions(operation.version, this.#byVersion?.version ?? '0') ?? 0) > 0;
     if (isNewer) this.#byVersion = operation;
   }
 
   /** Returns an operation whose value is certainly newer than what the read returned, or null if there is none. */
-  missedBy({ value, version }: Operation): Operation | null {
+  findNewerThan({ value, version }: Operation): Operation | null {
     if ((compareVersions(version, this.#byVersion?.version ?? null) ?? 0) < 0) return this.#byVersion;
-    const isOlder = compareVersions(version, this.#byTime?.version ?? null) === null && this.#ages.isBefore(value, this.#since);
+    // Real time decides only if the versions cannot be compared.
+    const isOlder = compareVersions(version, this.#byTime?.version ?? null) === null && this.#valueSpans.isBefore(value, this.#since);
     return isOlder ? this.#byTime : null;
   }
 }
@@ -176,7 +181,8 @@ class Newest {
  */
 export function compareVersions(a: string | null, b: string | null): number | null {
   if (a === null || b === null || !VERSION.test(a) || !VERSION.test(b)) return null;
-  const [left, right] = [a.split('.'), b.split('.')];
+  const left = a.split('.');
+  const right = b.split('.');
   for (let i = 0; i < Math.max(left.length, right.length); i++) {
     const difference = BigInt(left[i] ?? 0) - BigInt(right[i] ?? 0);
     if (difference !== 0n) return difference < 0n ? -1 : 1;

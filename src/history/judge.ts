@@ -1,11 +1,11 @@
 /**
- * Judges a recorded history: judgeHistory runs all judges and combines their results. Each key is judged alone, which is sound because
+ * Checks a recorded history: `judgeHistory` runs all checkers ("judges") and combines their results. Each key is checked alone, because
  * linearizability is local (Herlihy and Wing, 1990).
  *
  *   read.ts             turns a file into the operations of history.ts
  *   model.ts            the register with which the operations are compared
- *   linearizability.ts  decides linearizability by a search, whose memory is configurations.ts
- *   zones.ts            decides it a second time by another algorithm, where that applies
+ *   linearizability.ts  decides linearizability by a search, which memoises in configurations.ts
+ *   zones.ts            decides it a second time by Gibbons and Korach's zones, where that applies
  *   guarantees.ts       checks read your writes, monotonic reads, lost acknowledged writes, and effects of failed writes
  *   earliest.ts         finds the first violation of a key
  *   shrink.ts           finds a small part of the history that shows a violation
@@ -32,7 +32,8 @@ export interface JudgeOptions {
   readonly shouldStop?: () => boolean;
 }
 
-interface Case {
+/** The operations of one key. */
+interface KeyHistory {
   readonly key: string;
   readonly operations: readonly Operation[];
   readonly values: Values;
@@ -41,7 +42,8 @@ interface Case {
   smallest: EarliestViolation | null;
 }
 
-interface Opinion {
+/** The result of one checker for one key. */
+interface CheckResult {
   readonly verdict: JudgeVerdict;
   readonly why: string;
   /** The operations that show the violation. `isSmallest` is true if none of them can be left out. */
@@ -51,32 +53,32 @@ interface Opinion {
   readonly last: Operation | null;
 }
 
-interface CaseFinding extends Opinion {
+interface KeyFinding extends CheckResult {
   readonly judge: JudgeName;
-  readonly of: Case;
+  readonly keyHistory: KeyHistory;
 }
 
 /**
- * Limits of the search in steps. Every key first gets few steps and then eight times as
- * many, so that a hard key does not delay the others.
+ * Step limits of the search. Each round gives the undecided keys `STEP_LIMIT_FACTOR` times as many steps as the one before, so that a
+ * hard key does not delay the others.
  */
-const FIRST_STEPS = 1 << 18;
-const MORE_STEPS = 8;
+const FIRST_STEP_LIMIT = 1 << 18;
+const STEP_LIMIT_FACTOR = 8;
 /** Limit of each search while a violation is shrunk, in steps. */
 const SHRINK_STEPS = 1 << 20;
 /** An example of a valid order is shown only up to this number of operations per key, and up to this number of keys. */
-const MAX_ORDERED = 30;
+const MAX_OPERATIONS_PER_ORDER = 30;
 const MAX_ORDERS = 20;
 
 export function judgeHistory(history: History, { only = JUDGES, shouldStop = () => false }: JudgeOptions = {}): Judgement {
   const { operations, values } = history;
-  const cases = [...Map.groupBy(operations, ({ key }) => key)].map(
-    ([key, own]): Case => ({ key, operations: own, values, shouldStop, smallest: null }),
+  const keyHistories = [...Map.groupBy(operations, ({ key }) => key)].map(
+    ([key, ofKey]): KeyHistory => ({ key, operations: ofKey, values, shouldStop, smallest: null }),
   );
   const judges = JUDGES.filter((judge) => only.includes(judge));
-  const findings = findAll(cases, judges).sort((a, b) => rankOf(a) - rankOf(b));
+  const findings = runJudges(keyHistories, judges).sort((a, b) => detectionTime(a) - detectionTime(b));
   const rows = judges.map((judge) =>
-    rowOf(
+    summarizeJudge(
       judge,
       findings.filter((each) => each.judge === judge),
     ),
@@ -87,16 +89,22 @@ export function judgeHistory(history: History, { only = JUDGES, shouldStop = () 
     verdict,
     why,
     ops: operations.length,
-    keys: cases.length,
+    keys: keyHistories.length,
     judges: rows,
-    violations: toShow(findings).map(({ judge, of, why, evidence, isSmallest, last }) => ({
-      ...{ judge, key: of.key, why, ops: of.operations.length, is_smallest: isSmallest },
-      hint: isSmallest ? explainByRecorder(evidence, of.operations, values) : null,
+    violations: distinctViolations(findings).map(({ judge, keyHistory, why, evidence, isSmallest, last }) => ({
+      judge,
+      key: keyHistory.key,
+      why,
+      ops: keyHistory.operations.length,
+      is_smallest: isSmallest,
+      hint: isSmallest ? explainByRecorder(evidence, keyHistory.operations, values) : null,
       ...showOperations(evidence, history),
       fault_before: last === null ? null : faultBefore(last, history),
     })),
-    orders: isLinearizable ? ordersOf(cases, history) : [],
-    undecided: findings.filter(({ verdict }) => verdict === 'unknown').map(({ judge, of, why }) => ({ judge, key: of.key, why })),
+    orders: isLinearizable ? findExampleOrders(keyHistories, history) : [],
+    undecided: findings
+      .filter(({ verdict }) => verdict === 'unknown')
+      .map(({ judge, keyHistory, why }) => ({ judge, key: keyHistory.key, why })),
     time_unit: history.hasTimes ? 'ns' : 'position',
     assumptions: history.assumptions,
     ignored_fields: history.ignoredFields,
@@ -104,13 +112,13 @@ export function judgeHistory(history: History, { only = JUDGES, shouldStop = () 
 }
 
 /** Violations are ordered by the time at which they became visible, and come before all other findings. */
-function rankOf({ last }: Opinion): number {
+function detectionTime({ last }: CheckResult): number {
   return last?.end ?? Number.MAX_SAFE_INTEGER;
 }
 
 /** Searches again for an order of the short keys, because the first search keeps no orders and the zones find none. */
-function ordersOf(cases: readonly Case[], history: History): ShownOrder[] {
-  const short = cases.filter(({ operations }) => operations.length <= MAX_ORDERED).slice(0, MAX_ORDERS);
+function findExampleOrders(keyHistories: readonly KeyHistory[], history: History): ShownOrder[] {
+  const short = keyHistories.filter(({ operations }) => operations.length <= MAX_OPERATIONS_PER_ORDER).slice(0, MAX_ORDERS);
   return short.flatMap(({ key, operations, shouldStop }) => {
     const found = judgeLinearizability(operations, { shouldStop });
     if (found.verdict !== 'ok') return [];
@@ -119,32 +127,39 @@ function ordersOf(cases: readonly Case[], history: History): ShownOrder[] {
 }
 
 /** Runs the judges. The search comes last, because it may take all the time that is left. */
-function findAll(cases: readonly Case[], judges: readonly JudgeName[]): CaseFinding[] {
+function runJudges(keyHistories: readonly KeyHistory[], judges: readonly JudgeName[]): KeyFinding[] {
   const findings = judges.flatMap((judge) => {
     if (judge === 'linearizability') return [];
-    return cases.map((of): CaseFinding => ({ judge, of, ...QUICK_JUDGES[judge](of) }));
+    return keyHistories.map((keyHistory): KeyFinding => ({ judge, keyHistory, ...QUICK_JUDGES[judge](keyHistory) }));
   });
   if (!judges.includes('linearizability')) return findings;
-  const found = search(cases);
-  for (const { judge, of, verdict } of findings) if (judge === 'zones') assertAgreement(of.key, found.get(of)?.verdict, verdict);
+  const found = searchAllKeys(keyHistories);
+  for (const { judge, keyHistory, verdict } of findings)
+    if (judge === 'zones') assertAgreement(keyHistory.key, found.get(keyHistory)?.verdict, verdict);
   return [
-    ...cases.map((of): CaseFinding => ({ judge: 'linearizability', of, ...judgeSearch(of, found.get(of) as Linearizability) })),
+    ...keyHistories.map(
+      (keyHistory): KeyFinding => ({
+        judge: 'linearizability',
+        keyHistory,
+        ...resultOfSearch(keyHistory, found.get(keyHistory) as Linearizability),
+      }),
+    ),
     ...findings,
   ];
 }
 
-const QUICK_JUDGES: Readonly<Record<Exclude<JudgeName, 'linearizability'>, (of: Case) => Opinion>> = {
-  zones: (of) => {
-    const result = judgeZones(of.operations);
-    if (result.verdict === 'violation') return unlinearizable(of);
-    return result.verdict === 'ok' ? OK : opinion('not_applicable', result.why);
+const QUICK_JUDGES: Readonly<Record<Exclude<JudgeName, 'linearizability'>, (keyHistory: KeyHistory) => CheckResult>> = {
+  zones: (keyHistory) => {
+    const result = judgeZones(keyHistory.operations);
+    if (result.verdict === 'violation') return explainViolation(keyHistory);
+    return result.verdict === 'ok' ? OK : resultWithoutViolation('not_applicable', result.why);
   },
-  'read-your-writes': (of) => judgeSession(of, judgeReadYourWrites(of.operations)),
-  'monotonic-reads': (of) => judgeSession(of, judgeMonotonicReads(of.operations)),
+  'read-your-writes': (keyHistory) => resultOfSession(keyHistory, judgeReadYourWrites(keyHistory.operations)),
+  'monotonic-reads': (keyHistory) => resultOfSession(keyHistory, judgeMonotonicReads(keyHistory.operations)),
   'acknowledged-writes': ({ operations, values }) => {
     const result = judgeAcknowledgedWrites(operations);
     if (result.verdict === 'ok') return OK;
-    if (result.verdict === 'not_applicable') return opinion('not_applicable', result.why);
+    if (result.verdict === 'not_applicable') return resultWithoutViolation('not_applicable', result.why);
     const { write, read } = result;
     const why =
       `${operationText(write, values)}${atVersion(write)} (line ${write.line}) was acknowledged, ` +
@@ -162,17 +177,17 @@ const QUICK_JUDGES: Readonly<Record<Exclude<JudgeName, 'linearizability'>, (of: 
   },
 };
 
-const OK = opinion('ok', '');
+const OK = resultWithoutViolation('ok', '');
 
-function opinion(verdict: Exclude<JudgeVerdict, 'violation'>, why: string): Opinion {
+function resultWithoutViolation(verdict: Exclude<JudgeVerdict, 'violation'>, why: string): CheckResult {
   return { verdict, why, evidence: [], isSmallest: false, last: null };
 }
 
-function violation(why: string, evidence: readonly Operation[], last: Operation): Opinion {
+function violation(why: string, evidence: readonly Operation[], last: Operation): CheckResult {
   return { verdict: 'violation', why, evidence: [...new Set(evidence)].sort((a, b) => a.call - b.call), isSmallest: true, last };
 }
 
-function judgeSession({ operations, values }: Case, regression: Regression | null): Opinion {
+function resultOfSession({ operations, values }: KeyHistory, regression: Regression | null): CheckResult {
   if (regression === null) return OK;
   const { before, read } = regression;
   const known = `${operationText(before, values)}${atVersion(before)} (line ${before.line})`;
@@ -187,44 +202,44 @@ function atVersion({ version }: Operation): string {
 }
 
 /** Adds the writes whose values the reads returned, as far as each value was written only once. */
-function withWrites(few: readonly Operation[], all: readonly Operation[]): readonly Operation[] {
-  const writes = few
+function withWrites(evidence: readonly Operation[], all: readonly Operation[]): readonly Operation[] {
+  const writes = evidence
     .filter(({ f }) => f === 'read')
     .flatMap(({ value }) => {
-      const of = all.filter((each) => each.f !== 'read' && each.outcome !== 'fail' && each.value === value);
-      return of.length === 1 ? of : [];
+      const producers = all.filter((each) => each.f !== 'read' && each.outcome !== 'fail' && each.value === value);
+      return producers.length === 1 ? producers : [];
     });
-  return [...few, ...writes];
+  return [...evidence, ...writes];
 }
 
-function search(cases: readonly Case[]): ReadonlyMap<Case, Linearizability> {
-  const found = new Map<Case, Linearizability>();
-  let open = cases;
-  for (let maxSteps = FIRST_STEPS; open.length > 0; maxSteps *= MORE_STEPS) {
-    for (const of of open) found.set(of, searchCase(of, maxSteps));
-    open = open.filter((of) => {
-      const result = found.get(of);
-      return result?.verdict === 'unknown' && result.limit === 'steps' && !of.shouldStop();
+function searchAllKeys(keyHistories: readonly KeyHistory[]): ReadonlyMap<KeyHistory, Linearizability> {
+  const found = new Map<KeyHistory, Linearizability>();
+  let undecided = keyHistories;
+  for (let maxSteps = FIRST_STEP_LIMIT; undecided.length > 0; maxSteps *= STEP_LIMIT_FACTOR) {
+    for (const keyHistory of undecided) found.set(keyHistory, searchKey(keyHistory, maxSteps));
+    undecided = undecided.filter((keyHistory) => {
+      const result = found.get(keyHistory);
+      return result?.verdict === 'unknown' && result.limit === 'steps' && !keyHistory.shouldStop();
     });
   }
   return found;
 }
 
 /**
- * First searches without the refused cas operations. They change nothing, so a violation without them is also one with them, and
- * it is found much sooner, because a refused cas rules out most shortcuts of the search.
+ * First searches without the cas operations whose comparison failed. They change nothing, so a violation without them is also one with
+ * them. It is found much sooner, because such a cas rules out most shortcuts of the search.
  */
-function searchCase({ operations, shouldStop }: Case, maxSteps: number): Linearizability {
+function searchKey({ operations, shouldStop }: KeyHistory, maxSteps: number): Linearizability {
   const others = operations.filter((operation) => !isRefusal(operation));
   const found = others.length < operations.length ? judgeLinearizability(others, { shouldStop, maxSteps }) : null;
   return found?.verdict === 'violation' ? found : judgeLinearizability(operations, { shouldStop, maxSteps });
 }
 
-function judgeSearch(of: Case, result: Linearizability): Opinion {
+function resultOfSearch(keyHistory: KeyHistory, result: Linearizability): CheckResult {
   if (result.verdict === 'ok') return OK;
-  if (result.verdict === 'violation') return unlinearizable(of);
+  if (result.verdict === 'violation') return explainViolation(keyHistory);
   const limit = result.limit === 'memory' ? 'memory' : 'time';
-  return opinion('unknown', `not decided in the ${limit} given (${result.steps} steps of the search)`);
+  return resultWithoutViolation('unknown', `not decided in the ${limit} given (${result.steps} steps of the search)`);
 }
 
 function assertAgreement(key: string, bySearch: Verdict | undefined, byZones: JudgeVerdict): void {
@@ -235,11 +250,12 @@ function assertAgreement(key: string, bySearch: Verdict | undefined, byZones: Ju
   );
 }
 
-function unlinearizable(of: Case): Opinion {
-  of.smallest ??= smallestPart(of);
-  const { operations: evidence, isSmallest, last } = of.smallest;
+/** Shrinks the violation of a key, once for both checkers of linearizability, and explains it. */
+function explainViolation(keyHistory: KeyHistory): CheckResult {
+  keyHistory.smallest ??= shrinkViolation(keyHistory);
+  const { operations: evidence, isSmallest, last } = keyHistory.smallest;
   const why = isSmallest
-    ? explainUnlinearizable(evidence, of.operations, of.values)
+    ? explainUnlinearizable(evidence, keyHistory.operations, keyHistory.values)
     : 'no order of these operations explains all responses';
   return { verdict: 'violation', why, evidence, isSmallest, last };
 }
@@ -248,7 +264,7 @@ function unlinearizable(of: Case): Opinion {
  * Returns the smallest part of the key's operations that is not linearizable. The zones decide most
  * parts, because they are much faster than the search.
  */
-function smallestPart({ operations, shouldStop }: Case): EarliestViolation {
+function shrinkViolation({ operations, shouldStop }: KeyHistory): EarliestViolation {
   const isViolation = (part: readonly Operation[]): boolean => {
     const byZones = judgeZones(part).verdict;
     if (byZones !== 'not_applicable') return byZones === 'violation';
@@ -258,7 +274,7 @@ function smallestPart({ operations, shouldStop }: Case): EarliestViolation {
 }
 
 /** Combines the verdicts on all keys: the worst one counts, and not_applicable only if it holds for every key. */
-function rowOf(judge: JudgeName, findings: readonly CaseFinding[]): JudgeRow {
+function summarizeJudge(judge: JudgeName, findings: readonly KeyFinding[]): JudgeRow {
   const count = (verdict: JudgeVerdict) => findings.filter((each) => each.verdict === verdict).length;
   const keys = { ok: count('ok'), violation: count('violation'), unknown: count('unknown'), not_applicable: count('not_applicable') };
   const verdict = (['violation', 'unknown', 'ok'] as const).find((each) => keys[each] > 0) ?? 'not_applicable';
@@ -269,24 +285,28 @@ function rowOf(judge: JudgeName, findings: readonly CaseFinding[]): JudgeRow {
 function conclude(
   { operations }: History,
   rows: readonly JudgeRow[],
-  findings: readonly CaseFinding[],
+  findings: readonly KeyFinding[],
 ): { readonly verdict: Verdict; readonly why: string } {
   // Zones are another way to decide linearizability, not another property.
-  const broken = new Set(
+  const failedChecks = new Set(
     rows.filter(({ verdict }) => verdict === 'violation').map(({ judge }) => (judge === 'zones' ? 'linearizability' : judge)),
   );
-  if (broken.size > 0)
-    return { verdict: 'violation', why: `the history fails the ${broken.size === 1 ? 'check' : 'checks'} ${list([...broken])}` };
+  if (failedChecks.size > 0)
+    return {
+      verdict: 'violation',
+      why: `the history fails the ${failedChecks.size === 1 ? 'check' : 'checks'} ${list([...failedChecks])}`,
+    };
   if (operations.length === 0) return { verdict: 'unknown', why: 'the history is empty' };
   const ofLinearizability = findings.filter(({ judge }) => judge === 'linearizability' || judge === 'zones');
-  const decided = new Set(ofLinearizability.filter(({ verdict }) => verdict === 'ok').map(({ of }) => of));
-  const open = new Set(ofLinearizability.map(({ of }) => of)).difference(decided);
-  const [first] = open;
+  const decided = new Set(ofLinearizability.filter(({ verdict }) => verdict === 'ok').map(({ keyHistory }) => keyHistory));
+  const undecided = new Set(ofLinearizability.map(({ keyHistory }) => keyHistory)).difference(decided);
+  const [first] = undecided;
   if (first !== undefined) {
-    const reason = findings.find(({ of, verdict }) => of === first && verdict !== 'ok')?.why ?? '';
-    return { verdict: 'unknown', why: `linearizability of ${open.size} of the keys is not decided: ${reason}` };
+    const reason = findings.find(({ keyHistory, verdict }) => keyHistory === first && verdict !== 'ok')?.why ?? '';
+    return { verdict: 'unknown', why: `linearizability of ${undecided.size} of the keys is not decided: ${reason}` };
   }
-  if (!operations.some((each) => isRequired(each) && (isObservation(each) || demandOf(each) !== null))) {
+  const hasObservation = operations.some((each) => isRequired(each) && (isObservation(each) || demandOf(each) !== null));
+  if (!hasObservation) {
     return { verdict: 'unknown', why: 'the history has no read to check' };
   }
   if (rows.every(({ verdict }) => verdict === 'not_applicable'))
@@ -295,8 +315,8 @@ function conclude(
 }
 
 /** Leaves out violations found by the zones if the search found them, too. */
-function toShow(findings: readonly CaseFinding[]): CaseFinding[] {
+function distinctViolations(findings: readonly KeyFinding[]): KeyFinding[] {
   const violations = findings.filter(({ verdict }) => verdict === 'violation');
-  const found = new Set(violations.filter(({ judge }) => judge === 'linearizability').map(({ of }) => of));
-  return violations.filter(({ judge, of }) => judge !== 'zones' || !found.has(of));
+  const found = new Set(violations.filter(({ judge }) => judge === 'linearizability').map(({ keyHistory }) => keyHistory));
+  return violations.filter(({ judge, keyHistory }) => judge !== 'zones' || !found.has(keyHistory));
 }

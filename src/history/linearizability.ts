@@ -1,13 +1,16 @@
 /**
  * Decides whether the operations of one key are linearizable: whether there is an order in which each takes effect between its call and
  * its end, and every answer is the one that a single register would have given. The algorithm is the search of Wing and Gong (1993) with
- * Lowe's memory of configurations (2017), without recursion, over a doubly linked list of calls and ends as in porcupine.
+ * Lowe's memoisation of configurations (2017), without recursion, over a doubly linked list of calls and ends as in porcupine.
+ *
+ * A required operation succeeded or is a refused cas, so the order must contain it. An optional one has an unknown outcome, so
+ * it may be left out. To take an operation means to append it to the order. A refused cas is one whose comparison failed.
  *
  * Four shortcuts make it faster. The reason for each is given where it is used:
- * - An operation that can do no harm is taken at once and never taken back.
+ * - An operation that cannot rule out any solution is taken at once, without trying alternatives.
  * - A value that is still needed and that nothing can write again is not overwritten.
  * - An optional operation is taken only if a possible next operation needs its effect, and of equal ones the earliest.
- * - Optional operations whose effect nothing can notice are left out.
+ * - Optional operations whose effect no operation can observe are left out.
  *
  * Invariant: `unknown` (out of time, steps or memory) is never a pass. The general problem is NP-complete (Gibbons and Korach, 1997), so
  * the search may not end in time; zones.ts decides the cases that can be decided quickly.
@@ -42,14 +45,25 @@ export function judgeLinearizability(operations: readonly Operation[], budget: B
   return new Search(operations, budget.shortcuts ?? true).run(budget);
 }
 
+/** `shouldStop` is polled when these bits of the step count are 0. */
 const STOP_MASK = (1 << 12) - 1;
+
+/** Returns true if an entry of `CallsAndEnds` is the call of an operation, and false if it is its end. */
+function isCall(entry: number): boolean {
+  return (entry & 1) === 0;
+}
+
+/** Returns the index of the required operation to which an entry of `CallsAndEnds` belongs. */
+function operationIndex(entry: number): number {
+  return entry >>> 1;
+}
 
 class Search {
   /** Required and optional operations (see model.ts), each in the order of their calls. */
   readonly #required: readonly Operation[];
   readonly #optional: readonly Operation[];
   /** For each optional operation the index of the previous one with the same effect, or -1. */
-  readonly #twins: Int32Array;
+  readonly #previousEquivalent: Int32Array;
   /** The calls and ends of the required operations that have not yet taken effect. */
   readonly #entries: CallsAndEnds;
   readonly #configuration: Configuration;
@@ -66,7 +80,8 @@ class Search {
   readonly #isForced: Uint8Array;
   #depth = 0;
   /** How many required operations have not yet taken effect. */
-  #left: number;
+  #requiredLeft: number;
+  /** The register's value after the operations that were taken. */
   #state: Value = ABSENT;
   /** The longest order that was found, and what it blocks. */
   readonly #best: Int32Array;
@@ -83,11 +98,11 @@ class Search {
     const sorted = [...operations].sort((a, b) => a.call - b.call);
     this.#required = sorted.filter(isRequired);
     const optional = sorted.filter(isOptional);
-    this.#optional = shortcuts ? noticeable(optional, this.#required) : optional;
+    this.#optional = shortcuts ? keepObservable(optional, this.#required) : optional;
     this.#demand = new Demand(this.#required, this.#optional);
-    this.#twins = twinsOf(this.#optional);
+    this.#previousEquivalent = findPreviousEquivalents(this.#optional);
     const count = this.#required.length;
-    this.#left = count;
+    this.#requiredLeft = count;
     this.#entries = new CallsAndEnds(this.#required);
     this.#configuration = new Configuration(count, this.#optional.length);
     this.#taken = new Int32Array(count + this.#optional.length);
@@ -99,39 +114,40 @@ class Search {
   run({ shouldStop = () => false, maxSteps = Number.POSITIVE_INFINITY }: Budget): Linearizability {
     const required = this.#required;
     /** Where to continue: at this entry of the list and, once that is an end, at this optional operation. null: at the beginning. */
-    let place: { entry: number; option: number } | null = null;
-    for (let steps = 1; this.#left > 0; steps++) {
+    let resumeAt: { entry: number; option: number } | null = null;
+    for (let steps = 1; this.#requiredLeft > 0; steps++) {
       if (steps > maxSteps) return { verdict: 'unknown', limit: 'steps', steps };
       if ((steps & STOP_MASK) === 0 && shouldStop()) return { verdict: 'unknown', limit: 'time', steps };
       if (this.#memo.isFull) return { verdict: 'unknown', limit: 'memory', steps };
-      if (place === null) {
-        const harmless = this.#shortcuts ? this.#harmless() : -1;
-        if (harmless >= 0) {
-          this.#take(harmless, true);
+      if (resumeAt === null) {
+        const safe = this.#shortcuts ? this.#findSafeOperation() : -1;
+        if (safe >= 0) {
+          this.#take(safe, true);
           continue;
         }
         const isNew = this.#memo.add(this.#configuration, this.#state);
-        place = { entry: isNew ? this.#entries.first : this.#entries.firstEnd, option: isNew ? 0 : this.#optional.length };
+        // A configuration that was visited before has no solution, so skip all its alternatives and backtrack.
+        resumeAt = { entry: isNew ? this.#entries.first : this.#entries.firstEnd, option: isNew ? 0 : this.#optional.length };
       }
-      const number = place.entry >>> 1;
-      if ((place.entry & 1) === 0) {
-        if (this.#canTake(required[number] as Operation)) {
-          this.#take(number, false);
-          place = null;
-        } else place.entry = this.#entries.after(place.entry);
+      const index = operationIndex(resumeAt.entry);
+      if (isCall(resumeAt.entry)) {
+        if (this.#canTake(required[index] as Operation)) {
+          this.#take(index, false);
+          resumeAt = null;
+        } else resumeAt.entry = this.#entries.after(resumeAt.entry);
         continue;
       }
       // Every required operation that could be next was tried, and `blocked` must take effect before anything else can be called.
-      const blocked = required[number] as Operation;
-      const option = this.#usefulOption(place.option, blocked);
+      const blocked = required[index] as Operation;
+      const option = this.#findUsefulOptional(resumeAt.option, blocked);
       if (option >= 0) {
         this.#take(required.length + option, false);
-        place = null;
+        resumeAt = null;
         continue;
       }
       this.#keepBest(blocked);
-      place = this.#backtrack();
-      if (place === null) return { verdict: 'violation', ...this.#stuck() };
+      resumeAt = this.#backtrack();
+      if (resumeAt === null) return { verdict: 'violation', ...this.#longestOrder() };
     }
     return { verdict: 'ok', order: this.#orderOf(this.#taken.subarray(0, this.#depth)) };
   }
@@ -156,13 +172,13 @@ class Search {
    * - A write whose value nothing needs, while nothing needs the current value either: no later operation can notice that it took effect
    *   now. Refused cas operations could notice, so they rule this out.
    */
-  #harmless(): number {
+  #findSafeOperation(): number {
     const isNeeded = this.#demand.isNeeded(this.#state) || this.#demand.hasRefusals;
-    for (let entry = this.#entries.first; (entry & 1) === 0; entry = this.#entries.after(entry)) {
-      const operation = this.#required[entry >>> 1] as Operation;
+    for (let entry = this.#entries.first; isCall(entry); entry = this.#entries.after(entry)) {
+      const operation = this.#required[operationIndex(entry)] as Operation;
       if (isObservation(operation)) {
-        if (step(this.#state, operation) !== IMPOSSIBLE) return entry >>> 1;
-      } else if (!isNeeded && operation.f !== 'cas' && !this.#demand.isNeeded(operation.value)) return entry >>> 1;
+        if (step(this.#state, operation) !== IMPOSSIBLE) return operationIndex(entry);
+      } else if (!isNeeded && operation.f !== 'cas' && !this.#demand.isNeeded(operation.value)) return operationIndex(entry);
     }
     return -1;
   }
@@ -171,7 +187,7 @@ class Search {
   #canTake(operation: Operation): boolean {
     const state = step(this.#state, operation);
     if (state === IMPOSSIBLE) return false;
-    return !this.#shortcuts || state === this.#state || !this.#demand.isLostWithout(this.#state, operation);
+    return !this.#shortcuts || state === this.#state || !this.#demand.isLostByOverwrite(this.#state, operation);
   }
 
   /**
@@ -180,15 +196,15 @@ class Search {
    * follows one of them cannot be a write, a delete or an optional cas without effect, because then one of the two could be left out. So
    * it needs the new value, and it can be next now.
    */
-  #usefulOption(from: number, first: Operation): number {
+  #findUsefulOptional(from: number, first: Operation): number {
     const optional = this.#optional;
-    for (let number = from; number < optional.length; number++) {
-      const operation = optional[number] as Operation;
+    for (let index = from; index < optional.length; index++) {
+      const operation = optional[index] as Operation;
       if (operation.call > first.end) return -1;
-      const twin = this.#twins[number] as number;
-      if (this.#configuration.hasOptional(number) || (twin >= 0 && !this.#configuration.hasOptional(twin))) continue;
+      const equivalent = this.#previousEquivalent[index] as number;
+      if (this.#configuration.hasOptional(index) || (equivalent >= 0 && !this.#configuration.hasOptional(equivalent))) continue;
       const state = step(this.#state, operation);
-      if (state !== this.#state && this.#canTake(operation) && this.#isNeeded(state, number, first)) return number;
+      if (state !== this.#state && this.#canTake(operation) && this.#isNeeded(state, index, first)) return index;
     }
     return -1;
   }
@@ -198,54 +214,55 @@ class Search {
    * `chosen` is the optional operation that would write it.
    */
   #isNeeded(state: Value, chosen: number, first: Operation): boolean {
-    for (let entry = this.#entries.first; (entry & 1) === 0; entry = this.#entries.after(entry)) {
-      const operation = this.#required[entry >>> 1] as Operation;
+    for (let entry = this.#entries.first; isCall(entry); entry = this.#entries.after(entry)) {
+      const operation = this.#required[operationIndex(entry)] as Operation;
       if (demandOf(operation) === state || (isRefusal(operation) && operation.from !== state)) return true;
     }
     if (!this.#demand.isWantedByOptional(state)) return false;
     return this.#optional.some(
-      (operation, number) =>
-        number !== chosen && operation.call < first.end && demandOf(operation) === state && !this.#configuration.hasOptional(number),
+      (operation, index) =>
+        index !== chosen && operation.call < first.end && demandOf(operation) === state && !this.#configuration.hasOptional(index),
     );
   }
 
-  /** Lets an operation take effect. `number` is numbered as in `#taken`. */
-  #take(number: number, isForced: boolean): void {
-    const operation = this.#operation(number);
-    this.#taken[this.#depth] = number;
+  /** Lets an operation take effect. `index` is numbered as in `#taken`. */
+  #take(index: number, isForced: boolean): void {
+    const operation = this.#operation(index);
+    this.#taken[this.#depth] = index;
     this.#states[this.#depth] = this.#state;
     this.#isForced[this.#depth] = isForced ? 1 : 0;
     this.#depth += 1;
     this.#state = step(this.#state, operation);
     this.#demand.count(operation, -1);
     const count = this.#required.length;
-    if (number >= count) this.#configuration.flipOptional(number - count);
+    if (index >= count) this.#configuration.flipOptional(index - count);
     else {
-      this.#configuration.flipRequired(number);
-      this.#entries.takeOut(number);
-      this.#left -= 1;
+      this.#configuration.flipRequired(index);
+      this.#entries.takeOut(index);
+      this.#requiredLeft -= 1;
     }
   }
 
+  /** Takes back the last operation, and returns its index as in `#taken`. */
   #undo(): number {
     this.#depth -= 1;
     this.#copiedDepth = Math.min(this.#copiedDepth, this.#depth);
-    const number = this.#taken[this.#depth] as number;
+    const index = this.#taken[this.#depth] as number;
     this.#state = this.#states[this.#depth] as number;
-    this.#demand.count(this.#operation(number), 1);
+    this.#demand.count(this.#operation(index), 1);
     const count = this.#required.length;
-    if (number >= count) this.#configuration.flipOptional(number - count);
+    if (index >= count) this.#configuration.flipOptional(index - count);
     else {
-      this.#configuration.flipRequired(number);
-      this.#entries.putBack(number);
-      this.#left += 1;
+      this.#configuration.flipRequired(index);
+      this.#entries.putBack(index);
+      this.#requiredLeft += 1;
     }
-    return number;
+    return index;
   }
 
-  #operation(number: number): Operation {
+  #operation(index: number): Operation {
     const count = this.#required.length;
-    return (number < count ? this.#required[number] : this.#optional[number - count]) as Operation;
+    return (index < count ? this.#required[index] : this.#optional[index - count]) as Operation;
   }
 
   #keepBest(blocked: Operation): void {
@@ -256,13 +273,13 @@ class Search {
     this.#blocked = blocked;
   }
 
-  #stuck(): Stuck {
+  #longestOrder(): Stuck {
     assert(this.#blocked !== null, 'a search that ends without an order was stuck before');
     return { order: this.#orderOf(this.#best.subarray(0, this.#bestDepth)), blocked: this.#blocked };
   }
 
   #orderOf(taken: Int32Array): Operation[] {
-    return Array.from(taken, (number) => this.#operation(number));
+    return Array.from(taken, (index) => this.#operation(index));
   }
 }
 
@@ -294,7 +311,7 @@ class CallsAndEnds {
 
   get firstEnd(): number {
     let entry = this.first;
-    while ((entry & 1) === 0) entry = this.after(entry);
+    while (isCall(entry)) entry = this.after(entry);
     return entry;
   }
 
@@ -303,19 +320,19 @@ class CallsAndEnds {
   }
 
   takeOut(operation: number): void {
-    this.#lift(2 * operation);
-    this.#lift(2 * operation + 1);
+    this.#unlink(2 * operation);
+    this.#unlink(2 * operation + 1);
   }
 
   putBack(operation: number): void {
-    this.#unlift(2 * operation + 1);
-    this.#unlift(2 * operation);
+    this.#relink(2 * operation + 1);
+    this.#relink(2 * operation);
   }
 
   #link(operations: readonly Operation[]): void {
-    const moments = operations.flatMap(({ call, end }, number) => [
-      { at: call, entry: 2 * number },
-      { at: end, entry: 2 * number + 1 },
+    const moments = operations.flatMap(({ call, end }, index) => [
+      { at: call, entry: 2 * index },
+      { at: end, entry: 2 * index + 1 },
     ]);
     moments.sort((a, b) => a.at - b.at);
     let before = this.#head;
@@ -328,14 +345,15 @@ class CallsAndEnds {
     this.#previous[this.#head] = before;
   }
 
-  #lift(entry: number): void {
-    const [before, after] = [this.#previous[entry] as number, this.#next[entry] as number];
+  #unlink(entry: number): void {
+    const before = this.#previous[entry] as number;
+    const after = this.#next[entry] as number;
     this.#next[before] = after;
     this.#previous[after] = before;
   }
 
-  /** An entry that was taken out still knows its neighbours. */
-  #unlift(entry: number): void {
+  /** An unlinked entry keeps its own pointers, so it can be linked in again (Knuth's dancing links). */
+  #relink(entry: number): void {
     this.#next[this.#previous[entry] as number] = entry;
     this.#previous[this.#next[entry] as number] = entry;
   }
@@ -369,8 +387,8 @@ class Demand {
   count(operation: Operation, change: 1 | -1): void {
     const demand = demandOf(operation);
     if (demand !== null) {
-      const of = operation.outcome === 'info' ? this.#optional : this.#required;
-      of[demand] = (of[demand] as number) + change;
+      const counts = operation.outcome === 'info' ? this.#optional : this.#required;
+      counts[demand] = (counts[demand] as number) + change;
     }
     if (isProducer(operation)) this.#producers[operation.value] = (this.#producers[operation.value] as number) + change;
     if (isRefusal(operation)) this.#refusals += change;
@@ -388,23 +406,24 @@ class Demand {
    * Returns true if overwriting the value by this operation would lose it: a required
    * operation still needs it, and nothing can write it again.
    */
-  isLostWithout(value: Value, by: Operation): boolean {
-    const isOwn = by.outcome !== 'info' && demandOf(by) === value;
-    return (this.#required[value] as number) - (isOwn ? 1 : 0) > 0 && this.#producers[value] === 0;
+  isLostByOverwrite(value: Value, by: Operation): boolean {
+    // A required cas that needs the value and overwrites it is one of the counted operations, and is satisfied.
+    const needsItItself = by.outcome !== 'info' && demandOf(by) === value;
+    return (this.#required[value] as number) - (needsItItself ? 1 : 0) > 0 && this.#producers[value] === 0;
   }
 }
 
 /**
  * Leaves out optional operations whose value nothing needs: without such an operation, an order is still valid. But a refused cas
- * notices any value, so if there is one, all are kept.
+ * can observe any value, so if there is one, all are kept.
  */
-function noticeable(optional: readonly Operation[], required: readonly Operation[]): readonly Operation[] {
+function keepObservable(optional: readonly Operation[], required: readonly Operation[]): readonly Operation[] {
   if (required.some(isRefusal)) return optional;
-  const certain = new Set(required.map(demandOf));
+  const neededByRequired = new Set(required.map(demandOf));
   let kept = optional;
   for (;;) {
-    const demanded = new Set(kept.map(demandOf));
-    const fewer = kept.filter(({ value }) => certain.has(value) || demanded.has(value));
+    const neededByOptional = new Set(kept.map(demandOf));
+    const fewer = kept.filter(({ value }) => neededByRequired.has(value) || neededByOptional.has(value));
     if (fewer.length === kept.length) return kept;
     kept = fewer;
   }
@@ -414,12 +433,12 @@ function noticeable(optional: readonly Operation[], required: readonly Operation
  * Optional operations with the same effect are interchangeable once they have been called, so the search takes them in the order of their
  * calls. Returns for each the index of the previous one with the same effect, or -1.
  */
-function twinsOf(optional: readonly Operation[]): Int32Array {
+function findPreviousEquivalents(optional: readonly Operation[]): Int32Array {
   const last = new Map<string, number>();
-  return Int32Array.from(optional, ({ f, value, from }, number) => {
+  return Int32Array.from(optional, ({ f, value, from }, index) => {
     const name = f === 'cas' ? `${from}>${value}` : `${value}`;
-    const twin = last.get(name) ?? -1;
-    last.set(name, number);
-    return twin;
+    const equivalent = last.get(name) ?? -1;
+    last.set(name, index);
+    return equivalent;
   });
 }

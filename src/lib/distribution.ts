@@ -31,12 +31,12 @@ const MAX_MS = 3_600_000;
 /** At sigma 5, one delay in a hundred is already 100,000 times the median. */
 const MAX_SIGMA = 5;
 
-/** Near 1, the mean of a Pareto distribution is that of a few delays which hardly ever come. At 1 it has none. */
+/** For alpha near 1, the mean of a Pareto distribution is dominated by a few very rare delays. At 1 the mean is infinite. */
 const MIN_ALPHA = 1.1;
 const MAX_ALPHA = 100;
 
-/** How each kind is written. */
-const WRITTEN: Readonly<Record<Distribution['kind'], string>> = {
+/** An example of each kind, for help and error messages. */
+const EXAMPLES: Readonly<Record<Distribution['kind'], string>> = {
   uniform: '0-1000 (uniform)',
   constant: '50 (constant)',
   normal: 'normal:50,10 (mean, sd)',
@@ -44,8 +44,8 @@ const WRITTEN: Readonly<Record<Distribution['kind'], string>> = {
   exponential: 'exponential:20 (mean)',
   pareto: 'pareto:10,2 (least, alpha)',
 };
-const texts = Object.values(WRITTEN);
-export const DELAY_KINDS = `${texts.slice(0, -1).join(', ')} or ${texts.at(-1)}`;
+const exampleTexts = Object.values(EXAMPLES);
+export const DELAY_KINDS = `${exampleTexts.slice(0, -1).join(', ')} or ${exampleTexts.at(-1)}`;
 const EXPECTED = `expected a delay in ms: ${DELAY_KINDS}`;
 const NUMBER = String.raw`\d+(?:\.\d+)?(?:e[+-]?\d+)?`;
 const TIME = `(${NUMBER})(?: *(ms|s))?`;
@@ -58,10 +58,10 @@ const PLAIN = new RegExp(`^${TIME}$`);
  * They may have a unit, ms or s; one after the last time holds for both, as in `1-2s`.
  */
 export function parseDistribution(text: string): Result<Distribution> {
-  const parsed = readShape(plainTyped(text).trim());
+  const parsed = parseUnchecked(plainTyped(text).trim());
   if (parsed === null) return fail(`${EXPECTED}, got ${JSON.stringify(text)}`);
-  const mistake = mistakeIn(parsed);
-  return mistake === null ? ok(parsed) : fail(`${mistake}, got ${JSON.stringify(text)}`);
+  const error = validateParameters(parsed);
+  return error === null ? ok(parsed) : fail(`${error}, got ${JSON.stringify(text)}`);
 }
 
 /** Returns a text that parses to the same distribution, in the short form if there is one. */
@@ -84,56 +84,56 @@ export function formatDistribution(distribution: Distribution): string {
   }
 }
 
-/** The numbers behind the colon, each followed by its unit or by undefined. */
-type Given = readonly (string | undefined)[];
+/** The capture groups of the parameters: first number, its unit, second number, its unit. Absent ones are undefined. */
+type Captures = readonly (string | undefined)[];
 
-/** Reads what stands behind the name of each kind; null if that does not fit. */
-const READERS: Readonly<Record<Distribution['kind'], (given: Given) => Distribution | null>> = {
-  uniform: (given) => map(bothMs(given), ([min, max]) => ({ kind: 'uniform', min, max })),
-  constant: (given) => map(onlyMs(given), (value) => ({ kind: 'constant', value })),
-  normal: (given) => map(bothMs(given), ([mean, sd]) => ({ kind: 'normal', mean, sd })),
-  lognormal: (given) => map(msAndNumber(given), ([median, sigma]) => ({ kind: 'lognormal', median, sigma })),
-  exponential: (given) => map(onlyMs(given), (mean) => ({ kind: 'exponential', mean })),
-  pareto: (given) => map(msAndNumber(given), ([min, alpha]) => ({ kind: 'pareto', min, alpha })),
+/** Parses the parameters of each kind. Returns null if their number or units are wrong. */
+const PARSERS: Readonly<Record<Distribution['kind'], (captures: Captures) => Distribution | null>> = {
+  uniform: (captures) => unlessNull(parseTwoTimes(captures), ([min, max]) => ({ kind: 'uniform', min, max })),
+  constant: (captures) => unlessNull(parseOneTime(captures), (value) => ({ kind: 'constant', value })),
+  normal: (captures) => unlessNull(parseTwoTimes(captures), ([mean, sd]) => ({ kind: 'normal', mean, sd })),
+  lognormal: (captures) => unlessNull(parseTimeAndNumber(captures), ([median, sigma]) => ({ kind: 'lognormal', median, sigma })),
+  exponential: (captures) => unlessNull(parseOneTime(captures), (mean) => ({ kind: 'exponential', mean })),
+  pareto: (captures) => unlessNull(parseTimeAndNumber(captures), ([min, alpha]) => ({ kind: 'pareto', min, alpha })),
 };
 
-function readShape(text: string): Distribution | null {
+function parseUnchecked(text: string): Distribution | null {
   const plain = PLAIN.exec(text);
-  if (plain !== null) return READERS.constant(plain.slice(1));
+  if (plain !== null) return PARSERS.constant(plain.slice(1));
   const range = RANGE.exec(text);
-  if (range !== null) return READERS.uniform(range.slice(1));
-  const [, name = '', ...given] = NAMED.exec(text) ?? [];
-  return Object.hasOwn(READERS, name) ? READERS[name as Distribution['kind']](given) : null;
+  if (range !== null) return PARSERS.uniform(range.slice(1));
+  const [, name = '', ...captures] = NAMED.exec(text) ?? [];
+  return Object.hasOwn(PARSERS, name) ? PARSERS[name as Distribution['kind']](captures) : null;
 }
 
-function map<T>(given: T | null, make: (given: T) => Distribution): Distribution | null {
-  return given === null ? null : make(given);
+function unlessNull<T>(parameters: T | null, make: (parameters: T) => Distribution): Distribution | null {
+  return parameters === null ? null : make(parameters);
 }
 
-function onlyMs([time = '', unit, second]: Given): number | null {
-  return second === undefined ? msOf(time, unit) : null;
+function parseOneTime([time = '', unit, second]: Captures): number | null {
+  return second === undefined ? toMs(time, unit) : null;
 }
 
-/** The second number is not a time. */
-function msAndNumber([time = '', unit, second, secondUnit]: Given): [number, number] | null {
-  return second === undefined || secondUnit !== undefined ? null : [msOf(time, unit), Number(second)];
+/** Parses a time and a number without a unit. */
+function parseTimeAndNumber([time = '', unit, second, secondUnit]: Captures): [number, number] | null {
+  return second === undefined || secondUnit !== undefined ? null : [toMs(time, unit), Number(second)];
 }
 
-/** Returns null for `1s-1000`, which could end after 1000 ms or 1000 s, and for `100-2s`, which could begin after 100 ms. */
-function bothMs([first = '', firstUnit, second, secondUnit]: Given): [number, number] | null {
+/** Parses two times. Returns null if a unit is ambiguous: `1s-1000` could end at 1000 ms or 1000 s, and `100-2s` could begin at 100 ms. */
+function parseTwoTimes([first = '', firstUnit, second, secondUnit]: Captures): [number, number] | null {
   if (second === undefined) return null;
   if (firstUnit === 's' && secondUnit === undefined) return null;
   if (firstUnit === undefined && secondUnit === 's' && Number(first) > Number(second)) return null;
-  return [msOf(first, firstUnit ?? secondUnit), msOf(second, secondUnit)];
+  return [toMs(first, firstUnit ?? secondUnit), toMs(second, secondUnit)];
 }
 
-/** The product of a time and 1000 is rounded, because that of 1.001 is not 1001. */
-function msOf(time: string, unit: string | undefined): number {
+/** Converts a time to ms. The product is rounded, because 1.001 * 1000 is not 1001 in floating point. */
+function toMs(time: string, unit: string | undefined): number {
   return unit === 's' ? Number((Number(time) * 1000).toPrecision(15)) : Number(time);
 }
 
 /** Returns what is wrong with the parameters, or null. Negative numbers are refused before, because the patterns do not match them. */
-function mistakeIn(distribution: Distribution): string | null {
+function validateParameters(distribution: Distribution): string | null {
   const { kind, ...parameters } = distribution;
   if (Object.values(parameters).some((value) => value > MAX_MS)) return `expected a delay of at most ${MAX_MS} ms`;
   switch (kind) {
@@ -213,15 +213,16 @@ export function quantileOf(distribution: Distribution, p: number): number {
     case 'constant':
       return distribution.value;
     case 'normal': {
-      const kept = 1 - massBelowZero(distribution);
+      const massAboveZero = 1 - massBelowZero(distribution);
       // The quantile is computed from the nearer end. From the lower end, the
       // largest p below 1 would be rounded to 1, whose quantile is infinite.
-      const z = p < 0.5 ? normalQuantile(1 - kept + p * kept) : -normalQuantile((1 - p) * kept);
+      const z = p < 0.5 ? normalQuantile(1 - massAboveZero + p * massAboveZero) : -normalQuantile((1 - p) * massAboveZero);
       return Math.max(0, distribution.mean + distribution.sd * z);
     }
     case 'lognormal':
       return distribution.median * Math.exp(distribution.sigma * normalQuantile(p));
     case 'exponential':
+      // Adding 0 turns -0 into 0.
       return -distribution.mean * Math.log1p(-p) + 0;
     case 'pareto':
       return distribution.min * Math.exp(-Math.log1p(-p) / distribution.alpha);

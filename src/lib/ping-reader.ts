@@ -18,11 +18,11 @@ const SUMMARY = new RegExp(`= ?(${NUMBER})/(${NUMBER})/(${NUMBER})(?:/(${NUMBER}
 /** `80% packet loss` and `(25% loss)`, but not the zone of `fe80::1%eth0`. */
 const LOSS = new RegExp(String.raw`(?<![\d.])(${NUMBER}) ?%(?!\w)`);
 /** `--- db3 ping statistics ---`, in any language. */
-const END = /^-{3,} (\S+) .*---$/;
+const FOOTER = /^-{3,} (\S+) .*---$/;
 /** `PING db3 (10.0.0.3) 56(84) bytes of data.`, `PING db3: 56 data bytes`. */
-const BEGIN = /^PING ([^\s(]+?):?(?=[\s(])/;
+const HEADER = /^PING ([^\s(]+?):?(?=[\s(])/;
 /** `Pinging db3 [10.0.0.3] with 32 bytes of data:`, in any language: an address, the number of bytes, and a colon. */
-const WINDOWS =
+const WINDOWS_HEADER =
   /(?:(?<!\S)([^\s[]{1,255}) \[[\da-f.:%]{2,60}\]|\b(\d{1,3}(?:\.\d{1,3}){3}|[\da-f]{0,4}:[\da-f:]{2,40})\b).{0,80}?\s\d{1,5}\s/i;
 /** `db3 : [0], 64 bytes, 0.41 ms (0.41 avg, 0% loss)`, and at the end `db3 : xmt/rcv/%loss = 20/20/0%, min/avg/max = 0.3/0.4/0.6`. */
 const FPING = /^(\S+) +: (?:\[\d+\], (?:\d+ bytes, (\d+(?:\.\d+)?) ms)?|xmt\/rcv\/%loss)/;
@@ -30,7 +30,7 @@ const FPING = /^(\S+) +: (?:\[\d+\], (?:\d+ bytes, (\d+(?:\.\d+)?) ms)?|xmt\/rcv
 const ADDRESS = /(?<![\d.])\d{1,3}(?:\.\d{1,3}){3}(?![\d.])|(?<![\w:])(?=[\da-f]{0,4}:[\da-f]{0,4}:)[\da-f:]{2,46}(?!\w)/i;
 const UNKNOWN_HOST = /unknown host|not known|cannot resolve|could not find host|bad address|name resolution/i;
 
-const MAX_LINE = 1_000;
+const MAX_LINE_CHARACTERS = 1_000;
 
 export interface PingSummary {
   readonly min: number;
@@ -39,7 +39,7 @@ export interface PingSummary {
   readonly deviation: number;
 }
 
-/** One call of ping. Times are in ms. */
+/** One invocation of ping. Times are in ms. */
 export interface PingRun {
   readonly times: number[];
   readonly sequenceNumbers: Set<number>;
@@ -59,7 +59,7 @@ export interface PingedHost {
 export interface PingOutput {
   /** In the order of their first lines. */
   readonly hosts: readonly PingedHost[];
-  /** The lines that were not understood; null if there are none. */
+  /** The number of lines that could not be parsed, and the line number and text of the first; null if there are none. */
   readonly ignored: { readonly count: number; readonly line: number; readonly text: string } | null;
   /** The highest loss that could not be attributed, because the summaries of several hosts are mixed; 0 if there is none. */
   readonly unattributedLossPercent: number;
@@ -70,7 +70,7 @@ export class PingReader {
   readonly #hosts: PingedHost[] = [];
   /** The host that began or ended last. */
   #current: PingedHost | null = null;
-  #line = 0;
+  #lineNumber = 0;
   #ignored: PingOutput['ignored'] = null;
   #unattributedLossPercent = 0;
 
@@ -84,21 +84,27 @@ export class PingReader {
 
   /** Takes the next line. Returns an error message, or null. */
   read(text: string): string | null {
-    this.#line += 1;
+    this.#lineNumber += 1;
     const line = text.trim();
-    if (line.length > MAX_LINE) return `line ${this.#line} has ${line.length} characters, so this is not the output of ping`;
+    if (line.length > MAX_LINE_CHARACTERS)
+      return `line ${this.#lineNumber} has ${line.length} characters, so this is not the output of ping`;
     if (UNKNOWN_HOST.test(line))
-      return `line ${this.#line}: a host was not found: ${jsonStart(line)}. Remove the line, or ping the host again`;
-    const isRead = line === '' || this.#readFping(line) || this.#readBorder(line) || this.#readReply(line) || this.#readStatistics(line);
-    if (!isRead) this.#ignored = { line: this.#line, text: line, ...this.#ignored, count: (this.#ignored?.count ?? 0) + 1 };
+      return `line ${this.#lineNumber}: a host was not found: ${jsonStart(line)}. Remove the line, or ping the host again`;
+    const isParsed =
+      line === '' || this.#readFping(line) || this.#readHeaderOrFooter(line) || this.#readReply(line) || this.#readStatistics(line);
+    if (!isParsed) {
+      const first = this.#ignored ?? { line: this.#lineNumber, text: line, count: 0 };
+      this.#ignored = { ...first, count: first.count + 1 };
+    }
     if (this.#hosts.length <= this.#maxHosts) return null;
-    return `line ${this.#line} begins host ${this.#hosts.length}, but a cluster has at most ${this.#maxHosts} followers`;
+    return `line ${this.#lineNumber} begins host ${this.#hosts.length}, but a cluster has at most ${this.#maxHosts} followers`;
   }
 
+  // Each of the next four methods returns true if the line is of its kind.
   #readFping(line: string): boolean {
     const [, name, time] = FPING.exec(line) ?? [];
     if (name === undefined) return false;
-    const run = runOf(this.#hosts.find((host) => host.name === name) ?? this.#begin(name, null));
+    const run = lastRun(this.#hosts.find((host) => host.name === name) ?? this.#beginRun(name, null));
     if (time === undefined) run.summary ??= summaryIn(line);
     else run.times.push(Number(time));
     run.lossPercent = lossIn(line.slice(name.length)) ?? run.lossPercent;
@@ -106,20 +112,20 @@ export class PingReader {
   }
 
   /** Reads a line that begins or ends the output for a host. */
-  #readBorder(line: string): boolean {
-    const [, named, address] = (/[:：]$/.test(line) ? WINDOWS.exec(line) : null) ?? [];
-    const name = BEGIN.exec(line)?.[1] ?? named ?? address;
+  #readHeaderOrFooter(line: string): boolean {
+    const [, windowsName, address] = (/[:：]$/.test(line) ? WINDOWS_HEADER.exec(line) : null) ?? [];
+    const name = HEADER.exec(line)?.[1] ?? windowsName ?? address;
     if (name !== undefined) {
-      this.#begin(name, addressIn(line));
+      this.#beginRun(name, addressIn(line));
       return true;
     }
-    const ended = END.exec(line)?.[1];
+    const ended = FOOTER.exec(line)?.[1];
     if (ended === undefined) return false;
-    // Without its first lines, the output for a host begins here.
+    // If no host is open, the header and the replies were cut off, so the host is first seen here.
     const open = this.#openHosts();
-    this.#current = open.find((host) => host.name === ended || host.address === ended) ?? open.at(-1) ?? this.#begin(ended, null);
+    this.#current = open.find((host) => host.name === ended || host.address === ended) ?? open.at(-1) ?? this.#beginRun(ended, null);
     this.#current.name ??= ended;
-    runOf(this.#current).hasEnded = true;
+    lastRun(this.#current).hasEnded = true;
     return true;
   }
 
@@ -128,50 +134,51 @@ export class PingReader {
     // A line with several times is the summary of Windows.
     if (reply === undefined || another !== undefined) return false;
     const [, sign, text = ''] = reply;
-    const run = runOf(this.#senderOf(addressIn(line)));
-    // `<1ms` is between 0 and 1.
-    run.times.push(sign === '<' ? numberOf(text) / 2 : numberOf(text));
+    const run = lastRun(this.#findOrAddSender(addressIn(line)));
+    // Windows prints `<1ms`, which counts as the middle of the range, 0.5 ms.
+    run.times.push(sign === '<' ? parseDecimal(text) / 2 : parseDecimal(text));
     const sequenceNumber = SEQUENCE.exec(line)?.[1];
     if (sequenceNumber !== undefined) run.sequenceNumbers.add(Number(sequenceNumber));
     return true;
   }
 
-  /** Statistics do not name their host. If several hosts have just ended, only their replies count. */
+  /** Reads a summary or loss line. It does not name its host, so it is attributed only if at most one finished host still lacks it. */
   #readStatistics(line: string): boolean {
-    const [summary, loss] = [summaryIn(line), lossIn(line)];
-    const ended = this.#hosts.map(runOf).filter(({ hasEnded }) => hasEnded);
-    const current = this.#current === null ? null : runOf(this.#current);
+    const summary = summaryIn(line);
+    const loss = lossIn(line);
+    const ended = this.#hosts.map(lastRun).filter(({ hasEnded }) => hasEnded);
+    const current = this.#current === null ? null : lastRun(this.#current);
     if (summary !== null) {
-      const waiting = ended.filter((run) => run.summary === null && run.times.length > 0);
-      if (waiting.length > 1) return true;
-      const run = waiting[0] ?? (current?.summary === null ? current : runOf(this.#begin(null, null)));
+      const candidates = ended.filter((run) => run.summary === null && run.times.length > 0);
+      if (candidates.length > 1) return true;
+      const run = candidates[0] ?? (current?.summary === null ? current : lastRun(this.#beginRun(null, null)));
       run.summary = summary;
       run.hasEnded = true;
     } else if (loss !== null) {
-      const waiting = ended.filter(({ lossPercent }) => lossPercent === null);
-      if (waiting.length <= 1 && current?.lossPercent === null) current.lossPercent = loss;
+      const candidates = ended.filter(({ lossPercent }) => lossPercent === null);
+      if (candidates.length <= 1 && current?.lossPercent === null) current.lossPercent = loss;
       else this.#unattributedLossPercent = Math.max(this.#unattributedLossPercent, loss);
     }
     // Windows has headings, and lines with three counts or times.
     return summary !== null || loss !== null || /[:：]$/.test(line) || line.split(' = ').length === 4;
   }
 
-  /** The output for several hosts may be mixed line by line. */
-  #senderOf(address: string | null): PingedHost {
+  /** Returns the host that a reply belongs to, and adds it if it is new. The output for several hosts may be interleaved. */
+  #findOrAddSender(address: string | null): PingedHost {
     const open = this.#openHosts();
     const sender =
       address === null ? open.at(-1) : (open.find((host) => host.address === address) ?? open.find((host) => host.address === null));
-    if (sender === undefined) return this.#begin(null, address);
+    if (sender === undefined) return this.#beginRun(null, address);
     sender.address ??= address;
     return sender;
   }
 
   #openHosts(): PingedHost[] {
-    return this.#hosts.filter((host) => !runOf(host).hasEnded);
+    return this.#hosts.filter((host) => !lastRun(host).hasEnded);
   }
 
   /** Begins a run, for the known host if there is one with this address. */
-  #begin(name: string | null, address: string | null): PingedHost {
+  #beginRun(name: string | null, address: string | null): PingedHost {
     const known = this.#hosts.find((host) =>
       address !== null && host.address !== null ? host.address === address : name !== null && host.name === name,
     );
@@ -183,24 +190,27 @@ export class PingReader {
   }
 }
 
-function runOf({ runs }: PingedHost): PingRun {
+function lastRun({ runs }: PingedHost): PingRun {
   return runs.at(-1) as PingRun;
 }
 
 function addressIn(line: string): string | null {
+  // Remove the colon that follows an IPv6 address, unless the address itself ends with `::`.
   return ADDRESS.exec(line)?.[0].replace(/(?<!:):$/, '') ?? null;
 }
 
 function summaryIn(line: string): PingSummary | null {
   const [, min, mean = '', max = '', deviation = '0'] = SUMMARY.exec(line) ?? [];
-  return min === undefined ? null : { min: numberOf(min), mean: numberOf(mean), max: numberOf(max), deviation: numberOf(deviation) };
+  return min === undefined
+    ? null
+    : { min: parseDecimal(min), mean: parseDecimal(mean), max: parseDecimal(max), deviation: parseDecimal(deviation) };
 }
 
 function lossIn(line: string): number | null {
   const percent = LOSS.exec(line)?.[1];
-  return percent === undefined ? null : numberOf(percent);
+  return percent === undefined ? null : parseDecimal(percent);
 }
 
-function numberOf(text: string): number {
+function parseDecimal(text: string): number {
   return Number(text.replace(',', '.'));
 }

@@ -3,7 +3,7 @@ import { Command } from 'commander';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { chooseMode } from '../../src/cli/bench/modes.ts';
-import { type TypedBenchOptions, withoutAliases } from '../../src/cli/bench/options.ts';
+import { type RawBenchOptions, withoutAliases } from '../../src/cli/bench/options.ts';
 import * as bench from '../../src/cli/commands/bench.ts';
 import * as run from '../../src/cli/commands/run.ts';
 import { sharedHome } from '../e2e/home-per-test.ts';
@@ -20,7 +20,7 @@ async function askedOfBench(words: readonly string[]): Promise<string> {
   const command = new Command().exitOverride();
   bench.describe(command);
   try {
-    const options = withoutAliases(command.parse(words, { from: 'user' }).opts<TypedBenchOptions>());
+    const options = withoutAliases(command.parse(words, { from: 'user' }).opts<RawBenchOptions>());
     const mode = chooseMode(context, options, command.args[0]);
     return JSON.stringify([mode.selectedBy, await mode.prepare(context, options, command.args[0])]);
   } catch (error) {

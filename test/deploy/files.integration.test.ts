@@ -98,7 +98,7 @@ function startOf({ environment, start }: Container): {
   if (status !== 0) return { stderr, config: null };
   const pairs = stdout.split('\0').map((pair) => [pair.slice(0, pair.indexOf('=')), pair.slice(pair.indexOf('=') + 1)]);
   const parsed = parseEnvironment(Object.fromEntries(pairs));
-  if ('mistakes' in parsed) throw new Error(parsed.mistakes.join('\n'));
+  if ('errors' in parsed) throw new Error(parsed.errors.join('\n'));
   return { stderr, config: parsed.config };
 }
 

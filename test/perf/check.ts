@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { checkFile } from '../../src/store/node/store/check.ts';
 import { openSqliteStore } from '../../src/store/node/store/sqlite.ts';
-import { DATA_FILE, numberFrom, openWriter, ROW } from '../../src/store/node/store/sqlite-format.ts';
+import { DATA_FILE, openWriter, queryNumber, ROW_COLUMNS } from '../../src/store/node/store/sqlite-format.ts';
 import { median } from './cluster.ts';
 
 const ROUNDS = 5;
@@ -25,10 +25,10 @@ try {
   const database = openWriter(join(directory, DATA_FILE));
   const times: Record<'counting' | 'reading' | 'checking', number[]> = { counting: [], reading: [], checking: [] };
   for (let round = 0; round < ROUNDS; round += 1) {
-    times.counting.push(cpuMs(() => numberFrom(database, 'SELECT count(*) FROM kv')));
+    times.counting.push(cpuMs(() => queryNumber(database, 'SELECT count(*) FROM kv')));
     times.reading.push(
       cpuMs(() => {
-        for (const _ of database.prepare(`SELECT ${ROW} FROM kv`).iterate());
+        for (const _ of database.prepare(`SELECT ${ROW_COLUMNS} FROM kv`).iterate());
       }),
     );
     times.checking.push(cpuMs(() => checkFile(database)));

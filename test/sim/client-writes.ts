@@ -9,7 +9,7 @@ import { quantileOf } from '../../src/lib/distribution.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import type { Ms } from '../../src/lib/units.ts';
 import type { PutInput, WriteFailure, WriteSuccess } from '../../src/store/core/message.ts';
-import { floorOf } from '../../src/store/core/quorum.ts';
+import { minLatencyMs } from '../../src/store/core/quorum.ts';
 import type { KvRecord } from '../../src/store/core/record.ts';
 import { formatVersion, type Version } from '../../src/store/core/version.ts';
 import type { ClientHistory } from './client-history.ts';
@@ -86,7 +86,7 @@ export class ClientWrites {
     const draws = version === null ? [] : (this.#draws[node.index] ?? []);
     const delays = draws.map(({ index, prng }) => quantileOf(world.delays[index]!, prng.next()));
     const need = input.quorum ?? quorum;
-    const floorMs = version === null ? 0 : floorOf(delays, need);
+    const floorMs = version === null ? 0 : minLatencyMs(delays, need);
     const newest = this.#ledger.lineage.epochs.get(node.replica.leader?.epoch ?? 0)?.newestOf(input.key);
     const replaced = newest === undefined ? 0 : ordinalOf(newest.version);
     const found = newest?.value === null ? 0 : replaced;

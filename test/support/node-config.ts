@@ -5,6 +5,6 @@ import { type NodeConfig, parseEnvironment } from '../../src/store/node/config.t
 /** Throws if there are mistakes in it. */
 export function configOf(env: Environment): NodeConfig {
   const parsed = parseEnvironment(env);
-  if ('mistakes' in parsed) throw new Error(parsed.mistakes.join('\n'));
+  if ('errors' in parsed) throw new Error(parsed.errors.join('\n'));
   return parsed.config;
 }

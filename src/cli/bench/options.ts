@@ -60,10 +60,10 @@ export interface BenchOptions {
 
 export type BenchOption = keyof BenchOptions;
 
-/** The options as commander has parsed them. */
-export type TypedBenchOptions = BenchOptions & { readonly quorum?: readonly number[] };
+/** The options as commander has parsed them, including the alias `--quorum`. */
+export type RawBenchOptions = BenchOptions & { readonly quorum?: readonly number[] };
 
-/** The options that every mode takes which measures latencies. */
+/** The options of all modes that measure latencies. */
 export const LATENCY_OPTIONS: readonly BenchOption[] = [
   'quorums',
   'seed',
@@ -94,7 +94,7 @@ const MAX_RUNS = 100;
  * besides those that the quorum waits for.
  */
 export const DURABILITY_DELAY = '0-500';
-/** Each write is kept in memory until the report is made, with some hundred bytes. */
+/** Each write is kept in memory until the report is made, and takes a few hundred bytes. */
 const MAX_WRITES = 10_000_000;
 
 export function addBenchOptions(command: Command): void {
@@ -140,7 +140,7 @@ export function addBenchOptions(command: Command): void {
     .option(
       '--followers <n>',
       `followers of the temporary cluster (default: ${DEFAULT_FOLLOWERS}); with --engine etcd also a list, 2,4,6`,
-      parsedBy(parseSizes),
+      parsedBy(parseFollowerCounts),
     )
     .option(
       '--delay <delays>',
@@ -164,7 +164,10 @@ export function addBenchOptions(command: Command): void {
     .option('--trials <n>', `trials per quorum and kind of promotion (default: ${DEFAULT_TRIALS})`, integer(1, MAX_TRIALS));
   command
     .optionsGroup('An existing database:')
-    .option('--database <url>', 'benchmark an existing database, for example postgres://bench@db1.internal/test (docs/existing-database.md)')
+    .option(
+      '--database <url>',
+      'benchmark an existing database, for example postgres://bench@db1.internal/test (docs/existing-database.md)',
+    )
     .addOption(separateLoads)
     .addOption(formerName('--change-settings', separateLoads));
   command
@@ -176,7 +179,7 @@ export function addBenchOptions(command: Command): void {
 }
 
 /** Returns the options with `--quorum` as `--quorums`. */
-export function withoutAliases({ quorum, ...options }: TypedBenchOptions): BenchOptions {
+export function withoutAliases({ quorum, ...options }: RawBenchOptions): BenchOptions {
   return quorum === undefined ? options : { ...options, quorums: quorum };
 }
 
@@ -197,7 +200,7 @@ export function givenOptions(options: BenchOptions): BenchOption[] {
   });
 }
 
-/** Returns the load of each row. Throws `usage`. */
+/** Returns the workload with which each quorum is measured. Throws `usage`. */
 export function loadOf(options: BenchOptions, defaultConcurrency = LAB_LOAD.concurrency): LoadOptions {
   const { concurrency = defaultConcurrency, keys, valueBytes, readShare, warmup } = options;
   const durationMs = options.duration ?? null;
@@ -219,7 +222,7 @@ function parseRate(text: string): Result<number> {
 }
 
 /** Parses `5` or `2,4,6`. */
-function parseSizes(text: string): Result<readonly number[]> {
+function parseFollowerCounts(text: string): Result<readonly number[]> {
   const sizes = text.split(',').map(Number);
   const isValid = /^ *\d+ *(, *\d+ *)*$/.test(text) && new Set(sizes).size === sizes.length;
   return isValid ? ok(sizes) : fail(`expected a number of followers, or several with commas between them, got ${JSON.stringify(text)}`);

@@ -6,7 +6,7 @@
 
 import type { Command } from 'commander';
 import { chooseMode } from '../bench/modes.ts';
-import { addBenchOptions, type TypedBenchOptions, withoutAliases } from '../bench/options.ts';
+import { addBenchOptions, type RawBenchOptions, withoutAliases } from '../bench/options.ts';
 import type { Context } from '../context.ts';
 import { reversedLimitWarnings } from '../options/fail-on.ts';
 import { examples } from '../options/parsers.ts';
@@ -36,7 +36,7 @@ export function describe(command: Command): void {
   );
 }
 
-export async function run(context: Context, typed: TypedBenchOptions, directory?: string): Promise<number> {
+export async function run(context: Context, typed: RawBenchOptions, directory?: string): Promise<number> {
   const options = withoutAliases(typed);
   const mode = chooseMode(context, options, directory);
   for (const warning of reversedLimitWarnings(options.failOn)) context.out.warn(warning);

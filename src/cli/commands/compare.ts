@@ -32,7 +32,7 @@ export function describe(command: Command): void {
   command
     .argument('<a>', 'the run to compare with: a directory, or the name of one below runs/; or a program, see below')
     .argument('<b>', 'the run to judge; `latest` is the newest')
-    .addOption(new Option('--min-change <percent>', 'smallest relevant change').argParser(parsedBy(percent)).default(0.01, '1%'))
+    .addOption(new Option('--min-change <percent>', 'smallest relevant change').argParser(parsedBy(parsePercent)).default(0.01, '1%'))
     .addOption(
       repeatable('--fail-on <limit>', 'exit with 99 if a value grew by more, for example "p(95)>10%" (repeatable)', parsedBy(parseLimit)),
     )
@@ -57,16 +57,19 @@ Exit codes: 0, or 99 if a limit of --fail-on is exceeded for certain, or one of 
 export async function run(context: Context, { minChange, failOn }: Options, nameA: string, nameB: string): Promise<number> {
   const { out } = context;
   const [runA, runB] = await runsOf(context, [nameA, nameB]);
-  const [a, b] = [await readRun(await findRun(runA)), await readRun(await findRun(runB))];
-  if (a.result.kind !== b.result.kind) throw usage(`expected two runs of the same kind, got ${kindOf(a)} and ${kindOf(b)}`);
-  const [rowsA, rowsB] = [rowsOf(a), rowsOf(b)];
+  const a = await readRun(await findRun(runA));
+  const b = await readRun(await findRun(runB));
+  if (a.result.kind !== b.result.kind) throw usage(`expected two runs of the same kind, got ${describeKind(a)} and ${describeKind(b)}`);
+  // A row is one measured configuration, such as `quorum=3`. Rows with the same name are compared.
+  const rowsA = rowsOf(a);
+  const rowsB = rowsOf(b);
   const changes = compareRows(rowsA, rowsB, minChange);
   if (changes.length === 0)
-    throw usage(`the runs have no row in common: ${nameA} has ${namesOf(rowsA)}, but ${nameB} has ${namesOf(rowsB)}`);
+    throw usage(`the runs have no row in common: ${nameA} has ${listRowNames(rowsA)}, but ${nameB} has ${listRowNames(rowsB)}`);
   const limits = failOn.flatMap((limit) => {
     const results = judgeLimit(limit, changes);
     // A limit that applies to no row must not look like a success.
-    if (results.length === 0) throw usage(`${limit.option}: no row has ${limit.text}; both runs have ${namesOf(changes)}`);
+    if (results.length === 0) throw usage(`${limit.option}: no row has ${limit.text}; both runs have ${listRowNames(changes)}`);
     // As in a scenario, an expectation fails unless it is shown to hold.
     return results.map((result) => ({
       ...result,
@@ -74,8 +77,8 @@ export async function run(context: Context, { minChange, failOn }: Options, name
     }));
   });
 
-  const remarks = [...remarksOn('a', a, rowsA, rowsB), ...remarksOn('b', b, rowsB, rowsA)];
-  for (const warning of [...remarks, ...doubts(a, b), ...differences(a, b)]) out.warn(warning);
+  const remarks = [...comparabilityWarnings('a', a, rowsA, rowsB), ...comparabilityWarnings('b', b, rowsB, rowsA)];
+  for (const warning of [...remarks, ...reliabilityWarnings(a, b), ...environmentWarnings(a, b)]) out.warn(warning);
   const settings = differingSettings(a, b, changes);
   const hasPrograms = a.result.lab !== undefined || b.result.lab !== undefined;
   const shown = hasPrograms && !out.isWide ? changes.filter(({ figure }) => figure === 'mean') : changes;
@@ -103,50 +106,63 @@ export async function run(context: Context, { minChange, failOn }: Options, name
   return limits.some(({ fails }) => fails) ? EXIT.threshold : EXIT.ok;
 }
 
-const KINDS = { bench: 'a benchmark', run: 'a scenario', durability: 'a run of `bench --durability`', chaos: 'a run of chaos' } as const;
+const KIND_DESCRIPTIONS = {
+  bench: 'a benchmark',
+  run: 'a scenario',
+  durability: 'a run of `bench --durability`',
+  chaos: 'a run of chaos',
+} as const;
 
-function kindOf({ result }: SavedRun): string {
-  return databasesOf(result).length > 0 ? 'a comparison of databases' : KINDS[result.kind];
+function describeKind({ result }: SavedRun): string {
+  return databasesOf(result).length > 0 ? 'a comparison of databases' : KIND_DESCRIPTIONS[result.kind];
 }
 
-function rowsOf(kept: SavedRun): ComparedRowData[] {
-  if (kept.result.kind === 'durability') return rowsOfTrials(kept.trials);
-  const results = kept.result.sweeps.flatMap((sweep) => sweep.results);
+function rowsOf(saved: SavedRun): ComparedRowData[] {
+  if (saved.result.kind === 'durability') return rowsOfTrials(saved.trials);
+  const results = saved.result.sweeps.flatMap((sweep) => sweep.results);
   const unreliable = results.filter(({ verdict }) => verdict === 'inconclusive').map(({ row }) => row);
-  return rowsOfSamples(kept.samples, unreliable);
+  return rowsOfSamples(saved.samples, unreliable);
 }
 
-function namesOf(rows: readonly { readonly row: string }[]): string {
+function listRowNames(rows: readonly { readonly row: string }[]): string {
   return [...new Set(rows.map(({ row }) => row))].join(', ') || 'none';
 }
 
 /** Returns why one of the runs is not fully comparable: what is wrong with its folder, and the rows that the other run lacks. */
-function remarksOn(name: string, kept: SavedRun, own: readonly ComparedRowData[], others: readonly ComparedRowData[]): string[] {
-  const alone = own.filter(({ row }) => !others.some((other) => other.row === row));
-  const missing = alone.length === 0 ? [] : [`the other run lacks ${namesOf(alone)}`];
-  return [...kept.remarks, ...missing].map((remark) => `${name}: ${remark}`);
+function comparabilityWarnings(
+  name: string,
+  saved: SavedRun,
+  own: readonly ComparedRowData[],
+  others: readonly ComparedRowData[],
+): string[] {
+  const unmatched = own.filter(({ row }) => !others.some((other) => other.row === row));
+  const missing = unmatched.length === 0 ? [] : [`the other run lacks ${listRowNames(unmatched)}`];
+  return [...saved.remarks, ...missing].map((remark) => `${name}: ${remark}`);
 }
 
 /** Returns the reasons for which rows of the runs are unreliable. One that both runs have in the same rows is given once. */
-function doubts(a: SavedRun, b: SavedRun): string[] {
-  const [ofA, ofB] = [caveatsOf(a), caveatsOf(b)];
+function reliabilityWarnings(a: SavedRun, b: SavedRun): string[] {
+  const ofA = caveatsOf(a);
+  const ofB = caveatsOf(b);
   return [...new Set([...ofA, ...ofB])].map((caveat) => {
     if (!ofA.includes(caveat)) return `run b is unreliable${caveat}`;
     return ofB.includes(caveat) ? `both runs are unreliable${caveat}` : `run a is unreliable${caveat}`;
   });
 }
 
+/** Returns the end of a warning for each reason why rows are unreliable: ` at ROWS: REASON`. */
 function caveatsOf({ result: { durability, sweeps } }: SavedRun): string[] {
   const trials = durability?.results.map(({ quorum, reasons }) => ({ row: `quorum=${quorum}`, reasons }));
   const rows = trials ?? sweeps.flatMap((sweep) => sweep.results);
   const reasons = new Set(rows.flatMap((row) => row.reasons));
-  return [...reasons].map((reason) => ` at ${namesOf(rows.filter((row) => row.reasons.includes(reason)))}: ${reason}`);
+  return [...reasons].map((reason) => ` at ${listRowNames(rows.filter((row) => row.reasons.includes(reason)))}: ${reason}`);
 }
 
-/** Returns what was asked for differently in rows that both runs have, because a change may come from that alone. */
+/** Returns a sentence for each setting that differs in a row of both runs, because it alone may explain a change. */
 function differingSettings(a: SavedRun, b: SavedRun, changes: readonly { readonly row: string }[]): string[] {
   const found = [...new Set(changes.map(({ row }) => row))].flatMap((row) => {
-    const [ofA, ofB] = [settingsOf(a, row), settingsOf(b, row)];
+    const ofA = settingsOf(a, row);
+    const ofB = settingsOf(b, row);
     return Object.keys(ofA)
       .filter((name) => name in ofB && ofA[name] !== ofB[name])
       .map((name) => `The runs differ in ${name}: ${ofA[name]} in a, ${ofB[name]} in b.`);
@@ -154,11 +170,12 @@ function differingSettings(a: SavedRun, b: SavedRun, changes: readonly { readonl
   return [...new Set(found)];
 }
 
+/** Returns the settings of one row as text, by the names that messages use for them. */
 function settingsOf({ result: { durability, sweeps, seed, lab } }: SavedRun, name: string): Readonly<Record<string, string>> {
   const sweep = sweeps.find(({ results }) => results.some(({ row }) => row === name));
   const row = sweep?.results.find((each) => each.row === name);
   const cluster = durability?.cluster ?? sweep?.cluster;
-  // How the user's own program stores its data is unknown.
+  // `lab` is present if the run measured an external program, whose store is unknown.
   const program = lab === undefined ? { program: 'kvctl', store: `${cluster?.store}` } : { program: visible(lab.name) };
   const common = { followers: `${cluster?.followers}`, ...program, seed: `${seed}` };
   if (sweep === undefined || row === undefined) return { delay: `${durability?.cluster.delay} ms`, ...common };
@@ -178,13 +195,13 @@ function settingsOf({ result: { durability, sweeps, seed, lab } }: SavedRun, nam
 }
 
 /** Returns in which respects the machines and versions of the runs differ, because this may explain a change. */
-function differences({ environment: a }: SavedRun, { environment: b }: SavedRun): string[] {
+function environmentWarnings({ environment: a }: SavedRun, { environment: b }: SavedRun): string[] {
   const names = Object.keys({ ...a, ...b }).filter((name) => a[name] !== b[name]);
   return names.map((name) => `the runs differ in ${name}: ${a[name] ?? 'unknown'} in a, ${b[name] ?? 'unknown'} in b`);
 }
 
 /** Parses `5`, `5%` or `0.5%` as a share. */
-function percent(text: string): Result<number> {
+function parsePercent(text: string): Result<number> {
   const value = /^\d+(\.\d+)?%?$/.test(text) ? Number.parseFloat(text) : Number.NaN;
   return value <= 100 ? ok(value / 100) : fail(`expected a percentage from 0 to 100, like 1%, got ${JSON.stringify(text)}`);
 }

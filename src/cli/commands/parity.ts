@@ -29,7 +29,7 @@ interface ParityOptions extends Pick<ProgramOptions, 'follower' | 'mapping' | 't
 
 /** Pause between two comparisons. It grows, because each comparison makes every node read its data. */
 const FIRST_PAUSE_MS = 50;
-const LAST_PAUSE_MS = 1000;
+const MAX_PAUSE_MS = 1000;
 /** Number of keys per node in the table. The JSON document has more. */
 const SHOWN_REASONS = 5;
 
@@ -58,7 +58,7 @@ ${examples('kvctl parity', 'kvctl parity --wait 20s', 'kvctl parity my-lab')}`,
 
 export async function run(context: Context, options: ParityOptions, directory?: string): Promise<number> {
   const program = programOf(context, options, directory);
-  if (program !== null) return parityOfProgram(context, options, program);
+  if (program !== null) return runForProgram(context, options, program);
   context.setCleanUpMessage('ending the comparison');
   const target = await targetNodeOf(context);
   const isFull = options.full ?? false;
@@ -70,10 +70,10 @@ export async function run(context: Context, options: ParityOptions, directory?: 
           () => compareUntilInSync(target, isFull, options.wait ?? 0, context.signal),
           areInSync,
         );
-  const cutOff = await cutOffAmong(target, rows);
-  const away = rows.filter(({ status }) => status === 'unreachable').map(({ node }) => node);
-  if (target.cluster.target === 'remote' && away.length > 0)
-    context.out.note(`${away.join(', ')} cannot be reached from here: ${adviceFor(away)}`);
+  const cutOff = await findCutOffFollowers(target, rows);
+  const unreachable = rows.filter(({ status }) => status === 'unreachable').map(({ node }) => node);
+  if (target.cluster.target === 'remote' && unreachable.length > 0)
+    context.out.note(`${unreachable.join(', ')} cannot be reached from here: ${adviceFor(unreachable)}`);
   for (const { node, why } of rows) {
     if (why !== undefined) context.out.warn(`${node} answers, but could not be compared: ${why}`);
   }
@@ -97,16 +97,20 @@ export async function run(context: Context, options: ParityOptions, directory?: 
   return exitCodeOf(rows, options.wait !== undefined);
 }
 
-async function parityOfProgram(context: Context, { wait, full, ...options }: ParityOptions, program: Program): Promise<number> {
+async function runForProgram(context: Context, { wait, full, ...options }: ParityOptions, program: Program): Promise<number> {
   if (wait !== undefined || full !== undefined)
     throw usage(`--${wait === undefined ? 'full' : 'wait'}: expected none with a program of your own, which is always compared to the end`);
   // It loads the benchmark, the reports and the sandbox.
   const { compareProgram } = await import('../experiment/parity-program.ts');
-  const { rows, run: ran, settings, explanation } = await compareProgram(context, program, options, DEFAULT_SEED);
+  const { rows, run: runFields, settings, explanation } = await compareProgram(context, program, options, DEFAULT_SEED);
   const { out } = context;
-  // The numbers of the writes are kvctl's own, so the story of one key says more.
-  const brief = rows.map((row) => ({ ...row, reasons: [] }));
-  out.result({ table: () => [settings, renderParity(context, brief), ...explanation].join('\n\n'), json: { parity: rows, ...ran }, rows });
+  // The table of reasons would show versions that kvctl has assigned and the program does not know. `explanation` replaces it.
+  const withoutReasons = rows.map((row) => ({ ...row, reasons: [] }));
+  out.result({
+    table: () => [settings, renderParity(context, withoutReasons), ...explanation].join('\n\n'),
+    json: { parity: rows, ...runFields },
+    rows,
+  });
   return exitCodeOf(rows, true);
 }
 
@@ -114,22 +118,25 @@ function areInSync(rows: readonly ParityRow[]): boolean {
   return rows.every(({ status }) => status === 'match');
 }
 
+/** Compares once. If a database's replica has the same keys, it gets a short time to apply the rest of the log, too. */
 async function compareNow(target: TargetNode, isFull: boolean, signal: AbortSignal): Promise<LogParityRow[]> {
   const rows = await compareOnce(target, isFull);
   const hasMatch = rows.some(({ status }) => status === 'match');
-  return withLog(rows, await logsOf(target, hasMatch ? LOG_GRACE_MS : 0, signal));
+  return withLog(rows, await waitForDatabaseLogs(target, hasMatch ? LOG_GRACE_MS : 0, signal));
 }
 
 async function compareUntilInSync(target: TargetNode, isFull: boolean, withinMs: number, signal: AbortSignal): Promise<LogParityRow[]> {
   const deadlineMs = performance.now() + withinMs;
-  const logs = await logsOf(target, withinMs, signal);
+  const logs = await waitForDatabaseLogs(target, withinMs, signal);
   const hasFailed = logs?.some(({ state }) => state === 'failed');
+  // A replica that has failed to apply the log will not catch up, so compare only once.
   const leftMs = hasFailed ? 0 : deadlineMs - performance.now();
-  const pollOptions = { withinMs: leftMs, everyMs: FIRST_PAUSE_MS, slowingToMs: LAST_PAUSE_MS, signal };
+  const pollOptions = { withinMs: leftMs, everyMs: FIRST_PAUSE_MS, slowingToMs: MAX_PAUSE_MS, signal };
   return withLog(await pollFor(() => compareOnce(target, isFull), areInSync, pollOptions), logs);
 }
 
-async function logsOf(
+/** Waits until the followers of a database have applied its log, and returns their states. Returns null for kvctl's store. */
+async function waitForDatabaseLogs(
   { cluster, client, node }: TargetNode,
   withinMs: number,
   signal: AbortSignal,
@@ -147,7 +154,7 @@ function compareOnce({ cluster, client, node: leader }: TargetNode, isFull: bool
 }
 
 /** Returns the followers that lag and that the leader does not reach. Unlike other lag, theirs does not end by itself. */
-async function cutOffAmong({ cluster }: TargetNode, rows: readonly ParityRow[]): Promise<string[]> {
+async function findCutOffFollowers({ cluster }: TargetNode, rows: readonly ParityRow[]): Promise<string[]> {
   const lagging = rows.filter(({ status }) => status === 'lag').map(({ node }) => node);
   if (lagging.length === 0) return [];
   const { nodes } = await clusterStatus(cluster);
@@ -164,6 +171,7 @@ function exitCodeOf(rows: readonly ParityRow[], mustBeEqual: boolean): number {
 function renderParity(context: Context, rows: readonly LogParityRow[], cutOff: readonly string[] = []): string {
   const style = { match: 'green', lag: 'yellow', mismatch: 'red', unreachable: 'red', unknown: 'red' } as const;
   const hasDifferences = rows.some(({ keys }) => keys.length > 0);
+  // Only databases have a log position. A heading that begins with `>` is aligned to the right.
   const hasLog = rows.some(({ log }) => log !== undefined);
   const replicas = context.out.table(
     [
@@ -191,18 +199,19 @@ function renderParity(context: Context, rows: readonly LogParityRow[], cutOff: r
     }),
   );
   const reasons = rows.flatMap(({ node, reasons }) => reasons.slice(0, SHOWN_REASONS).map((reason) => ({ node, ...reason })));
-  return [replicas, ...(reasons.length === 0 ? [] : ['', renderReasons(context, reasons), '']), conclusionOf(rows)].join('\n');
+  return [replicas, ...(reasons.length === 0 ? [] : ['', renderReasons(context, reasons), '']), formatConclusion(rows)].join('\n');
 }
 
-function conclusionOf(rows: readonly LogParityRow[]): string {
+function formatConclusion(rows: readonly LogParityRow[]): string {
   if (rows.length === 0) return 'nothing was compared: the cluster has no followers';
   if (rows.every(({ compared_by }) => compared_by === null)) return 'nothing was compared: no follower could be read';
   const inSync = rows.filter(({ status }) => status === 'match').length;
   const finding = `${inSync} of ${count(rows.length, 'follower')} ${inSync === 1 || rows.length === 1 ? 'is' : 'are'} in sync with the leader`;
-  // The leader may be read twice, so during writes the rows can have different numbers.
+  // The leader may be read twice, so during writes the number of compared keys can differ by follower.
   const counts = rows.flatMap(({ compared_keys: keys }) => keys ?? []);
   if (counts.length === 0) return finding;
-  const [fewest, most] = [Math.min(...counts), Math.max(...counts)];
+  const fewest = Math.min(...counts);
+  const most = Math.max(...counts);
   const keys = `${fewest === most ? '' : `${fewest} to `}${count(most, 'key')} compared`;
   if (rows.some(({ log }) => log !== undefined)) return `${finding} (${keys}; other data by position in the log)`;
   if (most > 0) return `${finding} (${keys})`;

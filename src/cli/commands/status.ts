@@ -25,15 +25,15 @@ const STYLES: Readonly<Record<NodeRow['state'], Style>> = {
   elsewhere: 'yellow',
 };
 
-/** What precedes the reason of a node, by its state. */
-const WAITING: Readonly<Partial<Record<NodeRow['state'], string>>> = { failed: 'has failed', stopped: 'could not start' };
+/** The verb in "n2 has failed: REASON", by the node's state. The default is "waits". */
+const REASON_VERBS: Readonly<Partial<Record<NodeRow['state'], string>>> = { failed: 'has failed', stopped: 'could not start' };
 
 interface StatusOptions {
   readonly wide?: boolean;
   readonly watch?: boolean;
 }
 
-const LOOK_MS = 1000;
+const WATCH_INTERVAL_MS = 1000;
 
 const EXAMPLES = examples(
   'kvctl status',
@@ -72,41 +72,40 @@ ${EXAMPLES}`,
 export async function run(context: Context, { wide = false, watch = false }: StatusOptions): Promise<void> {
   const { out, signal } = context;
   if (!watch) {
-    return out.result(await look(context, wide));
+    return out.result(await fetchStatus(context, wide));
   }
   if (out.format !== 'table' && out.format !== 'ndjson') throw usage(`--watch: expected -o table or -o ndjson, got ${out.format}`);
   while (!signal.aborted) {
-    out.frame(await look(context, wide));
-    await sleep(LOOK_MS, signal);
+    out.frame(await fetchStatus(context, wide));
+    await sleep(WATCH_INTERVAL_MS, signal);
   }
 }
 
-async function look(context: Context, isWide: boolean): Promise<CommandResult> {
+async function fetchStatus(context: Context, isWide: boolean): Promise<CommandResult> {
   const cluster = await clusterOf(context);
   const status = await clusterStatus(cluster);
-  const [trouble, left] = await Promise.all([diagnoseStatus(cluster, status), killedRunLeftovers(cluster)]);
+  const [diagnosis, leftovers] = await Promise.all([diagnoseStatus(cluster, status), killedRunLeftovers(cluster)]);
   const rollbacks = status.nodes.flatMap(({ node, unseen_rollbacks: unseen }) =>
     unseen ? context.out.paint('red', formatRollbacks(cluster, node, unseen)) : [],
   );
+  const leftoverLines = leftovers === null ? [] : [`${leftovers.finding}: ${leftovers.advice}`];
   return {
-    table: () =>
-      [renderStatus(context, status, trouble, isWide), ...rollbacks, ...(left === null ? [] : [`${left.finding}: ${left.advice}`])].join(
-        '\n',
-      ),
-    json: { ...status, trouble, left_by_run: left },
-    // Each row has the same columns.
+    table: () => [renderStatus(context, status, diagnosis, isWide), ...rollbacks, ...leftoverLines].join('\n'),
+    json: { ...status, trouble: diagnosis, left_by_run: leftovers },
+    // Only some nodes have `is_behind`. It is left out, so that all rows have the same columns.
     rows: status.nodes.map(({ is_behind, ...row }) => row),
   };
 }
 
-function renderStatus({ out }: Context, status: ClusterStatus, trouble: DiagnosisText | null, isWide: boolean): string {
+function renderStatus({ out }: Context, status: ClusterStatus, diagnosis: DiagnosisText | null, isWide: boolean): string {
   const { name, leader, epoch, write_quorum: quorum, nodes } = status;
-  const isLed = nodes.some(({ node, state, phase }) => node === leader && state !== 'failed' && phase === 'open');
-  const isUnknown = nodes.some(
+  const hasLeader = nodes.some(({ node, state, phase }) => node === leader && state !== 'failed' && phase === 'open');
+  // A leader may exist if a node runs on another machine, or if the last known leader (without one: any node) is unreachable.
+  const isLeaderUnknown = nodes.some(
     ({ node, state }) => state === 'elsewhere' || (state === 'unreachable' && node === (status.last_leader ?? node)),
   );
-  const unled = isUnknown ? 'leader unknown' : 'no leader';
-  const led = !isLed ? unled : `leader ${leader}, write quorum ${quorum}${isWide ? `, epoch ${epoch}` : ''}`;
+  const noLeaderText = isLeaderUnknown ? 'leader unknown' : 'no leader';
+  const leaderText = !hasLeader ? noLeaderText : `leader ${leader}, write quorum ${quorum}${isWide ? `, epoch ${epoch}` : ''}`;
   const stateCell = (row: NodeRow): string => out.paint(stateText(row) === row.state ? STYLES[row.state] : 'yellow', stateText(row));
   const table = isWide
     ? out.table(
@@ -119,7 +118,7 @@ function renderStatus({ out }: Context, status: ClusterStatus, trouble: Diagnosi
           row.epoch,
           row.head,
           row.watermark,
-          lagOf(row),
+          lagCell(row),
           row.lag_ms === null ? null : formatMs(row.lag_ms),
           row.pid,
           row.url,
@@ -127,28 +126,28 @@ function renderStatus({ out }: Context, status: ClusterStatus, trouble: Diagnosi
       )
     : out.table(
         ['node', 'role', 'state', '>version', '>lag', 'url'],
-        nodes.map((row) => [row.node, roleText(row), stateCell(row), row.head, lagOf(row), row.url]),
+        nodes.map((row) => [row.node, roleText(row), stateCell(row), row.head, lagCell(row), row.url]),
       );
   return [
-    `cluster "${name}": ${led}`,
+    `cluster "${name}": ${leaderText}`,
     table,
-    ...(trouble === null ? [] : [out.paint('red', trouble.finding), trouble.advice]),
-    ...missedLeader(status),
-    ...remarks(status, trouble !== null).filter((remark) => !isSaid(remark, trouble)),
+    ...(diagnosis === null ? [] : [out.paint('red', diagnosis.finding), diagnosis.advice]),
+    ...silentLeaderLines(status),
+    ...remarks(status, diagnosis !== null).filter((remark) => !isCoveredByDiagnosis(remark, diagnosis)),
   ].join('\n');
 }
 
-function missedLeader({ failover }: ClusterStatus): string[] {
+function silentLeaderLines({ failover }: ClusterStatus): string[] {
   if (failover === null || failover.missing_ms === null) return [];
   const why = failover.waiting_for === null ? '' : `; no other node takes over: ${failover.waiting_for}`;
   return [`the leader has been silent for ${formatMs(failover.missing_ms)}${why}`];
 }
 
-/** Whether the only command of a remark is among those that help the whole cluster. */
-function isSaid(remark: string, trouble: DiagnosisText | null): boolean {
-  // The remarks get the name of the cluster when they are printed.
+/** Returns true if the remark ends with a command that the diagnosis of the cluster suggests already. */
+function isCoveredByDiagnosis(remark: string, diagnosis: DiagnosisText | null): boolean {
+  // The diagnosis has `-n NAME` in its commands, but the remarks get it only when they are printed.
   const [command] = /`[^`]+`$/.exec(remark) ?? [];
-  return command !== undefined && trouble?.advice.replaceAll(/ -n \S+/g, '').includes(command) === true;
+  return command !== undefined && diagnosis?.advice.replaceAll(/ -n \S+/g, '').includes(command) === true;
 }
 
 /** A node that tries to lead reports the role of a leader, although it takes no writes yet. */
@@ -167,39 +166,38 @@ function stateText(row: NodeRow): string {
   return conditionOfRow(row);
 }
 
-/** Returns one line for each reason why nodes wait. `hasAdvice` is true if the way out is printed already. */
-function reasons({ target, nodes }: ClusterStatus, hasAdvice: boolean): string[] {
+/** Returns one line for each reason why nodes wait. `hasAdvice` is true if a diagnosis of the cluster is printed, too. */
+function waitingReasons({ target, nodes }: ClusterStatus, hasAdvice: boolean): string[] {
   const reasonOf = ({ waiting_for: reason }: NodeRow): string => {
-    // A node cannot tell whether another one needs --force, and the advice for the whole cluster can.
+    // Remove the node's own advice, because only the diagnosis of the whole cluster knows whether a promotion needs --force.
     const finding = hasAdvice ? (damageIn(`${reason}`)?.finding ?? `${reason}`.replace(/; [^;]*`kvctl promote [^;]*$/, '')) : `${reason}`;
-    // No node can be added to a cluster of this machine.
+    // Remove the hint about added nodes, because no node can be added to a local cluster.
     return target === 'remote' ? finding : finding.replace(/\. A node that was added .*/, '');
   };
   const waiting = nodes.filter(({ waiting_for }) => waiting_for !== null);
-  return waiting.map((row) => `${row.node} ${WAITING[row.state] ?? 'waits'}: ${reasonOf(row)}`);
+  return waiting.map((row) => `${row.node} ${REASON_VERBS[row.state] ?? 'waits'}: ${reasonOf(row)}`);
 }
 
+/** Returns the lines below the table: why nodes wait, and the command that repairs each abnormal state. */
 function remarks(status: ClusterStatus, hasAdvice: boolean): string[] {
   const { target, host, nodes } = status;
-  const those = (condition: string) =>
-    nodes
-      .filter(
-        (row) =>
-          stateText(row) === condition && (row.waiting_for === null || (condition === 'failed' && damageIn(row.waiting_for) === null)),
-      )
-      .map(({ node }) => node);
-  const waiting = reasons(status, hasAdvice);
+  /** Leaves out nodes that have a line with their reason, except failed ones with undamaged data, which a restart repairs. */
+  const nodesInState = (condition: string): string[] => {
+    const needsCommand = ({ waiting_for: reason }: NodeRow) => reason === null || (condition === 'failed' && damageIn(reason) === null);
+    return nodes.filter((row) => stateText(row) === condition && needsCommand(row)).map(({ node }) => node);
+  };
+  const waiting = waitingReasons(status, hasAdvice);
   const cuts = new Set(nodes.flatMap(({ node, cut_from }) => cut_from?.map((other) => [node, other].sort().join('-')) ?? []));
   if (cuts.size > 0) waiting.push(`cut: ${[...cuts].join(', ')}; ${suggest('heal')} restores these links`);
   if (target === 'remote') {
-    const away = those('unreachable');
-    return away.length === 0 ? waiting : [...waiting, `unreachable from here: ${away.join(',')}; ${adviceFor(away)}`];
+    const unreachable = nodesInState('unreachable');
+    return unreachable.length === 0 ? waiting : [...waiting, `unreachable from here: ${unreachable.join(',')}; ${adviceFor(unreachable)}`];
   }
-  const elsewhere = those('elsewhere').join(',');
+  const elsewhere = nodesInState('elsewhere').join(',');
   if (elsewhere !== '')
     return [`elsewhere: ${elsewhere} started on ${host}: run kvctl there; if they have ended, ${suggest('restart')} goes on here`];
   if (nodes.every(({ state }) => state === 'stopped')) return [...waiting, `stopped: ${suggest('up')} starts it again`];
-  const advice = {
+  const commandByState = {
     stopped: 'restart',
     failed: 'restart',
     paused: 'resume',
@@ -208,13 +206,13 @@ function remarks(status: ClusterStatus, hasAdvice: boolean): string[] {
   };
   return [
     ...waiting,
-    ...Object.entries(advice).flatMap(([condition, command]) => {
-      const ids = those(condition);
+    ...Object.entries(commandByState).flatMap(([condition, command]) => {
+      const ids = nodesInState(condition);
       return ids.length === 0 ? [] : [`${condition}: ${suggest(`${command} ${ids.join(',')}`)}`];
     }),
   ];
 }
 
-function lagOf({ lag_records: writes, is_behind: isBehind }: NodeRow): number | string | null {
+function lagCell({ lag_records: writes, is_behind: isBehind }: NodeRow): number | string | null {
   return isBehind ? 'behind' : writes;
 }

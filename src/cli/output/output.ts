@@ -1,5 +1,5 @@
 /**
- * Prints what a command has to say: its result on stdout, in the format of -o, and everything else on stderr. Commands never write to either
+ * Prints the output of a command: its result on stdout, in the format of -o, and everything else on stderr. Commands never write to either
  * directly, so that scripts can rely on both.
  */
 
@@ -33,11 +33,11 @@ export interface CommandResult {
   /** Returns the Markdown; by default a table of `rows`. */
   readonly md?: () => string;
   /**
-   * `data`: the text is a stored value or a script, so it must not be changed. `value`: in addition, a pipe gets it with its
-   * control characters.
+   * How the text is filtered. Absent: it is prose, which may be reformatted for the terminal. `data`: it is a stored value or a script,
+   * of which only control characters are replaced. `value`: like `data`, but a pipe gets the control characters, too.
    */
   readonly content?: 'data' | 'value';
-  /** True if the CSV is mainly opened in spreadsheets, which must not compute it; see `toCsv`. */
+  /** True if the CSV is mainly opened in spreadsheets, which must not evaluate cells as formulas; see `toCsv`. */
   readonly isForSpreadsheets?: boolean;
 }
 
@@ -46,13 +46,19 @@ export interface PagedResult<Item extends object> {
   readonly pages: AsyncIterable<readonly Item[]>;
   readonly columns: readonly PrintedColumn[];
   readonly cells: (item: Item) => readonly Cell[];
+  /** Returns the members of the JSON document that follow `items`. It is called after the last page. */
   readonly rest: () => object;
 }
 
-const WIDTH_OF_A_FILE = 120;
+/** The width if neither stdout nor stderr is a terminal. */
+const DEFAULT_WIDTH = 120;
 
 /** How many lines at the end are always shown of a result that is too long for the window. */
-const LAST_LINES = 6;
+const KEPT_LAST_LINES = 6;
+
+const CLEAR_SCREEN = '\u001b[2J\u001b[H';
+/** Moves the cursor to the top left, and erases everything below it. */
+const HOME_AND_ERASE = '\u001b[H\u001b[J';
 
 /** Part of every JSON document. It is raised by changes that existing readers would not understand. */
 const SCHEMA_VERSION = 1;
@@ -65,7 +71,7 @@ export class Output {
   /** Colours text for stdout. */
   readonly paint: Paint;
   readonly isTty: boolean;
-  readonly #paintNote: Paint;
+  readonly #paintStderr: Paint;
   readonly #progress: ProgressStyle;
   readonly #stdout: NodeJS.WriteStream;
   readonly #stderr: NodeJS.WriteStream;
@@ -78,28 +84,28 @@ export class Output {
     this.isWide = options.isWide ?? false;
     this.isTty = stdout.isTTY === true;
     this.paint = painter(wantsColor(options.color, this.isTty, env));
-    this.#paintNote = painter(wantsColor(options.color, stderr.isTTY === true, env));
+    this.#paintStderr = painter(wantsColor(options.color, stderr.isTTY === true, env));
     // Some CI systems have terminals of width 0, on which nothing can be drawn. With ACCESSIBLE=1, screen readers get each line once.
-    const isStill = env['TERM'] === 'dumb' || (env['CI'] ?? '') !== '' || !['', '0', 'false'].includes(env['ACCESSIBLE'] ?? '');
-    const isLive = stderr.isTTY === true && stderr.columns > 0 && !isStill;
+    const isAnimationOff = env['TERM'] === 'dumb' || (env['CI'] ?? '') !== '' || !['', '0', 'false'].includes(env['ACCESSIBLE'] ?? '');
+    const isLive = stderr.isTTY === true && stderr.columns > 0 && !isAnimationOff;
     const mode = isLive ? 'live' : 'plain';
-    this.#progress = { mode: options.isQuiet ? 'silent' : mode, paint: this.#paintNote, stderr };
+    this.#progress = { mode: options.isQuiet ? 'silent' : mode, paint: this.#paintStderr, stderr };
     this.#stdout = stdout;
     this.#stderr = stderr;
   }
 
   /** Width for tables and charts, in characters. If stdout is a pipe, this is the width of the terminal at stderr. */
   get width(): number {
-    return this.#stdout.columns || this.#stderr.columns || WIDTH_OF_A_FILE;
+    return this.#stdout.columns || this.#stderr.columns || DEFAULT_WIDTH;
   }
 
   /** Prints the result. A command calls this once, even if its exit code is not 0. */
   result(result: CommandResult): void {
     this.#hasResult = true;
     const text = this.#render(result);
-    // A file gets CSV with the very text that was stored; JSON and Markdown have no control characters.
-    const stored = this.format === 'csv' ? 'value' : 'data';
-    const content = this.format === 'table' ? result.content : stored;
+    // CSV in a file or pipe keeps the exact stored text. JSON and Markdown contain no control characters in any case.
+    const machineContent = this.format === 'csv' ? 'value' : 'data';
+    const content = this.format === 'table' ? result.content : machineContent;
     if (content === undefined) printText(this.#stdout, text);
     else this.#stdout.write(content === 'value' && !this.isTty ? text : sanitize(text));
   }
@@ -110,14 +116,14 @@ export class Output {
    */
   async pages<Item extends object>({ pages, columns, cells, rest }: PagedResult<Item>): Promise<void> {
     const write = (text: string) => {
-      // Until then, an error is printed as the result.
+      // After the first write, `failure` must not print an error document on stdout.
       this.#hasResult = true;
       return new Promise<void>((resolve) => void this.#stdout.write(text, () => resolve()));
     };
     const content = this.format === 'csv' && !this.isTty ? (text: string) => text : sanitize;
     let count = 0;
     let widths: readonly number[] = [];
-    const textOf = (items: readonly Item[]): string => {
+    const formatPage = (items: readonly Item[]): string => {
       const rows = items as readonly CsvRow[];
       const isFirst = count === 0;
       switch (this.format) {
@@ -126,13 +132,14 @@ export class Output {
         case 'ndjson':
           return toNdjson(rows);
         case 'csv':
-          return linesFrom(toCsv(rows), isFirst ? 0 : 1);
+          // Only the first page has the header: one line in CSV and tables, two in Markdown.
+          return dropLines(toCsv(rows), isFirst ? 0 : 1);
         case 'md':
-          return linesFrom(withLineFeed(toMarkdown(rows)), isFirst ? 0 : 2);
+          return dropLines(withLineFeed(toMarkdown(rows)), isFirst ? 0 : 2);
         case 'table': {
           const table = layOutTable(columns, items.map(cells), this.paint, widths);
           widths = table.widths;
-          return linesFrom(withLineFeed(table.lines.join('\n')), isFirst ? 0 : 1);
+          return dropLines(withLineFeed(table.lines.join('\n')), isFirst ? 0 : 1);
         }
       }
     };
@@ -140,22 +147,29 @@ export class Output {
     for await (const items of pages) {
       // A page may have only keys that are not committed yet.
       if (items.length === 0) continue;
-      await write(`${count === 0 ? head : ''}${content(textOf(items))}`);
+      await write(`${count === 0 ? head : ''}${content(formatPage(items))}`);
       count += items.length;
     }
-    if (this.format !== 'json') return count === 0 ? write(content(textOf([]))) : undefined;
-    await write(`${count === 0 ? head : '\n  '}],\n${JSON.stringify(rest(), null, 2).slice(2)}\n`);
+    if (this.format !== 'json') {
+      // An empty result still has its header.
+      if (count === 0) await write(content(formatPage([])));
+      return;
+    }
+    // The remaining members continue the open document, so their opening brace is removed.
+    const tail = JSON.stringify(rest(), null, 2).slice('{\n'.length);
+    await write(`${count === 0 ? head : '\n  '}],\n${tail}\n`);
   }
 
   /** Prints a result that is refreshed: on a terminal in place of the one before, and cut to its height; else below it. */
   frame(result: CommandResult): void {
-    const isDrawn = this.isTty && this.format === 'table' && this.#stdout.rows > 0;
-    if (!isDrawn) return this.result(result);
-    this.#stdout.write(this.#hasResult ? '\u001b[H\u001b[J' : '\u001b[2J\u001b[H');
+    const canRedraw = this.isTty && this.format === 'table' && this.#stdout.rows > 0;
+    if (!canRedraw) return this.result(result);
+    this.#stdout.write(this.#hasResult ? HOME_AND_ERASE : CLEAR_SCREEN);
     const lines = result.table().split('\n');
     const hidden = lines.length - (this.#stdout.rows - 2);
-    // What is wrong stands at the end, so lines in the middle are left out.
-    const shown = hidden <= 0 ? lines : lines.toSpliced(-LAST_LINES - hidden, hidden, `… ${hidden} lines more; a higher window shows them`);
+    // Problems are reported at the end, so lines in the middle are left out.
+    const shown =
+      hidden <= 0 ? lines : lines.toSpliced(-KEPT_LAST_LINES - hidden, hidden, `… ${hidden} lines more; a higher window shows them`);
     this.result({ ...result, table: () => shown.join('\n') });
   }
 
@@ -168,12 +182,12 @@ export class Output {
 
   /** Prints a remark on stderr, unless --quiet is given. */
   note(text: string): void {
-    if (!this.isQuiet) this.#say(text);
+    if (!this.isQuiet) this.#printToStderr(text);
   }
 
   /** Prints a warning on stderr, even with --quiet. Its further lines are indented, so that they cannot pass for another warning. */
   warn(text: string): void {
-    this.#say(`${this.#paintNote('yellow', 'warning:')} ${text.replace(/\n(?=\S)/g, '\n  ')}`);
+    this.#printToStderr(`${this.#paintStderr('yellow', 'warning:')} ${text.replace(/\n(?=\S)/g, '\n  ')}`);
   }
 
   /** Prints the error that ended the command. If JSON was asked for and no result was printed, stdout gets the error as a document. */
@@ -182,10 +196,10 @@ export class Output {
       const json = error.toBody();
       this.result({ table: () => '', json });
     }
-    this.#say(`${this.#paintNote('red', 'kvctl:')} ${error.message}`);
+    this.#printToStderr(`${this.#paintStderr('red', 'kvctl:')} ${error.message}`);
   }
 
-  /** Returns a table as text, for Result.table. A column whose heading begins with `>` is aligned to the right. */
+  /** Returns a table as text, for `CommandResult.table`. A column whose heading begins with `>` is aligned to the right. */
   table(columns: readonly PrintedColumn[], rows: readonly (readonly Cell[])[]): string {
     return layOutTable(columns, rows, this.paint).lines.join('\n');
   }
@@ -221,22 +235,27 @@ export class Output {
       if (!isSuccess(outcome.value)) throw new Error(title);
     };
     await this.steps([{ title, run }]).catch((error: unknown) => {
+      // If there is an outcome, the error is the one thrown above, which only marks the step as failed.
       if (outcome === undefined) throw error;
     });
     return (outcome as unknown as { value: T }).value;
   }
 
-  /** The lines of a heading end in the same row, directly above the values. */
+  /**
+   * Headings may have several lines, and are aligned at the bottom. Their first line is the table's header, and the others are bold rows.
+   */
   #layOut({ columns, rows, notes }: ReportTable): string {
     const lines = columns.map(headingLines);
     const height = Math.max(1, ...lines.map(({ length }) => length));
-    const [top = [], ...others] = Array.from({ length: height }, (_, line) => lines.map((own) => own[line - height + own.length] ?? ''));
+    const [top = [], ...others] = Array.from({ length: height }, (_, line) =>
+      lines.map((heading) => heading[line - height + heading.length] ?? ''),
+    );
     const headings = top.map((text, index) => `${columns[index]?.isNumber ? '>' : ''}${text}`);
-    const lower = others.map((row) => row.map((text) => this.paint('bold', text)));
-    return [this.table(headings, [...lower, ...rows]), ...notes].join('\n');
+    const lowerHeadingRows = others.map((row) => row.map((text) => this.paint('bold', text)));
+    return [this.table(headings, [...lowerHeadingRows, ...rows]), ...notes].join('\n');
   }
 
-  #say(text: string): void {
+  #printToStderr(text: string): void {
     printText(this.#stderr, `${text}\n`);
   }
 
@@ -263,7 +282,7 @@ function withLineFeed(text: string): string {
 }
 
 /** Returns the text without its first lines. */
-function linesFrom(text: string, first: number): string {
+function dropLines(text: string, first: number): string {
   let at = 0;
   for (let i = 0; i < first; i += 1) at = text.indexOf('\n', at) + 1;
   return text.slice(at);

@@ -1,4 +1,9 @@
-/** The results of runs as the command line prints them. */
+/**
+ * Formats the result of a benchmark, a scenario or a chaos run for the command line.
+ *
+ * A function that returns `string[]` returns paragraphs, and none if its section does not apply. A sweep is the measurement of one
+ * cluster at several quorums.
+ */
 
 import { join } from 'node:path';
 import type { Placement } from '../../bench/measure/advice.ts';
@@ -53,15 +58,15 @@ export interface RunView {
 export function showRun(out: Output, view: RunView): CommandResult {
   const { result } = view;
   return {
-    table: () => forPeople(out, view),
-    json: partOf(result),
+    table: () => renderText(out, view),
+    json: jsonDocument(result),
     rows: result.kind === 'run' && out.format === 'ndjson' ? runRecords(result) : runRows(result),
-    md: () => forMarkdown(out, result),
+    md: () => renderMarkdown(out, result),
   };
 }
 
 /** Returns the part of the result that belongs to the command. `summary.json` in the run folder has everything. */
-function partOf(result: RunResult): object {
+function jsonDocument(result: RunResult): object {
   const { kind, verdict, reason: why, seed, target, sweeps, durability, chaos, parity, database, lab } = result;
   switch (kind) {
     case 'run':
@@ -73,9 +78,9 @@ function partOf(result: RunResult): object {
         verdict,
         why,
         comparisons: parity,
-        ...(result.initial_warmup_writes === undefined ? {} : { initial_warmup_writes: result.initial_warmup_writes }),
-        ...(database === undefined ? {} : { database }),
-        ...(lab === undefined ? {} : { lab }),
+        ...(result.initial_warmup_writes !== undefined && { initial_warmup_writes: result.initial_warmup_writes }),
+        ...(database !== undefined && { database }),
+        ...(lab !== undefined && { lab }),
       };
     case 'durability':
       return { verdict, why, seed, ...durability };
@@ -84,32 +89,31 @@ function partOf(result: RunResult): object {
   }
 }
 
-/** The tables come first and the conclusion last, where it stays visible. */
-function forPeople(out: Output, view: RunView): string {
+/** By default the tables come first and the conclusion last, where it stays visible. */
+function renderText(out: Output, view: RunView): string {
   const { result } = view;
   const { durability, chaos, database } = result;
   const conclusion = conclusionText(out, result);
   // An outage of an existing database matters more than any table, and its settings refer to the recommendation.
   const isConclusionFirst = database !== undefined || durability !== null;
-  const parts = [
-    ...(isConclusionFirst ? [...conclusion, ...settingsOfRun(out, result)] : []),
-    ...(chaos === null ? [] : chaosText(out, result, chaos)),
-    ...(durability === null ? [] : durabilityText(out, durability)),
-    ...(chaos === null && durability === null ? measurementText(out, result) : []),
-    ...databaseText(out, result),
-    ...(isConclusionFirst ? [] : conclusion),
-    ...labText(out, result),
-    ...(isConclusionFirst ? [] : settingsOfRun(out, result)),
-    ...verdictText(out, result),
-    filesText(view),
-  ];
+  const settings = settingsOfRun(out, result);
+  const parts: string[] = [];
+  if (isConclusionFirst) parts.push(...conclusion, ...settings);
+  if (chaos !== null) parts.push(...chaosText(out, result, chaos));
+  if (durability !== null) parts.push(...durabilityText(out, durability));
+  if (chaos === null && durability === null) parts.push(...measurementText(out, result));
+  parts.push(...databaseText(out, result));
+  if (!isConclusionFirst) parts.push(...conclusion);
+  parts.push(...externalProgramText(out, result));
+  if (!isConclusionFirst) parts.push(...settings);
+  parts.push(...verdictText(out, result), filesText(view));
   return parts.join('\n\n');
 }
 
 function conclusionText(out: Output, result: RunResult): string[] {
-  const found = findingsOf(result);
+  const findings = findingsOf(result);
   const lines = [
-    ...(found === null ? [] : [out.paint('bold', found.text), found.reason]),
+    ...(findings === null ? [] : [out.paint('bold', findings.text), findings.reason]),
     ...(result.kind === 'run' ? explainSteps(result) : []),
   ].filter((line) => line !== '');
   return lines.length === 0 ? [] : [lines.join('\n')];
@@ -123,20 +127,20 @@ function filesText({ result, folder, hasReport }: RunView): string {
 }
 
 function measurementText(out: Output, result: RunResult): string[] {
-  const titled = ({ title, table }: TitledTable): string => `${out.paint('bold', title)}\n${out.reportTable(table)}`;
+  const renderTitled = ({ title, table }: TitledTable): string => `${out.paint('bold', title)}\n${out.reportTable(table)}`;
   const latencies = latencyTables(result, out.isWide);
   const hasValues = latencies.length > 0 || result.stale_reads.length > 0;
   const isDone = result.steps.every((step) => step.status === 'done');
-  const hasSteps = result.kind === 'run' && !(isDone && hasValues);
+  const showsSteps = result.kind === 'run' && !(isDone && hasValues);
   const mismatch = result.lab === undefined ? mismatchTable(result) : null;
   return [
-    ...(hasSteps ? [titled({ title: 'Steps', table: stepsTable(result) })] : []),
-    ...latencies.map(titled),
+    ...(showsSteps ? [renderTitled({ title: 'Steps', table: stepsTable(result) })] : []),
+    ...latencies.map(renderTitled),
     ...(out.isWide ? detailText(out, result) : []),
-    ...readTables(result).map(titled),
-    ...staleTables(result.stale_reads).map(titled),
+    ...readTables(result).map(renderTitled),
+    ...staleTables(result.stale_reads).map(renderTitled),
     ...[parityTable(result), parityStepsTable(result)].flatMap((each) => (each === null ? [] : [parityText(out, each)])),
-    ...(mismatch === null ? [] : [titled(mismatch)]),
+    ...(mismatch === null ? [] : [renderTitled(mismatch)]),
     ...expectationsText(out, result),
   ];
 }
@@ -169,7 +173,8 @@ function databaseText(out: Output, result: RunResult): string[] {
   return [...databaseTables(result).map(([, table]) => out.reportTable(table)), ...(sentences.length === 0 ? [] : [sentences.join('\n')])];
 }
 
-function labText(out: Output, result: RunResult): string[] {
+/** Returns the findings about an external program, such as the solution of a lab assignment. */
+function externalProgramText(out: Output, result: RunResult): string[] {
   if (result.lab === undefined) return [];
   const example = exampleOfDifference(result.lab);
   const command = checkCommand(result.lab);
@@ -180,21 +185,23 @@ function labText(out: Output, result: RunResult): string[] {
   ];
 }
 
-/** A database gets its settings. For kvctl's own store, those of databases are in the report, and shown with `--wide`. */
+/**
+ * Returns the settings for the recommended quorum. For kvctl's store, the equivalent settings of databases are shown only with `--wide`.
+ */
 function settingsOfRun(out: Output, { kind, sweeps: [sweep] }: RunResult): string[] {
   return kind === 'bench' && sweep?.answer !== undefined ? settingsText(out, sweep.answer, sweep.cluster, out.isWide) : [];
 }
 
 /** Returns how to configure the recommended quorum. `hasEquivalents` adds other databases to a result of kvctl's own store. */
-export function settingsText(out: Output, answer: QuorumTradeoffs, placement: Placement, hasEquivalents: boolean): string[] {
-  const equivalents = equivalentsTable(answer, placement);
+export function settingsText(out: Output, tradeoffs: QuorumTradeoffs, placement: Placement, hasEquivalents: boolean): string[] {
+  const equivalents = equivalentsTable(tradeoffs, placement);
   if (equivalents === null) {
-    const candidates = candidatesTable(answer);
-    return [candidates === null ? null : out.reportTable(candidates), linesText(answer)].filter((text) => text !== null);
+    const candidates = candidatesTable(tradeoffs);
+    return [candidates === null ? null : out.reportTable(candidates), linesText(tradeoffs)].filter((text) => text !== null);
   }
   return [
     ...(hasEquivalents ? [out.wholeReportTable(equivalents)] : []),
-    ...(out.isWide ? [out.reportTable(settingsTable(answer, true))] : []),
+    ...(out.isWide ? [out.reportTable(settingsTable(tradeoffs, true))] : []),
   ];
 }
 
@@ -206,28 +213,28 @@ function durabilityText(out: Output, durability: DurabilityResult): string[] {
 function chaosText(out: Output, { parity, marks }: RunResult, chaos: ChaosResult): string[] {
   const successors = marks.filter(({ kind }) => kind === 'takeover').flatMap(({ nodes }) => nodes);
   const { faults, judgement, local_reads: local, settle_ms: settleMs } = chaos;
-  const idle = faults.filter((fault) => !fault.took_effect);
+  const ineffective = faults.filter((fault) => !fault.took_effect);
   const replicas = parity.at(-1)?.rows.map(({ node, status }) => `${node} ${status}`) ?? [];
-  return [
-    out.reportTable(operationsTable(chaos)),
-    out.reportTable(faultsTable(chaos)),
-    ...(idle.length === 0 ? [] : [idle.map(({ text, planned_ms: at, effect }) => `${formatMs(at)}: ${text}: ${effect}`).join('\n')]),
-    ...(successors.length === 0 ? [] : [`took over by themselves: ${successors.join(', ')}`]),
-    ...(replicas.length === 0
-      ? []
-      : [`replicas: ${replicas.join(', ')}${settleMs === null ? '' : ` (equal ${formatMs(settleMs)} after healing)`}`]),
-    ...(local === null ? [] : [localReadsText(local)]),
-    ...(judgement === null ? [] : [showJudgement(out, judgement).table()]),
-  ];
+  const parts = [out.reportTable(operationsTable(chaos)), out.reportTable(faultsTable(chaos))];
+  if (ineffective.length > 0)
+    parts.push(ineffective.map(({ text, planned_ms: at, effect }) => `${formatMs(at)}: ${text}: ${effect}`).join('\n'));
+  if (successors.length > 0) parts.push(`took over by themselves: ${successors.join(', ')}`);
+  if (replicas.length > 0) {
+    const settled = settleMs === null ? '' : ` (equal ${formatMs(settleMs)} after healing)`;
+    parts.push(`replicas: ${replicas.join(', ')}${settled}`);
+  }
+  if (local !== null) parts.push(localReadsText(local));
+  if (judgement !== null) parts.push(showJudgement(out, judgement).table());
+  return parts;
 }
 
-function forMarkdown({ isWide }: Output, result: RunResult): string {
+function renderMarkdown({ isWide }: Output, result: RunResult): string {
   const { kind, sweeps, durability, chaos, marks } = result;
-  const [only] = sweeps;
+  const [firstSweep] = sweeps;
   const parity = [parityTable(result), parityStepsTable(result)].flatMap((each) =>
     each === null ? [] : [`### ${markdownText(each.title)}`, markdownTable(each.table, isWide)],
   );
-  if (kind === 'bench' && only !== undefined) return [markdownTable(benchTable(only), isWide), ...parity].join('\n\n');
+  if (kind === 'bench' && firstSweep !== undefined) return [markdownTable(benchTable(firstSweep), isWide), ...parity].join('\n\n');
   if (durability !== null) return markdownTable(durabilityTable(durability), isWide);
   if (chaos !== null) return [operationsTable(chaos), faultsTable(chaos)].map((table) => markdownTable(table, isWide)).join('\n\n');
   const means = enginesTable(result);

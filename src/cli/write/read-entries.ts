@@ -34,21 +34,22 @@ const BASE64_EXPORTS: ReadonlyMap<string, string> = new Map([
 ]);
 
 export class EntryReader {
-  readonly #isString: boolean;
+  readonly #keepsCellsAsStrings: boolean;
   readonly #ignored = new Set<string>();
-  #entries = 0;
-  #tombstones = 0;
+  #entryCount = 0;
+  #tombstoneCount = 0;
   /** The number of values that the header of a dump announces; null if the file is not a dump. */
-  #announced: number | null = null;
+  #expectedEntries: number | null = null;
   #isPartialList = false;
+  /** Number of CSV cells that were parsed as JSON instead of being stored as strings. */
   #typedCells = 0;
 
   /** @param isString true if the cells of CSV are strings, whatever they look like */
   constructor(isString: boolean) {
-    this.#isString = isString;
+    this.#keepsCellsAsStrings = isString;
   }
 
-  /** What was not written as the file has it, so far. */
+  /** Warnings about the parts of the file that were ignored or converted so far. */
   get remarks(): string[] {
     const fields = [...this.#ignored].filter((name) => name !== 'version');
     const named = fields.slice(0, MAX_NAMED_FIELDS).map((name) => jsonStart(name, 40));
@@ -56,7 +57,7 @@ export class EntryReader {
     const candidates: readonly (readonly [boolean, string])[] = [
       [fields.length > 0, `ignored ${fields.length === 1 ? 'field' : 'fields'}: ${named.join(', ')}${more}`],
       ...[...BASE64_EXPORTS].map(([name, text]) => [this.#ignored.has(name), text] as const),
-      [this.#tombstones > 0, `ignored ${count(this.#tombstones, 'deleted key')} of the dump`],
+      [this.#tombstoneCount > 0, `ignored ${count(this.#tombstoneCount, 'deleted key')} of the dump`],
       [this.#isPartialList, 'the list is not complete: its field "next" names a further page'],
       [
         this.#typedCells > 0,
@@ -73,50 +74,52 @@ export class EntryReader {
 
   /** Throws `usage` with a message that names the line or the entry. */
   async *read(input: AsyncIterable<Uint8Array>): AsyncGenerator<Entry> {
-    const lines = linesOf(input);
-    const start: string[] = [];
-    while (!/\S/.test(start.at(-1) ?? '')) {
+    const lines = readLines(input);
+    // The first line that is not blank shows the format. The lines up to it are read ahead, and then put back.
+    const readAhead: string[] = [];
+    while (!/\S/.test(readAhead.at(-1) ?? '')) {
       const next = await lines.next();
       if (next.done) return;
-      start.push(next.value);
+      readAhead.push(next.value);
     }
-    const first = (start.at(-1) as string).trimStart();
+    const first = (readAhead.at(-1) as string).trimStart();
     const all = (async function* () {
-      yield* start;
+      yield* readAhead;
       yield* lines;
     })();
     yield* first.startsWith('{') || first.startsWith('[') ? this.#readJson(all) : this.#readCsv(all, first);
   }
 
   async *#readJson(lines: AsyncIterable<string>): AsyncGenerator<Entry> {
-    if (this.#isString) throw usage('--string is only for CSV, because JSON has its own types');
+    if (this.#keepsCellsAsStrings) throw usage('--string is only for CSV, because JSON has its own types');
     const splitter = new RecordSplitter('json');
     let characters = 0;
     for await (const line of lines) {
       characters += line.length + 1;
-      if (characters > MAX_CHARACTERS) throw tooLong();
+      if (characters > MAX_CHARACTERS) throw tooLongError();
       for (const record of splitter.read(line)) {
         if (!record.ok) throw usage(record.message);
         characters = 0;
-        yield* this.#entriesIn(parseObject(record.value.text, record.value.line));
+        yield* this.#parseEntries(parseObject(record.value.text, record.value.line));
       }
     }
-    const mistake = splitter.end();
-    if (mistake !== null) throw usage(mistake);
-    if (this.#announced !== null && this.#announced !== this.#entries)
-      throw usage(`the dump has ${count(this.#entries, 'value')}, but its first line announces ${this.#announced}`);
+    const endError = splitter.end();
+    if (endError !== null) throw usage(endError);
+    if (this.#expectedEntries !== null && this.#expectedEntries !== this.#entryCount)
+      throw usage(`the dump has ${count(this.#entryCount, 'value')}, but its first line announces ${this.#expectedEntries}`);
   }
 
-  *#entriesIn(members: Members): Generator<Entry> {
+  /** Handles one JSON object: a page of `kvctl list`, the header of a dump, a tombstone of a dump, or a single entry. */
+  *#parseEntries(members: Members): Generator<Entry> {
     const { key, items, next = null, schema_version: _, ...others } = members;
     if (key === undefined && Array.isArray(items)) {
       this.#isPartialList ||= next !== null;
       this.#ignore(others);
-      for (const item of items) yield this.#entryOf(typeof item === 'object' && item !== null ? item : { item });
+      for (const item of items) yield this.#parseEntry(typeof item === 'object' && item !== null ? item : { item });
     } else if (key === undefined && 'digest' in members && typeof members['count'] === 'number') {
-      this.#announced = (this.#announced ?? this.#entries) + members['count'];
-    } else if (this.#announced !== null && key !== undefined && !('value' in members)) this.#tombstones += 1;
-    else yield this.#entryOf(members);
+      this.#expectedEntries = (this.#expectedEntries ?? this.#entryCount) + members['count'];
+    } else if (this.#expectedEntries !== null && key !== undefined && !('value' in members)) this.#tombstoneCount += 1;
+    else yield this.#parseEntry(members);
   }
 
   async *#readCsv(lines: AsyncIterable<string>, firstLine: string): AsyncGenerator<Entry> {
@@ -134,36 +137,37 @@ export class EntryReader {
     let columns: readonly string[] | null = null;
     try {
       for await (const cells of rows) {
-        if (columns === null) columns = columnsOf(cells);
-        else yield this.#entryOfRow(columns, cells);
+        if (columns === null) columns = parseHeader(cells);
+        else yield this.#parseRow(columns, cells);
       }
     } catch (error) {
       throw error instanceof CsvError ? usage(`invalid CSV: ${error.message.slice(0, 200)}`) : error;
     }
   }
 
-  #entryOfRow(columns: readonly string[], cells: readonly string[]): Entry {
+  #parseRow(columns: readonly string[], cells: readonly string[]): Entry {
     if (cells.length !== columns.length)
-      throw usage(`entry ${this.#entries + 1}: the row has ${count(cells.length, 'cell')}, but the header has ${columns.length}`);
+      throw usage(`entry ${this.#entryCount + 1}: the row has ${count(cells.length, 'cell')}, but the header has ${columns.length}`);
     const named = columns
       .map((name, index) => [name, cells[index] as string] as const)
       .filter(([name, cell]) => name !== '' || cell !== '');
     const { value = '', base64, ...others } = Object.fromEntries(named);
     const isBase64 = base64?.toLowerCase() === 'true';
-    const hasFlag = isBase64 || base64 === undefined || /^(?:false)?$/i.test(base64);
-    return this.#entryOf({ ...others, base64: hasFlag ? isBase64 : base64, value: isBase64 ? value : this.#valueOfCell(value) });
+    // An invalid cell is passed on as text, so that `#parseEntry` reports it.
+    const isFlagValid = isBase64 || base64 === undefined || /^(?:false)?$/i.test(base64);
+    return this.#parseEntry({ ...others, base64: isFlagValid ? isBase64 : base64, value: isBase64 ? value : this.#parseCell(value) });
   }
 
   /** A cell is JSON only if `list -o csv` would print that JSON in this way, so 007 and 1.10 stay strings. */
-  #valueOfCell(cell: string): unknown {
-    const value = this.#isString ? undefined : parseJson(cell);
+  #parseCell(cell: string): unknown {
+    const value = this.#keepsCellsAsStrings ? undefined : parseJson(cell);
     if (value === undefined || value === null || typeof value === 'string' || jsonStart(value, cell.length) !== cell) return cell;
     this.#typedCells += 1;
     return value;
   }
 
-  #entryOf(members: Members): Entry {
-    const number = this.#entries + 1;
+  #parseEntry(members: Members): Entry {
+    const number = this.#entryCount + 1;
     const { key, value, base64 = false, ...others } = members;
     try {
       if (key === undefined || value === undefined) throw usage(`expected the fields "key" and "value", got ${jsonStart(members, 60)}`);
@@ -171,7 +175,7 @@ export class EntryReader {
       if (typeof base64 !== 'boolean') throw usage(`"base64": expected true or false, got ${jsonStart(base64, 60)}`);
       const valueText = storedText(base64 ? decodeBase64(value) : value, Number.POSITIVE_INFINITY);
       this.#ignore(others);
-      this.#entries = number;
+      this.#entryCount = number;
       return { number, key, valueText };
     } catch (error) {
       throw new KvctlError('usage', `entry ${number}: ${(error as Error).message}`, {}, error);
@@ -183,12 +187,12 @@ export class EntryReader {
   }
 }
 
-async function* linesOf(input: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
+async function* readLines(input: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
   const lines = new LineSplitter({ isStrict: true });
   try {
     for await (const piece of input) {
       yield* lines.push(piece);
-      if (lines.pending > MAX_CHARACTERS) throw tooLong();
+      if (lines.pending > MAX_CHARACTERS) throw tooLongError();
     }
     yield lines.end();
   } catch (error) {
@@ -203,7 +207,7 @@ async function* withLineFeeds(lines: AsyncIterable<string>): AsyncGenerator<stri
   for await (const line of lines) yield `${line}\n`;
 }
 
-function tooLong(): KvctlError {
+function tooLongError(): KvctlError {
   return usage(`a line or a JSON object is larger than ${MAX_CHARACTERS / 2 ** 20} MiB: write one entry per line, as -o ndjson does`);
 }
 
@@ -219,10 +223,10 @@ function columnName(cell: string): string {
   return cell.replaceAll('"', '').trim().toLowerCase();
 }
 
-function columnsOf(header: readonly string[]): string[] {
+function parseHeader(header: readonly string[]): string[] {
   const columns = header.map((cell) => (KNOWN_COLUMNS.includes(columnName(cell)) ? columnName(cell) : cell));
-  const twice = KNOWN_COLUMNS.find((name) => columns.indexOf(name) !== columns.lastIndexOf(name));
-  if (twice !== undefined) throw usage(`the header has the column ${twice} twice`);
+  const duplicate = KNOWN_COLUMNS.find((name) => columns.indexOf(name) !== columns.lastIndexOf(name));
+  if (duplicate !== undefined) throw usage(`the header has the column ${duplicate} twice`);
   return columns;
 }
 

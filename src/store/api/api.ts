@@ -1,14 +1,15 @@
 /**
- * The HTTP API for clients and administrators: zod schemas of requests and responses. Nodes send responses in these shapes, and kvctl's own
- * client parses them with these schemas. Times are in milliseconds, and versions are text of the form `epoch.seq`.
+ * The HTTP API for clients and administrators: zod schemas of requests and responses. Nodes send responses in these shapes, and kvctl's
+ * client parses them with these schemas. Times are in milliseconds, and versions are text of the form `epoch.seq`. An epoch is what Raft
+ * calls a term.
  *
- * They are made with the small half of zod, because `kvctl get` and its like load them each time (`npm run bench:start`).
+ * The schemas use zod/mini, because short commands such as `kvctl get` load them at each start (`npm run bench:start`).
  */
 import * as z from 'zod/mini';
 import english from 'zod/v4/locales/en.js';
 import { STORES } from './store.ts';
 
-// Messages of errors name what was expected only in a language that was chosen.
+// Without a locale, zod/mini reports only "Invalid input".
 z.config(english());
 
 /** Largest shift of a node's clock: 100 days, in ms. */
@@ -25,12 +26,13 @@ export const writeResponse = z.object({
   version: versionText,
   /** Number of followers that had stored the record when the response was sent. */
   follower_acks: z.int(),
+  /** The write quorum of this write: the number of followers that had to store it. */
   required: z.int(),
   quorum_met: z.literal(true),
   node: z.string(),
-  /** That a change of leader may lose the write, and why; only if it asked for fewer followers than the cluster's quorum. */
+  /** A warning that a failover may lose the write; only if it asked for fewer followers than the cluster's quorum. */
   risk: z.optional(z.string()),
-  /** Members of the request's body that mean nothing; only if there are any. */
+  /** The unknown members of the request's body; only if there are any. */
   ignored: z.optional(z.array(z.string())),
 });
 export type WriteResponse = z.infer<typeof writeResponse>;
@@ -61,6 +63,7 @@ export const healthResponse = z.object({
   epoch: z.int(),
 });
 
+/** The leader's replication state for a follower; see core/link.ts. */
 export const linkState = z.enum(['probe', 'install', 'catch-up', 'stream']);
 
 export const replicaStatus = z.object({
@@ -74,14 +77,18 @@ export const replicaStatus = z.object({
    * fails silently, the follower is shown as up until a request times out.
    */
   silent_ms: z.nullable(z.number()),
+  /** This and `watermark` are as in `nodeStatus`. */
   is_blank: z.boolean(),
   watermark: versionText,
   /** How many writes the follower lacks; null while the leader does not know what it holds. */
   lag_records: z.nullable(z.int()),
   /** Present for a database that lacks a part of the log with an unknown number of writes, for example those of other clients. */
   is_behind: z.optional(z.literal(true)),
+  /** The age of the oldest write that the follower lacks. */
   lag_ms: z.number(),
+  /** Number of requests without a response yet. */
   in_flight: z.int(),
+  /** Number of records that wait to be sent. */
   queued: z.int(),
 });
 export type ReplicaStatus = z.infer<typeof replicaStatus>;
@@ -111,46 +118,56 @@ const engineFacts = z.object({
 export const nodeStatus = z.object({
   node: z.string(),
   role: z.enum(['leader', 'follower']),
-  /** A leader is `open` when it accepts writes. A follower is `deposed` if it led last and was not reached by the next leader yet. */
+  /**
+   * A candidate is `looking` (pre-vote), `fencing` (vote) and `installing` (replicating the start of its epoch). A leader is `open` when
+   * it accepts writes. A former leader is `deposed` until the next leader has contacted it.
+   */
   phase: z.enum(['looking', 'fencing', 'installing', 'open', 'deposed', 'following']),
   /** Why a node neither follows nor accepts writes, and which nodes are missing; null if it does. */
   waiting_for: z.nullable(z.string()),
   epoch: z.int(),
+  /** The id of the cluster, which is chosen at its first start. */
   lineage: z.nullable(z.string()),
+  /** The id of the node's data directory. It changes when the node loses its data. */
   incarnation: z.string(),
+  /** True if the node is new or has lost its data, and counts for no vote or quorum until a leader has filled it. */
   is_blank: z.boolean(),
-  /** True if the node lost the end of its log or has an older copy of its data, until it is filled again. Absent where `failure` is. */
+  /** True if the node lost the end of its log or has an older copy of its data, until it is filled again. Optional like `failure`. */
   is_outdated: z.optional(z.boolean()),
-  /** Number of rolled-back writes that may have been acknowledged, and were not marked as seen. Absent where `failure` is. */
+  /** Number of rolled-back writes that may have been acknowledged, and were not marked as seen. Optional like `failure`. */
   unseen_rollbacks: z.optional(z.int()),
   is_draining: z.boolean(),
-  /** `url` is where the nodes reach each other; `public_url` where clients do, if the node was told another address for them. */
+  /** `url` is where the nodes reach each other; `public_url` where clients do, if that address differs. */
   members: z.array(z.object({ id: z.string(), url: z.string(), public_url: z.optional(z.string()) })),
   leader: z.nullable(z.string()),
+  /** The newest version that the node knows of. */
   head: versionText,
+  /** The version up to which the node has every write. */
   watermark: versionText,
+  /** The version up to which every write is committed (Raft: commit index). */
   committed_through: versionText,
   write_quorum: z.int(),
+  /** The smallest write quorum among the writes that some node may still lack. */
   k_min: z.nullable(z.int()),
-  /** The newest epoch whose opening was forced, so that acknowledged writes may have been lost; null if there is none. */
+  /** The newest epoch that began with a forced promotion, so that acknowledged writes may have been lost; null if there is none. */
   forced_epoch: z.nullable(z.int()),
   /**
-   * How long a leader may be silent before another node takes over by itself, and for how long this node has missed one, with the reason
-   * why it did not take over when it last looked. Null if only an operator changes the leader, absent for a real database.
+   * The election timeout, the time for which this node has had no leader, and why its last pre-vote failed. Null if automatic failover is
+   * off, absent for a real database.
    */
   failover: z.optional(
     z.nullable(z.object({ timeout_ms: z.number(), missing_ms: z.nullable(z.number()), waiting_for: z.nullable(z.string()) })),
   ),
   /** Why the node needs a restart, as in `GET /health`; null if it does not. Absent for a real database, and from nodes of an older kvctl. */
   failure: z.optional(z.nullable(z.string())),
-  /** The nodes from which a simulated partition separates it, in one direction or both. Absent where `failure` is. */
+  /** The nodes from which a simulated partition separates it, in one direction or both. Optional like `failure`. */
   cut_from: z.optional(z.array(z.string())),
   /** Number of writes whose clients wait for the quorum. */
   waiting_writes: z.int(),
   /** Number of rows in the store, including tombstones. */
   keys: z.int(),
   store: z.enum(STORES),
-  /** The real database behind the node, and the settings with which another one does the same; absent for kvctl's own store. */
+  /** The real database behind the node, and the settings that reproduce its behaviour; absent for kvctl's own store. */
   engine: z.optional(engineFacts),
   dialect: z.string(),
   data_dir: z.nullable(z.string()),
@@ -179,7 +196,7 @@ export const promoteRequest = z.strictObject({
   force: z.optional(z.boolean()),
   /** The write quorum of the new leader; by default it stays as it is. */
   quorum: z.optional(z.int()),
-  /** `none` to use only this node's own data, whatever the others have. This needs `force`. */
+  /** `all` copies missing writes from the other nodes first. `none` uses only this node's data, and needs `force`. */
   gather: z.optional(z.enum(['all', 'none'])),
   /** How long to wait until the new epoch is open. After that time, a promotion that has changed something goes on. */
   timeout_ms: z.optional(z.int().check(z.gte(1), z.lte(600_000))),
@@ -195,7 +212,7 @@ export const promoteResponse = z.object({
   lossless_for_quorum: z.int(),
   k_min: z.nullable(z.int()),
   forced: z.boolean(),
-  /** Number of records that this node lacked and took over from the others. */
+  /** Number of records that this node lacked and copied from the others. */
   recovered: z.int(),
   write_quorum: z.int(),
 });
@@ -219,7 +236,7 @@ export const rolledBackItem = z.object({
 export type RolledBackItem = z.infer<typeof rolledBackItem>;
 /**
  * The first line of `GET /admin/rolled-back`. Each further line is a row
- * that this node gave up when it joined a newer leader, the oldest first.
+ * that this node rolled back when it joined a newer leader, the oldest first.
  */
 export const rolledBackHeader = z.object({ node: z.string() });
 /** The body of `POST /admin/rolled-back`: how many of the node's `unseen_rollbacks` an operator has seen, the oldest first. */
@@ -272,7 +289,7 @@ export const networkRequest = z.strictObject({
 });
 export type NetworkRequest = z.infer<typeof networkRequest>;
 
-/** The response to `GET /admin/faults` and `POST /admin/faults`. Only a node that was started with FAULT_INJECTION=on has these calls. */
+/** The response to `GET /admin/faults` and `POST /admin/faults`. Only a node that was started with FAULT_INJECTION=on has these routes. */
 export const faultsResponse = z.object({
   node: z.string(),
   clock_offset_ms: z.number(),
@@ -308,6 +325,7 @@ export const traceItem = z.object({
   version: versionText,
   /** When the leader accepted the write, on the clock of `now_ms`. The other times of the item count from here. */
   at_ms: z.number(),
+  /** The write quorum of this write. */
   need: z.int(),
   stored_ms: z.nullable(z.number()),
   /** How the write ended for its client; null while the client waits. The write may be replicated further in any case. */

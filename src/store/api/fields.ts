@@ -3,7 +3,7 @@
  * function checks its input and throws `bad_request` if it is invalid.
  *
  * A record is sent as the row `[key, value text, epoch, seq, quorum, timestamp]`. The value is JSON text that is inserted as it is, so that
- * it is not serialised again for each follower. The opening of an epoch is sent as `[epoch, leader, seq, complete up to, is forced,
+ * it is not serialised again for each follower. The start of an epoch is sent as `[epoch, leader, seq, complete up to, is forced,
  * certain for quorum]`. An older kvctl ignores the last element.
  */
 
@@ -14,21 +14,22 @@ import type { KvRecord, Member, OpenedEpoch, OpenedEpochs, Progress, ProgressTab
 import { formatVersion, parseVersion, type Version } from '../core/version.ts';
 
 /**
- * A record goes to several followers, so its text is kept: a small one until this number of others has come, a large one as long
- * as the record. A WeakMap alone would keep the garbage collector busy with every write.
+ * The encoded text of a record is cached, because it goes to several followers. Small records use a ring buffer with this number of
+ * slots, indexed by seq. Only large ones use a WeakMap, because an entry for every write would keep the garbage collector busy.
  */
-const RECENT = 1024;
-const SMALL = 1024;
+const CACHE_SLOTS = 1024;
+/** A record whose key and value have more characters than this is large. */
+const MAX_SMALL_CHARACTERS = 1024;
 const recentRecords: (KvRecord | undefined)[] = [];
 const recentTexts: string[] = [];
 const largeTexts = new WeakMap<KvRecord, string>();
 
-function rowText(record: KvRecord): string {
-  const isLarge = record.key.length + (record.value?.length ?? 0) > SMALL;
-  const slot = record.version.seq % RECENT;
+function encodeRow(record: KvRecord): string {
+  const isLarge = record.key.length + (record.value?.length ?? 0) > MAX_SMALL_CHARACTERS;
+  const slot = record.version.seq % CACHE_SLOTS;
   const recent = recentRecords[slot] === record ? recentTexts[slot] : undefined;
-  const known = isLarge ? largeTexts.get(record) : recent;
-  if (known !== undefined) return known;
+  const cached = isLarge ? largeTexts.get(record) : recent;
+  if (cached !== undefined) return cached;
   const { key, value, version, quorum, timestampMs } = record;
   const text = JSON.stringify([key, value, version.epoch, version.seq, quorum, timestampMs]);
   if (isLarge) largeTexts.set(record, text);
@@ -42,7 +43,7 @@ function rowText(record: KvRecord): string {
 /** Returns the JSON object `text` with `records` as an additional member. */
 export function withRecords(text: string, records: readonly KvRecord[]): string {
   let rows = '';
-  for (const record of records) rows += rows === '' ? rowText(record) : `,${rowText(record)}`;
+  for (const record of records) rows += rows === '' ? encodeRow(record) : `,${encodeRow(record)}`;
   return `${text.slice(0, -1)},"records":[${rows}]}`;
 }
 
@@ -52,7 +53,8 @@ export function encodePage({ since, coversTo, head }: PageHeader): object {
 
 export function encodeHistory(history: OpenedEpochs): readonly unknown[] {
   return history.map(({ epoch, leader, seq, completeTo, isForced, certainForQuorum }) => {
-    return [epoch, leader, seq, formatVersion(completeTo), isForced, ...(certainForQuorum === undefined ? [] : [certainForQuorum])];
+    const row = [epoch, leader, seq, formatVersion(completeTo), isForced];
+    return certainForQuorum === undefined ? row : [...row, certainForQuorum];
   });
 }
 
@@ -67,13 +69,13 @@ export function encodeQuorum(setting: QuorumSetting | null): { readonly quorum: 
   return setting === null ? { quorum: null } : { quorum: setting.quorum, quorumSetAt: formatVersion(setting.setAt) };
 }
 
-/** @param setAt for messages of an older kvctl, which do not say it */
+/** @param setAt the default for messages of an older kvctl, which lack `quorumSetAt` */
 export function readQuorum(body: Fields, setAt: Version): QuorumSetting {
   const quorum = readInteger(body, 'quorum');
   return { quorum, setAt: body.quorumSetAt === undefined ? setAt : readVersionField(body, 'quorumSetAt') };
 }
 
-export function parse(text: string): unknown {
+export function parseMessage(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch (cause) {
@@ -82,37 +84,37 @@ export function parse(text: string): unknown {
 }
 
 export function readFields(value: unknown): Fields {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw wrong('an object', value);
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw invalidField('an object', value);
   return value as Fields;
 }
 
 export function readString(body: Fields, name: string): string {
   const value = body[name];
-  if (typeof value !== 'string') throw wrong(`a string as ${name}`, value);
+  if (typeof value !== 'string') throw invalidField(`a string as ${name}`, value);
   return value;
 }
 
-/** Returns a name, which must not be empty, because the file of the hard state does not allow that. */
+/** Returns a name. An empty one is rejected, because the hard state file could not be loaded with it. */
 export function readName(body: Fields, field: string): string {
   const value = readString(body, field);
-  if (value === '') throw wrong(`a name as ${field}`, value);
+  if (value === '') throw invalidField(`a name as ${field}`, value);
   return value;
 }
 
 export function readInteger(body: Fields, name: string): number {
   const value = body[name];
-  if (!isCount(value)) throw wrong(`an integer as ${name}`, value);
+  if (!isNonNegativeInteger(value)) throw invalidField(`an integer as ${name}`, value);
   return value;
 }
 
 export function readVersionField(body: Fields, name: string): Version {
   const parsed = parseVersion(readString(body, name));
-  if (parsed === null) throw wrong(`a version (epoch.seq) as ${name}`, body[name]);
+  if (parsed === null) throw invalidField(`a version (epoch.seq) as ${name}`, body[name]);
   return parsed;
 }
 
 export function readMembers(value: unknown): readonly Member[] {
-  if (!Array.isArray(value)) throw wrong('a list of members', value);
+  if (!Array.isArray(value)) throw invalidField('a list of members', value);
   return value.map((each) => {
     const member = readFields(each);
     return { id: readName(member, 'id'), url: readName(member, 'url') };
@@ -120,24 +122,28 @@ export function readMembers(value: unknown): readonly Member[] {
 }
 
 export function readRows(value: unknown): readonly KvRecord[] {
-  if (!Array.isArray(value)) throw wrong('a list of records', value);
+  if (!Array.isArray(value)) throw invalidField('a list of records', value);
   return value.map(readRow);
 }
 
 function readRow(value: unknown): KvRecord {
-  if (!Array.isArray(value)) throw wrong('a record as [key, value, epoch, seq, need, timestamp]', value);
+  if (!Array.isArray(value)) throw invalidField('a record as [key, value, epoch, seq, need, timestamp]', value);
   const [key, text, epoch, seq, quorum, timestampMs] = value as unknown[];
   const isRecord =
-    typeof key === 'string' && (typeof text === 'string' || text === null) && isCount(epoch) && isCount(seq) && isCount(quorum);
-  if (!isRecord || !Number.isSafeInteger(timestampMs)) throw wrong('a record as [key, value, epoch, seq, need, timestamp]', value);
+    typeof key === 'string' &&
+    (typeof text === 'string' || text === null) &&
+    isNonNegativeInteger(epoch) &&
+    isNonNegativeInteger(seq) &&
+    isNonNegativeInteger(quorum);
+  if (!isRecord || !Number.isSafeInteger(timestampMs)) throw invalidField('a record as [key, value, epoch, seq, need, timestamp]', value);
   return { key, value: text, version: { epoch, seq }, quorum, timestampMs: timestampMs as number };
 }
 
-function isCount(value: unknown): value is number {
+function isNonNegativeInteger(value: unknown): value is number {
   return Number.isSafeInteger(value) && (value as number) >= 0;
 }
 
-function wrong(expected: string, got: unknown): KvctlError {
+function invalidField(expected: string, got: unknown): KvctlError {
   const message =
     `expected ${expected}, got ${jsonStart(got, 80)}; ` +
     "/replicate and /internal speak kvctl's own versioned protocol, between its nodes only";
@@ -150,41 +156,48 @@ export function readPageHeader(value: unknown): PageHeader {
 }
 
 export function readHistory(value: unknown): OpenedEpochs {
-  if (!Array.isArray(value)) throw wrong('a history of epochs', value);
+  if (!Array.isArray(value)) throw invalidField('a history of epochs', value);
   return value.map((each): OpenedEpoch => {
-    const [epoch, leader, seq, through, isForced, certainForQuorum] = Array.isArray(each) ? (each as unknown[]) : [];
-    const completeTo = typeof through === 'string' ? parseVersion(through) : null;
-    if (!isCount(epoch) || typeof leader !== 'string' || !isCount(seq) || completeTo === null)
-      throw wrong('an opening as [epoch, leader, seq, complete to, is forced]', each);
-    return { epoch, leader, seq, completeTo, isForced: isForced === true, ...(isCount(certainForQuorum) && { certainForQuorum }) };
+    const [epoch, leader, seq, completeToText, isForced, certainForQuorum] = Array.isArray(each) ? (each as unknown[]) : [];
+    const completeTo = typeof completeToText === 'string' ? parseVersion(completeToText) : null;
+    if (!isNonNegativeInteger(epoch) || typeof leader !== 'string' || !isNonNegativeInteger(seq) || completeTo === null)
+      throw invalidField('an opening as [epoch, leader, seq, complete to, is forced]', each);
+    return {
+      epoch,
+      leader,
+      seq,
+      completeTo,
+      isForced: isForced === true,
+      ...(isNonNegativeInteger(certainForQuorum) && { certainForQuorum }),
+    };
   });
 }
 
 export function readPeers(value: unknown): ProgressTable {
-  if (!Array.isArray(value)) throw wrong('a list of what nodes stored', value);
+  if (!Array.isArray(value)) throw invalidField('a list of what nodes stored', value);
   return new Map(
     value.map((each): [string, Progress] => {
       const [node, incarnation, start, changes] = Array.isArray(each) ? (each as unknown[]) : [];
-      if (typeof node !== 'string' || typeof incarnation !== 'string' || !isCount(start) || !isCount(changes))
-        throw wrong('what a node stored as [node, incarnation, start, changes]', each);
+      if (typeof node !== 'string' || typeof incarnation !== 'string' || !isNonNegativeInteger(start) || !isNonNegativeInteger(changes))
+        throw invalidField('what a node stored as [node, incarnation, start, changes]', each);
       return [node, { incarnation, start, changes }];
     }),
   );
 }
 
-/** Parses a list of rows `[key, version]`. */
+/** Parses the rows `[key, version]` that a follower may have to roll back. */
 export function readSuspects(value: unknown): readonly Suspect[] {
-  if (!Array.isArray(value)) throw wrong('a list of rows that may have to go', value);
+  if (!Array.isArray(value)) throw invalidField('a list of rows that may have to go', value);
   return value.map((each): Suspect => {
     const [key, text] = Array.isArray(each) ? (each as unknown[]) : [];
     const parsed = typeof text === 'string' ? parseVersion(text) : null;
-    if (typeof key !== 'string' || parsed === null) throw wrong('a row as [key, version]', each);
+    if (typeof key !== 'string' || parsed === null) throw invalidField('a row as [key, version]', each);
     return { key, version: parsed };
   });
 }
 
 export function readStrings(body: Fields, name: string): readonly string[] {
   const value = body[name];
-  if (!Array.isArray(value) || !value.every((each) => typeof each === 'string')) throw wrong(`a list of strings as ${name}`, value);
+  if (!Array.isArray(value) || !value.every((each) => typeof each === 'string')) throw invalidField(`a list of strings as ${name}`, value);
   return value;
 }

@@ -13,7 +13,7 @@ import {
   encodePeers,
   encodeQuorum,
   type Fields,
-  parse,
+  parseMessage,
   readFields,
   readInteger,
   readName,
@@ -63,7 +63,7 @@ export function rejectionError({ code, message, epoch }: Rejection): KvctlError 
 
 /** Parses a line of a replication stream. Throws `bad_request` if it is not an answer. */
 export function decodeStreamResponse(text: string): { readonly order: number; readonly answer: PeerResponse } {
-  const body = readFields(parse(text));
+  const body = readFields(parseMessage(text));
   return { order: readInteger(body, 'order'), answer: answerIn(body) };
 }
 
@@ -86,7 +86,7 @@ function replicatedFields(answer: ReplicateResponse): object {
 
 /** Throws `bad_request` if the text is not an answer of the protocol. */
 export function decodeResponse(text: string): PeerResponse {
-  return answerIn(readFields(parse(text)));
+  return answerIn(readFields(parseMessage(text)));
 }
 
 function answerIn(body: Fields): PeerResponse {

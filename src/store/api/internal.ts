@@ -17,7 +17,7 @@ import {
   encodePeers,
   encodeQuorum,
   type Fields,
-  parse,
+  parseMessage,
   readFields,
   readHistory,
   readInteger,
@@ -36,9 +36,13 @@ import { integerParameter, parseQuery } from './query.ts';
 
 export const INTERNAL_PATHS = {
   replicate: '/replicate',
+  /** The pre-vote. */
   look: '/internal/look',
+  /** The vote (Raft: RequestVote). */
   fence: '/internal/fence',
+  /** Rolls back the follower's rows that the leader does not have. */
   install: '/internal/install',
+  /** Copies rows from a voter to the candidate. */
   rows: '/internal/changes',
 } as const;
 
@@ -48,12 +52,12 @@ export const STREAM_PROTOCOL = 'kvctl-replication';
 /** Largest body of a request between nodes, in bytes. It has room for 4 MiB of keys and values and one more record, written as JSON. */
 export const MAX_ROWS_BYTES = 256 * 1024 * 1024;
 
-/** Header with the name of the calling node. A simulated partition drops the request by this name, before its body is read. */
+/** Header with the name of the sender. A simulated partition drops the request by this name, before its body is read. */
 export const FROM_HEADER = 'kvctl-from';
 
 /**
- * Header with the name of the node that the request is meant for. It reveals two URLs
- * that lead to the same node, and a node that was started without a name takes this one.
+ * Header with the name of the node that the request is meant for. It detects two URLs
+ * that lead to the same node, and a node that was started without a name adopts this one.
  */
 export const TO_HEADER = 'kvctl-to';
 
@@ -100,11 +104,11 @@ export function encodeRequest(message: PeerRequest): string {
 }
 
 export function decodeReplicate(text: string): ReplicateRequest {
-  const body = readFields(parse(text));
-  if (isForeign(body)) throw foreign(body);
+  const body = readFields(parseMessage(text));
+  if (isFromLabProgram(body)) throw labProgramError(body);
   return {
     t: 'replicate',
-    ...address(body),
+    ...readLeaderHeader(body),
     order: readInteger(body, 'order'),
     head: readVersionField(body, 'head'),
     committedThrough: readVersionField(body, 'committedThrough'),
@@ -118,7 +122,7 @@ export function decodeReplicate(text: string): ReplicateRequest {
 }
 
 export function decodeLook(text: string): PeerRequest {
-  const body = readFields(parse(text));
+  const body = readFields(parseMessage(text));
   return {
     t: 'look',
     from: readString(body, 'from'),
@@ -128,10 +132,10 @@ export function decodeLook(text: string): PeerRequest {
 }
 
 export function decodeFence(text: string): PeerRequest {
-  const body = readFields(parse(text));
+  const body = readFields(parseMessage(text));
   return {
     t: 'fence',
-    ...address(body),
+    ...readLeaderHeader(body),
     peers: readPeers(body.peers),
     isBirth: body.isBirth === true,
     ...(body.refills === true && { refills: true }),
@@ -139,20 +143,20 @@ export function decodeFence(text: string): PeerRequest {
 }
 
 export function decodeInstall(text: string): PeerRequest {
-  const body = readFields(parse(text));
+  const body = readFields(parseMessage(text));
   const rows = new Map<string, KvRecord | null>(readStrings(body, 'absent').map((key) => [key, null]));
   for (const record of readRows(body.records)) rows.set(record.key, record);
   return {
     t: 'install',
-    ...address(body),
+    ...readLeaderHeader(body),
     history: readHistory(body.history),
     after: readVersionField(body, 'after'),
     rows,
   };
 }
 
-/** Parses the fields that say which node sends the message, for which epoch, and for which process. */
-function address(body: Fields): LeaderHeader {
+/** Parses the fields that all requests of a leader share: the sender, its epoch, and the receiving process. */
+function readLeaderHeader(body: Fields): LeaderHeader {
   return {
     from: readName(body, 'from'),
     lineage: readName(body, 'lineage'),
@@ -187,12 +191,12 @@ export function decodeRows(from: string, querystring: string): RowsRequest {
   };
 }
 
-/** Returns true for a message of one of the five labs' own programs, which replicate a key and a value without a version. */
-function isForeign(body: Fields): boolean {
+/** Returns true for a message from a student's solution of a lab assignment, which replicates a key and a value without a version. */
+function isFromLabProgram(body: Fields): boolean {
   return Object.hasOwn(body, 'key') && !Object.hasOwn(body, 'lineage');
 }
 
-function foreign(body: Fields): KvctlError {
+function labProgramError(body: Fields): KvctlError {
   const message =
     "expected a message of kvctl's own internal protocol (versioned records, with the lineage and the epoch of the leader " +
     `that sends them), got ${JSON.stringify(Object.keys(body).slice(0, 10))} as a lab's own program sends it: ` +

@@ -2,7 +2,7 @@
  * The HTTP client for single calls to nodes. Benchmarks use load-client.ts, which is faster.
  *
  * Each call sends exactly one request: see io/http.ts. If the response to a write is lost, the call throws `unreachable`, which is
- * indefinite. Responses are read as streams, so that their size can be limited (body.ts).
+ * indefinite: the write may have happened. Responses are read as streams, so that their size can be limited (body.ts).
  */
 
 import http from 'node:http';
@@ -85,18 +85,18 @@ export interface ListOptions {
 }
 
 /** Additional time for the response after the node's own deadline, in ms. */
-const ANSWER_GRACE_MS = 2_000;
-/** A connection may wait for the next call for a second. */
+const RESPONSE_GRACE_MS = 2_000;
+/** An idle connection is kept for one second. */
 const AGENT_OPTIONS = { keepAlive: true, timeout: 1_000 };
 /** Number of writes in one page of the trace. With five followers a page has about 100 KB of JSON. */
-const TRACE_PAGE = 500;
+const TRACE_PAGE_WRITES = 500;
 
-/** Asks for kvctl's own API, because the node may serve that of a lab. */
-const NATIVELY = { [DIALECT_HEADER]: NATIVE };
+/** Selects kvctl's native API, because the node may serve that of a lab assignment at the same paths. */
+const NATIVE_API_HEADERS = { [DIALECT_HEADER]: NATIVE };
 
 /**
  * Every call takes the base URL of a node, and throws only KvctlErrors. Admin calls, and writes to a cluster that kvctl started,
- * reach only programs that know the cluster's token.
+ * are sent only after the server has proved that it knows the cluster's token.
  */
 export class KvClient {
   readonly #timeoutMs: number;
@@ -134,15 +134,15 @@ export class KvClient {
   /** Returns all rows of the node at one moment, with tombstones. */
   async dump(url: string): Promise<Dump> {
     const call: Call = { method: 'GET', url, path: '/dump?tombstones=1' };
-    const [{ body }, { parseDump }] = await Promise.all([this.#stream(call), import('./dump.ts')]);
-    return parseDump(body).catch(throwAs(call));
+    const [{ body }, { parseDump }] = await Promise.all([this.#openStream(call), import('./dump.ts')]);
+    return parseDump(body).catch(rethrowFor(call));
   }
 
   /** Does the same as `dump`, but yields the rows while they arrive. */
   async openDump(url: string): Promise<ReceivedDump> {
     const call: Call = { method: 'GET', url, path: '/dump?tombstones=1' };
-    const [{ body, close }, { openDump }] = await Promise.all([this.#stream(call), import('./dump.ts')]);
-    const dump = await openDump(body).catch(throwAs(call));
+    const [{ body, close }, { openDump }] = await Promise.all([this.#openStream(call), import('./dump.ts')]);
+    const dump = await openDump(body).catch(rethrowFor(call));
     async function* batches() {
       try {
         yield* dump.batches;
@@ -154,13 +154,13 @@ export class KvClient {
   }
 
   /**
-   * Returns the header of the node's dump without its rows. This costs kvctl's own nodes almost nothing. A database needs as long
-   * as for all rows, and sends blank lines before it.
+   * Returns the header of the node's dump without its rows. This costs kvctl's own nodes almost nothing. A database's gateway must read
+   * all rows to compute it, and sends blank lines meanwhile to keep the connection alive.
    */
   async dumpHeader(url: string): Promise<DumpHeader> {
     const call: Call = { method: 'GET', url, path: '/dump?rows=0' };
-    const { body } = await this.#stream(call);
-    return parseResponse(call, 200, await textOf(body).catch(throwAs(call)), dumpHeader);
+    const { body } = await this.#openStream(call);
+    return parseResponse(call, 200, await textOf(body).catch(rethrowFor(call)), dumpHeader);
   }
 
   health(url: string): Promise<z.infer<typeof healthResponse>> {
@@ -189,18 +189,18 @@ export class KvClient {
     return this.#call({ method: 'POST', url, path: '/admin/promote' }, promoteResponse, JSON.stringify(request), request.timeout_ms);
   }
 
-  /** Yields the rows that the node gave up when it joined a newer leader, the oldest first. The caller may stop at any time. */
+  /** Yields the rows that the node rolled back when it joined a newer leader, the oldest first. The caller may stop at any time. */
   async *rolledBack(url: string): AsyncGenerator<RolledBackItem> {
     const call: Call = { method: 'GET', url, path: '/admin/rolled-back' };
-    const [{ body }, { linesOf, parseLine }] = await Promise.all([this.#stream(call), import('./lines.ts')]);
-    let isBegun = false;
+    const [{ body }, { linesOf, parseLine }] = await Promise.all([this.#openStream(call), import('./lines.ts')]);
+    let hasReadHeader = false;
     try {
       for await (const line of linesOf(body)) {
-        if (isBegun) yield parseLine(line, rolledBackItem, 'an answer');
+        if (hasReadHeader) yield parseLine(line, rolledBackItem, 'an answer');
         else parseLine(line, rolledBackHeader, 'an answer');
-        isBegun = true;
+        hasReadHeader = true;
       }
-      if (!isBegun) throw new Error('an empty answer');
+      if (!hasReadHeader) throw new Error('an empty answer');
     } catch (error) {
       throw failureOf(call, error);
     }
@@ -240,7 +240,7 @@ export class KvClient {
     return (await this.#call({ method: 'GET', url, path, signal }, logStatusResponse, undefined, waitMs + this.#timeoutMs)).followers;
   }
 
-  /** The same, but throws `not_caught_up` if a running follower has not. */
+  /** Like `logStatus`, but throws `not_caught_up` if a running follower has not applied the log in time. */
   async catchUp(url: string, timeoutMs: number, signal: AbortSignal): Promise<void> {
     const path = `/catch-up${queryText({ timeout_ms: timeoutMs })}`;
     await this.#call({ method: 'POST', url, path, signal }, logStatusResponse, undefined, timeoutMs + this.#timeoutMs);
@@ -255,7 +255,7 @@ export class KvClient {
     const items: TraceItem[] = [];
     let next: string | null = since;
     while (next !== null) {
-      const path: string = `/admin/trace${queryText({ since: next, limit: TRACE_PAGE })}`;
+      const path: string = `/admin/trace${queryText({ since: next, limit: TRACE_PAGE_WRITES })}`;
       const page: z.infer<typeof traceResponse> = await this.#call({ method: 'GET', url, path }, traceResponse);
       for (const item of page.items) items.push(item);
       next = page.next;
@@ -268,49 +268,53 @@ export class KvClient {
     return this.#call({ method: 'GET', url, path: `/admin/trace${queryText({ since, stride })}` }, traceResponse);
   }
 
-  /** Ends the calls that are under way. Nothing else needs it: idle connections close by themselves, and keep no process alive. */
+  /** Aborts the calls in flight. Otherwise it need not be called: idle connections time out, and do not keep the process alive. */
   async close(): Promise<void> {
     for (const agent of [...Object.values(this.#agents), ...this.#handshakeAgents.values()]) agent.destroy();
   }
 
   /** `body` is JSON text. `nodeTimeoutMs` is the time that the node was given for the call. */
   async #call<T>(call: Call, schema: z.ZodMiniType<T>, body?: string, nodeTimeoutMs?: number): Promise<T> {
-    const timeoutMs = nodeTimeoutMs === undefined ? this.#timeoutMs : Math.max(this.#timeoutMs, nodeTimeoutMs + ANSWER_GRACE_MS);
+    const timeoutMs = nodeTimeoutMs === undefined ? this.#timeoutMs : Math.max(this.#timeoutMs, nodeTimeoutMs + RESPONSE_GRACE_MS);
+    // If the caller has aborted, its reason replaces the error of the request.
     const response = await this.#send(call, { request: timeoutMs }, body).finally(() => call.signal?.throwIfAborted());
-    return parseResponse(call, response.statusCode, await textOf(response.body).catch(throwAs(call)), schema);
+    return parseResponse(call, response.statusCode, await textOf(response.body).catch(rethrowFor(call)), schema);
   }
 
-  /** Returns a success. Reading its body fails when nothing more has come for too long. */
-  async #stream(call: Call): Promise<HttpResponse> {
+  /** Returns a response with status 200, whose body is still to be read, or throws. Reading fails if no data arrive within the timeout. */
+  async #openStream(call: Call): Promise<HttpResponse> {
     const response = await this.#send(call, { socket: this.#timeoutMs });
     if (response.statusCode === 200) return response;
-    throw errorOf(call, response.statusCode, await textOf(response.body).catch(throwAs(call)));
+    throw errorOf(call, response.statusCode, await textOf(response.body).catch(rethrowFor(call)));
   }
 
   #send(call: Call, timeout: NonNullable<HttpRequest['timeout']>, body?: string): Promise<HttpResponse> {
     const { method, path, signal } = call;
-    const headers = { ...NATIVELY, ...(body === undefined ? {} : { 'content-type': 'application/json' }) };
+    const headers = { ...NATIVE_API_HEADERS, ...(body === undefined ? {} : { 'content-type': 'application/json' }) };
     const request: HttpRequest = { method, path, headers, body, agent: this.#agents, timeout, signal };
-    return sendRequest(call.url, this.#authenticated(call, request)).catch(throwAs(call));
+    return sendRequest(call.url, this.#withAuthentication(call, request)).catch(rethrowFor(call));
   }
 
   /** Over HTTPS, the certificate identifies the node, so it gets the token. Over HTTP, the node must first prove that it knows it. */
-  #authenticated(call: Call, request: HttpRequest): HttpRequest {
+  #withAuthentication(call: Call, request: HttpRequest): HttpRequest {
     if (!this.#needsHandshake(call)) return request;
     const adminHeaders = (authorization: string | null) => (isAdmin(call) && authorization !== null ? { authorization } : {});
     if (call.url.startsWith('https:'))
       return { ...request, headers: { ...request.headers, ...adminHeaders(`Bearer ${this.#access.token}`) } };
-    const agent = this.#verifiedAt(call.url);
+    const agent = this.#handshakeAgentFor(call.url);
     return { ...request, agent: { http: agent }, headersOn: (socket) => adminHeaders(agent.authorizationOn(socket)) };
   }
 
-  /** Users who name a node by its address may write there without a token, so it is up to them who gets the value. */
+  /**
+   * Admin calls always need the handshake. A PUT needs it only in a cluster that kvctl started: a user who names a node by its URL has
+   * chosen the receiver, and may write without a token.
+   */
   #needsHandshake(call: Call): boolean {
     const { token = null, nodes } = this.#access;
     return token !== null && (isAdmin(call) || (call.method === 'PUT' && nodes !== undefined));
   }
 
-  #verifiedAt(url: string): HandshakeAgent {
+  #handshakeAgentFor(url: string): HandshakeAgent {
     const expected = expectedAt(url, this.#access.token ?? '', this.#access, this.#timeoutMs);
     const agent = this.#handshakeAgents.get(url) ?? new HandshakeAgent(expected, AGENT_OPTIONS);
     this.#handshakeAgents.set(url, agent);
@@ -322,7 +326,8 @@ function isAdmin({ path }: Call): boolean {
   return path.startsWith('/admin/');
 }
 
-function throwAs(call: Call): (error: unknown) => never {
+/** Returns a `catch` handler that converts any error into a KvctlError about this call. */
+function rethrowFor(call: Call): (error: unknown) => never {
   return (error) => {
     throw failureOf(call, error);
   };

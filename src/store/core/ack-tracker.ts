@@ -1,8 +1,9 @@
 /**
- * Counts the acks of the leader's writes, and answers their clients.
+ * Counts the acks of the leader's writes, and responds to their clients.
  *
- * A write succeeds when the leader's own store and as many followers as its quorum have the record. A client that was told otherwise does
- * not stop its write: it is still replicated, and may be committed later.
+ * A write succeeds when the leader's own store and as many followers as its quorum have the record. A write whose client has received an
+ * error is not cancelled: it is still replicated, and may be committed later. Acks are counted per write, not by a match index as in
+ * Raft, because followers receive writes in any order.
  */
 import type { Ms } from '../../lib/units.ts';
 import type { Link } from './link.ts';
@@ -21,7 +22,7 @@ interface AckContext {
 export class AckTracker {
   readonly #writes: PendingWrites;
   readonly #trace: Trace;
-  /** The opening of the leader's epoch; all newer versions were written in it. */
+  /** The version at which the leader's epoch began; all newer versions were written in it. */
   readonly #epochStart: Version;
   readonly #links: readonly Link[];
   readonly #host: Host;
@@ -42,7 +43,7 @@ export class AckTracker {
     return this.#upLinks === this.#links.length;
   }
 
-  /** Returns when the next waiting client must be answered, or Infinity if none is waiting. */
+  /** Returns the next deadline of a waiting client, or Infinity if none is waiting. */
   get nextAt(): Ms {
     return this.#deadlines.next()?.at ?? Number.POSITIVE_INFINITY;
   }
@@ -52,7 +53,7 @@ export class AckTracker {
     return this.#upLinks < quorum;
   }
 
-  /** Returns true if too few followers are up for the write's quorum. */
+  /** Starts the deadline of a new write. Returns true if too few followers are up for its quorum. */
   admit(write: PendingWrite, now: Ms): boolean {
     this.#deadlines.add(write);
     const lacksFollowers = this.lacksFollowers(write.record.quorum);
@@ -69,15 +70,16 @@ export class AckTracker {
   }
 
   /**
-   * The follower holds this record.
+   * Counts a follower's ack of one record.
    *
-   * A row of a page acks every older pending version of its key, too: a page ends before the first record whose delay is not over, so
-   * the delays of all of them are. A record of the stream acks only itself, because the delay of an older version may still be running.
-   * @param isRow true for a row of a page
+   * A row of a catch-up page also acks every older pending version of its key. Their simulated delays are over, because a page ends
+   * before the first record whose delay is not. A streamed record acks only itself, because the delay of an older version may still be
+   * running.
+   * @param isFromPage true for a row of a catch-up page, false for a streamed record
    */
-  acked(link: Link, record: KvRecord, isRow: boolean, now: Ms): void {
+  acked(link: Link, record: KvRecord, isFromPage: boolean, now: Ms): void {
     if (record.version.epoch === this.#epochStart.epoch) this.#trace.acked(record.version.seq, link.index, now);
-    if (isRow) {
+    if (isFromPage) {
       for (const write of this.#writes.heldWith(record.key, record.version)) this.#ack(write, link, now);
       return;
     }
@@ -85,19 +87,19 @@ export class AckTracker {
     if (write !== undefined) this.#ack(write, link, now);
   }
 
-  /** The follower holds every write up to its watermark. */
+  /** Counts a follower's ack of every write up to its watermark. */
   ackedThrough(link: Link, watermark: Version, now: Ms): void {
-    const after = link.ackedThrough.epoch === this.#epochStart.epoch ? link.ackedThrough.seq : this.#epochStart.seq;
+    const lastAckedSeq = link.ackedThrough.epoch === this.#epochStart.epoch ? link.ackedThrough.seq : this.#epochStart.seq;
     link.ackedThrough = watermark;
-    this.#trace.ackedThrough(after, watermark.seq, link.index, now);
+    this.#trace.ackedThrough(lastAckedSeq, watermark.seq, link.index, now);
     // The loop runs over seqs, not over the pending writes: with a slow follower there may be thousands of those below the range.
-    for (let seq = Math.max(after + 1, this.#writes.oldestSeq); seq <= watermark.seq; seq++) {
+    for (let seq = Math.max(lastAckedSeq + 1, this.#writes.oldestSeq); seq <= watermark.seq; seq++) {
       const write = this.#writes.get(seq);
       if (write !== undefined) this.#ack(write, link, now);
     }
   }
 
-  /** Answers the client if the write is committed, and removes the write from the pending ones. */
+  /** Responds to the client if the write is committed, and removes the write from the pending ones. */
   settleIfCommitted(write: PendingWrite, now: Ms): void {
     if (!this.#writes.isCommitted(write)) return;
     if (write.isWaiting) {
@@ -126,24 +128,27 @@ export class AckTracker {
     this.#writes.settle(write);
   }
 
-  /** Answers the clients that have waited for too long. */
+  /** Fails the requests whose deadlines have passed with `quorum_not_met`. */
   expire(now: Ms): void {
     for (let next = this.#deadlines.next(); next !== null && next.at <= now; next = this.#deadlines.next()) {
       const { write } = next;
       const { quorum, version } = write.record;
       const needed = quorum === 1 ? '1 follower is needed' : `${quorum} followers are needed`;
       const acked = `${write.acks.count} acked within ${Math.round(write.timeoutMs)} ms`;
-      const found =
+      const progress =
         now < write.admittedAt + write.timeoutMs
           ? `${this.#upLinks} ${this.#upLinks === 1 ? 'answers' : 'answer'}`
           : `${acked}${write.storedAt === null ? ", and the leader's own disk has not taken it yet" : ''}`;
       const advice = `write ${formatVersion(version)} is still pending and may commit later. Read the key before you retry`;
       this.#trace.ended(version.seq, 'quorum_not_met', now);
-      this.#fail(write, 'quorum_not_met', `${needed}, ${found}; ${advice}`);
+      this.#fail(write, 'quorum_not_met', `${needed}, ${progress}; ${advice}`);
     }
   }
 
-  /** A link went up or down. Finds out which writes have enough followers left that acked them or still may. */
+  /**
+   * Called when a link went up or down. Marks the writes whose quorum cannot be met by the followers that have acked or are up, and
+   * unmarks the others.
+   */
   onLinkStateChange(now: Ms): void {
     const up = this.#links.filter((link) => link.isUp);
     if (up.length === this.#upLinks) return;
@@ -156,7 +161,7 @@ export class AckTracker {
     }
   }
 
-  /** The node does not lead any more. Waiting clients are told that the outcome of their writes is unknown. */
+  /** Fails all waiting requests with `deposed`, because this node has stepped down. The outcome of their writes is unknown. */
   stop(message: string): void {
     for (const write of [...this.#writes.all()]) if (write.isWaiting) this.#fail(write, 'deposed', message);
   }
@@ -180,7 +185,7 @@ export class AckTracker {
 }
 
 /**
- * When waiting clients are told that the quorum was not met: at the deadline of their
+ * Tracks when waiting requests fail with `quorum_not_met`: at the deadline of their
  * write, or earlier if too few followers have been up for `failEarlyMs`.
  *
  * Writes with the same timeout expire in the order in which they were accepted. Few clients set a timeout of their own, so there are few
@@ -190,7 +195,7 @@ export class Deadlines {
   readonly #failEarlyMs: Ms;
   /** The waiting writes by their timeout, in the order in which they were accepted. */
   readonly #byTimeout = new Map<Ms, Set<PendingWrite>>();
-  /** Writes with too few followers, in the order in which this was noticed. */
+  /** Writes with too few followers, in the order in which this was detected. */
   readonly #unmeetable = new Set<PendingWrite>();
 
   constructor(failEarlyMs: Ms) {
@@ -198,16 +203,16 @@ export class Deadlines {
   }
 
   add(write: PendingWrite): void {
-    const others = this.#byTimeout.get(write.timeoutMs);
-    if (others === undefined) this.#byTimeout.set(write.timeoutMs, new Set([write]));
-    else others.add(write);
+    const sameTimeout = this.#byTimeout.get(write.timeoutMs);
+    if (sameTimeout === undefined) this.#byTimeout.set(write.timeoutMs, new Set([write]));
+    else sameTimeout.add(write);
   }
 
   remove(write: PendingWrite): void {
     this.clearUnmeetable(write);
-    const others = this.#byTimeout.get(write.timeoutMs);
-    others?.delete(write);
-    if (others?.size === 0) this.#byTimeout.delete(write.timeoutMs);
+    const sameTimeout = this.#byTimeout.get(write.timeoutMs);
+    sameTimeout?.delete(write);
+    if (sameTimeout?.size === 0) this.#byTimeout.delete(write.timeoutMs);
   }
 
   markUnmeetable(write: PendingWrite, now: Ms): void {
@@ -225,6 +230,7 @@ export class Deadlines {
   /** Returns the write that expires next, and when; null if none is waiting. The caller must remove an expired write. */
   next(): { readonly write: PendingWrite; readonly at: Ms } | null {
     let next: { write: PendingWrite; at: Ms } | null = null;
+    // Only the first write of each set can be the next to expire.
     for (const [timeoutMs, [write]] of this.#byTimeout) {
       if (write !== undefined && (next === null || write.admittedAt + timeoutMs < next.at))
         next = { write, at: write.admittedAt + timeoutMs };

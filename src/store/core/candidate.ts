@@ -16,7 +16,7 @@ type CandidateParts = Omit<ElectionParts, 'purpose'>;
 
 export type PromotionOptions = ElectionOptions & Pick<PromoteInput, 'isDryRun' | 'timeoutMs'>;
 
-/** A request to promote this node, which is not responded yet. */
+/** A request to promote this node, which has no response yet. */
 interface PendingPromotion {
   readonly options: PromotionOptions;
   /** Several if identical dry runs arrived at the same time. */
@@ -24,7 +24,7 @@ interface PendingPromotion {
   readonly deadlineAt: Ms;
   /** What the election achieved; null until the epoch is won. */
   won: Omit<PromoteSuccess, 'ok' | 'isDryRun'> | null;
-  /** Another candidate that made this node promise it an epoch. It is not known yet whether it will lead. */
+  /** Another candidate for which this node has voted meanwhile. It is not known yet whether it will lead. */
   rival: { readonly node: NodeId; readonly epoch: number } | null;
 }
 
@@ -42,7 +42,7 @@ export class Candidate {
     return this.#election !== null;
   }
 
-  /** Returns true if no operator and no failover wants this node to lead. Dry runs do not count. */
+  /** Returns true if there is no election or promotion request, other than a dry run. */
   get isIdle(): boolean {
     return this.#request === null ? this.#election === null : this.#request.options.isDryRun;
   }
@@ -68,23 +68,23 @@ export class Candidate {
 
   /**
    * @param respond is called once
-   * @param leader the leader that this node is already, if it is
-   * @param unfit why this node cannot begin; null if it can
+   * @param leader this node's leader role; null if it does not lead
+   * @param whyIneligible why this node cannot campaign; null if it can
    */
-  promote(options: PromotionOptions, respond: (result: PromoteResult) => void, leader: Leader | null, unfit: string | null): void {
-    const isSame = (['isForced', 'gathers', 'quorum'] as const).every((each) => this.#request?.options[each] === options[each]);
-    if (isSame && options.isDryRun && this.#request?.options.isDryRun) return void this.#request.callbacks.push(respond);
+  promote(options: PromotionOptions, respond: (result: PromoteResult) => void, leader: Leader | null, whyIneligible: string | null): void {
+    const hasSameOptions = (['isForced', 'gathers', 'quorum'] as const).every((each) => this.#request?.options[each] === options[each]);
+    if (hasSameOptions && options.isDryRun && this.#request?.options.isDryRun) return void this.#request.callbacks.push(respond);
     if (this.#request?.options.isDryRun || (this.#request?.options.reason === 'failover' && !options.isDryRun)) {
       // A dry run never blocks an election, and an operator's options take precedence over those of an automatic failover.
-      const before = this.#request.options;
+      const replacedOptions = this.#request.options;
       this.fail('another request to this node came before all others had answered');
-      this.#end(before);
+      this.#endElection(replacedOptions);
     }
     if (leader?.isOpen) return respondAsLeader(leader, options, respond);
-    const refusal = this.#refusal(options, unfit);
+    const refusal = this.#checkPromotion(options, whyIneligible);
     if (refusal !== null) return respond(refusal);
     this.#request = { options, callbacks: [respond], deadlineAt: this.#parts.host.now() + options.timeoutMs, won: null, rival: null };
-    // This node is about to lead already, which is all that was asked for.
+    // This node has won an election already, and `onEpochOpen` will respond to the request.
     if (leader !== null) return;
     this.abandon();
     this.#election = this.#newElection(options);
@@ -97,7 +97,7 @@ export class Candidate {
   onHandoverRequest(from: NodeId): void {
     const { hard, position } = this.#parts.follower;
     if (this.#election !== null || hard === null || hard.blank || hard.promisedTo !== from) return;
-    // The message is an old one: since then, the other candidate has led the epoch after all.
+    // The request is stale: the other candidate has led the epoch since it was sent.
     if (position.watermark.epoch === hard.promisedEpoch) return;
     this.#campaignFor(from, this.#request?.options ?? electionOptionsFor('handover'));
   }
@@ -107,7 +107,7 @@ export class Candidate {
     if (this.#election === null && this.#request === null) this.#campaignFor(leader, electionOptionsFor('handover'));
   }
 
-  /** Another candidate made this node promise a newer epoch. The operator is answered when it is known who leads. */
+  /** This node has voted for another candidate in a newer epoch. The promotion request gets its response when it is known who leads. */
   onDeposed(epoch: number, by: NodeId): void {
     if (this.#request !== null) {
       this.#request.rival = { node: by, epoch };
@@ -130,7 +130,10 @@ export class Candidate {
     this.fail(`${leader} leads epoch ${epoch}: it was promoted at about the same time`, 'not_leader', { leader, epoch });
   }
 
-  /** Returns why the election ended if another node has reached a newer epoch; otherwise null. */
+  /**
+   * Advances the election, and expires the promotion request. Returns the reason if it has abandoned the election because another node
+   * has reached a newer epoch; otherwise null.
+   */
   turn(now: Ms, isDraining: boolean): string | null {
     if (this.#request !== null && now >= this.#request.deadlineAt) this.#expire(this.#request);
     if (isDraining) return null;
@@ -144,8 +147,8 @@ export class Candidate {
     return why;
   }
 
-  onResponse(request: number, respond: PeerResponse): void {
-    this.#election?.onResponse(request, respond, this.#parts.host.now());
+  onResponse(request: number, response: PeerResponse): void {
+    this.#election?.onResponse(request, response, this.#parts.host.now());
   }
 
   onFailure(request: number): void {
@@ -167,36 +170,36 @@ export class Candidate {
     this.#election = null;
   }
 
-  /** Answers a dry run, or a promotion that cannot succeed, once that is known. Returns false if it is not. */
-  #respondIfDecided({ options }: PendingPromotion, election: Election, isLate: boolean): boolean {
-    const outlook = election.preVoteResult(isLate);
-    if (outlook.t === 'wait' || (outlook.t === 'go' && !options.isDryRun)) return false;
-    if (outlook.t === 'stuck') this.fail(outlook.obstacle.message, outlook.obstacle.code, detailOf(election));
+  /** Responds to a dry run, or to a promotion that cannot succeed, once the pre-vote is decided. Returns true if it has responded. */
+  #respondIfDecided({ options }: PendingPromotion, election: Election, hasTimedOut: boolean): boolean {
+    const preVote = election.preVoteResult(hasTimedOut);
+    if (preVote.t === 'wait' || (preVote.t === 'go' && !options.isDryRun)) return false;
+    if (preVote.t === 'stuck') this.fail(preVote.obstacle.message, preVote.obstacle.code, detailOf(election));
     else this.#respond({ ok: true, isDryRun: true, ...summaryOfElection(election) });
-    this.#end(options);
+    this.#endElection(options);
     return true;
   }
 
-  /** The requester waits no longer. */
+  /** Responds to a request whose timeout has expired. The election is ended if it is in the pre-vote, and otherwise continues. */
   #expire(request: PendingPromotion): void {
     const { options, rival } = request;
     const election = this.#election;
-    const isLooking = election?.phase === 'looking';
-    if (isLooking && (options.isDryRun || options.reason === 'failover') && this.#respondIfDecided(request, election, true)) return;
-    const unknown =
+    const isInPreVote = election?.phase === 'looking';
+    if (isInPreVote && (options.isDryRun || options.reason === 'failover') && this.#respondIfDecided(request, election, true)) return;
+    const fallbackReason =
       rival === null
         ? 'a majority has not reached the new epoch yet'
         : `epoch ${rival.epoch} of ${rival.node} came first, and is not open yet`;
-    const goesOn = !isLooking || election.hasFenced;
-    const what = goesOn ? 'the promotion goes on, and may still succeed' : 'nothing was changed';
-    const message = `not open after ${Math.round(options.timeoutMs)} ms: ${election?.waitingFor ?? unknown}; ${what}`;
-    this.fail(message, 'not_open', { ...(election !== null && detailOf(election)), ...(goesOn && { goes_on: true }) });
-    if (isLooking) this.#end(options);
+    const continues = !isInPreVote || election.hasFenced;
+    const outcome = continues ? 'the promotion goes on, and may still succeed' : 'nothing was changed';
+    const message = `not open after ${Math.round(options.timeoutMs)} ms: ${election?.waitingFor ?? fallbackReason}; ${outcome}`;
+    this.fail(message, 'not_open', { ...(election !== null && detailOf(election)), ...(continues && { goes_on: true }) });
+    if (isInPreVote) this.#endElection(options);
   }
 
   /** Returns why the request is refused at once, or null if an election can begin. */
-  #refusal({ quorum, gathers, isForced }: PromotionOptions, unfit: string | null): WriteFailure | null {
-    const why = unfit ?? this.#whyUnfit();
+  #checkPromotion({ quorum, gathers, isForced }: PromotionOptions, whyIneligible: string | null): WriteFailure | null {
+    const why = whyIneligible ?? this.#whyCannotCampaign();
     if (why !== null) return { ok: false, code: 'not_open', message: why, detail: {} };
     const refusal = quorum === null ? null : refuseQuorum(quorum, this.#parts.follower.members.length - 1);
     if (refusal !== null || gathers || isForced) return refusal;
@@ -205,7 +208,7 @@ export class Candidate {
   }
 
   /** Returns why this node cannot be promoted now, or null if it can. */
-  #whyUnfit(): string | null {
+  #whyCannotCampaign(): string | null {
     const { hard, position, nodeId } = this.#parts.follower;
     if (position.watermark.epoch > 0) return this.#request === null ? null : 'another promotion of this node is under way';
     if (hard?.blank !== false) return `${nodeId} holds nothing that counts yet: promote another node, or wait until the cluster is born`;
@@ -218,7 +221,7 @@ export class Candidate {
    * Ends the election of a request. If the request of an operator has interrupted this node's campaign after a restart, that campaign
    * resumes. After a failed failover, the election timer schedules the next attempt.
    */
-  #end(options: PromotionOptions): void {
+  #endElection(options: PromotionOptions): void {
     this.abandon();
     const { hard, nodeId } = this.#parts.follower;
     if (options.reason !== 'failover' && hard?.promisedTo === nodeId) this.resumeAfterRestart();
@@ -230,12 +233,12 @@ export class Candidate {
   }
 
   #newElection(purpose: ElectionOptions): Election {
-    const whenWon = (settings: LeaderSettings) => {
+    const onElectionWon = (settings: LeaderSettings) => {
       if (this.#request !== null) this.#request.won = summaryOfElection(election);
       this.#election = null;
       this.#parts.onWon(settings);
     };
-    const election: Election = new Election({ ...this.#parts, purpose, onWon: whenWon });
+    const election: Election = new Election({ ...this.#parts, purpose, onWon: onElectionWon });
     return election;
   }
 
@@ -246,7 +249,7 @@ export class Candidate {
   }
 }
 
-/** Answers a promotion of a node that leads already. It may still ask for another quorum. */
+/** Responds to a promotion of a node that leads already. The request may still ask for another quorum. */
 function respondAsLeader(leader: Leader, { isDryRun, quorum, isForced }: PromotionOptions, respond: (result: PromoteResult) => void): void {
   // In this case a forced promotion starts a new epoch; see `Replica.#promote`.
   const isRefill = isForced && leader.lacksMajorityWithData;

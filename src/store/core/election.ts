@@ -9,7 +9,8 @@
  *    instead. That is impossible here, because followers receive writes in any order, so that each may have writes that the others lack.
  * 4. Store the start of the epoch (phase `storing`). The node then leads, and the epoch is open once a majority has reached it.
  *
- * See docs/protocol.md, "Opening an epoch".
+ * An epoch is Raft's term, and a promise is Raft's vote. A node has reached an epoch when its data include the start of that epoch. A
+ * blank node is new or has lost its data. See docs/protocol.md, "Opening an epoch".
  */
 import type { Ms } from '../../lib/units.ts';
 import { ElectionRequests } from './election-requests.ts';
@@ -35,6 +36,7 @@ import {
   assess,
   type CandidateInfo,
   dataAtBootstrap,
+  findElectionObstacle,
   findForeignNode,
   foreignNodeObstacle,
   isAhead,
@@ -43,7 +45,6 @@ import {
   type Obstacle,
   obstacleOfLeader,
   obstacleOfRival,
-  obstacleTo,
 } from './responders.ts';
 import { extendHistory } from './rollback.ts';
 import { maxVersion, type Version } from './version.ts';
@@ -59,7 +60,7 @@ const SKIPPED_EPOCHS = 1_000;
 const RESTARTING_REJECTIONS: ReadonlySet<Rejection['code']> = new Set(['stale_epoch', 'wrong_incarnation'] as const);
 
 export interface CandidateConfig extends RunningIdentity {
-  /** The id for the lineage if this election bootstraps the cluster. */
+  /** The lineage (the id of the cluster) if this election bootstraps the cluster. */
   readonly newLineage: string;
   /** The cluster's quorum at its first start; null for the default. */
   readonly quorum: number | null;
@@ -78,6 +79,7 @@ export interface ElectionParts {
 
 /** The outcome of a successful election. */
 export interface WonEpoch {
+  /** See `Position.kMin`. */
   readonly kMin: number | null;
   /** Nothing up to this version is missing; see `OpenedEpoch`. */
   readonly completeTo: Version;
@@ -181,10 +183,10 @@ export class Election {
   }
 
   onResponse(request: number, response: PeerResponse, now: Ms): void {
-    const asked = this.#requests.take(request);
+    const sent = this.#requests.take(request);
     // Once the epoch is won, no response changes that.
-    if (asked === undefined || this.phase === 'storing') return;
-    const { node, kind } = asked;
+    if (sent === undefined || this.phase === 'storing') return;
+    const { node, kind } = sent;
     if (response.t === 'standing') {
       this.#highestEpoch = Math.max(this.#highestEpoch, response.promisedEpoch);
       this.#requests.onResponse(node);
@@ -222,12 +224,12 @@ export class Election {
   }
 
   onFailure(request: number, now: Ms): void {
-    const asked = this.#requests.take(request);
+    const sent = this.#requests.take(request);
     // Once the epoch is won, no response changes that.
-    if (asked === undefined || this.phase === 'storing') return;
-    this.#requests.onFailure(asked.node, now);
-    if (asked.kind !== 'look') return;
-    this.#positions.delete(asked.node);
+    if (sent === undefined || this.phase === 'storing') return;
+    this.#requests.onFailure(sent.node, now);
+    if (sent.kind !== 'look') return;
+    this.#positions.delete(sent.node);
     this.#chooseHandoverTarget(now);
   }
 
@@ -253,12 +255,12 @@ export class Election {
     const { config, purpose } = this.#parts;
     const { quorum: known, kMin } = this.assessment;
     if (purpose.quorum === null && known !== null) return known;
-    // Data of an older kvctl have no quorum yet. The environment then still has the one in force.
+    // Data of an older kvctl have no stored quorum, so the configured one is still in force.
     const quorum = purpose.quorum ?? config.quorum ?? kMin ?? DEFAULT_WRITE_QUORUM;
     return { quorum: Math.min(quorum, this.#others.length), setAt: { epoch: this.epoch, seq: 0 } };
   }
 
-  /** Returns the number of rows that this node took over from others. */
+  /** Returns the number of rows that this node has copied from the voters. */
   get recovered(): number {
     return this.#gathering.recovered;
   }
@@ -275,7 +277,7 @@ export class Election {
 
   /**
    * Returns what this node can do next, according to the pre-vote.
-   * @param hasTimedOut true if the requester waits no longer, so that nodes without a response count as missing
+   * @param hasTimedOut true if the promotion request has timed out, so that nodes without a response count as missing
    */
   preVoteResult(hasTimedOut = false): PreVoteResult {
     const positions = [...this.#positions.values()];
@@ -288,15 +290,17 @@ export class Election {
       const why = `${this.#handoverTarget} reached an epoch that this node did not, and is asked to lead`;
       return { t: 'wait', obstacle: notOpen(why), askAgain: [] };
     }
-    const obstacle = this.#obstacle(positions);
+    const obstacle = this.#findObstacle(positions);
     const haveAllResponded = hasTimedOut || this.#haveRespondedOrFailed(this.#others, this.#positions);
     if (obstacle === null)
       return haveAllResponded || this.#needsOnlyMajority || !this.#waitsForAllNodes
         ? { t: 'go' }
         : { t: 'wait', obstacle: notOpen(this.waitingFor), askAgain: [] };
     if (!haveAllResponded && !this.#isSuperseded) return { t: 'wait', obstacle, askAgain: [] };
+    // The outcome depends on the rival's election, so poll all nodes again.
     if (this.#isContested && this.#candidate.purpose.reason !== 'start') return { t: 'wait', obstacle, askAgain: positions };
-    // A blank node may still be filled by its last leader, and a node of another cluster be replaced.
+    // Keep polling the nodes that may change: a blank node may still be filled by its last leader, and one of another cluster be
+    // replaced.
     return { t: 'stuck', obstacle, askAgain: positions.filter(({ isBlank, lineage }) => isBlank || lineage !== this.#lineage) };
   }
 
@@ -308,10 +312,15 @@ export class Election {
     const assessment = this.#assess(complete);
     const obstacle = this.#isBootstrap
       ? missingAtBootstrap(this.#others, complete)
-      : obstacleTo(this.#candidate, this.#ownPosition, assessment, `promised epoch ${this.promisedEpoch} and handed over what they hold`);
+      : findElectionObstacle(
+          this.#candidate,
+          this.#ownPosition,
+          assessment,
+          `promised epoch ${this.promisedEpoch} and handed over what they hold`,
+        );
     if (obstacle !== null) return obstacle.message;
-    const isEnough = this.#haveRespondedOrFailed(this.#awaitedNodes(assessment), complete);
-    if (!isEnough) return `missing: ${assessment.missing.join(', ')}`;
+    const isWaitOver = this.#haveRespondedOrFailed(this.#awaitedNodes(assessment), complete);
+    if (!isWaitOver) return `missing: ${assessment.missing.join(', ')}`;
     const sources = this.#gathers ? assessment.sources.flatMap((node) => complete.get(node) ?? []) : [];
     const completeTo = sources.reduce((newest, { watermark }) => maxVersion(newest, watermark), this.#ownPosition.watermark);
     const isForced = purpose.isForced && (!assessment.isLossless || !purpose.gathers || assessment.needsRefill);
@@ -348,19 +357,20 @@ export class Election {
     const kMin = won.kMin ?? quorum.quorum;
     const head: Version = { epoch: this.promisedEpoch, seq: maxVersion(newest, position.watermark).seq };
     const { completeTo, isForced, assessment } = won;
+    // Without gathering, no write is certain to survive. No quorum is as large as the number of members.
     const certainForQuorum = this.#candidate.purpose.gathers ? assessment.certainForQuorum : this.#candidate.members.length;
-    const opening: OpenedEpoch = { epoch: head.epoch, leader: nodeId, seq: head.seq, completeTo, isForced, certainForQuorum };
-    const opened: Position = {
+    const epochStart: OpenedEpoch = { epoch: head.epoch, leader: nodeId, seq: head.seq, completeTo, isForced, certainForQuorum };
+    const newPosition: Position = {
       watermark: head,
       cursor: head,
       movedInEpoch: head.epoch,
       quorum,
       kMin: Math.min(quorum.quorum, kMin),
-      history: extendHistory(position.history, opening),
+      history: extendHistory(position.history, epochStart),
       changes: this.#highestKnownChanges + 1,
       peers,
     };
-    follower.persist({ records: [], position: opened }, () => {
+    follower.persist({ records: [], position: newPosition }, () => {
       if (!this.#isAbandoned) onWon({ nodeId, quorum, kMin });
     });
   }
@@ -378,8 +388,8 @@ export class Election {
           isHandover: node === this.#handoverTarget,
           ...(this.#candidate.purpose.reason === 'failover' && { isSuccessor: true }),
         });
-      } else if (promised === undefined) this.#send(node, this.#fenceFor(node));
-      else if (promised.cursor !== null) this.#send(node, this.#rowsSince(promised.cursor, promised.position));
+      } else if (promised === undefined) this.#send(node, this.#voteRequestFor(node));
+      else if (promised.cursor !== null) this.#send(node, this.#rowsRequestSince(promised.cursor, promised.position));
     }
   }
 
@@ -387,7 +397,7 @@ export class Election {
     this.#requests.onSent(this.#host.send(node, message), node, message.t);
   }
 
-  #fenceFor(node: NodeId): FenceRequest {
+  #voteRequestFor(node: NodeId): FenceRequest {
     const { nodeId, members } = this.#candidate;
     const known = this.#positions.get(node);
     return {
@@ -404,7 +414,7 @@ export class Election {
     };
   }
 
-  #rowsSince(since: Version, { incarnation }: NodePosition): RowsRequest {
+  #rowsRequestSince(since: Version, { incarnation }: NodePosition): RowsRequest {
     const { pageRows: limit, batchBytes: maxBytes } = this.#parts.config.limits;
     return {
       t: 'rows',
@@ -430,9 +440,10 @@ export class Election {
   #chooseHandoverTarget(now: Ms): void {
     const own = this.#ownPosition;
     const ahead = [...this.#positions.values()].filter((each) => isAhead(each, own) && each.watermark.epoch < own.promisedEpoch);
-    const blocksOthers = own.promisedTo === this.#candidate.nodeId && ahead.length > 0;
+    // The voters of this node reject their old leader, so a handover is needed if this node cannot lead.
+    const needsHandover = own.promisedTo === this.#candidate.nodeId && ahead.length > 0;
     const [best] = ahead.sort((a, b) => b.watermark.epoch - a.watermark.epoch || b.ledEpoch - a.ledEpoch);
-    const target = blocksOthers && best !== undefined ? best : null;
+    const target = needsHandover && best !== undefined ? best : null;
     // A new target is asked at once.
     if (target !== null) this.#requests.askAgain([target], now, target.node === this.#handoverTarget ? undefined : 0);
     this.#handoverTarget = target?.node ?? null;
@@ -457,7 +468,7 @@ export class Election {
     const promised = this.#gathering.positions().map(({ node }) => node);
     // The old leader is fenced, so the cluster accepts no writes now. Therefore, do not wait again for a node that missed the pre-vote.
     if (this.#waitsForAllNodes && !this.#needsOnlyMajority) return [...this.#positions.keys(), ...promised];
-    // A voter that has restarted may have lost the end of its log undetected, so the rows of all other voters are needed, too.
+    // A voter that has restarted may have lost the end of its log without detecting it, so the rows of all other voters are needed, too.
     // A node whose disk hangs cannot vote, and so cannot delay the election here.
     return certainForQuorum > losslessForQuorum ? promised : [];
   }
@@ -492,12 +503,12 @@ export class Election {
   }
 
   /** Returns why this node cannot win, according to the pre-vote; null if it can. */
-  #obstacle(positions: readonly NodePosition[]): Obstacle | null {
+  #findObstacle(positions: readonly NodePosition[]): Obstacle | null {
     const own = this.#ownPosition;
     if (own.isBlank) return notOpen(`${own.node} is blank: it holds nothing that counts, so promote another node`);
-    const stranger = findForeignNode(this.#lineage, positions);
-    if (stranger !== undefined) return foreignNodeObstacle(stranger, this.#lineage);
-    const obstacle = obstacleTo(this.#candidate, own, this.assessment, 'answer');
+    const foreignNode = findForeignNode(this.#lineage, positions);
+    if (foreignNode !== undefined) return foreignNodeObstacle(foreignNode, this.#lineage);
+    const obstacle = findElectionObstacle(this.#candidate, own, this.assessment, 'answer');
     if (obstacle !== null || this.#candidate.purpose.reason !== 'failover') return obstacle;
     // After the vote has begun, the voters reject their old leader, so only a rival candidate can stop this one.
     return this.hasFenced ? obstacleOfRival(this.#candidate, positions, this.promisedEpoch) : obstacleOfLeader(this.#candidate, positions);

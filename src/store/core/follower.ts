@@ -1,9 +1,10 @@
 /**
- * The part of a node that follows a leader. It owns what is durable here: the hard state and the position.
+ * The part of a node that follows a leader. It owns the durable state: the hard state (epoch and vote, which is called a promise) and the
+ * position (how far the data go).
  *
  * Requests of leaders and candidates wait in one queue, so that a promise is never made while records are being stored. promise.ts
  * decides what to do with a request. Records that arrive while a commit is running are stored together in the next one, in one
- * transaction with the position that describes them. A request is answered when everything in it is durable.
+ * transaction with the position that describes them. A request gets its response when everything in it is durable.
  */
 import { assert } from '../../lib/assert.ts';
 import { LeaderInfo, type Promised } from './leader-info.ts';
@@ -18,7 +19,16 @@ import type {
   Rows,
   RowsRequest,
 } from './message.ts';
-import { decisionOn, hasLostWrites, isCurrent, isUnderPromise, Recovery, refuse, type SerialRequest, type StoredState } from './promise.ts';
+import {
+  decideOnRequest,
+  hasLostWrites,
+  isCurrent,
+  isUnderPromise,
+  Recovery,
+  refuse,
+  type SerialRequest,
+  type StoredState,
+} from './promise.ts';
 import {
   EMPTY_POSITION,
   type HardState,
@@ -31,7 +41,7 @@ import {
   type ProgressTable,
   type RunningIdentity,
 } from './record.ts';
-import { fateOf, LAST, Rollback, type SuspectPage } from './rollback.ts';
+import { fateOf, MAX_VERSION, Rollback, type SuspectPage } from './rollback.ts';
 import { formatVersion, isNewer, maxVersion, type Version } from './version.ts';
 import { Watermark } from './watermark.ts';
 
@@ -46,21 +56,21 @@ export class Follower {
   /** No row of the store is newer than this, those of the running commit included. */
   newest: Version;
   readonly leaderInfo = new LeaderInfo();
-  /** What is known of all nodes: as the leader last reported it, or as they told this node while it led. */
+  /** The progress of all nodes, as the leader last reported it, or as they reported it while this node led. */
   readonly #peers: Map<string, Progress>;
-  /** A copy of it, which is made when it is needed and never changes; null after a change. */
-  #table: ProgressTable | null = null;
+  /** An immutable copy of `#peers`, which is made on demand; null after a change. */
+  #peersSnapshot: ProgressTable | null = null;
 
   readonly #self: RunningIdentity;
-  readonly #configured: readonly Member[];
-  /** See `members`, which are computed once for each hard state. */
+  readonly #configuredMembers: readonly Member[];
+  /** Caches `members` for one hard state. */
   #members: { readonly of: HardState | null; readonly list: readonly Member[] };
   readonly #host: Host;
   readonly #requests: RequestQueue;
   readonly #rollback: Rollback;
   /** How far the data go with the newest commit, which may still be running. */
   #watermark: Watermark;
-  /** The requests whose records are being stored. They are answered when everything that the response reports is durable. */
+  /** The requests whose records are being stored. They get a response when everything that the response reports is durable. */
   #storing: readonly number[] = [];
   #hasStoreFailed = false;
   /** The head of the first leader since this start; null before. This node cannot have acked a newer write before the start. */
@@ -71,7 +81,7 @@ export class Follower {
   constructor(self: RunningIdentity, configured: readonly Member[], stored: StoredState, host: Host) {
     const { hard, position, head, markedChanges = 0 } = stored;
     this.#self = self;
-    this.#configured = configured;
+    this.#configuredMembers = configured;
     this.#members = { of: null, list: configured };
     this.#host = host;
     this.hard = hard;
@@ -91,12 +101,12 @@ export class Follower {
     return this.#self.nodeId;
   }
 
-  /** Returns true for a node that lost its hard state and has not recovered. It counts for nothing. */
+  /** Returns true for a node that lost its hard state and has not recovered. Its votes and acks do not count. */
   get isBlank(): boolean {
     return this.hard === null || this.hard.blank;
   }
 
-  /** Returns true if this node knows by itself that it holds less than it had stored. */
+  /** Returns true if this node's own records show that it has lost stored writes. */
   get isOutdated(): boolean {
     return hasLostWrites(this.#progress, this.#peers.get(this.nodeId));
   }
@@ -112,18 +122,21 @@ export class Follower {
   get members(): readonly Member[] {
     const { hard } = this;
     if (hard !== null && hard !== this.#members.of)
-      this.#members = { of: hard, list: hard.members.map((stored) => this.#configured.find(({ id }) => id === stored.id) ?? stored) };
-    return hard === null ? this.#configured : this.#members.list;
+      this.#members = {
+        of: hard,
+        list: hard.members.map((stored) => this.#configuredMembers.find(({ id }) => id === stored.id) ?? stored),
+      };
+    return hard === null ? this.#configuredMembers : this.#members.list;
   }
 
   get peers(): ProgressTable {
-    this.#table ??= new Map(this.#peers);
-    return this.#table;
+    this.#peersSnapshot ??= new Map(this.#peers);
+    return this.#peersSnapshot;
   }
 
   recordProgress(node: string, progress: Progress): void {
     learnProgress(this.#peers, node, progress);
-    this.#table = null;
+    this.#peersSnapshot = null;
   }
 
   get recovery(): Recovery | null {
@@ -157,13 +170,13 @@ export class Follower {
   /** True if this node was the leader of the epoch that it has reached, and still holds everything that it wrote. */
   get #hasLed(): boolean {
     const { watermark, movedInEpoch, history } = this.position;
-    const opening = history.at(-1);
-    const isOwn = opening !== undefined && opening.leader === this.#self.nodeId && opening.epoch === watermark.epoch;
+    const epochStart = history.at(-1);
+    const wasLeader = epochStart !== undefined && epochStart.leader === this.#self.nodeId && epochStart.epoch === watermark.epoch;
     // If no later leader has moved the position, the store is as complete as when this node led.
-    return isOwn && opening.epoch === movedInEpoch;
+    return wasLeader && epochStart.epoch === movedInEpoch;
   }
 
-  /** Returns true if a change of leader may have left this version behind, so that it never arrives here. */
+  /** Returns true if a failover may have discarded this version, so that it never arrives here. */
   isLeftBehind(version: Version): boolean {
     const { watermark, history } = this.position;
     return !isNewer(version, watermark) && fateOf(version, watermark.epoch, history) !== 'kept';
@@ -182,7 +195,7 @@ export class Follower {
   }
 
   /**
-   * Stores what this node writes as a leader: the opening of its epoch, and then its writes. A commit may end after the leadership, and
+   * Stores what this node writes as a leader: the start of its epoch, and then its writes. A commit may end after the leadership, and
    * the store then holds writes that the next lineage may not have; see rollback.ts.
    */
   persist(commit: Commit, then: (previous: Rows) => void): void {
@@ -204,7 +217,7 @@ export class Follower {
     for (const id of waiting) this.#requests.respond(id, refuse(this, 'storage_failed', why));
   }
 
-  /** The hard state is durable. A node that has one needs no recovery, so the request that was put aside for that is handled next. */
+  /** The hard state is durable. A node that has one needs no recovery, so the deferred request is handled next. */
   hardStateSaved(state: HardState): void {
     this.hard = state;
     this.#recovery = null;
@@ -213,64 +226,65 @@ export class Follower {
 
   /** A blank node has learned what was promised. It stays blank until it has reached an epoch. */
   recover(state: HardState): void {
-    this.#save(state);
+    this.#saveHardState(state);
   }
 
   #handle({ id, message }: QueuedRequest): void {
-    this.#checkForOlderCopy(message);
-    const decision = decisionOn(message, this.#self, this);
+    this.#detectLostWrites(message);
+    const decision = decideOnRequest(message, this.#self, this);
     if (decision === 'report position') return this.#requests.respond(id, this.nodePosition());
     if (decision === 'report start') return this.#requests.respond(id, { ...this.#replicateResponse(), isCounted: false });
     if (decision !== 'take' && decision !== 'blank') {
-      if (decision.t === 'promise') this.#save(decision.state);
+      if (decision.t === 'promise') this.#saveHardState(decision.state);
       else this.#requests.respond(id, decision);
       return;
     }
     assert(message.t !== 'fence', 'a fence is promised, refused or answered');
-    if (message.t === 'rows') this.#read(id, message);
+    if (message.t === 'rows') this.#sendRows(id, message);
     else if (this.hard === null) this.#handleWhileBlank(id, message);
     else if (message.t === 'install') this.#install(id, message);
-    else this.#store(this.hard);
+    else this.#storeRecords(this.hard);
   }
 
-  /** If this node or the sender remembers more changes than this node holds, it is outdated. It then goes on as a blank node. */
-  #checkForOlderCopy(message: SerialRequest): void {
+  /** Detects lost writes: this node or the sender has recorded more changes of this node than it holds. The node then becomes blank. */
+  #detectLostWrites(message: SerialRequest): void {
     const { hard, nodeId } = this;
     if (hard?.lineage !== message.lineage || !isCurrent(message, this.#self, hard)) return;
     const held = this.#progress;
     const own = this.#peers.get(nodeId);
     const reported = 'peers' in message ? message.peers?.get(nodeId) : undefined;
-    const expected = Math.max(hasLostWrites(held, own) ? own.changes : 0, hasLostWrites(held, reported) ? reported.changes : 0);
-    if (expected === 0) return;
-    const data = { changes: held.changes, expected, told_by: hasLostWrites(held, reported) ? message.from : nodeId };
+    const recordedChanges = Math.max(hasLostWrites(held, own) ? own.changes : 0, hasLostWrites(held, reported) ? reported.changes : 0);
+    if (recordedChanges === 0) return;
+    const data = { changes: held.changes, expected: recordedChanges, told_by: hasLostWrites(held, reported) ? message.from : nodeId };
     this.#host.emit({ t: 'note', level: 'warn', event: 'stored writes were lost', data });
     this.hard = null;
     // The number must be higher than the remembered one, or the same difference would be found again.
-    this.#moveTo({ ...EMPTY_POSITION, changes: expected + 1 });
+    this.#moveTo({ ...EMPTY_POSITION, changes: recordedChanges + 1 });
   }
 
   /** Reads a page of this node's rows for a candidate. */
-  #read(id: number, { since, limit, maxBytes }: RowsRequest): void {
-    const { rows, ...page } = this.#host.scan({ since, until: LAST, limit, maxBytes });
+  #sendRows(id: number, { since, limit, maxBytes }: RowsRequest): void {
+    const { rows, ...page } = this.#host.scan({ since, until: MAX_VERSION, limit, maxBytes });
     this.#requests.respond(id, { t: 'rows', page, rows, start: this.#self.start });
   }
 
-  /** A blank node stores nothing until it has recovered its promise. It answers probes and heartbeats. */
+  /** A blank node stores nothing until it has recovered its promise. It only responds to probes and heartbeats. */
   #handleWhileBlank(id: number, message: ReplicateRequest | InstallRequest): void {
-    // The first leader that calls may belong to another cluster. Until a node of its lineage responds, the next caller replaces it.
+    // The first leader that contacts this node may belong to another cluster. Until a node of its lineage responds, the next leader
+    // replaces it.
     if (this.#recovery === null || (this.#recovery.lineage !== message.lineage && !this.#recovery.hasResponses))
       this.#recovery = new Recovery(this.#self, message, this.#host);
     if (this.#recovery.lineage === message.lineage) this.#recovery.onLeaderContact(message);
     if (message.t === 'replicate' && message.records.length === 0 && message.page === null)
       return this.#requests.respond(id, this.#replicateResponse());
-    // The leader has given up on the request that was put aside before: it sends one page at a time.
+    // The leader has given up on the previously deferred request, because it sends one page at a time.
     const before = this.#requests.deferFirst();
     const why = `${this.#self.nodeId} is blank and still asks what it had promised`;
     if (before !== null) this.#requests.respond(before, refuse(this, 'not_in_epoch', why));
   }
 
   /** Stores the records of all requests at the front of the queue that need no new promise. */
-  #store(hard: HardState): void {
+  #storeRecords(hard: HardState): void {
     const records: KvRecord[] = [];
     const requests: number[] = [];
     const before = this.position;
@@ -300,20 +314,21 @@ export class Follower {
     const isChange = records.length > 0 || !hasSameEpochAndQuorums(position, before);
     this.#commit({ records }, position, isChange, (durable) => {
       this.position = durable;
-      // That the node is not blank any more must be durable before it says so.
-      if (hard.blank && hasReachedEpoch) this.#save({ ...hard, blank: false });
+      // Save `blank: false` before the response reports it.
+      if (hard.blank && hasReachedEpoch) this.#saveHardState({ ...hard, blank: false });
       else this.#respondToStored();
     });
   }
 
+  /** Rolls back the rows that the leader has replaced, and responds with the next rows that may differ; see rollback.ts. */
   #install(id: number, message: InstallRequest): void {
-    if (this.#watermark.hasReachedEpoch) return this.#installed(id, { suspects: [], checkedTo: message.after });
+    if (this.#watermark.hasReachedEpoch) return this.#respondToInstall(id, { suspects: [], checkedTo: message.after });
     const rollback = this.#rollback.begin(message, this.position);
-    if (rollback === null) return this.#installed(id, this.#rollback.nextSuspects(message));
+    if (rollback === null) return this.#respondToInstall(id, this.#rollback.nextSuspects(message));
     const { replacements, position } = rollback;
     this.#commit({ records: [], replacements }, position, true, (durable) => {
       this.#moveTo(durable);
-      this.#installed(id, this.#rollback.nextSuspects(message));
+      this.#respondToInstall(id, this.#rollback.nextSuspects(message));
     });
     for (const { key, rolledBack, record, mayLoseAcknowledged } of replacements) {
       const versions = { rolled_back: formatVersion(rolledBack.version), instead: record && formatVersion(record.version) };
@@ -322,7 +337,7 @@ export class Follower {
     }
   }
 
-  #installed(id: number, suspects: SuspectPage): void {
+  #respondToInstall(id: number, suspects: SuspectPage): void {
     this.#requests.respond(id, { t: 'installed', answer: this.#replicateResponse(), ...suspects });
   }
 
@@ -334,7 +349,7 @@ export class Follower {
     });
   }
 
-  #save(state: HardState): void {
+  #saveHardState(state: HardState): void {
     this.#host.saveHard(state, () => {
       // The promise is also new if only the leader is another: this node had promised the epoch to a candidate that lost.
       const isNewEpoch = state.promisedEpoch !== this.hard?.promisedEpoch || state.promisedTo !== this.hard.promisedTo;
@@ -347,7 +362,9 @@ export class Follower {
     });
   }
 
-  /** The position was changed by something else than the leader's records. */
+  /**
+   * Sets a position that does not come from a leader's records: after a rollback, a loss of data, or a commit of this node as the leader.
+   */
   #moveTo(position: Position): void {
     this.position = position;
     this.leaderInfo.forgetCommitted();
@@ -362,7 +379,7 @@ export class Follower {
     for (const id of requests) this.#requests.respond(id, response);
   }
 
-  /** Returns what this node answers its leader. Only durable data count, because the leader will take them for acked. */
+  /** Returns the response to the leader. It reports only durable data, because the leader counts them as acked. */
   #replicateResponse(): ReplicateResponse {
     const { isBlank } = this;
     const { watermark, cursor, movedInEpoch, kMin, changes } = this.position;
@@ -383,7 +400,7 @@ export class Follower {
   }
 }
 
-/** Returns true if both positions say the same of the data. */
+/** Returns true if `a` has not advanced beyond `b`, so that it needs no commit. */
 function isSamePosition(a: Position, b: Position): boolean {
   return (
     hasSameEpochAndQuorums(a, b) &&
@@ -398,7 +415,7 @@ interface QueuedRequest {
   readonly message: SerialRequest;
 }
 
-/** Requests of other nodes that wait to be handled, in the order of their arrival. Each is answered once. */
+/** Requests of other nodes that wait to be handled, in the order of their arrival. Each gets one response. */
 class RequestQueue {
   readonly #host: Host;
   readonly #queue: QueuedRequest[] = [];
@@ -413,7 +430,7 @@ class RequestQueue {
     return this.#queue[0];
   }
 
-  /** Returns the ids of the requests that are not responded yet. */
+  /** Returns the ids of the requests that have no response yet. */
   get waiting(): readonly number[] {
     const ids = this.#queue.map(({ id }) => id);
     return this.#deferred === null ? ids : [...ids, this.#deferred.id];
@@ -423,19 +440,19 @@ class RequestQueue {
     this.#queue.push(request);
   }
 
-  /** Takes the first request out of the queue. It must be answered later. */
+  /** Takes the first request out of the queue. The caller must respond to it later. */
   shift(): void {
     this.#queue.shift();
   }
 
-  /** Puts the first request aside. Returns the id of the one that was there before, which must be answered. */
+  /** Defers the first request. Returns the id of the previously deferred one, to which the caller must respond. */
   deferFirst(): number | null {
     const before = this.#deferred;
     this.#deferred = this.#queue.shift() ?? null;
     return before?.id ?? null;
   }
 
-  /** Returns the request that was put aside to the front of the queue. */
+  /** Moves the deferred request to the front of the queue. */
   requeueDeferred(): void {
     if (this.#deferred !== null) this.#queue.unshift(this.#deferred);
     this.#deferred = null;

@@ -26,7 +26,7 @@ import type {
 } from './message.ts';
 import type { Network } from './network.ts';
 import { type PendingWrite, PendingWrites } from './pending-writes.ts';
-import { AckSet, ClusterQuorum, floorOf, refuseQuorum } from './quorum.ts';
+import { AckSet, ClusterQuorum, minLatencyMs, refuseQuorum } from './quorum.ts';
 import { Reads } from './reads.ts';
 import type { KvRecord, Member, OpenedEpochs, QuorumSetting } from './record.ts';
 import { refusalOfVersion } from './refusal.ts';
@@ -49,7 +49,7 @@ export interface LeaderLimits extends LinkLimits {
   readonly failEarlyMs: Ms;
 }
 
-/** What the parts of a leader work with. */
+/** The dependencies that the parts of a leader share. */
 interface LeaderContext extends LinkContext {
   readonly limits: LeaderLimits;
 }
@@ -57,7 +57,7 @@ interface LeaderContext extends LinkContext {
 /** Writes whose quorum exceeds the number of followers that are up may use only this fraction of `waitingWrites` and `unsettledBytes`. */
 const UNMEETABLE_QUORUM_FRACTION = 0.5;
 
-/** What a node begins to lead with. */
+/** The result of the election, with which a leader starts. */
 export interface LeaderSettings {
   readonly nodeId: NodeId;
   readonly quorum: QuorumSetting;
@@ -73,10 +73,11 @@ export class Leader implements LinkOwner {
   readonly pendingWrites = new PendingWrites();
   readonly trace: Trace;
   readonly epoch: number;
+  /** True once a majority has reached the epoch. Only then does the leader accept writes. */
   isOpen = false;
 
   readonly #nodeId: NodeId;
-  /** Holds what is durable here, and what is known of the other nodes. */
+  /** The follower part of this node, which owns the durable state and the progress of the other nodes. */
   readonly #node: Follower;
   /** The epoch, and the seq of the newest record when it began. */
   readonly #epochStart: Version;
@@ -87,7 +88,7 @@ export class Leader implements LinkOwner {
   readonly #members: readonly Member[];
   readonly #followers: readonly NodeId[];
   /** When the progress of all nodes was last sent to each follower, by its index. */
-  readonly #peersSentAt: Ms[] = [];
+  readonly #progressSentAt: Ms[] = [];
   readonly #acks: AckTracker;
   readonly #confirmations: Confirmations;
   readonly #quorum: ClusterQuorum;
@@ -134,7 +135,7 @@ export class Leader implements LinkOwner {
     return this.#head;
   }
 
-  /** Before the epoch is open, the records that the leader took over may be missing on a majority, so nothing is reported as committed. */
+  /** Before the epoch is open, the gathered records may be missing on a majority, so nothing is reported as committed. */
   get committedThrough(): Version {
     return this.isOpen ? this.pendingWrites.committedThrough(this.#head) : ZERO;
   }
@@ -154,8 +155,8 @@ export class Leader implements LinkOwner {
 
   status(now: Ms): NonNullable<Status['leading']> {
     const followers = this.links.map((link) => {
-      const { node, state, isUp, isBlank, watermark, inFlight, queued, respondedAt: answeredAt } = link;
-      const silentMs = answeredAt === null ? null : now - answeredAt;
+      const { node, state, isUp, isBlank, watermark, inFlight, queued, respondedAt } = link;
+      const silentMs = respondedAt === null ? null : now - respondedAt;
       const lagRecords = this.lagRecords(link);
       const lagMs = this.lagMs(link, now);
       return { node, state, isUp, isBlank, watermark, inFlight, queued, silentMs, lagRecords, lagMs };
@@ -164,7 +165,7 @@ export class Leader implements LinkOwner {
   }
 
   /**
-   * Returns how many writes the follower lacks, or null until it has said what it holds. It is at least 1 until the follower has reached
+   * Returns how many writes the follower lacks, or null until it has reported its position. It is at least 1 until the follower has reached
    * the epoch, because seqs of different epochs cannot be compared.
    */
   lagRecords({ incarnation, watermark }: Link): number | null {
@@ -185,7 +186,7 @@ export class Leader implements LinkOwner {
   }
 
   put(input: PutInput, now: Ms): void {
-    const refusal = this.#refusal(input) ?? this.#conflict(input);
+    const refusal = this.#checkAdmission(input) ?? this.#checkIfVersion(input);
     if (refusal !== null) {
       this.#host.emit({ t: 'reply', id: input.id, result: refusal });
       return;
@@ -201,7 +202,7 @@ export class Leader implements LinkOwner {
       record,
       clusterQuorum: this.#quorum.promised,
       admittedAt: now,
-      floorMs: floorOf(delays, quorum),
+      floorMs: minLatencyMs(delays, quorum),
       timeoutMs: input.timeoutMs ?? this.#limits.quorumTimeoutMs,
       mayFailEarly: input.timeoutMs === null,
       acks: new AckSet(),
@@ -225,7 +226,7 @@ export class Leader implements LinkOwner {
     this.#acks.onClientDisconnect(id, now);
   }
 
-  /** Answers with the newest committed record of the key; see reads.ts. */
+  /** Responds with the newest committed record of the key; see reads.ts. */
   read(id: number, key: string, isLinearizable: boolean): void {
     if (this.#reads.read(id, key, isLinearizable)) this.#heartbeatSoon();
   }
@@ -238,9 +239,9 @@ export class Leader implements LinkOwner {
   replicate(to: Link, records: readonly KvRecord[], page: PageHeader | null): number {
     const now = this.#host.now();
     if (page === null) for (const { version } of records) this.trace.sent(version.seq, to.index, now);
-    const hasPeers =
-      records.length === 0 || page !== null || now >= (this.#peersSentAt[to.index] ?? Number.NEGATIVE_INFINITY) + PROGRESS_INTERVAL_MS;
-    if (hasPeers) this.#peersSentAt[to.index] = now;
+    const includesProgress =
+      records.length === 0 || page !== null || now >= (this.#progressSentAt[to.index] ?? Number.NEGATIVE_INFINITY) + PROGRESS_INTERVAL_MS;
+    if (includesProgress) this.#progressSentAt[to.index] = now;
     return this.#host.send(to.node, {
       t: 'replicate',
       ...this.#headerFor(to),
@@ -249,7 +250,7 @@ export class Leader implements LinkOwner {
       committedThrough: this.committedThrough,
       quorum: this.#quorum.setting,
       kMin: this.kMin,
-      peers: hasPeers ? this.#node.peers : null,
+      peers: includesProgress ? this.#node.peers : null,
       records,
       page,
       history: page !== null && to.watermark.epoch !== this.epoch ? this.history : null,
@@ -265,9 +266,10 @@ export class Leader implements LinkOwner {
     this.#acks.expire(now);
     this.#confirmations.expire(now);
     const { watermark: durable } = this.#node.position;
+    // The lowest watermark: every node has the writes up to it.
     this.#quorum.forget(this.links.reduce((low, link) => minVersion(low, link.watermark), durable));
     if (this.#quorum.turn(now, this.#node.position.quorum)) this.#heartbeatSoon();
-    this.#commit();
+    this.#commitBatch();
     for (const link of this.links) link.pump(now, this.#node.position.watermark);
   }
 
@@ -303,7 +305,7 @@ export class Leader implements LinkOwner {
     const wasUp = link.isUp;
     // The next request includes the progress of all nodes if the follower has restarted, so that it can detect a loss of stored writes.
     this.#node.recordProgress(link.node, response);
-    if (link.start !== response.start) this.#peersSentAt[link.index] = Number.NEGATIVE_INFINITY;
+    if (link.start !== response.start) this.#progressSentAt[link.index] = Number.NEGATIVE_INFINITY;
     const sent = link.onResponse(request, response, now);
     if (!wasUp) this.#acks.onLinkStateChange(now);
     if (link.state === 'stream' && this.#linkProblems.delete(link.node)) this.#log('info', 'link up', { follower: link.node });
@@ -329,7 +331,7 @@ export class Leader implements LinkOwner {
     return [this.#nodeId, ...reached.map((link) => link.node)];
   }
 
-  /** Says why the epoch is not open, for people. */
+  /** Returns why the epoch is not open, for people. */
   get waitingFor(): string {
     const reached = new Set(this.installedOn());
     const missing = this.#members.filter(({ id }) => !reached.has(id)).map(({ id }) => id);
@@ -352,15 +354,15 @@ export class Leader implements LinkOwner {
   }
 
   /**
-   * Returns true if a majority, this node included, has not been in touch for a
-   * while. Another node may lead then. Blank nodes do not count.
+   * Returns true if fewer nodes than a majority, this one included, have responded within `checkQuorumMs`. Another node may lead then.
+   * Blank nodes do not count.
    */
   get #hasLostMajority(): boolean {
     const since = this.#host.now() - this.#limits.checkQuorumMs;
     // A new leader has just received the votes of a majority.
     if (this.#openedAt > since) return false;
-    const heard = this.links.filter(({ lastContactAt: heardAt }) => heardAt !== null && heardAt >= since).length;
-    return 1 + heard < majorityOf(this.links.length + 1);
+    const recentFollowers = this.links.filter(({ lastContactAt }) => lastContactAt !== null && lastContactAt >= since).length;
+    return 1 + recentFollowers < majorityOf(this.links.length + 1);
   }
 
   /**
@@ -394,7 +396,7 @@ export class Leader implements LinkOwner {
     return 1 + up.length >= majority && 1 + withData.length < majority;
   }
 
-  /** The node does not lead any more. Waiting clients are told that the outcome of their writes is unknown. */
+  /** Fails all waiting requests, because this node has stepped down. The outcome of their writes is unknown. */
   stop(message: string): void {
     this.#acks.stop(message);
     this.#reads.stop(message);
@@ -426,10 +428,11 @@ export class Leader implements LinkOwner {
     return { from: this.#nodeId, lineage: this.#lineage, epoch, incarnation, start, members: this.#members, ...state };
   }
 
-  #refusal(input: PutInput): WriteFailure | null {
+  /** Returns why the write is rejected, or null if it is admitted. */
+  #checkAdmission(input: PutInput): WriteFailure | null {
     const refusal = input.quorum === null ? null : refuseQuorum(input.quorum, this.#followers.length);
     if (refusal !== null) return refusal;
-    // Another leader may exist, and it would keep only writes with the cluster's quorum. A single follower cannot become one.
+    // Another leader may exist, and it would keep only writes with the cluster's quorum. A single follower cannot be elected alone.
     if (input.quorum !== null && input.quorum < this.quorum && this.links.length > 1 && this.#hasLostMajority) {
       const silentMs = Math.round(this.#limits.checkQuorumMs);
       const danger = `a majority has not answered ${this.#nodeId} for ${silentMs} ms, so that another node may lead`;
@@ -444,8 +447,11 @@ export class Leader implements LinkOwner {
     return { ok: false, code: 'overloaded', message, detail: { waiting_writes: waiting, bytes } };
   }
 
-  /** A write that waits for its quorum counts, too: else two clients that expect the same version could both succeed. */
-  #conflict({ key, ifVersion }: PutInput): WriteFailure | null {
+  /**
+   * Checks the `ifVersion` of a compare-and-set. Pending writes count, because otherwise two clients that expect the same version could
+   * both succeed.
+   */
+  #checkIfVersion({ key, ifVersion }: PutInput): WriteFailure | null {
     if (!ifVersion) return null;
     const newest = this.pendingWrites.newest(key) ?? this.#host.get(key);
     const version = newest === null || newest.value === null ? ZERO : newest.version;
@@ -454,7 +460,8 @@ export class Leader implements LinkOwner {
     return refusalOfVersion({ key, ifVersion }, version, isPending);
   }
 
-  #commit(): void {
+  /** Stores the batch in one transaction (group commit), unless the store is busy. */
+  #commitBatch(): void {
     if (!this.#host.isStoreFree()) return;
     const { position, peers } = this.#node;
     const { kMin, setting: quorum } = this.#quorum;
@@ -463,8 +470,8 @@ export class Leader implements LinkOwner {
     const records = writes.map((write) => write.record);
     const changes = position.changes + 1;
     // The batch has every write up to the head that the store lacks.
-    const moved = { ...position, watermark: this.#head, cursor: this.#head, quorum, kMin, changes, peers };
-    this.#host.persist({ records, position: moved, previousOf: this.#keysNeedingPrevious }, (previous) =>
+    const newPosition = { ...position, watermark: this.#head, cursor: this.#head, quorum, kMin, changes, peers };
+    this.#host.persist({ records, position: newPosition, previousOf: this.#keysNeedingPrevious }, (previous) =>
       this.#onPersisted(writes, previous),
     );
     this.#batch = [];
@@ -477,6 +484,7 @@ export class Leader implements LinkOwner {
       this.trace.stored(write.record.version.seq, now);
       this.pendingWrites.stored(write, previous.get(write.record.key), now);
     }
+    // A write may have left the table meanwhile, because a newer write of its key has replaced it.
     for (const write of writes) if (this.pendingWrites.get(write.record.version.seq) === write) this.#acks.settleIfCommitted(write, now);
   }
 

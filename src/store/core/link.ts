@@ -2,10 +2,10 @@
  * The leader's side of one follower. A link is in one of four states, of which all
  * but `install` are those of etcd raft's Progress (tracker/progress.go):
  * - `probe`: it sends empty requests until the follower responds with its position.
- * - `install`: the follower may hold rows that the lineage does not have. It names them, and receives the lineage's rows for their
+ * - `install`: the follower may hold rows that the leader does not have. It lists them, and receives the leader's rows for their
  *   keys (rollback.ts).
  * - `catch-up`: it sends pages of changes from the store, one at a time.
- * - `stream`: it sends each record as soon as its delay is over, in batches, while the leader's own disk takes it.
+ * - `stream`: it sends each record as soon as its simulated delay is over, in batches, in parallel with the leader's own commit.
  *
  * After a failed request the link returns to `probe`, with a growing backoff. What an ack means for a write is decided in ack-tracker.ts.
  *
@@ -38,11 +38,11 @@ interface InFlight {
   readonly knownWatermark: Version;
 }
 
-/** The leader writes the requests of its links, because most of their fields are its own. Both methods return the number of the request. */
+/** The leader builds the requests of its links, because most of their fields are its state. Both methods send one, and return its id. */
 export interface LinkOwner {
   /** The newest version that the leader has accepted. */
   readonly head: Version;
-  /** The openings up to that of the leader's epoch. */
+  /** The starts of the recent epochs, up to the leader's. */
   readonly history: OpenedEpochs;
   replicate(to: Link, records: readonly KvRecord[], page: PageHeader | null): number;
   install(to: Link, after: Version, rows: Rows): number;
@@ -65,12 +65,15 @@ export class Link {
   respondedAt: Ms | null = null;
   /** When the follower last responded and was not blank; null if it never did. */
   lastContactAt: Ms | null = null;
-  /** The follower's incarnation; null if it is not known. */
+  /** The id of the follower's data directory; null if it is not known. */
   incarnation: string | null = null;
-  /** The follower's start; null if it is not known. */
+  /** The id of the follower's process, which changes at each restart; null if it is not known. */
   start: number | null = null;
+  /** True if the follower has no data that count, or has not responded yet. */
   isBlank = true;
+  /** True if the follower's acks count for the quorum; see `ReplicateResponse`. */
   isCounted = false;
+  /** The follower has every write up to this version (Raft: matchIndex). */
   watermark: Version = ZERO;
   /** Every write up to this version has been counted as acked by the follower. */
   ackedThrough: Version = ZERO;
@@ -84,7 +87,7 @@ export class Link {
   readonly #inFlight = new Numbered<InFlight>();
 
   // Each of the next five is valid in one state only. `#become` resets them.
-  /** In `install`: what the follower named, and the rows for it. */
+  /** In `install`: the rows that the follower has listed, and the leader's rows for their keys. */
   #install = new Install();
   /** In `catch-up`: the follower has every row up to here. */
   #cursor: Version = ZERO;
@@ -104,8 +107,8 @@ export class Link {
     this.#leader = leader;
     this.#host = host;
     this.#timer = new ProbeTimer(limits);
-    const dueAgain = (now: Ms): Ms | null => (network.losesNext(node) ? now + limits.retransmitMs + network.drawAgain(node) : null);
-    this.#queue = new SendQueue(leader.head, limits, dueAgain);
+    const drawRetransmitAt = (now: Ms): Ms | null => (network.losesNext(node) ? now + limits.retransmitMs + network.drawAgain(node) : null);
+    this.#queue = new SendQueue(leader.head, limits, drawRetransmitAt);
   }
 
   get inFlight(): number {
@@ -195,19 +198,19 @@ export class Link {
       return null;
     }
     this.incarnation = response.incarnation;
-    // After its restart, a follower ignores the first request and only reports its new start. The next request repeats the leader's state.
-    const isHandshake = this.start !== response.start;
-    if (isHandshake) this.#timer.sendSoon();
+    // After its restart, a follower ignores the first request and only reports its new `start`. The next request repeats the leader's state.
+    const isNewProcess = this.start !== response.start;
+    if (isNewProcess) this.#timer.sendSoon();
     this.start = response.start;
     // That follower has not promised this epoch yet, so an older leader can still move its position. Probe it again. Epoch 1 has no older leader.
-    const mayMove = isHandshake && response.watermark.epoch !== this.#epoch && this.#epoch > 1;
+    const needsAnotherProbe = isNewProcess && response.watermark.epoch !== this.#epoch && this.#epoch > 1;
     this.isBlank = response.isBlank;
     this.isCounted = response.isCounted;
     // Two requests in flight may be answered in either order.
     this.watermark = this.state === 'install' ? response.watermark : maxVersion(this.watermark, response.watermark);
-    if (this.state === 'probe' && !mayMove) this.#onProbed(response);
-    else if (this.state === 'catch-up' && sent.page !== null) this.#pageAcked(sent.page);
-    else if (this.state === 'stream') this.#closeGap();
+    if (this.state === 'probe' && !needsAnotherProbe) this.#onProbed(response);
+    else if (this.state === 'catch-up' && sent.page !== null) this.#onPageAcked(sent.page);
+    else if (this.state === 'stream') this.#catchUpIfGap();
     return sent;
   }
 
@@ -262,7 +265,7 @@ export class Link {
     this.#become('catch-up', movedInEpoch === this.#epoch ? maxVersion(cursor, watermark) : watermark);
   }
 
-  #pageAcked(page: PageHeader): void {
+  #onPageAcked(page: PageHeader): void {
     this.#hasPaged = true;
     this.#cursor = maxVersion(this.#cursor, page.coversTo);
     if (this.#isLastPage && this.#queue.startStream(this.#cursor)) this.#become('stream');
@@ -272,7 +275,7 @@ export class Link {
    * If nothing is queued or in flight and the follower still lacks writes,
    * it has lost part of the stream. It then gets them from the store.
    */
-  #closeGap(): void {
+  #catchUpIfGap(): void {
     const isQuiet = this.#inFlight.size === 0 && this.queued === 0;
     if (isQuiet && isNewer(this.#queue.newest, this.watermark)) this.#become('catch-up', this.watermark);
   }
@@ -306,15 +309,15 @@ export class Link {
 
   #send(records: readonly KvRecord[], page: PageHeader | null, now: Ms): void {
     this.#timer.onStateSent();
-    this.#sent(this.#leader.replicate(this, records, page), records, page, now);
+    this.#recordSent(this.#leader.replicate(this, records, page), records, page, now);
   }
 
   #sendInstall(now: Ms): void {
     const { after, rows } = this.#install;
-    this.#sent(this.#leader.install(this, after, rows), [], null, now);
+    this.#recordSent(this.#leader.install(this, after, rows), [], null, now);
   }
 
-  #sent(request: number, records: readonly KvRecord[], page: PageHeader | null, now: Ms): void {
+  #recordSent(request: number, records: readonly KvRecord[], page: PageHeader | null, now: Ms): void {
     this.#timer.onRequestSent(now);
     this.#inFlight.set(request, { records, page, knownWatermark: this.watermark });
   }

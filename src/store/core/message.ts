@@ -4,7 +4,13 @@
  *
  * The shell passes inputs in through drive.ts, at any time. Effects are applied in the order of the list, but
  * nothing may rely on that order: what has to come after a durable write is done when the input `persisted` or `hardSaved` reports
- * it. The wire format of the messages is api/internal.ts. Their tags (`t`) and members have the same names there, and keep them.
+ * it. The wire format of the messages is api/internal.ts, so their tags (`t`) and members cannot be renamed.
+ *
+ * - epoch, promise: Raft's term and vote.
+ * - lineage: the id of the cluster, and by extension the data that its leaders have kept.
+ * - incarnation, start: the ids of a node's data directory and of its running process.
+ * - blank: a node that is new or has lost its data.
+ * - watermark: the version up to which a node has every write. It may have newer ones, with gaps.
  */
 import type { Ms } from '../../lib/units.ts';
 import type { LinkChange } from './network.ts';
@@ -48,7 +54,7 @@ export interface ElectionOptions {
   readonly quorum: number | null;
 }
 
-/** An operator wants this node to lead. One `promoteReply` answers the request. */
+/** An operator wants this node to lead. The request gets one `promoteReply`. */
 export interface PromoteInput extends Omit<ElectionOptions, 'reason'> {
   readonly t: 'promote';
   readonly id: number;
@@ -64,7 +70,7 @@ export type Input =
   /** The client of this `put` has disconnected. It gets no reply, and its write goes on. */
   | { readonly t: 'left'; readonly id: number }
   /**
-   * A committed read at the leader, answered by `readReady` or `readFailed`. If it
+   * A committed read at the leader, which ends with `readReady` or `readFailed`. If it
    * is linearizable, a majority first has to confirm that no newer leader exists.
    */
   | { readonly t: 'read'; readonly id: number; readonly key: string; readonly isLinearizable?: boolean }
@@ -90,7 +96,7 @@ export type Input =
    * started without a name. `nodeId` is the name that the other nodes use.
    */
   | { readonly t: 'named'; readonly nodeId: NodeId }
-  /** The node shuts down. Waiting clients are told that the outcome of their writes is unknown. */
+  /** The node shuts down. Waiting requests fail, and the outcome of their writes is unknown. */
   | { readonly t: 'stop'; readonly message: string };
 
 export interface WriteSuccess {
@@ -134,7 +140,7 @@ export interface PromoteSuccess {
   readonly isDryRun: boolean;
   /** In a dry run, the epoch that would be opened. */
   readonly epoch: number;
-  /** The nodes, this one included, that promised the epoch or, in a dry run, answered. */
+  /** The nodes, this one included, that promised the epoch or, in a dry run, responded. */
   readonly responders: readonly NodeId[];
   /** All other nodes. */
   readonly missing: readonly NodeId[];
@@ -143,7 +149,7 @@ export interface PromoteSuccess {
   /** See `Position.kMin`, as far as the responders know. */
   readonly kMin: number | null;
   readonly isForced: boolean;
-  /** Number of rows that this node took over from others. */
+  /** Number of rows that this node has copied from others. */
   readonly recovered: number;
   readonly quorum: number;
 }
@@ -193,9 +199,9 @@ export type Effect =
   | { readonly t: 'saveHard'; readonly token: number; readonly state: HardState }
   /** Call the node, then report `answer` or `failed` once, with the same request number. */
   | { readonly t: 'send'; readonly to: NodeId; readonly request: number; readonly message: PeerRequest }
-  /** Answer a request of another node. Everything that the response reports is durable already. */
+  /** Respond to a request of another node. Everything that the response reports is durable already. */
   | { readonly t: 'respond'; readonly id: number; readonly message: PeerResponse }
-  /** Answer a client's write. This happens exactly once per `put`, unless the client has `left`. */
+  /** Respond to a client's write. This happens exactly once per `put`, unless the client has `left`. */
   | { readonly t: 'reply'; readonly id: number; readonly result: WriteSuccess | WriteFailure }
   | { readonly t: 'quorumReply'; readonly id: number; readonly result: QuorumOutcome }
   | { readonly t: 'promoteReply'; readonly id: number; readonly result: PromoteResult }
@@ -213,7 +219,7 @@ export type Effect =
 
 export type NodeId = string;
 
-/** Says who leads, and which process the message is meant for. */
+/** Identifies the leader, and the process that the message is meant for. */
 export interface LeaderHeader {
   readonly from: NodeId;
   readonly lineage: string;
@@ -228,7 +234,7 @@ export interface LeaderHeader {
   readonly members: readonly Member[];
   /** True if the leader steps down. The receiver may campaign at once. */
   readonly hasLeft?: boolean;
-  /** Sent with `hasLeft`: this node is to lead next. The others leave it a head start. */
+  /** Sent with `hasLeft`: this node is to lead next. The others delay their own elections. */
   readonly successor?: NodeId;
   /** True if the leader has lost contact with a majority. The request then does not reset the receiver's election timeout. */
   readonly isAlone?: boolean;
@@ -287,18 +293,15 @@ export interface ReplicateResponse {
 }
 
 /**
- * Asks a follower of an older epoch which of its rows the lineage may not have. The
- * request also carries the lineage's rows for the keys that the follower named last.
+ * Asks a follower of an older epoch which of its rows the leader may not have. The
+ * request also carries the leader's rows for the keys that the follower listed last.
  */
 export interface InstallRequest extends LeaderHeader {
   readonly t: 'install';
   readonly history: OpenedEpochs;
-  /**
-   * Rows up to this version are settled by the request: of the rows named
-   * last, those without an entry in `rows` are the same in the lineage.
-   */
+  /** The request decides the suspects up to this version: those without an entry in `rows` are the same at the leader. */
   readonly after: Version;
-  /** The rows that differ, by key; null means that the lineage has no row for the key. */
+  /** The rows that differ, by key; null means that the leader has no row for the key. */
   readonly rows: ReadonlyMap<string, KvRecord | null>;
 }
 
@@ -313,7 +316,7 @@ export interface InstallResponse {
   readonly t: 'installed';
   readonly answer: ReplicateResponse;
   readonly suspects: readonly Suspect[];
-  /** Every suspect up to this version is named. */
+  /** Every suspect up to this version has been listed. */
   readonly checkedTo: Version;
 }
 
@@ -359,13 +362,13 @@ export interface FenceRequest {
   readonly members: readonly Member[];
   readonly peers: ProgressTable;
   /**
-   * At the bootstrap, the incarnation with which the receiver answered `look`; otherwise null. A late request of it must not be
+   * At the bootstrap, the incarnation that the receiver reported in the pre-vote; otherwise null. A late request must not be
    * accepted by a data directory that was created since.
    */
   readonly incarnation: string | null;
   /**
-   * The start in which the receiver answered `look`, or null if it did not.
-   * After a restart it refuses, because its data may be an older copy.
+   * The `start` that the receiver reported in the pre-vote, or null if it did not respond. After a restart it refuses, because its data
+   * may be an older copy.
    */
   readonly start: number | null;
   /** True if the cluster is being bootstrapped: every node is blank, and becomes a member by this promise. */
@@ -377,7 +380,7 @@ export interface FenceRequest {
   readonly refills?: boolean;
 }
 
-/** The position of a node, which is its response to `look`, and to `fence` when the promise is durable. */
+/** The position of a node: its response to a pre-vote (`look`), and to a vote (`fence`) once the promise is durable. */
 export interface NodePosition {
   readonly t: 'standing';
   readonly node: NodeId;
@@ -427,7 +430,10 @@ export type PeerResponse = ReplicateResponse | InstallResponse | NodePosition | 
 /** Rows by their keys; null means that the key has no row. */
 export type Rows = ReadonlyMap<string, KvRecord | null>;
 
-/** What the core's parts use to cause effects, and to read the store. What is to be stored takes a callback, which a later step calls. */
+/**
+ * The interface through which the core's parts cause effects and read the store. A write takes a callback, which runs in the step that
+ * reports it durable.
+ */
 export interface Host extends StoredRows {
   /** Returns the time of the current step on the node's monotonic clock. */
   now(): Ms;

@@ -21,9 +21,9 @@ export interface PendingWrite {
   readonly admittedAt: Ms;
   /** See `WriteSuccess`. */
   readonly floorMs: Ms;
-  /** After this time the client is told that the quorum was not met. */
+  /** After this time the request fails with `quorum_not_met`. */
   readonly timeoutMs: Ms;
-  /** True if the client set no timeout. It is then told earlier if too few followers are up. */
+  /** True if the client set no timeout. The request then fails earlier if too few followers are up. */
   readonly mayFailEarly: boolean;
   /** The followers that hold the record. */
   readonly acks: AckSet;
@@ -54,9 +54,9 @@ const OVERHEAD_BYTES = 200;
 export class PendingWrites {
   readonly #keys = new Map<string, KeyState>();
   readonly #bySeq = new Numbered<PendingWrite>();
-  /** The pending writes by their `settles`. */
+  /** The pending writes by their `settles`. The lowest key is the first seq that is not committed. */
   readonly #unsettled = new Numbered<PendingWrite>();
-  /** The writes whose clients are waiting, by the number of the request. */
+  /** The writes whose clients are waiting, by the id of the request. */
   readonly #waiting = new Numbered<PendingWrite>();
   #bytes = 0;
 
@@ -96,7 +96,7 @@ export class PendingWrites {
     return oldest === undefined ? head : { epoch: head.epoch, seq: oldest - 1 };
   }
 
-  /** Returns true if the store must be asked for the previous row of the key. */
+  /** Adds a new write. Returns true if the store must be asked for the previous row of the key. */
   admit(write: PendingWrite): boolean {
     const { key } = write.record;
     const seq = write.record.version.seq;
@@ -106,8 +106,8 @@ export class PendingWrites {
       state = { pending: [], committed: undefined, readers: [] };
       this.#keys.set(key, state);
     }
-    const before = newestOf(state.pending.at(-1)?.record, state.committed);
-    if (before !== undefined && before !== null) write.existed = before.value !== null;
+    const previous = newestOf(state.pending.at(-1)?.record, state.committed);
+    if (previous !== undefined && previous !== null) write.existed = previous.value !== null;
     state.pending.push(write);
     this.#bySeq.set(seq, write);
     this.#unsettled.set(seq, write);
@@ -135,7 +135,7 @@ export class PendingWrites {
     return newestOf(state?.pending.at(-1)?.record, state?.committed) ?? undefined;
   }
 
-  /** Returns the pending writes that a node with this version of the key has, too, the oldest first. */
+  /** Returns the pending writes of the key up to this version, the oldest first. */
   heldWith(key: string, version: Version): readonly PendingWrite[] {
     const pending = this.#keys.get(key)?.pending;
     if (pending === undefined) return [];
@@ -162,7 +162,7 @@ export class PendingWrites {
     this.#dropSettled(state, write.record.key);
   }
 
-  /** The client was answered otherwise, or has disconnected. The record stays pending unless a newer one of its key exists. */
+  /** The client has received an error, or has disconnected. The record stays pending unless a newer one of its key exists. */
   giveUp(write: PendingWrite): void {
     this.stopWaiting(write);
     const state = this.#keys.get(write.record.key);
@@ -217,6 +217,7 @@ export class PendingWrites {
     if (state.pending.length < 2) return;
     for (const older of [...state.pending]) {
       if (older === newest || older.isWaiting) continue;
+      // The removed write must hold back `committedThrough` until `newest` is committed, so `newest` inherits its seq.
       if (older.settles < newest.settles) {
         this.#unsettled.take(newest.settles);
         this.#unsettled.set(older.settles, newest);

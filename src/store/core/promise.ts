@@ -1,5 +1,5 @@
 /**
- * What a follower has promised, and what it does with a request because of that.
+ * Decides how a follower handles a request, given its promise: the epoch and the node that it has voted for (Raft: currentTerm, votedFor).
  *
  * As long as a node keeps its data, a promised epoch never goes down, and it is promised to one node. There is one exception: if two
  * candidates want the same epoch, only one can get a majority and lead it. A node that promised the epoch to the other one then promises it
@@ -28,9 +28,9 @@ export type SerialRequest = ReplicateRequest | InstallRequest | FenceRequest | R
 type Decision =
   /** The request is handled. */
   | 'take'
-  /** The node makes no promise, and answers with its position. */
+  /** The node makes no promise, and responds with its position. */
   | 'report position'
-  /** The leader does not know that this node has restarted. The node reports its new start, and stores nothing. */
+  /** The leader does not know that this node has restarted. The node reports its new `start`, and stores nothing. */
   | 'report start'
   /** The node is blank, and must first learn what it had promised. */
   | 'blank'
@@ -38,7 +38,7 @@ type Decision =
   | { readonly t: 'promise'; readonly state: HardState }
   | Rejection;
 
-/** What a node has stored of itself. */
+/** The durable state of a node, apart from its rows. */
 export interface DurableState {
   readonly hard: HardState | null;
   readonly position: Position;
@@ -48,19 +48,19 @@ export interface DurableState {
 export interface StoredState extends DurableState {
   /** The newest version of all rows. */
   readonly head: Version;
-  /** The `changes` of the last commit, as noted outside of the data. If the position has fewer, commits were lost. Absent if unknown. */
+  /** The `changes` of the last commit, as recorded outside the data file. If the position has fewer, commits were lost. May be unknown. */
   readonly markedChanges?: number;
 }
 
-export function decisionOn(message: SerialRequest, self: RunningIdentity, promised: DurableState): Decision {
-  if (isForOther(message, self)) return refuseOther(promised, self, message.incarnation);
+export function decideOnRequest(message: SerialRequest, self: RunningIdentity, durable: DurableState): Decision {
+  if (isForOtherIncarnation(message, self)) return refuseIncarnation(durable, self, message.incarnation);
   switch (message.t) {
     case 'fence':
-      return onFence(message, self, promised);
+      return decideOnVote(message, self, durable);
     case 'rows':
-      return onRows(message, self, promised);
+      return decideOnRows(message, self, durable);
     default:
-      return onLeader(message, self, promised);
+      return decideOnLeaderRequest(message, self, durable);
   }
 }
 
@@ -72,13 +72,13 @@ export function isUnderPromise(message: SerialRequest, self: RunningIdentity, ha
     message.epoch === hard.promisedEpoch &&
     message.from === hard.promisedTo &&
     message.start === self.start &&
-    !isForOther(message, self)
+    !isForOtherIncarnation(message, self)
   );
 }
 
 /**
- * Returns true unless the request may be a late one, or is refused as stale. An outdated node gives up its data only for a current
- * request, because they may be the last ones of the cluster.
+ * Returns true unless the request may be a delayed one, or is refused as stale. An outdated node discards its data only for a current
+ * request, because they may be the cluster's last copy.
  */
 export function isCurrent(message: SerialRequest, self: RunningIdentity, { promisedEpoch, promisedTo }: HardState): boolean {
   if (message.t === 'rows') return false;
@@ -90,23 +90,23 @@ export function refuse({ hard }: DurableState, code: Rejection['code'], message:
   return { t: 'refused', code, epoch: hard?.promisedEpoch ?? 0, message };
 }
 
-function refuseOther(promised: DurableState, { nodeId, incarnation }: RunningIdentity, meant: string | null): Rejection {
-  return refuse(promised, 'wrong_incarnation', `${nodeId} is incarnation ${incarnation}, not ${meant}`);
+function refuseIncarnation(durable: DurableState, { nodeId, incarnation }: RunningIdentity, addressed: string | null): Rejection {
+  return refuse(durable, 'wrong_incarnation', `${nodeId} is incarnation ${incarnation}, not ${addressed}`);
 }
 
-function onFence(message: FenceRequest, self: RunningIdentity, promised: DurableState): Decision {
-  const { hard, position } = promised;
+function decideOnVote(message: FenceRequest, self: RunningIdentity, durable: DurableState): Decision {
+  const { hard, position } = durable;
   // The bootstrap needs the node's incarnation and a store that never held anything. A late
   // request could otherwise turn a node that lost its data into a member that counts.
   const isBootstrap = hard === null && position.changes === 0 && message.isBirth && message.incarnation !== null;
-  // The promise of a blank node counts for nothing, so it makes none, unless an operator forces a leader with the data that is left.
-  // If it has restarted since it was asked, it says so below, and is asked again.
+  // The vote of a blank node does not count, so it casts none, unless an operator forces a leader with the remaining data. If it has
+  // restarted since the pre-vote, it refuses below, and is asked again.
   const isRefilled = message.refills === true && message.start !== null;
   if (hard === null && !isBootstrap && !isRefilled) return 'report position';
-  if (message.start !== null && message.start !== self.start) return refuseOther(promised, self, `start ${message.start}`);
-  if (hard !== null && hard.lineage !== message.lineage) return refuseLineage(promised, self, hard.lineage);
+  if (message.start !== null && message.start !== self.start) return refuseIncarnation(durable, self, `start ${message.start}`);
+  if (hard !== null && hard.lineage !== message.lineage) return refuseLineage(durable, self, hard.lineage);
   if (hard !== null && hard.promisedEpoch === message.epoch && hard.promisedTo === message.from) return 'report position';
-  if (hard !== null && hard.promisedEpoch >= message.epoch) return refuseStale(promised, self, message);
+  if (hard !== null && hard.promisedEpoch >= message.epoch) return refuseStale(durable, self, message);
   const state: HardState = {
     lineage: message.lineage,
     nodeId: self.nodeId,
@@ -120,49 +120,49 @@ function onFence(message: FenceRequest, self: RunningIdentity, promised: Durable
 }
 
 /** Only the candidate that this node promised the epoch to may read its rows. No leader can change them then between two pages. */
-function onRows(message: RowsRequest, self: RunningIdentity, promised: DurableState): Decision {
-  const { hard } = promised;
-  const isFenced = hard !== null && hard.promisedEpoch === message.epoch && hard.promisedTo === message.from;
-  return isFenced ? 'take' : refuseStale(promised, self, message);
+function decideOnRows(message: RowsRequest, self: RunningIdentity, durable: DurableState): Decision {
+  const { hard } = durable;
+  const hasVotedForSender = hard !== null && hard.promisedEpoch === message.epoch && hard.promisedTo === message.from;
+  return hasVotedForSender ? 'take' : refuseStale(durable, self, message);
 }
 
-function onLeader(message: ReplicateRequest | InstallRequest, self: RunningIdentity, promised: DurableState): Decision {
-  const { hard, position } = promised;
+function decideOnLeaderRequest(message: ReplicateRequest | InstallRequest, self: RunningIdentity, durable: DurableState): Decision {
+  const { hard, position } = durable;
   if (hard === null) return 'blank';
-  if (hard.lineage !== message.lineage) return refuseLineage(promised, self, hard.lineage);
-  if (message.epoch < hard.promisedEpoch) return refuseStale(promised, self, message);
-  const isOther = message.from !== hard.promisedTo;
+  if (hard.lineage !== message.lineage) return refuseLineage(durable, self, hard.lineage);
+  if (message.epoch < hard.promisedEpoch) return refuseStale(durable, self, message);
+  const isOtherLeader = message.from !== hard.promisedTo;
   // A node that has reached an epoch knows its only leader.
-  if (isOther && message.epoch === position.watermark.epoch) return refuseStale(promised, self, message);
+  if (isOtherLeader && message.epoch === position.watermark.epoch) return refuseStale(durable, self, message);
   // After a restart, a leader has to learn first whether the data are still those that it knows: this node may be an older copy.
   if (message.start !== self.start) {
     const isEmpty = message.t === 'replicate' && message.records.length === 0 && message.page === null;
-    return isEmpty ? 'report start' : refuseOther(promised, self, `start ${message.start}`);
+    return isEmpty ? 'report start' : refuseIncarnation(durable, self, `start ${message.start}`);
   }
-  if (message.epoch === hard.promisedEpoch && !isOther) return 'take';
+  if (message.epoch === hard.promisedEpoch && !isOtherLeader) return 'take';
   // This node was away when the leader was promoted, or had promised the epoch to a candidate
   // that lost. A leader has the promises of a majority, so no other node can lead the epoch.
   return { t: 'promise', state: { ...hard, members: message.members, promisedEpoch: message.epoch, promisedTo: message.from } };
 }
 
-function isForOther({ incarnation }: SerialRequest, self: RunningIdentity): boolean {
+function isForOtherIncarnation({ incarnation }: SerialRequest, self: RunningIdentity): boolean {
   return incarnation !== null && incarnation !== self.incarnation;
 }
 
-function refuseLineage(promised: DurableState, { nodeId }: RunningIdentity, lineage: string): Rejection {
-  return refuse(promised, 'wrong_lineage', `${nodeId} belongs to lineage ${lineage}`);
+function refuseLineage(durable: DurableState, { nodeId }: RunningIdentity, lineage: string): Rejection {
+  return refuse(durable, 'wrong_lineage', `${nodeId} belongs to lineage ${lineage}`);
 }
 
-function refuseStale(promised: DurableState, { nodeId }: RunningIdentity, { from, epoch }: SerialRequest): Rejection {
-  const { hard } = promised;
+function refuseStale(durable: DurableState, { nodeId }: RunningIdentity, { from, epoch }: SerialRequest): Rejection {
+  const { hard } = durable;
   const text = `${nodeId} promised epoch ${hard?.promisedEpoch} to ${hard?.promisedTo}, and ${from} asks for epoch ${epoch}`;
-  return refuse(promised, 'stale_epoch', text);
+  return refuse(durable, 'stale_epoch', text);
 }
 
 const RETRY_MS = 200;
 
-/** The leader that called a blank node. */
-interface PromisedCaller {
+/** The leader that has contacted a blank node. */
+interface ContactingLeader {
   readonly node: NodeId;
   readonly epoch: number;
 }
@@ -170,12 +170,12 @@ interface PromisedCaller {
 /**
  * How a blank node learns what it may have promised before it lost its data: it asks the others.
  *
- * Every promise that matters was made by a majority. Among a majority of the other nodes is at least one of them, so the highest
+ * Every promise that matters was made by a majority. Any majority of the other nodes overlaps with it, so the highest
  * promise found there is high enough. Blank nodes are not counted.
  *
  * If too few nodes are left that are not blank, the responses of all other nodes are enough, as long as the node that
- * calls leads the newest epoch among them. A candidate promises its epoch to itself, so a newer leader would have
- * said so, or has lost its data and leads no more. See docs/protocol.md, "Followers that were down".
+ * contacted this one leads the newest epoch among them. A candidate promises its epoch to itself, so a newer leader would have
+ * reported it, or has lost its data and leads no more. See docs/protocol.md, "Followers that were down".
  */
 export class Recovery {
   readonly #self: Identity;
@@ -187,7 +187,7 @@ export class Recovery {
   /** The nodes whose newest response was that they are blank. */
   readonly #blank = new Set<NodeId>();
   readonly #inFlight = new Map<number, NodeId>();
-  #caller: PromisedCaller;
+  #leader: ContactingLeader;
   #retryAt: Ms = Number.NEGATIVE_INFINITY;
 
   constructor(self: Identity, { lineage, members, from, epoch }: LeaderHeader, host: Host) {
@@ -195,7 +195,7 @@ export class Recovery {
     this.#lineage = lineage;
     this.#members = members;
     this.#host = host;
-    this.#caller = { node: from, epoch };
+    this.#leader = { node: from, epoch };
   }
 
   get lineage(): string {
@@ -217,15 +217,15 @@ export class Recovery {
     return this.missing.filter((id) => !this.#blank.has(id));
   }
 
-  /** Says which nodes have to respond, for people; null if all have. */
+  /** Returns which nodes have to respond, for people; null if all have. */
   get waitingFor(): string | null {
     const { silent } = this;
     return silent.length === 0 ? null : `this node lost its data, and asks ${silent.join(', ')} what it had promised`;
   }
 
-  /** A leader has called. */
+  /** Records the leader of the newest epoch that has contacted this node. */
   onLeaderContact({ from, epoch }: LeaderHeader): void {
-    if (epoch >= this.#caller.epoch) this.#caller = { node: from, epoch };
+    if (epoch >= this.#leader.epoch) this.#leader = { node: from, epoch };
   }
 
   turn(now: Ms): void {
@@ -250,7 +250,7 @@ export class Recovery {
     // A node with an older copy of its data has lost its newest promises, too. It is asked again, because it will be filled.
     const counted = positions.filter((each) => !isOlderCopy(each, positions));
     for (const each of positions) if (!counted.includes(each)) this.#positions.delete(each.node);
-    if (counted.length < majorityOf(this.#others.length) && !this.#isCallerNewest(counted)) return null;
+    if (counted.length < majorityOf(this.#others.length) && !this.#isLeaderNewest(counted)) return null;
     const highest = counted.reduce((a, b) => (b.promisedEpoch > a.promisedEpoch ? b : a));
     return {
       lineage: this.#lineage,
@@ -279,8 +279,8 @@ export class Recovery {
   }
 
   /** Returns true if every other node has responded, and none that has data knows a newer epoch than that of the calling leader. */
-  #isCallerNewest(counted: readonly NodePosition[]): boolean {
-    const { node, epoch } = this.#caller;
+  #isLeaderNewest(counted: readonly NodePosition[]): boolean {
+    const { node, epoch } = this.#leader;
     const leads = counted.some((each) => each.node === node && each.promisedTo === node && each.promisedEpoch === epoch);
     return leads && this.silent.length === 0 && counted.every(({ promisedEpoch }) => promisedEpoch <= epoch);
   }
@@ -288,7 +288,7 @@ export class Recovery {
 
 /**
  * Returns true if the node is known to have stored more than it holds, so that it is outdated; see `Position.changes`.
- * What is known of the running process is ignored, because that number is only late.
+ * A number from the same process is ignored, because `held` may simply have been read earlier.
  */
 export function hasLostWrites(held: Progress, known: Progress | undefined): known is Progress {
   return known !== undefined && known.incarnation === held.incarnation && known.start !== held.start && known.changes > held.changes;

@@ -29,7 +29,7 @@ export function isValidQuorum(quorum: unknown, followers: number): quorum is num
   return typeof quorum === 'number' && Number.isInteger(quorum) && quorum >= 0 && quorum <= followers;
 }
 
-/** Returns why a request with this quorum is refused, or null if it is one. */
+/** Returns why a request with this quorum is refused, or null if the quorum is valid. */
 export function refuseQuorum(got: number, followers: number): WriteFailure | null {
   if (isValidQuorum(got, followers)) return null;
   const message = `expected a quorum from 0 to ${followers}, the number of followers, got ${got}`;
@@ -60,7 +60,7 @@ export class AckSet {
 }
 
 /** Returns the smallest latency that a write with this quorum can have: the k-th smallest of its delays, or 0 for quorum 0. */
-export function floorOf(delays: ArrayLike<number>, quorum: number): number {
+export function minLatencyMs(delays: ArrayLike<number>, quorum: number): number {
   if (quorum === 0) return 0;
   assert(quorum <= delays.length, `a quorum of ${quorum} asks for more than ${delays.length} followers`);
   // It is computed for each write, and for so few numbers counting is faster than sorting.
@@ -128,7 +128,7 @@ export class ClusterQuorum {
     return this.#change === null ? this.setting : null;
   }
 
-  /** Returns the quorum that protects a write. The next leader may not know of a lower one that was forced. */
+  /** Returns the quorum that a write needs to survive a failover. The next leader may not know of a lower one that was forced. */
   get promised(): number {
     return Math.max(this.#inForce, this.#confirmed);
   }
@@ -138,7 +138,7 @@ export class ClusterQuorum {
     return Math.min(this.#inForce, this.setting.quorum, this.#earlier.smallest);
   }
 
-  /** Returns when a change has to be answered, or Infinity. */
+  /** Returns when the running change times out, or Infinity. */
   get deadlineAt(): Ms {
     return this.#change?.deadlineAt ?? Number.POSITIVE_INFINITY;
   }
@@ -201,6 +201,7 @@ export class ClusterQuorum {
   }
 
   #broadcast(quorum: number): void {
+    // `setAt` only orders the settings; it is not the version of a write. The next requests carry the setting to the followers.
     this.setting = { quorum, setAt: { epoch: this.#head().epoch, seq: this.#host.nextId() } };
   }
 
@@ -215,12 +216,12 @@ export class ClusterQuorum {
   #expire({ isBroadcast, quorum }: QuorumChange, missing: number): void {
     const majority = this.#confirmations.majority;
     const recorded = majority - missing;
-    const found =
+    const progress =
       missing > 0
         ? `a change needs a majority, ${majority} nodes, and had ${recorded} in time`
         : "the leader's own disk has not stored the change";
     const next = isBroadcast ? `; the next leader may still use ${quorum}` : '';
-    this.#fail(`the quorum is still ${this.#inForce}: ${found}${next}; start the other nodes, or use force`, {
+    this.#fail(`the quorum is still ${this.#inForce}: ${progress}${next}; start the other nodes, or use force`, {
       recorded,
       majority,
       write_quorum: this.#inForce,

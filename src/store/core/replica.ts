@@ -76,7 +76,7 @@ export class Replica {
   #isUnnamed: boolean;
   readonly #operations: Operations;
   readonly #host: Host;
-  /** Says why this node stopped leading; it is null if this node was a follower before. */
+  /** Why this node stopped leading; null if it was a follower before. */
   #whyDeposed: string | null = null;
 
   constructor(config: ReplicaConfig, stored: StoredState, rows: StoredRows) {
@@ -100,8 +100,8 @@ export class Replica {
     });
     this.#failover = failoverMs > 0 ? this.#newFailover(failoverMs) : null;
     this.#updateNetworkPeers();
-    const mayLead = stored.hard === null ? config.isInitialLeader : stored.hard.promisedTo === config.nodeId;
-    if (mayLead) this.#candidate.resumeAfterRestart();
+    const campaignsAtStart = stored.hard === null ? config.isInitialLeader : stored.hard.promisedTo === config.nodeId;
+    if (campaignsAtStart) this.#candidate.resumeAfterRestart();
   }
 
   #newFailover(timeoutMs: Ms): Failover {
@@ -123,9 +123,9 @@ export class Replica {
       this.#dispatch(input);
     } catch (error) {
       if (!(error instanceof StoreReadError)) throw error;
-      // What was begun in this step is dropped with everything else that needs the store.
+      // `#storeFailed` also cancels whatever this step has begun.
       this.#storeFailed(error.message);
-      // A write reads before it is accepted. It is refused now, like all that come after it.
+      // A conditional write reads the store before it is admitted, so it has no response yet. Dispatching it again rejects it.
       if (input.t === 'put') this.#dispatch(input);
     }
     return this.#operations.takeEffects();
@@ -153,6 +153,7 @@ export class Replica {
     return this.#isUnnamed;
   }
 
+  /** A candidate counts as `leader` here; `phase` tells them apart. */
   get role(): 'leader' | 'follower' {
     return this.leader !== null || this.#candidate.current !== null ? 'leader' : 'follower';
   }
@@ -164,7 +165,7 @@ export class Replica {
     return this.#whyDeposed !== null && this.leaderId === this.nodeId ? 'deposed' : 'following';
   }
 
-  /** Says why this node does not serve, and which nodes are missing; null if it does. */
+  /** Returns why this node does not serve, and which nodes are missing; null if it does. */
   get waitingFor(): string | null {
     if (this.storageFailure !== null) return `the local store failed: ${this.storageFailure}`;
     if (this.leader !== null && !this.leader.isOpen) return this.leader.waitingFor;
@@ -172,7 +173,7 @@ export class Replica {
     return this.follower.recovery?.waitingFor ?? this.#candidate.current?.waitingFor ?? this.#whyNeverContacted;
   }
 
-  /** Says why this node has no leader yet; null if it has one, or looks for one. */
+  /** Returns why this node has no leader yet; null if it has one, is recovering, or bootstraps the cluster. */
   get #whyNeverContacted(): string | null {
     if (this.follower.hard !== null || this.follower.recovery !== null || this.#config.isInitialLeader) return null;
     return 'no leader has called this node yet. A node that was added after the first start of a cluster is never called';
@@ -206,7 +207,7 @@ export class Replica {
 
   /** Returns true if a row of the store with this version is certainly committed. */
   isCommitted(version: Version): boolean {
-    // The leader's store has whatever replaced a write, so there it is enough.
+    // On the leader, `committedThrough` is enough, because its store also has every write that has replaced an uncommitted one.
     return !isNewer(version, this.leader?.committedThrough ?? this.follower.leaderInfo.committedRows(this.watermark));
   }
 
@@ -242,7 +243,7 @@ export class Replica {
     };
   }
 
-  /** Returns the times of the leader's writes after `since`, one of `stride`. There are none if this node does not lead. */
+  /** Returns the times of the leader's writes after `since`, of every `stride`-th. There are none if this node does not lead. */
   trace(since: Version, limit: number, stride = 1): readonly TraceRow[] {
     return this.leader?.trace.rows(since, limit, stride) ?? [];
   }
@@ -285,7 +286,7 @@ export class Replica {
         return this.#storeFailed(input.reason);
       case 'hardSaved':
         this.#operations.onStored(input.token, new Map());
-        // It has promised to follow the node that will fill it.
+        // A blank node that has saved a promise follows the node that will fill it, so its own election ends.
         if (this.follower.hard?.blank) this.#candidate.abandon();
         return this.#updateNetworkPeers();
       case 'request':
@@ -349,12 +350,14 @@ export class Replica {
 
   #promote(options: PromotionOptions, respond: (result: PromoteResult) => void): void {
     // A dry run gets the reason why a leader does not serve yet. An operator's request waits until it does.
-    const isWaiting = this.leader !== null && !this.leader.isOpen && options.isDryRun;
-    const unfit = isWaiting || !this.#mayLead ? (this.waitingFor ?? `${this.nodeId} is shutting down, or has no name`) : null;
-    // Blank followers may wait for nodes that never come back. A new epoch tells them what to promise.
-    const isRefill = options.isForced && !options.isDryRun && unfit === null && this.leader?.isOpen && this.leader.lacksMajorityWithData;
+    const isDryRunBeforeOpen = this.leader !== null && !this.leader.isOpen && options.isDryRun;
+    const whyIneligible =
+      isDryRunBeforeOpen || !this.#mayLead ? (this.waitingFor ?? `${this.nodeId} is shutting down, or has no name`) : null;
+    // Blank followers may wait forever for nodes that are gone (see `Recovery`). A forced election of a new epoch ends that wait.
+    const isRefill =
+      options.isForced && !options.isDryRun && whyIneligible === null && this.leader?.isOpen && this.leader.lacksMajorityWithData;
     if (isRefill) this.#stepDown(`an operator made ${this.nodeId} open a new epoch while the request waited`);
-    this.#candidate.promote(options, respond, this.leader, unfit);
+    this.#candidate.promote(options, respond, this.leader, whyIneligible);
   }
 
   #setName(nodeId: NodeId): void {
@@ -425,7 +428,7 @@ export class Replica {
   }
 
   #onRequest(id: number, message: PeerRequest): void {
-    // It could promise nothing, so it must not count for a candidate either.
+    // A node with a failed store cannot save a vote, so it must not count in a pre-vote either.
     if (this.storageFailure !== null) {
       const refusal = { t: 'refused', code: 'storage_failed', epoch: this.epoch, message: this.#storageFailedText() } as const;
       this.#emit({ t: 'respond', id, message: refusal });
@@ -446,6 +449,7 @@ export class Replica {
     if (message.isHandover && this.leader === null && this.#mayLead) this.#candidate.onHandoverRequest(message.from);
   }
 
+  /** Starts to accept writes once a majority has reached the epoch. */
   #openIfInstalled(): void {
     const leader = this.leader;
     if (leader === null || leader.isOpen) return;

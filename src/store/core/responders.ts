@@ -1,5 +1,5 @@
 /**
- * The nodes that responded a candidate: what they make certain, and why that may not be enough.
+ * Decides whether the nodes that responded to a candidate are enough for an election that loses no write, and explains why not.
  *
  * A write with quorum k is on at least k + 1 of the N + 1 nodes. With R responders, N + 1 - R nodes are missing, so the write is
  * among the responders' rows if R >= N - k + 1. The leader of the newest epoch has all writes by itself. BookKeeper fences by the
@@ -36,12 +36,9 @@ export interface Assessment {
   readonly leader: NodeId | null;
   /** The newest setting that the sources know of; null if no leader ever reported one. */
   readonly quorum: QuorumSetting | null;
-  /** The smallest that the sources know of, see `Position.kMin`; null if no leader ever reported one. */
+  /** The smallest write quorum that the sources know of, see `Position.kMin`; null if no leader ever reported one. */
   readonly kMin: number | null;
-  /**
-   * All writes with this quorum or a larger one are certainly there: N - R
-   * + 1, or 0 if the leader of the newest epoch is among the responders.
-   */
+  /** The smallest quorum whose writes are all on the responders: N - R + 1, or 0 if the leader of the newest epoch is among them. */
   readonly losslessForQuorum: number;
   /** The same, counting only responders that cannot have lost the end of their log undetected; see `OpenedEpoch`. */
   readonly certainForQuorum: number;
@@ -117,18 +114,18 @@ export interface CandidateInfo {
 /**
  * Returns why the epoch cannot be opened, or null if it can. It must not be used at the first start of a cluster.
  * @param own the candidate's own position
- * @param what says in the message what the responders did, for example `answer`
+ * @param verb the message's words for what the responders did, for example `answer`
  */
-export function obstacleTo(candidate: CandidateInfo, own: NodePosition, assessment: Assessment, what: string): Obstacle | null {
+export function findElectionObstacle(candidate: CandidateInfo, own: NodePosition, assessment: Assessment, verb: string): Obstacle | null {
   const { nodeId, purpose } = candidate;
   const { isForced, gathers } = purpose;
   const { outdated, isMajority, needsRefill, reached, isLossless } = assessment;
   if (outdated.includes(nodeId) && !isForced) return obstacleOfOutdated(candidate, assessment);
   if (needsRefill && !isForced) return notLossless(describeRefill(assessment));
-  if (!isMajority && !needsRefill) return notOpen(describeMinority(candidate, assessment, what));
+  if (!isMajority && !needsRefill) return notOpen(describeMinority(candidate, assessment, verb));
   if (gathers && reached > own.watermark.epoch) return notLossless(describeBehind(candidate, own, assessment));
   if (isForced || (gathers && isLossless)) return null;
-  const why = gathers ? describeLoss(candidate, assessment, what) : 'the data of one node alone may lack acknowledged writes';
+  const why = gathers ? describeLoss(candidate, assessment, verb) : 'the data of one node alone may lack acknowledged writes';
   const unreachable = unreachableNodes(assessment).join(', ');
   return notLossless(
     `${why}${outdatedSuffix(assessment)}; ${unreachable === '' ? '' : `start ${unreachable}, or `}use --force and lose the missing writes`,
@@ -154,10 +151,10 @@ function unreachableNodes({ missing, blank, outdated }: Assessment): NodeId[] {
 }
 
 /** Says that too few nodes responded. */
-function describeMinority({ members }: CandidateInfo, assessment: Assessment, what: string): string {
+function describeMinority({ members }: CandidateInfo, assessment: Assessment, verb: string): string {
   const { responders, missing } = assessment;
   const needed = majorityOf(members.length);
-  const found = `${responders.length} of the ${needed} nodes of a majority ${what}`;
+  const found = `${responders.length} of the ${needed} nodes of a majority ${verb}`;
   return `${found}; missing: ${missing.join(', ')}${outdatedSuffix(assessment)}; start ${needed - responders.length} more`;
 }
 
@@ -170,8 +167,8 @@ function describeBehind({ nodeId, purpose }: CandidateInfo, own: NodePosition, {
 }
 
 /** Says which writes may be missing. */
-function describeLoss({ members }: CandidateInfo, { responders, kMin, losslessForQuorum }: Assessment, what: string): string {
-  const found = `${responders.length} of ${members.length} nodes ${what}, and writes were acknowledged with a quorum of ${kMin}`;
+function describeLoss({ members }: CandidateInfo, { responders, kMin, losslessForQuorum }: Assessment, verb: string): string {
+  const found = `${responders.length} of ${members.length} nodes ${verb}, and writes were acknowledged with a quorum of ${kMin}`;
   return `${found}: only those with ${losslessForQuorum} or more are certainly there`;
 }
 
@@ -200,8 +197,7 @@ function describeOutdated(nodes: readonly NodeId[]): string {
 }
 
 /**
- * Returns why this node may not take over without an operator, as far as its leader is concerned, or null: a majority of all nodes must
- * miss it.
+ * Returns why an automatic failover must not begin, or null if it may: a majority of all nodes must have lost contact with the leader.
  * @param others the positions of the other nodes that responded
  */
 export function obstacleOfLeader({ nodeId, members }: CandidateInfo, others: readonly NodePosition[]): Obstacle | null {
@@ -209,18 +205,19 @@ export function obstacleOfLeader({ nodeId, members }: CandidateInfo, others: rea
   const [candidate] = namesOf('candidate');
   if (candidate !== undefined) return notOpen(`${candidate} is taking over already`);
   const missing = [nodeId, ...namesOf('missed')];
-  const hearing = namesOf('heard');
-  const unaware = namesOf(undefined);
+  const inContact = namesOf('heard');
+  const withoutFailover = namesOf(undefined);
   const needed = majorityOf(members.length);
   if (missing.length >= needed) return null;
-  const who = hearing.length === 0 ? '' : `; still in touch with one: ${hearing.join(', ')}`;
-  const off = unaware.length === 0 ? '' : `; started without failover: ${unaware.join(', ')}`;
+  const who = inContact.length === 0 ? '' : `; still in touch with one: ${inContact.join(', ')}`;
+  const off = withoutFailover.length === 0 ? '' : `; started without failover: ${withoutFailover.join(', ')}`;
   return notOpen(`${needed} of ${members.length} nodes must miss their leader, and only ${missing.join(', ')} did${who}${off}`);
 }
 
 /**
- * Of nodes that take over by themselves at the same time, the one whose name comes first goes on, and the others wait for their next turn.
- * @param epoch that the node has asked the others for; 0 if it has not yet
+ * The tie-break between concurrent automatic failovers: the candidate whose name sorts first continues, and the others wait for their
+ * next election timeout.
+ * @param epoch the epoch for which this node has requested votes; 0 if it has not yet
  */
 export function obstacleOfRival({ nodeId }: CandidateInfo, others: readonly NodePosition[], epoch: number): Obstacle | null {
   const rival = others.find((each) => each.promisedEpoch >= epoch && each.promisedTo !== null && each.promisedTo < nodeId)?.promisedTo;
@@ -244,7 +241,7 @@ export function dataAtBootstrap(lineage: string, positions: readonly NodePositio
   return notOpen(`${found}: an empty leader must not lead them; make one of them lead with ${suggest(`promote ${who[0]}`)}`);
 }
 
-/** Returns a node that belongs to another cluster, if one answered. */
+/** Returns a node that belongs to another cluster, if one responded. */
 export function findForeignNode(lineage: string, positions: readonly NodePosition[]): NodePosition | undefined {
   return positions.find((position) => position.lineage !== null && position.lineage !== lineage);
 }

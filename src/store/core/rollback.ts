@@ -1,9 +1,9 @@
 /**
- * What happens to the writes that a node has and the leader's lineage does not.
+ * Rolls back the writes that a node has and the leader's lineage (the data that the chain of leaders up to it has kept) does not.
  *
- * A node that was away while the leader changed may hold such writes. It names its suspects page by page: all rows above the last
+ * A node that was away while the leader changed may hold such writes. It lists its "suspects" page by page: all rows above the last
  * version that both lineages certainly share. The leader responds with the rows that its lineage has for their keys. Where they
- * differ, the node keeps its own row in the rollback file and takes over the leader's. MongoDB calls this "rollback via refetch".
+ * differ, the node keeps its own row in the rollback file and stores the leader's. MongoDB calls this "rollback via refetch".
  * See docs/protocol.md, "Followers that were down".
  */
 import type { InstallRequest, InstallResponse, Rows, StoredRows, Suspect } from './message.ts';
@@ -11,12 +11,12 @@ import { type KvRecord, type OpenedEpoch, type OpenedEpochs, type Position, type
 import { compareVersions, isNewer, maxVersion, minVersion, type Version, ZERO } from './version.ts';
 
 /** A version that is newer than every other one. */
-export const LAST: Version = { epoch: Number.MAX_SAFE_INTEGER, seq: 0 };
+export const MAX_VERSION: Version = { epoch: Number.MAX_SAFE_INTEGER, seq: 0 };
 
 /** Largest number of suspects in one response. */
-const SUSPECT_ROWS = 256;
+const MAX_SUSPECTS_PER_PAGE = 256;
 /** Approximate number of bytes that are read for one response. */
-const SUSPECT_BYTES = 1_048_576;
+const MAX_SUSPECT_PAGE_BYTES = 1_048_576;
 
 /** What must be durable before the next suspects are named. */
 interface RollbackCommit {
@@ -24,7 +24,7 @@ interface RollbackCommit {
   readonly position: Position;
 }
 
-/** What the response to an install request names. */
+/** The suspects in one response to an install request. */
 export type SuspectPage = Pick<InstallResponse, 'suspects' | 'checkedTo'>;
 
 /**
@@ -42,9 +42,12 @@ export class Rollback {
     this.#store = store;
   }
 
-  /** Returns what must be durable before the next suspects are named, or null if nothing. */
+  /**
+   * Applies the leader's rows to the last suspects. Returns the commit that must be durable before the next ones are listed, or null if
+   * nothing changes.
+   */
   begin(message: InstallRequest, position: Position): RollbackCommit | null {
-    const { completeTo, suspectsAbove } = commonHistoryOf(position, message.history);
+    const { completeTo, suspectsAbove } = findCommonHistory(position, message.history);
     this.#suspectsAbove = suspectsAbove;
     const replacements = this.#replacements(message);
     this.#suspects.clear();
@@ -58,7 +61,7 @@ export class Rollback {
   /** Returns the next suspects. There are none only if no row is left that could be one. */
   nextSuspects({ after, epoch }: InstallRequest): SuspectPage {
     for (let since = maxVersion(this.#suspectsAbove, after); ; ) {
-      const page = this.#store.scan({ since, until: LAST, limit: SUSPECT_ROWS, maxBytes: SUSPECT_BYTES });
+      const page = this.#store.scan({ since, until: MAX_VERSION, limit: MAX_SUSPECTS_PER_PAGE, maxBytes: MAX_SUSPECT_PAGE_BYTES });
       // Rows of the new leader's own epoch are in its lineage.
       const rows = page.rows.filter(({ version }) => version.epoch < epoch);
       if (rows.length > 0 || !isNewer(page.head, page.coversTo)) {
@@ -69,7 +72,7 @@ export class Rollback {
     }
   }
 
-  /** Rows were changed by other requests, so that the ones named last may not be stored here any more. */
+  /** Discards the last suspects, because other requests may have changed their rows. */
   forget(): void {
     this.#suspects.clear();
   }
@@ -88,14 +91,15 @@ export class Rollback {
 
 /**
  * Returns true if the lineage may have lost an acknowledged write with this row.
- * @param instead the row that the lineage has for the key
+ * @param replacement the row that the lineage has for the key
  */
-function mayLoseAcknowledged({ version, quorum }: KvRecord, instead: KvRecord | null, history: OpenedEpochs): boolean {
-  const isOverwritten = instead !== null && isNewer(instead.version, version);
-  if (isOverwritten && instead.version.epoch === version.epoch) return false;
+function mayLoseAcknowledged({ version, quorum }: KvRecord, replacement: KvRecord | null, history: OpenedEpochs): boolean {
+  const isOverwritten = replacement !== null && isNewer(replacement.version, version);
+  if (isOverwritten && replacement.version.epoch === version.epoch) return false;
   if (fateOf(version, history.at(-1)?.epoch ?? 0, history) === 'kept') return !isOverwritten;
-  const leaving = history.find(({ completeTo }) => completeTo.epoch === version.epoch);
-  return quorum < (leaving?.certainForQuorum ?? Number.POSITIVE_INFINITY);
+  const nextEpochStart = history.find(({ completeTo }) => completeTo.epoch === version.epoch);
+  // The election gathered every acknowledged write with at least this quorum, so a missing one cannot have been acknowledged.
+  return quorum < (nextEpochStart?.certainForQuorum ?? Number.POSITIVE_INFINITY);
 }
 
 const NO_ROWS: Rows = new Map();
@@ -144,14 +148,14 @@ export class Install {
   }
 }
 
-/** Number of openings that nodes remember. A node that was away for longer has to compare all its rows. */
-const HISTORY_MAX = 64;
+/** Number of epoch starts that nodes remember. A node that was away for longer has to compare all its rows. */
+const MAX_HISTORY_EPOCHS = 64;
 
 /**
  * What a node and a leader's lineage have in common.
  *
  * A new leader gathers, for each key, the newest version that any responder holds. Up to the highest watermark of the responders, nothing
- * is missing; that version is kept with the opening of the epoch. Above it, writes may have been lost one by one, because followers have
+ * is missing; that version is kept with the start of the epoch. Above it, writes may have been lost one by one, because followers have
  * gaps. It is therefore not enough to cut off the newest writes, as Kafka does (KIP-101): the rows above it are compared one by one.
  */
 interface CommonHistory {
@@ -161,12 +165,12 @@ interface CommonHistory {
   readonly suspectsAbove: Version;
 }
 
-/** Adds an opening. If one that is dropped was forced, the oldest that remains is marked as forced. */
+/** Adds the start of an epoch. If one that is dropped was forced, the oldest that remains is marked as forced. */
 export function extendHistory(history: OpenedEpochs, newest: OpenedEpoch): OpenedEpochs {
   const all = [...history, newest];
-  const [first, ...rest] = all.slice(-HISTORY_MAX);
-  const isForced = all.slice(0, -HISTORY_MAX).some((forgotten) => forgotten.isForced);
-  return first !== undefined && isForced ? [{ ...first, isForced }, ...rest] : all.slice(-HISTORY_MAX);
+  const [first, ...rest] = all.slice(-MAX_HISTORY_EPOCHS);
+  const isForced = all.slice(0, -MAX_HISTORY_EPOCHS).some((forgotten) => forgotten.isForced);
+  return first !== undefined && isForced ? [{ ...first, isForced }, ...rest] : all.slice(-MAX_HISTORY_EPOCHS);
 }
 
 /**
@@ -177,18 +181,18 @@ export function extendHistory(history: OpenedEpochs, newest: OpenedEpoch): Opene
  */
 export function fateOf(version: Version, reached: number, history: OpenedEpochs): 'kept' | 'void' | 'doubtful' {
   if (version.epoch === reached) return 'kept';
-  const leaving = history.find(({ completeTo }) => completeTo.epoch === version.epoch);
-  if (leaving === undefined) {
-    // The lineage did not go through that epoch, unless the epoch is older than the history. Then the version is taken for kept.
+  const nextEpochStart = history.find(({ completeTo }) => completeTo.epoch === version.epoch);
+  if (nextEpochStart === undefined) {
+    // The lineage did not go through that epoch, unless the epoch is older than the history. Then the version is assumed to be kept.
     return version.epoch < (history[0]?.completeTo.epoch ?? 0) ? 'kept' : 'void';
   }
-  if (!isNewer(version, leaving.completeTo)) return 'kept';
-  return version.seq > leaving.seq ? 'void' : 'doubtful';
+  if (!isNewer(version, nextEpochStart.completeTo)) return 'kept';
+  return version.seq > nextEpochStart.seq ? 'void' : 'doubtful';
 }
 
 /** Finds the newest epoch that both a node and a leader's lineage went through. */
-function commonHistoryOf({ watermark, history }: Position, theirs: OpenedEpochs): CommonHistory {
-  for (const { completeTo } of theirs.toReversed()) {
+function findCommonHistory({ watermark, history }: Position, leaderHistory: OpenedEpochs): CommonHistory {
+  for (const { completeTo } of leaderHistory.toReversed()) {
     if (completeTo.epoch === watermark.epoch) return { completeTo: watermark, suspectsAbove: completeTo };
     const own = history.find((each) => each.completeTo.epoch === completeTo.epoch);
     if (own !== undefined) return { completeTo: own.completeTo, suspectsAbove: completeTo };
@@ -200,7 +204,7 @@ function commonHistoryOf({ watermark, history }: Position, theirs: OpenedEpochs)
  * Returns true if the lineage has all rows of a node, so that the node needs no install.
  * @param newest the node has no newer row
  */
-export function isWithinHistory(watermark: Version, newest: Version, theirs: OpenedEpochs): boolean {
-  const leaving = theirs.find(({ completeTo }) => completeTo.epoch === watermark.epoch);
-  return leaving !== undefined && !isNewer(newest, leaving.completeTo);
+export function isWithinHistory(watermark: Version, newest: Version, leaderHistory: OpenedEpochs): boolean {
+  const nextEpochStart = leaderHistory.find(({ completeTo }) => completeTo.epoch === watermark.epoch);
+  return nextEpochStart !== undefined && !isNewer(newest, nextEpochStart.completeTo);
 }

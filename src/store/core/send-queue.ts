@@ -1,5 +1,5 @@
 /**
- * The records that a link still has to send to its follower. In a stream, a record leaves when its delay is over, even if the
+ * The records that a link still has to send to its follower. In a stream, a record leaves when its simulated delay is over, even if the
  * leader's own disk does not have it yet.
  *
  * While the link streams, every record that the follower did not get by pages is in this queue or was sent. Otherwise the queue
@@ -28,7 +28,7 @@ export interface QueueLimits {
  */
 export class SendQueue {
   readonly #limits: QueueLimits;
-  readonly #dueAgain: (now: Ms) => Ms | null;
+  readonly #drawRetransmitAt: (now: Ms) => Ms | null;
   readonly #backlog = new Backlog();
   /** Records of the stream whose delays are not over. */
   readonly #waiting = new Heap<QueuedRecord>(
@@ -36,7 +36,7 @@ export class SendQueue {
   );
   /** Records of the stream that can be sent, in the order in which they became due. */
   readonly #ready = new Queue<QueuedRecord>();
-  /** The approximate size of both. */
+  /** The approximate size of `#waiting` and `#ready`. */
   #bytes = 0;
   #isStreaming = false;
   #newest: Version;
@@ -47,20 +47,20 @@ export class SendQueue {
   #streamedTo: Version = ZERO;
 
   /**
-   * @param dueAgain draws whether an attempt to send a record is lost, and returns when the next one is due, or null if this one
+   * @param drawRetransmitAt draws whether an attempt to send a record is lost, and returns when the next one is due, or null if this one
    * succeeds
    */
-  constructor(head: Version, limits: QueueLimits, dueAgain: (now: Ms) => Ms | null) {
+  constructor(head: Version, limits: QueueLimits, drawRetransmitAt: (now: Ms) => Ms | null) {
     this.#limits = limits;
     this.#newest = head;
-    this.#dueAgain = dueAgain;
+    this.#drawRetransmitAt = drawRetransmitAt;
   }
 
   get size(): number {
     return this.#backlog.size + this.#waiting.size + this.#ready.size;
   }
 
-  /** Returns the newest accepted record. */
+  /** Returns the version of the newest accepted record. */
   get newest(): Version {
     return this.#newest;
   }
@@ -80,7 +80,7 @@ export class SendQueue {
       return true;
     }
     this.#bytes += sizeOf(record);
-    if (dueAt <= now) this.#becomeDue(entry, now);
+    if (dueAt <= now) this.#attemptTransmit(entry, now);
     else this.#waiting.push(entry);
     return this.size <= this.#limits.queueRecords && this.#bytes <= this.#limits.queueBytes;
   }
@@ -93,7 +93,7 @@ export class SendQueue {
     if (!this.#isStreaming) return this.#backlog.release(now, durable);
     for (let next = this.#waiting.peek(); next !== undefined && next.dueAt <= now; next = this.#waiting.peek()) {
       this.#waiting.pop();
-      this.#becomeDue(next, now);
+      this.#attemptTransmit(next, now);
     }
   }
 
@@ -130,7 +130,7 @@ export class SendQueue {
   }
 
   /**
-   * Turns the backlog into a stream. Returns false if the follower lacks anything else. No record is sent before the next
+   * Turns the backlog into a stream. Returns false if the follower needs more pages first. No record is sent before the next
    * `release`.
    * @param cursor how far the follower has been caught up by pages
    */
@@ -158,8 +158,8 @@ export class SendQueue {
     this.#limitBacklog();
   }
 
-  #becomeDue(entry: QueuedRecord, now: Ms): void {
-    const dueAt = this.#dueAgain(now);
+  #attemptTransmit(entry: QueuedRecord, now: Ms): void {
+    const dueAt = this.#drawRetransmitAt(now);
     if (dueAt === null) this.#ready.push(entry);
     else this.#waiting.push({ record: entry.record, dueAt });
   }
@@ -174,8 +174,8 @@ interface QueuedRecord {
   readonly dueAt: Ms;
 }
 
-/** Stands for records that were dropped from the backlog. */
-interface Collapsed {
+/** A summary of consecutive records that were dropped from the backlog to save memory. */
+interface CollapsedRange {
   readonly firstSeq: number;
   readonly last: Version;
   readonly dueAt: Ms;
@@ -184,15 +184,15 @@ interface Collapsed {
 /**
  * Records that must not be sent yet, in the order of their versions.
  *
- * If they become too many, `collapse` replaces them by a note of how far they go and when the last of them is due. The link then
+ * If they become too many, `collapse` replaces them by their range of versions and the latest of their due times. The link then
  * reads them from the store. This may send some of them later than necessary, and never earlier.
  */
 export class Backlog {
   /**
-   * Older than all entries, the oldest first. A single note that grew with each overflow would never be due under a load that
+   * Older than all entries, the oldest first. A single summary that grew with each overflow would never be due under a load that
    * overflows often.
    */
-  readonly #collapsed = new Queue<Collapsed>();
+  readonly #collapsed = new Queue<CollapsedRange>();
   readonly #entries = new Queue<QueuedRecord>();
   #bytes = 0;
 
@@ -221,7 +221,7 @@ export class Backlog {
     return first === undefined ? null : { epoch, seq: first - 1 };
   }
 
-  /** Returns when the first of them is due, or Infinity. */
+  /** Returns when the oldest record is due, or Infinity. */
   firstDueAt(): Ms {
     return this.#collapsed.peek()?.dueAt ?? this.#entries.peek()?.dueAt ?? Number.POSITIVE_INFINITY;
   }
@@ -248,7 +248,8 @@ export class Backlog {
 
   collapse(): void {
     const all = this.takeAll();
-    const [first, last] = [all[0], all.at(-1)];
+    const first = all[0];
+    const last = all.at(-1);
     if (first === undefined || last === undefined) return;
     const dueAt = all.reduce((latest, entry) => Math.max(latest, entry.dueAt), Number.NEGATIVE_INFINITY);
     this.#collapsed.push({ firstSeq: first.record.version.seq, last: last.record.version, dueAt });

@@ -1,6 +1,6 @@
 /**
- * The HTTP server of a node. It handles the two most frequent routes itself
- * (fast-path.ts), those of a lab by dialect.ts, and all others by a Koa application.
+ * The HTTP server of a node. A request goes to the first of three handlers that has its route: the API of a lab assignment (a "dialect",
+ * dialect.ts), the fast path for the two most frequent routes (fast-path.ts), or a Koa application.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
@@ -33,51 +33,55 @@ const MAX_CONTROL_BODY = '64kb';
  * How many bytes of request bodies may be in memory at once, counted separately for clients
  * and for other nodes. The limit is higher if the settings allow a single body that is larger.
  */
-const MIN_BODIES_BYTES = 64 * 1024 * 1024;
+const MIN_BODY_BUDGET_BYTES = 64 * 1024 * 1024;
 const MAX_HEADER_BYTES = 16 * 1024;
-const IDLE_MS = 65_000;
-const CHECK_MS = 500;
+const KEEP_ALIVE_TIMEOUT_MS = 65_000;
+/** How often Node checks the connections for expired timeouts. */
+const TIMEOUT_CHECK_INTERVAL_MS = 500;
 
 export function createApp(parts: NodeParts): Server {
   const { config, runtime, log } = parts;
   const { window, batchBytes } = config.limits;
-  const bodiesBytes = Math.max(MIN_BODIES_BYTES, 4 * maxBodyBytes(config), 4 * window * batchBytes);
+  const bodyBudgetBytes = Math.max(MIN_BODY_BUDGET_BYTES, 4 * maxBodyBytes(config), 4 * window * batchBytes);
   const prover = config.token === null ? null : new Prover(config.token);
   const node: NodeContext = {
     ...parts,
     authorize: authorizer(config.token, prover, config.managedCluster),
     checkReceiver: receiverCheck(runtime, log),
-    bodies: new Bodies(bodiesBytes),
-    peerBodies: new Bodies(bodiesBytes),
+    bodies: new Bodies(bodyBudgetBytes),
+    peerBodies: new Bodies(bodyBudgetBytes),
     streams: new Streams(config.requestTimeoutMs),
   };
   const dialect = config.dialect === null ? null : new DialectRoutes(config.dialect, node);
   const formatError = dialect?.formatError ?? nativeErrorFormat;
-  const broken = new BrokenRequests(formatError);
+  const brokenRequests = new BrokenRequests(formatError);
   const checkHost = hostChecker(config, () => runtime.replica.members);
-  const callback = koaApp(node, prover, dialect).callback();
-  const hot = fastPathRoutes(node);
+  const serveWithKoa = koaApp(node, prover, dialect).callback();
+  const serveFastPath = fastPathRoutes(node);
   const serveNow = (request: IncomingMessage, response: ServerResponse) => {
-    response.on('timeout', endUnread);
+    response.on('timeout', closeIfResponseUnread);
     const { url = '' } = request;
     const target = originForm(url);
-    const wrongHost = checkHost(request.headers.host) ?? (target === url ? null : checkHost(authorityOf(url)));
+    // An absolute URL names a host, too, which must pass the same check as the Host header.
+    const isAbsoluteUrl = target !== url;
+    const hostError = checkHost(request.headers.host) ?? (isAbsoluteUrl ? checkHost(authorityOf(url)) : null);
     request.url = target;
-    if (wrongHost !== null) sendError(response, wrongHost, isNative(request) ? nativeErrorFormat : formatError);
-    // Koa would cut off the part after `#`, so the key would not be the same everywhere.
-    else if (target.includes('#'))
-      sendError(response, new KvctlError('bad_request', 'expected a path without # (# itself is %23)'), formatError);
-    else if (!dialect?.serve(request, response) && !hot(request, response)) void callback(request, response);
+    if (hostError !== null) return sendError(response, hostError, isNative(request) ? nativeErrorFormat : formatError);
+    // Koa would cut off the part after `#`, so the three handlers would see different keys.
+    if (target.includes('#'))
+      return sendError(response, new KvctlError('bad_request', 'expected a path without # (# itself is %23)'), formatError);
+    const isHandled = dialect?.serve(request, response) || serveFastPath(request, response);
+    if (!isHandled) void serveWithKoa(request, response);
   };
-  const serve = inOrder(broken, serveNow, arePuts);
+  const serve = inOrder(brokenRequests, serveNow, arePuts);
   const server = createServer(
     {
       requestTimeout: config.requestTimeoutMs,
       headersTimeout: config.requestTimeoutMs,
-      keepAliveTimeout: IDLE_MS,
-      connectionsCheckingInterval: CHECK_MS,
+      keepAliveTimeout: KEEP_ALIVE_TIMEOUT_MS,
+      connectionsCheckingInterval: TIMEOUT_CHECK_INTERVAL_MS,
       maxHeaderSize: MAX_HEADER_BYTES,
-      // The router checks the header Host, so that the error has the usual form.
+      // `checkHost` checks the Host header instead, so that the error has the format of all other errors.
       requireHostHeader: false,
       // By default, Node would ignore a second header Host.
       joinDuplicateHeaders: true,
@@ -85,20 +89,20 @@ export function createApp(parts: NodeParts): Server {
     },
     serve,
   );
-  // The parser's own limits come first, because they lead to an error response.
-  server.timeout = config.requestTimeoutMs + 2 * CHECK_MS;
-  server.on('clientError', (error, socket) => broken.refuse(socket, parserError(error)));
+  // The socket timeout is longer than the HTTP parser's timeouts, because only those lead to an error response.
+  server.timeout = config.requestTimeoutMs + 2 * TIMEOUT_CHECK_INTERVAL_MS;
+  server.on('clientError', (error, socket) => brokenRequests.refuse(socket, httpParserError(error)));
   server.on('connect', (_request, socket) =>
-    broken.refuse(socket, new KvctlError('bad_request', 'expected a request for a path, got CONNECT: a node is not a proxy')),
+    brokenRequests.refuse(socket, new KvctlError('bad_request', 'expected a request for a path, got CONNECT: a node is not a proxy')),
   );
-  // An older Node cannot ignore some upgrades and accept others. Its leaders then send ordinary requests only.
-  if (!/^24\.[0-8]\./.test(process.versions.node)) server.on('upgrade', upgrader(node, checkHost, broken));
+  // Node 24.0 to 24.8 lacks `shouldUpgradeCallback`, so it accepts no replication stream. The leader then sends ordinary requests.
+  if (!/^24\.[0-8]\./.test(process.versions.node)) server.on('upgrade', upgradeHandler(node, checkHost, brokenRequests));
   // Unknown expectations are ignored (RFC 9110, 10.1.1).
   server.on('checkExpectation', serve);
   return server;
 }
 
-/** Returns the application that has all calls but those of fast-path.ts and of a lab's API. */
+/** Returns the Koa application, which serves all routes except those of the fast path and of a lab's API. */
 function koaApp(node: NodeContext, prover: Prover | null, dialect: DialectRoutes | null): Koa {
   const formatError = dialect?.formatError ?? nativeErrorFormat;
   const router = new Router({ strict: true, sensitive: true });
@@ -109,21 +113,23 @@ function koaApp(node: NodeContext, prover: Prover | null, dialect: DialectRoutes
       await next();
     } catch (thrown) {
       context.respond = false;
-      fail(context.res, translate(thrown), node.log, (error) => (isOfNoCall(error) ? formatError : nativeErrorFormat)(error));
+      fail(context.res, bodyParserError(thrown), node.log, (error) =>
+        (isUnknownRouteError(error) ? formatError : nativeErrorFormat)(error),
+      );
     }
   });
   app.use(async (context, next) => {
     if (needsToken(context.path)) node.authorize(context.req);
-    const missing = noRoute(router, context, dialect?.methodsAt(context.req, context.path) ?? [], dialect?.title);
-    if (missing !== null) throw missing;
+    const routeError = unknownRouteError(router, context, dialect?.methodsAt(context.req, context.path) ?? [], dialect?.routeList);
+    if (routeError !== null) throw routeError;
     if (context.method === 'POST') {
-      const refusal = mediaTypeError(context.req);
-      if (refusal !== null) throw refusal;
+      const typeError = mediaTypeError(context.req);
+      if (typeError !== null) throw typeError;
     }
     await next();
   });
-  app.use(adminBodies());
-  proofRoute(router, prover, node);
+  app.use(adminBodyParser());
+  addProofRoute(router, prover, node);
   statusRoutes(router, node);
   kvRoutes(router, node);
   adminRoutes(router, node);
@@ -134,36 +140,36 @@ function koaApp(node: NodeContext, prover: Prover | null, dialect: DialectRoutes
   return app;
 }
 
-/** Returns what turns the connection of a leader into a stream of records. */
-function upgrader(node: NodeContext, checkHost: ReturnType<typeof hostChecker>, broken: BrokenRequests) {
+/** Returns the handler for HTTP upgrades, which turns a leader's connection into a replication stream. */
+function upgradeHandler(node: NodeContext, checkHost: ReturnType<typeof hostChecker>, brokenRequests: BrokenRequests) {
   const receiveStream = streamReceiver(node);
   return (request: IncomingMessage, socket: Duplex, head: Buffer): void => {
     try {
-      const wrongHost = checkHost(request.headers.host);
-      if (wrongHost !== null) throw wrongHost;
+      const hostError = checkHost(request.headers.host);
+      if (hostError !== null) throw hostError;
       receiveStream(request, socket as Socket, head);
     } catch (thrown) {
-      broken.refuse(socket, asKvctlError(thrown));
+      brokenRequests.refuse(socket, asKvctlError(thrown));
     }
   };
 }
 
-/** Adds the call by which a node proves that it knows the token. It is answered only to callers that mean this node. */
-function proofRoute(router: Router, prover: Prover | null, { runtime, checkReceiver }: NodeContext): void {
+/** Adds the route by which this node proves that it knows the token. A request that is addressed to another node is rejected. */
+function addProofRoute(router: Router, prover: Prover | null, { runtime, checkReceiver }: NodeContext): void {
   const { replica } = runtime;
   router.get(PROOF_PATH, (context) => {
     context.type = 'application/json';
-    context.body = proofFor(prover, context.querystring, (calledBy) => {
-      // Only a request with the token may give a node its name. Until then, it answers to any.
-      if (replica.isUnnamed) return calledBy ?? replica.nodeId;
-      checkReceiver(context.req, calledBy);
+    context.body = proofFor(prover, context.querystring, (addressedAs) => {
+      // Only a request with the token may give a node its name. Until then, it accepts any name.
+      if (replica.isUnnamed) return addressedAs ?? replica.nodeId;
+      checkReceiver(context.req, addressedAs);
       return replica.nodeId;
     });
   });
 }
 
-/** Returns a body parser for the admin calls. It is loaded with the first call, because it takes 15 MB and most nodes never need it. */
-function adminBodies(): Koa.Middleware {
+/** Returns a body parser for the admin routes. It is loaded on first use, because it takes 15 MB and most nodes never need it. */
+function adminBodyParser(): Koa.Middleware {
   let parser: Koa.Middleware | null = null;
   return async (context, next) => {
     if (context.method !== 'POST' || !context.path.startsWith('/admin/')) return next();
@@ -178,7 +184,7 @@ function adminBodies(): Koa.Middleware {
 }
 
 /** Turns an error of the body parser into a KvctlError. */
-function translate(thrown: unknown): unknown {
+function bodyParserError(thrown: unknown): unknown {
   const { status, message, type } = thrown as { status?: number; message?: string; type?: string };
   if (thrown instanceof KvctlError || status === undefined) return thrown;
   if (status === 413) return new KvctlError('too_large', `expected a body of at most ${MAX_CONTROL_BODY}, got more`);
@@ -188,20 +194,26 @@ function translate(thrown: unknown): unknown {
 }
 
 /** Returns true if neither kvctl's API nor the lab's has the path. The error then has the lab's form. */
-function isOfNoCall({ code }: KvctlError): boolean {
+function isUnknownRouteError({ code }: KvctlError): boolean {
   return code === 'not_found' || code === 'method_not_allowed';
 }
 
 /**
  * Returns the error for a path or method that does not exist, or null if both exist.
- * @param others further methods that exist at this path
- * @param title the calls of the lab's API that this node serves
+ * @param labMethods the methods that the lab's API has at this path
+ * @param title the routes of the lab's API as text; absent if this node serves none
  */
-function noRoute(router: Router, { method, path }: Koa.Context, others: readonly string[], title?: string): KvctlError | null {
+function unknownRouteError(
+  router: Router,
+  { method, path }: Koa.Context,
+  labMethods: readonly string[],
+  title?: string,
+): KvctlError | null {
   const allowed = router.stack.filter((layer) => layer.match(path)).flatMap((layer) => layer.methods);
+  // The router does not know the two routes of the fast path.
   if (/^\/kv\//.test(path)) allowed.push('PUT');
   if (path === '/replicate') allowed.push('POST');
-  allowed.push(...others, ...(others.includes('GET') ? ['HEAD'] : []));
+  allowed.push(...labMethods, ...(labMethods.includes('GET') ? ['HEAD'] : []));
   const hint = title === undefined ? "kvctl's docs/http.md lists the calls" : `this node answers ${title}`;
   if (allowed.length === 0) return new KvctlError('not_found', `no such path: ${path}; ${hint}${dialectHint(path, title)}`, { path });
   if (allowed.includes(method)) return null;
@@ -210,43 +222,43 @@ function noRoute(router: Router, { method, path }: Koa.Context, others: readonly
 }
 
 /** Names the lab assignments whose API has a path that this node lacks. */
-function dialectHint(path: string, ownTitle?: string): string {
+function dialectHint(path: string, ownRouteList?: string): string {
   const matches = (pattern: string) => (pattern.includes('{') ? path.startsWith(pattern.slice(0, pattern.indexOf('{'))) : path === pattern);
   const names = [...DIALECTS.values()]
-    .filter(({ title, write, read, dump }) => title !== ownTitle && [write, read, dump].some((call) => call && matches(call.path)))
+    .filter(({ title, write, read, dump }) => title !== ownRouteList && [write, read, dump].some((call) => call && matches(call.path)))
     .map(({ name }) => name);
   if (names.length === 0) return '';
   return `. This path exists with DIALECT=${names.join(' or ')}: ${suggest(`up --set DIALECT=${names[0]}`)}`;
 }
 
 /**
- * Closes a connection that was idle for too long if the client does not read
- * its response. A client that waits for its response may go on waiting.
+ * Handles a socket timeout: closes the connection if the client does not read its response. A connection whose client still waits for the
+ * response stays open.
  */
-function endUnread(socket: Socket): void {
+function closeIfResponseUnread(socket: Socket): void {
   if (socket.writableLength > 0) socket.destroy();
 }
 
-const BEFORE_PATH = /^[a-z][a-z0-9+.-]*:\/\/([^/?#]*)/i;
+const SCHEME_AND_AUTHORITY = /^[a-z][a-z0-9+.-]*:\/\/([^/?#]*)/i;
 
 /** Returns the path and query of a request. A server must accept absolute URLs, too (RFC 9112, 3.2.2). */
 function originForm(target: string): string {
   if (target.startsWith('/')) return target;
-  const path = target.replace(BEFORE_PATH, '');
+  const path = target.replace(SCHEME_AND_AUTHORITY, '');
   return path === target || path.startsWith('/') ? path : `/${path}`;
 }
 
 function authorityOf(target: string): string | undefined {
-  return BEFORE_PATH.exec(target)?.[1];
+  return SCHEME_AND_AUTHORITY.exec(target)?.[1];
 }
 
-/** Turns an error of Node's HTTP parser into a KvctlError. */
-/** A node gives a PUT its version as soon as its body is there. */
+/** Pipelined PUTs may overlap, because each gets its version as soon as its body has arrived, which keeps them in order. */
 function arePuts(earlier: IncomingMessage, request: IncomingMessage): boolean {
   return earlier.method === 'PUT' && request.method === 'PUT';
 }
 
-function parserError({ code, message }: NodeJS.ErrnoException): KvctlError {
+/** Turns an error of Node's HTTP parser into a KvctlError. */
+function httpParserError({ code, message }: NodeJS.ErrnoException): KvctlError {
   if (code === 'HPE_HEADER_OVERFLOW')
     return new KvctlError('headers_too_large', `expected at most ${MAX_HEADER_BYTES} bytes of headers, got more`);
   if (code === 'ERR_HTTP_REQUEST_TIMEOUT')

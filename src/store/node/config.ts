@@ -1,7 +1,7 @@
 /**
- * Parses a node's environment variables (see docs/http.md), and finds all mistakes before the node opens a port.
+ * Parses a node's environment variables (see docs/http.md), and reports all errors before the node opens a port.
  *
- * This file and api/settings.ts define the unit, range and default of each variable. Those of a lab are translated first
+ * This file and api/settings.ts define the unit, range and default of each variable. The variables of a lab assignment are translated first
  * (api/labs/environment.ts).
  */
 import { join } from 'node:path';
@@ -34,11 +34,11 @@ export interface NodeConfig {
   readonly dialect: Dialect | null;
   /** The variables that show whether the environment is kvctl's or a lab's, for messages. */
   readonly recognisedBy: string;
-  /** Variables that no node reads, each with the one that is probably meant. */
+  /** Variables that are probably misspelt, each with the intended name. */
   readonly misspelt: readonly (readonly [given: string, meant: string])[];
   /** The name of this node. While `isUnnamed` is true, it is only a placeholder. */
   readonly nodeId: string;
-  /** True for a follower that does not know the other nodes. It takes the name by which its leader calls it. */
+  /** True for a follower without NODES. It adopts the name by which the leader's first request addresses it. */
   readonly isUnnamed: boolean;
   /** NODE_ID as it was given, or null. Clients see this name, even if the other nodes use another one. */
   readonly label: string | null;
@@ -47,13 +47,13 @@ export interface NodeConfig {
   readonly port: number;
   /** The address at which clients and other nodes reach this node. */
   readonly publicUrl: string;
-  /** Every node, this one included. If this node was not told of others, it is the only one. */
+  /** Every node, this one included. Without NODES and FOLLOWER_URLS, it is the only one. */
   readonly members: readonly Member[];
-  /** False without NODES. This node then learns from its leader by which names the others are called. */
+  /** True if NODES is set. Otherwise this node learns the names of the others from its leader. */
   readonly knowsEveryNode: boolean;
   /** The addresses at which clients reach the other nodes, by node id, if they differ from those that the nodes use. */
   readonly publicUrls: ReadonlyMap<string, string>;
-  /** Further host names by which this node may be called. */
+  /** Additional names that the Host header of a request may contain. */
   readonly allowedHosts: readonly string[];
   /** Null if WRITE_QUORUM is not set, and this node does not know how many others there are. */
   readonly quorum: number | null;
@@ -62,8 +62,9 @@ export interface NodeConfig {
   /** The name of the cluster if `kvctl up` started this node, otherwise null. */
   readonly managedCluster: string | null;
   readonly seed: number;
+  /** The simulated delay and loss of the link to each other node. */
   readonly network: ReadonlyMap<string, LinkSetting>;
-  /** The setting for nodes that this one learns from its leader. */
+  /** The link setting for nodes that this one learns of only from its leader. */
   readonly defaultLink: LinkSetting;
   readonly store: 'sqlite' | 'memory';
   readonly dataDir: string | null;
@@ -76,46 +77,47 @@ export interface NodeConfig {
   /** True if `POST /admin/faults` can shift the clock and let the disk fail. */
   readonly hasFaultInjection: boolean;
   readonly requestTimeoutMs: Ms;
-  /** How long a leader may be silent before another node takes over by itself; 0 if only an operator changes the leader. */
+  /** The election timeout; 0 if automatic failover is off. */
   readonly failoverMs: Ms;
   readonly maxValueBytes: number;
   readonly limits: LeaderLimits;
 }
 
-/** The name of a follower until its leader has called it. */
+/** The placeholder name of a follower until its leader has contacted it. */
 const UNNAMED = 'unnamed';
 
-/** Returns the configuration, or one line for each mistake: the variable, what was expected, and what it was. */
-export function parseEnvironment(given: Environment): { readonly config: NodeConfig } | { readonly mistakes: readonly string[] } {
+/** Returns the configuration, or one line for each error: the variable, the expected value and the actual one. */
+export function parseEnvironment(given: Environment): { readonly config: NodeConfig } | { readonly errors: readonly string[] } {
   const translated = translateEnvironment(given);
-  if (!translated.isClear) return { mistakes: translated.mistakes };
-  const reader = new Reader(translated.environment, translated.givenAs, translated.mistakes);
+  if (!translated.isClear) return { errors: translated.errors };
+  const reader = new EnvironmentReader(translated.environment, translated.givenAs, translated.errors);
   const role = reader.oneOf('ROLE', ['leader', 'follower'], null);
   const host = reader.text('HOST', '127.0.0.1');
   const port = reader.integer('PORT', 8000, 1, 65_535);
-  // A follower that knows every node has the name in that list. Any other follower takes the name by which its leader calls it.
+  // With NODES, a follower needs a NODE_ID from that list. Without it, the follower gets its name from the leader.
   const isUnnamed = role === 'follower' && !translated.environment['NODES'];
   const label = translated.environment['NODE_ID'] || null;
-  const usualId = role === 'follower' ? null : 'n1';
-  const nodeId = reader.nodeId(isUnnamed ? UNNAMED : usualId);
-  const publicUrls = new Map((reader.named('PUBLIC_URLS') ?? []).map(({ id, url }) => [id, url]));
+  const defaultId = role === 'follower' ? null : 'n1';
+  const nodeId = reader.nodeId(isUnnamed ? UNNAMED : defaultId);
+  const publicUrls = new Map((reader.namedUrls('PUBLIC_URLS') ?? []).map(({ id, url }) => [id, url]));
   const publicUrl = reader.url('PUBLIC_URL', publicUrls.get(nodeId) ?? `http://${host.includes(':') ? `[${host}]` : host}:${port}`);
   const self = { id: nodeId, url: publicUrl };
-  const named = reader.nodes(nodeId);
+  const listedNodes = reader.nodes(nodeId);
   const followerUrls = reader.urls('FOLLOWER_URLS');
-  const members = named ?? [self, ...followerUrls.map((url, index) => ({ id: `n${index + 2}`, url }))];
+  const members = listedNodes ?? [self, ...followerUrls.map((url, index) => ({ id: `n${index + 2}`, url }))];
   // Without NODES, the followers are called n2, n3, … in the order of their URLs.
-  if (named === null && members.slice(1).some((member) => member.id === nodeId))
-    reader.mistake('NODE_ID', 'a name that none of FOLLOWER_URLS has', nodeId);
+  if (listedNodes === null && members.slice(1).some((member) => member.id === nodeId))
+    reader.addError('NODE_ID', 'a name that none of FOLLOWER_URLS has', nodeId);
   const followers = members.length - 1;
-  if (followers > MAX_FOLLOWERS) reader.mistake('NODES', `at most ${MAX_FOLLOWERS} followers`, `${followers}`);
-  const quorum = reader.quorum(followers, named !== null || role === 'leader');
+  if (followers > MAX_FOLLOWERS) reader.addError('NODES', `at most ${MAX_FOLLOWERS} followers`, `${followers}`);
+  const quorum = reader.quorum(followers, listedNodes !== null || role === 'leader');
   const store = reader.oneOf('STORE', ['sqlite', 'memory'], 'sqlite');
-  const dataDir = store === 'memory' ? null : reader.text('DATA_DIR', join('data', label ?? (isUnnamed ? `follower-${port}` : nodeId)));
+  const directoryName = label ?? (isUnnamed ? `follower-${port}` : nodeId);
+  const dataDir = store === 'memory' ? null : reader.text('DATA_DIR', join('data', directoryName));
   const config: NodeConfig = {
     dialect: DIALECTS.get(translated.dialect) ?? null,
     recognisedBy: translated.recognisedBy,
-    misspelt: misspeltIn(given),
+    misspelt: findMisspeltVariables(given),
     nodeId,
     isUnnamed,
     label,
@@ -124,7 +126,7 @@ export function parseEnvironment(given: Environment): { readonly config: NodeCon
     port,
     publicUrl,
     members,
-    knowsEveryNode: named !== null,
+    knowsEveryNode: listedNodes !== null,
     publicUrls,
     allowedHosts: reader.hosts(),
     quorum,
@@ -143,11 +145,11 @@ export function parseEnvironment(given: Environment): { readonly config: NodeCon
     limits: reader.limits(),
     failoverMs: reader.setting('FAILOVER_MS'),
   };
-  return reader.mistakes.length === 0 ? { config } : { mistakes: reader.mistakes };
+  return reader.errors.length === 0 ? { config } : { errors: reader.errors };
 }
 
 /** Variables whose names are specific to kvctl, so a variable with a similar name is a typing mistake. */
-const READ = [
+const KVCTL_VARIABLES = [
   'NODE_ID',
   'FOLLOWER_URLS',
   'WRITE_QUORUM',
@@ -161,30 +163,34 @@ const READ = [
  * Returns names that differ from a variable by case or by one letter more or less. A replaced letter does not count:
  * NODE_IP is not NODE_ID.
  */
-function misspeltIn(given: Environment): [given: string, meant: string][] {
-  const isLonger = (long: string, short: string) => [...long].some((_, at) => long.slice(0, at) + long.slice(at + 1) === short);
+function findMisspeltVariables(given: Environment): [given: string, meant: string][] {
+  const hasOneMoreLetter = (long: string, short: string) => [...long].some((_, at) => long.slice(0, at) + long.slice(at + 1) === short);
   return Object.keys(given).flatMap((name) => {
     const upper = name.toUpperCase();
-    const meant = READ.find((each) => each !== name && (upper === each || isLonger(upper, each) || isLonger(each, upper)));
+    const meant = KVCTL_VARIABLES.find(
+      (each) => each !== name && (upper === each || hasOneMoreLetter(upper, each) || hasOneMoreLetter(each, upper)),
+    );
     return meant === undefined || given[meant] || !given[name] ? [] : [[name, meant] as [string, string]];
   });
 }
 
-class Reader {
-  readonly mistakes: string[];
+/** Parses single variables. An invalid value adds a line to `errors` and yields a placeholder, so that one pass finds all errors. */
+class EnvironmentReader {
+  readonly errors: string[];
   readonly #env: Environment;
+  /** For each variable that was translated from a lab's environment, the name that the user has set. */
   readonly #givenAs: ReadonlyMap<string, string>;
 
-  constructor(env: Environment, givenAs: ReadonlyMap<string, string>, mistakes: readonly string[]) {
+  constructor(env: Environment, givenAs: ReadonlyMap<string, string>, errors: readonly string[]) {
     this.#env = env;
     this.#givenAs = givenAs;
-    this.mistakes = [...mistakes];
+    this.errors = [...errors];
   }
 
-  mistake(name: string, expected: string, got: string | undefined): void {
-    const theirs = this.#givenAs.get(name);
-    this.mistakes.push(
-      `${theirs === undefined ? name : `${theirs}, here ${name}`}: ` +
+  addError(name: string, expected: string, got: string | undefined): void {
+    const originalName = this.#givenAs.get(name);
+    this.errors.push(
+      `${originalName === undefined ? name : `${originalName}, here ${name}`}: ` +
         `expected ${expected}, got ${got === undefined ? 'nothing' : JSON.stringify(got)}`,
     );
   }
@@ -199,67 +205,70 @@ class Reader {
     const diskFault = parseNth(text, DISK_FAULTS);
     if (text !== '' && failpoint === null && diskFault === null) {
       const names = [...Object.keys(FAILPOINTS), ...Object.keys(DISK_FAULTS)];
-      this.mistake('FAILPOINT', `one of ${names.join(', ')}, with :N for the Nth time`, text);
+      this.addError('FAILPOINT', `one of ${names.join(', ')}, with :N for the Nth time`, text);
     }
     if (diskFault !== null && store === 'memory')
-      this.mistake('FAILPOINT', 'STORE=sqlite with it, since memory has no disk that fails', text);
+      this.addError('FAILPOINT', 'STORE=sqlite with it, since memory has no disk that fails', text);
     return { failpoint, diskFault };
   }
 
   /** Fault injection needs a token, because otherwise every client that reaches the port could break the node. */
   faultInjection(): boolean {
     const isOn = this.oneOf('FAULT_INJECTION', ['on', 'off'], 'off') === 'on';
-    if (isOn && !this.#env['CLUSTER_TOKEN']) this.mistake('FAULT_INJECTION', 'CLUSTER_TOKEN to be set with it', 'on');
+    if (isOn && !this.#env['CLUSTER_TOKEN']) this.addError('FAULT_INJECTION', 'CLUSTER_TOKEN to be set with it', 'on');
     return isOn;
   }
 
   oneOf(name: string, allowed: readonly string[], fallback: string | null): string | null {
     const value = this.#env[name] || fallback;
-    if (value === null || !allowed.includes(value)) this.mistake(name, `one of ${allowed.join(', ')}`, this.#env[name]);
+    if (value === null || !allowed.includes(value)) this.addError(name, `one of ${allowed.join(', ')}`, this.#env[name]);
     return value;
   }
 
   /** The name becomes part of commands that users paste into a shell. */
   managedCluster(): string | null {
     const name = this.#env['MANAGED_CLUSTER'] || null;
-    if (name !== null && !/^[\w-]+$/.test(name)) this.mistake('MANAGED_CLUSTER', 'the name of a cluster of `kvctl up`', name);
+    if (name !== null && !/^[\w-]+$/.test(name)) this.addError('MANAGED_CLUSTER', 'the name of a cluster of `kvctl up`', name);
     return name;
   }
 
-  /** A follower that does not know the other nodes cannot hold the quorum against their number: then null unless the variable is set. */
-  quorum(followers: number, isNumberKnown: boolean): number | null {
-    if (!isNumberKnown && !this.#env['WRITE_QUORUM']) return null;
+  /**
+   * Parses WRITE_QUORUM. If the number of followers is unknown, the value has no upper limit and no default, so that an unset variable
+   * yields null.
+   */
+  quorum(followers: number, isFollowerCountKnown: boolean): number | null {
+    if (!isFollowerCountKnown && !this.#env['WRITE_QUORUM']) return null;
     const quorum = this.integer('WRITE_QUORUM', Math.min(DEFAULT_WRITE_QUORUM, followers), 0, Number.MAX_SAFE_INTEGER);
-    if (isNumberKnown && !isValidQuorum(quorum, followers))
-      this.mistake('WRITE_QUORUM', `an integer from 0 to ${followers}, the number of followers`, `${quorum}`);
+    if (isFollowerCountKnown && !isValidQuorum(quorum, followers))
+      this.addError('WRITE_QUORUM', `an integer from 0 to ${followers}, the number of followers`, `${quorum}`);
     return quorum;
   }
 
   number(name: string, fallback: number, min: number, max: number): number {
-    return this.#range(name, { kind: 'number', default: fallback, min, max });
+    return this.#numberInRange(name, { kind: 'number', default: fallback, min, max });
   }
 
   integer(name: string, fallback: number, min: number, max: number): number {
-    return this.#range(name, { kind: 'integer', default: fallback, min, max });
+    return this.#numberInRange(name, { kind: 'integer', default: fallback, min, max });
   }
 
   setting(name: keyof typeof NUMBER_SETTINGS): number {
-    return this.#range(name, NUMBER_SETTINGS[name]);
+    return this.#numberInRange(name, NUMBER_SETTINGS[name]);
   }
 
-  #range(name: string, range: NumberSetting): number {
+  #numberInRange(name: string, range: NumberSetting): number {
     const text = this.#env[name];
     if (!text) return range.default;
     const value = parseNumberSetting(text, range);
     if (value !== null) return value;
-    this.mistake(name, describeNumberSetting(range), text);
+    this.addError(name, describeNumberSetting(range), text);
     return range.default;
   }
 
   nodeId(fallback: string | null): string {
     const value = this.#env.NODE_ID || fallback;
     if (value !== null && NODE_NAME.test(value)) return value;
-    this.mistake('NODE_ID', 'a name of letters, digits, dots, dashes and underscores, like n2', this.#env.NODE_ID);
+    this.addError('NODE_ID', 'a name of letters, digits, dots, dashes and underscores, like n2', this.#env.NODE_ID);
     return 'n1';
   }
 
@@ -276,23 +285,24 @@ class Reader {
   hosts(): readonly string[] {
     const text = this.#env.ALLOWED_HOSTS ?? '';
     const expected = expectedOfSetting('ALLOWED_HOSTS', text);
-    if (expected !== null) this.mistake('ALLOWED_HOSTS', expected, text);
+    if (expected !== null) this.addError('ALLOWED_HOSTS', expected, text);
     return text === '' ? [] : text.split(',').map((name) => name.trim());
   }
 
   /** Parses `name=url,…`, which must include this node. Returns null if the variable is not set. */
   nodes(nodeId: string): Member[] | null {
-    const before = this.mistakes.length;
-    const members = this.named('NODES');
-    const isSound = members !== null && this.mistakes.length === before;
-    const isNameKnown = !this.mistakes.some((mistake) => mistake.startsWith('NODE_ID:'));
-    if (isSound && isNameKnown && !members.some(({ id }) => id === nodeId))
-      this.mistake('NODES', `this node, ${nodeId}, among the nodes`, this.#env.NODES);
+    const errorsBefore = this.errors.length;
+    const members = this.namedUrls('NODES');
+    const isListValid = members !== null && this.errors.length === errorsBefore;
+    // If NODE_ID or the list is invalid, a second error would only be a consequence of the first.
+    const isNodeIdValid = !this.errors.some((error) => error.startsWith('NODE_ID:'));
+    if (isListValid && isNodeIdValid && !members.some(({ id }) => id === nodeId))
+      this.addError('NODES', `this node, ${nodeId}, among the nodes`, this.#env.NODES);
     return members;
   }
 
   /** Parses `name=url,…`. Returns null if the variable is not set. */
-  named(name: string): Member[] | null {
+  namedUrls(name: string): Member[] | null {
     const text = this.#env[name];
     if (!text) return null;
     const parts = text.split(',');
@@ -301,21 +311,22 @@ class Reader {
       const origin = parseOrigin(part.slice(equals + 1).trim());
       return { id: part.slice(0, Math.max(equals, 0)).trim(), url: origin.ok ? origin.value : '' };
     });
-    const broken = members.findIndex(({ id, url }) => !NODE_NAME.test(id) || url === '');
-    const isRepeated =
+    const invalidIndex = members.findIndex(({ id, url }) => !NODE_NAME.test(id) || url === '');
+    const hasDuplicates =
       new Set(members.map(({ id }) => id)).size < members.length || new Set(members.map(({ url }) => url)).size < members.length;
-    if (broken !== -1) this.mistake(name, 'name=url,name=url,… with URLs like http://127.0.0.1:8001', parts[broken]);
-    else if (isRepeated) this.mistake(name, 'every name and every URL once', text);
+    if (invalidIndex !== -1) this.addError(name, 'name=url,name=url,… with URLs like http://127.0.0.1:8001', parts[invalidIndex]);
+    else if (hasDuplicates) this.addError(name, 'every name and every URL once', text);
     return members;
   }
 
   token(): string | null {
     const text = this.#env.CLUSTER_TOKEN;
     if (!text) return null;
-    // Secrets that were made with `echo` end with a line feed. One that is empty without it is a mistake, and not a node without a token.
+    // Secrets that were made with `echo` end with a line feed. A token of only white space is an error, so that it cannot turn off
+    // authentication.
     const token = text.trim();
     if (!/^[\x21-\x7e]{8,512}$/.test(token))
-      this.mistake('CLUSTER_TOKEN', '8 to 512 printable characters without spaces', `${token.length} characters`);
+      this.addError('CLUSTER_TOKEN', '8 to 512 printable characters without spaces', `${token.length} characters`);
     return token;
   }
 
@@ -323,32 +334,32 @@ class Reader {
   network(members: readonly Member[], selfId: string): Pick<NodeConfig, 'network' | 'defaultLink'> {
     const min = this.number('MIN_DELAY_MS', 0, 0, 3_600_000);
     const max = this.number('MAX_DELAY_MS', Math.max(1000, min), 0, 3_600_000);
-    if (min > max) this.mistake('MIN_DELAY_MS', `at most MAX_DELAY_MS, ${max}`, `${min}`);
+    if (min > max) this.addError('MIN_DELAY_MS', `at most MAX_DELAY_MS, ${max}`, `${min}`);
     const uniform: Distribution = min === max ? { kind: 'constant', value: min } : { kind: 'uniform', min, max };
     const others = members.filter((member) => member.id !== selfId).map(({ id }) => id);
-    const plan = this.#env.DELAY ? this.#delays(this.#env.DELAY, others, selfId) : null;
+    const plan = this.#env.DELAY ? this.#parseDelayPlan(this.#env.DELAY, others, selfId) : null;
     const defaultLink = { delay: plan?.all ?? uniform, loss: 0, cut: null };
     const network = new Map(others.map((id) => [id, { ...defaultLink, delay: plan?.perNode.get(id) ?? defaultLink.delay }]));
     return { network, defaultLink };
   }
 
-  /** Returns null after a mistake. The text may also name this node, so that all nodes can have the same setting. */
-  #delays(text: string, others: readonly string[], selfId: string): DelayPlan | null {
+  /** Returns null after an error. The text may also name this node, so that all nodes can have the same setting. */
+  #parseDelayPlan(text: string, others: readonly string[], selfId: string): DelayPlan | null {
     const parsed = parseDelays(text);
     if (!parsed.ok) {
-      this.mistakes.push(`DELAY: ${parsed.message}`);
+      this.errors.push(`DELAY: ${parsed.message}`);
       return null;
     }
     const { perNode } = parsed.value;
     const known = [selfId, ...others];
-    const stranger = [...perNode.keys()].find((id) => !known.includes(id));
-    if (stranger !== undefined) {
-      this.mistake('DELAY', `delays for ${known.join(', ')}`, stranger);
+    const unknownId = [...perNode.keys()].find((id) => !known.includes(id));
+    if (unknownId !== undefined) {
+      this.addError('DELAY', `delays for ${known.join(', ')}`, unknownId);
       return null;
     }
     const plan = withLeaderDelay(parsed.value, known);
     const checked = checkDelays(plan, others);
-    if (!checked.ok) this.mistakes.push(`DELAY: ${checked.message}`);
+    if (!checked.ok) this.errors.push(`DELAY: ${checked.message}`);
     return plan;
   }
 
@@ -376,7 +387,7 @@ class Reader {
   #origin(name: string, text: string): string {
     const origin = parseOrigin(text);
     if (origin.ok) return origin.value;
-    this.mistake(name, 'a URL like http://127.0.0.1:8001', text);
+    this.addError(name, 'a URL like http://127.0.0.1:8001', text);
     return 'http://127.0.0.1:1';
   }
 }

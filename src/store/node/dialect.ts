@@ -1,9 +1,9 @@
 /**
- * Serves the HTTP API of a lab from its description (api/labs/dialect.ts). The calls use
- * the same core, limits and errors as kvctl's own API; only their form is different.
+ * Serves the HTTP API of a lab assignment (a "dialect") from its description in api/labs/dialect.ts. Its routes use the same core, limits
+ * and errors as kvctl's native API; only the paths and bodies differ. Response bodies are templates with placeholders.
  *
- * kvctl's own calls remain available at all paths that the lab does not use, and at every path with the header in api/dialect-header.ts.
- * Calls between nodes are always kvctl's own. Values are always strings, as in the labs.
+ * The native API remains available at all paths that the lab does not use, and at every path with the header in api/dialect-header.ts.
+ * Requests between nodes are always native. Values are always strings, as in the labs.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream';
@@ -27,16 +27,18 @@ import { healthOf } from './routes/status.ts';
 import { serverTiming, writeError } from './routes/write.ts';
 import type { Runtime } from './runtime.ts';
 
-const KINDS = ['write', 'read', 'remove', 'dump', 'health', 'status', 'setQuorum'] as const;
+const ROUTE_KINDS = ['write', 'read', 'remove', 'dump', 'health', 'status', 'setQuorum'] as const;
 
 interface LabRoute {
-  readonly kind: (typeof KINDS)[number];
+  readonly kind: (typeof ROUTE_KINDS)[number];
   readonly call: DialectCall;
   /** The template for the body of a success. */
   readonly pieces: readonly Piece[];
 }
 
+/** A request that has matched a route, and its response. */
 interface Exchange extends LabRoute {
+  /** The key, value or quorum that the request contains. */
   readonly values: Bindings;
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
@@ -50,18 +52,18 @@ export class DialectRoutes {
   constructor(dialect: Dialect, node: NodeContext) {
     this.#dialect = dialect;
     this.#node = node;
-    this.#routes = KINDS.flatMap((kind) => {
+    this.#routes = ROUTE_KINDS.flatMap((kind) => {
       const call = dialect[kind];
       return call === undefined ? [] : [{ kind, call, pieces: piecesOf(successTemplate(call)) }];
     });
   }
 
-  /** Returns the calls of the API, for messages. */
-  get title(): string {
+  /** Returns the routes of the API as text, for error messages. */
+  get routeList(): string {
     return this.#routes.map(({ call }) => callText(call)).join(', ');
   }
 
-  /** Writes errors that belong to none of the lab's calls. */
+  /** Formats errors that belong to none of the lab's routes. */
   readonly formatError: ErrorFormat = (error) => this.#formatError(error, null);
 
   /** Returns the methods that the lab's API has at this path, or none if the request asks for kvctl's own API. */
@@ -70,17 +72,18 @@ export class DialectRoutes {
     return this.#routes.filter(({ call }) => matchPath(call.path, path) !== null).map(({ call }) => call.method);
   }
 
+  /** Returns false if the request matches no route of the lab. */
   readonly serve: RouteHandler = (request, response) => {
     if (isNative(request)) return false;
     const [path = '', query = ''] = (request.url ?? '').split(/\?(.*)/s, 2);
     const method = request.method === 'HEAD' ? 'GET' : request.method;
-    const found = this.#routes.find(({ call }) => call.method === method && matchPath(call.path, path) !== null);
-    if (found === undefined) return false;
-    const { call } = found;
+    const route = this.#routes.find(({ call }) => call.method === method && matchPath(call.path, path) !== null);
+    if (route === undefined) return false;
+    const { call } = route;
     const { bodies, config, log } = this.#node;
     const run = async () => {
       const body = call.body === undefined ? '' : await bodies.text(request, maxBodyBytes(config));
-      await this.#handlers[found.kind]({ ...found, values: matchRequest(call, { path, query, body }), request, response });
+      await this.#handlers[route.kind]({ ...route, values: matchRequest(call, { path, query, body }), request, response });
     };
     run().catch((thrown) => fail(response, thrown, log, (error) => this.#formatError(error, call)));
     return true;
@@ -88,40 +91,41 @@ export class DialectRoutes {
 
   readonly #handlers: Readonly<Record<LabRoute['kind'], (exchange: Exchange) => Promise<void> | void>> = {
     write: async (exchange) => {
-      const key = keyIn(exchange.values);
-      const value = this.#valueIn(exchange);
+      const key = parseKey(exchange.values);
+      const value = this.#parseValue(exchange);
       const written = await this.#put(exchange, key, value);
-      this.#answer(exchange, { ...written.texts, value }, written.headers);
+      this.#respond(exchange, { ...written.texts, value }, written.headers);
     },
     remove: async (exchange) => {
-      const key = keyIn(exchange.values);
+      const key = parseKey(exchange.values);
       const { result, texts, headers } = await this.#put(exchange, key, null);
       // The delete was replicated anyway, but the client only learns that the key did not exist.
       if (!result.existed && exchange.call.keyNotFound !== undefined) throw this.#notFound(key);
-      this.#answer(exchange, texts, headers);
+      this.#respond(exchange, texts, headers);
     },
     read: async (exchange) => {
       const { runtime } = this.#node;
-      const key = keyIn(exchange.values);
+      const key = parseKey(exchange.values);
       const isLeading = runtime.replica.role === 'leader';
-      if (isLeading) runtime.mustServeCommitted();
-      const record = isLeading ? await runtime.committed(key) : runtime.store.get(key);
+      if (isLeading) runtime.assertServingLeader();
+      const record = isLeading ? await runtime.readCommitted(key) : runtime.store.get(key);
       if (record === null || record.value === null) throw this.#notFound(key);
-      this.#answer(exchange, { key: JSON.stringify(key), value: record.value, version: `${record.version.seq}` });
+      this.#respond(exchange, { key: JSON.stringify(key), value: record.value, version: `${record.version.seq}` });
     },
-    dump: (exchange) => this.#dump(exchange),
+    dump: (exchange) => this.#sendDump(exchange),
     health: (exchange) => {
+      // Throws if the node is unhealthy.
       healthOf(this.#node.runtime, this.#name);
-      this.#answer(exchange, {});
+      this.#respond(exchange, {});
     },
-    status: (exchange) => this.#dump(exchange),
+    status: (exchange) => this.#sendDump(exchange),
     setQuorum: async (exchange) => {
       const { quorum } = exchange.values;
       mustBeQuorum(quorum, { write_quorum: quorum });
       if (quorum < 1) throw new KvctlError('invalid_quorum', `expected a write quorum of at least 1, got ${quorum}`);
       const result = await this.#node.runtime.setQuorum(quorum, false);
       if (!result.ok) throw writeError(result);
-      this.#answer(exchange, { quorum: `${result.quorum}` });
+      this.#respond(exchange, { quorum: `${result.quorum}` });
     },
   };
 
@@ -129,8 +133,8 @@ export class DialectRoutes {
     return this.#node.nodeName();
   }
 
-  /** Writes the value, and resolves to what the response may contain. Rejects if the write fails. */
-  #put({ response }: Exchange, key: string, value: string | null): Promise<Written> {
+  /** Writes the value, and resolves to the placeholder values and headers for the response. Rejects if the write fails. */
+  #put({ response }: Exchange, key: string, value: string | null): Promise<WriteOutcome> {
     const { runtime } = this.#node;
     return new Promise((resolve, reject) => {
       runtime.put({ key, value, quorum: null, timeoutMs: null, ifVersion: null }, response, (result) => {
@@ -157,7 +161,7 @@ export class DialectRoutes {
     return new KvctlError('key_not_found', `${JSON.stringify(key)} has no value on ${this.#name}`, { key });
   }
 
-  #valueIn({ call, values: { value } }: Exchange): string {
+  #parseValue({ call, values: { value } }: Exchange): string {
     if (typeof value === 'string') return storedText(value, this.#node.config.maxValueBytes);
     throw new KvctlError(
       'bad_request',
@@ -166,17 +170,17 @@ export class DialectRoutes {
     );
   }
 
-  #answer({ call, pieces, response }: Exchange, texts: Texts, headers: Record<string, string> = {}): void {
-    send(response, call.ok.status, renderPieces(pieces, { ...this.#common(), ...texts }), headers);
+  #respond({ call, pieces, response }: Exchange, texts: Texts, headers: Record<string, string> = {}): void {
+    send(response, call.ok.status, renderPieces(pieces, { ...this.#commonPlaceholders(), ...texts }), headers);
   }
 
-  async #dump({ call, pieces, request, response }: Exchange): Promise<void> {
+  async #sendDump({ call, pieces, request, response }: Exchange): Promise<void> {
     const { runtime, streams } = this.#node;
     const hasReplicas = pieces.some((piece) => typeof piece !== 'string' && piece.name === 'replicas');
-    const followers = hasReplicas ? await this.#followers() : [];
+    const followers = hasReplicas ? await this.#fetchFollowerDumps() : [];
     if (response.destroyed) return;
     const view = runtime.store.dump({ tombstones: false });
-    const texts = { ...this.#common(), count: `${view.content.live}` };
+    const texts = { ...this.#commonPlaceholders(), count: `${view.content.live}` };
     const body = streams.body(response, dumpText(pieces, texts, view, followers), () => view.close());
     response.writeHead(call.ok.status, { 'content-type': 'application/json; charset=utf-8' });
     if (request.method === 'HEAD') {
@@ -185,39 +189,43 @@ export class DialectRoutes {
     } else pipeline(body, response, () => {});
   }
 
-  /** Rejects if this node is not the leader. */
-  async #followers(): Promise<FollowerDump[]> {
+  /** Requests the dumps of all followers. Rejects if this node is not the leader. */
+  async #fetchFollowerDumps(): Promise<FollowerDump[]> {
     const { runtime, config } = this.#node;
-    runtime.mustServeCommitted();
+    runtime.assertServingLeader();
     const { members, nodeId } = runtime.replica;
-    const how = {
+    const dumpRequest = {
       path: this.#dialect.dump?.path ?? '',
       // A follower that does not know the addresses of the nodes refuses a host name with dots; see peers.ts.
       headers: config.knowsEveryNode ? {} : { host: 'localhost' },
       timeoutMs: config.requestTimeoutMs,
     };
-    return findFollowers(members.filter(({ id }) => id !== nodeId).map(({ url }) => ({ url, ...how })));
+    return findFollowers(members.filter(({ id }) => id !== nodeId).map(({ url }) => ({ url, ...dumpRequest })));
   }
 
+  /** Uses the response that the lab specifies for this error, or else its generic error body. */
   #formatError(error: KvctlError, call: DialectCall | null): ReturnType<ErrorFormat> {
-    const promised: DialectResponse | undefined = {
+    const specified: DialectResponse | undefined = {
       not_leader: call?.notLeader,
       quorum_not_met: call?.quorumNotMet,
       key_not_found: call?.keyNotFound,
     }[error.code as string];
     const { follower_acks: acks = null, required = null, key = null, leader_url: leader = null } = error.detail;
     const texts = Object.entries({ acks, required, key, leader, message: error.message });
-    const known = { ...this.#common(), ...Object.fromEntries(texts.map(([name, value]) => [name, JSON.stringify(value)])) };
-    const body = renderPieces(piecesOf(promised?.body ?? this.#dialect.errorBody), known);
+    const placeholders = {
+      ...this.#commonPlaceholders(),
+      ...Object.fromEntries(texts.map(([name, value]) => [name, JSON.stringify(value)])),
+    };
+    const body = renderPieces(piecesOf(specified?.body ?? this.#dialect.errorBody), placeholders);
     // In the labs' APIs, an invalid quorum is an ordinary bad request.
-    return { status: promised?.status ?? (error.code === 'invalid_quorum' ? 400 : error.status), body };
+    return { status: specified?.status ?? (error.code === 'invalid_quorum' ? 400 : error.status), body };
   }
 
   /** Returns values for the placeholders that every response may use. What this node does not know is null. */
-  #common(): Texts {
+  #commonPlaceholders(): Texts {
     const { role, members, leaderId, leading } = this.#node.runtime.replica.status(performance.now());
     return {
-      ...NOTHING,
+      ...NULL_PLACEHOLDERS,
       node: JSON.stringify(this.#name),
       role: JSON.stringify(role),
       isLeader: `${role === 'leader'}`,
@@ -228,19 +236,20 @@ export class DialectRoutes {
   }
 }
 
-interface Written {
+interface WriteOutcome {
   readonly result: WriteSuccess;
   readonly texts: Texts;
   readonly headers: Record<string, string>;
 }
 
-const NOTHING: Texts = Object.fromEntries(PLACEHOLDERS.map((name) => [name, 'null']));
+/** The JSON text `null` for every placeholder. */
+const NULL_PLACEHOLDERS: Texts = Object.fromEntries(PLACEHOLDERS.map((name) => [name, 'null']));
 
 export function isNative(request: IncomingMessage): boolean {
   return request.headers[DIALECT_HEADER] === NATIVE;
 }
 
-function keyIn({ key }: Bindings): string {
+function parseKey({ key }: Bindings): string {
   if (typeof key === 'string') return checkedKey(key);
   throw new KvctlError('bad_request', `expected the key to be a string, got ${jsonStart(key)}`);
 }

@@ -15,8 +15,8 @@ globalThis.Response = class {} as typeof Response;
 
 async function main(): Promise<void> {
   const parsed = parseEnvironment(process.env);
-  if ('mistakes' in parsed) {
-    for (const mistake of parsed.mistakes) process.stderr.write(`kvctl node: ${mistake}\n`);
+  if ('errors' in parsed) {
+    for (const message of parsed.errors) process.stderr.write(`kvctl node: ${message}\n`);
     process.exitCode = 2;
     return;
   }

@@ -1,6 +1,6 @@
 /**
  * Builds a node from its configuration: core, store, clock, connections and HTTP server. main.ts runs one as a process; tests
- * also run several in their own.
+ * also run several in the test process.
  */
 
 import { randomBytes, randomInt, randomUUID } from 'node:crypto';
@@ -31,28 +31,33 @@ import { openSqliteStore } from './store/sqlite.ts';
 import { DATA_FILE } from './store/sqlite-format.ts';
 import type { Store } from './store/store.ts';
 
-/** How often a starting leader looks whether its epoch is open. */
+/** How often a starting leader polls whether its epoch is open, so that it accepts writes. */
 const OPEN_POLL_MS = 50;
 const DRAIN_POLL_MS = 10;
 /** Checking a data file of this size takes about a second. */
-const LARGE_MB = 50;
+const LARGE_DATA_FILE_MB = 50;
 /** How long connections may stay open after the last response, in ms. */
-const CLOSE_MS = 1_000;
+const CLOSE_GRACE_MS = 1_000;
 
 export interface RunningNode {
   /** Logs the error, and ends the node with exit code 1. */
   readonly fatal: (error: unknown) => void;
-  /** Hands over to another leader, answers the requests that wait, and ends the node with exit code 0. */
+  /** Hands over to another leader, responds to the waiting requests, and ends the node with exit code 0. */
   shutDown(signal: string): Promise<void>;
 }
 
-/** @param end is called with the exit code when the node must end */
-export async function startNode(config: NodeConfig, end: (exitCode: number) => void): Promise<RunningNode> {
-  const { store, hard, hardStates } = config.dataDir === null ? inMemory() : await onDisk(config, config.dataDir);
-  const incarnation = hard?.incarnation ?? randomUUID();
+/** @param exit is called with the exit code when the node must end */
+export async function startNode(config: NodeConfig, exit: (exitCode: number) => void): Promise<RunningNode> {
+  const { store, hardState, hardStates } = config.dataDir === null ? openMemoryStorage() : await openDiskStorage(config, config.dataDir);
+  const incarnation = hardState?.incarnation ?? randomUUID();
   const replica = new Replica(
-    { ...config, ...identityOf(config, hard), incarnation, newLineage: randomBytes(8).toString('hex'), start: randomInt(2 ** 32) },
-    { hard, position: hard === null ? EMPTY_POSITION : store.position(), head: store.head(), markedChanges: store.markedChanges?.() ?? 0 },
+    { ...config, ...storedIdentity(config, hardState), incarnation, newLineage: randomBytes(8).toString('hex'), start: randomInt(2 ** 32) },
+    {
+      hard: hardState,
+      position: hardState === null ? EMPTY_POSITION : store.position(),
+      head: store.head(),
+      markedChanges: store.markedChanges?.() ?? 0,
+    },
     store,
   );
   const nodeName = () => config.label ?? replica.nodeId;
@@ -61,7 +66,7 @@ export async function startNode(config: NodeConfig, end: (exitCode: number) => v
     try {
       log.fatal({ err: error }, 'the node ends');
     } finally {
-      end(1);
+      exit(1);
     }
   };
   const clock = new Clock(() => runtime.turn());
@@ -71,15 +76,16 @@ export async function startNode(config: NodeConfig, end: (exitCode: number) => v
   const peers = new Peers({ ...config, members, nodeId: () => replica.nodeId, connections: config.limits.window + 1, warn });
   const failpoints = new Failpoints(config.failpoint);
   const disk = new SlowDisk(new Prng(config.seed).fork(`disk of ${config.nodeId}`));
+  /** Runs after each turn of the core. It uses two objects that are created below, because they need the runtime. */
   const afterTurn = (): void => {
     logState();
     configured?.turn();
   };
   const runtime = new Runtime({ replica, store, hardStates, peers, clock, metrics, log, failpoints, disk, fatal, afterTurn });
   const logState = stateLogger(runtime, log);
-  const notices = [...noticesOf(config), ...strangersIn(config, members)];
+  const notices = [...configWarnings(config), ...nonMemberWarnings(config, members)];
   for (const notice of notices) log.warn(notice);
-  const storedQuorum = hard === null ? null : store.position().quorum;
+  const storedQuorum = hardState === null ? null : store.position().quorum;
   const configured = isQuorumSetAtEachStart(config) ? null : await ConfiguredQuorum.open(config, storedQuorum, runtime, log);
   const isQuorumPending = () => configured?.isPending ?? false;
   const server = createApp({ config, nodeName, incarnation, notices, isQuorumPending, runtime, metrics, log });
@@ -91,55 +97,55 @@ export async function startNode(config: NodeConfig, end: (exitCode: number) => v
     const deadline = clock.now() + config.limits.quorumTimeoutMs;
     while (replica.isNeeded(clock.now()) && clock.now() < deadline) await new Promise((resolve) => setTimeout(resolve, DRAIN_POLL_MS));
     runtime.stop(`${nodeName()} shut down while the request waited`);
-    await close(server);
+    await closeServer(server);
     await peers.close();
     await configured?.close();
     await store.close();
     log.info('stopped');
-    end(0);
+    exit(0);
   };
 
   server.once('error', (error: NodeJS.ErrnoException) => {
     if (error.code !== 'EADDRINUSE') return fatal(error);
     const { port, host } = config;
     log.fatal({ port }, `expected port ${port} of ${host} to be free: stop the program that uses it, or set PORT`);
-    end(NODE_EXIT_PORT_TAKEN);
+    exit(NODE_EXIT_PORT_TAKEN);
   });
   server.listen({ port: config.port, host: config.host }, () => {
     // A node that led before its restart finds out only now whether it still does.
     const role = replica.role === 'leader' ? 'candidate' : 'follower';
-    log.info({ ...factsOf(config), role, write_quorum: storedQuorum?.quorum ?? null, incarnation }, 'listening');
+    log.info({ ...configLogFields(config), role, write_quorum: storedQuorum?.quorum ?? null, incarnation }, 'listening');
     runtime.wake();
-    void takeLabQuorum(config, runtime);
+    void applyLabQuorum(config, runtime);
   });
   return { fatal, shutDown };
 }
 
 /**
- * Returns the name under which the node has made promises. Throws if the data belong to another node, because this one would not
- * know its own promises.
+ * Returns the node id from the hard state if the configuration has none. Throws if the data directory belongs to another node, because
+ * this node would then act on the other's votes.
  */
-function identityOf(config: NodeConfig, hard: HardState | null): { readonly nodeId?: NodeId; readonly isUnnamed?: boolean } {
-  if (hard !== null && !config.isUnnamed && hard.nodeId !== config.nodeId) {
-    const what = `the data of ${config.nodeId} in ${config.dataDir}, got that of ${hard.nodeId}`;
+function storedIdentity(config: NodeConfig, hardState: HardState | null): { readonly nodeId?: NodeId; readonly isUnnamed?: boolean } {
+  if (hardState !== null && !config.isUnnamed && hardState.nodeId !== config.nodeId) {
+    const what = `the data of ${config.nodeId} in ${config.dataDir}, got that of ${hardState.nodeId}`;
     throw new Error(`expected ${what}: give each node its own DATA_DIR`);
   }
-  // A name that no member has was only a placeholder.
-  const stored = config.isUnnamed ? hard?.members.find((member) => member.id === hard.nodeId)?.id : undefined;
+  // A stored id that is not in the member list is the placeholder of an unnamed node.
+  const stored = config.isUnnamed ? hardState?.members.find((member) => member.id === hardState.nodeId)?.id : undefined;
   return stored === undefined ? {} : { nodeId: stored, isUnnamed: false };
 }
 
-/** Ends a server that has answered all requests. Clients may keep their connections open. */
-function close(server: Server): Promise<void> {
+/** Closes a server that has responded to all requests, even if clients keep their connections open. */
+function closeServer(server: Server): Promise<void> {
   return new Promise<void>((resolve) => {
     server.close(() => resolve());
     server.closeIdleConnections();
-    setTimeout(() => server.closeAllConnections(), CLOSE_MS).unref();
+    setTimeout(() => server.closeAllConnections(), CLOSE_GRACE_MS).unref();
   });
 }
 
-/** Returns what the log says of the configuration. */
-function factsOf({ dialect, recognisedBy, publicUrl, store, dataDir, seed }: NodeConfig) {
+/** Returns the fields that describe the configuration in the log. */
+function configLogFields({ dialect, recognisedBy, publicUrl, store, dataDir, seed }: NodeConfig) {
   const name = dialect?.name ?? 'native';
   return { dialect: name, recognised_by: recognisedBy, url: publicUrl, store, data_dir: dataDir, seed };
 }
@@ -152,7 +158,8 @@ function isQuorumSetAtEachStart({ dialect, recognisedBy }: NodeConfig): boolean 
   return dialect !== null && dialect.setQuorum === undefined && recognisedBy !== 'DIALECT';
 }
 
-async function takeLabQuorum(config: NodeConfig, runtime: Runtime): Promise<void> {
+/** Waits until this leader accepts writes, and then sets the quorum to `WRITE_QUORUM`; see `isQuorumSetAtEachStart`. */
+async function applyLabQuorum(config: NodeConfig, runtime: Runtime): Promise<void> {
   const { quorum } = config;
   if (!isQuorumSetAtEachStart(config) || quorum === null) return;
   const { replica, stopped } = runtime;
@@ -163,40 +170,41 @@ async function takeLabQuorum(config: NodeConfig, runtime: Runtime): Promise<void
   if (replica.role === 'leader') await runtime.setQuorum(quorum, false);
 }
 
-interface Kept {
+interface NodeStorage {
   readonly store: Store;
   readonly hardStates: Pick<HardStateFile, 'save'>;
   /** The hard state before this start; null if there was none. */
-  readonly hard: HardState | null;
+  readonly hardState: HardState | null;
 }
 
-function inMemory(): Kept {
-  return { store: new MemoryStore(sha256), hardStates: { save: async () => {} }, hard: null };
+function openMemoryStorage(): NodeStorage {
+  return { store: new MemoryStore(sha256), hardStates: { save: async () => {} }, hardState: null };
 }
 
-async function onDisk({ isInitialLeader, diskFault, nodeId, logLevel }: NodeConfig, dataDir: string): Promise<Kept> {
+async function openDiskStorage({ isInitialLeader, diskFault, nodeId, logLevel }: NodeConfig, dataDir: string): Promise<NodeStorage> {
   const megabytes = (statSync(join(dataDir, DATA_FILE), { throwIfNoEntry: false })?.size ?? 0) / 1e6;
-  // The node does not answer until then, which a command that waits for it can show.
-  if (megabytes >= LARGE_MB)
+  // The node does not respond during the check. A command that waits for the node shows this log line as the reason.
+  if (megabytes >= LARGE_DATA_FILE_MB)
     openLog(() => nodeId, logLevel).info({ megabytes: Math.round(megabytes) }, 'checking the data before the start');
   const store = await openSqliteStore({ dataDir, hasWriterThread: isInitialLeader, fault: diskFault });
   const hardStates = new HardStateFile(dataDir);
-  const hard = await hardStates.load();
+  const hardState = await hardStates.load();
+  // Checks that both files belong together, and writes a new marker into both for the next start.
   await hardStates.bind((name) => store.nameOpening(name));
-  return { store, hardStates, hard };
+  return { store, hardStates, hardState };
 }
 
-/** Returns a sentence for each node that only the environment names. */
-function strangersIn({ members: configured, isUnnamed }: NodeConfig, members: readonly Member[]): string[] {
+/** Returns a warning for each node that is in the environment but not in the stored member list. */
+function nonMemberWarnings({ members: configured, isUnnamed }: NodeConfig, members: readonly Member[]): string[] {
   if (isUnnamed) return [];
-  const strangers = configured.filter(({ id }) => !members.some((member) => member.id === id));
-  return strangers.map(
+  const nonMembers = configured.filter(({ id }) => !members.some((member) => member.id === id));
+  return nonMembers.map(
     ({ id, url }) =>
       `${id} (${url}) is configured, but is not a member: the first start of a cluster fixes its members, so ${id} gets no data`,
   );
 }
 
-function noticesOf(config: NodeConfig): string[] {
+function configWarnings(config: NodeConfig): string[] {
   const notices: string[] = [];
   if (config.dialect !== null && config.recognisedBy !== 'DIALECT')
     notices.push(

@@ -1,8 +1,8 @@
 /**
- * Sends requests to the other nodes, with a small pool of connections for each. A call ends with an answer or the reason why
- * there is none. Nothing is repeated here, because the core decides when to send something again.
+ * Sends requests to the other nodes, with a small pool of connections for each. A call ends with a response or the reason why
+ * there is none. Nothing is retried here, because the core decides when to send something again.
  *
- * Invariant: with a token, no request is written to a connection before the program there has shown that it knows the token
+ * Invariant: with a token, no request is written to a connection before the server has proved that it knows the token
  * (store/handshake).
  */
 import type { Socket } from 'node:net';
@@ -28,22 +28,22 @@ export interface PeersOptions {
    * requests in flight, so that other requests do not have to wait for them.
    */
   readonly connections: number;
-  /** Takes a sentence for the log. */
+  /** Logs a warning. */
   readonly warn: (message: string) => void;
 }
 
 interface Peer {
   readonly pool: Pool;
   readonly headers: readonly string[];
-  /** Null without a token, and if the address is one of https: then the certificate shows who answers. */
+  /** Performs the token handshake on each connection. Null without a token, and for HTTPS, where the certificate identifies the server. */
   readonly connections: VerifiedConnections | null;
   stream: ReplicationStream | null;
-  /** True while a stream is open or being opened, and for good if the node does not offer any. */
+  /** True while a stream is open or being opened, and permanently if the node does not support streams. */
   hasStream: boolean;
 }
 
-/** Largest answer in bytes, except for pages of rows. */
-const MAX_ANSWER_BYTES = 1024 * 1024;
+/** Largest response in bytes, except for pages of rows. */
+const MAX_RESPONSE_BYTES = 1024 * 1024;
 const CONNECT_TIMEOUT_MS = 1_000;
 
 export class Peers {
@@ -63,20 +63,20 @@ export class Peers {
     for (const { id, url } of members) if (!this.#urls.has(id)) this.#urls.set(id, url);
   }
 
-  /** Takes over the addresses that this node has now. Calls to an old address fail, and the core repeats them. */
+  /** Replaces the addresses that have changed. Requests to an old address fail, and the core retries them. */
   update(members: readonly Member[]): void {
     for (const { id, url } of members) {
       if (this.#urls.get(id) === url) continue;
       this.#urls.set(id, url);
       const peer = this.#peers.get(id);
       this.#peers.delete(id);
-      if (peer !== undefined) void close(peer);
+      if (peer !== undefined) void closePeer(peer);
     }
   }
 
-  /** Calls back exactly once. */
-  call(to: NodeId, message: PeerRequest, done: (answer: PeerResponse | null, reason: string) => void): void {
-    const peer = this.#peer(to);
+  /** Sends a request, and calls `done` exactly once: with the response, or with null and the reason for the failure. */
+  call(to: NodeId, message: PeerRequest, done: (response: PeerResponse | null, reason: string) => void): void {
+    const peer = this.#getOrCreatePeer(to);
     if (peer === null) {
       setImmediate(() => done(null, `the address of ${to} is not known`));
       return;
@@ -86,28 +86,33 @@ export class Peers {
       peer.stream.send(message, done);
       return;
     }
-    this.#send(peer, message, isForStream, done);
+    this.#sendOverHttp(peer, message, isForStream, done);
   }
 
-  #send(peer: Peer, message: PeerRequest, isForStream: boolean, done: (answer: PeerResponse | null, reason: string) => void): void {
+  #sendOverHttp(
+    peer: Peer,
+    message: PeerRequest,
+    isForStream: boolean,
+    done: (response: PeerResponse | null, reason: string) => void,
+  ): void {
     const chunks: Buffer[] = [];
-    const maxBytes = message.t === 'rows' ? MAX_ROWS_BYTES : MAX_ANSWER_BYTES;
+    const maxBytes = message.t === 'rows' ? MAX_ROWS_BYTES : MAX_RESPONSE_BYTES;
     let bytes = 0;
     const path = INTERNAL_PATHS[message.t];
     const text = encodeRequest(message);
     const { failoverMs, requestTimeoutMs } = this.#options;
-    // A node that misses its leader looks around again and again, and its requests would pile up before a node that hangs.
+    // A pre-vote (`look`) is repeated after each election timeout, so with a longer timeout they would pile up at a node that hangs.
     const timeout = message.t === 'look' && failoverMs > 0 ? Math.min(failoverMs, requestTimeoutMs) : requestTimeoutMs;
-    const call =
+    const request =
       message.t === 'rows' ? ({ path: `${path}?${text}`, method: 'GET' } as const) : ({ path, method: 'POST', body: text } as const);
-    // undici measures the time from when it writes the request. Before that, a node that hangs may not introduce itself.
-    let isLate = false;
+    // undici's timeouts start when it writes the request. This timer covers the handshake before that, in which a node may hang, too.
+    let hasTimedOut = false;
     const timer = setTimeout(() => {
-      isLate = true;
+      hasTimedOut = true;
       done(null, 'no answer in time');
     }, timeout);
     peer.pool.dispatch(
-      { ...call, headers: headersOf(peer), headersTimeout: timeout, bodyTimeout: timeout },
+      { ...request, headers: headersOf(peer), headersTimeout: timeout, bodyTimeout: timeout },
       {
         onRequestStart: () => clearTimeout(timer),
         onResponseStart() {},
@@ -118,13 +123,13 @@ export class Peers {
         },
         onResponseEnd: () => {
           if (isForStream && !peer.hasStream) this.#openStream(peer);
-          if (!isLate) finish(Buffer.concat(chunks).toString(), done);
+          if (!hasTimedOut) decodeAndDeliver(Buffer.concat(chunks).toString(), done);
         },
         onResponseError: (_controller, error) => {
           clearTimeout(timer);
-          if (isLate) return;
-          // The pool still has the client that failed.
-          if (error instanceof NewProcessError) queueMicrotask(() => this.#send(peer, message, isForStream, done));
+          if (hasTimedOut) return;
+          // The peer has restarted, and the request was not written. Send it again once the pool has dropped the failed connection.
+          if (error instanceof NewProcessError) queueMicrotask(() => this.#sendOverHttp(peer, message, isForStream, done));
           else done(null, error.message);
         },
       },
@@ -133,12 +138,12 @@ export class Peers {
 
   /** Closes all connections at once. Running calls fail. */
   async close(): Promise<void> {
-    await Promise.all([...this.#peers.values()].map(close));
+    await Promise.all([...this.#peers.values()].map(closePeer));
   }
 
   /** Opens a replication stream in the background. Until it is open, or if the node offers none, all messages are ordinary requests. */
   #openStream(peer: Peer): void {
-    const closed = () => {
+    const onClosed = () => {
       peer.hasStream = false;
     };
     const { requestTimeoutMs } = this.#options;
@@ -155,33 +160,33 @@ export class Peers {
         onRequestStart() {},
         onRequestUpgrade: (_controller, _status, _headers, socket) => {
           peer.stream = new ReplicationStream(socket as Socket, requestTimeoutMs);
-          socket.once('close', closed);
+          socket.once('close', onClosed);
         },
         onResponseStart() {},
         onResponseData() {},
         onResponseEnd() {},
-        onResponseError: closed,
+        onResponseError: onClosed,
       },
     );
   }
 
-  #peer(to: NodeId): Peer | null {
+  #getOrCreatePeer(to: NodeId): Peer | null {
     const known = this.#peers.get(to);
     if (known !== undefined) return known;
     const url = this.#urls.get(to);
     if (url === undefined) return null;
     const { token, knowsEveryNode } = this.#options;
     const headers = ['content-type', 'application/json', FROM_HEADER, this.#options.nodeId(), TO_HEADER, to];
-    // If NODES is not set, the other node does not know by which name it is called, and would refuse a name with dots (auth.ts).
+    // Without NODES, the other node does not know its host name, and would reject a Host header with dots (auth.ts).
     if (!knowsEveryNode) headers.push('host', 'localhost');
-    // A proxy in front of a node may offer HTTP/2, by which there is no upgrade to a stream.
-    const open = buildConnector({ timeout: CONNECT_TIMEOUT_MS, allowH2: false });
-    const connections = token === null || url.startsWith('https:') ? null : this.#introduced(to, url, token, open);
+    // A proxy in front of a node may offer HTTP/2, which does not support the upgrade to a stream.
+    const connector = buildConnector({ timeout: CONNECT_TIMEOUT_MS, allowH2: false });
+    const connections = token === null || url.startsWith('https:') ? null : this.#newVerifiedConnections(to, url, token, connector);
     if (token !== null && connections === null) headers.push('authorization', `Bearer ${token}`);
     const pool = new Pool(url, {
       connections: this.#options.connections,
       pipelining: 1,
-      connect: connections?.connect ?? open,
+      connect: connections?.connect ?? connector,
       keepAliveTimeout: 60_000,
       allowH2: false,
     });
@@ -190,19 +195,20 @@ export class Peers {
     return peer;
   }
 
-  #introduced(to: NodeId, url: string, token: string, open: ReturnType<typeof buildConnector>): VerifiedConnections {
+  #newVerifiedConnections(to: NodeId, url: string, token: string, connector: ReturnType<typeof buildConnector>): VerifiedConnections {
     const { knowsEveryNode, requestTimeoutMs, warn } = this.#options;
-    let isReported = false;
-    // Otherwise a cluster on several machines could not be updated one node after the other.
+    let hasWarned = false;
+    // A remote node of an older kvctl has no handshake, and gets the token without a proof. Otherwise a rolling upgrade would be
+    // impossible.
     const isTrusted = (isLocal: boolean) => {
       if (isLocal || this.#proven.has(to)) return false;
-      if (!isReported)
+      if (!hasWarned)
         warn(`${to} at ${url} cannot prove that it knows the cluster's token, as an older kvctl: it gets the token until it is updated`);
-      isReported = true;
+      hasWarned = true;
       return true;
     };
     const host = knowsEveryNode ? undefined : 'localhost';
-    return new VerifiedConnections(open, { token, url, node: to, host, isTrusted, timeoutMs: requestTimeoutMs }, ({ isProven }) => {
+    return new VerifiedConnections(connector, { token, url, node: to, host, isTrusted, timeoutMs: requestTimeoutMs }, ({ isProven }) => {
       if (isProven) this.#proven.add(to);
     });
   }
@@ -213,19 +219,19 @@ function headersOf({ headers, connections }: Peer): string[] {
   return authorization === null ? [...headers] : [...headers, 'authorization', authorization];
 }
 
-function close({ pool, stream, connections }: Peer): Promise<void> {
+function closePeer({ pool, stream, connections }: Peer): Promise<void> {
   stream?.close();
   connections?.close();
   return pool.destroy();
 }
 
-function finish(text: string, done: (answer: PeerResponse | null, reason: string) => void): void {
-  let answer: PeerResponse;
+function decodeAndDeliver(text: string, done: (response: PeerResponse | null, reason: string) => void): void {
+  let response: PeerResponse;
   try {
-    answer = decodeResponse(text);
+    response = decodeResponse(text);
   } catch (error) {
     done(null, (error as Error).message);
     return;
   }
-  done(answer, '');
+  done(response, '');
 }

@@ -1,7 +1,9 @@
 /**
- * Connects the core with a process. It turns requests, answers, results of the store and the time into inputs, and carries out the effects.
+ * Drives the core, a state machine without I/O (core/replica.ts). It turns requests, responses, results of the store and the time
+ * into inputs, and executes the effects that the core returns.
  *
- * The inputs of one turn of the event loop are followed by a single `turn` of the core, so that they share a commit and a request.
+ * The inputs of one iteration of the event loop are followed by a single `turn` of the core, in which it acts on them (etcd: Ready).
+ * They therefore share one commit and one request to each follower.
  * This file decides nothing, and keeps no state of the replication. Invariant: if an input cannot be handled completely, the process ends.
  * The only exception is a store that cannot be read, which is reported to the core.
  */
@@ -76,15 +78,16 @@ export class Runtime {
   /** Reads that wait for a version. */
   readonly waitingReads: WaitingReads;
   readonly #parts: RuntimeParts;
+  // The callbacks of the requests that wait for the core, by request id.
   readonly #writes = new Numbered<(result: WriteResult) => void>();
-  readonly #quorums = new Numbered<(result: QuorumOutcome) => void>();
+  readonly #quorumChanges = new Numbered<(result: QuorumOutcome) => void>();
   readonly #promotions = new Numbered<(result: PromoteResult) => void>();
   readonly #reads = new Numbered<(result: ReadOutcome) => void>();
-  readonly #requests = new Numbered<(result: PeerResponse) => void>();
+  readonly #peerRequests = new Numbered<(result: PeerResponse) => void>();
   readonly #drive: Drive;
   #isTurnScheduled = false;
   readonly #stop = new AbortController();
-  #ids = 0;
+  #lastRequestId = 0;
 
   constructor(parts: RuntimeParts) {
     this.#parts = parts;
@@ -118,7 +121,7 @@ export class Runtime {
   /** @param response the client's response; if it is closed, the client no longer waits, but the write continues */
   put(request: PutRequest, response: ServerResponse, done: (result: WriteResult) => void): void {
     if (this.stopped.aborted) return done(STOPPED);
-    const id = ++this.#ids;
+    const id = ++this.#lastRequestId;
     this.#writes.set(id, done);
     response.once('close', () => {
       if (this.#writes.take(id) !== undefined) this.drive({ t: 'left', id });
@@ -129,8 +132,8 @@ export class Runtime {
   setQuorum(quorum: number, isForced: boolean): Promise<QuorumOutcome> {
     if (this.stopped.aborted) return Promise.resolve(STOPPED);
     return new Promise((resolve) => {
-      const id = ++this.#ids;
-      this.#quorums.set(id, resolve);
+      const id = ++this.#lastRequestId;
+      this.#quorumChanges.set(id, resolve);
       this.drive({ t: 'setQuorum', id, quorum, isForced });
     });
   }
@@ -138,28 +141,28 @@ export class Runtime {
   promote(options: Omit<PromoteInput, 't' | 'id'>): Promise<PromoteResult> {
     if (this.stopped.aborted) return Promise.resolve(STOPPED);
     return new Promise((resolve) => {
-      const id = ++this.#ids;
+      const id = ++this.#lastRequestId;
       this.#promotions.set(id, resolve);
       this.drive({ t: 'promote', id, ...options });
     });
   }
 
-  /** Throws unless this node is the leader and its epoch is open. */
-  mustServeCommitted(): void {
+  /** Throws unless this node is the leader and a majority has reached its epoch, so that it can serve committed reads. */
+  assertServingLeader(): void {
     const refusal = this.stopped.aborted ? STOPPED : this.replica.refusal();
-    if (refusal !== null) throw errorOf(refusal);
+    if (refusal !== null) throw toKvctlError(refusal);
   }
 
   /**
    * Returns the committed record of a key, which may be a tombstone. Only the leader can
    * do this. With `isLinearizable`, a majority first confirms that it is still the leader.
    */
-  committed(key: string, isLinearizable = false): Promise<KvRecord | null> {
-    if (this.stopped.aborted) return Promise.reject(errorOf(STOPPED));
+  readCommitted(key: string, isLinearizable = false): Promise<KvRecord | null> {
+    if (this.stopped.aborted) return Promise.reject(toKvctlError(STOPPED));
     return new Promise((resolve, reject) => {
-      const id = ++this.#ids;
+      const id = ++this.#lastRequestId;
       this.#reads.set(id, (outcome) => {
-        if (outcome.t === 'readFailed') return reject(errorOf(outcome.result));
+        if (outcome.t === 'readFailed') return reject(toKvctlError(outcome.result));
         try {
           resolve(outcome.record === undefined ? this.store.get(key) : outcome.record);
         } catch (error) {
@@ -171,23 +174,24 @@ export class Runtime {
   }
 
   /** Handles a request of another node. Calls back when everything that the answer reports is durable. */
-  request(message: PeerRequest, done: (answer: PeerResponse) => void): void {
+  request(message: PeerRequest, done: (response: PeerResponse) => void): void {
     if ('members' in message) this.#parts.peers.learn(message.members);
-    const id = ++this.#ids;
-    this.#requests.set(id, done);
+    const id = ++this.#lastRequestId;
+    this.#peerRequests.set(id, done);
     this.drive({ t: 'request', id, message });
   }
 
-  /** Answers all waiting requests, and ignores further inputs. */
+  /** Fails all waiting requests, and ignores further inputs. */
   stop(message: string): void {
     this.drive({ t: 'stop', message });
     this.#stop.abort();
-    this.waitingReads.stop(errorOf(STOPPED));
+    this.waitingReads.stop(toKvctlError(STOPPED));
     this.#parts.clock.disarm();
-    // What still waits for a slow disk is written before the store is closed.
+    // End the simulated disk delay, so that the delayed writes finish before the store is closed.
     this.disk.set(null);
   }
 
+  /** Passes an input to the core, executes its effects, and schedules a turn. */
   drive(input: Input): void {
     if (this.stopped.aborted) return;
     try {
@@ -212,10 +216,11 @@ export class Runtime {
     this.#parts.afterTurn();
   }
 
+  /** Executes an effect. Returns an input for the core if the effect has failed at once, and otherwise null. */
   #apply(effect: Effect): Input | null {
     if (effect.t === 'send') return this.#send(effect);
     try {
-      this.#carryOut(effect);
+      this.#applyLocal(effect);
     } catch (error) {
       // `onUnreadable` reports this error to the core. The remaining effects are still carried out.
       if (!(error instanceof StoreError)) throw error;
@@ -232,14 +237,14 @@ export class Runtime {
     });
   }
 
-  #carryOut(effect: Exclude<Effect, { t: 'send' }>): void {
+  #applyLocal(effect: Exclude<Effect, { t: 'send' }>): void {
     switch (effect.t) {
       case 'persist':
         return this.#persist(effect);
       case 'saveHard':
         return this.#saveHard(effect);
       case 'respond':
-        return this.#requests.take(effect.id)?.(effect.message);
+        return this.#peerRequests.take(effect.id)?.(effect.message);
       case 'reply':
         if (effect.result.ok) this.#parts.failpoints.hit('before-reply');
         this.#parts.metrics.wrote(effect.result);
@@ -248,7 +253,7 @@ export class Runtime {
         if (effect.result.ok) this.#parts.failpoints.hit('after-reply');
         return;
       case 'quorumReply':
-        return this.#quorums.take(effect.id)?.(effect.result);
+        return this.#quorumChanges.take(effect.id)?.(effect.result);
       case 'promoteReply':
         return this.#promotions.take(effect.id)?.(effect.result);
       case 'readReady':
@@ -269,7 +274,7 @@ export class Runtime {
     saved.then(() => {
       failpoints.hit('after-promise');
       this.drive({ t: 'hardSaved', token });
-      // The leader that this node has promised to follow may know a newer address of another node.
+      // The new hard state has the leader's member list, in which an address may have changed.
       this.#parts.peers.update(this.replica.members);
     }, fatal);
   }
@@ -278,43 +283,44 @@ export class Runtime {
     const { records, replacements = [] } = batch;
     const { failpoints } = this.#parts;
     const { phase, leader } = this.replica;
-    const isOpening = phase === 'installing' && leader === null;
+    // True for the commit with which the winner of an election stores the start of its epoch.
+    const isEpochStart = phase === 'installing' && leader === null;
     if (records.length > 0) failpoints.hit('before-commit');
-    if (isOpening) {
+    if (isEpochStart) {
       failpoints.hit('before-opening');
       this.store.lead?.();
     }
     if (replacements.length > 0) failpoints.hit('before-rollback');
-    const begun = this.#parts.clock.now();
+    const startedAt = this.#parts.clock.now();
     const committed = this.disk.write(() => this.store.commit(batch));
     committed.then(
       ({ previous }) => {
         this.waitingReads.stored(records);
         if (records.length > 0) failpoints.hit(phase === 'fencing' ? 'after-gather' : 'after-commit');
-        if (isOpening) failpoints.hit('after-opening');
+        if (isEpochStart) failpoints.hit('after-opening');
         if (replacements.length > 0) failpoints.hit('after-rollback');
-        this.#parts.metrics.committed(this.#parts.clock.now() - begun);
+        this.#parts.metrics.committed(this.#parts.clock.now() - startedAt);
         this.drive({ t: 'persisted', token, previous });
       },
       (error: unknown) => this.drive({ t: 'storeFailed', reason: error instanceof Error ? error.message : String(error) }),
     );
   }
 
-  /** Returns the failure if the link is cut. */
+  /** Sends a request to another node. Returns the input `failed` if a simulated partition blocks it, and otherwise null. */
   #send({ to, request, message }: Extract<Effect, { t: 'send' }>): Input | null {
     if (this.replica.network.dropIfCut('out', to)) return { t: 'failed', request, reason: 'partitioned' };
-    const carries = message.t === 'replicate' && message.records.length > 0;
-    this.#parts.peers.call(to, message, (answer, reason) => {
-      if (carries && answer !== null) this.#parts.failpoints.hit('after-ack');
+    const hasRecords = message.t === 'replicate' && message.records.length > 0;
+    this.#parts.peers.call(to, message, (response, reason) => {
+      if (hasRecords && response !== null) this.#parts.failpoints.hit('after-ack');
       // If a partition began in the meantime, the answer is lost, too.
-      if (answer === null) this.drive({ t: 'failed', request, reason });
+      if (response === null) this.drive({ t: 'failed', request, reason });
       else if (this.replica.network.dropIfCut('in', to)) this.drive({ t: 'failed', request, reason: 'partitioned' });
-      else this.drive({ t: 'answer', request, message: answer });
+      else this.drive({ t: 'answer', request, message: response });
     });
     return null;
   }
 }
 
-function errorOf({ code, message, detail }: WriteFailure): KvctlError {
+function toKvctlError({ code, message, detail }: WriteFailure): KvctlError {
   return new KvctlError(code, message, detail);
 }

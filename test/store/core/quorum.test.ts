@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { majorityOf } from '../../../src/lib/majority.ts';
-import { AckSet, ClusterQuorum, floorOf, MAX_FOLLOWERS } from '../../../src/store/core/quorum.ts';
+import { AckSet, ClusterQuorum, MAX_FOLLOWERS, minLatencyMs } from '../../../src/store/core/quorum.ts';
 import { compareVersions, type Version, ZERO } from '../../../src/store/core/version.ts';
 
 test('a set of acks counts distinct followers, however often and in whatever order they ack (failure 19)', () => {
@@ -40,7 +40,7 @@ test('the floor is the time at which enough of the delays have passed', () => {
   fc.assert(
     fc.property(delays, fc.nat(), (drawn, some) => {
       const need = some % (drawn.length + 1);
-      const floor = floorOf(drawn, need);
+      const floor = minLatencyMs(drawn, need);
       if (need === 0) expect(floor).toBe(0);
       else {
         expect(drawn).toContain(floor);
@@ -49,7 +49,7 @@ test('the floor is the time at which enough of the delays have passed', () => {
       }
     }),
   );
-  expect(() => floorOf([1, 2], 3)).toThrow('more than 2 followers');
+  expect(() => minLatencyMs([1, 2], 3)).toThrow('more than 2 followers');
 });
 
 test('k_min is the smallest need above the lowest watermark', () => {

@@ -41,9 +41,9 @@ const linesOf = (settings: readonly (readonly string[])[]): string => settings.m
 
 function resultOf(environment: Texts): Output | string {
   const parsed = parseEnvironment(environment);
-  if ('mistakes' in parsed) {
-    for (const mistake of parsed.mistakes) expect(mistake, 'a mistake is one line that names its variable').toMatch(/^[A-Z_]+[:,] .*$/);
-    return { status: 'refused', text: parsed.mistakes.join('\n') };
+  if ('errors' in parsed) {
+    for (const mistake of parsed.errors) expect(mistake, 'a mistake is one line that names its variable').toMatch(/^[A-Z_]+[:,] .*$/);
+    return { status: 'refused', text: parsed.errors.join('\n') };
   }
   const { nodeId, members } = parsed.config;
   // These usually follow from other settings.

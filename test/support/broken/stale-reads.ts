@@ -2,9 +2,9 @@
 import { Runtime } from '../../../src/store/node/runtime.ts';
 
 const LASTING_MS = 400;
-const committed = Runtime.prototype.committed;
+const committed = Runtime.prototype.readCommitted;
 const answers = new Map<string, { readonly untilMs: number; readonly answer: ReturnType<typeof committed> }>();
-Runtime.prototype.committed = function (key) {
+Runtime.prototype.readCommitted = function (key) {
   const kept = answers.get(key);
   if (kept !== undefined && performance.now() < kept.untilMs) return kept.answer;
   const answer = committed.call(this, key);

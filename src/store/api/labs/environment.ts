@@ -20,8 +20,8 @@ export interface Translation {
   readonly environment: Environment;
   /** The lab's names for kvctl's variables, if they differ, so that error messages can use the name that the user gave. */
   readonly givenAs: ReadonlyMap<string, string>;
-  /** One line for each mistake: the variable, what was expected, and what it was. */
-  readonly mistakes: readonly string[];
+  /** One line for each error: the variable, what was expected, and what it was. */
+  readonly errors: readonly string[];
   /** False if it is not clear to which program the environment belongs. `environment` is then not translated. */
   readonly isClear: boolean;
 }
@@ -44,18 +44,18 @@ type Wrong = (name: string, expected: string) => void;
 export function translateEnvironment(given: Environment): Translation {
   const recognised = recognise(given);
   const { dialect, lab, by } = recognised;
-  const mistakes = contradictions(given, recognised);
-  const isClear = mistakes.length === 0;
-  const untouched = { dialect, recognisedBy: by, environment: given, givenAs: new Map<string, string>(), mistakes, isClear };
+  const errors = contradictions(given, recognised);
+  const isClear = errors.length === 0;
+  const untouched = { dialect, recognisedBy: by, environment: given, givenAs: new Map<string, string>(), errors, isClear };
   return isClear && lab !== null ? { ...untouched, ...translate(lab, by, given) } : untouched;
 }
 
-function translate(lab: LabEnvironment, by: string, given: Environment): Pick<Translation, 'environment' | 'givenAs' | 'mistakes'> {
-  const mistakes: string[] = [];
+function translate(lab: LabEnvironment, by: string, given: Environment): Pick<Translation, 'environment' | 'givenAs' | 'errors'> {
+  const errors: string[] = [];
   const wrong = (name: string, expected: string) => {
     // Another lab may have the same variable in another form, so the message says which variable decided between them.
     const because = name === by ? '' : ` (because of ${by})`;
-    mistakes.push(`${name}: expected ${expected}${because}, got ${isGiven(given, name) ? JSON.stringify(given[name]) : 'nothing'}`);
+    errors.push(`${name}: expected ${expected}${because}, got ${isGiven(given, name) ? JSON.stringify(given[name]) : 'nothing'}`);
   };
   const { delay, followerName = 'NODE_ID' } = lab;
   const role = roleOf(lab, given, wrong);
@@ -69,7 +69,7 @@ function translate(lab: LabEnvironment, by: string, given: Environment): Pick<Tr
   const delayIn = (name: string, fallback: string): string => {
     const ms = toMs(given[name] || fallback);
     if (ms === null) wrong(name, expected);
-    // The mistake is already reported. An empty variable counts as not set, so that it is not reported again.
+    // The error is already reported. An empty variable counts as not set, so that it is not reported again.
     return ms ?? '';
   };
   const missing = Object.entries(defaults).filter(([name]) => !isGiven(given, name));
@@ -90,7 +90,7 @@ function translate(lab: LabEnvironment, by: string, given: Environment): Pick<Tr
     ['MAX_DELAY_MS', delay.max],
   ];
   const givenAs = new Map(names.flatMap(([ours, theirs]) => (theirs && theirs !== ours ? [[ours, theirs]] : [])));
-  return { environment, givenAs, mistakes };
+  return { environment, givenAs, errors };
 }
 
 function roleOf(lab: LabEnvironment, given: Environment, wrong: Wrong): string | undefined {

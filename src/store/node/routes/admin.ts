@@ -133,7 +133,7 @@ export function mustBeQuorum(asked: unknown, body: unknown): asserts asked is nu
 
 /** Returns what only the leader of an open epoch knows, and throws if this node is not. */
 function mustLead(runtime: Runtime): NonNullable<Status['leading']> {
-  runtime.mustServeCommitted();
+  runtime.assertServingLeader();
   const { leading } = runtime.replica.status(performance.now());
   if (leading === null) throw new KvctlError('not_open', 'expected an open leader');
   return leading;

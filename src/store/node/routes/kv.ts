@@ -20,7 +20,7 @@ import { MAX_TIMEOUT_MS, parseWriteOptions, riskOf, serverTiming, writeError } f
 const ANY_KEY = /^\/kv\/.*$/s;
 /** How long a read waits for its version by default, in ms. */
 const READ_TIMEOUT_MS = 5_000;
-const LIST_LIMIT = 100;
+const DEFAULT_LIST_LIMIT = 100;
 const MAX_LIST_LIMIT = 1_000;
 /**
  * Largest size of the keys and values in one page of a list, in bytes. A page has at least
@@ -31,13 +31,17 @@ const PAGE_BYTES = 1024 * 1024;
 export function kvRoutes(router: Router, node: NodeContext): void {
   const { runtime, nodeName } = node;
   router.get(ANY_KEY, async (context) => {
-    const { read, atLeast, timeoutMs } = parseReadOptions(context.querystring, isLeading(runtime) ? 'committed' : 'local');
+    const { read, minVersion, timeoutMs } = parseReadOptions(context.querystring, isLeading(runtime) ? 'committed' : 'local');
     const key = keyInUrl(context.req.url);
     context.type = 'application/json';
-    if (read !== 'local') runtime.mustServeCommitted();
-    if (atLeast !== null) await reach(node, { key, version: atLeast, isLocal: read === 'local' }, timeoutMs, context.res);
-    if (read === 'local') context.body = readLocal(runtime, nodeName(), key);
-    else context.body = answerText(await runtime.committed(key, read === 'linearizable'), key, nodeName(), { isCommitted: true });
+    if (read !== 'local') runtime.assertServingLeader();
+    if (minVersion !== null) await waitForVersion(node, { key, version: minVersion, isLocal: read === 'local' }, timeoutMs, context.res);
+    if (read === 'local') {
+      context.body = readLocal(runtime, nodeName(), key);
+      return;
+    }
+    const record = await runtime.readCommitted(key, read === 'linearizable');
+    context.body = readResponseJson(record, key, nodeName(), { isCommitted: true });
   });
 
   router.delete(ANY_KEY, async (context) => {
@@ -46,7 +50,7 @@ export function kvRoutes(router: Router, node: NodeContext): void {
     const result = await new Promise<WriteSuccess | WriteFailure>((resolve) => runtime.put(write, context.res, resolve));
     if (!result.ok) throw writeError(result);
     context.set('server-timing', serverTiming(result));
-    context.body = removalAnswer(nodeName(), key, result);
+    context.body = deleteResponse(nodeName(), key, result);
   });
 
   router.get('/kv', async (context) => {
@@ -55,7 +59,7 @@ export function kvRoutes(router: Router, node: NodeContext): void {
       if (Buffer.byteLength(text) > MAX_KEY_BYTES)
         throw new KvctlError('bad_request', `expected ${name} of at most ${MAX_KEY_BYTES} bytes`);
     }
-    const count = limit === undefined ? LIST_LIMIT : integerParameter('limit', limit, 1, MAX_LIST_LIMIT);
+    const count = limit === undefined ? DEFAULT_LIST_LIMIT : integerParameter('limit', limit, 1, MAX_LIST_LIMIT);
     const range = { prefix, after, limit: count, maxBytes: PAGE_BYTES };
     const { rows, next } = isLeading(runtime) ? await listCommitted(runtime, range) : listStored(runtime, range);
     const items = rows.map(
@@ -71,55 +75,64 @@ type ReadMode = (typeof READ_MODES)[number];
 interface RequestedRead {
   readonly read: ReadMode;
   /** The oldest version that the response may have; null if every version is good enough. */
-  readonly atLeast: Version | null;
+  readonly minVersion: Version | null;
   readonly timeoutMs: number;
 }
 
-function parseReadOptions(query: string, usual: ReadMode): RequestedRead {
-  const { read: mode = usual, min_version: token, timeout_ms: timeout } = parseQuery(query, ['read', 'min_version', 'timeout_ms']);
+function parseReadOptions(query: string, defaultMode: ReadMode): RequestedRead {
+  const {
+    read: mode = defaultMode,
+    min_version: versionText,
+    timeout_ms: timeout,
+  } = parseQuery(query, ['read', 'min_version', 'timeout_ms']);
   const read = wordParameter('read', mode, READ_MODES);
-  if (token === undefined && timeout !== undefined)
+  if (versionText === undefined && timeout !== undefined)
     throw new KvctlError('bad_request', 'expected timeout_ms of a read together with min_version, which alone makes it wait');
-  const atLeast = token === undefined ? null : parseVersion(token);
-  if (token !== undefined && atLeast === null)
+  const minVersion = versionText === undefined ? null : parseVersion(versionText);
+  if (versionText !== undefined && minVersion === null)
     throw new KvctlError(
       'bad_request',
-      `expected min_version to be a version that a write returned, like 1.42, got ${JSON.stringify(token.slice(0, 40))}`,
+      `expected min_version to be a version that a write returned, like 1.42, got ${JSON.stringify(versionText.slice(0, 40))}`,
     );
-  return { read, atLeast, timeoutMs: timeout === undefined ? READ_TIMEOUT_MS : integerParameter('timeout_ms', timeout, 1, MAX_TIMEOUT_MS) };
+  return {
+    read,
+    minVersion,
+    timeoutMs: timeout === undefined ? READ_TIMEOUT_MS : integerParameter('timeout_ms', timeout, 1, MAX_TIMEOUT_MS),
+  };
 }
 
 /**
  * Waits until this node has the write of this version, or a newer one of the same key. Throws `not_caught_up` at the deadline, and
  * `rolled_back` if the write was probably lost when the leader changed.
  */
-async function reach(
+async function waitForVersion(
   { runtime, nodeName }: NodeContext,
   wanted: WantedVersion,
   timeoutMs: number,
   response: ServerResponse,
 ): Promise<void> {
   const { waitingReads } = runtime;
-  const isThere = await waitingReads.wait(wanted, timeoutMs, response);
-  const [node, version] = [nodeName(), formatVersion(wanted.version)];
-  if (!waitingReads.isServed(wanted) && isLeftBehind(runtime, wanted.version)) {
+  const hasArrived = await waitingReads.wait(wanted, timeoutMs, response);
+  const node = nodeName();
+  const version = formatVersion(wanted.version);
+  if (!waitingReads.isServed(wanted) && mayBeRolledBack(runtime, wanted.version)) {
     const found = `${version} is not a version of the lineage that ${node} belongs to`;
     const reason = `it was rolled back after a failover (${suggest('list --rolled-back')} shows what is kept of it)`;
     const message = `${found}: ${reason}, so read without min_version before you retry`;
     throw new KvctlError('rolled_back', message, { min_version: version });
   }
-  if (isThere) return;
-  const has = formatVersion(waitingReads.through(wanted.isLocal));
-  const found = `expected ${node} to hold version ${version} within ${timeoutMs} ms, but it holds everything up to ${has} only`;
+  if (hasArrived) return;
+  const storedThrough = formatVersion(waitingReads.through(wanted.isLocal));
+  const found = `expected ${node} to hold version ${version} within ${timeoutMs} ms, but it holds everything up to ${storedThrough} only`;
   const message = `${found}: wait longer (--timeout, by HTTP timeout_ms), or ask another node`;
-  throw new KvctlError('not_caught_up', message, { min_version: version, holds: has });
+  throw new KvctlError('not_caught_up', message, { min_version: version, holds: storedThrough });
 }
 
 /**
- * Returns true if a change of leader may have rolled this version back: it is in the range that the new leader did not have completely, and
- * no row has it. A newer write of the same key may also have replaced it before that.
+ * Returns true if a failover may have rolled this version back: it is in the range in which the new leader may have missed writes, and no
+ * row has it. This is not certain, because a newer write of the same key may have replaced it before the failover.
  */
-function isLeftBehind({ replica, store }: Runtime, version: Version): boolean {
+function mayBeRolledBack({ replica, store }: Runtime, version: Version): boolean {
   return replica.follower.isLeftBehind(version) && !hasRow(store, version);
 }
 
@@ -130,7 +143,7 @@ function hasRow(store: Runtime['store'], version: Version): boolean {
 }
 
 /** Returns the response to a delete. */
-function removalAnswer(node: string, key: string, result: WriteSuccess): object {
+function deleteResponse(node: string, key: string, result: WriteSuccess): object {
   const { version, acks, quorum, existed } = result;
   return {
     key,
@@ -149,9 +162,9 @@ function isLeading(runtime: Runtime): boolean {
 }
 
 /** Returns how many writes this node lacks, as far as it knows; 0 if it leads. */
-function lagOf({ leader, head, watermark }: Replica): number {
+function lagInRecords({ leader, head, watermark }: Replica): number {
   if (leader !== null) return 0;
-  // Numbers of different epochs cannot be compared, but the node lacks at least one write then.
+  // Sequence numbers of different epochs cannot be compared, but the node lacks at least one write then.
   return Math.max(head.epoch === watermark.epoch ? 0 : 1, head.seq - watermark.seq);
 }
 
@@ -159,21 +172,23 @@ function readLocal(runtime: Runtime, node: string, key: string): string {
   const record = runtime.store.get(key);
   const { replica } = runtime;
   const isCommitted = record !== null && replica.isCommitted(record.version);
-  return answerText(record, key, node, { isCommitted, lagRecords: lagOf(replica) });
+  return readResponseJson(record, key, node, { isCommitted, lagRecords: lagInRecords(replica) });
 }
 
 /** How up to date a record is. */
 interface Freshness {
-  /** False if it may still be replaced by an older one. */
+  /** False if the record may still be rolled back. */
   readonly isCommitted: boolean;
   /** How many writes the node lacks; absent if the leader answers. */
   readonly lagRecords?: number;
 }
 
-function answerText(record: KvRecord | null, key: string, node: string, { isCommitted, lagRecords }: Freshness): string {
+/** Returns the JSON body of a read. Throws `key_not_found`. The value is JSON text already, so the body is built as a string. */
+function readResponseJson(record: KvRecord | null, key: string, node: string, { isCommitted, lagRecords }: Freshness): string {
   if (record === null || record.value === null)
     throw new KvctlError('key_not_found', `${JSON.stringify(key)} has no value on ${node}`, { key });
   const version = formatVersion(record.version);
+  // null means unknown: the record may be committed although this node has not learned that yet.
   const committed = isCommitted ? 'true' : 'null';
   const lag = lagRecords === undefined ? '' : `,"lag_records":${lagRecords}`;
   return `{"key":${JSON.stringify(key)},"value":${record.value},"version":"${version}","committed":${committed},"node":"${node}"${lag}}`;
@@ -192,20 +207,20 @@ function listStored({ store }: Runtime, range: ListRange): KeyPage {
 
 /** Lists the rows of the store. For a key with a pending write, the last committed record is used instead. */
 async function listCommitted(runtime: Runtime, range: ListRange): Promise<KeyPage> {
-  runtime.mustServeCommitted();
+  runtime.assertServingLeader();
   const stored = listStored(runtime, range);
-  const isListed = (key: string) =>
+  const isInPage = (key: string) =>
     key.startsWith(range.prefix) && compareKeys(key, range.after) > 0 && (stored.next === null || compareKeys(key, stored.next) <= 0);
-  const pending = [...runtime.replica.pendingKeys()].filter(isListed);
+  const pending = [...runtime.replica.pendingKeys()].filter(isInPage);
   if (pending.length === 0) return stored;
-  const shown = new Map(stored.rows.map((row) => [row.key, row]));
+  const rowsByKey = new Map(stored.rows.map((row) => [row.key, row]));
   for (const key of pending) {
-    const record = await runtime.committed(key);
-    if (record === null || record.value === null) shown.delete(key);
-    else shown.set(key, record);
+    const record = await runtime.readCommitted(key);
+    if (record === null || record.value === null) rowsByKey.delete(key);
+    else rowsByKey.set(key, record);
   }
   // The page may have become too large, because the committed value of a key may be longer than the pending one.
-  const sorted = [...shown.values()].sort((a, b) => compareKeys(a.key, b.key));
+  const sorted = [...rowsByKey.values()].sort((a, b) => compareKeys(a.key, b.key));
   const { rows, isCut } = takeRows(range, sorted);
   return { rows, next: isCut ? (rows.at(-1)?.key ?? null) : stored.next };
 }

@@ -16,11 +16,11 @@ import {
   DATA_FILE,
   nodeColumns,
   openWriter,
-  ROW,
+  ROW_COLUMNS,
   readNode,
   type SqliteRow,
   type StoredNode,
-  unchecked,
+  toUnverifiedRecord,
   WRITE_NODE,
 } from './sqlite-format.ts';
 
@@ -112,8 +112,8 @@ interface RowSums {
 function readRows(database: DatabaseSync, onRow: (record: KvRecord, isChanged: boolean) => void): RowSums {
   let [rowSum, entrySum] = [0, 0];
   let hasAllChecksums = true;
-  for (const row of database.prepare(`SELECT ${ROW} FROM kv`).iterate() as Iterable<unknown> as Iterable<SqliteRow>) {
-    const record = unchecked(row);
+  for (const row of database.prepare(`SELECT ${ROW_COLUMNS} FROM kv`).iterate() as Iterable<unknown> as Iterable<SqliteRow>) {
+    const record = toUnverifiedRecord(row);
     const entry = checksumOfEntry(record.key, record.version);
     const checksum = checksumOf(record, entry);
     onRow(record, row[6] !== null && row[6] !== checksum);
@@ -143,7 +143,7 @@ const CHECKSUM_OF_ROW = 'checksum_of(CAST(key AS BLOB), CAST(value AS BLOB), epo
 function addChecksums(database: DatabaseSync, node: StoredNode): void {
   const textOf = (bytes: unknown): string | null => (bytes === null ? null : Buffer.from(bytes as Uint8Array).toString());
   database.function('checksum_of', { deterministic: true, varargs: true }, (key, value, ...numbers) =>
-    checksumOf(unchecked([textOf(key), textOf(value), ...numbers, null] as unknown as SqliteRow)),
+    checksumOf(toUnverifiedRecord([textOf(key), textOf(value), ...numbers, null] as unknown as SqliteRow)),
   );
   database.exec(`BEGIN IMMEDIATE; UPDATE kv SET checksum = ${CHECKSUM_OF_ROW} WHERE checksum IS NOT ${CHECKSUM_OF_ROW}`);
   database.prepare(WRITE_NODE).run(...nodeColumns(node));

@@ -19,29 +19,29 @@ import { SqliteWriter } from './sqlite-writer.ts';
 import { reasonOf, StoreError } from './store-error.ts';
 
 /**
- * Memory limits of the writer thread. It has few objects at a time, so that little memory for new ones is enough. The old generation must
+ * Heap limits of the writer thread. Few of its objects live at a time, so a small young generation is enough. The old generation must
  * have room for the largest batch: 64 MiB of waiting values with two bytes per character, and the copy that SQLite gets.
  */
 const WORKER_LIMITS = { maxYoungGenerationSizeMb: 4, maxOldGenerationSizeMb: 512 };
 
 /**
- * The program of the thread. A node reads that of a build at its start, because an upgrade of kvctl may have removed the file
- * when a follower becomes the leader.
+ * The script of the writer thread. The built script is read into memory at the start, because an upgrade of kvctl may have removed the
+ * file by the time a follower becomes the leader.
  */
-const WORKER = import.meta.url.endsWith('.ts')
+const WORKER_SCRIPT = import.meta.url.endsWith('.ts')
   ? new URL('./sqlite-worker.ts', import.meta.url)
   : new URL(`data:text/javascript;base64,${readFileSync(new URL('./sqlite-worker.js', import.meta.url), 'base64')}`);
 
 /** After a writer thread could not be started, the next attempt comes with the first commit after this time, in ms. */
-const RETRY_MS = 1_000;
+const THREAD_RETRY_MS = 1_000;
 
-type Persist = Extract<WriterResponse, { kind: 'persisted' }>;
+type PersistedResponse = Extract<WriterResponse, { kind: 'persisted' }>;
 
 interface CommitWriter {
   /** Reads in the main thread. */
   readonly reader: SqliteReader;
   onLocked: (isLocked: boolean) => void;
-  commit(request: CommitRequest): Promise<Persist>;
+  commit(request: CommitRequest): Promise<PersistedResponse>;
   /** Sets a fault for later commits, or none. */
   setFault(fault: DiskFault | null): void;
   close(): Promise<void>;
@@ -52,14 +52,17 @@ export class SqliteCommits {
   #writer: CommitWriter;
   #fault: DiskFault | null;
   /** The newest attempt to start a writer thread. */
-  #attempt: Promise<void> | null = null;
-  /** Its end, in which the thread opens the file. Commits wait for that, also when it is over, so that they stay in order. */
-  #moving: Promise<void> | null = null;
+  #switchAttempt: Promise<void> | null = null;
+  /**
+   * The last step of that attempt, in which the thread opens the file. All later commits await it, even once it has resolved, so that
+   * they stay in order.
+   */
+  #switching: Promise<void> | null = null;
   #retryAt = Number.POSITIVE_INFINITY;
   #isBlocking = false;
   #hasFailed = false;
 
-  /** Called with the reason when a leader's commits begin to block its event loop, and with null when they do so no more. */
+  /** Called with the reason when a leader's commits begin to block its event loop, and with null when that ends. */
   onBlocking: (reason: StoreError | null) => void = () => {};
 
   /** Called with true when a commit has waited long because another program has locked the file, and with false when it is done. */
@@ -74,10 +77,10 @@ export class SqliteCommits {
     this.#file = file;
     this.#writer = writer;
     this.#fault = fault;
-    this.#listen(writer);
+    this.#forwardLockEvents(writer);
   }
 
-  #listen(writer: CommitWriter): void {
+  #forwardLockEvents(writer: CommitWriter): void {
     writer.onLocked = (isLocked) => this.onLocked(isLocked);
   }
 
@@ -85,9 +88,9 @@ export class SqliteCommits {
     return this.#writer.reader;
   }
 
-  async commit(request: CommitRequest): Promise<Persist> {
-    if (performance.now() >= this.#retryAt) this.#attempt = this.#move();
-    if (this.#moving !== null) await this.#moving;
+  async commit(request: CommitRequest): Promise<PersistedResponse> {
+    if (performance.now() >= this.#retryAt) this.#switchAttempt = this.#switchToThread();
+    if (this.#switching !== null) await this.#switching;
     return this.#writer.commit(request).catch((error: unknown) => {
       this.#hasFailed = true;
       throw error;
@@ -102,37 +105,36 @@ export class SqliteCommits {
 
   /** Starts a writer thread. The main thread goes on writing until it runs, and if it cannot be started. */
   moveToThread(): void {
-    if (this.#writer instanceof InlineWriter) this.#attempt ??= this.#move();
+    if (this.#writer instanceof InlineWriter) this.#switchAttempt ??= this.#switchToThread();
   }
 
   async close(): Promise<void> {
-    // The thread could not take over before a commit that waits for another program.
+    // A commit that waits for another program's lock would block the switch to the thread forever, so it must fail first.
     if (this.#writer instanceof InlineWriter) this.#writer.stopWaiting();
-    await this.#attempt;
+    await this.#switchAttempt;
     await this.#writer.close();
   }
 
-  async #move(): Promise<void> {
+  async #switchToThread(): Promise<void> {
     const inline = this.#writer as InlineWriter;
     this.#retryAt = Number.POSITIVE_INFINITY;
     try {
       const thread = await WriterThread.load(this.#file);
-      // Another writer would take commits although the content of the disk is unknown.
+      // After a failed commit the content of the disk is unknown, so a new writer must not accept further commits.
       if (this.#hasFailed) return thread.end();
       inline.share();
       const opened = inline.settled().then(() => thread.open(this.#fault, true));
-      this.#moving = opened.then(
-        () => {
-          thread.reader.onUnreadable = inline.reader.onUnreadable;
-          this.#listen(thread);
-          this.#writer = thread;
-        },
-        () => undefined,
-      );
+      const switchToThread = (): void => {
+        thread.reader.onUnreadable = inline.reader.onUnreadable;
+        this.#forwardLockEvents(thread);
+        this.#writer = thread;
+      };
+      // If the thread cannot open the file, the waiting commits continue in the main thread, and `await opened` throws.
+      this.#switching = opened.then(switchToThread, () => undefined);
       await opened;
-      await this.#moving;
+      await this.#switching;
     } catch (error) {
-      this.#retryAt = performance.now() + RETRY_MS;
+      this.#retryAt = performance.now() + THREAD_RETRY_MS;
       if (!this.#isBlocking)
         this.onBlocking(new StoreError(`expected a thread that writes to ${this.#file}, got "${reasonOf(error)}"`, error));
       this.#isBlocking = true;
@@ -144,12 +146,13 @@ export class SqliteCommits {
   }
 }
 
+/** Commits in the main thread. */
 class InlineWriter implements CommitWriter {
   readonly reader: SqliteReader;
   readonly #writer: SqliteWriter;
   readonly #queue: CommitQueue;
   onLocked: (isLocked: boolean) => void = () => {};
-  /** Number of reasons to let other connections open the file. */
+  /** Number of calls of `share` that were not released yet. The file is locked exclusively only while it is 0. */
   #shares = 0;
   #isLocked = false;
 
@@ -174,19 +177,19 @@ class InlineWriter implements CommitWriter {
     };
   }
 
-  async commit(request: CommitRequest): Promise<Persist> {
+  async commit(request: CommitRequest): Promise<PersistedResponse> {
     if (!this.#isLocked && this.#shares === 0) this.#lock();
-    const answer = await this.#queue.commit(request);
-    if (answer.kind === 'persisted') return answer;
-    throw new StoreError(failureIn(answer));
+    const response = await this.#queue.commit(request);
+    if (response.kind === 'persisted') return response;
+    throw new StoreError(failureMessage(response));
   }
 
-  /** Lets commits fail that wait for another program. */
+  /** Fails the commits that wait for another program's lock. */
   stopWaiting(): void {
     this.#queue.stopWaiting();
   }
 
-  /** Resolves when all commits so far have an answer. */
+  /** Resolves when all commits so far have finished. */
   settled(): Promise<void> {
     return this.#queue.settled();
   }
@@ -217,8 +220,8 @@ async function startThread(file: string, fault: DiskFault | null): Promise<Write
   return thread;
 }
 
-interface Waiting {
-  readonly resolve: (answer: Persist) => void;
+interface PendingCommit {
+  readonly resolve: (response: PersistedResponse) => void;
   readonly reject: (error: StoreError) => void;
 }
 
@@ -227,15 +230,15 @@ class WriterThread implements CommitWriter {
   readonly #worker: Worker;
   readonly #file: string;
   onLocked: (isLocked: boolean) => void = () => {};
-  readonly #waiting: Waiting[] = [];
+  readonly #waiting: PendingCommit[] = [];
   readonly #exited: Promise<void>;
   #reader: SqliteReader | null = null;
   #failure: StoreError | null = null;
 
   /** Resolves when the thread runs. It has not touched the file then. */
   static async load(file: string): Promise<WriterThread> {
-    const worker = new Worker(WORKER, { workerData: file, resourceLimits: WORKER_LIMITS, name: 'store' });
-    await answerOf(worker, 'loaded');
+    const worker = new Worker(WORKER_SCRIPT, { workerData: file, resourceLimits: WORKER_LIMITS, name: 'store' });
+    await expectMessage(worker, 'loaded');
     return new WriterThread(file, worker);
   }
 
@@ -253,10 +256,10 @@ class WriterThread implements CommitWriter {
 
   /** Resolves when the file is open and has been checked. It must be called first, and no other writer is allowed from then on. */
   async open(fault: DiskFault | null, isChecked: boolean): Promise<void> {
-    const ready = answerOf(this.#worker, 'ready');
+    const ready = expectMessage(this.#worker, 'ready');
     this.#send({ kind: 'open', fault, isChecked });
     await ready;
-    this.#worker.on('message', (answer: WriterResponse) => this.#settle(answer));
+    this.#worker.on('message', (response: WriterResponse) => this.#onResponse(response));
     try {
       this.#reader = new SqliteReader(this.#file, openReader(this.#file));
     } catch (error) {
@@ -270,12 +273,12 @@ class WriterThread implements CommitWriter {
     return this.#reader;
   }
 
-  /** For a thread that is not needed after all. */
+  /** Ends the thread without waiting for it. */
   end(): void {
     this.#send({ kind: 'close' });
   }
 
-  commit(request: CommitRequest): Promise<Persist> {
+  commit(request: CommitRequest): Promise<PersistedResponse> {
     if (this.#failure !== null) return Promise.reject(this.#failure);
     return new Promise((resolve, reject) => {
       this.#waiting.push({ resolve, reject });
@@ -301,10 +304,10 @@ class WriterThread implements CommitWriter {
     this.#worker.postMessage(request);
   }
 
-  #settle(answer: WriterResponse): void {
-    if (answer.kind === 'persisted') this.#waiting.shift()?.resolve(answer);
-    else if (answer.kind === 'waiting') this.onLocked(answer.isLocked);
-    else this.#fail(failureIn(answer));
+  #onResponse(response: WriterResponse): void {
+    if (response.kind === 'persisted') this.#waiting.shift()?.resolve(response);
+    else if (response.kind === 'waiting') this.onLocked(response.isLocked);
+    else this.#fail(failureMessage(response));
   }
 
   /** Rejects the running commits and all later ones. After one error, the content of the disk is unknown. */
@@ -314,21 +317,21 @@ class WriterThread implements CommitWriter {
   }
 }
 
-/** Resolves with the next answer of the thread. Rejects if it is another one, or if the thread ends. */
-function answerOf(worker: Worker, kind: 'loaded' | 'ready'): Promise<void> {
+/** Resolves when the thread's next message is of this kind. Rejects if it is of another kind, or if the thread ends. */
+function expectMessage(worker: Worker, kind: 'loaded' | 'ready'): Promise<void> {
   return new Promise((resolve, reject) => {
     const ended = () => reject(new StoreError(`expected ${kind}, and the writer thread ended`));
     worker.once('error', reject);
     worker.once('exit', ended);
-    worker.once('message', (answer: WriterResponse) => {
+    worker.once('message', (response: WriterResponse) => {
       worker.off('error', reject);
       worker.off('exit', ended);
-      if (answer.kind === kind) resolve();
-      else reject(new StoreError(answer.kind === 'refused' ? answer.message : `expected ${kind}, got ${answer.kind}`));
+      if (response.kind === kind) resolve();
+      else reject(new StoreError(response.kind === 'refused' ? response.message : `expected ${kind}, got ${response.kind}`));
     });
   });
 }
 
-function failureIn(answer: WriterResponse): string {
-  return 'message' in answer ? answer.message : `expected an answer to a commit, got ${answer.kind}`;
+function failureMessage(response: WriterResponse): string {
+  return 'message' in response ? response.message : `expected an answer to a commit, got ${response.kind}`;
 }

@@ -2,12 +2,12 @@
  * The SQLite file of a node: its schema, how it is recognised, and the settings of connections.
  *
  * - `kv` has one row for each key, without a rowid. `value` is NULL for a tombstone, and the last column, so that reading a
- *   version does not read a large value. A unique index has the order of versions, for catch-up.
- * - `node` has a single row with the position and the digest (digest.ts) after the last transaction. `opening` names the last
+ *   version does not read a large value. `need` is the write's quorum. A unique index orders the rows by version, for catch-up.
+ * - `node` has a single row with the replication position and the digest (digest.ts) after the last transaction. `opening` names the last
  *   process that opened the file (hard-state.ts).
- * - `history` has the openings of epochs that belong to the position.
+ * - `history` has one row for the start of each recent epoch. `floor_epoch` and `floor_seq` are `OpenedEpoch.completeTo`.
  *
- * An older kvctl ignores the columns of checksums (checksum.ts) and does not update them. So they count only if `checked_by`
+ * An older kvctl ignores the columns of checksums (checksum.ts) and does not update them. So they are valid only if `checked_by`
  * names the last process that opened the file.
  */
 import { dirname } from 'node:path';
@@ -36,7 +36,7 @@ export const READ_TIMEOUT_MS = 5_000;
 const START_TIMEOUT_MS = 20_000;
 
 /**
- * After this many pages, the log is copied back into the file, which delays one commit by about 10 ms. For the stream of writes,
+ * After this many pages, SQLite checkpoints the WAL, which delays one commit by about 10 ms. Under a steady write load,
  * neither 4,000 pages nor a larger cache was faster.
  */
 export const CHECKPOINT_PAGES = 1_000;
@@ -93,21 +93,23 @@ const ADD_CHECKSUMS = `
 `;
 
 /** The column of `OpenedEpoch.certainForQuorum`. No checksum covers it, because an older kvctl computes that without it. */
-const ADD_CERTAIN = 'ALTER TABLE history ADD COLUMN certain_for_quorum INTEGER;';
+const ADD_CERTAIN_FOR_QUORUM = 'ALTER TABLE history ADD COLUMN certain_for_quorum INTEGER;';
 
-/** The columns of a row, in the order that `recordOf` and the writer's statements expect. */
-export const ROW = 'key, value, epoch, seq, need, timestamp_ms, checksum';
+/** The columns of a row, in the order that `toVerifiedRecord` and the writer's statements expect. */
+export const ROW_COLUMNS = 'key, value, epoch, seq, need, timestamp_ms, checksum';
 
-export const SELECT_ROW = `SELECT ${ROW} FROM kv WHERE key = ?`;
+export const SELECT_ROW = `SELECT ${ROW_COLUMNS} FROM kv WHERE key = ?`;
 
-const POSITION = 'watermark_epoch, watermark_seq, cursor_epoch, cursor_seq, scan_epoch, quorum, k_min, changes, peers';
+const POSITION_COLUMNS = 'watermark_epoch, watermark_seq, cursor_epoch, cursor_seq, scan_epoch, quorum, k_min, changes, peers';
 
-export const HISTORY = 'epoch, leader, seq, floor_epoch, floor_seq, is_forced, certain_for_quorum';
+export const HISTORY_COLUMNS = 'epoch, leader, seq, floor_epoch, floor_seq, is_forced, certain_for_quorum';
 
 /** Expects the values of `nodeColumns`. */
-export const WRITE_NODE = `UPDATE node SET (${POSITION}, digest, live, row_sum, checksum) = (${Array(13).fill('?').join(', ')}) WHERE id = 1`;
+export const WRITE_NODE = `UPDATE node SET (${POSITION_COLUMNS}, digest, live, row_sum, checksum) = (${Array(13).fill('?').join(', ')}) WHERE id = 1`;
 
-/** A row as an array, which takes a third less time than an object. */
+const ROW_CHECKSUM_INDEX = 6;
+
+/** A row of `kv`. SQLite returns it as an array, which takes a third less time than an object. */
 export type SqliteRow = readonly [
   key: string,
   value: string | null,
@@ -118,20 +120,20 @@ export type SqliteRow = readonly [
   checksum: number | null,
 ];
 
-/** Throws Damage if the row does not have its checksum. */
-export function recordOf(row: SqliteRow): KvRecord {
-  const record = unchecked(row);
-  if (row[6] !== checksumOf(record)) throw new Damage(`the row of key ${JSON.stringify(row[0])} was changed`);
+/** Converts a row. Throws Damage if its checksum does not match. */
+export function toVerifiedRecord(row: SqliteRow): KvRecord {
+  const record = toUnverifiedRecord(row);
+  if (row[ROW_CHECKSUM_INDEX] !== checksumOf(record)) throw new Damage(`the row of key ${JSON.stringify(record.key)} was changed`);
   return record;
 }
 
-export function unchecked(row: SqliteRow): KvRecord {
+export function toUnverifiedRecord(row: SqliteRow): KvRecord {
   return { key: row[0], value: row[1], version: { epoch: row[2], seq: row[3] }, quorum: row[4], timestampMs: row[5] };
 }
 
 /** The number of columns in `PositionRow`, and the index of the last one. */
-const POSITION_COLUMNS = 9;
-const PEERS = 8;
+const POSITION_COLUMN_COUNT = 9;
+const PEERS_INDEX = 8;
 
 export type PositionRow = readonly [
   watermarkEpoch: number,
@@ -150,7 +152,7 @@ export function isCatchingUp([watermarkEpoch, watermarkSeq, cursorEpoch, cursorS
   return cursorEpoch !== watermarkEpoch || cursorSeq !== watermarkSeq;
 }
 
-export function positionIn({ position, history }: StoredNode): Position {
+export function decodePosition({ position, history }: StoredNode): Position {
   const [watermarkEpoch, watermarkSeq, cursorEpoch, cursorSeq, scanEpoch, quorum, kMin, changes, peers] = position;
   return {
     watermark: { epoch: watermarkEpoch, seq: watermarkSeq },
@@ -158,7 +160,7 @@ export function positionIn({ position, history }: StoredNode): Position {
     movedInEpoch: scanEpoch,
     quorum: quorum === null ? null : (JSON.parse(quorum) as QuorumSetting),
     kMin,
-    history: historyOf(history),
+    history: decodeHistory(history),
     changes,
     peers: new Map(Object.entries(JSON.parse(peers) as Record<string, Progress>)),
   };
@@ -175,7 +177,7 @@ export type HistoryRow = readonly [
   certainForQuorum: number | null,
 ];
 
-function historyOf(rows: readonly HistoryRow[]): OpenedEpochs {
+function decodeHistory(rows: readonly HistoryRow[]): OpenedEpochs {
   return rows.map(([epoch, leader, seq, floorEpoch, floorSeq, isForced, certainForQuorum]) => {
     const opening = { epoch, leader, seq, completeTo: { epoch: floorEpoch, seq: floorSeq }, isForced: isForced === 1 };
     return certainForQuorum === null ? opening : { ...opening, certainForQuorum };
@@ -199,16 +201,16 @@ export function peersText(peers: ProgressTable): string {
 }
 
 /**
- * Returns the columns of a position. This is the inverse of `positionIn`.
- * @param table the text of `position.peers`
+ * Returns the columns of a position. This is the inverse of `decodePosition`.
+ * @param table `position.peers` as JSON
  */
-export function recordColumns(position: Position, table: string): PositionRow {
+export function encodePosition(position: Position, table: string): PositionRow {
   const { watermark, cursor, movedInEpoch, quorum, kMin, changes } = position;
   const setting = quorum === null ? null : JSON.stringify(quorum);
   return [watermark.epoch, watermark.seq, cursor.epoch, cursor.seq, movedInEpoch, setting, kMin, changes, table];
 }
 
-/** The row of the table `node`, without the name of the opening, and the rows of `history`. */
+/** The row of the table `node`, without the column `opening`, and the rows of `history`. */
 export interface StoredNode {
   readonly position: PositionRow;
   readonly content: Content;
@@ -222,28 +224,31 @@ export function nodeColumns(node: StoredNode): readonly (string | number | null)
   return [...position, content.digest, content.live, rowSum, checksumOfNode(node)];
 }
 
-/** Only the numbers, the digest and sometimes the table of peers differ from commit to commit. */
+/** These two are memoised, because the peers and the history seldom change from commit to commit. */
 const checksumOfPeers = withMemory((peers: string) => withText(0, peers));
+// The last column, `certain_for_quorum`, is left out; see ADD_CERTAIN_FOR_QUORUM.
 const checksumOfHistory = withMemory((history: readonly HistoryRow[]) => withText(0, history.map((row) => row.slice(0, -1)).join()));
 
 function checksumOfNode({ position, content, rowSum, history }: StoredNode): number {
-  const texts = plus(checksumOfPeers(position[PEERS]), checksumOfHistory(history));
+  const texts = plus(checksumOfPeers(position[PEERS_INDEX]), checksumOfHistory(history));
   let checksum = withNumber(withNumber(withText(texts, content.digest), content.live), rowSum);
-  for (const column of position.slice(0, PEERS))
+  for (const column of position.slice(0, PEERS_INDEX))
     checksum = typeof column === 'number' ? withNumber(checksum, column) : withText(checksum, `${column}`);
   return checksum;
 }
 
 /**
- * Throws Damage if the node's row or the history has changed on disk. The checksum counts after the first check of the file
- * (check.ts).
+ * Reads the node's row and the history. Throws Damage if their checksum does not match.
+ * @param verifiesChecksum false before check.ts has filled in the checksums of the file
  */
-export function readNode(database: DatabaseSync, isChecked = true): StoredNode {
-  const row = database.prepare(`SELECT ${POSITION}, digest, live, row_sum, checksum FROM node`).get() as unknown as readonly unknown[];
-  const [digest, live, rowSum, checksum] = row.slice(POSITION_COLUMNS) as [string, number, number, number];
-  const history = database.prepare(`SELECT ${HISTORY} FROM history ORDER BY epoch`).all() as unknown as readonly HistoryRow[];
-  const node = { position: row.slice(0, POSITION_COLUMNS) as unknown as PositionRow, content: { digest, live }, rowSum, history };
-  if (isChecked && checksum !== checksumOfNode(node)) throw new Damage('its position was changed');
+export function readNode(database: DatabaseSync, verifiesChecksum = true): StoredNode {
+  const row = database
+    .prepare(`SELECT ${POSITION_COLUMNS}, digest, live, row_sum, checksum FROM node`)
+    .get() as unknown as readonly unknown[];
+  const [digest, live, rowSum, checksum] = row.slice(POSITION_COLUMN_COUNT) as [string, number, number, number];
+  const history = database.prepare(`SELECT ${HISTORY_COLUMNS} FROM history ORDER BY epoch`).all() as unknown as readonly HistoryRow[];
+  const node = { position: row.slice(0, POSITION_COLUMN_COUNT) as unknown as PositionRow, content: { digest, live }, rowSum, history };
+  if (verifiesChecksum && checksum !== checksumOfNode(node)) throw new Damage('its position was changed');
   return node;
 }
 
@@ -257,14 +262,14 @@ export function openWriter(file: string): DatabaseSync {
   try {
     if (isNew(database)) {
       database.exec('PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA fullfsync = ON');
-      database.exec(`BEGIN IMMEDIATE; ${SCHEMA} ${ADD_QUORUM} ${ADD_CHECKSUMS} ${ADD_CERTAIN} COMMIT`);
+      database.exec(`BEGIN IMMEDIATE; ${SCHEMA} ${ADD_QUORUM} ${ADD_CHECKSUMS} ${ADD_CERTAIN_FOR_QUORUM} COMMIT`);
     } else {
       refuseOtherFormats(database, file);
-      const lacks = (column: string, table = 'node') =>
-        numberFrom(database, `SELECT count(*) FROM pragma_table_info('${table}') WHERE name = '${column}'`) === 0;
-      if (lacks('quorum')) database.exec(ADD_QUORUM);
-      if (lacks('checked_by')) database.exec(`BEGIN IMMEDIATE; ${ADD_CHECKSUMS} COMMIT`);
-      if (lacks('certain_for_quorum', 'history')) database.exec(ADD_CERTAIN);
+      const lacksColumn = (column: string, table = 'node') =>
+        queryNumber(database, `SELECT count(*) FROM pragma_table_info('${table}') WHERE name = '${column}'`) === 0;
+      if (lacksColumn('quorum')) database.exec(ADD_QUORUM);
+      if (lacksColumn('checked_by')) database.exec(`BEGIN IMMEDIATE; ${ADD_CHECKSUMS} COMMIT`);
+      if (lacksColumn('certain_for_quorum', 'history')) database.exec(ADD_CERTAIN_FOR_QUORUM);
     }
     database.exec(
       'PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; ' +
@@ -286,7 +291,7 @@ export function openReader(file: string): DatabaseSync {
 }
 
 /** Stores the name of the process that opens the file, unless it is null. Returns the previous name, which is empty for a new file. */
-export function nameOpening(file: string, name: string | null): string {
+export function recordOpener(file: string, name: string | null): string {
   const database = new DatabaseSync(file, { timeout: START_TIMEOUT_MS, returnArrays: true });
   try {
     database.exec('PRAGMA synchronous = FULL; PRAGMA fullfsync = ON');
@@ -299,24 +304,24 @@ export function nameOpening(file: string, name: string | null): string {
 }
 
 /** Returns the number in the single column of a statement's single row. */
-export function numberFrom(database: DatabaseSync, sql: string): number {
+export function queryNumber(database: DatabaseSync, sql: string): number {
   const row = database.prepare(sql).get() as unknown as readonly number[] | undefined;
   return Number(row?.[0]);
 }
 
 function isNew(database: DatabaseSync): boolean {
-  return numberFrom(database, 'SELECT count(*) FROM sqlite_schema') === 0 && formatOf(database) === 0;
+  return queryNumber(database, 'SELECT count(*) FROM sqlite_schema') === 0 && readFormat(database) === 0;
 }
 
-function formatOf(database: DatabaseSync): number {
-  return numberFrom(database, 'PRAGMA user_version');
+function readFormat(database: DatabaseSync): number {
+  return queryNumber(database, 'PRAGMA user_version');
 }
 
 function refuseOtherFormats(database: DatabaseSync, file: string): void {
-  if (numberFrom(database, 'PRAGMA application_id') !== APPLICATION_ID) {
+  if (queryNumber(database, 'PRAGMA application_id') !== APPLICATION_ID) {
     throw new StoreError(`expected a kvctl data file, got a database of another program at ${file}: set DATA_DIR to another directory`);
   }
-  const format = formatOf(database);
+  const format = readFormat(database);
   if (format === FORMAT) return;
   throw new StoreError(
     `expected data of format ${FORMAT}, got format ${format} at ${file}: run the kvctl that wrote it. ${nodeOf(dirname(file)).refill}`,

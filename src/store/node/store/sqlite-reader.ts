@@ -2,7 +2,7 @@
  * Reads the data file on the main thread, with synchronous statements that take microseconds.
  *
  * A page and a dump hold a read transaction, so that all their rows are of the same moment. Readers never wait for the writer, and see a
- * commit only when it is on disk. While a dump is open, SQLite cannot reuse its log, which therefore grows; node/streams.ts limits this.
+ * commit only when it is on disk. While a dump is open, SQLite cannot reuse its WAL, which therefore grows; node/streams.ts limits this.
  */
 import type { DatabaseSync, StatementSync } from 'node:sqlite';
 import type { RecordPage, ScanRange } from '../../core/message.ts';
@@ -12,32 +12,32 @@ import { isLockError, storageError } from './file-errors.ts';
 import { compareKeys, successorOfPrefix } from './key-order.ts';
 import { cutPage, takeRows } from './page.ts';
 import {
-  numberFrom,
+  decodePosition,
   openReader,
-  positionIn,
+  queryNumber,
   READ_TIMEOUT_MS,
-  ROW,
+  ROW_COLUMNS,
   readNode,
-  recordOf,
   SELECT_ROW,
   type SqliteRow,
   type StoredNode,
+  toVerifiedRecord,
 } from './sqlite-format.ts';
 import type { DumpView, Listing, ListRange } from './store.ts';
 import type { StoreError } from './store-error.ts';
 
 const SELECT_NEWEST = 'SELECT epoch, seq FROM kv ORDER BY epoch DESC, seq DESC LIMIT 1';
-const SELECT_BETWEEN = `SELECT ${ROW} FROM kv INDEXED BY kv_by_version
+const SELECT_BETWEEN = `SELECT ${ROW_COLUMNS} FROM kv INDEXED BY kv_by_version
   WHERE (epoch, seq) > (?, ?) AND (epoch, seq) <= (?, ?) ORDER BY epoch, seq LIMIT ?`;
-const SELECT_LIVE = `SELECT ${ROW} FROM kv WHERE key >= ? AND key < ? AND key <> ? AND value IS NOT NULL ORDER BY key LIMIT ?`;
+const SELECT_LIVE = `SELECT ${ROW_COLUMNS} FROM kv WHERE key >= ? AND key < ? AND key <> ? AND value IS NOT NULL ORDER BY key LIMIT ?`;
 
 export class SqliteReader {
   onUnreadable: (error: StoreError) => void = () => {};
   readonly #file: string;
   readonly #database: DatabaseSync;
-  readonly #row: StatementSync;
-  readonly #between: StatementSync;
-  readonly #live: StatementSync;
+  readonly #selectRow: StatementSync;
+  readonly #selectBetween: StatementSync;
+  readonly #selectLive: StatementSync;
   readonly #share: () => () => void;
 
   /**
@@ -48,39 +48,40 @@ export class SqliteReader {
     this.#file = file;
     this.#database = database;
     this.#share = share;
-    this.#row = database.prepare(SELECT_ROW);
-    this.#between = database.prepare(SELECT_BETWEEN);
-    this.#live = database.prepare(SELECT_LIVE);
+    this.#selectRow = database.prepare(SELECT_ROW);
+    this.#selectBetween = database.prepare(SELECT_BETWEEN);
+    this.#selectLive = database.prepare(SELECT_LIVE);
   }
 
   node(): StoredNode {
-    return this.#reading(() => readNode(this.#database));
+    return this.#guardRead(() => readNode(this.#database));
   }
 
   /** Returns the newest version of all rows, or ZERO if there are none. */
   newest(): Version {
-    return this.#reading(() => readNewest(this.#database));
+    return this.#guardRead(() => readNewest(this.#database));
   }
 
   /** Returns the number of rows, tombstones included, in O(n). */
   count(): number {
-    return this.#reading(() => numberFrom(this.#database, 'SELECT count(*) FROM kv'));
+    return this.#guardRead(() => queryNumber(this.#database, 'SELECT count(*) FROM kv'));
   }
 
   get(key: string): KvRecord | null {
-    return this.#reading(() => {
-      const row = this.#row.get(key);
-      return row === undefined ? null : recordOf(row as unknown as SqliteRow);
+    return this.#guardRead(() => {
+      const row = this.#selectRow.get(key);
+      return row === undefined ? null : toVerifiedRecord(row as unknown as SqliteRow);
     });
   }
 
   scan(range: ScanRange): RecordPage {
     const { since, until, limit } = range;
-    return this.#reading(() => {
+    return this.#guardRead(() => {
       this.#database.exec('BEGIN');
       try {
-        const rows = this.#between.iterate(since.epoch, since.seq, until.epoch, until.seq, limit + 1);
-        return cutPage(range, readHead(this.#database), records(rows));
+        // One more row than the limit shows whether the page is the last one.
+        const rows = this.#selectBetween.iterate(since.epoch, since.seq, until.epoch, until.seq, limit + 1);
+        return cutPage(range, readHead(this.#database), toRecords(rows));
       } finally {
         this.#database.exec('COMMIT');
       }
@@ -90,23 +91,23 @@ export class SqliteReader {
   list(range: ListRange): Listing {
     const { prefix, after, limit } = range;
     const first = compareKeys(prefix, after) > 0 ? prefix : after;
-    // SQLite puts every text before a BLOB.
+    // Without an upper bound for the prefix, an empty BLOB serves as one, because SQLite sorts every text before it.
     const end = successorOfPrefix(prefix) ?? new Uint8Array();
-    return this.#reading(() => takeRows(range, records(this.#live.iterate(first, end, after, limit + 1))));
+    return this.#guardRead(() => takeRows(range, toRecords(this.#selectLive.iterate(first, end, after, limit + 1))));
   }
 
   /** Takes constant time, because the rows are read later. */
   dump(options: { tombstones: boolean }): DumpView {
-    const unshare = this.#reading(this.#share);
+    const unshare = this.#guardRead(this.#share);
     try {
-      const database = this.#openAnother();
-      const view = this.#reading(() => openDump(database, options.tombstones));
+      const database = this.#openConnection();
+      const view = this.#guardRead(() => openDump(database, options.tombstones));
       const close = () => {
         if (!database.isOpen) return;
         database.close();
         unshare();
       };
-      return { ...view, rows: () => this.#readingEach(view.rows()), close };
+      return { ...view, rows: () => this.#guardIteration(view.rows()), close };
     } catch (error) {
       unshare();
       throw error;
@@ -117,8 +118,8 @@ export class SqliteReader {
     this.#database.close();
   }
 
-  /** An error here does not mean that the data are damaged, so `#reading` is not used. */
-  #openAnother(): DatabaseSync {
+  /** Opens a second connection. A failure does not mean that the data are damaged, so it is not reported to `onUnreadable`. */
+  #openConnection(): DatabaseSync {
     try {
       return openReader(this.#file);
     } catch (error) {
@@ -126,36 +127,37 @@ export class SqliteReader {
     }
   }
 
-  #reading<T>(read: () => T): T {
+  /** Runs a read. Retries once if the file is locked, and reports any other error to `onUnreadable`. */
+  #guardRead<T>(read: () => T): T {
     try {
       return read();
     } catch (error) {
       if (isLockError(error)) return this.#readWithRetry(read);
-      throw this.#report(error);
+      throw this.#reportError(error);
     }
   }
 
-  /** The connection of a follower also writes, and so does not wait for locks by itself. */
+  /** Retries with a busy timeout. A follower's connection has none otherwise, because it also writes, and a commit must not block. */
   #readWithRetry<T>(read: () => T): T {
     this.#database.exec(`PRAGMA busy_timeout = ${READ_TIMEOUT_MS}`);
     try {
       return read();
     } catch (error) {
-      throw this.#report(error);
+      throw this.#reportError(error);
     } finally {
       this.#database.exec('PRAGMA busy_timeout = 0');
     }
   }
 
-  *#readingEach<T>(rows: Iterable<T>): Generator<T, void, undefined> {
+  *#guardIteration<T>(rows: Iterable<T>): Generator<T, void, undefined> {
     try {
       yield* rows;
     } catch (error) {
-      throw this.#report(error);
+      throw this.#reportError(error);
     }
   }
 
-  #report(error: unknown): StoreError {
+  #reportError(error: unknown): StoreError {
     const failure = storageError('read', this.#file, error);
     // Another program that has locked the file does no harm to the data.
     if (!isLockError(error)) this.onUnreadable(failure);
@@ -167,11 +169,11 @@ export class SqliteReader {
 function openDump(database: DatabaseSync, tombstones: boolean): Omit<DumpView, 'close'> {
   try {
     database.exec('BEGIN');
-    const shown = tombstones ? 'FROM kv' : 'FROM kv WHERE value IS NOT NULL';
+    const fromClause = tombstones ? 'FROM kv' : 'FROM kv WHERE value IS NOT NULL';
     const node = readNode(database);
-    const all = database.prepare(`SELECT ${ROW} ${shown} ORDER BY key`);
-    const rows = () => records(all.iterate());
-    return { position: positionIn(node), head: readHead(database), content: node.content, rows };
+    const all = database.prepare(`SELECT ${ROW_COLUMNS} ${fromClause} ORDER BY key`);
+    const rows = () => toRecords(all.iterate());
+    return { position: decodePosition(node), head: readHead(database), content: node.content, rows };
   } catch (error) {
     database.close();
     throw error;
@@ -184,9 +186,9 @@ function readNewest(database: DatabaseSync): Version {
 }
 
 function readHead(database: DatabaseSync): Version {
-  return maxVersion(readNewest(database), positionIn(readNode(database)).watermark);
+  return maxVersion(readNewest(database), decodePosition(readNode(database)).watermark);
 }
 
-function* records(rows: Iterable<unknown>): Generator<KvRecord, void, undefined> {
-  for (const row of rows) yield recordOf(row as SqliteRow);
+function* toRecords(rows: Iterable<unknown>): Generator<KvRecord, void, undefined> {
+  for (const row of rows) yield toVerifiedRecord(row as SqliteRow);
 }

@@ -2,9 +2,9 @@
  * The only connection that writes to the data file. Each request is one
  * transaction with one fsync. It runs in the writer thread or in the main thread.
  *
- * Invariant: after a failed transaction, nothing is written any more, and every later request gets the answer `failed`. It is unknown what
+ * Invariant: after a failed transaction, nothing is written any more, and every later request gets the response `failed`. It is unknown what
  * is on the disk then: a failed fsync may have dropped data that a second one would not report. A transaction that could not begin, because
- * another program has locked the file, has the answer `locked`, and may be repeated.
+ * another program has locked the file, gets the response `locked`, and may be retried.
  */
 import type { DatabaseSync, StatementSync } from 'node:sqlite';
 import type { KvRecord } from '../../core/record.ts';
@@ -17,16 +17,16 @@ import { isLockError, storageError } from './file-errors.ts';
 import { sha256 } from './sha256.ts';
 import {
   CHECKPOINT_PAGES,
-  HISTORY,
+  HISTORY_COLUMNS,
   type HistoryRow,
   isCatchingUp,
   nodeColumns,
   openWriter,
   readNode,
-  recordOf,
   SELECT_ROW,
   type SqliteRow,
   type StoredNode,
+  toVerifiedRecord,
   WRITE_NODE,
 } from './sqlite-format.ts';
 import { type Columns, type CommitRequest, packRows, unpackRows, type WriterResponse } from './sqlite-messages.ts';
@@ -34,12 +34,12 @@ import { type Columns, type CommitRequest, packRows, unpackRows, type WriterResp
 const UPDATE = 'UPDATE kv SET value = ?, epoch = ?, seq = ?, need = ?, timestamp_ms = ?, checksum = ? WHERE key = ?';
 const INSERT = 'INSERT INTO kv (value, epoch, seq, need, timestamp_ms, checksum, key) VALUES (?, ?, ?, ?, ?, ?, ?)';
 const REMOVE = 'DELETE FROM kv WHERE key = ?';
-const FORGET = 'DELETE FROM history';
-const REMEMBER = `INSERT INTO history (${HISTORY}) VALUES (?, ?, ?, ?, ?, ?, ?)`;
+const CLEAR_HISTORY = 'DELETE FROM history';
+const INSERT_HISTORY = `INSERT INTO history (${HISTORY_COLUMNS}) VALUES (?, ?, ?, ?, ?, ?, ?)`;
 
 /**
  * `CHECKPOINT_PAGES` during a catch-up: 64 MiB. Its rows come in the order of versions, so in a large table each one changes another
- * page. With the usual limit, every commit would be followed by a checkpoint, which reads and writes each of these pages again.
+ * page. With the default limit, every commit would be followed by a checkpoint, which reads and writes each of these pages again.
  */
 const CATCH_UP_CHECKPOINT_PAGES = 16_000;
 
@@ -51,7 +51,7 @@ interface CheckedRecord extends KvRecord {
 export class SqliteWriter {
   readonly database: DatabaseSync;
   readonly #begin: StatementSync;
-  readonly #end: StatementSync;
+  readonly #commitTransaction: StatementSync;
   readonly #select: StatementSync;
   readonly #update: StatementSync;
   readonly #insert: StatementSync;
@@ -59,7 +59,7 @@ export class SqliteWriter {
   readonly #disk: FaultyDisk;
   readonly #file: string;
   readonly #digest: ContentDigest<CheckedRecord>;
-  /** What the table `node` has after the last commit. */
+  /** The row of the table `node` after the last commit. */
   #node: StoredNode;
   /** The sum of the checksums of all rows, also of those that the running commit has written. */
   #rowSum: number;
@@ -76,7 +76,7 @@ export class SqliteWriter {
     this.#file = file;
     this.#disk = new FaultyDisk(fault);
     this.#begin = database.prepare('BEGIN IMMEDIATE');
-    this.#end = database.prepare('COMMIT');
+    this.#commitTransaction = database.prepare('COMMIT');
     this.#select = database.prepare(SELECT_ROW);
     this.#update = database.prepare(UPDATE);
     this.#insert = database.prepare(INSERT);
@@ -98,17 +98,18 @@ export class SqliteWriter {
       return { kind: 'failed', message };
     }
     try {
-      const previous = request.previousOf.length === 0 ? null : this.#read(request.previousOf);
-      const removed = this.#remove(request.removed);
-      const inserted = this.#write(request.rows);
-      if (request.history !== null) this.#remember(request.history);
+      const previous = request.previousOf.length === 0 ? null : this.#readRows(request.previousOf);
+      const removed = this.#removeRows(request.removed);
+      const inserted = this.#writeRows(request.rows);
+      if (request.history !== null) this.#replaceHistory(request.history);
       const { content } = this.#digest;
       const { position, history } = this.#node;
       const node = { position: request.position ?? position, content, rowSum: this.#rowSum, history: request.history ?? history };
       this.#writeNode.run(...nodeColumns(node));
       const changed = request.rows.keys.length + request.removed.length;
+      // `#disk` only injects faults: it throws here to simulate a failed write, and below to simulate a failed fsync.
       this.#disk.write(changed);
-      this.#end.run();
+      this.#commitTransaction.run();
       this.#disk.sync(changed);
       this.#node = node;
       this.#adaptCheckpoints(isCatchingUp(node.position));
@@ -132,65 +133,66 @@ export class SqliteWriter {
     if (isCatchUp === this.#isCatchingUp) return;
     this.#isCatchingUp = isCatchUp;
     this.database.exec(`PRAGMA wal_autocheckpoint = ${isCatchUp ? CATCH_UP_CHECKPOINT_PAGES : CHECKPOINT_PAGES}`);
-    // The log would keep its size. If a reader prevents this, the next automatic checkpoint only empties it.
+    // Shrink the WAL file after a catch-up. If a reader prevents this, the next automatic checkpoint empties it, but it keeps its size.
     if (!isCatchUp) this.database.exec('PRAGMA wal_checkpoint(TRUNCATE)');
   }
 
-  #read(keys: readonly string[]): Columns {
+  #readRows(keys: readonly string[]): Columns {
     return packRows(keys.map((key) => this.#get(key)).filter((record) => record !== null));
   }
 
   #get(key: string): CheckedRecord | null {
+    // The digest caches recently written rows, which saves a query.
     const recent = this.#digest.recent(key);
     if (recent !== undefined) return recent;
     const row = this.#select.get(key);
-    return row === undefined ? null : withChecksum(recordOf(row as unknown as SqliteRow));
+    return row === undefined ? null : withChecksum(toVerifiedRecord(row as unknown as SqliteRow));
   }
 
   /** Returns the number of rows that were removed. */
-  #remove(keys: readonly string[]): number {
+  #removeRows(keys: readonly string[]): number {
     if (keys.length === 0) return 0;
     const remove = this.database.prepare(REMOVE);
     let removed = 0;
     for (const key of keys) {
-      const held = this.#get(key);
-      if (held === null) continue;
+      const existing = this.#get(key);
+      if (existing === null) continue;
       remove.run(key);
-      this.#digest.replace(held, null);
-      this.#rowSum = minus(this.#rowSum, held.checksum);
+      this.#digest.replace(existing, null);
+      this.#rowSum = minus(this.#rowSum, existing.checksum);
       removed += 1;
     }
     return removed;
   }
 
-  #remember(history: readonly HistoryRow[]): void {
-    this.database.exec(FORGET);
-    const remember = this.database.prepare(REMEMBER);
-    for (const row of history) remember.run(...row);
+  #replaceHistory(history: readonly HistoryRow[]): void {
+    this.database.exec(CLEAR_HISTORY);
+    const insert = this.database.prepare(INSERT_HISTORY);
+    for (const row of history) insert.run(...row);
   }
 
-  /** Returns the number of new keys. */
-  #write(rows: Columns): number {
+  /** Writes the rows that are newer than the stored ones. Returns the number of new keys. */
+  #writeRows(rows: Columns): number {
     let inserted = 0;
     const records = unpackRows(rows);
     // In the order of keys, the rows of one page follow each other, so the page is read and written once.
     if (this.#isCatchingUp) records.sort((a, b) => (a.key < b.key ? -1 : 1));
     for (const record of records) {
-      const held = this.#get(record.key);
-      if (held !== null && !isNewer(record.version, held.version)) continue;
-      this.#put(held, withChecksum(record));
-      if (held === null) inserted += 1;
+      const existing = this.#get(record.key);
+      if (existing !== null && !isNewer(record.version, existing.version)) continue;
+      this.#put(existing, withChecksum(record));
+      if (existing === null) inserted += 1;
     }
     return inserted;
   }
 
   /** Every change of a row must be made here, because digest and checksums need the previous row. */
-  #put(held: CheckedRecord | null, record: CheckedRecord): void {
+  #put(existing: CheckedRecord | null, record: CheckedRecord): void {
     const { key, value, version, quorum, timestampMs, checksum } = record;
-    const statement = held === null ? this.#insert : this.#update;
+    const statement = existing === null ? this.#insert : this.#update;
     statement.run(value, version.epoch, version.seq, quorum, timestampMs, checksum, key);
-    this.#digest.replace(held, record);
-    this.#rowSum = plus(held === null ? this.#rowSum : minus(this.#rowSum, held.checksum), checksum);
+    this.#digest.replace(existing, record);
+    this.#rowSum = plus(existing === null ? this.#rowSum : minus(this.#rowSum, existing.checksum), checksum);
   }
 }
 
@@ -204,7 +206,7 @@ function openFile(file: string, isChecked: boolean): DatabaseSync {
   try {
     database = openWriter(file);
     if (!isChecked) checkFile(database);
-    // A running node tries again without blocking its event loop; see commit-queue.ts.
+    // Never wait for a lock inside SQLite, which would block the event loop. commit-queue.ts retries instead.
     database.exec('PRAGMA busy_timeout = 0');
     return database;
   } catch (error) {

@@ -16,7 +16,7 @@ import type { DiskFault } from './disk-fault.ts';
 import { storageError } from './file-errors.ts';
 import { RollbackFile } from './rollback-file.ts';
 import { SqliteCommits } from './sqlite-commits.ts';
-import { DATA_FILE, historyRows, nameOpening, peersText, positionIn, recordColumns } from './sqlite-format.ts';
+import { DATA_FILE, decodePosition, encodePosition, historyRows, peersText, recordOpener } from './sqlite-format.ts';
 import { packRows, unpackRows } from './sqlite-messages.ts';
 import { type DumpView, type Listing, type ListRange, newestPerKey, type Persisted, type RolledBack, type Store } from './store.ts';
 import type { StoreError } from './store-error.ts';
@@ -44,7 +44,7 @@ export async function openSqliteStore(options: SqliteOptions): Promise<SqliteSto
   let mark: CommitMark | undefined;
   try {
     commits = await SqliteCommits.open(file, options.hasWriterThread, options.fault ?? null);
-    mark = new CommitMark(options.dataDir, positionIn(commits.reader.node()));
+    mark = new CommitMark(options.dataDir, decodePosition(commits.reader.node()));
     const unseen = await UnseenRollbacks.load(options.dataDir);
     await syncDirectory(options.dataDir);
     return new SqliteStore(file, { lock, commits, mark, rollbacks: new RollbackFile(options.dataDir), unseen });
@@ -56,12 +56,15 @@ export async function openSqliteStore(options: SqliteOptions): Promise<SqliteSto
   }
 }
 
-/** The files of a data directory, but for the hard state. */
+/** The files of a data directory, except for the hard state. */
 interface StoreFiles {
   readonly lock: FileLock;
   readonly commits: SqliteCommits;
+  /** Counts the commits outside of the database, so that a start detects lost ones. */
   readonly mark: CommitMark;
+  /** The rows that were rolled back after a failover. */
   readonly rollbacks: RollbackFile;
+  /** The rollbacks that no operator has marked as seen yet. */
   readonly unseen: UnseenRollbacks;
 }
 
@@ -69,9 +72,9 @@ export class SqliteStore implements Store {
   readonly #file: string;
   readonly #lock: FileLock;
   readonly #commits: SqliteCommits;
-  readonly #mark: CommitMark;
+  readonly #commitMark: CommitMark;
   readonly #rollbacks: RollbackFile;
-  readonly #unseen: UnseenRollbacks;
+  readonly #unseenRollbacks: UnseenRollbacks;
   #position: Position;
   /** The history that was last sent to the writer. It is sent again only if it has changed. */
   #history: OpenedEpochs;
@@ -87,12 +90,12 @@ export class SqliteStore implements Store {
     this.#file = file;
     this.#lock = lock;
     this.#commits = commits;
-    this.#mark = mark;
+    this.#commitMark = mark;
     this.#rollbacks = rollbacks;
-    this.#unseen = unseen;
+    this.#unseenRollbacks = unseen;
     const { reader } = commits;
     const node = reader.node();
-    this.#position = positionIn(node);
+    this.#position = decodePosition(node);
     this.#history = this.#position.history;
     this.#peers = this.#position.peers;
     this.#peersText = peersText(this.#peers);
@@ -104,9 +107,10 @@ export class SqliteStore implements Store {
   async commit(batch: Commit): Promise<Persisted> {
     const { position, previousOf = [], replacements = [] } = batch;
     const removed = replacements.map(({ key }) => key);
+    // The rows that are rolled back must be durable in the rollback file before the commit removes them.
     if (removed.length > 0) {
       await this.#rollbacks.append(replacements);
-      await this.#unseen.add(replacements);
+      await this.#unseenRollbacks.add(replacements);
     }
     const records = newestPerKey(withReplacements(batch));
     const history = position === undefined || position.history === this.#history ? null : historyRows(position.history);
@@ -115,24 +119,24 @@ export class SqliteStore implements Store {
       this.#peers = position.peers;
       this.#peersText = peersText(this.#peers);
     }
-    const answer = await this.#commits.commit({
+    const response = await this.#commits.commit({
       kind: 'commit',
       rows: packRows(records),
-      position: position === undefined ? null : recordColumns(position, this.#peersText),
+      position: position === undefined ? null : encodePosition(position, this.#peersText),
       history,
       removed,
       previousOf,
     });
     for (const { version } of records) this.#newest = maxVersion(this.#newest, version);
     if (removed.length > 0) this.#newest = this.#commits.reader.newest();
-    const synced = position === undefined ? null : this.#mark.note(this.#position, position);
+    const markSynced = position === undefined ? null : this.#commitMark.note(this.#position, position);
     this.#position = position ?? this.#position;
-    this.#count += answer.grown;
-    this.#content = answer.content;
+    this.#count += response.grown;
+    this.#content = response.content;
     const previous = new Map<string, KvRecord | null>();
     for (const key of previousOf) previous.set(key, null);
-    if (answer.previous !== null) for (const record of unpackRows(answer.previous)) previous.set(record.key, record);
-    if (synced !== null) await synced;
+    if (response.previous !== null) for (const record of unpackRows(response.previous)) previous.set(record.key, record);
+    if (markSynced !== null) await markSynced;
     return { previous };
   }
 
@@ -190,7 +194,7 @@ export class SqliteStore implements Store {
    */
   nameOpening(name: string | null): string {
     try {
-      return nameOpening(this.#file, name);
+      return recordOpener(this.#file, name);
     } catch (error) {
       throw storageError('write', this.#file, error);
     }
@@ -201,15 +205,15 @@ export class SqliteStore implements Store {
   }
 
   unseenRollbacks(): number {
-    return this.#unseen.count;
+    return this.#unseenRollbacks.count;
   }
 
   markRollbacksSeen(count: number): Promise<void> {
-    return this.#unseen.markSeen(count);
+    return this.#unseenRollbacks.markSeen(count);
   }
 
   markedChanges(): number {
-    return this.#mark.found;
+    return this.#commitMark.found;
   }
 
   content(): Content {
@@ -223,11 +227,12 @@ export class SqliteStore implements Store {
 
   async #close(): Promise<void> {
     await this.#commits.close();
-    await this.#mark.close();
+    await this.#commitMark.close();
     this.#lock.close();
   }
 }
 
+/** Returns the leader's rows that replace rolled-back ones, followed by the records of the commit. */
 function withReplacements({ replacements, records }: Commit): readonly KvRecord[] {
   return replacements === undefined ? records : [...replacements.flatMap(({ record }) => record ?? []), ...records];
 }

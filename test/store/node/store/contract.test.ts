@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { KvRecord } from '../../../../src/store/core/record.ts';
-import { LAST } from '../../../../src/store/core/rollback.ts';
+import { MAX_VERSION } from '../../../../src/store/core/rollback.ts';
 import { compareVersions, isNewer, type Version, ZERO } from '../../../../src/store/core/version.ts';
 import { ContentDigest } from '../../../../src/store/node/store/digest.ts';
 import { sha256 } from '../../../../src/store/node/store/sha256.ts';
@@ -80,7 +80,7 @@ describe.each(STORES)('a %s store', (kind) => {
     await rewrite(1_500);
     let since: Version = ZERO;
     for (let pages = 0; ; pages += 1) {
-      const page = store.scan({ since, until: LAST, limit: 70, maxBytes: 1_000_000 });
+      const page = store.scan({ since, until: MAX_VERSION, limit: 70, maxBytes: 1_000_000 });
       for (const row of page.rows) seen.set(row.key, row);
       since = page.coversTo;
       if (compareVersions(since, page.head) === 0) break;

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import type { RecordPage } from '../../../../src/store/core/message.ts';
 import { type Content, EMPTY_POSITION, type KvRecord, type Position } from '../../../../src/store/core/record.ts';
-import { LAST } from '../../../../src/store/core/rollback.ts';
+import { MAX_VERSION } from '../../../../src/store/core/rollback.ts';
 import { compareVersions, type Version, ZERO } from '../../../../src/store/core/version.ts';
 import { MemoryStore } from '../../../../src/store/node/store/memory.ts';
 import { sha256 } from '../../../../src/store/node/store/sha256.ts';
@@ -109,7 +109,7 @@ export function positionAt(at: Version, changes: Partial<Position> = {}): Positi
 export function scanAll(store: Store, since: Version = ZERO, limit = 256): RecordPage[] {
   const pages: RecordPage[] = [];
   for (let cursor = since; ; cursor = (pages.at(-1) as RecordPage).coversTo) {
-    const page = store.scan({ since: cursor, until: LAST, limit, maxBytes: 4_194_304 });
+    const page = store.scan({ since: cursor, until: MAX_VERSION, limit, maxBytes: 4_194_304 });
     pages.push(page);
     if (compareVersions(page.coversTo, page.head) >= 0) return pages;
   }
