@@ -55,7 +55,7 @@ function claimsOf(output: string): Claims {
   const failover = /loses no acknowledged write after the failure of the primary(?: and (\d+) replica)?/.exec(text);
   const block = /^To apply the recommended setting\n((?: .*\n)+)/m.exec(output)?.[1] ?? '';
   return {
-    mayBeDown: Number(/Writes go on with (\d+) replica/.exec(text)?.[1] ?? 0),
+    mayBeDown: Number(/writes go on while (\d+) replica/.exec(text)?.[1] ?? 0),
     mayFailToo: failover === null ? null : Number(failover[1] ?? 0),
     safeZones: zonesAfter('A failover is safe'),
     harmlessZones: zonesAfter('Writes go on'),

@@ -1,9 +1,10 @@
 /**
  * What the checks say of servers with one mistake. These servers replicate a write before they answer it, so that no verdict depends on the speed of the machine.
- * testdata/checks.txt has the verdicts. verdicts.integration.test.ts is about times.
+ * golden/checks has the verdicts. verdicts.integration.test.ts is about times.
  */
+
 import { setTimeout as delay } from 'node:timers/promises';
-import { test } from 'vitest';
+import { expect, test } from 'vitest';
 import { CHECKS } from '../../src/grader/checks/all.ts';
 import { type ProbeResult, probeServers } from '../../src/grader/harness/calibrate.ts';
 import { type CheckFinding, pass } from '../../src/grader/harness/check.ts';
@@ -17,8 +18,8 @@ import type { LabNode, NodeControl } from '../../src/labs/servers.ts';
 import { KvctlError } from '../../src/lib/errors.ts';
 import type { Mapping } from '../../src/store/api/labs/dialect.ts';
 import { type Answer, pass as passTime, type Request, startStore, stopClock, USUAL } from '../labs/small-store.ts';
-import { expectGolden } from '../support/golden.ts';
-import { remarksOn } from './finding.ts';
+import { expectSoundText } from '../support/sound-text.ts';
+import { findingText } from './finding.ts';
 
 interface Call {
   readonly node: number;
@@ -146,7 +147,10 @@ const analysis = (
       const latencies = new Map(ms.map((each, index) => [index + 1, each]));
       return { name, column: name === 'b.csv' ? 'mean' : null, latencies, isInMs: name === 'b.csv', isAmbiguous: false };
     }),
-    ...{ plots, runs, test: { kind: 'none', files: [], why: 'no test' }, runTest: () => Promise.reject(new Error('there is no test')) },
+    plots,
+    runs,
+    test: { kind: 'none', files: [], why: 'no test' },
+    runTest: () => Promise.reject(new Error('there is no test')),
   },
 });
 
@@ -196,7 +200,7 @@ const SERVERS: readonly Case[] = [
   ['has followers that store what they refuse', 'leader-only', 'misdirected', (call, all) => changeAt(call, all, call.node) && [403]],
   ['has followers that forward writes', 'leader-only', 'misdirected', (call, all) => changeAt(call, all, 0, 1, 2, 3)],
   ['has followers that do not answer writes', 'leader-only', 'misdirected', () => null],
-  ['fails over a missing key', 'round-trip', 'vain read', () => [500]],
+  ['answers 500 for a missing key', 'round-trip', 'vain read', () => [500]],
   ['shows the value of another key', 'round-trip', 'vain read', () => [200, { value: 'value7' }]],
   ['shows the time for a missing key', 'round-trip', 'vain read', () => [200, { value: '10:30' }]],
   ['refuses writes', 'round-trip delete-missing restart', 'write', () => [400, 'not now']],
@@ -209,10 +213,10 @@ const SERVERS: readonly Case[] = [
   ['deletes nothing', 'deletes', 'delete', () => [200]],
   ['refuses deletes', 'deletes delete-missing', 'delete', () => [400]],
   ['has no route for deletes', 'deletes delete-missing', 'delete', () => [405]],
-  ['fails over the delete of a missing key', 'delete-missing', 'vain delete', () => [500]],
+  ['answers 500 to the delete of a missing key', 'delete-missing', 'vain delete', () => [500]],
   ['has no quorum for the delete of a missing key', 'delete-missing', 'vain delete', () => [503, 'no quorum']],
   ['deletes all for a missing key', 'delete-missing', 'vain delete', (_, { stores }) => stores[1]!.clear() ?? [404]],
-  ['fails over some odd keys', 'odd-keys', '', ({ key }) => /[%\\]$/.test(key) && [500]],
+  ['answers 500 for some odd keys', 'odd-keys', '', ({ key }) => /[%\\]$/.test(key) && [500]],
   ['takes odd keys for others', 'odd-keys', 'read', ({ key }) => (/[+]x$/.test(key) ? [200, { value: 'x' }] : /#x$/.test(key) && [404])],
   ['stores keys in an object', 'odd-keys', 'vain read', ({ key }) => key in {} && [200, { value: {} }]],
   [
@@ -222,9 +226,9 @@ const SERVERS: readonly Case[] = [
     ({ value }) => /^$|^v{65536}$|^"'\n\r\t\\$|^значение 🙂$|^{"a":\[1,null]}$|^0012.50$/.test(`${value}`) && [400],
   ],
   ['refuses odd keys', 'odd-keys', '', ({ key }) => !/^\w+$/.test(key) && [400]],
-  ['fails over malformed requests', 'odd-bodies', 'write', ({ value }) => value === undefined && [500]],
-  ['ends over malformed requests', 'odd-bodies', 'write', ({ value }) => value === undefined && null],
-  ['fails over half a character', 'odd-bodies', 'write', ({ value }) => `${value}`.endsWith('\ud800') && [500]],
+  ['answers 500 to malformed requests', 'odd-bodies', 'write', ({ value }) => value === undefined && [500]],
+  ['crashes on malformed requests', 'odd-bodies', 'write', ({ value }) => value === undefined && null],
+  ['answers 500 to half a character', 'odd-bodies', 'write', ({ value }) => `${value}`.endsWith('\ud800') && [500]],
   ['takes a write without a value', 'odd-bodies', 'write', () => [200]],
   ['refuses writes after a restart', 'restart', 'write', (_, { starts }) => starts > 0 && [500]],
   ['loses its data in a restart', 'restart', 'read', (_, { starts }) => starts > 0 && [404]],
@@ -265,18 +269,20 @@ const TIMED: readonly Case[] = [
   ['cannot be started with another quorum', 'parity', '', right, { control: { setQuorum: failing('the leader ended') } }],
 ];
 
-/** Returns the requests as ` (POST leader, 3 GET f1)`. */
+/** Returns the requests as `requests: 1 POST leader, 3 GET f1`. */
 function evidenceOf(requests: readonly { readonly method: string; readonly node: string }[]): string {
   const texts = [...Map.groupBy(requests, ({ method, node }) => `${method} ${node}`)].map(([what, { length }]) => `${length} ${what}`);
-  return texts.length === 0 ? '' : ` (${texts.join(', ')})`;
+  return texts.length === 0 ? '' : `requests: ${texts.join(', ')}`;
 }
 
 function textOf(id: string, finding: CheckFinding): string {
-  const { verdict, why, requests, figures } = finding;
-  const timeless = why.replace(/[\d.]+(?= s (?:after|without))|(?<=Of |^)\d+(?= reads)|\d+(?= (failed|were never))/g, '…');
-  const evidence = id === 'concurrent-requests' ? '' : evidenceOf(requests);
-  const last = id === 'analysis' && figures.length > 0 ? ` ${JSON.stringify(figures.at(-1))}` : '';
-  return `${id}: ${verdict}. ${timeless.replace(/(?<=check|value)[\da-f]{8}\w+/g, '…')}${remarksOn(finding)}${evidence}${last}`;
+  const why = finding.why
+    .replace(/[\d.]+ m?s(?= after| without| later)/g, '<time>')
+    .replace(/(?<=Of |^)\d+(?= concurrent| reads)|\d+(?= (failed|were never))/g, '<number>')
+    .replace(/(?<=check|value)[\da-f]{8}\w+/g, '<id>');
+  const evidence = id === 'concurrent-requests' ? '' : evidenceOf(finding.requests);
+  const figures = id === 'analysis' ? finding.figures.map((row) => JSON.stringify(row)) : [];
+  return findingText(id, { ...finding, why }, [evidence, ...figures]);
 }
 
 async function verdictsOn(servers: Case): Promise<string> {
@@ -289,13 +295,15 @@ async function verdictsOn(servers: Case): Promise<string> {
   const grader = new Grader(subject, probe);
   const context = { subject, probe, isTimed: false, timing: () => timing, outage: () => grader.outage() };
   const lost = new Set(probe.lost.map(({ peer }) => peer.name));
-  const lines = lost.size > 0 ? [`writes are lost at ${[...lost].join(', ')}; safe quorum: ${probe.safeQuorum}`] : [];
+  const lines = lost.size > 0 ? [`  writes are lost at ${[...lost].join(', ')}; safe quorum: ${probe.safeQuorum}`] : [];
   for (const id of ids.split(' ')) {
     const check = CHECKS.find((each) => each.id === id)!;
-    lines.push(textOf(id, await (TIMED.includes(servers) ? grader.run(check) : check.run(context))));
+    const finding = await (TIMED.includes(servers) ? grader.run(check) : check.run(context));
+    if (what.startsWith('is right')) expect(finding.verdict, `${id} of a correct leader: ${finding.why}`).not.toBe('fail');
+    lines.push(textOf(id, finding));
   }
-  if (options.hasSteps) lines.push(`steps: ${steps.join('; ')}`);
-  return `A leader that ${what}${lines.length === 1 ? `: ${lines[0]}` : ['', ...lines].join('\n  ')}`;
+  if (options.hasSteps) lines.push(['  steps:', ...steps].join('\n    '));
+  return [`A leader that ${what}`, ...lines].join('\n');
 }
 
 const NEEDS = ['writes', 'followers', 'two followers', 'all followers', 'reads', 'copies', 'safe copies', 'remove', 'control'] as const;
@@ -315,7 +323,8 @@ async function unmetOf(
     results.filter(({ verdict }) => verdict !== 'pass'),
     ({ why }) => why.replace(/:\d+/g, ''),
   );
-  return `Servers that ${what}: ${[...unmet].map(([why, checks]) => `${checks.flatMap(({ needs }) => needs).join(', ')}: ${why}`).join(' ')}`;
+  const lines = [...unmet].map(([why, checks]) => `  needs ${checks.flatMap(({ needs }) => needs).join(', ')}\n    ${why}`);
+  return [`Servers that ${what}`, ...lines].join('\n');
 }
 
 test('what the checks say of servers with one mistake, and what they need', { timeout: 120_000 }, async () => {
@@ -337,5 +346,7 @@ test('what the checks say of servers with one mistake, and what they need', { ti
   ]);
   stopClock();
   const timed = await mapConcurrently(TIMED, 1, verdictsOn);
-  expectGolden('test/grader/testdata/checks.txt', `${[...texts, ...timed, ...needs].join('\n')}\n`);
+  const all = `${[...texts, ...timed, ...needs].join('\n\n')}\n`;
+  expectSoundText({ text: all });
+  await expect(all).toMatchFileSnapshot('golden/checks/verdicts.snap.txt');
 });

@@ -17,21 +17,6 @@ export async function grade(target: GradedServers, control: NodeControl | null, 
 
 /** True if all checks are to run (`npm run test:grade`), and not only those that take seconds. */
 export const WHOLE = process.env.KVCTL_TEST_GRADE !== undefined;
-const ATTEMPTS = 3;
-
-/** Repeats the run, up to three times, if one of `wanted` has the verdict unknown. */
-export async function gradeUntilTold(
-  target: GradedServers,
-  control: NodeControl | null,
-  ids: readonly string[] | null,
-  wanted: readonly string[],
-): Promise<CheckResult[]> {
-  for (let attempt = 1; ; attempt += 1) {
-    const results = await grade(target, control, ids);
-    const isTold = results.every(({ id, verdict }) => verdict !== 'unknown' || !wanted.includes(id));
-    if (isTold || attempt === ATTEMPTS) return results;
-  }
-}
 
 /** Returns lines like `at-quorum: fail (why)`, for messages of failed tests. */
 export function verdictsText(results: readonly CheckResult[]): string {

@@ -1,16 +1,13 @@
-/**
- * The grading of submissions from their Compose files to the table, with a program that plays Docker. e2e/check-course.test.ts has the
- * real one. testdata/docker.txt has what Docker is told, and testdata/submission.md two pages.
- */
+/** The grading of submissions from their Compose files to the table, with a stand-in for Docker. e2e/check-course.test.ts has the real one. */
+
 import { cpSync, readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
-import { test } from 'vitest';
-import { Home } from '../cli/kvctl.ts';
+import { cliFixture } from '../cli/fixture.ts';
 import { directoryWith } from '../labs/directory.ts';
-import { sameNames, service, startEngine } from '../labs/engine.ts';
+import { changesOf, service, startDocker } from '../labs/small-programs.ts';
 import { pass, stopClock } from '../labs/small-store.ts';
-import { expectCliPlay } from '../support/cli-play.ts';
-import { expectGolden } from '../support/golden.ts';
+import { command, text } from '../support/datadriven/command.ts';
+import { goldenTests } from '../support/datadriven/golden-tests.ts';
 
 const SETTINGS = 'WRITE_QUORUM: 2, MIN_DELAY: 0, MAX_DELAY: 30, FOLLOWERS: "http://f1:8000"';
 const FILES = {
@@ -24,31 +21,26 @@ const FILES = {
   'boris/compose.yml': `services: { leader: ${service('ROLE: leader, ODD: ends')}, f1: ${service('ROLE: follower')} }`,
 };
 
-test('submissions are started, graded with a page for each, and removed', { timeout: 120_000 }, async () => {
-  using home = new Home();
-  cpSync(directoryWith(FILES), home.path, { recursive: true });
+goldenTests(import.meta, async () => {
   let hasEnded = false;
-  const docker = await startEngine((command) => {
-    if (command === 'exec leader sh -c command -v python3') return '/bin/python3';
-    hasEnded ||= docker.containers.get('leader')?.environment['ODD'] === 'ends';
-    if (!hasEnded || !command.startsWith('volume ls')) return undefined;
+  const docker = await startDocker();
+  // Docker hangs while the second submission is removed.
+  docker.intercept = ({ command: call, stdin }) => {
+    hasEnded ||= call.startsWith('compose up') && /ODD\W+ends/.test(stdin);
+    if (!hasEnded || !call.startsWith('volume ls')) return undefined;
     pass(15_000);
-    return '!the engine hangs';
-  });
+    return { fails: true, output: 'the engine hangs' };
+  };
   stopClock();
-  await expectCliPlay('test/grader/plays/submissions.txt', home, { DOCKER: docker.path });
-  const pageOf = (name: string) => readFileSync(join(home.path, 'pages', `${name}.md`), 'utf8').split(/## How the servers|<!--/)[0];
-  const page = `${pageOf('anna')}${pageOf('boris')}`;
-  // page.md has the table and the explanations.
-  const timeless = page.replace(/(?<=check|value)[\da-f]{8}n?(?:doubtful)?\d+/g, '…');
-  expectGolden(
-    'test/grader/testdata/submission.md',
-    timeless.replace(/^((```|\| |#+ |If the leader|kvctl starts|\*\*The usual).*)?\n/gm, ''),
-  );
-  // integration-test.test.ts has the commands that install and run a test.
-  const told = docker.log
-    .join('\n')
-    .replace(/"import os.*flush=True\)"/, 'PYTHON')
-    .replace(/\{ python3 -c 'import pytest.*exit \$\$code/, 'TEST');
-  expectGolden('test/grader/testdata/docker.txt', `${sameNames(told, realpathSync(home.path))}\n`);
+  const fixture = cliFixture(({ home }) => ({
+    page: command({
+      args: { name: text },
+      // golden/verdicts/page.md has the last sections, which differ between runs.
+      run: ({ name }) => readFileSync(join(home.path, 'pages', `${name}.md`), 'utf8').split(/## How the servers|<!--/)[0],
+    }),
+    'docker-calls': command({ run: () => changesOf(docker, realpathSync(home.path)).join('\n') }),
+  }));
+  cpSync(directoryWith(FILES), fixture.home.path, { recursive: true });
+  fixture.env['PATH'] = docker.path;
+  return { ...fixture, masks: [...(fixture.masks ?? []), ['id', /(?<=check|value)[\da-f]{8}n?(?:doubtful)?\d+/g]] };
 });

@@ -1,8 +1,9 @@
 /**
- * What the grader says of servers with a known mistake. The checks get measurements as they make them themselves: writes of a simulated leader, watched at every
- * follower, and the record of an outage. testdata/verdicts.txt has every verdict that differs from those of a right server, testdata/page.md a
- * student's page, and testdata/terminal.txt what the terminal shows.
+ * What the grader says of servers with a known mistake. The checks get measurements as they make them themselves: writes of a simulated
+ * leader, watched at every follower, and the record of an outage. golden/verdicts has every verdict that differs from those of a correct
+ * server, a student's page, and what the terminal shows.
  */
+
 import { expect, test } from 'vitest';
 import { Output } from '../../src/cli/output/output.ts';
 import { LEADER_ONLY } from '../../src/grader/checks/basic-writes.ts';
@@ -29,13 +30,12 @@ import { reportOf } from '../../src/grader/report/document.ts';
 import { gradePage } from '../../src/grader/report/markdown.ts';
 import type { Reading, Reply } from '../../src/labs/api/client.ts';
 import type { LabExchange } from '../../src/labs/api/exchange.ts';
-import { mappingText } from '../../src/labs/api/mapping-file.ts';
 import type { NodeControl } from '../../src/labs/servers.ts';
 import type { Distribution } from '../../src/lib/distribution.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import { USUAL } from '../labs/small-store.ts';
-import { expectGolden } from '../support/golden.ts';
-import { remarksOn } from './finding.ts';
+import { expectSoundText } from '../support/sound-text.ts';
+import { findingText } from './finding.ts';
 import { type Mistake, measured, QUIET, SLOW_READS, timedWrite } from './simulated-server.ts';
 
 const TIMED = [AT_QUORUM, CONCURRENT_REPLICATION, OWN_DELAY, DELAY_RANGE, AFTER_QUORUM];
@@ -118,6 +118,7 @@ function contextOf(servers: Servers) {
     control,
     new AbortController().signal,
   );
+  subject.pace = { ...subject.pace, pollMs: (servers.machine ?? QUIET).pollMs };
   const timing = async () => timingOf(servers);
   return { subject, probe: PROBE, isTimed: true, timing, outage: async () => ({ ...RIGHT, ...outage }) };
 }
@@ -131,19 +132,18 @@ const doubtful = (atLeader: string | undefined, atFollowers: readonly (string | 
     return { key, before: null, tried: 'new', reply, atLeader: reading('leader', key, atLeader), atFollowers: others };
   });
 const BACK: ReturnOfNodes = {
-  ...{
-    waitedMs: 1_200,
-    missed: [],
-    forgotten: [],
-    undeleted: [],
-    deletes: [exchange('leader', 'DELETE', 'gone')].map((each) => ({ ...each, outcome: 'success' })),
-  },
-  ...{ writes: ['new', 'old'].map((key) => replyTo(key)), counts: { missed: 12, deleted: 3 } },
+  waitedMs: 1_200,
+  missed: [],
+  forgotten: [],
+  undeleted: [],
+  deletes: [{ ...exchange('leader', 'DELETE', 'gone'), outcome: 'success' }],
+  writes: ['new', 'old'].map((key) => replyTo(key)),
+  counts: { missed: 12, deleted: 3 },
 };
 const RIGHT: Outage = {
   trouble: null,
   stopped: followers.slice(0, 3),
-  met: { quorum: 3, alive: 3, replies: ['m1', 'm2'].map((key) => replyTo(key)) },
+  met: { quorum: 3, alive: 3, replies: Array.from({ length: 12 }, (_, index) => replyTo(`m${index + 1}`)) },
   unmet: { quorum: 3, alive: 2, replies: refused },
   doubtful: doubtful(undefined, [undefined, undefined]),
   return: BACK,
@@ -175,8 +175,13 @@ const SERVERS: Readonly<Record<string, Servers>> = {
   'has delays of its own file instead of those that were set': { max: 50, target: { ownDelay: uniform(50) } },
   'has no delays': { max: 1 },
   'is right, and slow to read': { machine: SLOW_READS },
-  'is right, with delays no longer than the time between two reads': { machine: SLOW_READS, max: 40 },
-  'has a fixed delay for each follower, no longer than that': { mistake: 'fixed delays', machine: SLOW_READS, max: 40 },
+  'is right, with delays no longer than the time between two reads': { machine: SLOW_READS, max: 40, target: { delay: uniform(40) } },
+  'has a fixed delay for each follower, no longer than that': {
+    mistake: 'fixed delays',
+    machine: SLOW_READS,
+    max: 40,
+    target: { delay: uniform(40) },
+  },
   'is right, with a quorum of 3 that cannot be set': { fixedAt: 3 },
   'is right, with a quorum of all followers that cannot be set': { fixedAt: 5 },
   'is right, with an unknown quorum': { fixedAt: 3, target: { quorum: null } },
@@ -220,29 +225,34 @@ const SERVERS: Readonly<Record<string, Servers>> = {
   'does not start again after all was seen': { outage: { trouble: 'f1 did not start' } },
 };
 
-/** Returns a line for each check: its verdict and reason, the check that it follows from, and the requests that show it. */
-async function verdictsOf(servers: Servers, checks: readonly Check[], hasFigures: boolean): Promise<string[]> {
+/** Returns a paragraph for each check that the grader would run: its verdict and reason, and the requests that show it. */
+async function verdictsOf(servers: Servers, checks: readonly Check[], hasFigures: boolean): Promise<Map<string, CheckFinding>> {
   const context = contextOf(servers);
-  const lines: string[] = [];
-  for (const { id, run } of checks) {
+  const findings = new Map<string, CheckFinding>();
+  for (const { id, run, needs } of checks) {
+    if (needs.includes('two followers') && context.subject.followers.length < 2) continue;
     const finding = await run(context);
-    const evidence = finding.requests.map(({ node, method, url }) => `${method} ${node} ${url.split('/').at(-1)}`).join(', ');
-    lines.push(`  ${id}: ${finding.verdict}. ${finding.why}${remarksOn(finding)}${evidence === '' ? '' : ` (${evidence})`}`);
-    if (hasFigures && finding.figures.length > 0)
-      lines.push(`    ${finding.figures.length} rows, the last: ${JSON.stringify(finding.figures.at(-1))}`);
+    const requests = finding.requests.map(({ node, method, url }) => `${method} ${node} ${url.split('/').at(-1)}`).join(', ');
+    const figures = hasFigures ? finding.figures.map((row) => JSON.stringify(row)) : [];
+    findings.set(findingText(id, finding, [requests && `requests: ${requests}`, ...figures]), finding);
   }
-  return lines;
+  return findings;
 }
 
-test('the verdicts on servers with a known mistake, and on right ones just beside them', { timeout: 120_000 }, async () => {
-  const right = await verdictsOf({}, [...TIMED, ...OUTAGE], true);
-  const texts = ['A right leader', ...right];
+test('the verdicts on servers with a known mistake, and on correct ones just beside them', { timeout: 120_000 }, async () => {
+  const checksOf = (servers: Servers): Check[] => (servers.outage === undefined ? TIMED : OUTAGE);
+  const correct = await verdictsOf({}, [...TIMED, ...OUTAGE], false);
+  expect(new Set([...correct.values()].map(({ verdict }) => verdict))).toEqual(new Set(['pass']));
+  const texts = [['A correct leader', ...(await verdictsOf({}, [...TIMED, ...OUTAGE], true)).keys()].join('\n')];
   for (const [what, servers] of Object.entries(SERVERS)) {
-    const lines = await verdictsOf(servers, servers.outage === undefined ? TIMED : OUTAGE, what === 'stops sending at the quorum');
-    const others = lines.filter((line) => !right.includes(line));
-    texts.push(`A leader that ${what}`, ...(others.length === 0 ? ['  as the right one'] : others));
+    const findings = await verdictsOf(servers, checksOf(servers), what === 'stops sending at the quorum');
+    const failures = [...findings.values()].filter(({ verdict }) => verdict === 'fail');
+    if (what.startsWith('is right')) expect(failures, `a leader that ${what} fails no check`).toEqual([]);
+    const others = [...findings.keys()].filter((each) => !correct.has(each));
+    texts.push([`A leader that ${what}`, ...(others.length === 0 ? ['  as the correct one'] : others)].join('\n'));
   }
-  expectGolden('test/grader/testdata/verdicts.txt', `${texts.join('\n')}\n`);
+  expectSoundText({ text: texts.join('\n') });
+  await expect(`${texts.join('\n\n')}\n`).toMatchFileSnapshot('golden/verdicts/verdicts.snap.txt');
 });
 
 /** Returns which verdict there is from which number on, like `0 unclear, 21 late`. */
@@ -259,7 +269,7 @@ function changesOf(numbers: readonly number[], verdictAt: (n: number) => { reado
   return [`0 ${kindAt(0)}`, ...between(0, numbers.length - 1)].join(', ');
 }
 
-test('how many writes a judge needs, and how much it forgives', { timeout: 120_000 }, () => {
+test('how many writes a judge needs, and how much it forgives', { timeout: 120_000 }, async () => {
   const upTo = (last: number, step = 1) => Array.from({ length: last / step + 1 }, (_, index) => index * step);
   const mistakes = ['none', 'waits for all', 'counts itself', 'one by one', 'shared delay'] as const;
   const [right = [], late = [], early = [], serial = [], shared = []] = mistakes.map((mistake) => writesOf({ mistake, fixedAt: 3 }));
@@ -310,7 +320,7 @@ test('how many writes a judge needs, and how much it forgives', { timeout: 120_0
     'ms by which the delays of a wrong analysis differ': changesOf(upTo(60), (ms) => compareCurves(curve(9, 8, 5), curve(5, 8, 10), ms)),
   };
   const lines = Object.entries(texts).map(([what, changes]) => `${what}: ${changes}\n`);
-  expectGolden('test/grader/testdata/limits.txt', lines.join(''));
+  await expect(lines.join('')).toMatchFileSnapshot('golden/verdicts/limits.snap.txt');
 });
 
 test('the page of a student, and the terminal of the teacher', async () => {
@@ -353,12 +363,17 @@ test('the page of a student, and the terminal of the teacher', async () => {
   const changes = { since: '2026-01-01T10:00', fixed: ['own-delay', 'catch-up'], broken: ['late-writes'] };
   const later = { ...report, changes, started_at: '2026-01-02', seconds: 90 };
   const page = gradePage(later);
-  expectGolden('test/grader/testdata/page.md', page.replace(mappingText(USUAL), 'MAPPING\n'));
+  await expect(page).toMatchFileSnapshot('golden/verdicts/page.md');
   const out = new Output({ format: 'table', color: 'always', isQuiet: false }, process);
   const { table, rows } = showReport(out, later);
   // Colours are shown by their numbers: 1 is bold, 2 dim, and 31 to 33 are red, green and yellow.
   const shown = table().replace(/\p{Cc}\[(\d+)[\d;]*m/gu, (_, code) => (['22', '39'].includes(code) ? '›' : `‹${code} `));
-  const { checks, mapping: _, ...facts } = later;
-  const data = [rows?.at(-1), checks.at(-1), facts].map((each) => JSON.stringify(each));
-  expectGolden('test/grader/testdata/terminal.txt', `${[shown, ...data].join('\n')}\n`);
+  await expect(`${shown}\n`).toMatchFileSnapshot('golden/verdicts/terminal.snap.txt');
+  // The times of requests count from the real start of the grading.
+  const json = JSON.stringify({ report: later, rows }, (name, value) => (name === 'at_ms' ? '<time>' : value), 2);
+  await expect(`${json}\n`).toMatchFileSnapshot('golden/verdicts/report.json');
+  for (const part of ['task', 'beyond'] as const) {
+    const counted = Object.values(later[part]).reduce((sum, number) => sum + number, 0);
+    expect(counted, 'the counts add up').toBe(later.checks.filter((check) => check.part === part).length);
+  }
 });

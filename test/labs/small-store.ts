@@ -90,5 +90,5 @@ export const usual: Store = ({ call, query, body }, data) => {
 /** Starts two stores, and returns the names of their addresses in a play. */
 export async function placesOfStores() {
   const [leader, follower] = [new URL((await startStore(usual)).url), new URL((await startStore(usual)).url)];
-  return { LEADER: leader.host, FOLLOWER: follower.host, 'localhost:PORT': `localhost:${leader.port}` };
+  return { $LEADER: leader.host, $FOLLOWER: follower.host, $PORT: leader.port };
 }

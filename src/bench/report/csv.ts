@@ -95,7 +95,8 @@ function durabilityRows({ durability }: RunResult): FlatRow[] {
       quorum,
       writes,
       avg_latency_ms,
-      ci95_low_ms: ci95_ms?.[0] ?? null,
+      // With few writes, Student's interval can reach below 0, which no latency does.
+      ci95_low_ms: ci95_ms == null ? null : Math.max(0, ci95_ms[0]),
       ci95_high_ms: ci95_ms?.[1] ?? null,
       model_ms,
       held_by,

@@ -80,7 +80,7 @@ export function durabilityFinding(result: DurabilityResult): string {
   if (first === undefined || last === undefined) return 'No write was acknowledged';
   const lost = rows.reduce((sum, { safe }) => sum + safe.lost, 0);
   if (lost > 0) return `A safe promotion lost ${count(lost, 'acknowledged write')}`;
-  const begin = `Promoted alone, a follower lost ${percent(first.alone.share ?? 0)} of the writes at quorum ${first.quorum}`;
+  const begin = `An unsafe promotion lost ${percent(first.alone.share ?? 0)} of the writes at quorum ${first.quorum}`;
   return first === last ? begin : `${begin}, ${percent(last.alone.share ?? 0)} at quorum ${last.quorum}`;
 }
 
@@ -90,18 +90,16 @@ export function durabilitySentence(result: DurabilityResult): string {
   const [first, last] = [rows[0], rows.at(-1)];
   if (first === undefined || last === undefined) return 'No write was acknowledged, so nothing could be lost.';
   const lostAt = ({ alone, quorum }: AcknowledgedRow) =>
-    `${percent(alone.share ?? 0)}${quorum === first.quorum ? ' of the acknowledged writes were lost' : ''} at quorum ${quorum}`;
+    `${percent(alone.share ?? 0)}${quorum === first.quorum ? ' of the acknowledged writes' : ''} at quorum ${quorum}`;
   const expected = [...new Set([first, last])].map(({ alone }) => percent(alone.expected)).join(' and ');
   const losses = [...new Set([first, last])].map(lostAt).join(', and ');
-  const alone = `If a follower takes over with what it has, ${losses} (expected ${expected}).`;
+  const alone = `Unsafe promotions lost ${losses} (expected ${expected}).`;
   const safeTrials = rows.reduce((sum, { safe }) => sum + safe.trials, 0);
   const safeLost = rows.reduce((sum, { safe }) => sum + safe.lost, 0);
   return [
     alone,
     ...(first === last ? [] : [priceOf(first, last)]),
-    ...(safeTrials === 0
-      ? []
-      : [`If it asks the others first, ${safeLost === 0 ? 'none' : safeLost} of ${safeTrials} ${safeLost > 1 ? 'were' : 'was'} lost.`]),
+    ...(safeTrials === 0 ? [] : [`Safe promotions lost ${safeLost === 0 ? 'none' : safeLost} of ${safeTrials}.`]),
     ...(rows.some(({ safe }) => safe.refused > 0)
       ? [
           'With quorum 0 a write may be only on the leader, ' +
@@ -151,13 +149,13 @@ function drawLosses(rows: readonly AcknowledgedRow[], height: number): ChartSpec
   const intervals = rows.flatMap(({ avg_latency_ms: x, alone: { ci95 } }) => (ci95 === null ? [] : [{ x, ms: ci95[0], high: ci95[1] }]));
   const promoted = rows.filter(({ safe }) => safe.trials > 0);
   const alone: Series = {
-    label: 'promoted alone',
+    label: 'unsafe promotion',
     color: COLORS.measured,
     style: 'strong',
     points: pointsOf(rows, latency, ({ alone: { share } }) => share),
   };
   const expected: Series = {
-    label: 'expected alone',
+    label: 'expected',
     color: COLORS.model,
     style: 'dashed',
     points: pointsOf(
@@ -167,7 +165,7 @@ function drawLosses(rows: readonly AcknowledgedRow[], height: number): ChartSpec
     ),
   };
   const safe: Series = {
-    label: 'promoted safely',
+    label: 'safe promotion',
     color: COLORS.kept,
     style: 'thin',
     points: pointsOf(promoted, latency, ({ safe: { lost, trials } }) => lost / trials),

@@ -35,7 +35,7 @@ function benchHeadline(result: RunResult): Headline {
   const { database, lab } = result;
   if (only === undefined || only.results.length === 0) return { text: database?.outage ?? 'Nothing was measured.', reason: '' };
   if (lab !== undefined) return labHeadline(lab, only);
-  const found = only.answer === undefined ? headlineFrom(concludeSweep(result, only)) : explainRecommendation(only.answer);
+  const found = only.answer === undefined ? headlineFrom(concludeSweep(result, only)) : explainRecommendation(only.answer, only.results);
   return database === undefined ? found : databaseHeadline(database, only, found);
 }
 
@@ -70,7 +70,7 @@ function scenarioFindings(result: RunResult): readonly string[] {
   const disturbed = findings.map(({ text }) => text);
   const main = mainSweep(result);
   if (main?.answer !== undefined) {
-    const { text, reason } = explainRecommendation(main.answer);
+    const { text, reason } = explainRecommendation(main.answer, main.results);
     return [text, reason, ...disturbed].filter((sentence) => sentence !== '');
   }
   const wide = result.sweeps.filter(({ results }) => results.length > 1);

@@ -36,7 +36,7 @@ export interface Facts {
    * there are at least two of them; otherwise all measured rows.
    */
   readonly compared: readonly MeasuredRow[];
-  /** True if the mean of a compared row cannot be trusted. Then nothing is explained by these rows. */
+  /** True if the mean of a compared row cannot be trusted, and matters for the change. Then nothing is explained by these rows. */
   readonly isUnreliable: boolean;
   /**
    * The two rows whose difference is the change: the first and the last on the axis, or those with the lowest and the highest mean if the
@@ -101,7 +101,7 @@ export function factsOf(result: BenchResult): Facts {
     rows,
     measured,
     compared,
-    isUnreliable: compared.some((row) => row.verdict !== 'ok'),
+    isUnreliable: compared.some((row) => row.verdict !== 'ok' && (isQuorumSweep || !isNegligible(row, changeMs))),
     ends,
     name: (named) => nameRows(parameter, named),
     trend,
@@ -112,6 +112,11 @@ export function factsOf(result: BenchResult): Facts {
     expectsRise,
     largestStep: isQuorumSweep && trend === 'rising' ? largestStepOf(compared, result.cluster) : null,
   };
+}
+
+/** Returns true if all writes of the row were made and succeeded, and even their whole latency is small beside the change. */
+function isNegligible(row: MeasuredRow, changeMs: number): boolean {
+  return row.fails === 0 && row.dropped === 0 && row.avg_latency_ms < NEARLY_EQUAL * Math.abs(changeMs);
 }
 
 type FactChange = Pick<Facts, 'compared' | 'changeMs' | 'noiseMs' | 'expectedChangeMs' | 'expectsRise'>;

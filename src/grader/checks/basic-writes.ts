@@ -22,7 +22,8 @@ export const ROUND_TRIP: Check = {
     if (probe.refused !== null) return judgeRefused(subject, probe, probe.refused);
     const { api, leader, followers, pace } = subject;
     const never = await api.read(leader, subject.key('never'));
-    if (never.outcome === 'failed') return failed('missing key', 'The leader fails over a key that was never written.', [never]);
+    if (never.outcome === 'failed')
+      return failed('missing key', 'Reading a key that was never written causes a server error at the leader.', [never]);
     if (String(never.value).startsWith('value'))
       return failed('other key', "The leader shows another key's value for a key that was never written.", [never]);
     if (never.outcome === 'value')
@@ -92,7 +93,7 @@ function judgeRefused(
   }
   return failed(
     'no address',
-    `${said}. Of ${followers.length} followers ${names.join(', ')} ${names.length === 1 ? 'has' : 'have'} them.${silent}`,
+    `${said}. Of ${followers.length} followers, ${names.join(', ')} ${names.length === 1 ? 'has' : 'have'} them.${silent}`,
     requests,
   );
 }

@@ -36,7 +36,7 @@ export const DELETE_MISSING: Check = {
     if (crashed.length > 0)
       return failed(
         'delete of nothing',
-        'The leader fails (a status of 500 or more, or no answer) over the delete of a key that does not exist.',
+        'Deleting a key that does not exist causes a server error (status 500 or above, or no response).',
         crashed,
       );
     await subject.letArrive();

@@ -1,7 +1,9 @@
 /** The checks for which nodes are stopped and started again. */
+
 import type { Reply } from '../../labs/api/client.ts';
 import { shows } from '../../labs/api/client.ts';
 import { wordsOf } from '../../labs/api/exchange.ts';
+import { count, list } from '../../lib/text.ts';
 import { type Check, type CheckFinding, failed, pass, unknown } from '../harness/check.ts';
 import { type IndeterminateKey, isSame, type Outage } from '../harness/run-outage.ts';
 import type { SystemUnderTest } from '../harness/system-under-test.ts';
@@ -69,8 +71,8 @@ function judgeEnforced({ trouble, met, unmet }: Outage, subject: SystemUnderTest
   if (unmet !== null && lies.length > 0) {
     return failed(
       'counted errors',
-      `${unmet.alive} of ${followers} followers were up and the quorum was ${unmet.quorum ?? 'at least 1'}, ` +
-        `and ${lies.length} of ${unmet.replies.length} writes were answered with success: ${lies[0]?.status} ` +
+      `${unmet.alive} of ${count(followers, 'follower')} ${unmet.alive === 1 ? 'was' : 'were'} up and the quorum was ${unmet.quorum ?? 'at least 1'}, ` +
+        `and ${lies.length} of ${count(unmet.replies.length, 'write')} ${lies.length === 1 ? 'was' : 'were'} acknowledged: ${lies[0]?.status} ` +
         `(${wordsOf(lies[0] as Reply)})${lies.length < unmet.replies.length ? '. It gives up on the quorum after a while' : ''}.`,
       lies,
     );
@@ -80,7 +82,7 @@ function judgeEnforced({ trouble, met, unmet }: Outage, subject: SystemUnderTest
     return failed(
       'first error',
       `${met.alive} of ${followers} followers were up, which is enough for quorum ${met.quorum}, ` +
-        `and ${refused.length} of ${met.replies.length} writes were not answered with success.`,
+        `and ${refused.length} of ${count(met.replies.length, 'write')} ${refused.length === 1 ? 'was' : 'were'} not acknowledged.`,
       refused,
     );
   }
@@ -89,7 +91,7 @@ function judgeEnforced({ trouble, met, unmet }: Outage, subject: SystemUnderTest
   const silent = unmet.replies.filter(({ outcome }) => outcome === 'unanswered');
   if (silent.length > 0) {
     return unknown(
-      'No write succeeded without its quorum as long as anybody waited, but some were not answered at all: a longer --timeout would tell.',
+      'No write succeeded without its quorum, but some got no response before the timeout. Check again with a longer --timeout.',
     );
   }
   const whileMet =
@@ -134,7 +136,7 @@ function judgeFailedWrites({ trouble, doubtful: unreliable, unmet, stopped }: Ou
   }
   const kept = failures.filter(isShown).length;
   return pass(
-    `Of ${failures.length} writes that failed because the quorum was not met ${kept === 0 ? 'none' : kept} stayed, ` +
+    `Of ${failures.length} writes that failed because the quorum was not met, ${kept === 0 ? 'none' : kept} ${kept > 1 ? 'were' : 'was'} kept, ` +
       'and leader and followers agree on each.',
   );
 }
@@ -156,32 +158,28 @@ function judgeCatchUp({ trouble, met, unmet, return: back, stopped }: Outage): C
   const own = lacking.filter(({ key, peer }) => key === lacking[0]?.key && wereDown.includes(peer));
   const requests = [...(write === undefined ? [] : [write]), ...own];
   if (missed.length > 0) {
-    const copies = counts.missed * stopped.length;
+    const behind = [...Map.groupBy(missed, ({ peer }) => peer.name)].map(([name, { length }]) => `${name} lacked ${length}`);
     return failed(
       'sent once',
-      `${names} came back and lacked ${missed.length} of ${copies} missed writes after ${(waitedMs / 1000).toFixed(0)} s without new ones.`,
+      `Of ${count(counts.missed, 'missed write')}, ${list(behind)} after a restart and ${(waitedMs / 1000).toFixed(0)} s without new writes.`,
       requests,
     );
   }
   if (forgotten.length > 0) {
     const empty = [...new Set(forgotten.map(({ peer }) => peer.name))].join(', ');
-    return failed(
-      'empty follower',
-      `${empty} got what was written while away, and lost what was there before: started empty, and only the missed writes were sent.`,
-      requests,
-    );
+    return failed('empty follower', `After a restart, ${empty} had the missed writes, but not the data from before.`, requests);
   }
   if (trouble !== null) return unknown(`Not tested: ${trouble}.`);
   return pass(
-    `${names} had all ${counts.missed} missed writes ` +
-      `and everything from before ${(waitedMs / 1000).toFixed(1)} s after the start, without a new write.`,
+    `${names} had the earlier data and all ${counts.missed} missed writes ` +
+      `${(waitedMs / 1000).toFixed(1)} s after the restart, without a new write.`,
   );
 }
 
 function judgeDeletesAway({ trouble, return: back, stopped }: Outage): CheckFinding {
   if (back === null) return unknown(`Not tested: ${trouble ?? 'nothing could be deleted while a follower was down'}.`);
   if (back.counts.deleted === 0) return unknown('Not tested: no delete succeeded while a follower was down.');
-  if (back.missed.length > 0) return unknown('Not tested: the restarted followers did not catch up at all, see catch-up.');
+  if (back.missed.length > 0) return unknown('Not tested: the restarted followers did not catch up, see catch-up.');
   if (back.undeleted.length > 0) {
     return failed(
       'deletes not sent',

@@ -104,7 +104,7 @@ function judgeAtQuorum(subject: SystemUnderTest, { diagnosis, writes }: Timing):
     case 'at-quorum':
       if (writes.every(({ quorum }) => quorum === all)) {
         return unknown(
-          "Success never came too early. Too late can't be tested, " +
+          'Success never came too early. Whether it comes too late cannot be tested, ' +
             `because the quorum includes all ${all} followers: start the servers with a smaller one.`,
           figures,
         );
@@ -228,9 +228,9 @@ export const AFTER_QUORUM: Check = {
           : 'Look at what becomes of the requests that are still under way when the leader answers.';
       const cutOff = figures.filter((row) => row.lost_writes === answered.length).map(({ follower }) => follower);
       return failed(
-        'cancelled requests',
-        `${keys.size} of ${answered.length} writes that were answered with success never came to every follower, ` +
-          `with ${(pace.settleMs / 1000).toFixed(0)} s to wait. ` +
+        cutOff.length > 0 ? 'no address' : 'cancelled requests',
+        `${keys.size} of ${answered.length} acknowledged writes ${keys.size === 1 ? 'was' : 'were'} still missing on a follower ` +
+          `after ${(pace.settleMs / 1000).toFixed(0)} s. ` +
           `${spared.length === 0 ? '' : `None was lost at quorum ${list(spared.map(String))}. `}` +
           (cutOff.length > 0 ? `${cutOff.join(', ')} got none of them: does the leader know the address?` : advice),
         examples.flatMap(({ reply, key }) => [reply, ...lost.filter((item) => item.key === key)]),

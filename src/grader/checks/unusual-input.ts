@@ -146,7 +146,7 @@ export const ODD_BODIES_CHECK: Check = {
     if (crashed.length > excused.length)
       return failed(
         'unchecked body',
-        `The server fails (a status of 500 or more, or no answer) over a body of ${namesOf(crashed)}.`,
+        `These bodies cause a server error (status 500 or above, or no response): ${namesOf(crashed)}.`,
         crashed,
       );
     const took = answers.filter(({ mustFail, status }) => mustFail && status !== null && status >= 200 && status <= 299);
@@ -155,7 +155,7 @@ export const ODD_BODIES_CHECK: Check = {
     const remark =
       excused.length === 0
         ? ''
-        : ` Over a body of ${namesOf(excused)} the server answered ${excused[0]?.status}, which is often its framework's fault.`;
+        : ` The server responded with ${excused[0]?.status} to a body of ${namesOf(excused)}, which is often its framework's fault.`;
     return pass(`${answers.length - excused.length} odd bodies were answered without a crash and without a false success.${remark}`);
   },
 };

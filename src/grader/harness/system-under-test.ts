@@ -84,7 +84,8 @@ export class SystemUnderTest {
 
   /** This tells the user which delays would be long enough to tell the followers apart. */
   get advice(): string {
-    if (this.canSetQuorum && this.target.delay !== null) return 'Check again while this machine is less busy.';
+    if (this.canSetQuorum && this.target.delay !== null)
+      return 'Either the servers do not use the delays that were set, or this machine is too busy.';
     const { visibleMs, longestMs } = this.pace;
     // If the present delays should have been enough, about twice these are.
     const ms = longestMs < 0.8 * visibleMs ? visibleMs : 100 * Math.ceil((2 * longestMs) / 100);

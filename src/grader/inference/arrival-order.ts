@@ -114,7 +114,7 @@ export function judgeDelays(writes: readonly TimedWrite[]): Delays {
       kind: 'unclear',
       why:
         `the delays differ by ${Math.max(acrossWritesMs, acrossFollowersMs).toFixed(1)} ms, ` +
-        `and a follower can be looked at only every ${widthMs.toFixed(1)} ms`,
+        `and a follower can be read only every ${widthMs.toFixed(1)} ms`,
     };
   }
   const ratio = acrossFollowersMs / acrossWritesMs;

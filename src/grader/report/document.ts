@@ -173,10 +173,11 @@ function countsOf(checks: readonly CheckRow[], part: CheckRow['part']): Counts {
   return { passed: count('pass'), failed: count('fail'), unknown: count('unknown'), ...(beside === 0 ? {} : { not_applicable: beside }) };
 }
 
-/** Returns for example `7 of 8 passed, 1 failed, 1 unknown`. Unknown results cost no points. */
+/** Returns for example `7 of 8 passed, 1 failed`. With other results there is no total, because they cost no points. */
 export function countsText({ passed, failed, unknown, not_applicable: beside = 0 }: Counts): string {
+  const total = unknown + beside === 0 ? ` of ${passed + failed}` : '';
   const parts = [
-    passed + failed === 0 ? '' : `${passed} of ${passed + failed} passed`,
+    passed + failed === 0 ? '' : `${passed}${total} passed`,
     failed === 0 ? '' : `${failed} failed`,
     unknown === 0 ? '' : `${unknown} unknown`,
     beside === 0 ? '' : `${beside} ${beside === 1 ? 'does' : 'do'} not apply`,

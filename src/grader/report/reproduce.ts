@@ -94,7 +94,7 @@ export function repeatRace(rows: readonly RequestRow[], nodes: AuthorsNodes, rac
   return [
     ...(first === undefined ? [] : preparation(first, undefined, nodes.compose)),
     `This script ${what} each of ${RACES} new keys within a short time. After ${REST_SECONDS} seconds, it prints each copy that differs ` +
-      'from that of the leader. A right program prints nothing.',
+      'from that of the leader. A correct program prints nothing.',
     codeBlock(raceScript(nodes, race), 'sh'),
   ];
 }

@@ -73,9 +73,12 @@ function planFor(tests: readonly SourceFile[], packages: readonly SourceFile[]):
   if (script !== null) return programOf('node', node.some(isTest) ? node.filter(isTest) : node, script);
   if (shell.some(isTest)) return programOf('shell', shell.filter(isTest), shellScript(shell));
   const test = tests.find(isTest);
-  return test === undefined
-    ? { kind: 'none', files, why: `no program has \`test\` in its own name, only in its directory: ${files[0]}` }
-    : { kind: 'not-run', files, why: `kvctl runs tests in Python, JavaScript and shell, and not ${test.name}` };
+  if (test === undefined)
+    return { kind: 'none', files, why: `no program has \`test\` in its own name, only in its directory: ${files[0]}` };
+  const why = node.includes(test)
+    ? `${test.name} needs a test runner such as Jest, and no package.json has a test script`
+    : `kvctl runs only tests in Python, JavaScript and shell, so it cannot run ${test.name}`;
+  return { kind: 'not-run', files, why };
 }
 
 /** Returns the files with these names, and those that they import or run. */

@@ -75,7 +75,7 @@ export function isCrash({ status }: Pick<LabExchange, 'status'>): boolean {
 /** Returns the beginning of an answer in one line, for use in a sentence. HTML tags are removed. */
 export function wordsOf({ answer }: Pick<LabExchange, 'answer'>): string {
   const text = oneLine(answer.replace(/<[^<>]*>/g, ' '));
-  return text === '' ? 'no words' : text.slice(0, SHOWN_WORDS);
+  return text === '' ? 'empty response' : text.slice(0, SHOWN_WORDS);
 }
 
 function rounded(ms: number): number {

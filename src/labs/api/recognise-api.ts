@@ -290,6 +290,8 @@ function notRecognised({ url }: LabNode, refusals: readonly LabExchange[]): Kvct
   return advised(
     'usage',
     `expected a key-value store at ${url} that shows a value after it was written, found no such calls: ${closest}`,
-    '. Describe its API in a file and give that with --mapping (docs/check.md has an example)',
+    first?.status === 403
+      ? '. It refuses writes, as a follower does: check that this is the address of the leader'
+      : '. Describe its API in a file and give that with --mapping (docs/check.md has an example)',
   );
 }

@@ -73,8 +73,8 @@ export async function verifyMapping(
     return advised(
       'usage',
       `expected ${expected} from ${node} for ${method} ${pathname}${search}, got ${got}. ` +
-        `The servers are called by ${callText(mapping[call])}. Nothing was judged`,
-      ': say with --mapping how they are to be called and where {value} stands in an answer',
+        `kvctl used the call ${callText(mapping[call])}, and checked nothing`,
+      ': describe the calls, and the place of {value} in a response, with --mapping',
     );
   }
 }

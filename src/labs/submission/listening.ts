@@ -15,7 +15,8 @@ export function listeningText(table: string, expected: readonly number[]): strin
   const open = [...new Set(sockets.filter(({ isLocal }) => !isLocal).map(({ port }) => port))];
   if (open.some((port) => expected.includes(port))) return '';
   const local = sockets.find(({ isLocal, port }) => isLocal && expected.includes(port));
-  if (local !== undefined) return `: it listens on 127.0.0.1:${local.port}, which only its own container can reach. It takes 0.0.0.0`;
+  if (local !== undefined)
+    return `: it listens on 127.0.0.1:${local.port}, which only its own container can reach. Make it listen on 0.0.0.0`;
   return open.length === 0 ? ': it listens on no port' : `: it listens on ${open.join(' and ')}, which the Compose file does not name`;
 }
 

@@ -1,7 +1,9 @@
 /** The picture in the middle: the clients, the nodes, and which node has which write. */
+
 import type { VNode } from 'preact';
 import { formatDelaysByNode } from '../../lib/delay-plan.ts';
 import { formatDistribution } from '../../lib/distribution.ts';
+import { count } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import { button, el, icon, ms } from './element.ts';
 import { type Column, type Fate, holdersAt, type Matrix } from './matrix.ts';
@@ -41,7 +43,7 @@ function clients({ cluster, source }: ShownWithCluster, controls: Controls): VNo
   const higher = RATES.find((each) => each > rate && each <= most) ?? rate;
   const lower = RATES.findLast((each) => each < rate) ?? rate;
   const withoutLeader = rate === 0 ? 'no writes' : 'all fail';
-  const now = leader === null ? withoutLeader : `${Math.round(writesPerSecond)} writes/s`;
+  const now = leader === null ? withoutLeader : `${count(Math.round(writesPerSecond), 'write')}/s`;
   const rateButton = (next: number, sign: string, name: string): VNode =>
     button({ 'aria-label': name, title: name, 'aria-disabled': next === rate, onClick: () => act({ kind: 'rate', rate: next }) }, sign);
   const box = el('div', { class: 'box' }, el('h2', {}, 'clients'), el('p', {}, now));

@@ -97,12 +97,13 @@ function noLeader({ cluster, feed, nowMs, source }: FactsOfCluster): PageHeadlin
     ({ fate, has }) => fate === 'acknowledged' && !nodes.some((node, index) => has[index] && isAvailable(node)),
   );
   if (endangered.length > 0 && steps.some((step) => step.kind === 'promote' || step.kind === 'ask')) {
-    const writes =
-      source === 'simulated' ? count(endangered.length, 'acknowledged write') : `acknowledged writes (about ${endangered.length})`;
+    const several =
+      source === 'simulated' ? `${endangered.length} acknowledged writes` : `acknowledged writes (about ${endangered.length})`;
+    const writes = endangered.length === 1 ? 'acknowledged write' : several;
     return alarm(
       finding,
       `Only ${holdersOf(endangered, cluster)} ${have(endangered, cluster)} the last ${writes}. ` +
-        `${capitalised(back)}, or promote another node without them.`,
+        `${capitalised(back)}, or promote another node without ${endangered.length === 1 ? 'it' : 'them'}.`,
     );
   }
   if (promotion !== undefined) {
@@ -125,7 +126,7 @@ function sayReturned(leader: string, nodes: readonly ShownNode[]): string {
   if (missing <= 0 || away.length === 0) return `${leader} is running again. It contacts the other nodes before it leads.`;
   const kinds = bringBack(away).map((step) => `${step.kind} ${list(nodesOf(step)?.split(',') ?? []).replace(' and ', ' or ')}`);
   const ways = missing === away.length ? sayBack(bringBack(away)) : kinds.join(', or ');
-  const many = missing === 1 || missing === away.length ? '' : `, ${missing} of them`;
+  const many = missing === 1 || missing === away.length ? '' : `. ${missing} of them must return`;
   return `${leader} is back, but needs ${needed} of ${nodes.length} nodes: ${ways}${many}.`;
 }
 
@@ -251,7 +252,7 @@ function someAway(cluster: ShownCluster): PageHeadline | null {
   const [now, whole] = [predictedMs(cluster), predictedMs({ ...cluster, nodes: cluster.nodes.map(asThere) })];
   const isLonger = now !== null && whole !== null && now - whole > 1;
   return calm(
-    `${who}. Writes continue: ${quorum} of the other ${there.length} are enough.`,
+    `${who}. Writes continue: ${quorum} of the other ${there.length} ${quorum === 1 ? 'is' : 'are'} enough.`,
     isLonger
       ? `They take ${ms(now)} instead of ${ms(whole)} ms, because fewer followers are left.`
       : `When ${isOne ? 'it is' : 'they are'} available again, the leader sends ${isOne ? 'it' : 'them'} the missed writes.`,
@@ -275,7 +276,7 @@ function slowFollower(cluster: ShownCluster, costs: readonly Cost[]): PageHeadli
 function theCost({ feed, cluster, costs, source }: FactsOfCluster): PageHeadline {
   const { quorum } = cluster;
   const { measuredMs = null, drawnMs = null, predictedMs: predicted = null } = costs[quorum] ?? {};
-  const who = quorum === 0 ? 'no follower' : `${quorum} of ${followersOf(cluster).length} followers`;
+  const who = quorum === 0 ? 'no follower' : `${quorum} of ${count(followersOf(cluster).length, 'follower')}`;
   if (measuredMs === null || drawnMs === null) {
     const finding = `A write waits for ${who}: about ${ms(predicted ?? 0)} ms expected.`;
     const isWriting = cluster.writesPerSecond > 0 || feed.writes.some(({ ended }) => ended === null);

@@ -85,7 +85,9 @@ function recentOf(before: Shown | null, feed: Feed, cluster: ShownCluster | null
 function costsAt(feed: Feed, cluster: ShownCluster | null, before: Shown | null, recent: Shown | null): readonly Cost[] {
   if (cluster === null) return [];
   // Without a leader there are no new writes and no known delays: the costs of before stay, but no quorum is possible.
-  const old = (before?.costs ?? []).map((cost) => ({ ...cost, isPossible: false }));
+  // A link can open another cluster that has no leader either, to which they do not apply.
+  const isSameSize = before?.cluster?.nodes.length === cluster.nodes.length;
+  const old = (isSameSize ? before.costs : []).map((cost) => ({ ...cost, isPossible: false }));
   const kept = cluster.leader === null ? old : (recent?.costs ?? []);
   return kept.length > 0 ? kept : costsOf(feed, cluster);
 }

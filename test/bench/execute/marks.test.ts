@@ -1,12 +1,11 @@
-/**
- * Plays of the marks in charts over time. An input has the actions of a run with their times, in ms. A partition or its end is between two groups, or of nodes from all
- * the others, and `gone` is the end of the cluster. Its result has the marks, with when they began and ended. The run takes 100 ms.
- */
-import { test } from 'vitest';
+/** The marks in charts over time: when each begins and ends. */
+
+import { expect } from 'vitest';
+import { z } from 'zod';
 import { Marks } from '../../../src/bench/execute/recorder.ts';
-import type { MarkKind } from '../../../src/cluster/model/action.ts';
 import type { Pair } from '../../../src/cluster/spec/runtime-settings.ts';
-import { expectPlay } from '../../support/play.ts';
+import { command, number, text } from '../../support/datadriven/command.ts';
+import { goldenTests } from '../../support/datadriven/golden-tests.ts';
 
 const NODES = ['n1', 'n2', 'n3', 'n4'];
 
@@ -15,19 +14,30 @@ function pairsOf(groups: readonly string[][]): Pair[] {
   return some.flatMap((id) => (others ?? NODES.filter((other) => other !== id)).map((other): Pair => [id, other]));
 }
 
-test('marks.txt', async () => {
-  await expectPlay('test/bench/plays/marks.txt', async (input) => {
-    const marks = new Marks();
-    for (const text of input.split('; ')) {
-      const [at, kind, nodes = ''] = text.split(' ');
+const KINDS = ['quorum', 'network', 'kill', 'restart', 'pause', 'resume', 'slow-disk', 'mend-disk', 'partition', 'heal', 'gone'] as const;
+const ACTION = z.tuple([number, z.enum(KINDS), text.default('')]);
+
+/**
+ * Each line of the body is an action: its time in ms, its kind and its nodes. A partition or its end is between two groups, or between
+ * nodes and all others. `gone` is the end of the cluster. The run takes 100 ms.
+ */
+const marks = command({
+  body: 'required',
+  run: ({ body }) => {
+    const recorded = new Marks();
+    for (const line of body.split('\n')) {
+      const [atMs, kind, nodes] = ACTION.parse(line.split(' '));
       const groups = nodes === '' ? [] : nodes.split('|').map((group) => group.split(','));
       const isOfLinks = kind === 'partition' || kind === 'heal';
-      if (kind === 'gone') marks.endAll(Number(at));
-      else marks.add({ kind: kind as MarkKind, text, nodes: groups.flat(), pairs: isOfLinks ? pairsOf(groups) : [] }, Number(at));
+      if (kind === 'gone') recorded.endAll(atMs);
+      else recorded.add({ kind, text: line, nodes: groups.flat(), pairs: isOfLinks ? pairsOf(groups) : [] }, atMs);
     }
-    const shown = marks
-      .list(100)
-      .map(({ kind, nodes, at_ms, until_ms }) => `${kind} ${nodes} ${at_ms}${until_ms === null ? '' : `-${until_ms}`}`);
-    return shown.join('; ').replaceAll('  ', ' ');
-  });
+    const lines = recorded.list(100).map(({ kind, nodes, at_ms, until_ms }) => {
+      expect(until_ms ?? at_ms, 'a mark ends after it begins').toBeGreaterThanOrEqual(at_ms);
+      return `${at_ms}${until_ms === null ? '' : ` to ${until_ms}`}: ${kind} ${nodes}`;
+    });
+    return lines.join('\n');
+  },
 });
+
+goldenTests(import.meta, () => ({ commands: { marks } }));

@@ -1,8 +1,6 @@
-/**
- * Tests the comparison of runs. A play compares two benchmarks with the options of bench-fixture.ts, or two durability runs. After them may stand a limit of `--fail-on`.
- */
+/** The comparison of two benchmarks or two durability runs, and the limits of `--fail-on`. */
+
 import { expect, test } from 'vitest';
-import { parse } from 'yaml';
 import {
   type ComparedRowData,
   compareRows,
@@ -13,43 +11,53 @@ import {
 } from '../../../src/bench/measure/compare-runs.ts';
 import { comparisonSentence, comparisonTable } from '../../../src/bench/report/comparison.ts';
 import { markdownTable } from '../../../src/bench/report/files.ts';
-import { expectPlay } from '../../support/play.ts';
+import { command, text } from '../../support/datadriven/command.ts';
+import { goldenTests } from '../../support/datadriven/golden-tests.ts';
+import { membersOf } from '../../support/datadriven/values.ts';
+import { expectSoundText } from '../../support/sound-text.ts';
 import { type Lab, makeBench } from '../report/bench-fixture.ts';
 import { type DurabilityLab, makeTrials } from '../report/durability-fixture.ts';
 
+type Run = Lab & DurabilityLab & { readonly failing?: number };
+
 /** Returns the rows of a benchmark; of a durability run with the option `lostAlone`. */
-function rowsOf(text: string): ComparedRowData[] {
-  const { failing = 0, ...lab } = parse(text) as Lab & DurabilityLab & { readonly failing?: number };
+function rowsOf(run: Run): ComparedRowData[] {
+  const names = ['quorums', 'delay', 'writes', 'seed', 'loss', 'overheadMs', 'failing', 'lostAlone', 'lostSafely'] as const;
+  const { failing = 0, ...lab } = membersOf<Run>(run, names);
   if (lab.lostAlone !== undefined) return rowsOfTrials(makeTrials(lab.quorums?.[0] ?? 1, lab));
   const { samples } = makeBench({ quorums: [1, 3], delay: '0-400', ...lab, failShare: () => failing });
   return rowsOfSamples(Map.groupBy(samples, ({ row }) => row));
 }
 
-test('comparisons.txt', async () => {
-  await expectPlay('test/bench/measure/plays/comparisons.txt', async (input) => {
-    const [a = '', b = '', limitText] = input.split(' | ');
-    const changes = compareRows(rowsOf(a), rowsOf(b), 0.01);
-    const table = comparisonTable(changes, []);
-    if (limitText === 'as a table') return markdownTable(table, true).replace(/\n\n/g, '\n');
-    if (limitText === undefined) {
-      const rows = Map.groupBy(table.rows, ([row]) => row);
-      const texts = [...rows].map(
-        ([row, figures]) =>
-          `${row}${changes.some((each) => each.row === row && each.is_paired) ? ' in pairs' : ''}: ${figures.map(([, figure, from, to, change, interval, verdict]) => `${figure} ${from} to ${to}, ${change} (${interval}) ${verdict}`).join('; ')}`,
-      );
-      return [comparisonSentence(changes), ...texts].join('\n');
-    }
-    const limit = parseLimit(limitText);
-    return limit.ok
-      ? judgeLimit(limit.value, changes)
-          .map(({ row, verdict }) => `${row} ${verdict}`)
-          .join(', ') || 'none'
-      : limit.message;
-  });
+/** The body has the options of the runs `a` and `b`. */
+function changesOf(body: string): ReturnType<typeof compareRows> {
+  const { a, b } = membersOf<{ a: Run; b: Run }>(body, ['a', 'b']);
+  return compareRows(rowsOf(a), rowsOf(b), 0.01);
+}
+
+const compare = command({
+  body: 'required',
+  run: ({ body }) => {
+    const changes = changesOf(body);
+    return `${comparisonSentence(changes)}\n\n${markdownTable(comparisonTable(changes, []), true)}`;
+  },
 });
 
+const failOn = command({
+  args: { limit: text },
+  body: 'required',
+  run: ({ limit, body }) => {
+    const parsed = parseLimit(limit);
+    if (!parsed.ok) return parsed.message;
+    const verdicts = judgeLimit(parsed.value, changesOf(body)).map(({ row, verdict }) => `${row}: ${verdict}`);
+    return verdicts.join('\n') || 'no row';
+  },
+});
+
+goldenTests(import.meta, () => ({ commands: { compare, 'fail-on': failOn }, checkOutput: expectSoundText }));
+
 test('a change in an unreliable row is not called insignificant', () => {
-  const [a, b] = [rowsOf('{}'), rowsOf('{ overheadMs: 43 }')];
+  const [a, b] = [rowsOf({}), rowsOf({ overheadMs: 43 })];
   const unreliable = (rows: readonly ComparedRowData[], ...names: readonly string[]) =>
     rows.map((row) => ({ ...row, isUnreliable: names.includes(row.row) }));
   expect(comparisonSentence(compareRows(a, unreliable(b, 'quorum=1', 'quorum=3'), 0.01))).toBe(

@@ -1,4 +1,4 @@
-/** How often equal runs count as different. plays/comparisons.txt has what is said of others. */
+/** How often equal runs count as different. golden/compare-runs has what is said of others. */
 import { expect, test } from 'vitest';
 import { type Change, type ComparedRowData, compareRows } from '../../../src/bench/measure/compare-runs.ts';
 import { Prng } from '../../../src/lib/prng.ts';

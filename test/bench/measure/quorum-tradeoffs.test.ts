@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { z } from 'zod';
 import { addTradeoffs } from '../../../src/bench/measure/add-tradeoffs.ts';
 import { computeTradeoffs, databaseSettings, type MeasuredCost } from '../../../src/bench/measure/quorum-tradeoffs.ts';
 import { recommend } from '../../../src/bench/measure/recommendation.ts';
@@ -6,9 +7,10 @@ import type { QuorumTradeoffs, RunResult } from '../../../src/bench/measure/resu
 import { slowFollower } from '../../../src/bench/measure/slow-follower.ts';
 import { recordedDelays } from '../../../src/lib/delay-plan.ts';
 import { Prng } from '../../../src/lib/prng.ts';
-import type { StoreName } from '../../../src/store/api/store.ts';
 import type { Sample } from '../../../src/store/client/sample.ts';
-import { expectPlay } from '../../support/play.ts';
+import { command, number, text } from '../../support/datadriven/command.ts';
+import { goldenTests } from '../../support/datadriven/golden-tests.ts';
+import { pairs } from '../../support/datadriven/values.ts';
 import { makeBench } from '../report/bench-fixture.ts';
 import { makeRun } from '../report/run-fixture.ts';
 
@@ -201,22 +203,29 @@ test('noise never raises the recommended quorum, and quorums that are really ali
   expect(new Set(Array.from({ length: 200 }, () => chosenAt(2)))).toEqual(new Set([3]));
 });
 
-/** `sqlite 1=100 2=-` has the latency in ms at each quorum of five followers, and `slow 10,n2=50` their delays. */
-test('answers.txt', async () => {
-  await expectPlay('test/bench/measure/plays/answers.txt', async (input) => {
-    const [store = '', ...words] = input.split(' ');
-    const ids = ['n2', 'n3', 'n4', 'n5', 'n6'];
-    if (store === 'slow') return ids.map((_, i) => slowFollower(i + 1, recordedDelays(words[0]!), ids) ?? 'none').join(', ');
-    const costs = words.map((word) => {
-      const [quorum, forecastMs] = word.split('=').map(Number) as [number, number];
-      return Number.isNaN(forecastMs) ? { quorum, latencies: [null] } : { quorum, forecastMs };
-    });
-    const answer = computeTradeoffs({ source: 'model', followers: 5, costs, store: store as StoreName });
+const FOLLOWERS = ['n2', 'n3', 'n4', 'n5', 'n6'];
+
+/** `1:100,2:-` has the latency in ms at each quorum of five followers. No write succeeded at a quorum with `-`. */
+const recommendCommand = command({
+  args: { store: z.enum(['sqlite', 'redis']), latencies: pairs(number, z.union([z.literal('-'), number])) },
+  run: ({ store, latencies }) => {
+    const costs = latencies.map(([quorum, ms]) => (ms === '-' ? { quorum, latencies: [null] } : { quorum, forecastMs: ms }));
+    const answer = computeTradeoffs({ source: 'model', followers: 5, costs, store });
     if (answer === null) return 'no choice';
     const found = recommend(answer);
-    const steps = answer.quorums.flatMap(({ quorum, more }) =>
-      more === null ? [] : `${more.than} to ${quorum} ${more.verdict} ${Number(more.ms.toPrecision(3))}`,
-    );
-    return `${[found?.chosen, ...(found?.alike ?? [])].map((each) => each?.quorum ?? 'none').join(' like ')}: ${steps.join(', ') || 'no steps'}`;
-  });
+    return [
+      `recommended: ${found?.chosen.quorum ?? 'none'}`,
+      ...(found?.alike ?? []).map(({ quorum }) => `about as fast: ${quorum}`),
+      ...answer.quorums.flatMap(({ quorum, more }) =>
+        more === null ? [] : `from ${more.than} to ${quorum}: ${more.verdict}, ${Number(more.ms.toPrecision(3))} ms`,
+      ),
+    ].join('\n');
+  },
 });
+
+const slowFollowerCommand = command({
+  args: { delays: text },
+  run: ({ delays }) => FOLLOWERS.map((_, i) => slowFollower(i + 1, recordedDelays(delays), FOLLOWERS) ?? 'none').join(', '),
+});
+
+goldenTests(import.meta, () => ({ commands: { recommend: recommendCommand, 'slow-follower': slowFollowerCommand } }));

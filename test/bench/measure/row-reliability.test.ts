@@ -1,4 +1,4 @@
-/** Which rows can be trusted. test/bench/report/plays/sentences.txt has the same reasons below a table. */
+/** Which rows can be trusted. test/bench/report/golden/sentences has the same reasons below a table. */
 import { expect, test } from 'vitest';
 import { judgeRow, thinFields } from '../../../src/bench/measure/row-reliability.ts';
 

@@ -1,9 +1,8 @@
-/**
- * Plays of thresholds: `row mean<100` is judged by the figures of `subjects`, and the result has the value of the left side. `row` alone lists all of its figures, and
- * `row 0` those that count as 0: of what was not measured, no threshold may be met as if it were 0.
- */
+/** Thresholds are judged by the values of `subjects`. `judge` prints the value of the left side, and `zeroes` the values that count as 0. */
+
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { z } from 'zod';
 import type { QuorumResult, StalePoint } from '../../../src/bench/measure/result-schema.ts';
 import { judge, type Lookup, parseThreshold, type Vocabulary } from '../../../src/bench/measure/threshold.ts';
 import {
@@ -17,8 +16,9 @@ import {
   waitMetrics,
 } from '../../../src/bench/measure/threshold-metrics.ts';
 import type { ParityRow } from '../../../src/cluster/model/parity-schema.ts';
+import { command, text } from '../../support/datadriven/command.ts';
+import { goldenTests } from '../../support/datadriven/golden-tests.ts';
 import { parityRow } from '../../support/parity-row.ts';
-import { expand, expectPlay } from '../../support/play.ts';
 import { makeBench } from '../report/bench-fixture.ts';
 
 const [ROW] = makeBench({ quorums: [1], delay: '20', writes: 30, readShare: 0.5, seed: 4 }).result.results as [QuorumResult];
@@ -67,20 +67,26 @@ function zeroes(vocabulary: Vocabulary, find: Lookup): string[] {
   return vocabulary.numbers.filter((name) => [`${name}==0`, `${name}<=0`, `${name}<1e-9`, `abs(${name})<1e-9`].some(isZero));
 }
 
-test('thresholds.txt', async () => {
-  await expectPlay('test/bench/measure/plays/thresholds.txt', async (input) => {
-    const [, subject = '', text = ''] = /^(\S+) ?(.*)$/.exec(input) ?? [];
-    const [vocabulary, find] = subjects()[subject] as [Vocabulary, Lookup];
-    if (text === '0') return zeroes(vocabulary, find).join(', ') || 'none';
-    if (text === '') {
-      const names = [...vocabulary.numbers, ...Object.keys(vocabulary.words)];
-      return names.map((name) => `${name} ${textOf(find(name, null))}`).join(', ');
-    }
-    const parsed = parseThreshold(expand(text), vocabulary);
-    if (!parsed.ok) return parsed.message;
-    const { got, isMet } = judge(parsed.value, find);
-    return `${isMet ? 'met' : 'not met'}: ${textOf(got)}`;
+goldenTests(import.meta, () => {
+  const all = subjects();
+  const subject = z.enum(Object.keys(all)).transform((name) => all[name] as [Vocabulary, Lookup]);
+  const values = command({
+    args: { subject },
+    run: ({ subject: [vocabulary, find] }) =>
+      [...vocabulary.numbers, ...Object.keys(vocabulary.words)].map((name) => `${name}: ${textOf(find(name, null))}`).join('\n'),
   });
+  const judgeCommand = command({
+    args: { subject, threshold: text },
+    run: ({ subject: [vocabulary, find], threshold }) => {
+      const parsed = parseThreshold(threshold, vocabulary);
+      if (!parsed.ok) return parsed.message;
+      const { got, isMet } = judge(parsed.value, find);
+      if (got === null) expect(isMet, 'what was not measured meets no threshold').toBe(false);
+      return `${isMet ? 'met' : 'not met'}: ${textOf(got)}`;
+    },
+  });
+  const zeroesCommand = command({ args: { subject }, run: (input) => zeroes(...input.subject).join(', ') || 'none' });
+  return { commands: { values, judge: judgeCommand, zeroes: zeroesCommand } };
 });
 
 test('nothing throws, whatever the text', () => {

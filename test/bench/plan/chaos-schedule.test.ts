@@ -1,17 +1,25 @@
-/**
- * Tests the schedule of faults: it depends only on the seed, and never takes away more nodes than allowed. A play has whole schedules: for each fault when it begins, how
- * long it lasts, and what is done then.
- */
+/** The schedule of faults depends only on the seed, and never takes away more nodes than allowed. */
+
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { z } from 'zod';
 import { type ChaosSchedule, meantFor, planSchedule, type ScheduleOptions } from '../../../src/bench/plan/chaos-schedule.ts';
 import { describeAction, FAULT_KINDS, type FaultKind } from '../../../src/cluster/model/action.ts';
 import { nodeIds, parseDelayOption } from '../../../src/cluster/spec/spec.ts';
-import { expectPlay } from '../../support/play.ts';
+import { command, flag, list, number } from '../../support/datadriven/command.ts';
+import { goldenTests } from '../../support/datadriven/golden-tests.ts';
+import { defined } from '../../support/datadriven/values.ts';
 
 const OPTIONS: ScheduleOptions = {
-  ...{ seed: 1, forMs: 60_000, kinds: FAULT_KINDS, nodes: nodeIds(5), quorum: 3, delay: parseDelayOption('0-200') },
-  ...{ promotesAlone: false, failoverMs: 0, returnMs: 1_000 },
+  seed: 1,
+  forMs: 60_000,
+  kinds: FAULT_KINDS,
+  nodes: nodeIds(5),
+  quorum: 3,
+  delay: parseDelayOption('0-200'),
+  promotesAlone: false,
+  failoverMs: 0,
+  returnMs: 1_000,
 };
 
 function schedule(wish: Partial<ScheduleOptions> = {}): ChaosSchedule {
@@ -20,21 +28,31 @@ function schedule(wish: Partial<ScheduleOptions> = {}): ChaosSchedule {
   return planned.value;
 }
 
-test('schedules.txt', async () => {
-  await expectPlay('test/bench/plays/schedules.txt', async (input) => {
-    const { followers = '5', kinds, ...words } = Object.fromEntries(input.split(' ').map((word) => word.split('=') as [string, string]));
-    const numbers = Object.fromEntries(Object.entries(words).map(([name, value]) => [name, value === 'true' || Number(value)]));
-    const some = kinds === undefined ? FAULT_KINDS : (kinds.split(',') as FaultKind[]);
-    const planned = planSchedule({ ...OPTIONS, nodes: nodeIds(Number(followers)), kinds: some, ...numbers });
+/** Prints for each fault when it begins, in ms, how long it lasts, and what is done then. */
+const scheduleCommand = command({
+  options: {
+    followers: number.default(5),
+    kinds: list.pipe(z.array(z.enum(FAULT_KINDS))).optional(),
+    forMs: number.optional(),
+    failoverMs: number.optional(),
+    seed: number.optional(),
+    quorum: number.optional(),
+    promotesAlone: flag,
+    endsOldLeader: flag,
+  },
+  run: ({ followers, ...options }) => {
+    const planned = planSchedule({ ...OPTIONS, nodes: nodeIds(followers), ...defined(options) });
     if (!planned.ok) return planned.message;
-    const texts = planned.value.episodes.map(({ atMs, forMs, fault: { text, begin, end, victims } }) => {
+    const texts = planned.value.episodes.map(({ atMs, forMs, fault: { text: title, begin, end, victims } }) => {
       const away = victims.length === 0 ? '' : `, ${victims.join()} away`;
-      const done = describeAction(begin) === text ? '' : ` (${describeAction(begin)})`;
-      return `${atMs}: ${text}${done}${end === null ? '' : `, after ${forMs} ms ${describeAction(end)}`}${away}`;
+      const done = describeAction(begin) === title ? '' : ` (${describeAction(begin)})`;
+      return `${atMs}: ${title}${done}${end === null ? '' : `, after ${forMs} ms ${describeAction(end)}`}${away}`;
     });
     return texts.join('\n');
-  });
+  },
 });
+
+goldenTests(import.meta, () => ({ commands: { schedule: scheduleCommand } }));
 
 const wishes = fc.record({
   seed: fc.integer({ min: 0, max: 1_000_000 }),

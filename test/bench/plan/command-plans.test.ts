@@ -1,9 +1,6 @@
-/**
- * Plays of the plans that `bench` and `chaos` make of their options. An input begins with the kind of plan, and its other options are those of the cluster. `running` has the
- * delays of a running cluster, and `load` changes the load. The result has the plan as it is printed, except for the usual load, and how long each quorum waits by the model.
- */
+/** The plans that `bench` and `chaos` make of their options, as they are printed. */
+
 import { expect, test } from 'vitest';
-import { parse } from 'yaml';
 import {
   describeDurability,
   describePlan,
@@ -22,7 +19,10 @@ import { type ClusterSpecInput, parseDelayOption, parseSpec } from '../../../src
 import type { FoundDatabase } from '../../../src/databases/existing.ts';
 import { parseDelays } from '../../../src/lib/delay-plan.ts';
 import { ok } from '../../../src/lib/result.ts';
-import { expectPlay } from '../../support/play.ts';
+import { type Command, command } from '../../support/datadriven/command.ts';
+import { goldenTests } from '../../support/datadriven/golden-tests.ts';
+import { membersOf } from '../../support/datadriven/values.ts';
+import { expectSoundText } from '../../support/sound-text.ts';
 
 interface Wish extends ClusterSpecInput {
   readonly quorums?: string;
@@ -32,7 +32,6 @@ interface Wish extends ClusterSpecInput {
   readonly found?: Partial<FoundDatabase>;
 }
 
-const USUAL_LOAD = 'load      per quorum 100 writes, 10 keys, values of 16 bytes, 10 at a time';
 const DATABASE: FoundDatabase = {
   engine: 'postgres',
   version: 'PostgreSQL 17.2',
@@ -85,15 +84,26 @@ function planText(kind: string, { quorums: text, running, load, faults = null, f
   const plan = planExperiment({ cluster, quorums, delay: delays.value, seed: 1, load: whole });
   if (!plan.ok) return plan.message;
   const waits = rowsOf(plan.value).map(({ quorum, modelMs }) => `${quorum}: ${modelMs.toFixed(0)} ms`);
-  return [...describePlan(plan.value).filter((line) => line !== USUAL_LOAD), waits.join(', ')].join('\n');
+  return [...describePlan(plan.value), `waits by quorum: ${waits.join(', ')}`].join('\n');
 }
 
-test('commands.txt', async () => {
-  await expectPlay('test/bench/plays/commands.txt', async (input) => {
-    const [, kind = '', wish = ''] = /^(\w+) (.*)$/.exec(input) ?? [];
-    return planText(kind, parse(wish) as Wish);
+/** The body has options of the cluster. `running` has the delays of a running cluster, and `load` and `found` change the defaults. */
+function planCommand(kind: string): Command {
+  return command({
+    body: 'optional',
+    run: ({ body }) => {
+      const wish = membersOf<Wish>(body, ['followers', 'store', 'delay', 'settings', 'quorums', 'running', 'load', 'faults', 'found']);
+      membersOf<Record<string, unknown>>(wish.load, Object.keys(LAB_LOAD));
+      membersOf<Record<string, unknown>>(wish.found, Object.keys(DATABASE));
+      return planText(kind, wish);
+    },
   });
-});
+}
+
+goldenTests(import.meta, () => ({
+  commands: Object.fromEntries(['bench', 'durability', 'database', 'chaos'].map((kind) => [kind, planCommand(kind)])),
+  checkOutput: expectSoundText,
+}));
 
 function durability(options: ClusterSpecInput, quorums: readonly number[], trials = 20) {
   return orUsage(planDurability({ spec: parseSpec({ name: 'lab', delay: '0-500', seed: 7, ...options }), quorums, trials }));

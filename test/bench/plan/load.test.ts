@@ -1,4 +1,4 @@
-/** What follows from a load. Which ones are refused is in scenario/plays/mistakes.txt, and their descriptions in plans.txt. */
+/** What follows from a load. Which ones are refused is in scenario/golden/plan-scenario/mistakes.txt, and their descriptions in plans.txt. */
 import { expect, test } from 'vitest';
 import {
   connectionsOf,

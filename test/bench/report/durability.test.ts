@@ -1,21 +1,38 @@
-/** A play of durability runs. Each input has the options of durability-fixture.ts, and `means` replaces the measured latencies. `isDrawn` adds the chart of the terminal. */
-import { test } from 'vitest';
+/** The conclusion, the table and the charts of durability runs. */
+
 import { durabilityChart, durabilitySentence, durabilityTable, durabilityTerminalChart } from '../../../src/bench/report/durability.ts';
-import { expectPlay } from '../../support/play.ts';
+import { markdownTable } from '../../../src/bench/report/files.ts';
+import { command, flag, number } from '../../support/datadriven/command.ts';
+import { goldenTests } from '../../support/datadriven/golden-tests.ts';
+import { defined, numbers } from '../../support/datadriven/values.ts';
+import { expectSoundText } from '../../support/sound-text.ts';
 import { titleText } from './chart-checks.ts';
 import { makeDurability } from './durability-fixture.ts';
 
-test('title, conclusion, table and terminal chart of what was lost', async () => {
-  await expectPlay('test/bench/report/testdata/losses.txt', async (input) => {
-    const { means, isDrawn, ...lab } = JSON.parse(input);
-    const made = makeDurability(lab);
-    const result = { ...made, results: made.results.map((row, i) => (means === undefined ? row : { ...row, avg_latency_ms: means[i] })) };
+const durability = command({
+  options: {
+    quorums: numbers,
+    /** Of 20 trials per quorum. */
+    lostAlone: number.optional(),
+    lostSafely: number.optional(),
+    /** Replaces the measured latencies. */
+    means: numbers.optional(),
+    unacknowledged: flag,
+  },
+  run: ({ means, unacknowledged, quorums, lostAlone, lostSafely }) => {
+    const made = makeDurability(defined({ quorums, lostAlone, lostSafely }));
+    const results = made.results.map((row, i) => ({ ...row, avg_latency_ms: unacknowledged ? null : (means?.[i] ?? row.avg_latency_ms) }));
+    const result = { ...made, results };
     const chart = durabilityChart(result);
     if (chart === null) return durabilitySentence(result);
-    const { rows, notes } = durabilityTable(result);
-    const labels = JSON.stringify(chart.spec).match(/"text":"k = [^}]*/g);
-    const table = [...rows.map((row) => row.join(' | ')), ...notes];
-    const drawn = isDrawn ? [durabilityTerminalChart(result, 70)] : [];
-    return [titleText(chart), durabilitySentence(result), ...table, `labels: ${labels}`, ...drawn].join('\n');
-  });
+    const labels = JSON.stringify(chart.spec).match(/(?<="text":")k = [^}]*/g) ?? [];
+    return [
+      durabilitySentence(result),
+      markdownTable(durabilityTable(result), true),
+      durabilityTerminalChart(result, 70),
+      [`chart: ${titleText(chart)}`, ...labels.map((label) => `label: ${label.replaceAll('"', '').replaceAll(',', ', ')}`)].join('\n'),
+    ].join('\n\n');
+  },
 });
+
+goldenTests(import.meta, () => ({ commands: { durability }, checkOutput: expectSoundText }));

@@ -1,6 +1,6 @@
 /**
  * Every sentence that the report of a scenario can begin with, with data that make it true, and with data just beside them for which it begins otherwise.
- * plays/headlines.txt has those of benchmarks.
+ * golden/sentences/headlines.txt has those of benchmarks.
  */
 import { expect, test } from 'vitest';
 import { computeTradeoffs, type QuorumCost } from '../../../src/bench/measure/quorum-tradeoffs.ts';

@@ -1,4 +1,5 @@
 /** What the report says of users' own programs. The figures are those that the delays predict, with 5 ms for the program. */
+
 import { expect, test } from 'vitest';
 import { judgedByCurve } from '../../../src/bench/measure/program-curve.ts';
 import type { BenchResult, LabResult, QuorumResult, RunResult } from '../../../src/bench/measure/result-schema.ts';
@@ -9,7 +10,7 @@ import { checkCommand, programsText } from '../../../src/bench/report/program.ts
 import { exampleOfDifference, explainDifferences } from '../../../src/bench/report/program-differences.ts';
 import { expectedKth } from '../../../src/bench/stats/order-statistic.ts';
 import type { Distribution } from '../../../src/lib/distribution.ts';
-import { expectGolden } from '../../support/golden.ts';
+import { expectSoundText } from '../../support/sound-text.ts';
 import { makeBench } from './bench-fixture.ts';
 import { NOTHING } from './run-fixture.ts';
 
@@ -109,7 +110,7 @@ test('the suggested command has the path and the options that were given', () =>
   expect(checkCommand({ ...LAB, check_args: ['my lab', '--trust'] })).toBe("kvctl check 'my lab' --trust");
 });
 
-test('the first sentences say how the leader sends, and why followers differ', () => {
+test('the first sentences say how the leader sends, and why followers differ', async () => {
   const refused = runOf(correct, {}, ({ quorum }) =>
     quorum > 2 ? {} : { avg_latency_ms: null, requests: 0, successes: 0, not_set: 'the leader does not start with WRITE_QUORUM=1\nlog' },
   );
@@ -163,13 +164,13 @@ test('the first sentences say how the leader sends, and why followers differ', (
     ...BENCH,
     sweeps: [makeBench().result],
   });
-  expectGolden(
-    'test/bench/report/testdata/labs.txt',
-    `${[...lines, 'A key that differs:', ...examples, 'Compared with kvctl:', ...compared].join('\n')}\n`,
-  );
+  const all = `${[...lines, 'A key that differs:', ...examples, 'Compared with kvctl:', ...compared].join('\n\n')}\n`;
+  expectSoundText({ text: all });
+  expect(lines[0], 'a correct leader is not suspected').not.toMatch(/Possible causes|would take/);
+  await expect(all).toMatchFileSnapshot('golden/program/headlines.snap.txt');
 });
 
-test('the report recommends no quorum, says how the program ran, and points to the grader', () => {
+test('the report recommends no quorum, says how the program ran, and points to the grader', async () => {
   const differences = [1, 3].map((quorum) => ({
     row: `quorum=${quorum}`,
     node: 'f2',
@@ -188,10 +189,7 @@ test('the report recommends no quorum, says how the program ran, and points to t
       startedAt: '2026-01-02',
       command: 'kvctl bench my-lab',
     };
-    // Other reports have the tables and charts.
-    return reportMarkdown(documentOf(input), false)
-      .replace(/^## Distribution.*?(?=^## )/ms, '')
-      .match(/^[^|!\n].*/gm)!;
+    return reportMarkdown(documentOf(input), false);
   };
   const submission = textOf({ differences, remarks: ['A remark.'], connections: { closed: 250, writes: 100 } });
   const running = textOf({
@@ -201,6 +199,7 @@ test('the report recommends no quorum, says how the program ran, and points to t
     has_known_delays: false,
     connections: { closed: 249, writes: 100 },
   });
-  const others = running.filter((line) => !submission.includes(line));
-  expectGolden('test/bench/report/testdata/lab.md', `${[...submission, '', 'Of running servers:', ...others].join('\n')}\n`);
+  expect(submission + running).not.toContain('Recommended');
+  await expect(submission).toMatchFileSnapshot('golden/program/submission.md');
+  await expect(running).toMatchFileSnapshot('golden/program/running-servers.md');
 });

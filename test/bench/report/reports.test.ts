@@ -1,14 +1,16 @@
-/** Whole reports, one for each kind of run, from the runs that the first release kept, and a chart of each kind. Their text files can be read without TypeScript. */
+/** Whole reports, one for each kind of run, and a chart of each kind. golden/reports has them as a user gets them. */
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { test } from 'vitest';
+import { expect, test } from 'vitest';
+import { stringify } from 'yaml';
 import { packageRoot } from '#entry';
 import { addTradeoffs } from '../../../src/bench/measure/add-tradeoffs.ts';
-import type { DatabaseResult, RunResult } from '../../../src/bench/measure/result-schema.ts';
+import type { DatabaseResult } from '../../../src/bench/measure/result-schema.ts';
 import { type Chart, UPRIGHT_TITLE } from '../../../src/bench/report/charts/chart.ts';
 import { timeChart } from '../../../src/bench/report/charts/time.ts';
 import { runRows } from '../../../src/bench/report/csv.ts';
-import { chartsOf, documentOf, type Section } from '../../../src/bench/report/document.ts';
+import { chartsOf, documentOf } from '../../../src/bench/report/document.ts';
 import { reportHtml, reportMarkdown } from '../../../src/bench/report/files.ts';
 import { judgementDetails } from '../../../src/bench/report/history/html.ts';
 import type { ReportInput } from '../../../src/bench/report/input.ts';
@@ -17,28 +19,47 @@ import { rawInput } from '../../../src/bench/run-folder/write-report.ts';
 import { judgeHistory } from '../../../src/history/judge.ts';
 import { parseHistory } from '../../../src/history/read.ts';
 import { toCsv } from '../../../src/lib/csv.ts';
-import { expectGolden } from '../../support/golden.ts';
+import { expectSoundText } from '../../support/sound-text.ts';
 import { makeBenchRun, makeDurabilityDocument, makeRun, makeStale, markOf, quorumSweep, RUNS, singleLoad, stepOf } from './run-fixture.ts';
 
-const TESTDATA = 'test/bench/report/testdata';
+const COMMANDS: Readonly<Record<string, string>> = {
+  bench: 'kvctl bench --seed 1',
+  chaos: 'kvctl chaos --seed 8',
+  durability: 'kvctl bench --durability --seed 1',
+  scenario: 'kvctl run sample.yaml --seed 1',
+};
+
+const goldenOf = (name: string): string => `golden/reports/${name.toLowerCase().replaceAll(',', '').replaceAll(' ', '-')}`;
+
+/** Compares summary.md and summary.csv. */
+async function expectReport(name: string, input: ReportInput): Promise<void> {
+  const markdown = reportMarkdown(documentOf(input), true);
+  expectSoundText({ text: markdown });
+  await expect(markdown).toMatchFileSnapshot(goldenOf(`${name}.md`));
+  await expect(toCsv(runRows(input.result)).replace(/(\.\d{3})\d+/g, '$1')).toMatchFileSnapshot(goldenOf(`${name}.csv`));
+}
 
 async function inputOf(name: string): Promise<ReportInput> {
   const { result, samples } = await readRun(join(packageRoot, 'test/released/testdata/runs', name));
-  return { result, ...rawInput(result, samples), environment: { kvctl: '0.1.0' }, startedAt: '2026-01-02', command: `kvctl ${name}` };
+  return { result, ...rawInput(result, samples), environment: { kvctl: '0.1.0' }, startedAt: '2026-01-02', command: `${COMMANDS[name]}` };
 }
 
-test.each(['chaos', 'durability', 'scenario'])('the report of a run of the kind "%s"', async (name) => {
+test.each(Object.keys(COMMANDS))('the report of a run of the kind "%s"', async (name) => {
   const input = await inputOf(name);
-  const stale = name === 'scenario' ? [makeStale({ afterMs: [200, 0], quorum: 2 }).stale] : [];
-  const result = { ...input.result, stale_reads: stale };
-  const text = reportMarkdown(documentOf({ ...input, result }), true);
-  expectGolden(`${TESTDATA}/${name}.md`, `${text}\n## summary.csv\n\n${toCsv(runRows(result))}`);
+  const stale = name === 'scenario' ? [makeStale({ afterMs: [200, 0], quorum: 1, followers: 2 }).stale] : [];
+  await expectReport(name, { ...input, result: { ...input.result, stale_reads: stale } });
 });
 
-test('the report of an existing database, and of a comparison of databases', () => {
+test('the report of an existing database, and of a comparison of databases', async () => {
   const { input } = makeBenchRun({ store: 'postgres', quorums: [1, 2], followers: 2, delay: '2,n3=30', keys: 5, writes: 40 });
   const replica = (id: string, name: string, median: number, share: number): DatabaseResult['replicas'][number] => ({
-    ...{ id, name, state: 'streaming', noted: 40, lag_ms: { median, p95: 2 * median }, received_ms: median / 2, replayed_ms: median + 1 },
+    id,
+    name,
+    state: 'streaming',
+    noted: 40,
+    lag_ms: { median, p95: 2 * median },
+    received_ms: median / 2,
+    replayed_ms: median + 1,
     held: [{ quorum: 1, share }],
   });
   const level = { requests: 40, successes: 39, avg_latency_ms: 3.5, ci95_ms: [3, 4] as const, median_latency_ms: 3.25, p95_latency_ms: 5 };
@@ -69,46 +90,20 @@ test('the report of an existing database, and of a comparison of databases', () 
     limits: ['the quorum was not changed, because that needs a superuser'],
   };
   const engine = { version: 'PostgreSQL 17.2', settings: { synchronous_commit: 'on' } };
-  const [kvctl, postgres] = makeRun({ sweeps: [quorumSweep({ name: 'kvctl' }), quorumSweep({ name: 'PostgreSQL', store: 'postgres' })] })
-    .result.sweeps;
-  const compared = [kvctl!, { ...postgres!, cluster: { ...postgres!.cluster, engine } }];
-  const others = /^## (?:The run over time|The same quorum in).*(?=## How it was measured)/ms;
-  const textOf = (result: RunResult) => reportMarkdown(documentOf({ ...input, result }), true).replace(others, '');
-  // Other reports have the other explanations.
-  const comparison = textOf({ ...input.result, kind: 'run', sweeps: compared }).replace(/^- \*\*(?!PostgreSQL|Delays).*\n/gm, '');
   const sweeps = input.result.sweeps.map((sweep) => ({ ...sweep, answer: { ...sweep.answer!, advice: undefined } }));
-  expectGolden(`${TESTDATA}/databases.md`, `${textOf(addTradeoffs({ ...input.result, sweeps, database }, new Map()))}\n${comparison}`);
+  await expectReport('existing database', { ...input, result: addTradeoffs({ ...input.result, sweeps, database }, new Map()) });
+  const both = makeRun({ sweeps: [quorumSweep({ name: 'kvctl' }), quorumSweep({ name: 'PostgreSQL', store: 'postgres' })] }).input;
+  const [kvctl, postgres] = both.result.sweeps;
+  const compared = [kvctl!, { ...postgres!, cluster: { ...postgres!.cluster, engine } }];
+  await expectReport('two stores', { ...both, result: { ...both.result, sweeps: compared } });
 });
 
-test('the outline of each report: what it begins with, and its sections with their tables', async () => {
-  const { 'a hundred marks': _, ...stories } = RUNS;
-  const made = Object.entries(stories).map(([name, story]) => [name, makeRun(story).input] as const);
-  const reads = makeRun({ sweeps: [singleLoad('reads', { readShare: 1, writes: 20 })] }).input;
-  const saved = await Promise.all(['bench', 'chaos', 'durability'].map(async (name) => [name, await inputOf(name)] as const));
-  const outlines = [...made, ['only reads', reads] as const, ...saved].map(([name, input]) => {
-    const { title, first, sections } = documentOf(input);
-    const begin = first.flatMap((block) => (block.kind === 'table' ? block.table.columns.map(({ heading }) => heading) : []));
-    // All reports end with the same two sections.
-    const parts = [{ title: `begins with ${begin.join(', ')}`, blocks: first }, ...sections.slice(0, -2)];
-    const csv = toCsv(runRows(input.result).slice(-1)).trimEnd().split('\n').at(-1);
-    return [
-      `${name}: ${title} · CSV ${csv?.replace(/(\.\d{3})\d+/g, '$1')}`,
-      ...parts.map(({ isOpen, ...part }) => `  ${isOpen ? '[open] ' : ''}${outlineOf(part)}`),
-    ].join('\n');
-  });
-  expectGolden(`${TESTDATA}/outlines.txt`, `${outlines.join('\n')}\n`);
-});
+const { 'a hundred marks': _, ...STORIES } = RUNS;
 
-/** Returns the title, and then the headings, texts, descriptions of charts, and of each table its caption, last row and notes. */
-function outlineOf({ title, blocks }: Section): string {
-  const parts = blocks.flatMap((block) => {
-    if (block.kind === 'table') return `${block.caption} (${[block.table.rows.at(-1)?.join(' | '), ...block.table.notes].join('; ')})`;
-    if (block.kind === 'text') return block.text;
-    if (block.kind === 'heading') return `${block.text}:`;
-    return block.kind === 'charts' ? block.charts.map(({ alt }) => `chart "${alt}"`) : [];
-  });
-  return [title, ...parts].join(' · ');
-}
+test.each(Object.entries({ ...STORIES, 'only reads': { sweeps: [singleLoad('reads', { readShare: 1, writes: 20 })] } }))(
+  'the report of a scenario: %s',
+  (name, story) => expectReport(name, makeRun(story).input),
+);
 
 test('the page of a benchmark', async () => {
   const input = await inputOf('bench');
@@ -119,10 +114,11 @@ test('the page of a benchmark', async () => {
     large?.name ?? name,
   ]);
   const html = reportHtml(document, input, new Map(pictures.map((name) => [name, `<svg id="${name}"></svg>`])));
-  expectGolden(`${TESTDATA}/bench.html`, html.replace(/<style>.*<\/style>/s, '<style></style>').replace(/(?<=charset=utf-8,)[^"]*/, '…'));
+  const shown = html.replace(/<style>.*<\/style>/s, '<style></style>').replace(/(?<=charset=utf-8,)[^"]*/, '…');
+  await expect(shown.replace(/(?<=<\/(?:tr|p|dd|li|h\d|table|figure)>)(?!\n)/g, '\n')).toMatchFileSnapshot(goldenOf('bench.html'));
 });
 
-test('the page of a history with a violation, and of one without', () => {
+test('the page of a history with a violation, and of one without', async () => {
   const pages = ['two-cas-bad', 'late-write-ok'].map((name) => {
     const history = parseHistory(readFileSync(join(packageRoot, `test/history/testdata/${name}.ndjson`), 'utf8').split('\n'));
     if (!history.ok) throw new Error(history.message);
@@ -130,10 +126,10 @@ test('the page of a history with a violation, and of one without', () => {
       .replace(/<style>.*?<\/style>/gs, '')
       .replace(/(?<!^)(?=<g |<line )/gm, '\n  ');
   });
-  expectGolden(`${TESTDATA}/histories.html`, `${pages.join('\n\n')}\n`);
+  await expect(`${pages.join('\n\n')}\n`).toMatchFileSnapshot(goldenOf('histories.html'));
 });
 
-test('a chart of each kind', () => {
+test('a chart of each kind', async () => {
   const values = ['1', '3'];
   const lab = { values, delay: '0-400', writes: 40 };
   const gap = quorumSweep({
@@ -163,15 +159,13 @@ test('a chart of each kind', () => {
     steps: [stepOf('wait', 'wait', 0, 250), stepOf('get', 'get', null, null)],
   });
   charts.set('time with reads, failures and many marks', timeChart(result, input.requests)!);
-  expectGolden(`${TESTDATA}/charts.txt`, [...charts].map(([name, chart]) => drawing(name, chart)).join('\n'));
+  for (const [name, chart] of charts) await expect(drawing(chart)).toMatchFileSnapshot(goldenOf(`charts/${name}.yaml`));
 });
 
-/** Returns what a chart draws, with a line for each layer. Of long lists of data it has the beginning and the end. */
-function drawing(name: string, { alt, spec }: Chart): string {
-  const { $schema, description, config, resolve, layer, vconcat, ...rest } = spec;
-  const views = (vconcat ?? [{ layer }]) as readonly { readonly layer: readonly unknown[] }[];
-  const lines = views.flatMap(({ layer: layers, ...view }) => [...(vconcat === undefined ? [] : [view]), ...layers]);
-  return `${[`${name}: ${alt}`, ...[rest, ...lines].map((line) => JSON.stringify(line, shortened))].join('\n')}\n`;
+/** Returns what a chart draws. Of long lists of data it has the beginning and the end. */
+function drawing({ alt, spec }: Chart): string {
+  const { $schema, description, config, resolve, ...drawn } = spec;
+  return stringify(JSON.parse(JSON.stringify({ alt, ...drawn }, shortened)), { lineWidth: 140 });
 }
 
 function shortened(name: string, value: unknown): unknown {

@@ -1,6 +1,14 @@
 // Scenario runs for tests of the report. Their sweeps come from the bench fixture, one after the other on one time axis.
 
-import type { ExpectationResult, Mark, ParityColumn, RunResult, StaleReads, StepResult } from '../../../src/bench/measure/result-schema.ts';
+import type {
+  ExpectationResult,
+  Mark,
+  ParityColumn,
+  QuorumResult,
+  RunResult,
+  StaleReads,
+  StepResult,
+} from '../../../src/bench/measure/result-schema.ts';
 import { type StaleRead, stalePoints } from '../../../src/bench/measure/stale-reads.ts';
 import type { ReportInput } from '../../../src/bench/report/input.ts';
 import type { RowSample } from '../../../src/bench/run-folder/reader.ts';
@@ -86,12 +94,19 @@ export function makeRun(story: Story = {}): MadeRun {
     steps: story.steps ?? sweeps.map((sweep, i) => stepOf(`${sweep.name}`, 'sweep', i * 1000, beganMs)),
     marks: story.marks ?? [],
     parity: story.parity ?? made.flatMap(({ parity }) => parity),
-    expectations: story.expectations ?? [{ step: sweeps[0]?.results[0]?.row ?? 'put-1', threshold: 'p(95)<900', got: 401.5, is_met: true }],
+    expectations: story.expectations ?? expectationsOf(sweeps[0]?.results[0]),
   };
   const samples = made.flatMap((each) => each.samples);
   const byRow = Map.groupBy(samples, (sample) => sample.row);
   const input = { result, ...rawInput(result, byRow), ...CIRCUMSTANCES, command: 'kvctl run lab-2 --seed 1' };
   return { result, samples, trace: made.flatMap((each) => each.trace), input };
+}
+
+/** Returns an expectation about the first row, judged by its values. */
+function expectationsOf(row: QuorumResult | undefined): ExpectationResult[] {
+  if (row === undefined) return [];
+  const got = row.p95_latency_ms;
+  return [{ step: row.row, threshold: 'p(95)<900', got, is_met: got !== null && got < 900 }];
 }
 
 export function quorumSweep(more: Partial<SweptLab> = {}): SweptLab {

@@ -4,8 +4,9 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { withHeadline } from '../../../src/bench/report/headline.ts';
 import { findRun, listRuns, readRun } from '../../../src/bench/run-folder/reader.ts';
+import { command, text } from '../../support/datadriven/command.ts';
+import { goldenTests } from '../../support/datadriven/golden-tests.ts';
 import { failureOf } from '../../support/failure-of.ts';
-import { expectPlay, wordsOf } from '../../support/play.ts';
 import { makeBenchRun, makeDurabilityDocument, makeRun, makeStale } from '../report/run-fixture.ts';
 import { writeRunFolder } from './run-folder.ts';
 
@@ -83,20 +84,25 @@ describe('a folder', () => {
 });
 
 describe('a directory without a run of kvctl', () => {
-  test('is refused, with what to do', async () => {
-    await expectPlay('test/bench/plays/saved-runs.txt', async (input) => {
-      const [file = '', good = '', bad = ''] = wordsOf(input);
-      await rm(dir, { recursive: true, force: true });
-      await writeRunFolder(dir, bench());
-      if (good === '') await rm(join(dir, file));
-      else await writeFile(join(dir, file), (await readFile(join(dir, file), 'utf8')).replace(new RegExp(good, 's'), bad));
-      const found = await readRun(dir).then(
-        ({ remarks }) => remarks.join(),
-        ({ code, message }) => `${code}: ${message}`,
-      );
-      return found.replaceAll(dir, 'RUN');
-    });
-  });
+  /** Reads a new run folder after this change to one of its files. */
+  async function readAfter(file: string, change: (path: string) => Promise<void>): Promise<string> {
+    await rm(dir, { recursive: true, force: true });
+    await writeRunFolder(dir, bench());
+    await change(join(dir, file));
+    return (await readRun(dir)).remarks.join('\n');
+  }
+
+  goldenTests(import.meta, () => ({
+    names: { $RUN: dir },
+    commands: {
+      remove: command({ args: { file: text }, run: ({ file }) => readAfter(file, rm) }),
+      replace: command({
+        args: { file: text, pattern: text, replacement: text },
+        run: ({ file, pattern, replacement }) =>
+          readAfter(file, async (path) => writeFile(path, (await readFile(path, 'utf8')).replace(new RegExp(pattern, 's'), replacement))),
+      }),
+    },
+  }));
 
   test.each([
     ['summary.json', 2 ** 30, 'expected at most 256 MiB, got more'],

@@ -1,5 +1,6 @@
 // Checks the JSON Schema for editors, which `npm run test:update` makes from the zod schema. It is draft 7, the newest draft that the
 // YAML servers of editors support completely.
+
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Ajv } from 'ajv';
@@ -11,14 +12,13 @@ import packageJson from '../../../package.json' with { type: 'json' };
 import { loadScenario } from '../../../src/bench/scenario/loader.ts';
 import { planScenario } from '../../../src/bench/scenario/plan-scenario.ts';
 import { scenarioSchema } from '../../../src/bench/scenario/schema.ts';
-import { expectGolden } from '../../support/golden.ts';
 
 const SCENARIOS = join(packageRoot, 'scenarios');
 const FILE = 'scenarios/scenario.schema.json';
 
-test('the schema that ships is the one that files are checked by', () => {
+test('the schema that ships is the one that files are checked by', async () => {
   const made = z.toJSONSchema(scenarioSchema, { io: 'input', target: 'draft-7' });
-  expectGolden(FILE, `${JSON.stringify(made, null, 2)}\n`);
+  await expect(`${JSON.stringify(made, null, 2)}\n`).toMatchFileSnapshot(join(packageRoot, FILE));
   expect(packageJson.files).toContain('scenarios');
 });
 

@@ -1,4 +1,4 @@
-/** Whole files that are odd. plays/mistakes.txt has single lines. */
+/** Whole files that are odd. golden/plan-scenario/mistakes.txt has single lines. */
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';

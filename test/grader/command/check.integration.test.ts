@@ -1,11 +1,14 @@
 /** What `kvctl check` prints of right servers: a node of kvctl with the API of an assignment, and two followers. */
-import { test } from 'vitest';
-import { Home } from '../../cli/kvctl.ts';
-import { expectCliPlay } from '../../support/cli-play.ts';
+
+import { expect, onTestFinished } from 'vitest';
+import { cliFixture } from '../../cli/fixture.ts';
+import { goldenTests } from '../../support/datadriven/golden-tests.ts';
 import { startHere } from '../../support/nodes-here.ts';
 
-test('check.txt', { timeout: 120_000 }, async () => {
-  using home = new Home();
-  await using cluster = await startHere({ followers: 2, quorum: 1, environment: { DIALECT: 'lab-2', CLUSTER_TOKEN: '' } });
-  await expectCliPlay('test/grader/plays/check.txt', home, Object.fromEntries(cluster.nodes.map(({ id, url }) => [`http://${id}`, url])));
+goldenTests(import.meta, async () => {
+  const fixture = cliFixture();
+  const cluster = await startHere({ followers: 2, quorum: 1, environment: { DIALECT: 'lab-2', CLUSTER_TOKEN: '' } });
+  onTestFinished(async () => cluster[Symbol.asyncDispose]());
+  for (const { id, url } of cluster.nodes) fixture.names[`http://${id}`] = url;
+  return { ...fixture, checkOutput: (output) => expect(output.text, 'correct servers fail no check').not.toMatch(/^fail /m) };
 });

@@ -1,11 +1,12 @@
 /** The options of `kvctl check` that describe running servers. */
+
 import { Command } from 'commander';
 import { expect, test } from 'vitest';
 import { parsePeers, runningServers } from '../../../src/cli/options/external-servers.ts';
 import { describe } from '../../../src/grader/command/check.ts';
-import { Home } from '../../cli/kvctl.ts';
+import { cliFixture } from '../../cli/fixture.ts';
 import { placesOfStores } from '../../labs/small-store.ts';
-import { expectCliPlay } from '../../support/cli-play.ts';
+import { goldenTests } from '../../support/datadriven/golden-tests.ts';
 
 const LEADER = { url: 'http://127.0.0.1:1', token: null, nodeUrls: new Map() };
 const peers = (text: string) => {
@@ -24,9 +25,10 @@ test('followers are given as addresses, with names if one likes', () => {
   ]);
 });
 
-test('options.txt', async () => {
-  using home = new Home();
-  await expectCliPlay('test/grader/plays/options.txt', home, await placesOfStores());
+goldenTests(import.meta, async () => {
+  const fixture = cliFixture();
+  Object.assign(fixture.names, await placesOfStores());
+  return fixture;
 });
 
 test('whether the leader has other followers is not known unless it is said', () => {

@@ -1,4 +1,5 @@
 /** What a student and a teacher read: counts, a table of the course, and what kvctl had set. */
+
 import { Writable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { Output } from '../../../src/cli/output/output.ts';
@@ -16,7 +17,6 @@ import { lackingIn } from '../../../src/labs/compose/services.ts';
 import { failedStart } from '../../../src/labs/grading-error.ts';
 import { KvctlError } from '../../../src/lib/errors.ts';
 import { LAB_1 } from '../../../src/store/api/labs/lab-1.ts';
-import { expectGolden } from '../../support/golden.ts';
 
 const leader = { name: 'leader', url: 'http://127.0.0.1:1' };
 const TARGET: GradedServers = { mapping: LAB_1, leader, followers: [], quorum: 1, delay: null, isDurable: false, timeoutMs: 1 };
@@ -113,8 +113,8 @@ test.each([
   expect(lacks).toEqual(expected.map((each) => expect.stringMatching(each)));
 });
 
-test('what is checked is listed before the first run', () => {
-  expectGolden('docs/checks.md', requirementsPage());
+test('what is checked is listed before the first run', async () => {
+  await expect(requirementsPage()).toMatchFileSnapshot('../../../docs/checks.md');
 });
 
 test('only the page of a submission that did not start has the command that starts it', () => {

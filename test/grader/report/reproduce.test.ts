@@ -1,10 +1,10 @@
-/** The commands with which a student repeats a failure. testdata/repeat.txt has them without empty lines and fences. */
+/** The commands with which a student repeats a failure. */
+
 import { expect, test } from 'vitest';
 import { aboutCommands, repeatRace, repeatRequests, startCommand } from '../../../src/grader/report/reproduce.ts';
 import { type LabExchange, requestRow } from '../../../src/labs/api/exchange.ts';
 import { LAB_1 } from '../../../src/store/api/labs/lab-1.ts';
 import { LAB_2 } from '../../../src/store/api/labs/lab-2.ts';
-import { expectGolden } from '../../support/golden.ts';
 
 const WRITE = {
   node: 'leader',
@@ -15,12 +15,12 @@ const WRITE = {
   status: 200,
   answer: '',
 };
-const READ = { method: 'GET', url: 'http://f1/read', body: null };
+const READ = { node: 'f1', method: 'GET', url: 'http://f1/read', body: null };
 const rowAt = (sentMs: number, more: Partial<LabExchange> = {}) => requestRow({ ...WRITE, sentMs, endMs: sentMs + 5, ...more }, 0);
 const setting = (QUORUM: string, ...stopped: string[]) => ({ settings: { environment: { QUORUM, MAX_DELAY: '150' }, stopped } });
 const COMPOSE = { command: 'docker-compose', directory: '', files: ['my lab.yml'], profiles: ['all'], leader: 'boss', ports: {} };
 
-test('writes that were under way together are sent together, after what kvctl had set, stopped and waited for', () => {
+test('writes that were under way together are sent together, after what kvctl had set, stopped and waited for', async () => {
   const rows = [
     rowAt(0, { body: '"it\'s"', status: 500, answer: '<h1>Server\nError</h1>' }),
     rowAt(4, { status: null, answer: 'no connection' }),
@@ -28,7 +28,7 @@ test('writes that were under way together are sent together, after what kvctl ha
     rowAt(9, { body: 'x'.repeat(70_000) }),
     rowAt(10, { node: 'f1' }),
     rowAt(11, { node: 'f1', ...setting('3', 'f4', 'f5') }),
-    rowAt(12, { node: 'f1', ...READ, ...setting('3', 'f5'), headers: { 'X-From': 'f1' } }),
+    rowAt(12, { ...READ, ...setting('3', 'f5'), headers: { 'X-From': 'f1' } }),
     rowAt(13, { node: 'f1', ...setting('3', 'f5') }),
     rowAt(1_018, { ...READ, ...setting('1') }),
     rowAt(60_000, { ...READ, ...setting('1') }),
@@ -44,13 +44,7 @@ test('writes that were under way together are sent together, after what kvctl ha
     ...aboutCommands(nodes),
     ...repeatRace([rowAt(0)], nodes, { writes: 1, gap_ms: 12, is_deleted: true }),
   ];
-  expectGolden(
-    'test/grader/testdata/repeat.txt',
-    `${paragraphs
-      .join('\n')
-      .replace(/^```.*\n?/gm, '')
-      .trimEnd()}\n`,
-  );
+  await expect(`${paragraphs.join('\n\n')}\n`).toMatchFileSnapshot('golden/reproduce/commands.md');
   const [sentence, script] = repeatRace([], nodes, { writes: 6, gap_ms: 0, is_deleted: false });
   expect(sentence).toMatch(/^This script writes 6 times each of 20 new keys/);
   expect(script).toMatch(/seq 6.*\n.*\n.*PUT.*\n {2}done\ndone\n/);

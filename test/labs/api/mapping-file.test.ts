@@ -3,7 +3,8 @@ import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { mappingText, parseMapping } from '../../../src/labs/api/mapping-file.ts';
 import { damagedText } from '../../support/damaged-text.ts';
-import { expectPlay, wordsOf } from '../../support/play.ts';
+import { command, text } from '../../support/datadriven/command.ts';
+import { goldenTests } from '../../support/datadriven/golden-tests.ts';
 
 const MINE = `# My own store.
 write:
@@ -23,13 +24,20 @@ test('a mapping file says how a store is called, and what --print-mapping prints
   for (const text of [MINE, mappingText(parse(MINE))]) expect(parseMapping(text)).toEqual({ ok: true, value: parse(MINE) });
 });
 
-test('mappings.txt', async () => {
-  await expectPlay('test/labs/plays/mappings.txt', async (input) => {
-    const [good = '', bad = ''] = wordsOf(input);
-    const parsed = parseMapping(good === 'all' ? bad : MINE.replace(good, bad));
-    return parsed.ok ? parsed.value.read.path : parsed.message;
-  });
-});
+function resultOf(file: string): string {
+  const parsed = parseMapping(file);
+  return parsed.ok ? parsed.value.read.path : parsed.message;
+}
+
+goldenTests(import.meta, () => ({
+  commands: {
+    replace: command({
+      args: { old: text.refine((old) => MINE.includes(old), 'the file does not contain it'), replacement: text },
+      run: ({ old, replacement }) => resultOf(MINE.replace(old, replacement)),
+    }),
+    parse: command({ args: { file: text }, run: ({ file }) => resultOf(file) }),
+  },
+}));
 
 test('whole numbers and booleans in a query are text', () => {
   const parsed = parseMapping(MINE.replace('op: set', 'db: 0, sync: true'));

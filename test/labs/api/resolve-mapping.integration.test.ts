@@ -1,22 +1,23 @@
-/** How kvctl finds out the API of stores as submissions have them, and what it reads in their answers. testdata/calls.txt has what it finds. */
+/** How kvctl finds out the API of stores as submissions have them, and what it reads in their answers. golden/resolve-mapping has what it finds. */
+
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { z } from 'zod';
 import { Api } from '../../../src/labs/api/client.ts';
 import { documentedReads, readsToTry } from '../../../src/labs/api/follower-reads.ts';
 import { describeMapping } from '../../../src/labs/api/recognise-api.ts';
 import { learnCalls } from '../../../src/labs/api/resolve-mapping.ts';
 import { callText } from '../../../src/store/api/labs/call.ts';
-import { expectGolden } from '../../support/golden.ts';
-import { expectPlay } from '../../support/play.ts';
+import { command, number, text } from '../../support/datadriven/command.ts';
+import { goldenTests } from '../../support/datadriven/golden-tests.ts';
 import { directoryWith } from '../directory.ts';
 import { type Answer, member, pass, type Request, read, type Store, startStore, stopClock, USUAL, usual, write } from '../small-store.ts';
 
 const SIGNAL = new AbortController().signal;
-const flow = (value: unknown) => JSON.stringify(value).replaceAll('"', '');
 
 /** The usual store with other answers to its reads. */
 function showing(found: (value: unknown, key: string) => unknown, absent: (key: string) => Answer = () => [404]): Store {
@@ -123,46 +124,60 @@ async function callsOf(store: Store, { follower = store, second = () => [404], r
   const { write, read, remove } = found.mapping;
   const [{ url, read: own } = { url: '' }] = found.followers;
   const parts = [
-    `${describeMapping(found.mapping)}: ${flow(write.body ?? 'no body')} → ${write.ok.status}, and ${flow(read.ok)}`,
-    remove && `${callText(remove)} → ${flow(remove.ok)}`,
-    own && `f1 is read on its ${url === first.url ? 'first' : 'second'} port: ${flow({ ...own.headers, ...own.ok })}`,
+    describeMapping(found.mapping),
+    `write: ${write.body === undefined ? 'no body' : JSON.stringify(write.body)} gets ${write.ok.status}`,
+    `read: ${JSON.stringify(read.ok)}`,
+    remove && `delete: ${callText(remove)} gets ${JSON.stringify(remove.ok)}`,
+    own && `f1 is read on its ${url === first.url ? 'first' : 'second'} port: ${JSON.stringify({ ...own.headers, ...own.ok })}`,
     found.absent.size > 0 && `without a value: ${[...found.absent]}`,
   ];
-  return parts.filter(Boolean).join('; ');
+  return parts.filter(Boolean).join('\n  ');
 }
 
 test('the API of a store is found by requests alone, or the error shows what it answered', { timeout: 120_000 }, async () => {
   stopClock();
   const lines: string[] = [];
   for (const [what, [store, others]] of Object.entries(STORES))
-    lines.push(`A store that ${what}: ${await callsOf(store, others).catch((error) => `[${error.code}] ${error.message}`)}`);
+    lines.push(`A store that ${what}\n  ${await callsOf(store, others).catch((error) => `[${error.code}] ${error.message}`)}`);
   const reads = readsToTry({ ...USUAL, write: { ...USUAL.write, path: '/api/save/{key}' } }, []).map(callText);
-  lines.push(`Paths of writes: ${[...tried].filter((path) => /^(\/\w*|.*\/write)$/.test(path)).join(' ')}`);
-  lines.push(`Reads after a write to /api/save/{key}: ${reads.join('').replaceAll('GET', '').trim()}\n`);
-  expectGolden(
-    'test/labs/testdata/calls.txt',
-    lines.join('\n').replace(/(?<=check(key|value|never))[\da-f]{12}|(?<=127\.0\.0\.1:)\d+/g, '…'),
-  );
+  lines.push(['Paths of writes', ...[...tried].filter((path) => /^(\/\w*|.*\/write)$/.test(path))].join('\n  '));
+  lines.push(['Reads after a write to /api/save/{key}', ...reads].join('\n  '));
+  const shown = `${lines.join('\n\n')}\n`
+    .replace(/(?<=check(key|value|never))[\da-f]{12}/g, '<id>')
+    .replace(/(?<=127\.0\.0\.1:)\d+/g, '<number>');
+  await expect(shown).toMatchFileSnapshot('golden/resolve-mapping/calls.snap.txt');
 });
 
-test('answers.txt', async () => {
+goldenTests(import.meta, async () => {
   let answer: Answer = null;
   const leader = await startStore(() => answer);
-  await expectPlay('test/labs/plays/answers.txt', async (input) => {
-    const [, template, status, text = ''] = /^(?:write|read (.*)) gets (\d+|nothing) ?(.*)$/.exec(input) ?? [];
-    answer = status === 'nothing' ? null : [Number(status), text.replaceAll('¶', '\n')];
-    const api = new Api({ mapping: mappingWith(parse(template ?? '')), absent: new Set(['no {key}']), timeoutMs: 20_000 } as never, SIGNAL);
-    if (template === undefined) return (await api.write(leader, 'a', 1)).outcome;
-    const { outcome, value } = await api.read(leader, 'a');
-    return outcome === 'value' ? JSON.stringify(value) : outcome;
+  const response = { status: z.union([z.literal('nothing'), number]), content: text.default('') };
+  /** Returns a client of a store that gives this response. */
+  const apiOf = (template: unknown, status: number | 'nothing', content: string): Api => {
+    answer = status === 'nothing' ? null : [status, content];
+    return new Api({ mapping: mappingWith(template), absent: new Set(['no {key}']), timeoutMs: 20_000 } as never, SIGNAL);
+  };
+  const writeCommand = command({
+    args: response,
+    run: async ({ status, content }) => (await apiOf(null, status, content).write(leader, 'a', 1)).outcome,
   });
-});
-
-test('documented.txt', async () => {
-  await expectPlay('test/labs/plays/documented.txt', async (input) => {
-    const reads = documentedReads([{ name: 'README.md', text: input.replaceAll('¶', '\n') }]);
-    return reads.map((call) => `${callText(call)}${call.headers ? ` ${flow(call.headers)}` : ''}`).join(', ') || 'none';
+  /** The template is YAML, and says where the value is in a response. */
+  const readCommand = command({
+    args: { template: text, ...response },
+    run: async ({ template, status, content }) => {
+      const { outcome, value } = await apiOf(parse(template), status, content).read(leader, 'a');
+      return outcome === 'value' ? JSON.stringify(value) : outcome;
+    },
   });
+  const documented = command({
+    body: 'required',
+    run: ({ body }) => {
+      const reads = documentedReads([{ name: 'README.md', text: body }]);
+      return reads.map((call) => `${callText(call)} ${call.headers ? JSON.stringify(call.headers) : ''}`).join('\n') || 'none';
+    },
+  });
+  // A README may contain $PORT, which stands for itself.
+  return { names: { $PORT: '$PORT' }, commands: { write: writeCommand, read: readCommand, 'documented-reads': documented } };
 });
 
 test('a response of a hand-written server is read as curl reads it', async ({ onTestFinished }) => {

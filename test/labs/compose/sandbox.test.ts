@@ -1,4 +1,5 @@
 /** What an untrusted Compose file may not ask for, and that the file that runs instead has no access to this machine. */
+
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -6,7 +7,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { type Members, refusedReads, sandboxedFile } from '../../../src/labs/compose/sandbox.ts';
 import { readComposeFile } from '../../../src/labs/compose/text.ts';
-import { expectPlay } from '../../support/play.ts';
+import { command } from '../../support/datadriven/command.ts';
+import { goldenTests } from '../../support/datadriven/golden-tests.ts';
 
 let root = '';
 let outside = '';
@@ -29,12 +31,15 @@ afterAll(() => rmSync(join(root, '..'), { recursive: true, force: true }));
 
 const contained = (text: string) => sandboxedFile(parse(text.replaceAll('ROOT', root)) as Members, root, 'kvctl-check-x');
 
-test('refused.txt', async () => {
-  await expectPlay('test/labs/plays/refused.txt', async (input) => {
-    const { refused } = contained(input.startsWith('{') ? `services: { a: ${input} }` : `services: { a: { image: x } }\n${input}`);
-    return refused.join('\n').replaceAll(dirname(root), 'ROOT/..') || 'nothing';
-  });
-});
+const refusalsOf = (file: string): string => contained(file).refused.join('\n') || 'nothing is refused';
+
+goldenTests(import.meta, () => ({
+  names: { $ROOT: root, $PARENT: dirname(root) },
+  commands: {
+    service: command({ body: 'required', run: ({ body }) => refusalsOf(`services: { a: ${body} }`) }),
+    'top-level': command({ body: 'required', run: ({ body }) => refusalsOf(`services: { a: { image: x } }\n${body}`) }),
+  },
+}));
 
 test('an ordinary submission is refused nothing, and meets nothing of this machine by its names', () => {
   const { document, refused } = contained(`

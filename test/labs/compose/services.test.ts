@@ -1,27 +1,25 @@
-/**
- * Plays of submissions. An input of nodes.txt has the services of a Compose file, and its result the leader, its followers, and the ports where each may listen. `five` has
- * a leader with these variables and the services follower1 to follower5, where # stands for their numbers.
- *
- * An input of settings.txt has the leader's variables and files of its program, where ¶ ends a line, and its result the variables for the quorum and the delays.
- */
+/** The nodes of a submission, and its variables for the quorum and the delays. */
+
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import type { Members } from '../../../src/labs/compose/sandbox.ts';
 import { findComposeNodes } from '../../../src/labs/compose/services.ts';
 import { settingsOf } from '../../../src/labs/compose/settings.ts';
 import { variablesNamed } from '../../../src/labs/submission/source-settings.ts';
+import { command } from '../../support/datadriven/command.ts';
+import { goldenTests } from '../../support/datadriven/golden-tests.ts';
+import { filesOf } from '../../support/datadriven/values.ts';
 import { LAB_NAMES, readLabText } from '../../support/lab-compose.ts';
-import { expectPlay } from '../../support/play.ts';
 
 function nodesText(services: Members): string {
   const nodes = findComposeNodes(services);
   if (!nodes.ok) return nodes.message;
   const { leader, followers, unlisted, unwatched, doubt } = nodes.value;
-  const textOf = (some: readonly (typeof leader)[]) =>
-    some.map(({ name, ports, url }) => `${name} (${ports.join(', ')}; ${url})`).join(', ');
+  const textOf = (role: string) => (node: typeof leader) => `${role} ${node.name}: ports ${node.ports.join(', ')}, ${node.url}`;
   return [
-    `${textOf([leader])} leads ${textOf(followers)}`,
-    ...(unlisted.length === 0 ? [] : [`not listed: ${textOf(unlisted)}`]),
+    textOf('leader')(leader),
+    ...followers.map(textOf('follower')),
+    ...unlisted.map(textOf('not listed')),
     ...(unwatched === 0 ? [] : [`others: ${unwatched ?? 'unknown'}`]),
     ...(doubt === null ? [] : [doubt]),
   ].join('\n');
@@ -34,26 +32,30 @@ function five(variables: string): Members {
   return { leader, ...Object.fromEntries(followers), postgres: { image: 'postgres', expose: [5432] } };
 }
 
-test('nodes.txt', async () => {
-  await expectPlay('test/labs/plays/nodes.txt', async (input) =>
-    nodesText(input.startsWith('five') ? five(input.slice('five'.length)) : (parse(`{ ${input} }`) as Members)),
-  );
-});
+/** The body has files of the program. The file `variables` has the leader's variables in the Compose file. */
+function settingsText(body: string): string {
+  const { variables = [], sources = [] } = Object.groupBy(filesOf(body), ({ name }) => (name === 'variables' ? 'variables' : 'sources'));
+  const environment: unknown = parse(`{ ${variables[0]?.text ?? ''} }`);
+  const { quorum, delay, guessed } = settingsOf({ environment }, variablesNamed(sources));
+  const lines = [
+    ...(quorum === null ? [] : [`quorum: ${quorum.name} = ${quorum.value ?? 'unknown'}`]),
+    ...(delay === null
+      ? []
+      : [`delays: ${delay.min} and ${delay.max} = ${delay.range?.join('-') ?? 'unknown'}, in ${delay.unit ?? 's or ms'}`]),
+    ...(guessed.length === 0 ? [] : [`guessed: ${guessed.join(', ')}`]),
+  ];
+  return lines.join('\n') || 'none';
+}
 
-test('settings.txt', async () => {
-  await expectPlay('test/labs/plays/settings.txt', async (input) => {
-    const parts = input.split(' + ').map((part) => /^(\S+) ?(.*)$/s.exec(part.replaceAll('¶', '\n')) ?? []);
-    const files = parts.flatMap(([, name = '', text = '']) => (name === 'variables' ? [] : [{ name, text }]));
-    const [, , variables = ''] = parts.find(([, name]) => name === 'variables') ?? [];
-    const { quorum, delay, guessed } = settingsOf({ environment: parse(`{ ${variables} }`) as unknown }, variablesNamed(files));
-    const texts = [
-      ...(quorum === null ? [] : [`${quorum.name} ${quorum.value ?? 'of unknown value'}`]),
-      ...(delay === null ? [] : [`${delay.min} and ${delay.max}: ${delay.range?.join('-') ?? '?'} ${delay.unit ?? 's or ms'}`]),
-      ...(guessed.length === 0 ? [] : [`guessed ${guessed.join(', ')}`]),
-    ];
-    return texts.join('; ') || 'none';
-  });
-});
+goldenTests(import.meta, () => ({
+  commands: {
+    /** The body has the services of a Compose file. */
+    nodes: command({ body: 'required', run: ({ body }) => nodesText(parse(`{ ${body} }`) as Members) }),
+    /** The body has the variables of a leader beside follower1 to follower5. A variable with # stands for five, with their numbers. */
+    'five-followers': command({ body: 'optional', run: ({ body }) => nodesText(five(body)) }),
+    settings: command({ body: 'required', run: ({ body }) => settingsText(body) }),
+  },
+}));
 
 test.each(LAB_NAMES)('the nodes of %s are told apart by its own variables', (lab) => {
   const nodes = findComposeNodes((parse(readLabText(lab)) as { services: Members }).services);

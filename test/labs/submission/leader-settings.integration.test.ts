@@ -1,7 +1,8 @@
 /**
- * Quorums and delays of kvctl's own choice, at right leaders that refuse some of them or are slow at first. testdata/leaders.txt has the
+ * Quorums and delays of kvctl's own choice, at right leaders that refuse some of them or are slow at first. golden/leader-settings has the
  * starts of each leader, as quorum and delays, and what kvctl knows then.
  */
+
 import { expect, test } from 'vitest';
 import { settingsOf } from '../../../src/labs/compose/settings.ts';
 import { choosePace } from '../../../src/labs/polling-intervals.ts';
@@ -9,7 +10,6 @@ import { leaderSettings, type SubmittedSettings } from '../../../src/labs/submis
 import type { Restartable } from '../../../src/labs/submission/leader-starter.ts';
 import { formatDistribution } from '../../../src/lib/distribution.ts';
 import { fail, ok } from '../../../src/lib/result.ts';
-import { expectGolden } from '../../support/golden.ts';
 import { pass, type Store, startStore, stopClock, USUAL, usual } from '../small-store.ts';
 
 interface Leader {
@@ -47,11 +47,12 @@ const LEADERS: Readonly<Record<string, Leader>> = {
 
 function textOf({ delay, ownDelay, delayInOtherUnit, variables, delayValues }: SubmittedSettings): string {
   const [set, own, other] = [delay, ownDelay, delayInOtherUnit].map((each) => each && formatDistribution(each));
-  return `delays ${set} (its own ${own}, in the other unit ${other}) by [${variables}] = [${Object.values(delayValues ?? {})}]`;
+  return `result: delays ${set} (in its file ${own}, in the other unit ${other}), set by [${variables}] = [${Object.values(delayValues ?? {})}]`;
 }
 
 async function settingsFor({ file = MILLISECONDS, refuses, writeMs, readMs = 0, lagMs = 0, status }: Leader): Promise<string> {
-  const [data, said] = [new Map<string, unknown>(), [] as string[]];
+  const data = new Map<string, unknown>();
+  const said: string[] = [];
   const now = { starts: 0, writes: 0, withFollowers: false };
   const serve: Store = (request) => {
     const isRead = request.call.startsWith('GET');
@@ -68,7 +69,9 @@ async function settingsFor({ file = MILLISECONDS, refuses, writeMs, readMs = 0, 
     const [quorum, min, max] = Object.values({ ...file, ...own, ...shared });
     const isRefused = refuses?.(Number(quorum), Number(max), ++now.starts);
     Object.assign(now, { writes: 0, withFollowers });
-    said.push(`${quorum}${max ? ` ${min}-${max}` : ''}${withFollowers ? ' with followers' : ''}${isRefused ? ' ends' : ''}`);
+    said.push(
+      `start: quorum ${quorum}${max ? `, delays ${min}-${max}` : ''}${withFollowers ? ', with followers' : ''}${isRefused ? ': it ends' : ''}`,
+    );
     return isRefused ? fail('it ended') : ok(null);
   };
   const control = { stop: async () => {}, start: async () => {} };
@@ -76,19 +79,21 @@ async function settingsFor({ file = MILLISECONDS, refuses, writeMs, readMs = 0, 
   try {
     const settings = await leaderSettings(submission, [follower, follower, follower], USUAL, new AbortController().signal);
     said.push(textOf(settings));
-    for (const quorum of [1, 3, 3]) if (settings.control.setQuorum) said.push(`${quorum} → ${await settings.control.setQuorum(quorum)}`);
+    for (const quorum of [1, 3, 3])
+      if (settings.control.setQuorum) said.push(`asked for quorum ${quorum}, got ${await settings.control.setQuorum(quorum)}`);
     await settings.withLongerDelays?.();
-    return [`${said.join(', ')}.`, ...settings.refusals].join(' ');
+    return [...said, ...settings.refusals].join('\n');
   } catch (error) {
-    return `${said.join(', ')}: ${JSON.stringify((error as Error).message)}`;
+    return [...said, `error: ${(error as Error).message}`].join('\n');
   }
 }
 
 test('a leader gets the nearest quorum and delays that it takes', { timeout: 60_000 }, async () => {
   stopClock();
-  let text = '';
-  for (const [what, leader] of Object.entries(LEADERS)) text += `A leader that ${what}: ${await settingsFor(leader)}\n`;
-  expectGolden('test/labs/testdata/leaders.txt', text);
+  const texts: string[] = [];
+  for (const [what, leader] of Object.entries(LEADERS))
+    texts.push(`A leader that ${what}\n${(await settingsFor(leader)).replace(/^/gm, '  ')}\n`);
+  await expect(texts.join('\n')).toMatchFileSnapshot('golden/leader-settings/leaders.snap.txt');
 });
 
 test.each([

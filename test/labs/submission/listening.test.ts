@@ -12,7 +12,7 @@ test.each([
   [
     'its own container alone',
     socket('0100007F:1F40'),
-    ': it listens on 127.0.0.1:8000, which only its own container can reach. It takes 0.0.0.0',
+    ': it listens on 127.0.0.1:8000, which only its own container can reach. Make it listen on 0.0.0.0',
   ],
   ['a connection, and nothing else', socket('020012AC:1F40', '01'), ': it listens on no port'],
   ['the right port, and says nothing', socket('00000000:1F40'), ''],

@@ -1,14 +1,14 @@
-/**
- * What the page says in each state of a cluster, beside those of minute.test.ts. An input of testdata/headlines.txt has what differs from
- * the usual cluster in each second, and may begin with the source. `!!` marks an alarm.
- */
-import { test } from 'vitest';
-import { parse } from 'yaml';
+/** What the page says in each state of a cluster, beside those of minute.test.ts. */
+
+import { expect } from 'vitest';
 import type { Candidacy } from '../../../src/cluster/model/diagnosis.ts';
 import { parseDistribution } from '../../../src/lib/distribution.ts';
 import { shownOf } from '../../../src/pages/browser/shown.ts';
-import type { PageEvent, Source } from '../../../src/pages/browser/state.ts';
-import { expectPlay } from '../../support/play.ts';
+import type { PageEvent } from '../../../src/pages/browser/state.ts';
+import { command, flag } from '../../support/datadriven/command.ts';
+import { goldenTests } from '../../support/datadriven/golden-tests.ts';
+import { membersOf } from '../../support/datadriven/values.ts';
+import { expectSoundText } from '../../support/sound-text.ts';
 import { after, makeCluster, makeWrite, writesLine } from './lines.ts';
 
 interface Second {
@@ -21,11 +21,13 @@ interface Second {
   readonly connection?: 'ended' | 'refused';
 }
 
+const MEMBERS = ['candidacy', 'delay', 'writes', 'connection', 'away', ...Object.keys(makeCluster())] as (keyof Second)[];
+
 function eventsOf(text: string, index: number): PageEvent[] {
   const atMs = 1_000 * (index + 1);
   if (text.startsWith('wait')) return [{ kind: 'time', atMs: Number(text.slice('wait until'.length)) }];
   if (text === 'no cluster') return [{ kind: 'cluster', atMs, cluster: null }];
-  const { candidacy: kind, delay = {}, writes, connection, ...changes } = parse(`{ ${text} }`) as Second;
+  const { candidacy: kind, delay = {}, writes, connection, ...changes } = membersOf<Second>(`{ ${text} }`, MEMBERS);
   if (connection !== undefined) return [{ kind: 'connection', connection }];
   const cluster = makeCluster(changes);
   const nodes = cluster.nodes.map((node) => {
@@ -37,13 +39,17 @@ function eventsOf(text: string, index: number): PageEvent[] {
   return [{ kind: 'cluster', atMs, cluster: { ...cluster, nodes } }, writesLine(atMs, made)];
 }
 
-test('headlines.txt', async () => {
-  await expectPlay('test/pages/browser/testdata/headlines.txt', async (input) => {
-    const [, source = 'real', seconds = ''] = /^(?:(simulated) )?(.*)$/.exec(input) ?? [];
-    const state = after(...(seconds === 'nothing' ? [] : seconds.split('; ').flatMap(eventsOf)));
-    const { finding, reason, isAlarm, wayOut } = shownOf(state, state.feed.atMs, source as Source).headline;
-    // The time of day depends on the time zone.
-    const text = `${isAlarm ? '!! ' : ''}${finding} ${reason}`.replace(/\d\d:\d\d:01/, 'TIME').trim();
-    return wayOut === null ? text : `${text} (back to ${wayOut.beforeMs}, or quorum ${wayOut.quorum})`;
-  });
+/** Each line of the body is one second: what differs from the usual cluster, `no cluster`, or `wait until MS`. */
+const headline = command({
+  options: { simulated: flag },
+  body: 'optional',
+  run: ({ simulated, body }) => {
+    const state = after(...(body === '' ? [] : body.split('\n').flatMap(eventsOf)));
+    const { finding, reason, isAlarm, wayOut } = shownOf(state, state.feed.atMs, simulated ? 'simulated' : 'real').headline;
+    expect(isAlarm, 'failing or lost writes are an alarm').toBe(/every write fails|(?:is|are) lost, though/i.test(finding));
+    const way = wayOut === null ? '' : `way out: back to ${wayOut.beforeMs} ms, or quorum ${wayOut.quorum ?? 'none'}`;
+    return { status: isAlarm ? 'alarm' : null, text: [finding, reason, way].filter((line) => line !== '').join('\n') };
+  },
 });
+
+goldenTests(import.meta, () => ({ commands: { headline }, masks: [['time', /\d\d:\d\d:01/g]], checkOutput: expectSoundText }));

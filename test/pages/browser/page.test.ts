@@ -1,21 +1,24 @@
 /**
- * The whole page as text, as a play (test/support/play.ts), without a browser. An input is a moment of testdata/minute.json and what is different in the page's state; the
- * result has the elements with their attributes, and what a click does after an arrow. After the first, it has only the lines that the page before did not have.
- * `links` and `chart` are the two canvases: a line for each style, with the points in px.
+ * The whole page as text, without a browser: the elements with their attributes, and after an arrow what a click does. `links` and
+ * `chart` are the two canvases: a paragraph for each style, with the points in px.
  */
+
 import { type ComponentChildren, isValidElement, type VNode } from 'preact';
-import { test } from 'vitest';
+import { z } from 'zod';
 import { columnsOf, type Matrix } from '../../../src/pages/browser/matrix.ts';
 import { type Brush, paintLinks, paintMinute } from '../../../src/pages/browser/paint.ts';
 import type { Controls, ShownWithCluster } from '../../../src/pages/browser/shown.ts';
 import { shownOf } from '../../../src/pages/browser/shown.ts';
-import { type LessonProgress, progressOf, type Source, step } from '../../../src/pages/browser/state.ts';
+import { FIRST_STATE, type LessonProgress, progressOf, step } from '../../../src/pages/browser/state.ts';
 import { view } from '../../../src/pages/browser/view.ts';
 import { allLessons } from '../../../src/pages/lesson-files.ts';
-import { expectPlay } from '../../support/play.ts';
+import { type Command, command, number } from '../../support/datadriven/command.ts';
+import { goldenTests } from '../../support/datadriven/golden-tests.ts';
+import { membersOf } from '../../support/datadriven/values.ts';
+import { expectSoundText } from '../../support/sound-text.ts';
 import { stateAt } from './minute.ts';
 
-const WIDTH = 520;
+const WIDTH = 120;
 const REM = 20;
 
 let calls: string[] = [];
@@ -86,7 +89,7 @@ function sketch(): { readonly brush: Brush; readonly lines: () => string[] } {
     get: (_, name: string) => methods[name] ?? ((...args: readonly unknown[]) => path.push(pointsOf(args))),
   });
   const brush = { context: context as never, width: 800, height: 200, rem: REM, font: 'sans', color: (name: string) => name };
-  return { brush, lines: () => [...drawn].map(([style, all]) => `${style}: ${all.join('; ')}`) };
+  return { brush, lines: () => [...drawn].map(([style, all]) => `${style}: ${all.join('; ')}`.replace(/(.{100,}?) /g, '$1\n  ')) };
 }
 
 const boxAt = (left: number, top: number) => ({ left, top, right: left + 150, bottom: top + 60 });
@@ -107,24 +110,31 @@ interface Change {
   readonly held?: boolean;
 }
 
-test('the page shows each state, and each button does what its name says', async () => {
-  let before: readonly string[] = [];
-  await expectPlay('test/pages/browser/testdata/page.txt', async (input) => {
-    const [, what = '', source = 'real', at = '', json = '{}'] =
-      /^(?:(links|chart) )?(?:(simulated|recorded) )?(\d+)(?: (.*))?$/.exec(input) ?? [];
-    const { lesson = null, speed = 1, held = null, ...change } = JSON.parse(json) as Change;
-    const lessons = allLessons();
-    const progress = lesson && { ...progressOf(lessons[1] as (typeof lessons)[number]), ...lesson };
-    const changed = step(stateAt(Number(at)), { kind: 'set', change: { lessons, speed, progress, ...change } });
-    const state = held === null ? changed : step(changed, { kind: 'hold', isStill: held, nowMs: Number(at) });
-    const shown = shownOf(state, Number(at), source as Source);
-    const matrix: Matrix =
-      shown.cluster === null ? { stride: 1, columns: [] } : columnsOf(shown.feed, shown.cluster, { nowMs: shown.nowMs, speed }, 4);
-    if (what !== '') return painted(what, shown as ShownWithCluster, matrix).join('\n');
-    const link = source === 'simulated' ? () => ({ url: 'URL', clicks: 2 }) : null;
-    const lines = linesOf(view(shown, matrix, { ...controls, link }));
-    const news = lines.filter((line) => !before.includes(line));
-    before = lines;
-    return news.join('\n');
+const CHANGES = ['lesson', 'speed', 'held', ...Object.keys(FIRST_STATE)] as (keyof Change)[];
+
+/** Its argument is a moment of testdata/minute.json, and its body what is different in the page's state. */
+function showCommand(what: 'page' | 'links' | 'chart'): Command {
+  return command({
+    args: { nowMs: number },
+    options: { source: z.enum(['real', 'simulated', 'recorded']).default('real') },
+    body: 'optional',
+    run: ({ nowMs, source, body }) => {
+      const { lesson = null, speed = 1, held = null, ...change } = membersOf<Change>(body, CHANGES);
+      const lessons = allLessons();
+      const progress = lesson && { ...progressOf(lessons[1] as (typeof lessons)[number]), ...lesson };
+      const changed = step(stateAt(nowMs), { kind: 'set', change: { lessons, speed, progress, ...change } });
+      const state = held === null ? changed : step(changed, { kind: 'hold', isStill: held, nowMs });
+      const shown = shownOf(state, nowMs, source);
+      const matrix: Matrix =
+        shown.cluster === null ? { stride: 1, columns: [] } : columnsOf(shown.feed, shown.cluster, { nowMs: shown.nowMs, speed }, 4);
+      if (what !== 'page') return painted(what, shown as ShownWithCluster, matrix).join('\n');
+      const link = source === 'simulated' ? () => ({ url: 'URL', clicks: 2 }) : null;
+      return linesOf(view(shown, matrix, { ...controls, link })).join('\n');
+    },
   });
-});
+}
+
+goldenTests(import.meta, () => ({
+  commands: { page: showCommand('page'), links: showCommand('links'), chart: showCommand('chart') },
+  checkOutput: expectSoundText,
+}));

@@ -35,8 +35,8 @@ export function explainObstacle({ obstacle, replicas }: Topology): readonly stri
 function toleranceText({ may_be_down: mayBeDown, safe_failover_after: failures }: Evaluation): string {
   const writes =
     mayBeDown === 0
-      ? 'Writes miss their quorum if one of the replicas that they wait for is down.'
-      : `Writes go on with ${count(mayBeDown, 'replica')} down.`;
+      ? 'With the recommended setting, writes miss their quorum if one of the replicas that they wait for is down.'
+      : `With the recommended setting, writes go on while ${count(mayBeDown, 'replica')} ${mayBeDown === 1 ? 'is' : 'are'} down.`;
   if (failures === 0) return `${writes} It does not ensure a safe failover.`;
   const failed = failures === 1 ? 'the primary' : `the primary and ${count(failures - 1, 'replica')}`;
   return `${writes} A failover loses no acknowledged write after the failure of ${failed}.`;

@@ -121,6 +121,6 @@ function whyNoWrites({ row: { quorum }, successor, left }: Loss, { followers, re
   const majority = majorityOf(followers + 1);
   if (rule !== 'any' && left < majority) return `a failover needs a majority, ${majority} of ${followers + 1} nodes, and ${left} were left`;
   if (left - 1 >= quorum || withoutQuorum === 'is kept') return null;
-  const led = successor === null ? 'the new leader' : `${successor}, which had taken over,`;
+  const led = successor === null ? 'even a new leader would have' : `${successor}, which had taken over,`;
   return `${led} needed ${count(quorum, 'follower')} for a write and had ${left - 1}`;
 }

@@ -36,6 +36,7 @@ function exceptionText({ exception, name }: Facts): string[] {
 function conclusion(facts: Facts): string {
   const { ends, isQuorumSweep, compared, trend, noiseMs, name } = facts;
   const [only] = compared;
+  if (facts.rows.length > 0 && facts.rows.every(({ requests }) => requests === 0)) return 'no write was made.';
   if (only === undefined) return `no write succeeded ${isQuorumSweep ? 'at any quorum' : 'in any row'}.`;
   if (ends === null) return `at ${name([only])} a write takes ${ms(only.avg_latency_ms)} on average.`;
   const span = `from ${meanText(facts, ends[0])} to ${meanText(facts, ends[1])}`;

@@ -3,7 +3,7 @@ import { traitsOf } from '../../../databases/traits.ts';
 import { majorityOf } from '../../../lib/majority.ts';
 import { count } from '../../../lib/text.ts';
 import { isSlower, type Recommendation, recommend } from '../../measure/recommendation.ts';
-import type { QuorumTradeoffs } from '../../measure/result-schema.ts';
+import type { QuorumResult, QuorumTradeoffs } from '../../measure/result-schema.ts';
 import { ms, quorums } from '../format.ts';
 import { explainChoice, explainObstacle } from './advice.ts';
 
@@ -21,7 +21,8 @@ type QuorumStep = ExplainedQuorum & { readonly more: NonNullable<ExplainedQuorum
 /** One follower is named if it makes a step this many times as expensive as all others. */
 const EXPENSIVE = 1.5;
 
-export function explainRecommendation(answer: QuorumTradeoffs): Headline {
+/** @param rows the rows that were measured, which show whether followers were unreachable */
+export function explainRecommendation(answer: QuorumTradeoffs, rows: readonly QuorumResult[] = []): Headline {
   const { advice } = answer;
   const basis = answer.source === 'model' ? basisOf(answer) : '';
   if (advice !== undefined) {
@@ -36,8 +37,9 @@ export function explainRecommendation(answer: QuorumTradeoffs): Headline {
     return { text, reason: '' };
   }
   const { chosen } = found;
+  const unreachable = rows.find(({ quorum }) => quorum === chosen.quorum)?.parity_at_last_ack.unreachable ?? 0;
   const reasons = [
-    toleranceText(answer, chosen),
+    toleranceText(answer, chosen, unreachable),
     alikeText(answer, found),
     higherText(answer, chosen),
     slowFollowerText(answer),
@@ -60,10 +62,16 @@ function toleratedFailures({ may_be_away: mayBeDown, survives = 0 }: ExplainedQu
   return Math.min(mayBeDown, survives);
 }
 
-function toleranceText({ quorums: all }: QuorumTradeoffs, chosen: ExplainedQuorum): string {
+function toleranceText({ quorums: all }: QuorumTradeoffs, chosen: ExplainedQuorum, unreachable: number): string {
   const tolerated = toleratedFailures(chosen);
   if (tolerated === 0) {
     return chosen.survives === 0 ? 'It allows no safe failover.' : 'It does not tolerate the failure of a follower.';
+  }
+  if (unreachable > 0) {
+    const down = `${count(unreachable, 'follower')} ${unreachable === 1 ? 'was' : 'were'} unreachable`;
+    const left = tolerated - unreachable;
+    const rest = left > 0 ? `only ${count(left, 'more node')} may fail` : 'one more failure can stop writes or prevent a safe failover';
+    return `It tolerates ${count(tolerated, 'failure')} in a complete cluster. In this run ${down}, so ${rest}.`;
   }
   const isLowest = !all.some((other) => other.quorum < chosen.quorum && toleratedFailures(other) >= tolerated);
   const isWholeRange = all.filter(({ quorum }) => quorum > 0 && quorum < chosen.quorum).length === chosen.quorum - 1;
@@ -89,7 +97,8 @@ function higherText(
 }
 
 /** Names the follower that makes one step far more expensive than all others. */
-function slowFollowerText({ quorums: all }: QuorumTradeoffs): string {
+function slowFollowerText({ quorums: all, followers }: QuorumTradeoffs): string {
+  if (followers === 1) return '';
   const steps = all.filter((quorum): quorum is QuorumStep => quorum.more !== null);
   const [first, second] = steps.toSorted((a, b) => b.more.ms - a.more.ms);
   if (first === undefined || first.waits_for == null || !isSlower(first)) return '';

@@ -44,7 +44,7 @@ const pageOf = (input: ReportInput, title: string): Page => {
 
 const PAGES: Readonly<Record<string, () => Page>> = {
   'a benchmark': () => pageOf(makeBenchRun().input, 'Recommended: quorum 2'),
-  'a durability run': () => pageOf(makeDurabilityDocument().input, 'If a follower takes over'),
+  'a durability run': () => pageOf(makeDurabilityDocument().input, 'Unsafe promotions lost'),
   'a run with faults, reads, sweeps and stale reads': () => {
     const { marks = [] } = RUNS['faults, reads and a sweep of delays'] ?? {};
     const sweeps = [quorumSweep({ name: 'sweep', values: ['1', '3', '5'] }), singleLoad('crash', { readShare: 0.3 })];

@@ -1,8 +1,5 @@
-/**
- * Plays of the steps that ask a single node. An input has a step of a scenario file and, after `←`, the answers of the node in turn, of which the last one repeats: a value,
- * an error code, `closed`, or the replicas in its status as `n2:3` for a lag of 3 records. The result has what was expected, what the step found, and the requests. Steps
- * that need a cluster are tested in test/e2e/run.test.ts.
- */
+/** The steps that ask a single node. Steps that need a cluster are tested in test/e2e/run.test.ts. */
+
 import { expect, onTestFinished, test } from 'vitest';
 import { Recorder } from '../../../../src/bench/execute/recorder.ts';
 import type { DataStep, WaitStep } from '../../../../src/bench/plan/plan.ts';
@@ -16,7 +13,8 @@ import type { NodeStatus, ReplicaStatus } from '../../../../src/store/api/api.ts
 import { KvClient } from '../../../../src/store/client/kv-client.ts';
 import { FOLLOWS, STREAMS } from '../../../cluster/answers.ts';
 import { answerJson, type Script, scriptedPeer } from '../../../store/client/scripted-peer.ts';
-import { expectPlay } from '../../../support/play.ts';
+import { command } from '../../../support/datadriven/command.ts';
+import { goldenTests } from '../../../support/datadriven/golden-tests.ts';
 
 /** Runs the step on a cluster with the leader n1, n2 and n3. One scripted server answers for each of them. */
 async function run(text: string, script: Script, isClosed = false) {
@@ -64,23 +62,27 @@ function answering(answers: readonly string[]): Script {
   };
 }
 
-test('data-steps.txt', async () => {
-  await expectPlay('test/bench/plays/data-steps.txt', async (input) => {
-    const [step = '', answers = ''] = input.split(' ← ');
-    const { outcome, seen, expectations } = await run(step, answering(answers.split('; ')), answers === 'closed');
+/**
+ * The body is a step of a scenario file. The words are the responses of the node in turn, of which the last one repeats: a value, an
+ * error code, `closed`, or the replicas in its status, as `n2:3` for a lag of 3 records.
+ */
+const step = command({
+  rest: 'RESPONSE',
+  body: 'required',
+  run: async ({ rest: responses, body: source }) => {
+    const { outcome, seen, expectations } = await run(source, answering(responses), responses[0] === 'closed');
     const { isMet, detail } = await outcome;
-    const took = detail.replace(/\d+ ms/, '… ms');
-    const found = expectations().map(({ threshold, got, is_met }) => `${threshold} is ${is_met ? '' : 'not '}met by ${got}`);
-    const requests = seen.filter(({ target }) => target.startsWith('/kv')).map(({ method, target, body }) => `${method} ${target} ${body}`);
-    const texts = [
-      ...found,
-      ...(expectations()[0]?.got === detail ? [] : [took]),
-      ...requests,
-      ...(isMet === expectations()[0]?.is_met ? [] : ['done']),
-    ];
-    return texts.flatMap((text) => (text === '' ? [] : text.trim())).join('; ');
-  });
+    expect(isMet, 'a step is met if its expectations are').toBe(expectations().every((each) => each.is_met));
+    const requests = seen.filter(({ target }) => target.startsWith('/kv'));
+    return [
+      ...requests.map(({ method, target, body }) => `request: ${method} ${target} ${body}`),
+      ...expectations().map(({ threshold, got, is_met }) => `${is_met ? 'met' : 'not met'}: ${threshold}, got ${got}`),
+      `detail: ${detail.replace(/\d+ ms/, '<time>')}`,
+    ].join('\n');
+  },
 });
+
+goldenTests(import.meta, () => ({ commands: { step } }));
 
 test.each([
   ['get: { key: a, within: 600s, expect: { value: 7 } }', '6', 1],

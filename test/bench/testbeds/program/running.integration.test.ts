@@ -1,13 +1,15 @@
 /** `bench` on a user's program that is already running, and its options. programs.slow.test.ts has programs that kvctl starts. */
+
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { cliFixture } from '../../../cli/fixture.ts';
 import { runHere } from '../../../cli/here.ts';
 import { Home } from '../../../cli/kvctl.ts';
 import { directoryWith } from '../../../labs/directory.ts';
-import { service, startEngine } from '../../../labs/engine.ts';
+import { service, startDocker } from '../../../labs/small-programs.ts';
 import { placesOfStores, startStore, usual } from '../../../labs/small-store.ts';
-import { expectCliPlay } from '../../../support/cli-play.ts';
+import { goldenTests } from '../../../support/datadriven/golden-tests.ts';
 
 test('servers that run are measured at each quorum that a command sets', { timeout: 60_000 }, async () => {
   using home = new Home();
@@ -36,15 +38,23 @@ test('servers that run are measured at each quorum that a command sets', { timeo
   expect(parity).toMatchObject([{ node: 'f', url: follower.url, status: 'match', compared_by: 'rows', altered: [] }]);
 });
 
-test('options.txt', async () => {
-  using home = new Home();
+function filesOfLabs(): string {
   const fileOf = (leader: string) =>
     `services: { a: ${service(`ROLE: leader, ${leader}`)}, f1: ${service('ROLE: follower')}, f2: ${service('ROLE: follower')} }`;
   const files = { 'lab/compose.yaml': fileOf('QUORUM: 1, MIN_DELAY: 0, MAX_DELAY: 30'), 'fixed/compose.yaml': fileOf('') };
-  cpSync(directoryWith({ ...files, 'compose.yaml': '' }), home.path, { recursive: true });
-  await expectCliPlay('test/bench/testbeds/program/plays/options.txt', home, {
-    DOCKER: (await startEngine()).path,
-    ...(await placesOfStores()),
-  });
+  return directoryWith({ ...files, 'compose.yaml': '' });
+}
+
+goldenTests(import.meta, async () => {
+  const fixture = cliFixture();
+  cpSync(filesOfLabs(), fixture.home.path, { recursive: true });
+  fixture.env['PATH'] = (await startDocker()).path;
+  Object.assign(fixture.names, await placesOfStores());
+  return fixture;
+});
+
+test('in a directory with a Compose file, bench says how to measure its program', async () => {
+  using home = new Home();
+  cpSync(filesOfLabs(), home.path, { recursive: true });
   expect((await runHere(home, ['bench', '--dry-run'])).stderr).toContain('`kvctl bench .` measures its program');
 });

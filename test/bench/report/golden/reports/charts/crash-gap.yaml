@@ -1,0 +1,62 @@
+alt: "Longest time without a successful write, by write quorum. quorum 1: 900 ms; quorum 3: more than 2.70 s."
+title:
+  text: Writes went on within 900 ms at quorum 1
+  subtitle:
+    - 40 writes per quorum · 10 at a time · 5 followers · delay 0-400 ms · sqlite
+width: 600
+height: 240
+data:
+  values:
+    - x: 1
+      height: 0.9
+      text: 900 ms
+      color: "#0072B2"
+    - x: 3
+      height: 2.7
+      text: "> 2.70 s"
+      color: "#CC3311"
+encoding:
+  x:
+    field: x
+    type: ordinal
+    sort: null
+    scale:
+      domain:
+        - 1
+        - 3
+      padding: 0
+    axis:
+      labelAngle: 0
+      labelExpr: split(replace(datum.label, regexp(',(?=[^,=]*=)', 'g'), ';'), ';')
+      labelLimit: 294
+      title: write quorum k
+  y:
+    field: height
+    type: quantitative
+    scale:
+      domain:
+        - 0
+        - 3
+      nice: false
+    axis:
+      title: longest time without a successful write, s
+      tickCount: 5
+      labels: true
+  color:
+    field: color
+    type: nominal
+    scale: null
+layer:
+  - mark:
+      type: bar
+      width:
+        band: 0.22
+  - mark:
+      type: text
+      baseline: bottom
+      dy: -4
+      fontWeight: bold
+    encoding:
+      text:
+        field: text
+        type: nominal

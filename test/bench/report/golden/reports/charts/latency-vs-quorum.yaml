@@ -1,0 +1,217 @@
+alt: "Mean write latency against the write quorum. quorum 1: 84.7 ms ± 18.5 ms, model 66.7 ms; quorum 3: 217 ms ± 33.9 ms, model 200 ms."
+title:
+  text: From quorum 1 to quorum 3 latency rises by 133 ms
+  subtitle:
+    - 40 writes per quorum · 10 at a time · 5 followers · delay 0-400 ms · sqlite
+    - "shaded: 95 % interval of the mean · model: what the k-th fastest of the delays alone takes"
+width: 600
+height: 320
+encoding:
+  x:
+    field: x
+    type: quantitative
+    scale:
+      domain:
+        - 0.7
+        - 3.3
+      nice: false
+      zero: false
+    axis:
+      values:
+        - 1
+        - 3
+      format: d
+      title: "write quorum k: followers that must hold a write before it is acknowledged"
+  y:
+    field: ms
+    type: quantitative
+    scale:
+      domain:
+        - 0
+        - 400
+      nice: false
+    axis:
+      title: latency of a write, ms
+      tickCount: 5
+      labels: true
+layer:
+  - data:
+      values:
+        - x: 1
+          ms: 171.852
+        - x: 3
+          ms: 323.766
+    mark:
+      type: line
+      color: "#8FBBD9"
+      strokeWidth: 1.25
+  - data:
+      values:
+        - x: 1
+          ms: 171.852
+        - x: 3
+          ms: 323.766
+    mark:
+      type: point
+      filled: true
+      opacity: 1
+      color: "#8FBBD9"
+      size: 22
+  - data:
+      values:
+        - x: 1
+          ms: 84.7323
+        - x: 3
+          ms: 217.422
+    mark:
+      type: line
+      color: "#0072B2"
+      strokeWidth: 2.5
+  - data:
+      values:
+        - x: 1
+          ms: 84.7323
+        - x: 3
+          ms: 217.422
+    mark:
+      type: point
+      filled: true
+      opacity: 1
+      color: "#0072B2"
+      size: 64
+  - data:
+      values:
+        - x: 1
+          ms: 66.6667
+        - x: 3
+          ms: 200
+    mark:
+      type: line
+      color: "#D55E00"
+      strokeWidth: 1.75
+      strokeDash:
+        - 5
+        - 4
+  - data:
+      values:
+        - x: 1
+          ms: 66.2452
+          high: 103.219
+        - x: 3
+          ms: 183.503
+          high: 251.341
+    mark:
+      type: rule
+      color: "#0072B2"
+      strokeWidth: 6
+      opacity: 0.28
+      strokeCap: round
+    encoding:
+      y2:
+        field: high
+  - data:
+      values:
+        - x: 1
+          ms: 84.7323
+          text: "84.7"
+          dx: 7
+          dy: 5
+    encoding:
+      text:
+        field: text
+        type: nominal
+    layer:
+      - mark:
+          type: text
+          align: left
+          baseline: top
+          dx:
+            expr: datum.dx
+          dy:
+            expr: datum.dy
+          color: white
+          fontWeight: bold
+          stroke: white
+          strokeWidth: 5
+          strokeJoin: round
+      - mark:
+          type: text
+          align: left
+          baseline: top
+          dx:
+            expr: datum.dx
+          dy:
+            expr: datum.dy
+          color: "#0072B2"
+          fontWeight: bold
+  - data:
+      values:
+        - x: 3
+          ms: 323.766
+    mark:
+      type: text
+      text: p95 324
+      align: left
+      baseline: middle
+      dx: 12
+      color: "#666666"
+      fontWeight: normal
+  - data:
+      values:
+        - x: 3
+          ms: 218.086
+    mark:
+      type: text
+      text: mean 217
+      align: left
+      baseline: middle
+      dx: 12
+      color: "#0072B2"
+      fontWeight: bold
+  - data:
+      values:
+        - x: 3
+          ms: 199.336
+    mark:
+      type: text
+      text: model 200
+      align: left
+      baseline: middle
+      dx: 12
+      color: "#D55E00"
+      fontWeight: normal
+  - data:
+      values:
+        - x: 3
+          ms: 217.422
+          text: recommended
+    layer:
+      - mark:
+          type: point
+          filled: true
+          opacity: 1
+          color: "#222222"
+          size: 210
+      - mark:
+          type: text
+          align: right
+          baseline: bottom
+          dy: -14
+          color: "#222222"
+          fontWeight: bold
+        encoding:
+          text:
+            field: text
+            type: nominal
+  - data:
+      values: []
+    mark:
+      type: text
+      color: "#CC3311"
+      baseline: bottom
+      dy: -5
+      fontWeight: bold
+    encoding:
+      text:
+        field: text
+        type: nominal

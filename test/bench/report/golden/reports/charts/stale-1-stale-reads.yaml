@@ -1,0 +1,115 @@
+alt: "Share of reads at a follower that did not see the acknowledged write, by the time after its ack. 0.000 ms: 79 % (model 79 %); 200 ms:
+  33 % (model 33 %)."
+title:
+  text:
+    - 79 % of the reads at a follower miss the write right after its ack, and still 33
+    - "% after 200 ms"
+  subtitle:
+    - quorum 1 of 5 followers · delay 0-400 ms
+    - "shaded: 95 % interval (Wilson) · model: from the delays that were drawn for these very writes"
+width: 600
+height: 320
+encoding:
+  x:
+    field: x
+    type: quantitative
+    scale:
+      domain:
+        - 0
+        - 200.3
+      nice: false
+    axis:
+      values:
+        - 0
+        - 200
+      format: ",.6~f"
+      title: time from the write’s acknowledgement to the read, ms
+  y:
+    field: ms
+    type: quantitative
+    scale:
+      domain:
+        - 0
+        - 1
+      nice: false
+    axis:
+      title: share of reads that missed the write
+      format: ~%
+      tickCount: 5
+layer:
+  - data:
+      values:
+        - x: 0.3
+          ms: 0.710523
+          high: 0.854716
+        - x: 200.3
+          ms: 0.255317
+          high: 0.421689
+    mark:
+      type: rule
+      color: "#0072B2"
+      strokeWidth: 6
+      opacity: 0.28
+      strokeCap: round
+    encoding:
+      y2:
+        field: high
+  - data:
+      values:
+        - x: 0.3
+          ms: 0.791667
+        - x: 200.3
+          ms: 0.333333
+    mark:
+      type: line
+      color: "#0072B2"
+      strokeWidth: 2.5
+  - data:
+      values:
+        - x: 0.3
+          ms: 0.791667
+        - x: 200.3
+          ms: 0.333333
+    mark:
+      type: point
+      filled: true
+      opacity: 1
+      color: "#0072B2"
+      size: 64
+  - data:
+      values:
+        - x: 0.3
+          ms: 0.791667
+        - x: 200.3
+          ms: 0.333333
+    mark:
+      type: line
+      color: "#D55E00"
+      strokeWidth: 1.75
+      strokeDash:
+        - 5
+        - 4
+  - data:
+      values:
+        - x: 200.3
+          ms: 0.309896
+    mark:
+      type: text
+      text: measured 33.3 %
+      align: left
+      baseline: middle
+      dx: 12
+      color: "#0072B2"
+      fontWeight: bold
+  - data:
+      values:
+        - x: 200.3
+          ms: 0.356771
+    mark:
+      type: text
+      text: model 33.3 %
+      align: left
+      baseline: middle
+      dx: 12
+      color: "#D55E00"
+      fontWeight: normal

@@ -1,0 +1,62 @@
+alt: "Acknowledged writes per second, by write quorum. quorum 1: 93.1; quorum 3: 40.5."
+title:
+  text: "Throughput: 93.1 writes/s at quorum 1, 40.5 at quorum 3"
+  subtitle:
+    - 40 writes per quorum · 10 at a time · 5 followers · delay 0-400 ms · sqlite
+width: 600
+height: 240
+data:
+  values:
+    - x: 1
+      height: 93.1001
+      text: "93.1"
+      color: "#0072B2"
+    - x: 3
+      height: 40.5014
+      text: "40.5"
+      color: "#0072B2"
+encoding:
+  x:
+    field: x
+    type: ordinal
+    sort: null
+    scale:
+      domain:
+        - 1
+        - 3
+      padding: 0
+    axis:
+      labelAngle: 0
+      labelExpr: split(replace(datum.label, regexp(',(?=[^,=]*=)', 'g'), ';'), ';')
+      labelLimit: 294
+      title: write quorum k
+  y:
+    field: height
+    type: quantitative
+    scale:
+      domain:
+        - 0
+        - 120
+      nice: false
+    axis:
+      title: acknowledged writes per second
+      tickCount: 5
+      labels: true
+  color:
+    field: color
+    type: nominal
+    scale: null
+layer:
+  - mark:
+      type: bar
+      width:
+        band: 0.22
+  - mark:
+      type: text
+      baseline: bottom
+      dy: -4
+      fontWeight: bold
+    encoding:
+      text:
+        field: text
+        type: nominal
