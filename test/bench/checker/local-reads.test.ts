@@ -4,7 +4,7 @@ import { formatEvent, type HistoryEvent } from '../../../src/history/event.ts';
 import { judgeLocalReads } from '../../../src/history/local-reads.ts';
 
 function lines(...events: readonly Partial<HistoryEvent>[]): string[] {
-  return events.map((event) => formatEvent({ process: 0, key: 'a', f: 'write', type: 'invoke', time: 0, ...event }));
+  return events.map((event) => formatEvent({ process: 0, key: 'a', f: 'write', type: 'invoke', time: 0, ...event }).trimEnd());
 }
 
 function write(process: number, value: string, time: number, type: 'ok' | 'fail' | 'info'): Partial<HistoryEvent>[] {
@@ -50,6 +50,6 @@ test('what failed for certain, what was never written, and what is yet to be wri
 });
 
 test('a line that is not an event is refused with its number', () => {
-  expect(judgeLocalReads(['{}'], [])).toMatchObject({ ok: false, message: expect.stringContaining('line 1: expected') });
+  expect(judgeLocalReads(['{}'], [])).toMatchObject({ ok: false, message: expect.stringContaining('line 1: the event has no "process"') });
   expect(judgeLocalReads(HISTORY, ['7'])).toMatchObject({ ok: false, message: expect.stringContaining('line 1') });
 });
