@@ -15,9 +15,9 @@ import { Gateway } from './gateway.ts';
 import { ProxyLink } from './link.ts';
 import { GatewayNetwork } from './network.ts';
 import { type OwnsPort, ownersIn } from './owners.ts';
-import { readTerm } from './promotion.ts';
 import { RolePort, type RolePorts } from './role-port.ts';
 import { createServers } from './routes.ts';
+import { readTerm } from './term.ts';
 
 const HOST = '127.0.0.1';
 

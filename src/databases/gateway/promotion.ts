@@ -2,7 +2,6 @@
  * Makes another node the primary. The candidate first catches up from the node with the longest log, so that no acknowledged
  * write is lost. A log has no holes, so the longest one contains all others.
  */
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { type PollOptions, retryUntilSuccess, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
@@ -11,12 +10,7 @@ import type { PromoteRequest, PromoteResponse } from '../../store/api/api.ts';
 import { keepsAllWrites, losslessQuorum } from '../../store/core/durability.ts';
 import { type EngineStatus, EPOCH_SIZE, hasApplied, within } from '../engine.ts';
 import { type Gateway, NODE_STATUS_TIMEOUT_MS } from './gateway.ts';
-
-/** The node that takes the writes, by its index, and its epoch: 1 for the first leader, one more for each that was promoted. */
-interface Term {
-  readonly primary: number;
-  readonly epoch: number;
-}
+import { persistTerm } from './term.ts';
 
 /** How long a promotion may take by default. */
 const PROMOTE_MS = 30_000;
@@ -220,20 +214,4 @@ function nodeWithLongestLog(statuses: Statuses): number {
 
 function pollUntil(deadline: Ms): PollOptions {
   return { withinMs: deadline - performance.now(), everyMs: POLL_MS };
-}
-
-/** Replaces the file atomically, because `readTerm` would fall back to n1 for a half-written one. */
-function persistTerm(file: string, term: Term): void {
-  const temporary = `${file}.draft`;
-  writeFileSync(temporary, JSON.stringify(term));
-  renameSync(temporary, file);
-}
-
-/** Reads the persisted term. Without one, n1 is the primary of epoch 1. */
-export function readTerm(file: string): Term {
-  try {
-    return JSON.parse(readFileSync(file, 'utf8')) as Term;
-  } catch {
-    return { primary: 0, epoch: 1 };
-  }
 }

@@ -215,7 +215,12 @@ export class RedisEngine implements Engine {
   async #connectAndAssignRole(node: number): Promise<Client> {
     const client = await this.#connect(node);
     const source = node === this.source ? ['NO', 'ONE'] : ['127.0.0.1', `${this.#options.linkPorts[node]}`];
-    await client.sendCommand(['REPLICAOF', ...source]);
+    try {
+      await client.sendCommand(['REPLICAOF', ...source]);
+    } catch (error) {
+      client.destroy();
+      throw error;
+    }
     return client;
   }
 }

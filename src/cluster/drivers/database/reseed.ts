@@ -5,10 +5,10 @@
  * never follow the new database.
  */
 
-import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { EtcdEngine } from '../../../databases/etcd/engine.ts';
 import { ownersIn } from '../../../databases/gateway/owners.ts';
+import { readTerm } from '../../../databases/gateway/term.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 import { retryUntilSuccess, until } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
@@ -27,16 +27,14 @@ const ANSWER_MS = 5_000;
 const ELECTION_MS = 25_000;
 const POLL_MS = 100;
 
-/** The gateway notes there who leads (`Term` in src/databases/gateway/promotion.ts). It goes with the data. */
+/** The gateway records the primary in this file. It is deleted with the data. */
 export function termFileOf({ dataRoot }: ClusterPaths): string {
   return join(dataRoot, 'term.json');
 }
 
 /** Returns the node that takes the writes; n1 does as long as no other one was promoted. */
 export function primaryOf(state: ClusterState, paths: ClusterPaths): NodePlan {
-  const file = termFileOf(paths);
-  const index = existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as { primary: number }).primary : 0;
-  return planOf(state, paths).nodes[index] as NodePlan;
+  return planOf(state, paths).nodes[readTerm(termFileOf(paths)).primary] as NodePlan;
 }
 
 /** Throws `node_failed`, with what to type, unless these nodes can be filled again once their data are removed. Changes nothing. */
