@@ -306,12 +306,13 @@ export class KvClient {
   }
 
   /**
-   * Admin calls always need the handshake. A PUT needs it only in a cluster that kvctl started: a user who names a node by its URL has
+   * Admin calls always need the handshake. A write needs it only in a cluster that kvctl started: a user who names a node by its URL has
    * chosen the receiver, and may write without a token.
    */
   #needsHandshake(call: Call): boolean {
     const { token = null, nodes } = this.#access;
-    return token !== null && (isAdmin(call) || (call.method === 'PUT' && nodes !== undefined));
+    const isWrite = call.method === 'PUT' || call.method === 'DELETE';
+    return token !== null && (isAdmin(call) || (isWrite && nodes !== undefined));
   }
 
   #handshakeAgentFor(url: string): HandshakeAgent {

@@ -86,6 +86,12 @@ test.each([
   expect([message, seen.length]).toEqual([expect.stringContaining("got a program that does not know the cluster's token"), 1]);
 });
 
+test('a node with another token gets no DELETE', async () => {
+  const { url, seen } = await peer(knowing('another', (_, response) => answerJson(response, 200, written)).script);
+  const { message } = await failureOf(client({ token: 'secret', nodes: [{ id: 'n1', url }] }).del(url, 'k'));
+  expect([message, seen.length]).toEqual([expect.stringContaining("got a program that does not know the cluster's token"), 1]);
+});
+
 test('a node that never answers, and one that stops in the middle of its answer, end the call in time', async () => {
   const silent = await peer(() => undefined);
   const halting = await peer((_request, response) => void response.writeHead(200, { 'content-length': '100' }).write('{"key"'));
