@@ -257,7 +257,7 @@ export class ClientWrites {
     if (code === 'overloaded') this.#goals.reach('a write was refused because too many waited');
     if (code === 'deposed' && message.includes('shuts down'))
       this.#goals.reach('a leader that was to stop refused writes, and answered those that waited');
-    if (/needed, \d+ answer/.test(message)) this.#goals.reach('a write failed early, too few followers being there');
+    if (/needed, but \d+ (?:is|are) reachable/.test(message)) this.#goals.reach('a write failed early, too few followers being there');
     must(
       !DEFINITE.has(code) || (put.version === null && this.#acceptedOf(put) === undefined),
       'I7',

@@ -52,7 +52,7 @@ export function findingOf({ marks }: RunResult, sweep: BenchResult): Situation |
   const [only] = rows;
   const acts = only === undefined ? [] : marks.filter(({ at_ms: at }) => only.began_ms <= at && at <= only.ended_ms);
   if (rows.length !== 1 || only === undefined || (acts.length === 0 && begin === '')) return null;
-  const what = acts.length === 0 ? begin : `During ${list([...new Set(acts.map(({ text }) => `"${text}"`))])}, `;
+  const what = acts.length === 0 ? begin : `In the load with ${list([...new Set(acts.map(({ text }) => `"${text}"`))])}, `;
   return { kind: 'disturbed', text: `${what}${outcomeText(only)}.`, reasons: [] };
 }
 

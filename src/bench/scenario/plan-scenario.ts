@@ -205,7 +205,7 @@ class ScenarioPlanner {
 
   #parity(file: FileOf<'parity'>, step: string, path: Path): void {
     const withinMs = file === 'now' ? null : msOf(file.within);
-    const title = withinMs === null ? 'compare the replicas' : `all replicas in sync within ${formatMs(withinMs)}`;
+    const title = withinMs === null ? 'compare the replicas' : `wait up to ${formatMs(withinMs)} for the replicas`;
     const expectedMs = withinMs === null ? 50 : Math.min(withinMs, this.#planner.settlingMs());
     this.#must(path, this.#planner.add({ kind: 'parity', step, title, withinMs, expectedMs }));
     this.#subjects.push({ subject: step, step, kind: 'parity', at: null });

@@ -70,9 +70,8 @@ function setupAndTeardown({ testbed }: ExperimentPlan): readonly [setup: string,
 }
 
 function titleOf(step: PlannedStep): string {
-  const about =
-    step.expectedMs < MIN_TOLD_MS && step.kind !== 'measure' ? '' : `, about ${formatMs(Math.ceil(step.expectedMs / 100) * 100)}`;
-  return `${step.title}${about}`;
+  const showsTime = step.kind === 'measure' ? step.expectedMs > 0 : step.expectedMs >= MIN_TOLD_MS;
+  return showsTime ? `${step.title}, about ${formatMs(Math.ceil(step.expectedMs / 100) * 100)}` : step.title;
 }
 
 /** The phases before the first step. Steps are identified by their names. */

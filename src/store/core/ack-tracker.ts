@@ -137,7 +137,7 @@ export class AckTracker {
       const acked = `${write.acks.count} acked within ${Math.round(write.timeoutMs)} ms`;
       const progress =
         now < write.admittedAt + write.timeoutMs
-          ? `${this.#upLinks} ${this.#upLinks === 1 ? 'answers' : 'answer'}`
+          ? `but ${this.#upLinks} ${this.#upLinks === 1 ? 'is' : 'are'} reachable`
           : `${acked}${write.storedAt === null ? ", and the leader's own disk has not taken it yet" : ''}`;
       const advice = `write ${formatVersion(version)} is still pending and may commit later. Read the key before you retry`;
       this.#trace.ended(version.seq, 'quorum_not_met', now);

@@ -120,7 +120,7 @@ function koaApp(node: NodeContext, prover: Prover | null, dialect: DialectRoutes
   });
   app.use(async (context, next) => {
     if (needsToken(context.path)) node.authorize(context.req);
-    const routeError = unknownRouteError(router, context, dialect?.methodsAt(context.req, context.path) ?? [], dialect?.routeList);
+    const routeError = unknownRouteError(router, context, dialect);
     if (routeError !== null) throw routeError;
     if (context.method === 'POST') {
       const typeError = mediaTypeError(context.req);
@@ -200,32 +200,28 @@ function isUnknownRouteError({ code }: KvctlError): boolean {
 
 /**
  * Returns the error for a path or method that does not exist, or null if both exist.
- * @param labMethods the methods that the lab's API has at this path
- * @param title the routes of the lab's API as text; absent if this node serves none
+ * @param dialect the lab's API that this node serves, if any
  */
-function unknownRouteError(
-  router: Router,
-  { method, path }: Koa.Context,
-  labMethods: readonly string[],
-  title?: string,
-): KvctlError | null {
+function unknownRouteError(router: Router, { method, path, req }: Koa.Context, dialect: DialectRoutes | null): KvctlError | null {
+  const labMethods = dialect?.methodsAt(req, path) ?? [];
   const allowed = router.stack.filter((layer) => layer.match(path)).flatMap((layer) => layer.methods);
   // The router does not know the two routes of the fast path.
   if (/^\/kv\//.test(path)) allowed.push('PUT');
   if (path === '/replicate') allowed.push('POST');
   allowed.push(...labMethods, ...(labMethods.includes('GET') ? ['HEAD'] : []));
-  const hint = title === undefined ? "kvctl's docs/http.md lists the calls" : `this node answers ${title}`;
-  if (allowed.length === 0) return new KvctlError('not_found', `no such path: ${path}; ${hint}${dialectHint(path, title)}`, { path });
+  const hint = dialect === null ? "kvctl's docs/http.md lists the calls" : `this node answers ${dialect.routeList}`;
+  if (allowed.length === 0)
+    return new KvctlError('not_found', `no such path: ${path}; ${hint}${dialectHint(path, dialect?.name)}`, { path });
   if (allowed.includes(method)) return null;
   const allow = [...new Set(allowed)].join(', ');
   return new KvctlError('method_not_allowed', `expected ${allow} for ${path}, got ${method}`, { allow });
 }
 
 /** Names the lab assignments whose API has a path that this node lacks. */
-function dialectHint(path: string, ownRouteList?: string): string {
+function dialectHint(path: string, servedDialect?: string): string {
   const matches = (pattern: string) => (pattern.includes('{') ? path.startsWith(pattern.slice(0, pattern.indexOf('{'))) : path === pattern);
   const names = [...DIALECTS.values()]
-    .filter(({ title, write, read, dump }) => title !== ownRouteList && [write, read, dump].some((call) => call && matches(call.path)))
+    .filter(({ name, write, read, dump }) => name !== servedDialect && [write, read, dump].some((call) => call && matches(call.path)))
     .map(({ name }) => name);
   if (names.length === 0) return '';
   return `. This path exists with DIALECT=${names.join(' or ')}: ${suggest(`up --set DIALECT=${names[0]}`)}`;

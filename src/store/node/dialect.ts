@@ -58,6 +58,10 @@ export class DialectRoutes {
     });
   }
 
+  get name(): string {
+    return this.#dialect.name;
+  }
+
   /** Returns the routes of the API as text, for error messages. */
   get routeList(): string {
     return this.#routes.map(({ call }) => callText(call)).join(', ');

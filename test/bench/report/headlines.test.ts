@@ -23,7 +23,7 @@ const TABLE: readonly (readonly [sentence: RegExp, isTrue: RunResult, isFalse: R
   [/^Writes took \d+ ms at first and took \d+ ms after "quorum 3 → 1"\.$/, changed('quorum'), changed('kill')],
   [/^The load had ended 900 ms before "kill n4", so it does not show the effect: use a longer load\.$/, late(900), run({})],
   [
-    /^During "kill n6", all 100 writes succeeded at quorum 3, in \d+ ms on average\.$/,
+    /^In the load with "kill n6", all 100 writes succeeded at quorum 3, in \d+ ms on average\.$/,
     run({ sweeps: [singleLoad('a')], marks: [{ kind: 'kill', text: 'kill n6', nodes: ['n6'], at_ms: 400, until_ms: 500 }] }),
     run({ sweeps: [singleLoad('a')], marks: [{ kind: 'kill', text: 'kill n6', nodes: ['n6'], at_ms: 1e8, until_ms: 1e9 }] }),
   ],

@@ -10,7 +10,7 @@ const BROKEN: Readonly<Record<JudgeName, string>> = {
   zones: 'is not linearizable, by its zones',
   'read-your-writes': 'breaks read your writes',
   'monotonic-reads': 'breaks monotonic reads',
-  'acknowledged-writes': 'lost an acknowledged write',
+  'acknowledged-writes': 'was read without an acknowledged write',
   'definite-errors': 'shows a write that had failed',
 };
 
