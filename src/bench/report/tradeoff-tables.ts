@@ -129,7 +129,7 @@ function measuredTable({ quorums }: QuorumTradeoffs, sweep: BenchResult): Table 
   });
   const columns = [QUORUM, ...(rows.some(({ row }) => (row?.fails ?? 0) > 0) ? [FAILED] : []), MEAN, ...PERCENTILES];
   return tableOf(columns, rows, [
-    'Here a write waits for the fastest of all connected replicas, not counting the primary.',
+    'Here quorum k waits for the k fastest of all connected replicas, not counting the primary.',
     ...remarks(sweep),
   ]);
 }

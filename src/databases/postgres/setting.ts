@@ -8,7 +8,10 @@ export function postgresSetting(setting: Setting, topology: Topology): string {
 
 /** An existing server gets statements, because an earlier ALTER SYSTEM would override a line in postgresql.conf. */
 export function postgresLines(setting: Setting, topology: Topology): readonly ConfigLine[] {
-  if (topology.source === 'given') return [{ place: 'postgresql.conf of the primary', text: postgresSetting(setting, topology) }];
+  if (topology.source === 'given') {
+    const names = standbyNames(setting, topology).includes('*') ? '' : ', with the application_name of each standby';
+    return [{ place: `postgresql.conf of the primary${names}`, text: postgresSetting(setting, topology) }];
+  }
   const statements = [
     `ALTER SYSTEM SET synchronous_standby_names = ${quoted(standbyNames(setting, topology))};`,
     ...(setting.level === topology.present?.level ? [] : [`ALTER SYSTEM SET synchronous_commit = ${setting.level};`]),

@@ -100,7 +100,7 @@ const CLAIMS: Readonly<Record<string, readonly [pattern: string, check: Check]>>
       ),
   ],
   allSucceeded: [
-    String.raw`(?:With|During) .*, all (\d+) writes succeeded at quorum (\d+), in (${TIME}) on average\.`,
+    String.raw`(?:With|In the load with) .*, all (\d+) writes succeeded at quorum (\d+), in (${TIME}) on average\.`,
     ([writes, k, time], experiment) => {
       const load = loadAt(experiment, Number(k));
       return load.writes.length === Number(writes) && load.writes.every(({ isOk }) => isOk) && isTime(time, meanOf(load));

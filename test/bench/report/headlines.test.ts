@@ -60,6 +60,16 @@ test.each(TABLE)('%s', (sentence, isTrue, isFalse) => {
   expect(headlineOf(isFalse).text).not.toMatch(sentence);
 });
 
+test('the headline names an action once, even if it was repeated during the load', () => {
+  const marks = [
+    { kind: 'kill', text: 'kill n6', nodes: ['n6'], at_ms: 400, until_ms: 500 },
+    { kind: 'restart', text: 'restart n6', nodes: ['n6'], at_ms: 500, until_ms: null },
+    { kind: 'kill', text: 'kill n6', nodes: ['n6'], at_ms: 600, until_ms: 700 },
+  ];
+  const { text } = headlineOf(run({ sweeps: [singleLoad('a')], marks }));
+  expect(text).toMatch(/^In the load with "kill n6" and "restart n6", all 100 writes succeeded /);
+});
+
 test.each<[StoreName, number, number]>([
   ['sqlite', 1, 1],
   ['sqlite', 2, 1],

@@ -122,6 +122,8 @@ export function describeDatabase(
   plan: DatabasePlan,
 ): string[] {
   const [first] = plan.steps;
+  const measuredRows = plan.steps.filter(({ method }) => method !== 'forecast').length;
+  const limitScope = plan.steps.some(({ method }) => method === 'level') ? ', of the quorums only' : '';
   const refusal = outage ?? unverified;
   const unmeasured = (topology?.replicas ?? []).slice(replicas.length).map(({ id, name, condition }) => ({ id, name, state: condition }));
   const all = [...replicas, ...unmeasured];
@@ -134,20 +136,20 @@ export function describeDatabase(
       'replicas',
       all.length === 0
         ? [hidesReplicas ? 'not visible to this user' : 'none']
-        : all.map(({ id, name, state }) => `${id} ${name}: ${state}`),
+        : all.map(({ id, name, state }) => `${name === id ? id : `${id} ${name}`}: ${state}`),
     ),
     ...labelled(
       'settings',
       Object.entries(settings).map(([name, value]) => `${name} = ${value}`),
     ),
     ...labelled('warm-up', describeUnmeasured(plan)),
-    ...(first === undefined ? [] : [`load      per row ${describeLoad(first.load)}`]),
+    ...(first === undefined ? [] : [`load      per measured row ${describeLoad(first.load)}`]),
     `makes     ${makes}`,
     'changes   no setting',
     ...labelled('remarks', limits),
     ...labelled('advice', topology?.obstacle === undefined || hidesReplicas ? [] : [`none, because ${topology.obstacle}`]),
-    ...(plan.expectations.length === 0 ? [] : [`expects   ${describeThresholds(plan)}`]),
-    `expected  about ${formatEstimate(plan.expectedMs)} for ${count(plan.steps.length, 'row')}, ` +
+    ...(plan.expectations.length === 0 ? [] : [`expects   ${describeThresholds(plan)}${limitScope}`]),
+    `expected  about ${formatEstimate(plan.expectedMs)} for ${count(measuredRows, 'measured row')}, ` +
       'and longer the further away the replicas are',
   ];
 }
