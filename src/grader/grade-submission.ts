@@ -1,13 +1,20 @@
 /**
- * Grades servers, or a submission that is started for it. Afterwards a submission is removed.
+ * Grades a student's key-value store, given as running servers or as a submission: a directory with a Compose file. The phases are:
+ * 1. Build and start the submission.
+ * 2. Detect its HTTP API, its followers, and the variables that set its quorum and delays.
+ * 3. Find a read that shows what a follower stores itself, because some followers forward reads to the leader.
+ * 4. Run the checks, and repeat those without a clear result with longer delays.
+ * 5. Remove the submission's containers.
+ *
+ * For running servers, only the API is detected, and only phase 3 and the first run of the checks follow.
  */
 import { resolve } from 'node:path';
 import { environmentOf } from '../io/installation.ts';
 import type { ProgressOutput, ProgressText } from '../io/progress.ts';
-import { type CallOptions, callsOf, findCalls, readAs, textsIn } from '../labs/api/resolve-mapping.ts';
+import { type CallOptions, detectApi, readAs, resolveApi, textsIn } from '../labs/api/resolve-mapping.ts';
 import { followersAmong } from '../labs/api/verify-api.ts';
 import { lackingIn } from '../labs/compose/services.ts';
-import { inItsWords } from '../labs/grading-error.ts';
+import { rewordForAuthor } from '../labs/grading-error.ts';
 import type { RunningServers } from '../labs/servers.ts';
 import { leaderSettings, type SubmittedSettings } from '../labs/submission/leader-settings.ts';
 import type { SourceFile } from '../labs/submission/source-settings.ts';
@@ -52,14 +59,15 @@ export function gradeSubmission(root: string, options: GradeOptions, run: Gradin
   return withSubmission(root, options, run, async (submission) => {
     const { addresses, plan } = submission;
     const files = handedIn(resolve(root), submission);
-    const { settings, servers } = await submittedServers(submission, { root, files }, options, run);
-    const subject = new SystemUnderTest(servers(settings), servers(settings).control, signal);
-    const first = await examine(subject, options.checks, out);
-    const again = await lookAgain(first, settings, servers, run);
+    const { settings, serversWith } = await discoverServers(submission, { root, files }, options, run);
+    const servers = serversWith(settings);
+    const subject = new SystemUnderTest(servers, servers.control, signal);
+    const first = await runChecks(subject, options.checks, out);
+    const retried = await retryUnclearChecks(first, settings, serversWith, run);
     const limits = (await submission.limitsReached()).map((line) => `${line}.`);
-    const remarks = [...settingsSentences(subject), ...again.remarks, ...limits];
+    const remarks = [...settingsSentences(subject), ...retried.remarks, ...limits];
     const tables = files.tables.map((table) => table.name);
-    const notGraded = forTeacher(submittedFiles(root), tables, submission, again.results);
+    const notGraded = forTeacher(submittedFiles(root), tables, submission, retried.results);
     const facts = {
       name,
       addresses,
@@ -69,59 +77,63 @@ export function gradeSubmission(root: string, options: GradeOptions, run: Gradin
       notGraded,
       compose: submission.startFor(subject.peers),
     };
-    return reportOf(again.results, subject, facts);
+    return reportOf(retried.results, subject, facts);
   });
 }
 
-/** The servers of a submission, as its leader runs with these settings. */
-type ServersWith = (settings: SubmittedSettings) => GradedServers & Pick<ExaminedServers, 'control'>;
+/** Returns the description of a submission's servers for the given quorum and delay settings of its leader. */
+type ServersFactory = (settings: SubmittedSettings) => GradedServers & Pick<ExaminedServers, 'control'>;
 
 /** Finds out how the servers of a submission are called, which ones follow, and how quorum and delays are set. */
-async function submittedServers(
+async function discoverServers(
   submission: Submission,
   { root, files }: { readonly root: string; readonly files: HandedIn },
   options: GradeOptions,
   run: GradingRun,
-): Promise<{ readonly settings: SubmittedSettings; readonly servers: ServersWith }> {
+): Promise<{ readonly settings: SubmittedSettings; readonly serversWith: ServersFactory }> {
   const { leader, unlisted, plan } = submission;
   const { out, signal } = run;
-  const texts = textsIn(root);
-  const calls = await findCalls(submission, options, texts, run).catch(async (error: unknown) => {
+  const sourceFiles = textsIn(root);
+  const api = await detectApi(submission, options, sourceFiles, run).catch(async (error: unknown) => {
     if (!(error instanceof KvctlError)) throw error;
-    throw await (error.code === 'unreachable' ? submission.whyUnreachable(error) : withLog(error, submission));
+    if (error.code === 'unreachable') throw await submission.whyUnreachable(error);
+    throw await withLeaderLog(error, submission);
   });
-  const { mapping } = calls;
+  const { mapping } = api;
+  // Services that resemble the followers, but that the leader's variables do not list, count as followers if writes reach them.
   const candidates = unlisted.map((peer) => readAs(mapping, peer));
-  const more = await followersAmong({ leader, followers: candidates, mapping, timeoutMs: options.timeout }, signal);
-  const followers = [...calls.followers, ...more];
+  const confirmedFollowers = await followersAmong({ leader, followers: candidates, mapping, timeoutMs: options.timeout }, signal);
+  const followers = [...api.followers, ...confirmedFollowers];
   const settings = await out.step('finding out how quorum and delays are set', () =>
     leaderSettings(submission, followers, mapping, signal),
   );
   const known = {
-    ...calls,
+    ...api,
     timeoutMs: options.timeout,
     leader,
     followers,
     quorum: submission.settings.quorum?.value ?? null,
     guessed: submission.settings.guessed,
     hasFile: true,
-    // One that gets no writes may be none, or be slow to get them.
-    unwatched: more.length < unlisted.length ? null : plan.nodes.unwatched,
-    doubt: plan.nodes.doubt,
+    // A candidate that got no write may be no follower, or a slow one. The number of other followers is then unknown.
+    otherFollowerCount: confirmedFollowers.length < unlisted.length ? null : plan.nodes.otherFollowerCount,
+    whyQuorumUnclear: plan.nodes.whyQuorumUnclear,
     isDurable: options.durable ?? plan.keepsData,
     handedIn: files,
   };
-  const withSettings = ({ withLongerDelays: _, delay, ...set }: SubmittedSettings) => ({
+  const withSettings = ({ withLongerDelays: _, delay, ...applied }: SubmittedSettings) => ({
     ...known,
-    ...set,
+    ...applied,
     delay: delay ?? options.delay ?? null,
   });
-  const witnesses = await findWitnesses(withSettings(settings), options.mapping === undefined ? texts : null, run);
-  return { settings, servers: (set) => ({ ...withSettings(set), ...witnesses }) };
+  // With a mapping file, the sources are not searched for other reads.
+  const searchedFiles = options.mapping === undefined ? sourceFiles : null;
+  const locallyReadable = await findLocallyReadableFollowers(withSettings(settings), searchedFiles, run);
+  return { settings, serversWith: (applied) => ({ ...withSettings(applied), ...locallyReadable }) };
 }
 
-/** Adds the last lines of the leader's log to an error about a response of 500, because they have the exception. */
-async function withLog(error: KvctlError, { control, leader }: Submission): Promise<KvctlError> {
+/** Adds the last lines of the leader's log to an error about a 5xx response, because they usually show the exception. */
+async function withLeaderLog(error: KvctlError, { control, leader }: Submission): Promise<KvctlError> {
   if (!/\b(answered|got) 5\d\d\b/.test(error.message)) return error;
   const log = await lastOutput(control, leader);
   const message = log === '' ? error.message : `${error.message}\nThe last lines that ${leader.name} printed:\n${log}`;
@@ -129,32 +141,33 @@ async function withLog(error: KvctlError, { control, leader }: Submission): Prom
 }
 
 /** Returns the followers with reads that show their own data, and the mapping with that read. */
-async function findWitnesses(
+async function findLocallyReadableFollowers(
   { control, ...servers }: GradedServers & Pick<ExaminedServers, 'control'>,
-  texts: readonly SourceFile[] | null,
+  sourceFiles: readonly SourceFile[] | null,
   { out, signal }: GradingRun,
 ): Promise<Pick<GradedServers, 'mapping' | 'followers' | 'asksLeader'>> {
   const subject = new SystemUnderTest(servers, control, signal);
-  const found = await out.step('comparing the followers with the leader', () => verifyLocalReads(subject, texts));
+  const found = await out.step('comparing the followers with the leader', () => verifyLocalReads(subject, sourceFiles));
   const followerRead = found.followers[0]?.read;
   return { ...found, mapping: followerRead === undefined ? servers.mapping : { ...servers.mapping, followerRead } };
 }
 
 /**
- * Makes the checks again that were unclear, with longer delays, because a course's table
- * should not depend on how busy the machine was. What is unclear again stays as it was.
+ * Repeats the checks whose timing was unclear with longer delays, because grades should not depend on how busy the machine was. A check
+ * that is still undecided keeps its first result.
  */
-export async function lookAgain(
+export async function retryUnclearChecks(
   first: readonly CheckResult[],
   { withLongerDelays }: SubmittedSettings,
-  servers: ServersWith,
+  serversWith: ServersFactory,
   { out, signal }: GradingRun,
 ): Promise<{ readonly results: readonly CheckResult[]; readonly remarks: readonly string[] }> {
   const unclear = first.filter(({ isUnclear }) => isUnclear === true);
   if (unclear.length === 0 || withLongerDelays === null || signal.aborted) return { results: first, remarks: [] };
   try {
-    const longer = servers(await out.step('setting longer delays, because something was unclear', () => withLongerDelays()));
-    const second = await examine(new SystemUnderTest(longer, longer.control, signal), unclear, out);
+    const longerSettings = await out.step('setting longer delays, because something was unclear', () => withLongerDelays());
+    const longer = serversWith(longerSettings);
+    const second = await runChecks(new SystemUnderTest(longer, longer.control, signal), unclear, out);
     const results = first.map((result) => second.find(({ id, verdict }) => id === result.id && verdict !== 'unknown') ?? result);
     const delay = longer.delay === null ? '' : ` with delays of ${formatDistribution(longer.delay)} ms`;
     return { results, remarks: [`What was unclear then was looked at again${delay}.`] };
@@ -166,7 +179,7 @@ export async function lookAgain(
 
 export function submissionMapping(root: string, options: GradeOptions, run: GradingRun): Promise<Mapping> {
   return withSubmission(root, options, run, async (submission) => {
-    const { mapping } = await callsOf(submission, options, textsIn(root), run.signal);
+    const { mapping } = await resolveApi(submission, options, textsIn(root), run.signal);
     return mapping;
   });
 }
@@ -180,21 +193,22 @@ async function withSubmission<T>(
 ): Promise<T> {
   let addresses: ReadonlyMap<string, string> = new Map();
   let command: string | undefined;
-  const inWords = (error: unknown): never => {
+  // Errors get the addresses that the author knows, and the command that starts the submission, as soon as these are known.
+  const rethrowForAuthor = (error: unknown): never => {
     if (!(error instanceof KvctlError)) throw error;
-    const { code, message, detail } = inItsWords(error, addresses);
+    const { code, message, detail } = rewordForAuthor(error, addresses);
     throw new KvctlError(code, message, { ...detail, ...(command === undefined ? {} : { command }) }, error);
   };
-  const submission = await Submission.open(root, { isTrusted: trust, signal }).catch(inWords);
+  const submission = await Submission.open(root, { isTrusted: trust, signal }).catch(rethrowForAuthor);
   command = startCommand(submission.plan.start);
   try {
     await out.step('building and starting the submission', (progress) => submission.up(progress.detail));
     addresses = submission.addresses;
     return await work(submission);
   } catch (error) {
-    return inWords(error);
+    return rethrowForAuthor(error);
   } finally {
-    // What was found, or why nothing was, matters more than that something may be left.
+    // A failed cleanup is only a warning, so that it does not replace the report or the original error.
     await submission.down().catch((error: unknown) => {
       if (!(error instanceof KvctlError)) throw error;
       out.warn(`${nameOf(root)}: its containers may still be there: ${error.message}`);
@@ -204,15 +218,16 @@ async function withSubmission<T>(
 
 export async function gradeServers(servers: ExaminedServers, options: GradeOptions, run: GradingRun): Promise<GradeReport> {
   const { name, addresses, control, ...known } = servers;
-  const calls = await findCalls(servers, options, [], run);
-  const called = { ...known, ...calls, timeoutMs: options.timeout };
-  const subject = new SystemUnderTest({ ...called, ...(await findWitnesses({ ...called, control }, null, run)) }, control, run.signal);
-  const results = await examine(subject, options.checks, run.out);
+  const api = await detectApi(servers, options, [], run);
+  const withApi = { ...known, ...api, timeoutMs: options.timeout };
+  const locallyReadable = await findLocallyReadableFollowers({ ...withApi, control }, null, run);
+  const subject = new SystemUnderTest({ ...withApi, ...locallyReadable }, control, run.signal);
+  const results = await runChecks(subject, options.checks, run.out);
   return reportOf(results, subject, { name, addresses, environment: environmentOf() });
 }
 
-/** After an interrupt it returns the results so far. */
-async function examine(subject: SystemUnderTest, checks: readonly Check[], out: ProgressOutput): Promise<readonly CheckResult[]> {
+/** Returns a result for every check. After an interrupt, those that did not run are `unknown`. */
+async function runChecks(subject: SystemUnderTest, checks: readonly Check[], out: ProgressOutput): Promise<readonly CheckResult[]> {
   const probe = await out.step('looking at the servers', () => probeServers(subject));
   const grader = new Grader(subject, probe);
   const results: CheckResult[] = [];

@@ -96,7 +96,7 @@ export class Grader implements CheckContext {
   async #silent(): Promise<LabNode[]> {
     const { subject, probe } = this;
     const peers = subject.peers.filter((peer) => !probe.silent.includes(peer));
-    const answers = await Promise.all(peers.map((peer) => subject.answers(peer, true, ANSWER_MS)));
+    const answers = await Promise.all(peers.map((peer) => subject.waitForLiveness(peer, true, ANSWER_MS)));
     return peers.filter((_, index) => answers[index] === false);
   }
 }
@@ -126,10 +126,10 @@ function missingFor(need: Need, { subject, probe }: CheckContext): string | null
       if (followers.length === 0) return 'Not tested: no follower was given (--follower URL).';
       return need === 'two followers' && followers.length < 2 ? 'Not tested: it needs two followers to see a difference.' : null;
     case 'all followers': {
-      const { unwatched = 0 } = subject.target;
-      return unwatched === 0 || unwatched === null
+      const { otherFollowerCount = 0 } = subject.target;
+      return otherFollowerCount === 0 || otherFollowerCount === null
         ? null
-        : `Not tested: the leader has ${followers.length + unwatched} followers, and only ${followers.length} can be watched here.`;
+        : `Not tested: the leader has ${followers.length + otherFollowerCount} followers, and only ${followers.length} can be watched here.`;
     }
     case 'reads':
       return readsMissing(probe.unreadable, followers);

@@ -53,7 +53,7 @@ export function gradingErrorOf(thrown: unknown): KvctlError {
  * Returns the error in words that fit a submission: with the addresses that its author knows, and without advice for clusters of
  * kvctl's own.
  */
-export function inItsWords(error: KvctlError, addresses: ReadonlyMap<string, string>): KvctlError {
+export function rewordForAuthor(error: KvctlError, addresses: ReadonlyMap<string, string>): KvctlError {
   let message = error.message.replace(`, or ${USE_LOCAL_HINT}`, '');
   for (const [ours, theirs] of addresses) message = message.replaceAll(new RegExp(`${RegExp.escape(ours)}(?!\\d)`, 'g'), theirs);
   return message === error.message ? error : new KvctlError(error.code, message, error.detail, error);

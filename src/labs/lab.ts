@@ -1,6 +1,6 @@
 /**
- * An implementation that is ready to be measured: its servers run, their API is known, and its write quorum and delays are set as its author
- * sets them. Closing it removes what was started for it.
+ * An implementation that is ready to be measured: its servers run, their API is known, and its write quorum and delays are set as its
+ * author sets them. Closing it removes what was started for it.
  */
 import { pollFor } from '../io/wait.ts';
 import { quantileOf } from '../lib/distribution.ts';
@@ -12,7 +12,7 @@ import { type CallOptions, type KnownCalls, learnCalls, readAs, textsIn } from '
 import { followersAmong } from './api/verify-api.ts';
 import { type DelaySettings, MS_OF, type Variables } from './compose/settings.ts';
 import { runCommand } from './control.ts';
-import { inItsWords } from './grading-error.ts';
+import { rewordForAuthor } from './grading-error.ts';
 import type { LabServers, RunningServers } from './servers.ts';
 import type { DelayRange } from './submission/file-settings.ts';
 import { LeaderStarter, START_KEY } from './submission/leader-starter.ts';
@@ -46,7 +46,9 @@ export interface LabOptions extends CallOptions {
   readonly onStep: (text: string) => void;
 }
 
-/** The delays that are set unless the user wants others: those of the assignment. They are long, so that they count more than the machine. */
+/**
+ * The delays that are set unless the user wants others: those of the assignment. They are long, so that they count more than the machine.
+ */
 export const ASSIGNED_DELAY: DelayRange = { kind: 'uniform', min: 0, max: 1_000 };
 
 /** Reads a submission without starting anything of it. Throws `usage` if it cannot be measured. */
@@ -63,7 +65,7 @@ export async function startLab(root: string, submission: Submission, options: La
     return await openStarted(root, submission, options);
   } catch (error) {
     await submission.down().catch(() => undefined);
-    throw error instanceof KvctlError ? inItsWords(error, submission.addresses) : error;
+    throw error instanceof KvctlError ? rewordForAuthor(error, submission.addresses) : error;
   }
 }
 

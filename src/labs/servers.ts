@@ -38,9 +38,9 @@ export interface LabServers {
   /** True if quorum and delays are told by a Compose file, and not by options. */
   readonly hasFile?: boolean;
   /** How many followers the leader has besides `followers`; null if it is not known. Any of them may make a quorum full, unseen. */
-  readonly unwatched?: number | null;
+  readonly otherFollowerCount?: number | null;
   /** The reason why it is unknown which followers count for the quorum; null if all do. */
-  readonly doubt?: string | null;
+  readonly whyQuorumUnclear?: string | null;
   /** The delays that are in force if a unit that was measured is the other one after all. */
   readonly delayInOtherUnit?: Distribution | null;
   /** What kvctl wanted to set, and the leader refused, one sentence each. */

@@ -333,7 +333,7 @@ test('what the checks say of servers with one mistake, and what they need', { ti
   const needs = await Promise.all([
     unmetOf('lack nothing', {}),
     unmetOf('have no followers', { followers: [] }),
-    unmetOf('have other followers, too', { unwatched: 2 }),
+    unmetOf('have other followers, too', { otherFollowerCount: 2 }),
     unmetOf('do not all answer', {}, ({ followers }) => ({ silent: followers.slice(1) })),
     unmetOf('cannot all be read', {}, ({ followers }) => ({
       unreadable: followers.slice(1).map((peer) => ({ peer, why: 'answers 404' })),

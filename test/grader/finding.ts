@@ -3,14 +3,14 @@ import { CAUSES } from '../../src/grader/harness/failure-hints.ts';
 import { count } from '../../src/lib/text.ts';
 
 /** Returns what a finding has besides its verdict and its evidence, like `[cause: no version; follows from late-writes]`. */
-function remarksOn({ cause, followsFrom = [], race, output, outputOf, isUnclear, isBeside, isPrevented }: CheckFinding): string {
+function remarksOn({ cause, followsFrom = [], race, output, outputOf, isUnclear, isNotApplicable, isPrevented }: CheckFinding): string {
   const remarks = [
     cause && `cause: ${Object.entries(CAUSES).find(([, text]) => text === cause)?.[0]}`,
     followsFrom.length > 0 && `follows from ${followsFrom}`,
     race && `repeated by ${count(race.writes, 'write')} ${race.gapMs} ms apart${race.isDeleted ? ', and a delete' : ''}`,
     output && `${outputOf} printed ${JSON.stringify(output)}`,
     isUnclear && 'unclear',
-    isBeside && 'does not apply',
+    isNotApplicable && 'does not apply',
     isPrevented && 'prevented',
   ].filter(Boolean);
   return remarks.length === 0 ? '' : `[${remarks.join('; ')}]`;

@@ -1,6 +1,6 @@
 /** What was unclear is looked at once more before a verdict is given. */
 import { expect, test } from 'vitest';
-import { lookAgain } from '../../src/grader/grade-submission.ts';
+import { retryUnclearChecks } from '../../src/grader/grade-submission.ts';
 import { type Check, pass, unknown } from '../../src/grader/harness/check.ts';
 import type { CheckResult } from '../../src/grader/run-checks.ts';
 import type { SubmittedSettings } from '../../src/labs/submission/leader-settings.ts';
@@ -30,9 +30,9 @@ test('checks that were unclear are made again with longer delays, and no others'
   const known = { mapping: LAB_1, leader, followers: [], quorum: 1, isDurable: false, timeoutMs: 20_000, control };
   const servers = ({ delay }: SubmittedSettings) => ({ ...known, delay });
   const run = { out: out as never, signal: new AbortController().signal };
-  const { results, remarks } = await lookAgain(first, { ...longer, withLongerDelays: async () => longer }, servers, run);
+  const { results, remarks } = await retryUnclearChecks(first, { ...longer, withLongerDelays: async () => longer }, servers, run);
   expect(made).toEqual(['a', 'b']);
   expect(results.map(({ why }) => why)).toEqual(['seen now', 'first', 'first']);
   expect(remarks).toEqual(['What was unclear then was looked at again with delays of 0-500 ms.']);
-  expect((await lookAgain(first, longer, servers, run)).results).toBe(first);
+  expect((await retryUnclearChecks(first, longer, servers, run)).results).toBe(first);
 });

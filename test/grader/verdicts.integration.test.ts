@@ -18,7 +18,7 @@ import type { ProbeResult } from '../../src/grader/harness/calibrate.ts';
 import { type Check, type CheckFinding, doesNotApply, failed, pass, unknown } from '../../src/grader/harness/check.ts';
 import type { GradedServers } from '../../src/grader/harness/graded-servers.ts';
 import type { Timing } from '../../src/grader/harness/measure-timing.ts';
-import type { Outage, ReturnOfNodes } from '../../src/grader/harness/run-outage.ts';
+import type { Outage, Recovery } from '../../src/grader/harness/run-outage.ts';
 import { type Mismatch, SystemUnderTest } from '../../src/grader/harness/system-under-test.ts';
 import type { WatchedWrite } from '../../src/grader/harness/watch-write.ts';
 import { judgeDelays, judgeSending } from '../../src/grader/inference/arrival-order.ts';
@@ -112,7 +112,14 @@ function contextOf(servers: Servers) {
     start: async () => {},
     ...(fixedAt === undefined ? { setQuorum: async (quorum) => quorum } : {}),
   };
-  const told = { quorum: fixedAt ?? null, delay: uniform(100), isDurable: false, timeoutMs: 1_000, variables: VARIABLES, unwatched: 0 };
+  const told = {
+    quorum: fixedAt ?? null,
+    delay: uniform(100),
+    isDurable: false,
+    timeoutMs: 1_000,
+    variables: VARIABLES,
+    otherFollowerCount: 0,
+  };
   const subject = new SystemUnderTest(
     { mapping: USUAL, leader, followers: followers.slice(0, watched), ...told, ...target },
     control,
@@ -125,13 +132,13 @@ function contextOf(servers: Servers) {
 
 /** Two followers are down, and the quorum of three is met. Then a third one is down. */
 const refused = ['d1', 'd2', 'd3'].map((key) => replyTo(key, 'refused'));
-const doubtful = (atLeader: string | undefined, atFollowers: readonly (string | undefined)[]): Outage['doubtful'] =>
+const doubtful = (atLeader: string | undefined, atFollowers: readonly (string | undefined)[]): Outage['indeterminate'] =>
   refused.map((reply, index) => {
     const key = `d${index + 1}`;
     const others = atFollowers.map((value, i) => reading(`f${i + 4}`, key, value));
     return { key, before: null, tried: 'new', reply, atLeader: reading('leader', key, atLeader), atFollowers: others };
   });
-const BACK: ReturnOfNodes = {
+const BACK: Recovery = {
   waitedMs: 1_200,
   missed: [],
   forgotten: [],
@@ -141,12 +148,12 @@ const BACK: ReturnOfNodes = {
   counts: { missed: 12, deleted: 3 },
 };
 const RIGHT: Outage = {
-  trouble: null,
+  errorMessage: null,
   stopped: followers.slice(0, 3),
-  met: { quorum: 3, alive: 3, replies: Array.from({ length: 12 }, (_, index) => replyTo(`m${index + 1}`)) },
-  unmet: { quorum: 3, alive: 2, replies: refused },
-  doubtful: doubtful(undefined, [undefined, undefined]),
-  return: BACK,
+  withQuorum: { quorum: 3, alive: 3, replies: Array.from({ length: 12 }, (_, index) => replyTo(`m${index + 1}`)) },
+  withoutQuorum: { quorum: 3, alive: 2, replies: refused },
+  indeterminate: doubtful(undefined, [undefined, undefined]),
+  recovery: BACK,
 };
 const unmet = (...outcomes: readonly Reply['outcome'][]) => ({
   quorum: 3,
@@ -186,43 +193,43 @@ const SERVERS: Readonly<Record<string, Servers>> = {
   'is right, with a quorum of all followers that cannot be set': { fixedAt: 5 },
   'is right, with an unknown quorum': { fixedAt: 3, target: { quorum: null } },
   'has no delays, and an unknown quorum': { max: 1, fixedAt: 3, target: { quorum: null } },
-  'is right, and has more followers than were given': { fixedAt: 3, watched: 3, target: { unwatched: null } },
-  'is right, and has more followers than the one that was given': { fixedAt: 1, watched: 1, target: { unwatched: null } },
+  'is right, and has more followers than were given': { fixedAt: 3, watched: 3, target: { otherFollowerCount: null } },
+  'is right, and has more followers than the one that was given': { fixedAt: 1, watched: 1, target: { otherFollowerCount: null } },
   'waits for all, with variables that were guessed': { mistake: 'waits for all', target: { guessed: VARIABLES, hasFile: true } },
   'has a fixed delay for each follower, with variables that were guessed': { mistake: 'fixed delays', target: { guessed: VARIABLES } },
   'counts itself, with variables that were guessed': { mistake: 'counts itself', target: { guessed: VARIABLES } },
-  'counts itself, and may have other followers': { mistake: 'counts itself', fixedAt: 3, target: { unwatched: null } },
-  'waits for all, and may have other followers': { mistake: 'waits for all', fixedAt: 3, target: { unwatched: null } },
+  'counts itself, and may have other followers': { mistake: 'counts itself', fixedAt: 3, target: { otherFollowerCount: null } },
+  'waits for all, and may have other followers': { mistake: 'waits for all', fixedAt: 3, target: { otherFollowerCount: null } },
   'waits for one more than a quorum of 1': { mistake: 'waits for one more', fixedAt: 1 },
   'does not tell its delays': { target: { delay: null } },
   'has a fixed delay for each follower, and does not tell them': { mistake: 'fixed delays', target: { delay: null } },
   'has delays that are seconds or milliseconds': { max: 20, target: { delayInOtherUnit: uniform(20) } },
   // What happens while followers are down, and after it.
-  'acknowledges writes without their quorum': { outage: { unmet: unmet('success', 'success', 'success') } },
-  'counts itself, and so needs one follower too few': { mistake: 'counts itself', outage: { unmet: unmet('success') } },
+  'acknowledges writes without their quorum': { outage: { withoutQuorum: unmet('success', 'success', 'success') } },
+  'counts itself, and so needs one follower too few': { mistake: 'counts itself', outage: { withoutQuorum: unmet('success') } },
   'waits for all, and so needs all': {
     mistake: 'waits for all',
-    outage: { met: { quorum: 3, alive: 3, replies: [replyTo('m1', 'refused')] } },
+    outage: { withQuorum: { quorum: 3, alive: 3, replies: [replyTo('m1', 'refused')] } },
   },
-  'waits for all, and acknowledges writes without them': { mistake: 'waits for all', outage: { unmet: unmet('success') } },
-  'gives up on the quorum after a while': { outage: { unmet: unmet('refused', 'success', 'success') } },
-  'does not answer without a quorum': { outage: { unmet: unmet('unanswered', 'refused', 'refused') } },
-  'needs all followers': { outage: { met: { quorum: 3, alive: 3, replies: [replyTo('m1', 'refused'), replyTo('m2')] } } },
-  'keeps a failed write at the leader only': { outage: { doubtful: doubtful('new', [undefined, undefined]) } },
-  'keeps a failed write at a follower only': { outage: { doubtful: doubtful(undefined, [undefined, 'new']) } },
-  'keeps failed writes everywhere': { outage: { doubtful: doubtful('new', ['new', 'new']) } },
-  'makes another value of a failed write': { outage: { doubtful: doubtful('other', ['other', 'other']) } },
-  'stops with all its followers': { outage: { doubtful: doubtful(undefined, []) } },
+  'waits for all, and acknowledges writes without them': { mistake: 'waits for all', outage: { withoutQuorum: unmet('success') } },
+  'gives up on the quorum after a while': { outage: { withoutQuorum: unmet('refused', 'success', 'success') } },
+  'does not answer without a quorum': { outage: { withoutQuorum: unmet('unanswered', 'refused', 'refused') } },
+  'needs all followers': { outage: { withQuorum: { quorum: 3, alive: 3, replies: [replyTo('m1', 'refused'), replyTo('m2')] } } },
+  'keeps a failed write at the leader only': { outage: { indeterminate: doubtful('new', [undefined, undefined]) } },
+  'keeps a failed write at a follower only': { outage: { indeterminate: doubtful(undefined, [undefined, 'new']) } },
+  'keeps failed writes everywhere': { outage: { indeterminate: doubtful('new', ['new', 'new']) } },
+  'makes another value of a failed write': { outage: { indeterminate: doubtful('other', ['other', 'other']) } },
+  'stops with all its followers': { outage: { indeterminate: doubtful(undefined, []) } },
   'does not send what a follower missed': {
-    outage: { return: { ...BACK, missed: [...lacking('new', 'f1', 'f3'), ...lacking('old', 'f1')] } },
+    outage: { recovery: { ...BACK, missed: [...lacking('new', 'f1', 'f3'), ...lacking('old', 'f1')] } },
   },
-  'starts a follower empty': { outage: { return: { ...BACK, forgotten: lacking('old', 'f1') } } },
-  'does not send the deletes that a follower missed': { outage: { return: { ...BACK, undeleted: lacking('gone', 'f1') } } },
-  'deletes nothing while a follower is down': { outage: { return: { ...BACK, counts: { missed: 12, deleted: 0 } } } },
-  'needs every follower for its quorum': { outage: { met: null, return: null } },
-  'has a quorum of 0': { outage: { unmet: null, doubtful: [] } },
-  'does not start again': { outage: { trouble: 'f1 did not start', return: null } },
-  'does not start again after all was seen': { outage: { trouble: 'f1 did not start' } },
+  'starts a follower empty': { outage: { recovery: { ...BACK, forgotten: lacking('old', 'f1') } } },
+  'does not send the deletes that a follower missed': { outage: { recovery: { ...BACK, undeleted: lacking('gone', 'f1') } } },
+  'deletes nothing while a follower is down': { outage: { recovery: { ...BACK, counts: { missed: 12, deleted: 0 } } } },
+  'needs every follower for its quorum': { outage: { withQuorum: null, recovery: null } },
+  'has a quorum of 0': { outage: { withoutQuorum: null, indeterminate: [] } },
+  'does not start again': { outage: { errorMessage: 'f1 did not start', recovery: null } },
+  'does not start again after all was seen': { outage: { errorMessage: 'f1 did not start' } },
 };
 
 /** Returns a paragraph for each check that the grader would run: its verdict and reason, and the requests that show it. */
@@ -324,7 +331,7 @@ test('how many writes a judge needs, and how much it forgives', { timeout: 120_0
 });
 
 test('the page of a student, and the terminal of the teacher', async () => {
-  const context = contextOf({ mistake: 'one by one', outage: { return: { ...BACK, undeleted: lacking('gone', 'f1') } } });
+  const context = contextOf({ mistake: 'one by one', outage: { recovery: { ...BACK, undeleted: lacking('gone', 'f1') } } });
   const lost = failed('no version', '2 of 45 copies never showed the newest value.', []);
   const others: readonly (readonly [Check, CheckFinding])[] = [
     [LEADER_ONLY, unknown('Not tested: f2 does not answer.')],

@@ -169,7 +169,8 @@ class Execution {
     const { recorder, signal, nowMs } = this.#run;
     this.#currentStep = step.step;
     const beganMs = nowMs();
-    const recordEnd = (status: 'done' | 'failed', detail: string) => recorder.ended(step, { status, beganMs, endedMs: nowMs(), detail });
+    const recordEnd = (status: 'done' | 'failed', detail: string) =>
+      recorder.recordStepEnd(step, { status, beganMs, endedMs: nowMs(), detail });
     try {
       const outcome = await this.#testbed.execute(step, this.#run);
       if (outcome === null || signal.aborted) return recordEnd('failed', INTERRUPTED);

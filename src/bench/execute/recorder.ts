@@ -1,6 +1,9 @@
 /**
  * Collects the results of all steps, judges each by the expectations of the plan, and makes the document of the run. The document is
  * complete at any time, so that a run may end early.
+ *
+ * A sweep is a table of the report, and a row is one load in it. In plans and results, the members `step` and `row` are names, such as
+ * `quorum=3`; a row has the name of the step that measured it. The subject of an expectation is such a name, too.
  */
 
 import { type MarkKind, TRAITS } from '../../cluster/model/action.ts';
@@ -10,7 +13,7 @@ import type { Pair } from '../../cluster/spec/runtime-settings.ts';
 import { formatDelays } from '../../lib/delay-plan.ts';
 import type { Ms } from '../../lib/units.ts';
 import { counterfactual } from '../measure/counterfactual.ts';
-import { type DurabilityTrial, durabilityOf } from '../measure/durability.ts';
+import { type DurabilityTrial, durabilityOf, PROMOTION_MODES } from '../measure/durability.ts';
 import type {
   BenchCluster,
   BenchResult,
@@ -39,14 +42,14 @@ export interface ClusterFacts extends BenchCluster {
 }
 
 /** The results of one row, from which its figures are computed. */
-export interface RowFinding extends RowEvidence {
+export interface RowMeasurements extends RowEvidence {
   readonly cluster: ClusterFacts;
   readonly trace: readonly WriteTrace[];
   /** When the replicas were compared: right after the last ack, and when the followers had caught up. */
   readonly lookedMs: { readonly atLastAck: Ms; readonly settled: Ms };
 }
 
-interface SweepFindings {
+interface SweepData {
   cluster: ClusterFacts | null;
   readonly rows: QuorumResult[];
   readonly counterfactuals: Counterfactual[];
@@ -75,12 +78,12 @@ interface StepEnd {
 export class Recorder {
   readonly marks = new Marks();
   readonly #plan: ExperimentPlan;
-  readonly #sweeps: readonly SweepFindings[];
+  readonly #sweeps: readonly SweepData[];
   readonly #steps: StepResult[] = [];
   readonly #parity: ParityColumn[] = [];
-  readonly #stale: StaleReads[] = [];
+  readonly #staleReads: StaleReads[] = [];
   readonly #expectations: ExpectationResult[] = [];
-  /** Subjects and thresholds of the plan that had figures. */
+  /** The expectations of the plan that have been judged, by `expectationKey`. */
   readonly #judged = new Set<string>();
   readonly #trials: DurabilityTrial[] = [];
   #chaos: ChaosResult | null = null;
@@ -99,59 +102,62 @@ export class Recorder {
    * Records a load. If its settings changed, the table gets `parts` instead of the whole: one row for each part.
    * Expectations about latencies are then judged for each part, and all others for the whole load.
    */
-  row(step: MeasureStep, finding: RowFinding, parts: readonly RowEvidence[] = []): void {
-    const sweep = this.#sweeps[sweepIndex(step)] as SweepFindings;
-    const { row, cluster } = finding;
+  recordRow(step: MeasureStep, measurements: RowMeasurements, parts: readonly RowEvidence[] = []): void {
+    const sweep = this.#sweeps[sweepIndex(step)] as SweepData;
+    const { row, cluster } = measurements;
+    const stepName = step.step;
     sweep.cluster ??= cluster;
     sweep.rows.push(...(parts.length === 0 ? [row] : parts.map((part) => part.row)));
     const loop = isOpenLoop(step.load) ? 'open' : 'closed';
-    sweep.counterfactuals.push(counterfactual(row.quorum, finding.trace, cluster.followers, loop));
-    sweep.parity = mergeParity(sweep.parity, finding.settled);
-    const look = (moment: ParityColumn['moment'], at_ms: Ms, rows: readonly ParityRow[]) =>
-      this.#parity.push({ step: step.step, moment, at_ms, rows: [...rows] });
-    look('last ack', finding.lookedMs.atLastAck, finding.atLastAck);
-    look('settled', finding.lookedMs.settled, finding.settled);
-    this.#judge(step.step, rowMetrics(finding), ({ text }) => parts.length === 0 || !isAboutLatency(text));
+    sweep.counterfactuals.push(counterfactual(row.quorum, measurements.trace, cluster.followers, loop));
+    sweep.parity = mergeParity(sweep.parity, measurements.settled);
+    const addComparison = (moment: ParityColumn['moment'], at_ms: Ms, rows: readonly ParityRow[]) =>
+      this.#parity.push({ step: stepName, moment, at_ms, rows: [...rows] });
+    addComparison('last ack', measurements.lookedMs.atLastAck, measurements.atLastAck);
+    addComparison('settled', measurements.lookedMs.settled, measurements.settled);
+    this.#judge(stepName, rowMetrics(measurements), ({ text }) => parts.length === 0 || !isAboutLatency(text));
     for (const part of parts) {
-      this.#judge(step.step, rowMetrics(part), ({ text }) => isAboutLatency(text), part.row.row);
-      this.#judge(part.row.row, rowMetrics(part));
+      const { row: partName } = part.row;
+      // The step's expectations about latency apply to each part. A part can also be the subject of expectations itself.
+      this.#judge(stepName, rowMetrics(part), ({ text }) => isAboutLatency(text), partName);
+      this.#judge(partName, rowMetrics(part));
     }
   }
 
-  warmedUp(writes: number): void {
+  recordWarmUp(writes: number): void {
     this.#warmUpWrites = (this.#warmUpWrites ?? 0) + writes;
   }
 
   /** Replaces the rows of a step's table, for verdicts that depend on all of them. */
-  revise(step: MeasureStep, revised: (sweep: BenchResult) => readonly QuorumResult[]): void {
-    const { rows } = this.#sweeps[sweepIndex(step)] as SweepFindings;
-    rows.splice(0, rows.length, ...revised(this.#sweepResult(sweepIndex(step))));
+  reviseRows(step: MeasureStep, revise: (sweep: BenchResult) => readonly QuorumResult[]): void {
+    const { rows } = this.#sweeps[sweepIndex(step)] as SweepData;
+    rows.splice(0, rows.length, ...revise(this.#sweepResult(sweepIndex(step))));
   }
 
-  parity(step: string, atMs: Ms, rows: readonly ParityRow[]): void {
+  recordParity(step: string, atMs: Ms, rows: readonly ParityRow[]): void {
     this.#parity.push({ step, moment: 'looked', at_ms: atMs, rows: [...rows] });
     this.#judge(step, parityMetrics(rows));
   }
 
-  stale(found: StaleReads): void {
-    this.#stale.push(found);
+  recordStaleReads(found: StaleReads): void {
+    this.#staleReads.push(found);
     for (const point of found.points) this.#judge(point.row, staleMetrics(point));
   }
 
-  trial(made: DurabilityTrial): void {
-    this.#trials.push(made);
+  recordTrial(trial: DurabilityTrial): void {
+    this.#trials.push(trial);
   }
 
-  chaos(found: ChaosResult): void {
+  recordChaos(found: ChaosResult): void {
     this.#chaos = found;
   }
 
   /** Records the result of an expectation that belongs to the step itself, and not to the `expect` section of a scenario. */
-  expected(step: string, threshold: string, got: number | string | null, isMet: boolean): void {
+  recordExpectation(step: string, threshold: string, got: number | string | null, isMet: boolean): void {
     this.#expectations.push({ step, threshold, got, is_met: isMet });
   }
 
-  ended({ step, kind, title }: Step, { status, beganMs, endedMs, detail }: StepEnd): void {
+  recordStepEnd({ step, kind, title }: Step, { status, beganMs, endedMs, detail }: StepEnd): void {
     this.#steps.push({ step, kind, title, status, began_ms: beganMs, ended_ms: endedMs, detail });
   }
 
@@ -159,7 +165,7 @@ export class Recorder {
   result(nowMs: Ms, ending: Ending = { isInterrupted: true, error: null }): RunResult {
     const begun = new Set(this.#steps.map(({ step }) => step));
     const skipped = this.#plan.steps.filter(({ step }) => !begun.has(step));
-    const unjudged = this.#plan.expectations.filter(({ subject, threshold }) => !this.#judged.has(`${subject}\n${threshold.text}`));
+    const unjudged = this.#plan.expectations.filter(({ subject, threshold }) => !this.#judged.has(expectationKey(subject, threshold)));
     const { kind, name, why, shows, testbed, seed, accepted } = this.#plan;
     const found = {
       schema_version: 1,
@@ -171,8 +177,8 @@ export class Recorder {
       seed,
       ...(this.#warmUpWrites === null ? {} : { initial_warmup_writes: this.#warmUpWrites }),
       sweeps: this.#sweeps.map((_, index) => this.#sweepResult(index)),
-      stale_reads: [...this.#stale],
-      durability: this.#durability(),
+      stale_reads: [...this.#staleReads],
+      durability: this.#durabilityResult(),
       chaos: this.#chaos,
       steps: [
         ...this.#steps,
@@ -190,27 +196,29 @@ export class Recorder {
     return { ...found, ...conclude(found, ending, accepted) };
   }
 
-  #durability(): DurabilityResult | null {
+  #durabilityResult(): DurabilityResult | null {
     const step = this.#plan.steps.find((each): each is DurabilityStep => each.kind === 'durability');
     if (step === undefined) return null;
     const { followers, store } = this.cluster;
-    return durabilityOf(this.#trials, step.trials.length / 2, { followers, store, delay: formatDelays(step.delay) });
+    const trialsPerMode = step.trials.length / PROMOTION_MODES.length;
+    return durabilityOf(this.#trials, trialsPerMode, { followers, store, delay: formatDelays(step.delay) });
   }
 
   #sweepResult(index: number): BenchResult {
     const { name, parameter, values, load } = this.#plan.sweeps[index] as ExperimentPlan['sweeps'][number];
-    const { rows, parity, counterfactuals, cluster } = this.#sweeps[index] as SweepFindings;
+    const { rows, parity, counterfactuals, cluster } = this.#sweeps[index] as SweepData;
     const { leaderUrl, ...facts } = cluster ?? this.cluster;
-    const placed = (id: string) => (this.#plan.zones === undefined ? {} : { zone: this.#plan.zones[id] });
+    const zoneOf = (id: string) => (this.#plan.zones === undefined ? {} : { zone: this.#plan.zones[id] });
     return {
       schema_version: 1,
       name,
-      // How many parts a load has is known when it is over.
+      // The parameter `from` stands for a load that was split where its settings changed. The plan does not have the parts, so their
+      // values are taken from the names of the rows, which end in `from=<time>`.
       sweep: { parameter, values: parameter === 'from' ? rows.map(({ row }) => row.slice(row.lastIndexOf('=') + 1)) : values },
       leader_url: leaderUrl,
       seed: this.#plan.seed,
       workload: workloadOf(load),
-      cluster: { ...facts, nodes: facts.nodes.map((node) => ({ ...node, ...placed(node.id) })) },
+      cluster: { ...facts, nodes: facts.nodes.map((node) => ({ ...node, ...zoneOf(node.id) })) },
       results: rows.map((row) => this.#withInterruption(row)),
       parity,
       overlaps: parameter === 'quorum' ? overlappingQuorums(rows) : [],
@@ -219,7 +227,10 @@ export class Recorder {
     };
   }
 
-  /** The first writes to end are the fast ones, so the mean of a load that was cut short is too low. */
+  /**
+   * Marks an interrupted row as inconclusive. The first writes to end are the fast ones, so the mean of a load that was cut short is too
+   * low.
+   */
   #withInterruption(row: QuorumResult): QuorumResult {
     const step = rowsOf(this.#plan).find((each) => each.step === row.row);
     const isInterrupted = this.#steps.some((each) => each.step === row.row && each.detail === INTERRUPTED);
@@ -230,15 +241,20 @@ export class Recorder {
     return isComplete ? row : { ...row, verdict: 'inconclusive', reasons: [LOAD_WAS_INTERRUPTED, ...row.reasons] };
   }
 
-  /** Judges the expectations of a subject. `name` is what the results call it. */
-  #judge(subject: string, lookup: Lookup, isMeant: (threshold: Threshold) => boolean = () => true, name = subject): void {
-    for (const { subject: own, threshold } of this.#plan.expectations) {
-      if (own !== subject || !isMeant(threshold)) continue;
+  /** Judges the expectations of a subject. They are reported under `name`. */
+  #judge(subject: string, lookup: Lookup, isSelected: (threshold: Threshold) => boolean = () => true, name = subject): void {
+    for (const expectation of this.#plan.expectations) {
+      const { threshold } = expectation;
+      if (expectation.subject !== subject || !isSelected(threshold)) continue;
       const { got, isMet } = judge(threshold, lookup);
-      this.#judged.add(`${subject}\n${threshold.text}`);
+      this.#judged.add(expectationKey(subject, threshold));
       this.#expectations.push({ step: name, threshold: threshold.text, got, is_met: isMet });
     }
   }
+}
+
+function expectationKey(subject: string, threshold: Threshold): string {
+  return `${subject}\n${threshold.text}`;
 }
 
 function workloadOf(load: LoadOptions): Workload {
@@ -258,11 +274,11 @@ function workloadOf(load: LoadOptions): Workload {
 
 /** Returns the latest rows, but keeps each earlier mismatch: it remains an error, even if a later write has covered it. */
 function mergeParity(earlier: readonly ParityRow[], latest: readonly ParityRow[]): readonly ParityRow[] {
-  const wrong = earlier.filter(({ status }) => status === 'mismatch');
-  return [...wrong, ...latest.filter(({ node }) => !wrong.some((old) => old.node === node))];
+  const mismatches = earlier.filter(({ status }) => status === 'mismatch');
+  return [...mismatches, ...latest.filter(({ node }) => !mismatches.some((old) => old.node === node))];
 }
 
-const CUTS: readonly MarkKind[] = ['partition', 'one-way'];
+const PARTITION_KINDS: readonly MarkKind[] = ['partition', 'one-way'];
 
 /** An action on nodes, and the links that it cut or healed. */
 interface MarkedAction {
@@ -278,7 +294,7 @@ interface Fault {
   readonly node: string;
   readonly atMs: Ms;
   /** The nodes from which a partition still separates this one; empty for other faults. */
-  readonly partners: Set<string>;
+  readonly separatedFrom: Set<string>;
   untilMs: Ms | null;
 }
 
@@ -288,21 +304,23 @@ interface Fault {
  */
 export class Marks {
   readonly #faults: Fault[] = [];
-  readonly #moments: Mark[] = [];
+  readonly #instantMarks: Mark[] = [];
 
   /** Records when an action took effect. */
   add(action: MarkedAction, atMs: Ms): void {
     const { kind, text, nodes, pairs = [] } = action;
-    for (const fault of this.#faults) if (fault.untilMs === null && mend(fault, action)) fault.untilMs = atMs;
+    for (const fault of this.#faults) if (fault.untilMs === null && applyRecovery(fault, action)) fault.untilMs = atMs;
+    // An action that nothing undoes, such as a promotion, marks an instant and not a period.
     if (TRAITS[kind].endedBy.length === 0) {
-      this.#moments.push({ kind, text, nodes: [...nodes], at_ms: atMs, until_ms: null });
+      this.#instantMarks.push({ kind, text, nodes: [...nodes], at_ms: atMs, until_ms: null });
       return;
     }
     for (const node of nodes) {
       // A node that is down cannot go down again, but a partition can be extended by another one.
-      const isKnown =
-        !CUTS.includes(kind) && this.#faults.some((fault) => fault.node === node && fault.kind === kind && fault.untilMs === null);
-      if (!isKnown) this.#faults.push({ kind, text, node, atMs, partners: partnersOf(node, pairs), untilMs: null });
+      const isDuplicate =
+        !PARTITION_KINDS.includes(kind) &&
+        this.#faults.some((fault) => fault.node === node && fault.kind === kind && fault.untilMs === null);
+      if (!isDuplicate) this.#faults.push({ kind, text, node, atMs, separatedFrom: peersIn(node, pairs), untilMs: null });
     }
   }
 
@@ -316,25 +334,25 @@ export class Marks {
    * together share a mark.
    */
   list(nowMs: Ms): Mark[] {
-    const shades = new Map<string, Mark>();
+    const merged = new Map<string, Mark>();
     for (const { kind, text, node, atMs, untilMs } of this.#faults) {
       const key = `${kind} ${text} ${atMs} ${untilMs}`;
-      const nodes = [...(shades.get(key)?.nodes ?? []), node];
-      shades.set(key, { kind, text, nodes, at_ms: atMs, until_ms: untilMs ?? nowMs });
+      const nodes = [...(merged.get(key)?.nodes ?? []), node];
+      merged.set(key, { kind, text, nodes, at_ms: atMs, until_ms: untilMs ?? nowMs });
     }
-    return [...shades.values(), ...this.#moments].sort((a, b) => a.at_ms - b.at_ms);
+    return [...merged.values(), ...this.#instantMarks].sort((a, b) => a.at_ms - b.at_ms);
   }
 }
 
 /** Applies an action to a fault, and returns whether the fault has ended by it. */
-function mend(fault: Fault, { kind, nodes, pairs = [] }: MarkedAction): boolean {
+function applyRecovery(fault: Fault, { kind, nodes, pairs = [] }: MarkedAction): boolean {
   if (!TRAITS[fault.kind].endedBy.includes(kind)) return false;
-  if (!CUTS.includes(fault.kind)) return nodes.includes(fault.node);
-  for (const partner of partnersOf(fault.node, pairs)) fault.partners.delete(partner);
-  return fault.partners.size === 0;
+  if (!PARTITION_KINDS.includes(fault.kind)) return nodes.includes(fault.node);
+  for (const partner of peersIn(fault.node, pairs)) fault.separatedFrom.delete(partner);
+  return fault.separatedFrom.size === 0;
 }
 
-function partnersOf(node: string, pairs: readonly Pair[]): Set<string> {
+function peersIn(node: string, pairs: readonly Pair[]): Set<string> {
   return new Set(pairs.filter((pair) => pair.includes(node)).map(([a, b]) => (a === node ? b : a)));
 }
 

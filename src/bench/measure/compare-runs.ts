@@ -13,9 +13,9 @@ import { bootstrap, type Interval, newcombe, type Trials } from '../stats/confid
 import { mean, summarise } from '../stats/statistics.ts';
 import type { DurabilityTrial } from './durability.ts';
 
-const SHARES = ['failed', 'lost_alone', 'lost_safely'] as const;
+const SHARE_FIGURES = ['failed', 'lost_alone', 'lost_safely'] as const;
 /** The figures of latency, each with the smallest number of successful writes for which its interval can be trusted. */
-const LATENCIES = [
+const LATENCY_FIGURES = [
   { figure: 'mean', field: 'mean', minWrites: 20 },
   { figure: 'p(50)', field: 'median', minWrites: 20 },
   { figure: 'p(95)', field: 'p95', minWrites: 20 },
@@ -26,7 +26,7 @@ const FIGURE_NAMES: Readonly<Record<string, string>> = { lost_alone: 'lost_unsaf
 
 export const nameOfFigure = (figure: string): string => FIGURE_NAMES[figure] ?? figure;
 
-type Figure = (typeof SHARES)[number] | (typeof LATENCIES)[number]['figure'];
+type Figure = (typeof SHARE_FIGURES)[number] | (typeof LATENCY_FIGURES)[number]['figure'];
 
 /** How one figure of one row differs between run a and run b. Of every figure, less is better. */
 export interface Change {
@@ -43,7 +43,7 @@ export interface Change {
   readonly ci95_low: number | null;
   readonly ci95_high: number | null;
   readonly verdict: 'better' | 'worse' | 'same' | 'inconclusive';
-  /** True if one of the runs says itself that its latencies cannot be trusted; then no change of them counts. */
+  /** True if one of the runs marked the latencies of this row as unreliable; the verdict is then `inconclusive`. */
   readonly is_doubted: boolean;
   /** The run whose latencies are unreliable; null unless `is_doubted`. */
   readonly doubted_run: 'a' | 'b' | 'both' | null;
@@ -61,7 +61,7 @@ export interface ComparedRowData {
   readonly isUnreliable: boolean;
 }
 
-/** Returns the rows of a run from its requests by row. `doubted` names the inconclusive ones. */
+/** Returns the rows of a run from its requests by row. `unreliable` names the inconclusive ones. */
 export function rowsOfSamples(samples: ReadonlyMap<string, readonly Sample[]>, unreliable: readonly string[] = []): ComparedRowData[] {
   return [...samples].map(([row, requests]) => {
     const writes = measured(requests, 'put');
@@ -77,9 +77,9 @@ export function rowsOfSamples(samples: ReadonlyMap<string, readonly Sample[]>, u
 
 /** Returns the rows of a run of `bench --durability`. A promotion that was refused lost nothing and proves nothing, so it is left out. */
 export function rowsOfTrials(trials: readonly DurabilityTrial[]): ComparedRowData[] {
-  return [...Map.groupBy(trials, ({ quorum }) => `quorum=${quorum}`)].map(([row, made]) => {
-    const lossesOf = (way: DurabilityTrial['way']): Trials => {
-      const promotions = made.filter((trial) => trial.way === way && trial.fate !== 'refused');
+  return [...Map.groupBy(trials, ({ quorum }) => `quorum=${quorum}`)].map(([row, quorumTrials]) => {
+    const lossesOf = (mode: DurabilityTrial['way']): Trials => {
+      const promotions = quorumTrials.filter((trial) => trial.way === mode && trial.fate !== 'refused');
       return { hits: promotions.filter(({ fate }) => fate === 'lost').length, trials: promotions.length };
     };
     return { row, writes: [], isUnreliable: false, shares: { lost_alone: lossesOf('alone'), lost_safely: lossesOf('safe') } };
@@ -98,7 +98,7 @@ export function compareRows(a: readonly ComparedRowData[], b: readonly ComparedR
       const { a, b } = difference;
       const change = a === null || b === null ? null : b - a;
       const isUnreliable = difference.unit === 'ms' && (before.isUnreliable || after.isUnreliable);
-      const verdict = isUnreliable ? 'inconclusive' : verdictOf(ci95, sizeOf(minChange, difference));
+      const verdict = isUnreliable ? 'inconclusive' : verdictOf(ci95, absoluteChange(minChange, difference));
       const ends = { ci95_low: ci95?.[0] ?? null, ci95_high: ci95?.[1] ?? null };
       return {
         row: before.row,
@@ -107,13 +107,13 @@ export function compareRows(a: readonly ComparedRowData[], b: readonly ComparedR
         ...ends,
         verdict,
         is_doubted: isUnreliable,
-        doubted_run: isUnreliable ? doubtedRun(before, after) : null,
+        doubted_run: isUnreliable ? unreliableRun(before, after) : null,
       };
     });
   });
 }
 
-function doubtedRun(a: ComparedRowData, b: ComparedRowData): Change['doubted_run'] {
+function unreliableRun(a: ComparedRowData, b: ComparedRowData): Change['doubted_run'] {
   if (!a.isUnreliable) return 'b';
   return b.isUnreliable ? 'both' : 'a';
 }
@@ -121,14 +121,16 @@ function doubtedRun(a: ComparedRowData, b: ComparedRowData): Change['doubted_run
 type PairedDifference = Pick<Change, 'figure' | 'unit' | 'a' | 'b' | 'is_paired'> & { readonly ci95: Interval | null };
 
 function compareLatencies(a: ComparedRowData, b: ComparedRowData): PairedDifference[] {
-  const [before, after] = [a, b].map(({ writes }) => writes.map(({ latencyMs }) => latencyMs)) as [number[], number[]];
-  const [from, to] = [summarise(before), summarise(after)];
+  const before = a.writes.map(({ latencyMs }) => latencyMs);
+  const after = b.writes.map(({ latencyMs }) => latencyMs);
+  const from = summarise(before);
+  const to = summarise(after);
   if (from === null && to === null) return [];
-  const isPaired = drewAlike(a, b);
+  const isPaired = haveSameRandomDelays(a, b);
   const writes = Math.min(before.length, after.length);
   // The seed is fixed, so that the same two runs always compare alike.
   const intervals = writes === 0 ? [] : bootstrap(before, after, { percentiles: [50, 95, 99], isPaired, prng: new Prng(1) });
-  return LATENCIES.map(({ figure, field, minWrites }, i) => ({
+  return LATENCY_FIGURES.map(({ figure, field, minWrites }, i) => ({
     figure,
     unit: 'ms',
     a: from?.[field] ?? null,
@@ -138,14 +140,14 @@ function compareLatencies(a: ComparedRowData, b: ComparedRowData): PairedDiffere
   }));
 }
 
-/** Delays of one seed are at least this similar if one run has other delays than the other; those of two seeds are not. */
+/** Delays that were drawn with the same seed correlate at least this much, even from different distributions. */
 const MIN_CORRELATION = 0.9;
 
 /**
  * Returns true if write i met the same random numbers in both runs: the delays are equal, or rise and fall together. With
  * simulated loss, the delays are unknown. Writes that wait for no delay (quorum 0, existing databases) have drawn none.
  */
-function drewAlike({ writes: a }: ComparedRowData, { writes: b }: ComparedRowData): boolean {
+function haveSameRandomDelays({ writes: a }: ComparedRowData, { writes: b }: ComparedRowData): boolean {
   if (a.length !== b.length || a.length === 0) return false;
   const pairs = a.map(({ delayMs }, i) => [delayMs, b[i]?.delayMs ?? null] as const);
   const known = pairs.flatMap(([x, y]) => (x === null || y === null ? [] : [[x, y] as const]));
@@ -162,33 +164,37 @@ function correlation(pairs: readonly (readonly [number, number])[]): number {
 }
 
 function compareShares(a: ComparedRowData, b: ComparedRowData): PairedDifference[] {
-  return SHARES.flatMap((figure) => {
-    const [before, after] = [a.shares[figure], b.shares[figure]];
+  return SHARE_FIGURES.flatMap((figure) => {
+    const before = a.shares[figure];
+    const after = b.shares[figure];
     if (before === undefined || after === undefined || before.trials + after.trials === 0) return [];
-    const [from, to] = [before, after].map(({ hits, trials }) => (trials === 0 ? null : hits / trials)) as [number | null, number | null];
+    const from = before.trials === 0 ? null : before.hits / before.trials;
+    const to = after.trials === 0 ? null : after.hits / after.trials;
     const ci95 = from === null || to === null ? null : intervalOfShares(before, after);
     return [{ figure, unit: 'share', a: from, b: to, is_paired: false, ci95 }];
   });
 }
 
-/** None in both runs, or all, counts as no change, however few trials there were. */
+/** Returns the 95 % interval of the change. If both shares are 0, or both are 1, that counts as no change even with few trials. */
 function intervalOfShares(before: Trials, after: Trials): readonly [number, number] {
   const areSame = [before, after].every(({ hits }) => hits === 0) || [before, after].every(({ hits, trials }) => hits === trials);
   return areSame ? [0, 0] : newcombe(before, after);
 }
 
-/** Returns a change of `part` (0.1 for 10 %) in the unit of the figure: 10 % of the latency in a, but ten percentage points of a share. */
-function sizeOf(part: number, { unit, a }: Pick<Change, 'unit' | 'a'>): number {
-  return unit === 'share' ? part : part * (a ?? 0);
+/**
+ * Returns a change of `fraction` (0.1 for 10 %) in the unit of the figure: 10 % of the latency in a, but ten percentage points of a share.
+ */
+function absoluteChange(fraction: number, { unit, a }: Pick<Change, 'unit' | 'a'>): number {
+  return unit === 'share' ? fraction : fraction * (a ?? 0);
 }
 
 /** A change counts only if the whole interval lies beyond the smallest change that matters. */
-function verdictOf(ci95: Interval | null, least: number): Change['verdict'] {
+function verdictOf(ci95: Interval | null, minChange: number): Change['verdict'] {
   if (ci95 === null) return 'inconclusive';
   const [low, high] = ci95;
-  if (low > least) return 'worse';
-  if (high < -least) return 'better';
-  return low >= -least && high <= least ? 'same' : 'inconclusive';
+  if (low > minChange) return 'worse';
+  if (high < -minChange) return 'better';
+  return low >= -minChange && high <= minChange ? 'same' : 'inconclusive';
 }
 
 /** A limit of --fail-on or --expect: by how much a figure may grow. */
@@ -207,16 +213,16 @@ export function parseLimit(text: string, option: Limit['option'] = '--fail-on'):
   const [, name = '', row = null, operator, size, unit] =
     /^([^\s{<>]+) *(?:\{([^{}]+)\} *)?([<>])=? *(\d+(?:\.\d+)?) *(%|ms)$/.exec(text.trim()) ?? [];
   const given = name.replace(/^p(\d+)$/, 'p($1)');
-  const [wanted, other] = option === '--expect' ? ['<', '--fail-on'] : ['>', '--expect'];
-  if (operator !== undefined && operator !== wanted)
-    return fail(`${option} takes a limit with ${wanted}; use ${other} for one with ${operator}`);
-  const figure = SHARES.find((name) => nameOfFigure(name) === given) ?? given;
-  const isShare = SHARES.some((name) => name === figure);
-  const isKnown = isShare || LATENCIES.some((each) => each.figure === figure);
+  const [expectedOperator, otherOption] = option === '--expect' ? ['<', '--fail-on'] : ['>', '--expect'];
+  if (operator !== undefined && operator !== expectedOperator)
+    return fail(`${option} takes a limit with ${expectedOperator}; use ${otherOption} for one with ${operator}`);
+  const figure = SHARE_FIGURES.find((name) => nameOfFigure(name) === given) ?? given;
+  const isShare = SHARE_FIGURES.some((name) => name === figure);
+  const isKnown = isShare || LATENCY_FIGURES.some((each) => each.figure === figure);
   if (isKnown && !(isShare && unit === 'ms')) return ok({ option, text, figure, row, size: Number(size), unit: unit as Limit['unit'] });
-  const names = [...LATENCIES.map((each) => each.figure), ...SHARES.map(nameOfFigure)].join(', ');
+  const names = [...LATENCY_FIGURES.map((each) => each.figure), ...SHARE_FIGURES.map(nameOfFigure)].join(', ');
   return fail(
-    `expected a limit like p(95)${wanted}10% or mean{quorum=3}${wanted}20ms, of one of ${names} (shares in % only), got ${jsonStart(text)}`,
+    `expected a limit like p(95)${expectedOperator}10% or mean{quorum=3}${expectedOperator}20ms, of one of ${names} (shares in % only), got ${jsonStart(text)}`,
   );
 }
 
@@ -228,14 +234,14 @@ export interface LimitResult {
 }
 
 export function judgeLimit({ text, figure, row, size, unit }: Limit, changes: readonly Change[]): LimitResult[] {
-  const concerned = changes.filter((change) => change.figure === figure && (row === null || ` ${change.row}`.endsWith(` ${row}`)));
-  return concerned.map((change) => {
-    const most = unit === 'ms' ? size : sizeOf(size / 100, change);
+  const matching = changes.filter((change) => change.figure === figure && (row === null || ` ${change.row}`.endsWith(` ${row}`)));
+  return matching.map((change) => {
+    const maxChange = unit === 'ms' ? size : absoluteChange(size / 100, change);
     const { a, b, ci95_low: low, ci95_high: high, is_doubted: isUnreliable } = change;
     // A run in which nothing succeeded must not pass.
-    const hasFailed = (a !== null && b === null) || (low !== null && low > most && !isUnreliable);
+    const hasFailed = (a !== null && b === null) || (low !== null && low > maxChange && !isUnreliable);
     if (hasFailed) return { limit: text, row: change.row, verdict: 'failed' };
-    const isKept = high !== null && high <= most && !isUnreliable;
-    return { limit: text, row: change.row, verdict: isKept ? 'ok' : 'undecided' };
+    const isWithinLimit = high !== null && high <= maxChange && !isUnreliable;
+    return { limit: text, row: change.row, verdict: isWithinLimit ? 'ok' : 'undecided' };
   });
 }

@@ -1,6 +1,7 @@
 /**
- * Recognises how a leader sends writes to its followers. Each usual way predicts a curve of latency by quorum from the simulated delays. A
- * way is recognised only if its curve fits clearly better than the others, and the single writes do not contradict it.
+ * Infers how a leader sends writes to its followers. Each common strategy predicts a curve of latency by quorum from the simulated delays.
+ * A strategy is reported only if its curve fits clearly better than the others, and the single writes do not contradict it. Single writes
+ * are sent one at a time, apart from the load, and all followers are read after each.
  */
 import { type Distribution, meanOf } from '../../lib/distribution.ts';
 import { expectedKth } from '../stats/order-statistic.ts';
@@ -20,6 +21,7 @@ import type { LabResult } from './result-schema.ts';
 export type FanOutStrategy = 'quorum' | 'one fewer' | 'all' | 'none' | 'one first' | 'in turn' | 'all in turn';
 
 export interface FanOut {
+  /** The strategy. */
   readonly way: FanOutStrategy;
   /** True if the leader handles one write at a time. */
   readonly isQueued: boolean;
@@ -44,41 +46,42 @@ export interface FanOutEvidence {
   readonly single: SingleWrites | null;
 }
 
-const WAYS: readonly FanOutStrategy[] = ['quorum', 'one fewer', 'all', 'none', 'one first', 'in turn', 'all in turn'];
+const STRATEGIES: readonly FanOutStrategy[] = ['quorum', 'one fewer', 'all', 'none', 'one first', 'in turn', 'all in turn'];
 
-/** With fewer rows, several ways fit if the program itself takes some time. */
+/** With fewer rows, several strategies fit if the program itself takes some time. */
 export const MIN_ROWS = 3;
 
 /** Distances are fractions of the mean delay, or of half the predicted wait if that is longer. */
 interface Tolerance {
-  /** A way fits if its misfit is at most this. */
+  /** A strategy fits if its misfit is at most this. */
   readonly misfit: number;
-  /** What a write may take in addition to the delays. Much of it makes a way less likely. */
+  /** The largest constant overhead of a write that is subtracted before the comparison. */
   readonly cost: number;
 }
 
-const IDLE: Tolerance = { misfit: 0.25, cost: 0.3 };
-const BUSY: Tolerance = { misfit: 0.55, cost: 0.7 };
+const IDLE_TOLERANCE: Tolerance = { misfit: 0.25, cost: 0.3 };
+const BUSY_TOLERANCE: Tolerance = { misfit: 0.55, cost: 0.7 };
+/** The share of that overhead that is added to the misfit, so that a strategy that needs less of it is preferred. */
 const COST_WEIGHT = 0.5;
-/** By how much the misfit of all other ways must be larger. */
-const CLEARLY = 0.1;
+/** By how much the misfit of all other strategies must be larger. */
+const MIN_MISFIT_MARGIN = 0.1;
 /** A single write is clearly faster if it takes at most this fraction of the time, and less by this fraction of the mean delay. */
-const ALONE = { fraction: 2 / 3, savedDelays: 0.3 };
+const SINGLE_WRITE_SPEEDUP = { fraction: 2 / 3, savedDelays: 0.3 };
 /** With fewer acknowledged single writes, they count as not made. */
-const MIN_SINGLE = 5;
+const MIN_SINGLE_WRITES = 5;
 
-/** Returns null if the latencies fit no way, or several. */
+/** Returns null if the latencies fit no strategy, or several. */
 export function inferFanOut(evidence: FanOutEvidence): FanOut | null {
   const { means, single } = evidence;
   // Without single writes nothing would contradict a curve that a busy machine has produced.
   const mayBeDisturbed = acknowledgedOf(single).length > 0 && means.some(({ isBusy }) => isBusy);
-  const best = mayBeDisturbed ? (bestFit(evidence, BUSY) ?? fitWithoutOneRow(evidence)) : bestFit(evidence, IDLE);
+  const best = mayBeDisturbed ? (bestFit(evidence, BUSY_TOLERANCE) ?? fitWithoutOneRow(evidence)) : bestFit(evidence, IDLE_TOLERANCE);
   return best !== null && isConsistent(best, evidence) ? best : null;
 }
 
-/** Returns the mean latency that a way predicts. */
-export function curveOf({ way, isQueued }: FanOut, { delays, inFlight }: FanOutEvidence, quorum: number): number {
-  return (isQueued ? inFlight : 1) * waitOf(way, delays, quorum);
+/** Returns the mean latency that a strategy predicts. */
+export function predictedLatencyMs({ way: strategy, isQueued }: FanOut, { delays, inFlight }: FanOutEvidence, quorum: number): number {
+  return (isQueued ? inFlight : 1) * predictedWaitMs(strategy, delays, quorum);
 }
 
 export function meanDelayOf({ delays }: Pick<FanOutEvidence, 'delays'>): number {
@@ -94,20 +97,22 @@ export interface Queueing {
 }
 
 /** Returns null unless single writes were clearly faster than those of the load. */
-export function queueingOf(evidence: FanOutEvidence): Queueing | null {
+export function detectQueueing(evidence: FanOutEvidence): Queueing | null {
   const { single, means } = evidence;
   const latencies = acknowledgedOf(single).map(({ latency_ms: ms }) => ms);
   const row = means.find(({ quorum }) => quorum === single?.quorum);
-  const [, atMostMs] = meanInterval95(latencies) ?? [];
-  if (row === undefined || atMostMs === undefined) return null;
-  const isFaster = atMostMs <= ALONE.fraction * row.meanMs && row.meanMs - atMostMs >= ALONE.savedDelays * meanDelayOf(evidence);
+  const [, upperBoundMs] = meanInterval95(latencies) ?? [];
+  if (row === undefined || upperBoundMs === undefined) return null;
+  const isFaster =
+    upperBoundMs <= SINGLE_WRITE_SPEEDUP.fraction * row.meanMs &&
+    row.meanMs - upperBoundMs >= SINGLE_WRITE_SPEEDUP.savedDelays * meanDelayOf(evidence);
   return isFaster ? { quorum: row.quorum, checkQuorumMs: mean(latencies), loadedMs: row.meanMs, isBusy: row.isBusy } : null;
 }
 
 /** Returns for each acknowledged single write the followers that had it; writes with a follower that could not be read are left out. */
 export function holdersOf(single: SingleWrites | null): (readonly string[])[] {
   const holders = acknowledgedOf(single).flatMap(({ stored_on: nodes }) => (nodes === null ? [] : [nodes]));
-  return holders.length < MIN_SINGLE ? [] : holders;
+  return holders.length < MIN_SINGLE_WRITES ? [] : holders;
 }
 
 /** Returns the followers that had every write of `holdersOf`. */
@@ -118,72 +123,74 @@ export function constantHoldersOf(single: SingleWrites | null): string[] {
 
 function acknowledgedOf(single: SingleWrites | null): SingleWrites['writes'] {
   const acknowledged = single?.writes.filter(({ ok }) => ok) ?? [];
-  return acknowledged.length < MIN_SINGLE ? [] : acknowledged;
+  return acknowledged.length < MIN_SINGLE_WRITES ? [] : acknowledged;
 }
 
 function bestFit(evidence: FanOutEvidence, tolerance: Tolerance): FanOut | null {
   const { means, delays, inFlight } = evidence;
   const scaleMs = meanDelayOf(evidence);
   if (means.length < MIN_ROWS || !(scaleMs > 0)) return null;
-  const fitOf = (way: FanOutStrategy, isQueued: boolean) => {
+  const fitOf = (strategy: FanOutStrategy, isQueued: boolean) => {
     const distances = means.map(({ quorum, meanMs }) => {
-      const waitMs = waitOf(way, delays, quorum);
+      const waitMs = predictedWaitMs(strategy, delays, quorum);
       return (meanMs / (isQueued ? inFlight : 1) - waitMs) / Math.max(scaleMs, waitMs / 2);
     });
-    return { sending: { way, isQueued }, misfit: misfitOf(distances, tolerance) };
+    return { sending: { way: strategy, isQueued }, misfit: misfitOf(distances, tolerance) };
   };
   // A leader that waits for no follower needs almost no time, even for one write after the other.
-  const queued = WAYS.filter((way) => inFlight > 1 && way !== 'none');
-  const fits = [...WAYS.map((way) => fitOf(way, false)), ...queued.map((way) => fitOf(way, true))];
+  const queued = STRATEGIES.filter((strategy) => inFlight > 1 && strategy !== 'none');
+  const fits = [...STRATEGIES.map((strategy) => fitOf(strategy, false)), ...queued.map((strategy) => fitOf(strategy, true))];
   const [best, next] = fits.sort((a, b) => a.misfit - b.misfit);
   if (best === undefined || next === undefined) return null;
-  return best.misfit <= tolerance.misfit && next.misfit > best.misfit + CLEARLY ? best.sending : null;
+  return best.misfit <= tolerance.misfit && next.misfit > best.misfit + MIN_MISFIT_MARGIN ? best.sending : null;
 }
 
-/** A busy machine can slow down a single load by any amount. Returns the way that fits the other rows, if there is exactly one. */
+/** A busy machine can slow down a single load by any amount. Returns the strategy that fits the other rows, if there is exactly one. */
 function fitWithoutOneRow(evidence: FanOutEvidence): FanOut | null {
   const found = evidence.means.flatMap((row) => {
-    const sending = row.isBusy ? bestFit({ ...evidence, means: evidence.means.filter((other) => other !== row) }, IDLE) : null;
-    return sending !== null && row.meanMs > curveOf(sending, evidence, row.quorum) ? [sending] : [];
+    const fanOut = row.isBusy ? bestFit({ ...evidence, means: evidence.means.filter((other) => other !== row) }, IDLE_TOLERANCE) : null;
+    return fanOut !== null && row.meanMs > predictedLatencyMs(fanOut, evidence, row.quorum) ? [fanOut] : [];
   });
   const [first = null] = found;
-  return found.every(({ way, isQueued }) => way === first?.way && isQueued === first.isQueued) ? first : null;
+  return found.every(({ way: strategy, isQueued }) => strategy === first?.way && isQueued === first.isQueued) ? first : null;
 }
 
-/** Returns false if the single writes contradict a way. Followers are read after the acknowledgement, so more of them may have a write. */
-function isConsistent({ way, isQueued }: FanOut, evidence: FanOutEvidence): boolean {
+/**
+ * Returns false if the single writes contradict a strategy. Followers are read after the acknowledgement, so more of them may have a write.
+ */
+function isConsistent({ way: strategy, isQueued }: FanOut, evidence: FanOutEvidence): boolean {
   const { single, delays } = evidence;
-  const queueing = queueingOf(evidence);
-  const wouldShowQueue = single !== null && acknowledgedOf(single).length > 0 && waitOf(way, delays, single.quorum) > 0;
+  const queueing = detectQueueing(evidence);
+  const wouldShowQueue = single !== null && acknowledgedOf(single).length > 0 && predictedWaitMs(strategy, delays, single.quorum) > 0;
   if (isQueued && wouldShowQueue && queueing === null) return false;
   // On a busy machine, a load is slower than single writes whatever the leader does.
   if (!isQueued && queueing?.isBusy === false) return false;
   const holders = holdersOf(single);
   // The curve of `one first` is close to that of a slow leader that waits for its quorum.
-  if (single === null || holders.length === 0) return way !== 'one first';
-  const fewest = Math.min(...holders.map(({ length }) => length));
-  const always = constantHoldersOf(single).length;
-  switch (way) {
+  if (single === null || holders.length === 0) return strategy !== 'one first';
+  const minHolders = Math.min(...holders.map(({ length }) => length));
+  const constantHolders = constantHoldersOf(single).length;
+  switch (strategy) {
     case 'quorum':
-      return fewest >= single.quorum;
+      return minHolders >= single.quorum;
     case 'one fewer':
-      return fewest === single.quorum - 1;
+      return minHolders === single.quorum - 1;
     case 'none':
-      return fewest < single.quorum;
+      return minHolders < single.quorum;
     case 'all':
     case 'all in turn':
-      return fewest === delays.length;
+      return minHolders === delays.length;
     case 'one first':
-      return single.quorum === 1 && always >= 1 && fewest < delays.length;
+      return single.quorum === 1 && constantHolders >= 1 && minHolders < delays.length;
     case 'in turn':
-      return always >= single.quorum;
+      return constantHolders >= single.quorum;
   }
 }
 
 /** Returns the mean time that a write waits for its followers. */
-function waitOf(way: FanOutStrategy, delays: readonly Distribution[], quorum: number): number {
+function predictedWaitMs(strategy: FanOutStrategy, delays: readonly Distribution[], quorum: number): number {
   const meanMs = meanDelayOf({ delays });
-  switch (way) {
+  switch (strategy) {
     case 'quorum':
       return expectedKth(delays, quorum);
     case 'one fewer':
@@ -201,7 +208,7 @@ function waitOf(way: FanOutStrategy, delays: readonly Distribution[], quorum: nu
   }
 }
 
-/** Returns the largest distance that is left when the same cost is taken from all rows, and more for a large cost. */
+/** Returns the largest residual after a constant overhead is subtracted from all rows, plus a penalty for that overhead. */
 function misfitOf(distances: readonly number[], tolerance: Tolerance): number {
   const middle = (Math.min(...distances) + Math.max(...distances)) / 2;
   const cost = Math.min(tolerance.cost, Math.max(0, middle));

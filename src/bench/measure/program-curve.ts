@@ -4,7 +4,7 @@
  */
 import { recordedDelays } from '../../lib/delay-plan.ts';
 import { expectedKth } from '../stats/order-statistic.ts';
-import { curveOf, type FanOut, type FanOutEvidence, inferFanOut, meanDelayOf } from './infer-fan-out.ts';
+import { type FanOut, type FanOutEvidence, inferFanOut, meanDelayOf, predictedLatencyMs } from './infer-fan-out.ts';
 import type { BenchResult, LabResult, QuorumResult } from './result-schema.ts';
 import { MANY_OTHERS } from './row-reliability.ts';
 
@@ -44,7 +44,7 @@ export function judgedByCurve(lab: LabFindings, sweep: BenchResult): QuorumResul
   const { sending, rows } = curve;
   return sweep.results.map((row) => {
     if (!rows.includes(row)) return row;
-    const isUnreliable = sending !== null && isBusy(row) && sideOf(row, curveOf(sending, curve, row.quorum), curve) === 'above';
+    const isUnreliable = sending !== null && isBusy(row) && sideOf(row, predictedLatencyMs(sending, curve, row.quorum), curve) === 'above';
     return { ...row, verdict: isUnreliable ? 'inconclusive' : 'ok', reasons: isUnreliable ? [ABOVE_CURVE] : [] };
   });
 }

@@ -1,12 +1,11 @@
 /**
- * The answer to "how many followers should a write wait for?": for each quorum its latency, the cost over the quorum before, the
- * failures it tolerates, and the equivalent settings of databases. recommendation.ts chooses one for kvctl's own store,
- * and advice.ts for a database.
+ * Computes the table from which a user chooses a write quorum. For each quorum it has the latency, the increase over the next lower
+ * quorum, the tolerated failures, and the equivalent settings of databases. recommendation.ts then chooses a quorum for kvctl's store, and
+ * advice.ts for a database. The input is plain data: measurements of kvctl's nodes or of a database, or forecasts.
  *
- * Takes plain data, so that runs of kvctl's nodes, runs of real databases and forecasts get the same answer.
- *
- * Write i of one quorum is compared with write i of the next. If both met the same delays, these cancel out, so a difference can
- * be certain although neither mean is. Pairs with nothing in common only widen the interval.
+ * The increase is a paired difference: write i of one quorum is compared with write i of the next. Both normally drew the same simulated
+ * delays, so most noise cancels out, and the difference can be significant even if the intervals of the two means overlap. If the delays
+ * were independent, the interval of the difference is wider, but still valid.
  */
 
 import { candidateAt } from '../../databases/advice/advise.ts';
@@ -28,7 +27,7 @@ export interface MeasuredCost {
   readonly quorum: number;
   /** What write i took, in ms; null if it did not succeed. Writes i of two quorums are a pair. */
   readonly latencies: readonly (number | null)[];
-  /** How long write i had to wait in any case, by the delays that were drawn for it; absent, or null, where that is not known. */
+  /** The part of the latency of write i that the simulated delays caused, in ms; absent or null if it is unknown. */
   readonly waits?: readonly (number | null)[];
   /** True if something else than the quorum slowed these writes, like other programs. */
   readonly isUnreliable?: boolean;
@@ -54,108 +53,140 @@ export interface TradeoffsInput {
 }
 
 /**
- * Fewer and longer batches than for a mean (see serialInterval95), because a false "certain" does more harm than a wide interval.
- * With fewer pairs, the batches would be too short for writes that are slow in a row.
+ * The confidence interval uses batch means, because consecutive writes are correlated (see serialInterval95). It has fewer and longer
+ * batches than that of a mean, because a false significance does more harm than a wide interval. With fewer than MIN_PAIRS pairs, a batch
+ * would be shorter than a series of slow writes, so no interval is computed.
  */
 const BATCHES = 5;
 const MIN_PAIRS = 40;
-/** No clock used here is more exact. */
-const CLOCK_MS = 0.001;
+/** Smaller differences are rounding errors. */
+const CLOCK_RESOLUTION_MS = 0.001;
 
-/** Returns the answer with the quorums in ascending order; null for fewer than two, because then there is nothing to choose. */
+/** Returns the tradeoffs with the quorums in ascending order; null for fewer than two, because then there is nothing to choose. */
 export function computeTradeoffs({
   source,
   followers,
   costs,
-  placement = placementOf(followers),
+  placement = defaultPlacement(followers),
   store = 'sqlite',
 }: TradeoffsInput): QuorumTradeoffs | null {
-  const known = costs.filter(({ quorum }, i) => costs.findIndex((other) => other.quorum === quorum) === i);
-  if (known.length < 2) return null;
+  const distinct = costs.filter(({ quorum }, i) => costs.findIndex((other) => other.quorum === quorum) === i);
+  if (distinct.length < 2) return null;
   const { successor, withoutQuorum } = traitsOf(store);
+  // True if a majority must elect the next leader, so that not every follower can take over.
   const isElected = successor !== 'any';
-  const quorums = known
+  const quorums = distinct
     .toSorted((a, b) => a.quorum - b.quorum)
     .map((cost, i, sorted) => ({
       quorum: cost.quorum,
-      ms: latencyOf(cost),
+      ms: meanLatencyMs(cost),
+      // The latency is unreliable.
       is_doubted: 'isUnreliable' in cost && cost.isUnreliable === true,
       copies: cost.quorum + 1,
+      // The number of nodes that can fail without the loss of an acknowledged write.
       survives: survivedFailures(cost.quorum, followers, isElected),
       waits_for: cost.waitsFor ?? null,
-      more: moreThan(sorted[i - 1], cost),
+      // The increase in latency over the previous quorum.
+      more: latencyIncrease(sorted[i - 1], cost),
       may_be_away: toleratedOutages(cost.quorum, followers),
+      // The share of the latest acknowledged writes that an unsafe promotion of a random follower loses.
       lost_alone: followers === 0 ? 1 : expectedLoss(cost.quorum, followers),
+      // The number of followers that must respond for a failover without loss.
       takeover_needs: cost.quorum === 0 ? null : promotionOf(cost.quorum, followers, isElected).lossless_promotion_needs,
       settings: databaseSettings(cost.quorum, followers),
     }));
-  const difference = withoutQuorum === 'fails' ? {} : { without_quorum: withoutQuorum };
+  const withoutQuorumMember = withoutQuorum === 'fails' ? {} : { without_quorum: withoutQuorum };
   const leaderZone = leaderZoneOf(placement.nodes, placement.leader);
-  const zone = leaderZone === null ? {} : { leader_zone: leaderZone };
-  return withRecommendation({ source, store, followers, ...zone, elects_by_majority: isElected, ...difference, quorums }, placement);
+  const zoneMember = leaderZone === null ? {} : { leader_zone: leaderZone };
+  return withRecommendation(
+    { source, store, followers, ...zoneMember, elects_by_majority: isElected, ...withoutQuorumMember, quorums },
+    placement,
+  );
 }
 
-function placementOf(followers: number): Placement {
+function defaultPlacement(followers: number): Placement {
   return { nodes: Array.from({ length: followers + 1 }, (_, index) => ({ id: `n${index + 1}` })), leader: 'n1', delay: '' };
 }
 
-export function withRecommendation(answer: QuorumTradeoffs, placement: Placement): QuorumTradeoffs {
-  const ofPostgres = adviceOf(DESCRIPTORS.postgres, answer, placement);
-  const quorums = answer.quorums.map((row) => {
-    const setting = candidateAt(ofPostgres, row.quorum)?.setting;
-    const isOther = placement.database !== undefined && answer.store !== 'postgres';
-    if (setting === undefined || isOther) return row;
-    return { ...row, settings: { ...row.settings, postgresql: DESCRIPTORS.postgres.advice.settingOf(setting, ofPostgres.topology) } };
+/** Adds the recommended quorum, and PostgreSQL settings that fit the placement. For a database, also adds the advice on its settings. */
+export function withRecommendation(tradeoffs: QuorumTradeoffs, placement: Placement): QuorumTradeoffs {
+  const postgresAdvice = adviceOf(DESCRIPTORS.postgres, tradeoffs, placement);
+  const quorums = tradeoffs.quorums.map((row) => {
+    const setting = candidateAt(postgresAdvice, row.quorum)?.setting;
+    // The replica names of an existing database of another kind mean nothing in a PostgreSQL setting.
+    const isOtherDatabase = placement.database !== undefined && tradeoffs.store !== 'postgres';
+    if (setting === undefined || isOtherDatabase) return row;
+    return { ...row, settings: { ...row.settings, postgresql: DESCRIPTORS.postgres.advice.settingOf(setting, postgresAdvice.topology) } };
   });
-  const record = descriptorOf(answer.store ?? 'sqlite');
-  if (record === null) return { ...answer, quorums, recommended: recommend(answer)?.chosen.quorum ?? null };
-  const advice = adviceOf(record, answer, placement);
-  return { ...answer, quorums: evaluated(quorums, advice), recommended: advice.chosen?.setting.quorum ?? null, advice };
+  const descriptor = descriptorOf(tradeoffs.store ?? 'sqlite');
+  // kvctl's stores have no database descriptor.
+  if (descriptor === null) return { ...tradeoffs, quorums, recommended: recommend(tradeoffs)?.chosen.quorum ?? null };
+  const advice = adviceOf(descriptor, tradeoffs, placement);
+  return { ...tradeoffs, quorums: withAdviceFigures(quorums, advice), recommended: advice.chosen?.setting.quorum ?? null, advice };
 }
 
-/** Gives each quorum the figures of its setting. A step from or to an estimate is a difference of estimates. */
-function evaluated(quorums: QuorumTradeoffs['quorums'], advice: Advice): QuorumTradeoffs['quorums'] {
+/**
+ * Replaces the figures of each quorum by those that the advice has for the corresponding database setting. If the latency of this setting
+ * or of the previous one is an estimate, the measured increase no longer applies, and is computed again from the two latencies.
+ */
+function withAdviceFigures(quorums: QuorumTradeoffs['quorums'], advice: Advice): QuorumTradeoffs['quorums'] {
   return quorums.map((row, index) => {
-    const own = candidateAt(advice, row.quorum);
-    if (own === undefined) return row;
-    const figures = { ms: own.ms, copies: own.copies, survives: own.safe_failover_after, may_be_away: own.may_be_down };
-    const before = candidateAt(advice, quorums[index - 1]?.quorum ?? -1);
-    if (!own.is_estimated && before?.is_estimated !== true) return { ...row, ...figures };
-    if (before?.ms == null || own.ms === null) return { ...row, ...figures, waits_for: null, more: null };
-    const more = moreThan({ quorum: before.setting.quorum, forecastMs: before.ms }, { quorum: row.quorum, forecastMs: own.ms });
+    const candidate = candidateAt(advice, row.quorum);
+    if (candidate === undefined) return row;
+    const figures = {
+      ms: candidate.ms,
+      copies: candidate.copies,
+      survives: candidate.safe_failover_after,
+      may_be_away: candidate.may_be_down,
+    };
+    const previous = candidateAt(advice, quorums[index - 1]?.quorum ?? -1);
+    if (!candidate.is_estimated && previous?.is_estimated !== true) return { ...row, ...figures };
+    if (previous?.ms == null || candidate.ms === null) return { ...row, ...figures, waits_for: null, more: null };
+    const more = latencyIncrease(
+      { quorum: previous.setting.quorum, forecastMs: previous.ms },
+      { quorum: row.quorum, forecastMs: candidate.ms },
+    );
     return { ...row, ...figures, waits_for: null, more };
   });
 }
 
-type More = QuorumTradeoffs['quorums'][number]['more'];
+type LatencyIncrease = QuorumTradeoffs['quorums'][number]['more'];
 
-function moreThan(before: QuorumCost | undefined, cost: QuorumCost): More {
-  if (before === undefined) return null;
-  if (!('forecastMs' in before) && !('forecastMs' in cost)) return measuredMore(before, cost);
-  const [from, to] = [latencyOf(before), latencyOf(cost)];
-  if (from === null || to === null) return null;
-  // The model of delays that are nearly alike is a sum, whose last digits say nothing.
-  const ms = Math.abs(to - from) < CLOCK_MS ? 0 : to - from;
-  const verdict = (['less', 'same', 'more'] as const)[Math.sign(ms) + 1] ?? 'same';
-  return { than: before.quorum, ms, ci95_ms: null, basis: 'forecast', verdict };
+function latencyIncrease(previous: QuorumCost | undefined, cost: QuorumCost): LatencyIncrease {
+  if (previous === undefined) return null;
+  if (!('forecastMs' in previous) && !('forecastMs' in cost)) return measuredIncrease(previous, cost);
+  const fromMs = meanLatencyMs(previous);
+  const toMs = meanLatencyMs(cost);
+  if (fromMs === null || toMs === null) return null;
+  // Forecasts are computed numerically, so equal latencies can differ in their last digits.
+  const ms = Math.abs(toMs - fromMs) < CLOCK_RESOLUTION_MS ? 0 : toMs - fromMs;
+  let verdict: NonNullable<LatencyIncrease>['verdict'] = 'same';
+  if (ms > 0) verdict = 'more';
+  if (ms < 0) verdict = 'less';
+  return { than: previous.quorum, ms, ci95_ms: null, basis: 'forecast', verdict };
 }
 
-function latencyOf(cost: QuorumCost): number | null {
+function meanLatencyMs(cost: QuorumCost): number | null {
   if ('forecastMs' in cost) return cost.forecastMs;
   const latencies = cost.latencies.filter((latency) => latency !== null);
   return latencies.length === 0 ? null : mean(latencies);
 }
 
-function measuredMore(before: MeasuredCost, cost: MeasuredCost): More {
-  const measured = differenceOf(before.latencies, cost.latencies);
+/**
+ * The `basis` of the result says what its interval rests on:
+ * - `writes`: the simulated delay of every paired write is known, so the interval also covers the difference that the delays explain.
+ * - `loads`: only latencies are known. A disturbance of one load looks like an effect of the quorum, so unreliable loads get no verdict.
+ */
+function measuredIncrease(previous: MeasuredCost, cost: MeasuredCost): LatencyIncrease {
+  const measured = pairedDifference(previous.latencies, cost.latencies);
   if (measured === null) return null;
-  const waited = differenceOf(before.waits ?? [], cost.waits ?? []);
-  const common = { than: before.quorum, ms: measured.ms };
-  if (waited === null || waited.pairs < measured.pairs) {
-    const isUnreliable = before.isUnreliable === true || cost.isUnreliable === true;
+  const fromDelays = pairedDifference(previous.waits ?? [], cost.waits ?? []);
+  const common = { than: previous.quorum, ms: measured.ms };
+  if (fromDelays === null || fromDelays.pairs < measured.pairs) {
+    const isUnreliable = previous.isUnreliable === true || cost.isUnreliable === true;
     return { ...common, ci95_ms: measured.ci95, basis: 'loads', verdict: isUnreliable ? 'undecided' : verdictOf(measured.ci95) };
   }
-  const ci95 = measured.ci95 === null || waited.ci95 === null ? null : hullOf(waited.ci95, measured.ci95);
+  const ci95 = measured.ci95 === null || fromDelays.ci95 === null ? null : coveringInterval(fromDelays.ci95, measured.ci95);
   return { ...common, ci95_ms: ci95, basis: 'writes', verdict: verdictOf(ci95) };
 }
 
@@ -163,8 +194,8 @@ function measuredMore(before: MeasuredCost, cost: MeasuredCost): More {
  * Returns an interval that covers both the difference that the delays cause and the measured one. The measured interval alone
  * does not include what changes between two loads, like other work on the machine.
  */
-function hullOf(waited: Interval, measured: Interval): Interval {
-  return [Math.min(waited[0], measured[0]), Math.max(waited[1], measured[1])];
+function coveringInterval(fromDelays: Interval, measured: Interval): Interval {
+  return [Math.min(fromDelays[0], measured[0]), Math.max(fromDelays[1], measured[1])];
 }
 
 interface Difference {
@@ -174,7 +205,7 @@ interface Difference {
 }
 
 /** Compares write i of `a` with write i of `b`, for every i that both have; null if there is none. */
-function differenceOf(a: readonly (number | null)[], b: readonly (number | null)[]): Difference | null {
+function pairedDifference(a: readonly (number | null)[], b: readonly (number | null)[]): Difference | null {
   const differences = b.flatMap((value, i) => {
     const other = a[i] ?? null;
     return value === null || other === null ? [] : [value - other];
@@ -184,7 +215,7 @@ function differenceOf(a: readonly (number | null)[], b: readonly (number | null)
   return { pairs: differences.length, ms: mean(differences), ci95 };
 }
 
-function verdictOf(ci95: Interval | null): NonNullable<More>['verdict'] {
+function verdictOf(ci95: Interval | null): NonNullable<LatencyIncrease>['verdict'] {
   if (ci95 === null) return 'undecided';
   const [low, high] = ci95;
   if (low > 0) return 'more';
@@ -195,9 +226,9 @@ function verdictOf(ci95: Interval | null): NonNullable<More>['verdict'] {
 /** The most members of a MongoDB replica set that vote. Its majority counts only these. Source: the manual of MongoDB 8. */
 const MONGO_VOTERS = 7;
 
-/** Returns the lines with which real databases wait for any `quorum` followers. */
+/** Returns the configuration lines with which real databases wait for any `quorum` followers. */
 export function databaseSettings(quorum: number, followers: number): QuorumTradeoffs['quorums'][number]['settings'] {
-  const topology = topologyOf(placementOf(followers));
+  const topology = topologyOf(defaultPlacement(followers));
   const setting = { quorum, replicas: topology.replicas.map(({ id }) => id) };
   const isMajority = quorum + 1 === majorityOf(Math.min(MONGO_VOTERS, followers + 1));
   return {

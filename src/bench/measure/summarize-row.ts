@@ -1,7 +1,8 @@
 /**
  * Computes one row of a benchmark's table from the requests of one quorum and the leader's trace of them.
  *
- * The floor of a write with quorum k is the k-th smallest of the delays that were drawn for it: no system could have answered it sooner.
+ * The floor of a write with quorum k is the k-th smallest of the delays that were drawn for it: no system could have acknowledged it
+ * sooner.
  * Its overhead is the latency minus the floor: what the software and the machine took.
  */
 
@@ -20,7 +21,8 @@ import { judgeRow, LATENCY_PERCENTILES, thinFields } from './row-reliability.ts'
 import { awaitedFollower } from './slow-follower.ts';
 import { longestGap } from './write-outage.ts';
 
-interface QuorumRun {
+interface RowInput {
+  /** The name of the row, for example `quorum=3`. */
   readonly row: string;
   readonly quorum: number;
   /** The same as `distributions`, in the notation of --delay. */
@@ -51,44 +53,44 @@ interface QuorumRun {
   /** Share of this machine's processors that other programs took; null if it is not known. */
   readonly othersBusy: number | null;
   /** The longest time in which the load generator did not run at all. */
-  readonly stillMs: Ms;
+  readonly longestStallMs: Ms;
   /** Time from the first intended start to the last answer, without the warm-up. */
   readonly elapsedMs: Ms;
   /** Time during which an open loop sent requests; null for a closed loop. */
   readonly offeredMs: Ms | null;
   /** Number of writes in flight on a database that locks rows; absent without locks, and where that number changes. */
   readonly lockedInFlight?: number;
-  /** Who led during the load, in order, and how many acknowledged writes were gone afterwards; absent where that was not looked at. */
+  /** The leaders during the load, in order, and the number of acknowledged writes that were lost; absent if that was not checked. */
   readonly leaders?: readonly string[] | undefined;
   readonly lost?: number | undefined;
   /** Number of requests of an open loop that were due but never sent, because too many waited for their answers. */
   readonly dropped: number;
 }
 
-export function summariseQuorum(run: QuorumRun): QuorumResult {
+export function summarizeRow(run: RowInput): QuorumResult {
   const writes = measured(run.samples, 'put');
-  const answered = writes.filter((sample) => sample.ok).sort((a, b) => a.startMs - b.startMs);
-  const latency = summarise(answered.map(latencyOf));
-  const floors = floorsOf(run, answered);
+  const acknowledged = writes.filter((sample) => sample.ok).sort((a, b) => a.startMs - b.startMs);
+  const latency = summarise(acknowledged.map(latencyOf));
+  const floors = floorsOf(run, acknowledged);
   const hasOverhead = run.isSteady && !run.isBeyondModel;
   const overhead = hasOverhead ? summarise(floors.map(({ sample, floorMs }) => latencyOf(sample) - floorMs)) : null;
   const replication = replicationTimes(withoutWarmUp(run.trace, run.samples));
   const replicated = summarise(replication.ackedMs);
   const gap = longestGap(writes);
   const failures = writes.filter((sample) => !sample.ok);
-  const codes = Map.groupBy(failures, ({ error }) => error ?? 'unknown');
+  const failuresByCode = Map.groupBy(failures, ({ error }) => error ?? 'unknown');
   const figures = {
     quorum: run.quorum,
-    ...counts(writes),
+    ...requestCounts(writes),
     dropped: run.dropped,
-    model_ms: modelOf(run),
+    model_ms: modelLatencyMs(run),
     overhead_ms: overhead === null ? null : { mean: overhead.mean, p99: overhead.p99 },
-    ...rowLocksOf(run, writes, floors),
+    ...estimateRowLockWait(run, writes, floors),
     generator_busy: run.generatorBusy,
     leader_busy: run.leaderBusy,
     others_busy: run.othersBusy,
-    still_ms: run.stillMs,
-    errors: Object.fromEntries([...codes].map(([code, failed]) => [code, failed.length])),
+    still_ms: run.longestStallMs,
+    errors: Object.fromEntries([...failuresByCode].map(([code, failed]) => [code, failed.length])),
   };
   return {
     row: run.row,
@@ -100,7 +102,7 @@ export function summariseQuorum(run: QuorumRun): QuorumResult {
     ...latencyFields(latency),
     ci95_ms: latency?.ci95 ?? null,
     max_latency_ms: latency?.max ?? null,
-    writes_per_s: rateOf(run, answered),
+    writes_per_s: throughputOf(run, acknowledged),
     gap: gap === null ? null : { ...gap, at_ms: run.beganMs + gap.at_ms },
     ...(run.leaders === undefined ? {} : { leaders: run.leaders }),
     ...(run.lost === undefined ? {} : { lost: run.lost }),
@@ -110,8 +112,10 @@ export function summariseQuorum(run: QuorumRun): QuorumResult {
     ...(run.trace.length === 0 ? {} : { waited_for: awaitedFollower(withoutWarmUp(run.trace, run.samples), run.quorum) }),
     parity_at_last_ack: run.parityAtLastAck,
     ...(run.parityMethod === undefined ? {} : { parity_method: run.parityMethod }),
+    // The number of followers that may be down while writes still succeed.
     may_be_away: toleratedOutagesIn({ quorum: run.quorum, parity_at_last_ack: run.parityAtLastAck }),
     settle_ms: run.settleMs,
+    // The names of the percentiles that rest on too few samples to be reliable.
     thin: [
       ...thinFields(LATENCY_PERCENTILES, latency?.n),
       ...thinFields({ 'overhead_ms.p99': 99 }, overhead?.n),
@@ -119,7 +123,7 @@ export function summariseQuorum(run: QuorumRun): QuorumResult {
     ],
     replication_samples: replication.ackedMs.length,
     replication_unacked: replication.unacked,
-    reads: summariseReads(run.samples),
+    reads: summarizeReads(run.samples),
   };
 }
 
@@ -128,19 +132,19 @@ export function summariseQuorum(run: QuorumRun): QuorumResult {
  * of a short load too low: the time ends with the last request or, if the cluster fell behind, when the last write would have been answered
  * without its simulated delay.
  */
-function rateOf({ elapsedMs, offeredMs }: QuorumRun, answered: readonly Sample[]): number {
-  const servedMs = () => answered.reduce((last, { endMs, floorMs }) => Math.max(last, endMs - (floorMs ?? 0)), 0);
+function throughputOf({ elapsedMs, offeredMs }: RowInput, acknowledged: readonly Sample[]): number {
+  const servedMs = () => acknowledged.reduce((last, { endMs, floorMs }) => Math.max(last, endMs - (floorMs ?? 0)), 0);
   const periodMs = offeredMs === null ? elapsedMs : Math.max(offeredMs, servedMs());
-  return periodMs > 0 ? (answered.length / periodMs) * 1000 : 0;
+  return periodMs > 0 ? (acknowledged.length / periodMs) * 1000 : 0;
 }
 
-function summariseReads(samples: readonly Sample[]): ReadResult | null {
+function summarizeReads(samples: readonly Sample[]): ReadResult | null {
   const reads = measured(samples, 'get');
   if (reads.length === 0) return null;
-  return { ...counts(reads), ...latencyFields(summarise(reads.filter((sample) => sample.ok).map(latencyOf))) };
+  return { ...requestCounts(reads), ...latencyFields(summarise(reads.filter((sample) => sample.ok).map(latencyOf))) };
 }
 
-function counts(samples: readonly Sample[]): Pick<QuorumResult, 'requests' | 'successes' | 'fails'> {
+function requestCounts(samples: readonly Sample[]): Pick<QuorumResult, 'requests' | 'successes' | 'fails'> {
   const successes = samples.filter((sample) => sample.ok).length;
   return { requests: samples.length, successes, fails: samples.length - successes };
 }
@@ -155,16 +159,20 @@ function latencyFields(latency: LatencySummary | null): Record<keyof typeof LATE
   };
 }
 
-/** A write that met no other one took the delays and its own cost: the fastest tenth of the writes tells how much that is. */
-function rowLocksOf(run: QuorumRun, writes: readonly Sample[], floors: readonly Floor[]): Pick<QuorumResult, 'row_locks_ms'> {
-  const modelMs = modelOf(run);
+/**
+ * Estimates how long writes waited for row locks. A write without contention takes the simulated delays plus the database's overhead,
+ * for which the 10th percentile of all overheads is used.
+ */
+function estimateRowLockWait(run: RowInput, writes: readonly Sample[], floors: readonly Floor[]): Pick<QuorumResult, 'row_locks_ms'> {
+  const modelMs = modelLatencyMs(run);
   if (run.lockedInFlight === undefined || modelMs === null || floors.length === 0) return {};
   const overheads = floors.map(({ sample, floorMs }) => latencyOf(sample) - floorMs).sort((a, b) => a - b);
   const keys = writes.toSorted((a, b) => a.startMs - b.startMs).map(({ key }) => key);
   return { row_locks_ms: lockWait({ keys, inFlight: run.lockedInFlight, writeMs: modelMs + percentile(overheads, 10) }) };
 }
 
-function modelOf({ quorum, distributions, isBeyondModel, isSteady }: QuorumRun): Ms | null {
+/** Returns the mean latency that the delays predict; null if the model does not apply. */
+function modelLatencyMs({ quorum, distributions, isBeyondModel, isSteady }: RowInput): Ms | null {
   return isBeyondModel || !isSteady || quorum > distributions.length ? null : expectedKth(distributions, quorum);
 }
 
@@ -173,8 +181,8 @@ interface Floor {
   readonly floorMs: Ms;
 }
 
-function floorsOf(run: QuorumRun, answered: readonly Sample[]): Floor[] {
-  return withFloors(answered, run).flatMap((sample) => (sample.floorMs === null ? [] : [{ sample, floorMs: sample.floorMs }]));
+function floorsOf(run: RowInput, acknowledged: readonly Sample[]): Floor[] {
+  return withFloors(acknowledged, run).flatMap((sample) => (sample.floorMs === null ? [] : [{ sample, floorMs: sample.floorMs }]));
 }
 
 /**
@@ -183,7 +191,7 @@ function floorsOf(run: QuorumRun, answered: readonly Sample[]): Floor[] {
  */
 export function withFloors(
   samples: readonly Sample[],
-  { trace, followersUp, isSteady }: Pick<QuorumRun, 'trace' | 'followersUp' | 'isSteady'>,
+  { trace, followersUp, isSteady }: Pick<RowInput, 'trace' | 'followersUp' | 'isSteady'>,
 ): readonly Sample[] {
   const [first] = trace;
   const someAreDown = first !== undefined && Object.keys(first.followers).some((id) => !followersUp.includes(id));
@@ -195,9 +203,9 @@ export function withFloors(
   });
 }
 
-function floorAmong({ need, followers }: WriteTrace, ids: readonly string[]): Ms | null {
+function floorAmong({ need: quorum, followers }: WriteTrace, ids: readonly string[]): Ms | null {
   const delays = ids.flatMap((id) => followers[id]?.delayMs ?? []).sort((a, b) => a - b);
-  return need === 0 ? 0 : (delays[need - 1] ?? null);
+  return quorum === 0 ? 0 : (delays[quorum - 1] ?? null);
 }
 
 /** Writes of the warm-up are recognised by their version. One that failed has no version in the samples, and stays in the trace. */

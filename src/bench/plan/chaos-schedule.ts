@@ -44,13 +44,13 @@ export interface ScheduleOptions {
   /** The write quorum and the delays of the run, which are restored when a fault that changed them ends. */
   readonly quorum: number;
   readonly delay: DelayPlan;
-  /** Whether followers are promoted with what they have, whatever the others have. */
+  /** Whether followers are promoted unsafely: without collecting data from the other nodes. */
   readonly promotesAlone: boolean;
   /** How long a node needs to start and to catch up. Until then it counts as away. */
   readonly returnMs: Ms;
   /** How long a leader may be silent before another node takes over by itself; 0: none does. */
   readonly failoverMs: Ms;
-  /** Whether a promotion ends the old leader, which needs a copy of the new one's data then, as with PostgreSQL. */
+  /** Whether a promotion stops the old leader, which needs a copy of the new one's data then, as with PostgreSQL. */
   readonly endsOldLeader?: boolean;
 }
 
@@ -61,14 +61,14 @@ export interface ChaosSchedule {
 }
 
 /** Time before the first fault, in which some writes are acknowledged that could be lost. */
-const FIRST_MS = 400;
+const FIRST_FAULT_MS = 400;
 const GAP_MS = { min: 250, max: 900 };
 /**
  * How long nodes are away: longer than the interval of heartbeats (500 ms), so that it is noticed, and short enough for many faults in a
  * run.
  */
-const AWAY_MS = { min: 600, max: 1_800 };
-const SETTING_MS = { min: 800, max: 2_500 };
+const OUTAGE_MS = { min: 600, max: 1_800 };
+const SETTING_CHANGE_MS = { min: 800, max: 2_500 };
 const HOUR_MS = 3_600_000;
 /** Probability that a fault hits the leader. While the leader is away, no writes are acknowledged. */
 const LEADER_SHARE = 0.4;
@@ -83,24 +83,24 @@ export function planSchedule(options: ScheduleOptions): Result<ChaosSchedule> {
 }
 
 /**
- * Returns the fault for a cluster that `leader` leads instead of `planned`. The two change places, so that faults meant for the
- * leader hit it.
+ * Adapts a fault after a failover that the schedule did not foresee: `leader` leads instead of `planned`. Swaps the two ids in all
+ * members of the fault, so that a fault that was planned for the leader still hits the leader.
  */
-export function meantFor(fault: Fault, planned: string, leader: string): Fault {
+export function retargetFault(fault: Fault, planned: string, leader: string): Fault {
   if (planned === leader) return fault;
   const others = new Map([
     [planned, leader],
     [leader, planned],
   ]);
-  const swapped = (text: string) => text.replace(/\bn\d+\b/g, (id) => others.get(id) ?? id);
+  const swapIds = (text: string) => text.replace(/\bn\d+\b/g, (id) => others.get(id) ?? id);
   const swap = <T>(value: T): T => {
-    if (typeof value === 'string') return swapped(value) as T;
+    if (typeof value === 'string') return swapIds(value) as T;
     if (Array.isArray(value)) return value.map(swap) as T;
     return value;
   };
-  const swapIn = <T extends object>(value: T): T =>
+  const swapMembers = <T extends object>(value: T): T =>
     Object.fromEntries(Object.entries(value).map(([name, each]) => [name, swap(each)])) as T;
-  return { ...swapIn(fault), begin: swapIn(fault.begin), end: fault.end === null ? null : swapIn(fault.end) };
+  return { ...swapMembers(fault), begin: swapMembers(fault.begin), end: fault.end === null ? null : swapMembers(fault.end) };
 }
 
 /** Returns how many of `nodes` nodes can be away while a majority is left. */
@@ -111,92 +111,94 @@ export function maxNodesDown(nodes: number): number {
 class SchedulePlanner {
   readonly #options: ScheduleOptions;
   readonly #maxAway: number;
-  readonly #times: Prng;
-  readonly #kinds: Prng;
-  readonly #victims: Prng;
-  readonly #settings: Prng;
+  readonly #timePrng: Prng;
+  readonly #kindPrng: Prng;
+  readonly #victimPrng: Prng;
+  readonly #settingPrng: Prng;
   readonly #planned: Episode[] = [];
   /** The node that leads at this point of the schedule. */
   #leader: string;
-  /** The leaders that a promotion ended. */
-  readonly #ended: { readonly id: string; readonly atMs: Ms }[] = [];
+  /** The leaders that a promotion stopped. */
+  readonly #stoppedLeaders: { readonly id: string; readonly atMs: Ms }[] = [];
 
   constructor(options: ScheduleOptions, maxAway: number) {
     this.#options = options;
     this.#maxAway = maxAway;
     this.#leader = options.nodes[0] as string;
     const prng = new Prng(options.seed).fork('nemesis');
-    this.#times = prng.fork('times');
-    this.#kinds = prng.fork('kinds');
-    this.#victims = prng.fork('victims');
-    this.#settings = prng.fork('settings');
+    this.#timePrng = prng.fork('times');
+    this.#kindPrng = prng.fork('kinds');
+    this.#victimPrng = prng.fork('victims');
+    this.#settingPrng = prng.fork('settings');
   }
 
   episodes(): Episode[] {
     const { forMs, kinds } = this.#options;
     // Each kind occurs once before any is repeated, so that short runs have all of them, too.
-    let deck: FaultKind[] = [];
-    for (let atMs = FIRST_MS; forMs - atMs >= AWAY_MS.min; atMs += this.#draw(GAP_MS)) {
-      if (deck.length === 0) deck = sample(kinds, kinds.length, this.#kinds);
-      const place = deck.findIndex((kind) => this.#isPossible(kind, atMs));
-      if (place === -1) continue;
-      const [kind] = deck.splice(place, 1) as [FaultKind];
-      this.#planned.push(this.#episode(kind, atMs, forMs - atMs));
+    let unusedKinds: FaultKind[] = [];
+    for (let atMs = FIRST_FAULT_MS; forMs - atMs >= OUTAGE_MS.min; atMs += this.#drawDuration(GAP_MS)) {
+      if (unusedKinds.length === 0) unusedKinds = sample(kinds, kinds.length, this.#kindPrng);
+      const index = unusedKinds.findIndex((kind) => this.#isPossible(kind, atMs));
+      if (index === -1) continue;
+      const [kind] = unusedKinds.splice(index, 1) as [FaultKind];
+      this.#planned.push(this.#drawEpisode(kind, atMs, forMs - atMs));
     }
     return this.#planned;
   }
 
-  #episode(kind: FaultKind, atMs: Ms, leftMs: Ms): Episode {
+  #drawEpisode(kind: FaultKind, atMs: Ms, remainingMs: Ms): Episode {
     const { chaos } = TRAITS[kind];
-    // The next leader needs up to twice that time, and about half of the leaders that go away are to have one.
-    const away = { ...AWAY_MS, max: Math.max(AWAY_MS.max, 3 * this.#options.failoverMs) };
-    const forMs = chaos === 'once' ? 0 : Math.min(this.#draw(chaos === 'away' ? away : SETTING_MS), leftMs);
-    return { atMs, forMs, fault: this.#fault(kind, atMs) };
+    // A failover takes up to twice `failoverMs`. With outages of up to three times that, about half of the leader's outages cause one.
+    const away = { ...OUTAGE_MS, max: Math.max(OUTAGE_MS.max, 3 * this.#options.failoverMs) };
+    const range = chaos === 'away' ? away : SETTING_CHANGE_MS;
+    const forMs = chaos === 'once' ? 0 : Math.min(this.#drawDuration(range), remainingMs);
+    return { atMs, forMs, fault: this.#drawFault(kind, atMs) };
   }
 
-  #fault(kind: FaultKind, atMs: Ms): Fault {
-    const { quorum: usual, delay, promotesAlone, endsOldLeader } = this.#options;
+  #drawFault(kind: FaultKind, atMs: Ms): Fault {
+    const { quorum: configuredQuorum, delay, promotesAlone, endsOldLeader } = this.#options;
     switch (kind) {
       case 'quorum': {
-        const quorum = this.#quorum();
-        return { kind, text: `quorum ${quorum}`, begin: { kind, quorum }, end: { kind, quorum: usual }, victims: [] };
+        const quorum = this.#drawQuorum();
+        return { kind, text: `quorum ${quorum}`, begin: { kind, quorum }, end: { kind, quorum: configuredQuorum }, victims: [] };
       }
       case 'network': {
-        const { delay: other, loss } = this.#network();
+        const { delay: other, loss } = this.#drawNetwork();
         const text = `network ${formatDelays(other)}, loss ${loss}`;
         return { kind, text, begin: networkAction(other, loss), end: networkAction(delay, 0), victims: [] };
       }
       case 'promote': {
-        const away = this.#away(atMs);
-        const able = this.#followers.filter((id) => !away.has(id));
-        if (endsOldLeader) this.#ended.push({ id: this.#leader, atMs });
-        this.#leader = able[this.#victims.int(able.length)] as string;
+        const away = this.#unavailableAt(atMs);
+        const candidates = this.#followers.filter((id) => !away.has(id));
+        if (endsOldLeader) this.#stoppedLeaders.push({ id: this.#leader, atMs });
+        this.#leader = candidates[this.#victimPrng.int(candidates.length)] as string;
         const begin = { kind, nodes: this.#leader, isAlone: promotesAlone };
         return { kind, text: `promote ${this.#leader}`, begin, end: null, victims: [] };
       }
       case 'clock': {
-        const node = this.#anyNode();
-        const offsetMs = this.#settings.int(2) === 0 ? HOUR_MS : -HOUR_MS;
+        const node = this.#drawNode();
+        const offsetMs = this.#settingPrng.int(2) === 0 ? HOUR_MS : -HOUR_MS;
         const text = `clock ${node} ${offsetMs < 0 ? '-' : '+'}${Math.abs(offsetMs) / HOUR_MS} h`;
         return { kind, text, begin: { kind, nodes: node, offsetMs }, end: { kind, nodes: node, offsetMs: 0 }, victims: [] };
       }
       case 'slow-disk': {
-        const nodes = this.#anyNode();
-        const begin = { kind, nodes, by: { kind: 'constant', value: 10 * (1 + this.#settings.int(10)) } } as const;
+        const nodes = this.#drawNode();
+        // 10 to 100 ms, in steps of 10.
+        const begin = { kind, nodes, by: { kind: 'constant', value: 10 * (1 + this.#settingPrng.int(10)) } } as const;
         return { kind, text: describeAction(begin), begin, end: { kind: 'mend-disk', nodes }, victims: [] };
       }
       case 'partition':
       case 'one-way': {
-        const isReceiving = kind === 'one-way' && this.#settings.int(2) === 1;
-        const { nodes, others } = this.#sides(atMs);
+        const blocksIncoming = kind === 'one-way' && this.#settingPrng.int(2) === 1;
+        const { nodes, others } = this.#drawPartition(atMs);
         const sides = [nodes.join(), others.join()] as const;
         const names = [nodes.join(', '), others.length === 1 ? `${others[0]}` : 'the rest'];
-        const [from, to] = isReceiving ? sides.toReversed() : sides;
-        const text = `${kind} ${(isReceiving ? names.toReversed() : names).join(kind === 'partition' ? ' | ' : ' ↛ ')}`;
+        const [from, to] = blocksIncoming ? sides.toReversed() : sides;
+        const text = `${kind} ${(blocksIncoming ? names.toReversed() : names).join(kind === 'partition' ? ' | ' : ' ↛ ')}`;
         return { kind, text, begin: { kind, groups: [`${from}`, `${to}`] }, end: { kind: 'heal', groups: sides }, victims: nodes };
       }
       case 'disk': {
-        const failure = this.#settings.int(2) === 0 ? 'fail-write' : 'fail-fsync';
+        const failure = this.#settingPrng.int(2) === 0 ? 'fail-write' : 'fail-fsync';
         const [node] = this.#pickVictims(atMs) as [string];
         const end = { kind: 'restart', nodes: node } as const;
         return { kind, text: `disk ${node} ${failure}`, begin: { kind, nodes: node, failure }, end, victims: [node] };
@@ -216,10 +218,11 @@ class SchedulePlanner {
     if (TRAITS[kind].chaos === 'setting') {
       return !this.#planned.some((each) => each.fault.kind === kind && endOf(each) >= atMs);
     }
-    const away = this.#away(atMs);
-    // A majority is always there, and so is a follower that can be promoted.
-    const isFree = kind === 'promote' && (!this.#options.endsOldLeader || away.has(this.#leader));
-    return isFree || away.size < this.#maxAway;
+    const away = this.#unavailableAt(atMs);
+    // A majority is always available, so there is a follower to promote. A promotion counts against the limit only if it stops an old
+    // leader that is still available.
+    const causesNoOutage = kind === 'promote' && (!this.#options.endsOldLeader || away.has(this.#leader));
+    return causesNoOutage || away.size < this.#maxAway;
   }
 
   get #followers(): readonly string[] {
@@ -227,54 +230,55 @@ class SchedulePlanner {
   }
 
   /** Returns the nodes that are away at that time or have come back less than `returnMs` before. */
-  #away(atMs: Ms): Set<string> {
+  #unavailableAt(atMs: Ms): Set<string> {
     const { returnMs } = this.#options;
     const faulty = this.#planned.filter((each) => endOf(each) + returnMs > atMs).flatMap(({ fault }) => fault.victims);
-    return new Set([...faulty, ...this.#ended.filter((each) => each.atMs + returnMs > atMs).map(({ id }) => id)]);
+    return new Set([...faulty, ...this.#stoppedLeaders.filter((each) => each.atMs + returnMs > atMs).map(({ id }) => id)]);
   }
 
   #pickVictims(atMs: Ms): string[] {
-    const away = this.#away(atMs);
+    const away = this.#unavailableAt(atMs);
     const followers = this.#followers;
-    const isLeader = this.#victims.next() < LEADER_SHARE;
-    if (isLeader && !away.has(this.#leader)) return [this.#leader];
-    const free = followers.filter((id) => !away.has(id));
-    const count = 1 + this.#victims.int(this.#maxAway - away.size);
-    const picked = sample(free, count, this.#victims);
+    const hitsLeader = this.#victimPrng.next() < LEADER_SHARE;
+    if (hitsLeader && !away.has(this.#leader)) return [this.#leader];
+    const available = followers.filter((id) => !away.has(id));
+    const count = 1 + this.#victimPrng.int(this.#maxAway - away.size);
+    const picked = sample(available, count, this.#victimPrng);
     return followers.filter((id) => picked.includes(id));
   }
 
   /** Returns the two sides of a partition. A single follower is separated from the leader alone as often as from all nodes. */
-  #sides(atMs: Ms): { nodes: string[]; others: string[] } {
+  #drawPartition(atMs: Ms): { nodes: string[]; others: string[] } {
     const nodes = this.#pickVictims(atMs);
-    const isPair = this.#victims.int(2) === 0 && nodes.length === 1 && nodes[0] !== this.#leader;
-    return { nodes, others: isPair ? [this.#leader] : this.#options.nodes.filter((id) => !nodes.includes(id)) };
+    const isFromLeaderOnly = this.#victimPrng.int(2) === 0 && nodes.length === 1 && nodes[0] !== this.#leader;
+    return { nodes, others: isFromLeaderOnly ? [this.#leader] : this.#options.nodes.filter((id) => !nodes.includes(id)) };
   }
 
   /** Returns the leader or, equally often, some follower. */
-  #anyNode(): string {
+  #drawNode(): string {
     const followers = this.#followers;
-    return this.#settings.int(2) === 0 ? this.#leader : (followers[this.#settings.int(followers.length)] as string);
+    return this.#settingPrng.int(2) === 0 ? this.#leader : (followers[this.#settingPrng.int(followers.length)] as string);
   }
 
   /**
    * Returns a quorum other than that of the run. It is at most one larger than what can be met during every fault, because with a
    * larger one nearly all writes would time out.
    */
-  #quorum(): number {
+  #drawQuorum(): number {
     const { nodes, quorum } = this.#options;
-    const most = Math.min(nodes.length - 1, nodes.length - this.#maxAway);
-    const others = Array.from({ length: most }, (_, index) => index + 1).filter((each) => each !== quorum);
-    return others[this.#settings.int(others.length)] as number;
+    const maxQuorum = Math.min(nodes.length - 1, nodes.length - this.#maxAway);
+    const others = Array.from({ length: maxQuorum }, (_, index) => index + 1).filter((each) => each !== quorum);
+    return others[this.#settingPrng.int(others.length)] as number;
   }
 
-  #network(): { delay: DelayPlan; loss: number } {
-    const delay: DelayPlan = { all: { kind: 'uniform', min: 0, max: 50 + 10 * this.#settings.int(16) }, perNode: new Map() };
-    return { delay, loss: this.#settings.int(2) === 0 ? 0 : (1 + this.#settings.int(6)) / 20 };
+  /** The longest delay is 50 to 200 ms. Half of the networks lose no messages, the others 5 to 30 %. */
+  #drawNetwork(): { delay: DelayPlan; loss: number } {
+    const delay: DelayPlan = { all: { kind: 'uniform', min: 0, max: 50 + 10 * this.#settingPrng.int(16) }, perNode: new Map() };
+    return { delay, loss: this.#settingPrng.int(2) === 0 ? 0 : (1 + this.#settingPrng.int(6)) / 20 };
   }
 
-  #draw({ min, max }: { readonly min: Ms; readonly max: Ms }): Ms {
-    return min + this.#times.int(max - min + 1);
+  #drawDuration({ min, max }: { readonly min: Ms; readonly max: Ms }): Ms {
+    return min + this.#timePrng.int(max - min + 1);
   }
 }
 

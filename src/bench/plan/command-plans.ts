@@ -60,26 +60,29 @@ export function planExperiment({ cluster, load, seed, delay, stores = [], ...opt
   const checked = checkLoad(load, (field) => `--${field.replace('_', '-')}`);
   if (!checked.ok) return checked;
   const planner = new Planner(cluster, delay);
-  const complete = delay === null ? ok(null) : planner.checkDelays(delay);
-  if (!complete.ok) return fail(`--delay: ${complete.message}`);
+  const delayCheck = delay === null ? ok(null) : planner.checkDelays(delay);
+  if (!delayCheck.ok) return fail(`--delay: ${delayCheck.message}`);
   const followers = planner.followers.length;
   const quorums = options.quorums ?? planner.defaultQuorums;
   const possible = planner.checkQuorum(Math.max(...quorums));
   if (!possible.ok) return fail(`--quorums: ${possible.message}`);
+  // `null` stands for the store of `cluster`, if no stores are compared.
   for (const [index, store] of (stores.length === 0 ? [null] : stores).entries()) {
     const name = store === null ? 'bench' : traitsOf(store).title;
-    // `kvctl quorum` without the colon would be taken for a command.
+    // The colon keeps a label like `kvctl: quorum 1` from looking like a command.
     const prefix = store === null ? '' : `${name}: `;
     // In a comparison, each database is measured up to its own highest quorum.
-    const most = store === null ? followers : quorumLimit(store, followers).most;
-    const supported = quorums.some((quorum) => quorum <= most) ? quorums.filter((quorum) => quorum <= most) : quorums;
+    const maxQuorum = store === null ? followers : quorumLimit(store, followers).most;
+    const withinLimit = quorums.filter((quorum) => quorum <= maxQuorum);
+    // If none is within the limit, all are kept, so that the planner reports the error.
+    const supported = withinLimit.length > 0 ? withinLimit : quorums;
     if (store !== null && index > 0) {
       const rebuilt = planner.rebuild({
         step: `${prefix}cluster`,
         title: `a cluster of ${name}`,
         followers,
         store,
-        quorum: Math.min(planner.quorum, most),
+        quorum: Math.min(planner.quorum, maxQuorum),
       });
       if (!rebuilt.ok) return rebuilt;
     }
@@ -94,7 +97,12 @@ export function planExperiment({ cluster, load, seed, delay, stores = [], ...opt
   }
   // A run with several tables is reported like a scenario.
   const comparison = { kind: 'run', name: 'engines', why: 'What the same quorums cost on different databases.' } as const;
-  return ok({ ...planner.finish(seed), ...(stores.length === 0 ? BENCH : comparison), expectations: [], accepted: ACCEPT_NOTHING });
+  return ok({
+    ...planner.finish(seed),
+    ...(stores.length === 0 ? BENCH_IDENTITY : comparison),
+    expectations: [],
+    accepted: ACCEPT_NOTHING,
+  });
 }
 
 /**
@@ -120,10 +128,10 @@ export function planSizes(spec: ClusterSpec, sizes: readonly number[], load: Loa
   };
   const added = planner.sweep({ name: 'bench', parameter: 'followers', rows, prepare });
   if (!added.ok) return added;
-  return ok({ ...planner.finish(spec.seed), ...BENCH, expectations: [], accepted: ACCEPT_NOTHING });
+  return ok({ ...planner.finish(spec.seed), ...BENCH_IDENTITY, expectations: [], accepted: ACCEPT_NOTHING });
 }
 
-const BENCH = { kind: 'bench', name: 'bench', why: '' } as const;
+const BENCH_IDENTITY = { kind: 'bench', name: 'bench', why: '' } as const;
 const ACCEPT_NOTHING = { failures: false, inconclusive: false } as const;
 
 /**
@@ -136,7 +144,8 @@ export function parseQuorums(text: string): Result<number[]> {
   for (const part of plainTyped(text).split(',')) {
     const range = /^\s*(\d{1,2})\s*(?:-\s*(\d{1,2})\s*)?$/.exec(part);
     if (range === null) return fail(expected);
-    const [first, last] = [Number(range[1]), Number(range[2] ?? range[1])];
+    const first = Number(range[1]);
+    const last = Number(range[2] ?? range[1]);
     if (last < first) return fail(expected);
     for (let quorum = first; quorum <= last; quorum++) quorums.push(quorum);
   }
@@ -181,8 +190,8 @@ export function planDurability({ spec, trials, ...options }: DurabilityOptions):
   }
   const delay = specDelays(spec);
   const delays = delaysOf(delay, followers);
-  const { most } = quorumLimit(spec.store, followers.length);
-  const quorums = options.quorums ?? Array.from({ length: most }, (_, i) => i + 1);
+  const { most: maxQuorum } = quorumLimit(spec.store, followers.length);
+  const quorums = options.quorums ?? Array.from({ length: maxQuorum }, (_, i) => i + 1);
   // Between the trials the cluster has no delays.
   const planner = new Planner({ kind: 'temporary', spec: { ...spec, delay: '0', quorum: quorums[0] ?? spec.quorum } }, null);
   const possible = planner.checkQuorum(Math.max(...quorums));
@@ -190,9 +199,9 @@ export function planDurability({ spec, trials, ...options }: DurabilityOptions):
   const prng = new Prng(spec.seed);
   for (const quorum of quorums) {
     const draws = Array.from({ length: trials }, (_, trial) => {
-      const ofTrial = prng.fork(`quorum ${quorum}, trial ${trial}`);
-      const promoted = followers[ofTrial.fork('follower').int(followers.length)] as string;
-      return { quorum, trial, seed: ofTrial.fork('delays').int(2 ** 32), promoted };
+      const trialPrng = prng.fork(`quorum ${quorum}, trial ${trial}`);
+      const promoted = followers[trialPrng.fork('follower').int(followers.length)] as string;
+      return { quorum, trial, seed: trialPrng.fork('delays').int(2 ** 32), promoted };
     });
     const step: DurabilityStep = {
       kind: 'durability',
@@ -200,13 +209,13 @@ export function planDurability({ spec, trials, ...options }: DurabilityOptions):
       title: `quorum ${quorum}: ${trials * PROMOTION_MODES.length} trials`,
       quorum,
       delay,
-      trials: draws.flatMap((draw) => PROMOTION_MODES.map((way): PlannedTrial => ({ way, ...draw }))),
+      trials: draws.flatMap((draw) => PROMOTION_MODES.map((mode): PlannedTrial => ({ way: mode, ...draw }))),
       expectedMs: trials * PROMOTION_MODES.length * (traitsOf(spec.store).trialMs + expectedKth(delays, quorum)),
     };
     planner.add(step);
   }
-  const about = { kind: 'durability', name: 'durability', why: '' } as const;
-  return ok({ ...planner.finish(spec.seed), ...about, expectations: [], accepted: ACCEPT_NOTHING });
+  const identity = { kind: 'durability', name: 'durability', why: '' } as const;
+  return ok({ ...planner.finish(spec.seed), ...identity, expectations: [], accepted: ACCEPT_NOTHING });
 }
 
 /** Returns the lines in which `bench --durability` describes its plan. */
@@ -239,9 +248,9 @@ interface ChaosOptions extends Pick<ChaosStep, 'forMs' | 'promotesAlone' | 'judg
 /** The faults that work on a database. The others need the fault injection of kvctl's nodes. */
 const ENGINE_FAULTS: readonly FaultKind[] = ['kill', 'pause', 'partition', 'promote'];
 /** How long a restarted node needs until it follows the leader again, by where it runs. */
-const RETURN_MS = { local: 1_000, compose: 2_500 } as const;
+const REJOIN_MS = { local: 1_000, compose: 2_500 } as const;
 /** The same for a node that may need a copy of the data. */
-const COPY_MS = 3_000;
+const REJOIN_WITH_COPY_MS = 3_000;
 
 /**
  * Returns the plan of `chaos`: one step on a cluster of its own, whose nodes accept faults of their clock and their disk. Throws `usage`
@@ -250,8 +259,8 @@ const COPY_MS = 3_000;
 export function planChaos({ cluster, faults, clients, keys, rate, ...others }: ChaosOptions): Result<ClusterExperiment> {
   const { forMs, promotesAlone } = others;
   const { followers, seed } = cluster;
-  // By default the quorum can be met even while the largest possible number of nodes is away.
   const store = parseStore(cluster.store ?? 'sqlite');
+  // By default the quorum can be met even while the largest possible number of nodes is down.
   const quorum = cluster.quorum ?? Math.min(quorumLimit(store, followers).most, Math.max(0, followers - maxNodesDown(followers + 1)));
   const isDatabase = isEngine(store);
   const spec = parseSpec({ ...cluster, quorum, settings: { ...cluster.settings, ...(isDatabase ? {} : { FAULT_INJECTION: 'on' }) } });
@@ -266,9 +275,9 @@ export function planChaos({ cluster, faults, clients, keys, rate, ...others }: C
   if (failoverMs > 0 && promotesAlone)
     return fail('--gather: expected all with --failover, which never promotes a follower without syncing');
   const kinds = faults ?? possible;
-  const returning = traitsOf(spec.store).copiesOldLeader
-    ? { returnMs: COPY_MS, endsOldLeader: true }
-    : { returnMs: RETURN_MS[spec.target] };
+  const rejoinOptions = traitsOf(spec.store).copiesOldLeader
+    ? { returnMs: REJOIN_WITH_COPY_MS, endsOldLeader: true }
+    : { returnMs: REJOIN_MS[spec.target] };
   const options = {
     seed,
     forMs,
@@ -278,7 +287,7 @@ export function planChaos({ cluster, faults, clients, keys, rate, ...others }: C
     delay: specDelays(spec),
     promotesAlone,
     failoverMs,
-    ...returning,
+    ...rejoinOptions,
   };
   const schedule = planSchedule(options);
   if (!schedule.ok) return fail(`--followers: ${schedule.message}`);

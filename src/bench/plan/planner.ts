@@ -33,13 +33,13 @@ import {
 /** Time that a request takes in addition to the simulated delays. */
 const REQUEST_OVERHEAD_MS = 2;
 /** Time for what surrounds the load of a row: setting the quorum, comparing the replicas and reading the trace. */
-const ROW_MS = 60;
+const ROW_OVERHEAD_MS = 60;
 /** A lost message is sent again after this time, with a new delay. */
 const RETRANSMIT_MS = 200;
 const RESTART_MS = 1_500;
 const ACTION_MS = 50;
 /** Time to start a cluster, to warm it up and to remove it. */
-const CLUSTER_MS = 3_200;
+const CLUSTER_SETUP_MS = 3_200;
 
 type PlannedRow = Pick<MeasureStep, 'step' | 'value' | 'label' | 'load' | 'isSplit'>;
 
@@ -80,7 +80,7 @@ export class Planner {
       this.#settings = settingsWith(0, delaysByNode(this.#initialDelays, ids));
     }
     if (delay !== null) this.#apply({ kind: 'network', change: { nodes: 'followers', delay, loss: null } });
-    this.#setupMs = this.settlingMs() + (cluster.kind === 'temporary' ? CLUSTER_MS : 0);
+    this.#setupMs = this.settlingMs() + (cluster.kind === 'temporary' ? CLUSTER_SETUP_MS : 0);
   }
 
   get followers(): readonly string[] {
@@ -92,32 +92,34 @@ export class Planner {
     return this.#settings.quorum;
   }
 
-  /** The quorums that a benchmark measures by default: 1 to N, and also 0 if there is hardly another one. */
+  /** The quorums that a benchmark measures by default: 1 to N, or from 0 if there is no follower or the store cannot wait for all. */
   get defaultQuorums(): readonly number[] {
     const { length } = this.followers;
-    const { most } = quorumLimit(this.#store, length);
-    return Array.from({ length: most + 1 }, (_, quorum) => quorum).slice(most === length && length > 0 ? 1 : 0);
+    const { most: maxQuorum } = quorumLimit(this.#store, length);
+    const lowest = maxQuorum === length && length > 0 ? 1 : 0;
+    return Array.from({ length: maxQuorum + 1 }, (_, quorum) => quorum).slice(lowest);
   }
 
   /** Adds a table, with a step for each row that sets its value and measures it. */
   sweep({ name, parameter, rows, isInForce = false, prepare }: Sweep): Result<null> {
     const { load } = rows[0] as PlannedRow;
-    const sweep = this.#sweeps.push({ name, parameter, store: this.#store, values: rows.map(({ value }) => value), load }) - 1;
+    const sweepIndex = this.#sweeps.length;
+    this.#sweeps.push({ name, parameter, store: this.#store, values: rows.map(({ value }) => value), load });
     for (const row of rows) {
       const during = prepare?.(row) ?? ok([]);
       if (!during.ok) return during;
       const set = isInForce ? ok(NO_CHANGE) : parseSetting(parameter, row.value);
       if (!set.ok) return set;
-      const added = this.#row({ sweep, ...row, set: set.value, during: during.value });
+      const added = this.#addRow({ sweep: sweepIndex, ...row, set: set.value, during: during.value });
       if (!added.ok) return added;
     }
     return ok(null);
   }
 
-  #row({ set, during, load, label, ...place }: PlannedRow & Pick<MeasureStep, 'sweep' | 'set' | 'during'>): Result<Step> {
+  #addRow({ set, during, load, label, ...identity }: PlannedRow & Pick<MeasureStep, 'sweep' | 'set' | 'during'>): Result<Step> {
     const { quorum, network } = set;
-    const complete = network?.delay ? this.checkDelays(network.delay) : ok(null);
-    if (!complete.ok) return complete;
+    const delayCheck = network?.delay ? this.checkDelays(network.delay) : ok(null);
+    if (!delayCheck.ok) return delayCheck;
     const changes: Action[] = [];
     if (quorum !== null) changes.push({ kind: 'quorum', quorum });
     if (network !== null) changes.push({ kind: 'network', change: network });
@@ -126,18 +128,20 @@ export class Planner {
       if (!checked.ok) return checked;
       this.#apply(action);
     }
-    const found = { quorum: this.quorum, modelMs: this.latencyMs(this.quorum) };
-    const latencyMs = found.modelMs + REQUEST_OVERHEAD_MS;
+    const prediction = { quorum: this.quorum, modelMs: this.latencyMs(this.quorum) };
+    const latencyMs = prediction.modelMs + REQUEST_OVERHEAD_MS;
     const loadMs = expectedLoadMs(load, latencyMs) + this.#faultOverheadMs(load, latencyMs);
-    const settlingMs = Math.max(0, this.settlingMs() - found.modelMs);
-    const expectedMs =
-      ROW_MS + (load.warmup / load.concurrency) * latencyMs + Math.max(loadMs, ...during.map(({ atMs }) => atMs)) + settlingMs;
+    const settlingMs = Math.max(0, this.settlingMs() - prediction.modelMs);
+    const warmUpMs = (load.warmup / load.concurrency) * latencyMs;
+    const untilLastActionMs = Math.max(loadMs, ...during.map(({ atMs }) => atMs));
+    const expectedMs = ROW_OVERHEAD_MS + warmUpMs + untilLastActionMs + settlingMs;
     for (const { action } of during) this.#apply(action);
-    const amount = totalWrites(load);
-    const title = `${label}: ${amount === null ? formatMs(durationOf(load) ?? loadMs) : count(amount, 'write')}`;
-    return this.add({ kind: 'measure', ...place, label, set, load, during, ...found, title, expectedMs });
+    const writes = totalWrites(load);
+    const title = `${label}: ${writes === null ? formatMs(durationOf(load) ?? loadMs) : count(writes, 'write')}`;
+    return this.add({ kind: 'measure', ...identity, label, set, load, during, ...prediction, title, expectedMs });
   }
 
+  /** Adds a step with the name `step` that performs the action. */
   act(step: string, action: Action): Result<Step> {
     const checked = this.check(action);
     if (!checked.ok) return checked;
@@ -163,7 +167,7 @@ export class Planner {
     }
     this.#resetCluster(followers, quorum);
     this.#store = store;
-    return this.add({ kind: 'cluster', ...replacement, expectedMs: CLUSTER_MS });
+    return this.add({ kind: 'cluster', ...replacement, expectedMs: CLUSTER_SETUP_MS });
   }
 
   add(step: Step): Result<Step> {
@@ -177,12 +181,14 @@ export class Planner {
   /** Fails if the action names a node, or a quorum, that this cluster does not have. */
   check(action: Action): Result<unknown> {
     if (TRAITS[action.kind].needsInjection) {
-      const own = `(store ${BUILTIN_STORES.join(' or ')})`;
+      const builtinStores = `(store ${BUILTIN_STORES.join(' or ')})`;
       if (traitsOf(this.#store).hasGateway)
-        return fail(`expected a cluster of kvctl's own nodes ${own}, which alone can do that, got ${this.#store}`);
+        return fail(`expected a cluster of kvctl's own nodes ${builtinStores}, which alone can do that, got ${this.#store}`);
       // Nodes that replace a database inherit its spec, in which fault injection is off.
       if (this.#cluster.kind === 'temporary' && traitsOf(this.#cluster.spec.store).hasGateway)
-        return fail(`expected a scenario that begins with kvctl's own nodes ${own}, got one that begins with ${this.#cluster.spec.store}`);
+        return fail(
+          `expected a scenario that begins with kvctl's own nodes ${builtinStores}, got one that begins with ${this.#cluster.spec.store}`,
+        );
     }
     switch (action.kind) {
       case 'quorum':
@@ -209,8 +215,8 @@ export class Planner {
   }
 
   checkQuorum(quorum: number): Result<number> {
-    const { most, why } = quorumLimit(this.#store, this.followers.length);
-    return quorum <= most ? ok(quorum) : fail(`expected a quorum from 0 to ${most} ${why}, got ${quorum}`);
+    const { most: maxQuorum, why } = quorumLimit(this.#store, this.followers.length);
+    return quorum <= maxQuorum ? ok(quorum) : fail(`expected a quorum from 0 to ${maxQuorum} ${why}, got ${quorum}`);
   }
 
   /**
@@ -218,8 +224,8 @@ export class Planner {
    * mention.
    */
   checkDelays(delay: DelayPlan): Result<unknown> {
-    const known = this.check({ kind: 'network', change: { nodes: 'followers', delay, loss: null } });
-    return known.ok ? checkDelays(delay, this.followers) : known;
+    const nodeCheck = this.check({ kind: 'network', change: { nodes: 'followers', delay, loss: null } });
+    return nodeCheck.ok ? checkDelays(delay, this.followers) : nodeCheck;
   }
 
   /** Returns the ids of the selected nodes, assuming that only steps of the plan change the leader. */

@@ -50,7 +50,7 @@ export interface ReportDocument {
   readonly why: string;
   readonly headline: Headline;
   /** The main chart, the tables of latency and parity, and a short explanation. */
-  readonly first: readonly Block[];
+  readonly opening: readonly Block[];
   /** Workload, seed, cluster and time of the run, for small print. */
   readonly circumstances: readonly string[];
   /** Everything else, which a page shows on demand. */
@@ -75,10 +75,11 @@ export type Block =
   /** HTML is shown on the web page only. */
   | { readonly kind: 'html'; readonly html: string };
 
-export function chartsOf({ first, sections }: ReportDocument): readonly Chart[] {
-  const blocks = [...first, ...sections.flatMap((each) => each.blocks)];
+export function chartsOf({ opening, sections }: ReportDocument): readonly Chart[] {
+  const blocks = [...opening, ...sections.flatMap((each) => each.blocks)];
   return blocks.flatMap((block) => {
     if (block.kind !== 'charts') return [];
+    // Only the main chart of a page needs its variant for wide screens.
     return block.isMain ? block.charts : block.charts.map(({ large: _, ...chart }) => chart);
   });
 }
@@ -86,9 +87,8 @@ export function chartsOf({ first, sections }: ReportDocument): readonly Chart[] 
 export function documentOf(input: ReportInput): ReportDocument {
   const { result, environment, startedAt, command } = input;
   const main = mainSweep(result);
-  const first = firstBlocks(input);
-  const shown = new Set(first.flatMap((block) => (block.kind === 'charts' ? block.charts.map(({ name }) => name) : [])));
-  const unmet = result.expectations.some(({ is_met: isMet }) => !isMet);
+  const opening = openingBlocks(input);
+  const hasUnmetExpectation = result.expectations.some(({ is_met: isMet }) => !isMet);
   const isDone = result.steps.every(({ status }) => status === 'done');
   const overTime = timeSections(result, input.requests);
   const sections = [
@@ -96,7 +96,7 @@ export function documentOf(input: ReportInput): ReportDocument {
     ...(result.chaos === null ? [] : overTime.map((each) => ({ ...each, title: 'What was done to the cluster', isOpen: true }))),
     ...(result.expectations.length === 0
       ? []
-      : [{ ...section('Expectations', table(expectationsTable(result), 'One row per expectation')), isOpen: unmet }]),
+      : [{ ...section('Expectations', table(expectationsTable(result), 'One row per expectation')), isOpen: hasUnmetExpectation }]),
     ...chaosSections(result.chaos),
     ...(result.chaos === null ? overTime : []),
     ...result.sweeps.filter(({ results }) => results.length > 0).map((sweep) => sweepSection(input, sweep)),
@@ -114,21 +114,34 @@ export function documentOf(input: ReportInput): ReportDocument {
       { kind: 'command', label: 'Repeat this run with the same delays', command },
     ),
   ];
-  const notes = new Set(first.flatMap((block) => (block.kind === 'table' ? block.table.notes.map(withoutMark) : [])));
-  const tables = new Set(first.flatMap((block) => (block.kind === 'table' ? [`${block.table.rows}`] : [])));
-  const withoutRepeats = (block: Block): Block[] => {
-    if (block.kind !== 'table') return withoutCharts(block, shown);
-    const own = block.table.notes.filter((note) => note.startsWith(THIN_MARK) || !notes.has(withoutMark(note)));
-    return tables.has(`${block.table.rows}`) ? [] : [{ ...block, table: { ...block.table, notes: own } }];
-  };
   return {
     title: titleOf(result),
     why: result.why,
     headline: headlineOf(result),
-    first,
+    opening,
     circumstances: circumstancesOf(result, startedAt),
-    sections: sections.map((each) => ({ ...each, blocks: each.blocks.flatMap(withoutRepeats) })),
+    sections: withoutRepeats(sections, opening),
   };
+}
+
+/**
+ * Sections are built independently of the opening, so they may contain its charts, tables and footnotes again. Removes these, so that the
+ * report shows each only once.
+ */
+function withoutRepeats(sections: readonly Section[], opening: readonly Block[]): Section[] {
+  const shownCharts = new Set(opening.flatMap((block) => (block.kind === 'charts' ? block.charts.map(({ name }) => name) : [])));
+  const openingTables = opening.flatMap((block) => (block.kind === 'table' ? [block.table] : []));
+  const shownNotes = new Set(openingTables.flatMap(({ notes }) => notes.map(withoutMark)));
+  // Tables are compared by the text of their cells.
+  const shownTables = new Set(openingTables.map(({ rows }) => rows.join()));
+  const reduce = (block: Block): Block[] => {
+    if (block.kind !== 'table') return withoutShownCharts(block, shownCharts);
+    if (shownTables.has(block.table.rows.join())) return [];
+    // The footnote about too few samples stays, because it explains a mark in the cells of this table.
+    const notes = block.table.notes.filter((note) => note.startsWith(THIN_MARK) || !shownNotes.has(withoutMark(note)));
+    return [{ ...block, table: { ...block.table, notes } }];
+  };
+  return sections.map((each) => ({ ...each, blocks: each.blocks.flatMap(reduce) }));
 }
 
 function withoutMark(note: string): string {
@@ -150,28 +163,30 @@ function circumstancesOf({ kind, sweeps: [sweep], seed, target, lab, database }:
   ];
 }
 
-/** Leaves out the charts that the report begins with. An overview shows its other panels. */
-function withoutCharts(block: Block, shown: ReadonlySet<string>): Block[] {
+/** Leaves out the charts that the report begins with. A chart with several panels keeps those that are not shown yet. */
+function withoutShownCharts(block: Block, shownCharts: ReadonlySet<string>): Block[] {
   if (block.kind !== 'charts') return [block];
-  const rest = block.charts.filter(({ name }) => !shown.has(name));
+  const rest = block.charts.filter(({ name }) => !shownCharts.has(name));
+  // `onPage` has the small pictures that a web page shows in place of a chart. That of chart `x` is named `x-small`.
+  const isShown = (pictureName: string) => shownCharts.has(pictureName.replace(/-small$/, ''));
   const [first, ...others] = rest.map(({ onPage, ...chart }) =>
-    onPage === undefined ? chart : { ...chart, onPage: onPage.filter(({ name }) => !shown.has(name.replace(/-small$/, ''))) },
+    onPage === undefined ? chart : { ...chart, onPage: onPage.filter(({ name }) => !isShown(name)) },
   );
   return first === undefined ? [] : [{ ...block, charts: [first, ...others] }];
 }
 
-/** Returns the chart and the tables that belong to the first sentence, and a few sentences that explain them. */
-function firstBlocks(input: ReportInput): readonly Block[] {
+/** Returns the chart and the tables that support the headline, and a few sentences that explain them. */
+function openingBlocks(input: ReportInput): readonly Block[] {
   const { result } = input;
   const { durability, chaos, stale_reads: stale } = result;
   if (chaos !== null) {
     const operations = table(operationsTable(chaos), 'One row per kind of request');
-    return [...mainChart(timeChart(result, input.requests)), operations, ...titled(parityStepsTable(result), mismatchTable(result))];
+    return [...mainChart(timeChart(result, input.requests)), operations, ...titledTables(parityStepsTable(result), mismatchTable(result))];
   }
   if (durability !== null) {
     return [...mainChart(durabilityChart(durability)), table(durabilityTable(durability), 'One row per write quorum')];
   }
-  const latencies = titled(...latencyTables(result, true));
+  const latencies = titledTables(...latencyTables(result, true));
   const main = chartedSweep(result);
   const hasStaleChart = stale.length > 0 && main === undefined && comparedSweeps(result).length === 0;
   const isOnlySteps = latencies.length === 0 && stale.length === 0 && result.steps.length > 0;
@@ -180,11 +195,11 @@ function firstBlocks(input: ReportInput): readonly Block[] {
     ...(wasLagTemporary(result) && result.lab === undefined ? [TEMPORARY_LAG] : []),
   ];
   return [
-    ...mainChart(firstChart(input)),
+    ...mainChart(openingChart(input)),
     ...(hasStaleChart ? [table(staleMatrix(stale), 'Stale reads by the time after the acknowledgement')] : []),
     ...(isOnlySteps ? [table(stepsTable(result), 'Every step, in order')] : []),
     ...latencies,
-    ...titled(parityTable(result), parityStepsTable(result), result.lab === undefined ? mismatchTable(result) : null),
+    ...titledTables(parityTable(result), parityStepsTable(result), result.lab === undefined ? mismatchTable(result) : null),
     ...(explanation.length === 0 ? [] : [text(explanation.join(' '))]),
   ];
 }
@@ -198,7 +213,7 @@ function chartedSweep(result: RunResult): BenchResult | undefined {
   return mainSweep(result) ?? measured.find(({ results }) => results.length > 1) ?? (measured.length === 1 ? measured[0] : undefined);
 }
 
-function firstChart({ result, distributions, requests }: ReportInput): Chart | null {
+function openingChart({ result, distributions, requests }: ReportInput): Chart | null {
   const main = chartedSweep(result);
   if (main !== undefined) {
     const prefix = chartPrefix(result, main);
@@ -212,7 +227,7 @@ function firstChart({ result, distributions, requests }: ReportInput): Chart | n
   return result.sweeps.some(({ results }) => results.length > 0) ? timeChart(result, requests) : null;
 }
 
-function titled(...tables: readonly (TitledTable | null)[]): Block[] {
+function titledTables(...tables: readonly (TitledTable | null)[]): Block[] {
   return tables.flatMap((each): Block[] =>
     each === null ? [] : [{ kind: 'table', table: each.table, caption: each.title, isCaptionShown: true }],
   );
@@ -225,15 +240,17 @@ function mainChart(chart: Chart | null): Block[] {
 export function titleOf(result: RunResult): string {
   const { kind, scenario, sweeps, durability, chaos, database, lab } = result;
   if (database !== undefined) return databaseTitle(database);
-  const about = ({ followers, delay }: { readonly followers: number; readonly delay: string }) =>
+  const describeCluster = ({ followers, delay }: { readonly followers: number; readonly delay: string }) =>
     `${count(followers, 'follower')}, delay ${delay} ms`;
-  if (durability !== null) return `Lost writes by quorum: ${about(durability.cluster)}`;
-  if (chaos !== null) return `Chaos: ${count(chaos.faults.length, 'fault')} in ${chaos.for_ms / 1000} s, ${about(chaos)}`;
-  const [only] = sweeps;
-  if (lab !== undefined && only !== undefined) return labTitle(lab, only);
+  if (durability !== null) return `Lost writes by quorum: ${describeCluster(durability.cluster)}`;
+  if (chaos !== null) return `Chaos: ${count(chaos.faults.length, 'fault')} in ${chaos.for_ms / 1000} s, ${describeCluster(chaos)}`;
+  const [firstSweep] = sweeps;
+  if (lab !== undefined && firstSweep !== undefined) return labTitle(lab, firstSweep);
   const databases = databasesOf(result);
   if (databases.length > 0) return `What a write quorum costs on ${list(databases)}`;
-  return kind === 'bench' && only !== undefined ? `What a write quorum costs: ${about(only.cluster)}` : `Scenario ${scenario}`;
+  return kind === 'bench' && firstSweep !== undefined
+    ? `What a write quorum costs: ${describeCluster(firstSweep.cluster)}`
+    : `Scenario ${scenario}`;
 }
 
 /** Returns a heading like `one-down: by write quorum`, or only the name if the sweep has a single value. */
@@ -292,12 +309,13 @@ function staleSection(reads: StaleReads): Section {
   );
 }
 
-/** Returns what the result means for real databases. A run on one of them has only its own setting. */
-function equivalentsSection({ answer, cluster }: BenchResult): Section[] {
-  if (answer === undefined) return [];
-  const equivalents = equivalentsTable(answer, cluster);
+/** Returns the equivalent settings of real databases or, for a run on a database, the recommended setting of that one. */
+function equivalentsSection({ answer: tradeoffs, cluster }: BenchResult): Section[] {
+  if (tradeoffs === undefined) return [];
+  const equivalents = equivalentsTable(tradeoffs, cluster);
   if (equivalents === null) {
-    const [candidates, lines] = [candidatesTable(answer), linesTable(answer)];
+    const candidates = candidatesTable(tradeoffs);
+    const lines = linesTable(tradeoffs);
     const blocks = [
       ...(candidates === null ? [] : [table(candidates, 'What each setting costs and protects')]),
       ...(lines === null ? [] : [table(lines, 'How to apply the recommended setting')]),
@@ -310,7 +328,7 @@ function equivalentsSection({ answer, cluster }: BenchResult): Section[] {
       table(equivalents, 'The recommended quorum of each database'),
       { kind: 'terms', terms: equivalentsTerms() },
       heading('Every quorum'),
-      table(settingsTable(answer, false), 'How to set each quorum'),
+      table(settingsTable(tradeoffs, false), 'How to set each quorum'),
     ),
   ];
 }

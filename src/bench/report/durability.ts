@@ -1,6 +1,6 @@
 /**
  * The results of a durability run, in which leaders are killed after they acknowledged a write: as a table, as a sentence, and as a chart
- * of lost writes against latency.
+ * of lost writes against latency. In the results, `alone` stands for the unsafe promotion, and `safe` for the safe one.
  */
 
 import { count } from '../../lib/text.ts';
@@ -24,13 +24,13 @@ const COLUMNS: readonly ColumnDefinition<DurabilityRow>[] = [
   { heading: 'expected', isNumber: true, rank: 2, value: ({ safe }) => percent(safe.expected) },
   { heading: 'verdict', rank: 1, isBrief: true, value: ({ verdict }) => verdict },
 ];
-const OUTSIDE = '!';
+const OUTSIDE_MARK = '!';
 
 export function durabilityTable({ results }: DurabilityResult): Table {
   const isOutside = results.some(({ alone }) => alone.is_expected === false);
   const isRefused = results.some(({ safe }) => safe.refused > 0);
   const notes = [
-    ...(isOutside ? [`${OUTSIDE} outside the 95 % interval, as one row in twenty is by chance`] : []),
+    ...(isOutside ? [`${OUTSIDE_MARK} outside the 95 % interval, as one row in twenty is by chance`] : []),
     ...(isRefused
       ? ['refused: the promotion did not take place, as it could have lost an acknowledged write; restarting the leader gave it back']
       : []),
@@ -40,7 +40,7 @@ export function durabilityTable({ results }: DurabilityResult): Table {
 }
 
 function expectedText({ expected, is_expected: isExpected }: DurabilityRow['alone']): string {
-  return `${percent(expected)}${isExpected === false ? OUTSIDE : ''}`;
+  return `${percent(expected)}${isExpected === false ? OUTSIDE_MARK : ''}`;
 }
 
 function safeText({ lost, trials, refused }: DurabilityRow['safe']): string | null {
@@ -98,7 +98,7 @@ export function durabilitySentence(result: DurabilityResult): string {
   const safeLost = rows.reduce((sum, { safe }) => sum + safe.lost, 0);
   return [
     alone,
-    ...(first === last ? [] : [priceOf(first, last)]),
+    ...(first === last ? [] : [latencyCostSentence(first, last)]),
     ...(safeTrials === 0 ? [] : [`Safe promotions lost ${safeLost === 0 ? 'none' : safeLost} of ${safeTrials}.`]),
     ...(rows.some(({ safe }) => safe.refused > 0)
       ? [
@@ -109,19 +109,19 @@ export function durabilitySentence(result: DurabilityResult): string {
   ].join(' ');
 }
 
-/** Few writes at a time when others need the machine may show the higher quorum as the quicker one. */
-function priceOf(first: AcknowledgedRow, last: AcknowledgedRow): string {
-  const moreMs = last.avg_latency_ms - first.avg_latency_ms;
-  if (moreMs > 0) return `A write took ${ms(moreMs)} more at quorum ${last.quorum} than at quorum ${first.quorum}.`;
+/** With few trials on a busy machine, the higher quorum may have been the faster one. */
+function latencyCostSentence(first: AcknowledgedRow, last: AcknowledgedRow): string {
+  const increaseMs = last.avg_latency_ms - first.avg_latency_ms;
+  if (increaseMs > 0) return `A write took ${ms(increaseMs)} more at quorum ${last.quorum} than at quorum ${first.quorum}.`;
   return `The higher quorum was not slower in this run: a write took ${ms(first.avg_latency_ms)} and ${ms(last.avg_latency_ms)} on average.`;
 }
 
 export const DURABILITY_CHART = 'loss-vs-latency';
 /** Labels of points above the first share would touch the title of the axis, those of points below the second one its figures. */
-const AT_TOP = 0.95;
-const AT_FOOT = 0.07;
+const NEAR_TOP_SHARE = 0.95;
+const NEAR_BOTTOM_SHARE = 0.07;
 /** With more quorums than this, their labels would overlap. */
-const MAX_NAMED = 12;
+const MAX_LABELLED_QUORUMS = 12;
 
 /** Returns the chart of lost writes against latency, with one point per quorum; null if no write was acknowledged. */
 export function durabilityChart(result: DurabilityResult): Chart | null {
@@ -138,7 +138,7 @@ function panelOf(result: DurabilityResult, rows: readonly AcknowledgedRow[]): Pa
         `and kind of promotion · ${count(cluster.followers, 'follower')} · delay ${cluster.delay} ms · ${cluster.store}`,
       'shaded: 95 % interval (Wilson) · expected: (N − k)/N of the writes, at the latency of the model',
     ],
-    alt: altOf(rows),
+    alt: altText(rows),
     draw: (_width, height) => drawLosses(rows, height),
   };
 }
@@ -186,8 +186,8 @@ function drawLosses(rows: readonly AcknowledgedRow[], height: number): ChartSpec
       pointMarks(expected, { filled: true, size: 24 }),
       // A ring stays visible around a point of another line.
       pointMarks(safe, { filled: false, size: 170, strokeWidth: 2 }),
-      quorumNames(rows),
-      refusals(rows),
+      quorumLabels(rows),
+      refusalMarks(rows),
       ...namesBeside(ends, { top: 1, height }, 8),
     ],
   };
@@ -197,6 +197,7 @@ function pointMarks({ points, color }: Series, mark: ChartSpec): ChartSpec {
   return { data: { values: points }, mark: { type: 'point', opacity: 1, color, ...mark } };
 }
 
+/** The y value of a point is named `ms` in all charts. In this chart it is a share from 0 to 1. */
 function pointsOf(
   rows: readonly AcknowledgedRow[],
   x: (row: AcknowledgedRow) => number,
@@ -209,21 +210,21 @@ function pointsOf(
 }
 
 /** Labels each point with its quorum, on the side of the line where the expected share is not. */
-function quorumNames(rows: readonly AcknowledgedRow[]): ChartSpec {
-  const named = rows.length > MAX_NAMED ? [] : rows;
+function quorumLabels(rows: readonly AcknowledgedRow[]): ChartSpec {
+  const named = rows.length > MAX_LABELLED_QUORUMS ? [] : rows;
   const values = named.flatMap(({ quorum, avg_latency_ms: x, alone: { share, expected } }, i) =>
-    share === null ? [] : [{ x, ms: share, text: `k = ${quorum}`, ...offsetOf(share, expected, named[i + 1]?.alone.share ?? 0) }],
+    share === null ? [] : [{ x, ms: share, text: `k = ${quorum}`, ...labelOffset(share, expected, named[i + 1]?.alone.share ?? 0) }],
   );
   return labelsBeside(values, COLORS.measured, 'middle');
 }
 
-function offsetOf(share: number, expected: number, next: number): { readonly dx: number; readonly dy: number } {
-  if (share > AT_TOP) return next > AT_TOP ? { dx: 9, dy: 12 } : { dx: 16, dy: 0 };
-  return share < expected && share > AT_FOOT ? { dx: -46, dy: 12 } : { dx: 9, dy: -12 };
+function labelOffset(share: number, expected: number, next: number): { readonly dx: number; readonly dy: number } {
+  if (share > NEAR_TOP_SHARE) return next > NEAR_TOP_SHARE ? { dx: 9, dy: 12 } : { dx: 16, dy: 0 };
+  return share < expected && share > NEAR_BOTTOM_SHARE ? { dx: -46, dy: 12 } : { dx: 9, dy: -12 };
 }
 
 /** Marks the quorums at which every safe promotion was refused, so that they have no point. */
-function refusals(rows: readonly AcknowledgedRow[]): ChartSpec {
+function refusalMarks(rows: readonly AcknowledgedRow[]): ChartSpec {
   const values = rows.flatMap(({ avg_latency_ms: x, safe }) =>
     safe.trials === 0 && safe.refused > 0 ? [{ x, ms: 0, text: '× refused' }] : [],
   );
@@ -234,7 +235,7 @@ function refusals(rows: readonly AcknowledgedRow[]): ChartSpec {
   };
 }
 
-function altOf(rows: readonly AcknowledgedRow[]): string {
+function altText(rows: readonly AcknowledgedRow[]): string {
   const points = rows.map(({ quorum, avg_latency_ms: mean, alone, safe }) => {
     const safely = safe.trials === 0 ? 'the safe promotion was refused' : `${safe.lost} of ${safe.trials} lost safely`;
     const share = alone.share === null ? 'nothing is known' : `${percent(alone.share)} lost unsafely (expected ${percent(alone.expected)})`;

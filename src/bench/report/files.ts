@@ -46,7 +46,7 @@ function hasRequestsFile({ requests }: ReportInput): boolean {
 }
 
 export function reportHtml(document: ReportDocument, input: ReportInput, pictures: Pictures): string {
-  const { title, why, headline, first, circumstances, sections } = document;
+  const { title, why, headline, opening, circumstances, sections } = document;
   const requests = hasRequestsFile(input) ? 'Every request is in requests.csv of the run folder. ' : '';
   return page(headline.text, [
     '<header>',
@@ -54,7 +54,7 @@ export function reportHtml(document: ReportDocument, input: ReportInput, picture
     `<h1>${escapeHtml(headline.text)}</h1>`,
     headline.reason === '' ? '' : paragraph(headline.reason, 'finding'),
     '</header>',
-    firstHtml(first, pictures),
+    openingHtml(opening, pictures),
     `<p class="small circumstances">${circumstances.map((part) => `<span>${escapeHtml(part)}</span>`).join(' · ')}</p>`,
     ...sections.map(({ title: name, blocks, isOpen = false }) =>
       foldedSection(name, isOpen, ...blocks.map((block) => blockHtml(block, pictures))),
@@ -72,7 +72,7 @@ export function reportHtml(document: ReportDocument, input: ReportInput, picture
 }
 
 /** On a wide screen, the chart and the text are beside the titled tables, so that all are visible without scrolling. */
-function firstHtml(blocks: readonly Block[], pictures: Pictures): string {
+function openingHtml(blocks: readonly Block[], pictures: Pictures): string {
   const part = (kind: Block['kind']): string => {
     const html = blocks.filter((block) => block.kind === kind).map((block) => blockHtml(block, pictures));
     return html.length === 0 ? '' : `<div class="${kind}">${html.join('\n')}</div>\n`;
@@ -120,14 +120,14 @@ function blockHtml(block: Block, pictures: Pictures): string {
 
 /** Returns the report as GitHub's Markdown, to be stored beside the directory `charts/`. */
 export function reportMarkdown(document: ReportDocument, isWide: boolean): string {
-  const { title, why, headline, first, circumstances, sections } = document;
+  const { title, why, headline, opening, circumstances, sections } = document;
   const partsOf = (blocks: readonly Block[]) => blocks.flatMap((block) => blockParts(block, isWide));
   return `${[
     `# ${markdownText(headline.text)}`,
     ...(headline.reason === '' ? [] : [markdownText(headline.reason)]),
     markdownText(`${title}${why === '' ? '' : `. ${why}`}`),
     markdownText(circumstances.join(' · ')),
-    ...partsOf(first),
+    ...partsOf(opening),
     ...sections.flatMap(({ title: name, blocks }) => {
       const parts = partsOf(blocks);
       return parts.length === 0 ? [] : [`## ${markdownText(name)}`, ...parts];

@@ -19,7 +19,8 @@ const UNKNOWN = '?';
 interface LoadParity {
   readonly name: string;
   readonly row: QuorumResult;
-  readonly first: readonly ParityRow[];
+  readonly atLastAck: readonly ParityRow[];
+  /** After the wait for the followers. */
   readonly final: readonly ParityRow[];
   /** True if Ctrl-C ended the wait for the followers. */
   readonly isInterrupted: boolean;
@@ -31,22 +32,27 @@ export function parityTable(result: RunResult): TitledTable | null {
   const loads = sweeps.flatMap((sweep) => loadsOf(result, sweep, sweeps.length === 1));
   const [sweep] = sweeps;
   if (sweep === undefined || loads.every(({ row }) => followersOf(row) === 0)) return null;
+  // The replicas of an existing database are compared by their replication positions, not by their data.
   const isByPosition = result.database !== undefined;
-  const isMixed = new Set(loads.filter(hasAck).map(isExact)).size > 1 && !isByPosition;
+  const hasMixedMethods = new Set(loads.filter(hasAck).map(isExact)).size > 1 && !isByPosition;
   const isSweep = sweeps.length === 1 && sweep.sweep.parameter !== 'from';
   const followers = followerColumns<LoadParity>(
-    loads.flatMap(({ first, final }) => [...first, ...final]),
+    loads.flatMap(({ atLastAck, final }) => [...atLastAck, ...final]),
     loadCell,
   );
   const columns: readonly ColumnDefinition<LoadParity>[] = [
     { ...(isSweep ? sweptHeading(sweep) : { heading: 'load' }), value: ({ name }) => name },
     ...followers,
     { heading: 'in sync', isNumber: true, isBrief: true, value: inSyncText },
-    ...(isMixed ? [READ_AFTER] : []),
+    ...(hasMixedMethods ? [READ_AFTER_COLUMN] : []),
     { heading: 'all in sync after', wrapAt: 11, isNumber: true, isBrief: true, value: inSyncAfterText },
   ];
   const table = tableOf(columns, loads);
-  const notes = [...legend(table, isByPosition), ...accuracy(loads, isByPosition), ...outcome(loads, isSweep ? sweep : null)];
+  const notes = [
+    ...legendNotes(table, isByPosition),
+    ...accuracyNotes(loads, isByPosition),
+    ...outcomeNotes(loads, isSweep ? sweep : null),
+  ];
   return { title: titleOf(loads, isByPosition), table: { ...table, notes } };
 }
 
@@ -69,23 +75,23 @@ export function parityStepsTable({ parity }: RunResult): TitledTable | null {
 export function repeatedParityTable(results: readonly RunResult[]): TitledTable | null {
   const loads = results.flatMap((result) => result.sweeps.flatMap((sweep) => loadsOf(result, sweep, false))).filter(hasAck);
   if (loads.every(({ row }) => followersOf(row) === 0)) return null;
-  const inSync = (own: readonly LoadParity[], pick: (...values: number[]) => number): string =>
-    `${pick(...own.map(({ row }) => row.parity_at_last_ack.match))} of ${pick(...own.map(({ row }) => followersOf(row)))}`;
+  const inSync = (runs: readonly LoadParity[], pick: (...values: number[]) => number): string =>
+    `${pick(...runs.map(({ row }) => row.parity_at_last_ack.match))} of ${pick(...runs.map(({ row }) => followersOf(row)))}`;
   const columns: readonly ColumnDefinition<readonly [name: string, own: readonly LoadParity[]]>[] = [
     { heading: 'row', value: ([name]) => name },
-    { heading: 'fewest', isNumber: true, value: ([, own]) => inSync(own, Math.min) },
-    { heading: 'most', isNumber: true, value: ([, own]) => inSync(own, Math.max) },
+    { heading: 'fewest', isNumber: true, value: ([, runs]) => inSync(runs, Math.min) },
+    { heading: 'most', isNumber: true, value: ([, runs]) => inSync(runs, Math.max) },
     {
       heading: 'runs that ended in sync',
       isNumber: true,
-      value: ([, own]) => `${own.filter(({ final }) => areInSync(final)).length} of ${own.length}`,
+      value: ([, runs]) => `${runs.filter(({ final }) => areInSync(final)).length} of ${runs.length}`,
     },
   ];
   const isByPosition = results.some(({ database }) => database !== undefined);
-  const moment = loads.every(isExact) || isByPosition ? 'when the last write was acknowledged' : lateness(loads);
+  const moment = loads.every(isExact) || isByPosition ? 'when the last write was acknowledged' : readDelayText(loads);
   return {
     title: `Parity: followers in sync ${moment}`,
-    table: tableOf(columns, [...Map.groupBy(loads, ({ name }) => name)], accuracy(loads, isByPosition)),
+    table: tableOf(columns, [...Map.groupBy(loads, ({ name }) => name)], accuracyNotes(loads, isByPosition)),
   };
 }
 
@@ -124,7 +130,7 @@ function loadsOf({ parity, steps }: RunResult, sweep: BenchResult, isOnlySweep: 
     return {
       name: isOnlySweep && !isSplit ? row.value : step,
       row,
-      first: rowsAt('last ack'),
+      atLastAck: rowsAt('last ack'),
       final: rowsAt('settled'),
       isInterrupted: steps.some((each) => each.step === step && each.detail === INTERRUPTED),
     };
@@ -150,18 +156,21 @@ function hasAck({ row }: LoadParity): boolean {
   return row.successes > 0;
 }
 
+/** True if the parity at the last acknowledgement comes from the leader's trace, and not from reads shortly afterwards. */
 function isExact({ row }: LoadParity): boolean {
   return row.parity_method?.source === 'trace';
 }
 
+/** Returns the state at the last acknowledgement, like `3`, and adds the final state if the follower did not catch up, like `3→1`. */
 function loadCell(load: LoadParity, node: string): string | null {
-  const [first, final] = [load.first, load.final].map((rows) => rows.find((row) => row.node === node));
-  const atFirst = hasAck(load) || first?.status === 'unreachable' ? stateText(first) : null;
-  const isOpen = load.isInterrupted && final?.status === 'lag';
-  if (final === undefined || final.status === 'match' || isOpen) return atFirst;
-  const inTheEnd = stateText(final);
+  const atLastAck = load.atLastAck.find((row) => row.node === node);
+  const final = load.final.find((row) => row.node === node);
+  const initialText = hasAck(load) || atLastAck?.status === 'unreachable' ? stateText(atLastAck) : null;
+  const wasCatchingUp = load.isInterrupted && final?.status === 'lag';
+  if (final === undefined || final.status === 'match' || wasCatchingUp) return initialText;
+  const finalText = stateText(final);
   const isUnread = final.status === 'unreachable' || final.status === 'unknown';
-  return isUnread && atFirst === inTheEnd ? atFirst : `${atFirst ?? '-'}→${inTheEnd}`;
+  return isUnread && initialText === finalText ? initialText : `${initialText ?? '-'}→${finalText}`;
 }
 
 /** Returns null for a node that was not compared, such as the leader. */
@@ -185,12 +194,12 @@ function stateText(row: ParityRow | undefined): string | null {
 function inSyncText(load: LoadParity): string | null {
   if (!hasAck(load)) return null;
   const { match, unknown = 0 } = load.row.parity_at_last_ack;
-  const isLeaderLost = load.first.length === 1 && followersOf(load.row) > 1;
+  const isLeaderLost = load.atLastAck.length === 1 && followersOf(load.row) > 1;
   if (isLeaderLost || (match === 0 && unknown > 0)) return 'unknown';
   return `${unknown > 0 ? '≥ ' : ''}${match} of ${followersOf(load.row)}`;
 }
 
-const READ_AFTER: ColumnDefinition<LoadParity> = {
+const READ_AFTER_COLUMN: ColumnDefinition<LoadParity> = {
   heading: 'read after',
   wrapAt: 5,
   isNumber: true,
@@ -202,7 +211,7 @@ const READ_AFTER: ColumnDefinition<LoadParity> = {
 };
 
 function inSyncAfterText(load: LoadParity): string | null {
-  const { row, first, final, isInterrupted } = load;
+  const { row, atLastAck, final, isInterrupted } = load;
   const { parity_method: method, settle_ms: settleMs } = row;
   const waited = method === undefined ? '' : ` (waited ${ms(method.waited_ms)})`;
   const differs = final.some(({ status }) => status === 'mismatch' || (status === 'lag' && !isInterrupted));
@@ -210,7 +219,7 @@ function inSyncAfterText(load: LoadParity): string | null {
   if (!hasAck(load)) return null;
   if (!areInSync(final) || method === undefined) return 'unknown';
   if (method.source === 'trace' && settleMs !== null && !method.is_settle_bound) return settleMs === 0 ? '0 ms' : ms(settleMs);
-  const boundMs = areInSync(first) ? (method.read_after_ms ?? method.waited_ms) : method.waited_ms;
+  const boundMs = areInSync(atLastAck) ? (method.read_after_ms ?? method.waited_ms) : method.waited_ms;
   return boundMs === 0 ? '0 ms' : `≤ ${ms(boundMs)}`;
 }
 
@@ -224,16 +233,16 @@ function titleOf(loads: readonly LoadParity[], isByPosition: boolean): string {
   const acknowledged = loads.filter(hasAck);
   if (acknowledged.length === 0) return `${what}; no write was acknowledged`;
   if (acknowledged.some(isExact)) return `${what} when the last write was acknowledged`;
-  return `${what}, ${lateness(acknowledged)}`;
+  return `${what}, ${readDelayText(acknowledged)}`;
 }
 
 /** Says how late the replicas were read. Runs of older versions did not record that. */
-function lateness(loads: readonly LoadParity[]): string {
+function readDelayText(loads: readonly LoadParity[]): string {
   if (loads.some(({ row }) => row.parity_method === undefined)) return 'read at an unknown time after the last write';
   return `read up to ${ms(Math.max(...loads.map(({ row }) => row.parity_method?.read_after_ms ?? 0)))} after the last write`;
 }
 
-function legend({ rows }: Table, isByPosition: boolean): string[] {
+function legendNotes({ rows }: Table, isByPosition: boolean): string[] {
   const cells = rows.flatMap((row) => row.slice(1));
   const unknown = isByPosition ? 'the server did not report the position of this replica' : 'the data of the node could not be read';
   return [
@@ -242,7 +251,7 @@ function legend({ rows }: Table, isByPosition: boolean): string[] {
   ];
 }
 
-function accuracy(loads: readonly LoadParity[], isByPosition: boolean): string[] {
+function accuracyNotes(loads: readonly LoadParity[], isByPosition: boolean): string[] {
   if (isByPosition) return ['This is from replication positions and acknowledgements. The data of the replicas were not compared.'];
   const isLate = loads.some((load) => hasAck(load) && !isExact(load));
   return isLate ? ['A follower may have caught up before it was read.'] : [];
@@ -251,7 +260,7 @@ function accuracy(loads: readonly LoadParity[], isByPosition: boolean): string[]
 const FEW_FOLLOWERS: Readonly<Record<number, string>> = { 1: 'the follower', 2: 'both followers' };
 
 /** Says what the final comparisons found, if the data of all followers were read and matched every time. */
-function outcome(loads: readonly LoadParity[], sweep: BenchResult | null): string[] {
+function outcomeNotes(loads: readonly LoadParity[], sweep: BenchResult | null): string[] {
   const measured = loads.filter(({ row }) => row.not_set === undefined);
   const finals = measured.flatMap(({ final }) => final);
   const isCompared = finals.every(({ compared_by: by }) => by !== 'position');

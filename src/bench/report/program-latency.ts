@@ -1,6 +1,6 @@
 /** Explains the latencies of the user's own program: by the way of sending that fits them, or with a list of possible causes. */
 import { capitalised, count, list, visible } from '../../lib/text.ts';
-import { constantHoldersOf, type FanOut, type FanOutStrategy, holdersOf, MIN_ROWS, queueingOf } from '../measure/infer-fan-out.ts';
+import { constantHoldersOf, detectQueueing, type FanOut, type FanOutStrategy, holdersOf, MIN_ROWS } from '../measure/infer-fan-out.ts';
 import { farFromModel, isBusy, type LabCurve, MIN_WRITES } from '../measure/program-curve.ts';
 import type { QuorumResult } from '../measure/result-schema.ts';
 import { expectedKth } from '../stats/order-statistic.ts';
@@ -47,7 +47,7 @@ export function explainProgramLatency(curve: LabCurve): string[] {
 }
 
 function queueing(curve: LabCurve): string[] {
-  const found = queueingOf(curve);
+  const found = detectQueueing(curve);
   if (found === null) return [];
   const { quorum, checkQuorumMs, loadedMs } = found;
   const finding = `At quorum ${quorum}, a write takes ${ms(checkQuorumMs)} alone and ${ms(loadedMs)} under the load.`;

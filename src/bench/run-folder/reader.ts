@@ -52,15 +52,16 @@ export async function findRun(text: string | undefined): Promise<string> {
   for (const candidate of candidates) {
     const found = await stat(candidate).catch(() => null);
     if (found?.isDirectory()) return realpath(candidate);
-    if (found !== null) throw broken(candidate, `expected the directory of a run, got the file ${candidate}: name its directory`);
+    if (found !== null)
+      throw unreadableRunError(candidate, `expected the directory of a run, got the file ${candidate}: name its directory`);
   }
   if (text === undefined) {
-    throw broken(
+    throw unreadableRunError(
       LATEST,
       `expected the last run at ${LATEST}, got none: ${suggest('bench')} and ${suggest('run')} keep theirs there, or name a folder`,
     );
   }
-  throw broken(
+  throw unreadableRunError(
     text,
     `expected the directory of a run, or a name below ${RUNS}/, got ${JSON.stringify(text)}: ${suggest('report --list')} lists them`,
   );
@@ -73,10 +74,11 @@ export async function readRun(dir: string): Promise<SavedRun> {
   const remarks = ending === 'running' ? ['this run has not ended, or was killed: what it had measured by then is shown'] : [];
   const environment = await readDocument(dir, RUN_FILES.environment, environmentSchema);
   const summary = await readJson(dir, RUN_FILES.summary);
-  if (summary === null) throw broken(dir, `expected a run with results in ${dir}, got one that ended before anything was measured`);
+  if (summary === null)
+    throw unreadableRunError(dir, `expected a run with results in ${dir}, got one that ended before anything was measured`);
   const checked = checkDocument(dir, RUN_FILES.summary, summary, runSchema);
   const samples = Map.groupBy(await readRecords(dir, RUN_FILES.samples, rowSampleSchema, remarks), ({ row }) => row);
-  // A run of an older version, or one that was killed, has none of its own.
+  // A run of an older version, or one that was killed, has no stored tradeoffs and headline, so they are computed here.
   const result = withHeadline(addTradeoffs(checked, samples));
   const trials = await readRecords(dir, RUN_FILES.trials, trialSchema, remarks);
   if (result.sweeps.length > 0 && samples.size === 0) {
@@ -88,7 +90,7 @@ export async function readRun(dir: string): Promise<SavedRun> {
 /** Reads a JSON file that every run has. */
 async function readDocument<T>(dir: string, file: string, schema: z.ZodType<T>): Promise<T> {
   const value = await readJson(dir, file);
-  if (value === null) throw broken(dir, `expected the directory of a run, got ${dir}, which has no ${file}`);
+  if (value === null) throw unreadableRunError(dir, `expected the directory of a run, got ${dir}, which has no ${file}`);
   return checkDocument(dir, file, value, schema);
 }
 
@@ -97,21 +99,21 @@ async function readJson(dir: string, file: string): Promise<object | null> {
   const path = join(dir, file);
   const bytes = await readFileWithin(path, MAX_DOCUMENT_BYTES, `to read ${path}`).catch((error: unknown) => {
     if (error instanceof KvctlError && error.detail['code'] === 'ENOENT') return null;
-    throw error instanceof KvctlError && error.code === 'usage' ? broken(path, error.message, error) : error;
+    throw error instanceof KvctlError && error.code === 'usage' ? unreadableRunError(path, error.message, error) : error;
   });
   if (bytes === null) return null;
   const text = decodeText(bytes);
-  if (!text.ok) throw broken(path, `expected text in UTF-8 in ${path}, got ${text.message}`);
+  if (!text.ok) throw unreadableRunError(path, `expected text in UTF-8 in ${path}, got ${text.message}`);
   const value = parseJson(text.value);
   if (typeof value === 'object' && value !== null) return value;
-  throw broken(path, `expected a JSON document in ${path}, got ${text.value === '' ? 'an empty file' : 'other text'}`);
+  throw unreadableRunError(path, `expected a JSON document in ${path}, got ${text.value === '' ? 'an empty file' : 'other text'}`);
 }
 
 function checkDocument<T>(dir: string, file: string, value: unknown, schema: z.ZodType<T>): T {
   const parsed = schema.safeParse(value);
   if (parsed.success) return parsed.data;
   const path = join(dir, file);
-  throw broken(path, `cannot read ${path} (${firstIssue(parsed.error)}): repeat the run, or open its report.html in a browser`);
+  throw unreadableRunError(path, `cannot read ${path} (${firstIssue(parsed.error)}): repeat the run, or open its report.html in a browser`);
 }
 
 /** Returns the path of the first mistake and what is wrong there. */
@@ -128,8 +130,8 @@ function firstIssue({ issues: [issue] }: z.ZodError): string {
 async function readRecords<T>(dir: string, file: string, schema: z.ZodType<T>, remarks: string[]): Promise<T[]> {
   const path = join(dir, file);
   const records: T[] = [];
-  let number = 0;
-  let torn: number | null = null;
+  let lineNumber = 0;
+  let invalidLineNumber: number | null = null;
   // O_NONBLOCK, because opening a named pipe would wait for a program that writes to it.
   const handle = await open(path, constants.O_RDONLY | constants.O_NONBLOCK).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return null;
@@ -137,49 +139,51 @@ async function readRecords<T>(dir: string, file: string, schema: z.ZodType<T>, r
   });
   if (handle === null) return records;
   const requireWithin = (size: number, maxBytes: number, what: string): void => {
-    if (size > maxBytes) throw broken(path, `${path}: expected ${what} of at most ${maxBytes / 2 ** 20} MiB, got more`);
+    if (size > maxBytes) throw unreadableRunError(path, `${path}: expected ${what} of at most ${maxBytes / 2 ** 20} MiB, got more`);
   };
-  const take = (line: string): void => {
-    number += 1;
+  const parseLine = (line: string): void => {
+    lineNumber += 1;
     if (line.trim() === '') return;
-    if (torn !== null) throw broken(path, `expected one JSON document per line in ${path}, got something else in line ${torn}`);
+    // Only the last line may be invalid, and another one follows here.
+    if (invalidLineNumber !== null)
+      throw unreadableRunError(path, `expected one JSON document per line in ${path}, got something else in line ${invalidLineNumber}`);
     const value = parseJson(line);
-    if (value === undefined) torn = number;
-    else records.push(checkDocument(dir, `${file}, line ${number}`, value, schema));
+    if (value === undefined) invalidLineNumber = lineNumber;
+    else records.push(checkDocument(dir, `${file}, line ${lineNumber}`, value, schema));
   };
   const lines = new LineSplitter({ isStrict: true });
   try {
     requireWithin((await handle.stat()).size, MAX_RECORDS_BYTES, 'a file');
-    for await (const piece of handle.createReadStream({ autoClose: false })) {
-      for (const line of lines.push(piece as Buffer)) take(line);
+    for await (const chunk of handle.createReadStream({ autoClose: false })) {
+      for (const line of lines.push(chunk as Buffer)) parseLine(line);
       requireWithin(lines.pending, MAX_LINE_BYTES, 'lines');
     }
-    take(endOf(lines));
+    parseLine(unterminatedLine(lines));
   } catch (error) {
-    if (!isNoText(error)) throw error;
-    throw broken(path, `expected text in UTF-8 in ${path}, got invalid bytes after line ${number}`, error);
+    if (!isInvalidUtf8(error)) throw error;
+    throw unreadableRunError(path, `expected text in UTF-8 in ${path}, got invalid bytes after line ${lineNumber}`, error);
   } finally {
     await handle.close();
   }
-  if (torn !== null) remarks.push(`the last line of ${file} is torn and left out: the run died while it was written`);
+  if (invalidLineNumber !== null) remarks.push(`the last line of ${file} is torn and left out: the run died while it was written`);
   return records;
 }
 
-/** Returns the text after the last line feed. The writer may have died within a character; the text is then one that is not JSON either. */
-function endOf(lines: LineSplitter): string {
+/** Returns the text after the last line feed. If it ends within a character, returns a placeholder that is invalid JSON. */
+function unterminatedLine(lines: LineSplitter): string {
   try {
     return lines.end();
   } catch (error) {
-    if (isNoText(error)) return '\ufffd';
+    if (isInvalidUtf8(error)) return '\ufffd';
     throw error;
   }
 }
 
-function isNoText(error: unknown): boolean {
+function isInvalidUtf8(error: unknown): boolean {
   return (error as NodeJS.ErrnoException).code === 'ERR_ENCODING_INVALID_ENCODED_DATA';
 }
 
-export function broken(path: string, message: string, cause?: unknown): KvctlError {
+export function unreadableRunError(path: string, message: string, cause?: unknown): KvctlError {
   return new KvctlError('io', message, { path }, cause);
 }
 
@@ -219,11 +223,11 @@ export async function listRuns(root: string): Promise<ListedRun[]> {
     if (error.code === 'ENOENT') return [];
     throw fileError(`expected to list the runs in ${root}`, error);
   });
-  const runs = await Promise.all(entries.filter((entry) => entry.isDirectory()).map(({ name }) => listedRun(root, name)));
+  const runs = await Promise.all(entries.filter((entry) => entry.isDirectory()).map(({ name }) => readListedRun(root, name)));
   return runs.filter((run) => run !== null).sort((a, b) => (b.started_at ?? '').localeCompare(a.started_at ?? ''));
 }
 
-async function listedRun(root: string, run: string): Promise<ListedRun | null> {
+async function readListedRun(root: string, run: string): Promise<ListedRun | null> {
   const unreadable = { run, started_at: null, ending: 'unreadable', exit_code: null, command: null };
   try {
     const outcome = await readJson(join(root, run), RUN_FILES.outcome);

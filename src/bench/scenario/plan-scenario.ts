@@ -2,6 +2,9 @@
  * Makes the plan of a checked scenario: names all steps, makes a row for every value of a sweep, and connects the thresholds with the
  * results that they are about. What the scenario's cluster does not have, such as a node or enough followers for a quorum, is refused
  * with its place in the file.
+ *
+ * In a plan, the member `step` is the name of a step. An expectation target is a result that thresholds can refer to: its `subject` is the
+ * name of the result (`latency quorum=3`), made of the name of its step (`latency`) and the swept value (`quorum=3`).
  */
 
 import { type ClusterSpec, DEFAULT_QUORUM } from '../../cluster/spec/spec.ts';
@@ -34,12 +37,17 @@ import {
   withParameter,
 } from './translate.ts';
 
-type FileStep = Scenario['steps'][number];
+type StepConfig = Scenario['steps'][number];
 /** What a step of this kind says in the file. */
-type FileOf<Kind extends string> = Extract<FileStep, Readonly<Record<Kind, unknown>>>[Kind];
+type ConfigOf<Kind extends string> = Extract<StepConfig, Readonly<Record<Kind, unknown>>>[Kind];
 
 /** Default number of keys of a stale-reads step. With fewer, writers would have to wait for each other. */
 const STALE_KEYS = 50;
+/** Number of concurrent writers that the estimated duration of a stale-reads step assumes. */
+const STALE_WRITERS = 8;
+/** Estimated durations of one comparison of the replicas, and of one request. */
+const COMPARISON_MS = 50;
+const REQUEST_MS = 10;
 
 /** Returns the plan of a scenario. Fails with a message that names the place in the file. */
 export function planScenario({ scenario, where }: LoadedScenario, options: SpecOptions): Result<ClusterExperiment> {
@@ -51,16 +59,16 @@ export function planScenario({ scenario, where }: LoadedScenario, options: SpecO
   }
 }
 
-/** What a cluster differs in from the one before it. */
+/** The properties in which a replacement cluster can differ from the previous one. */
 type ClusterShape = Pick<RebuildStep, 'followers' | 'store' | 'failoverMs'>;
 
 class ScenarioPlanner {
   readonly #scenario: Scenario;
   readonly #spec: ClusterSpec;
   readonly #planner: Planner;
-  readonly #names: readonly string[];
-  readonly #taken: Set<string>;
-  readonly #subjects: ExpectationTarget[] = [];
+  readonly #stepNames: readonly string[];
+  readonly #usedNames: Set<string>;
+  readonly #expectationTargets: ExpectationTarget[] = [];
   #store: StoreName;
 
   constructor(scenario: Scenario, options: SpecOptions) {
@@ -69,17 +77,17 @@ class ScenarioPlanner {
     this.#store = this.#spec.store;
     this.#planner = new Planner({ kind: 'temporary', spec: this.#spec }, null);
     // The schema ensures that every entry is a step and so has a name.
-    this.#names = stepNames(scenario.steps).map((name) => name ?? '');
-    this.#taken = new Set(this.#names);
+    this.#stepNames = stepNames(scenario.steps).map((name) => name ?? '');
+    this.#usedNames = new Set(this.#stepNames);
   }
 
   plan(): ClusterExperiment {
     this.#checkNames();
     this.#setLoss(['cluster', 'network', 'loss']);
     this.#scenario.steps.forEach((step, index) => {
-      this.#step(step, this.#names[index] as string, ['steps', index]);
+      this.#planStep(step, this.#stepNames[index] as string, ['steps', index]);
     });
-    const bound = bindExpectations(this.#scenario.expect ?? {}, this.#subjects);
+    const bound = bindExpectations(this.#scenario.expect ?? {}, this.#expectationTargets);
     if (!bound.ok) throw new ScenarioMistake(bound.path, bound.message);
     return {
       ...this.#planner.finish(this.#spec.seed),
@@ -96,7 +104,7 @@ class ScenarioPlanner {
     for (const [index, { name }] of this.#scenario.steps.entries()) {
       const path: Path = ['steps', index, 'name'];
       if (name === ALL_ROWS) throw new ScenarioMistake(path, `expected another name than "${ALL_ROWS}", which means every row`);
-      if (name !== undefined && this.#names.indexOf(name) !== index) {
+      if (name !== undefined && this.#stepNames.indexOf(name) !== index) {
         throw new ScenarioMistake(path, `expected a name that no other step has, got ${JSON.stringify(name)}`);
       }
     }
@@ -107,34 +115,36 @@ class ScenarioPlanner {
     const loss = this.#scenario.cluster.network?.loss ?? 0;
     if (loss === 0) return;
     const change = { nodes: 'followers', delay: null, loss };
-    this.#must(path, this.#planner.act(freeName('network', this.#taken), { kind: 'network', change }));
+    this.#requireOk(path, this.#planner.act(freeName('network', this.#usedNames), { kind: 'network', change }));
   }
 
-  #step(step: FileStep, name: string, path: Path): void {
-    if ('sweep' in step) return this.#sweep(step, name, path);
-    if ('load' in step) return this.#load(step, name, path);
+  #planStep(step: StepConfig, name: string, path: Path): void {
+    if ('sweep' in step) return this.#planSweep(step, name, path);
+    if ('load' in step) return this.#planLoad(step, name, path);
     const kind = Object.keys(step).find((key) => key !== 'name') as Exclude<keyof typeof step, 'name'>;
-    const at: Path = [...path, kind];
+    const memberPath: Path = [...path, kind];
     if (isActionKind(kind)) {
-      return this.#must(at, this.#planner.act(name, actionOf(step as Partial<Record<ActionKind, unknown>>, kind)));
+      return this.#requireOk(memberPath, this.#planner.act(name, actionOf(step as Partial<Record<ActionKind, unknown>>, kind)));
     }
-    if ('stale-reads' in step) this.#staleReads(step['stale-reads'], name, at);
-    else if ('parity' in step) this.#parity(step.parity, name, at);
-    else if ('wait' in step) this.#wait(step.wait, name, at);
-    else if ('put' in step) this.#data('put', step.put, name, at);
-    else if ('get' in step) this.#data('get', step.get, name, at);
-    else if ('del' in step) this.#data('del', step.del, name, at);
+    if ('stale-reads' in step) this.#planStaleReads(step['stale-reads'], name, memberPath);
+    else if ('parity' in step) this.#planParity(step.parity, name, memberPath);
+    else if ('wait' in step) this.#planWait(step.wait, name, memberPath);
+    else if ('put' in step) this.#planRequest('put', step.put, name, memberPath);
+    else if ('get' in step) this.#planRequest('get', step.get, name, memberPath);
+    else if ('del' in step) this.#planRequest('del', step.del, name, memberPath);
     else throw new Error(`expected a kind of step that has a plan, got ${kind}`);
   }
 
-  #load(step: Extract<FileStep, { load: unknown }>, name: string, path: Path): void {
+  #planLoad(step: Extract<StepConfig, { load: unknown }>, name: string, path: Path): void {
     const wanted = 'quorum' in step ? step.quorum : undefined;
     if (wanted !== undefined)
-      this.#must([...path, 'quorum'], this.#planner.act(freeName('quorum', this.#taken), { kind: 'quorum', quorum: wanted }));
+      this.#requireOk([...path, 'quorum'], this.#planner.act(freeName('quorum', this.#usedNames), { kind: 'quorum', quorum: wanted }));
     const { quorum } = this.#planner;
     const row = { step: name, value: `${quorum}`, label: `${name}, quorum ${quorum}`, load: loadOf(step.load, [...path, 'load']) };
-    const during = this.#during(step.during, path);
+    const during = this.#timedActions(step.during, path);
     const changes = during.filter(({ action }) => changesSettings(action));
+    // If settings change during the load, its table has a row for each period between two changes. The swept parameter is then `from`,
+    // the time at which a period begins.
     const isSplit = changes.length > 0;
     const sweep = {
       name,
@@ -143,38 +153,40 @@ class ScenarioPlanner {
       isInForce: true,
       prepare: () => ok(during),
     } as const;
-    this.#must(path, this.#planner.sweep(sweep));
-    this.#subjects.push({ subject: name, step: name, kind: 'row', at: null });
+    this.#requireOk(path, this.#planner.sweep(sweep));
+    this.#expectationTargets.push({ subject: name, step: name, kind: 'row', valueSelector: null });
     if (!isSplit) return;
-    for (const from of new Set([0, ...changes.map(({ atMs }) => atMs)])) {
-      const subject = partName(name, from);
-      this.#subjects.push({ subject, step: subject, kind: 'part', at: subject.slice(name.length + 1) });
+    for (const fromMs of new Set([0, ...changes.map(({ atMs }) => atMs)])) {
+      const subject = partName(name, fromMs);
+      this.#expectationTargets.push({ subject, step: subject, kind: 'part', valueSelector: subject.slice(name.length + 1) });
     }
   }
 
-  #sweep(step: Extract<FileStep, { sweep: unknown }>, name: string, path: Path): void {
+  #planSweep(step: Extract<StepConfig, { sweep: unknown }>, name: string, path: Path): void {
     const parameter = SWEEP_PARAMETERS.find((each) => each in step.sweep) as SweepParameter;
-    const at: Path = [...path, 'sweep', parameter];
+    const memberPath: Path = [...path, 'sweep', parameter];
     const values = sweepValues(parameter, (step.sweep as Record<string, string | number | (string | number)[]>)[parameter] ?? []);
-    if (!values.ok) throw new ScenarioMistake(at, values.message);
+    if (!values.ok) throw new ScenarioMistake(memberPath, values.message);
     const rows = values.value.map((value) => ({
       step: `${name} ${parameter}=${value}`,
       value,
       label: `${parameter.replace('_', ' ')} ${value}`,
       load: loadOf(withParameter(step.load, parameter, value), [...path, 'load']),
     }));
+    // The number of followers, the store and the failover timeout cannot be changed in a running cluster, so each value gets a new one.
     const prepare = (row: (typeof rows)[number]) => {
       const followers = parameter === 'followers' ? Number(row.value) : this.#planner.followers.length;
       const store = parameter === 'store' ? (row.value as StoreName) : this.#store;
       const what = parameter === 'followers' ? `of ${count(followers, 'follower')}` : `with store ${store}`;
-      const rebuilt = `${row.step} cluster`;
+      const rebuildStep = `${row.step} cluster`;
       if (parameter === 'failover')
-        this.#replaceCluster(rebuilt, `with failover ${row.value}`, { followers, store, failoverMs: msOf(row.value) }, at);
-      if (parameter === 'followers' || parameter === 'store') this.#replaceCluster(rebuilt, what, { followers, store }, at);
-      return ok(this.#during(step.during, path));
+        this.#replaceCluster(rebuildStep, `with failover ${row.value}`, { followers, store, failoverMs: msOf(row.value) }, memberPath);
+      if (parameter === 'followers' || parameter === 'store') this.#replaceCluster(rebuildStep, what, { followers, store }, memberPath);
+      return ok(this.#timedActions(step.during, path));
     };
-    this.#must(at, this.#planner.sweep({ name, parameter, rows, prepare }));
-    for (const { step: subject, value } of rows) this.#subjects.push({ subject, step: name, kind: 'row', at: `${parameter}=${value}` });
+    this.#requireOk(memberPath, this.#planner.sweep({ name, parameter, rows, prepare }));
+    for (const { step: subject, value } of rows)
+      this.#expectationTargets.push({ subject, step: name, kind: 'row', valueSelector: `${parameter}=${value}` });
   }
 
   #replaceCluster(step: string, what: string, shape: ClusterShape, path: Path): void {
@@ -183,89 +195,96 @@ class ScenarioPlanner {
     // The quorum comes from the file and not from the previous cluster, which may have had too few followers for it.
     const wanted = Math.min(this.#scenario.cluster.quorum ?? DEFAULT_QUORUM, quorumLimit(store, followers).most);
     const quorum = traitsOf(store).onlyQuorum?.(followers) ?? wanted;
-    const asked = this.#scenario.cluster.quorum;
-    const lower = asked === undefined || asked <= quorum ? '' : `, quorum ${quorum} instead of ${asked}`;
-    this.#must(path, this.#planner.rebuild({ step, title: `another cluster, ${what}${lower}`, followers, store, quorum, ...changed }));
+    const configuredQuorum = this.#scenario.cluster.quorum;
+    const loweredNote =
+      configuredQuorum === undefined || configuredQuorum <= quorum ? '' : `, quorum ${quorum} instead of ${configuredQuorum}`;
+    this.#requireOk(
+      path,
+      this.#planner.rebuild({ step, title: `another cluster, ${what}${loweredNote}`, followers, store, quorum, ...changed }),
+    );
     this.#setLoss(path);
   }
 
-  #staleReads(file: FileOf<'stale-reads'>, step: string, path: Path): void {
-    const { writes, keys = STALE_KEYS, nodes = 'followers', quorum = null } = file;
-    const afterMs = file.after.map(msOf).sort((a, b) => a - b);
-    const twice = afterMs.find((ms, index) => afterMs[index - 1] === ms);
-    if (twice !== undefined) throw new ScenarioMistake([...path, 'after'], `expected every time once, got ${twice}ms twice`);
+  #planStaleReads(config: ConfigOf<'stale-reads'>, step: string, path: Path): void {
+    const { writes, keys = STALE_KEYS, nodes = 'followers', quorum = null } = config;
+    const afterMs = config.after.map(msOf).sort((a, b) => a - b);
+    const duplicateMs = afterMs.find((ms, index) => afterMs[index - 1] === ms);
+    if (duplicateMs !== undefined) throw new ScenarioMistake([...path, 'after'], `expected every time once, got ${duplicateMs}ms twice`);
     const title = `${writes} writes, each read at a follower ${afterMs.join(', ')} ms after its answer`;
-    const expectedMs =
-      (writes / Math.min(8, keys, writes)) * (this.#planner.latencyMs(quorum ?? this.#planner.quorum) + Math.max(...afterMs));
-    this.#must(path, this.#planner.selectFollowers(nodes));
-    if (quorum !== null) this.#must(path, this.#planner.checkQuorum(quorum));
-    this.#must(path, this.#planner.add({ kind: 'stale-reads', step, title, writes, keys, nodes, afterMs, quorum, expectedMs }));
-    for (const ms of afterMs) this.#subjects.push({ subject: `${step} after=${ms}ms`, step, kind: 'stale', at: `after=${ms}ms` });
+    const writesPerWriter = writes / Math.min(STALE_WRITERS, keys, writes);
+    const msPerWrite = this.#planner.latencyMs(quorum ?? this.#planner.quorum) + Math.max(...afterMs);
+    const expectedMs = writesPerWriter * msPerWrite;
+    this.#requireOk(path, this.#planner.selectFollowers(nodes));
+    if (quorum !== null) this.#requireOk(path, this.#planner.checkQuorum(quorum));
+    this.#requireOk(path, this.#planner.add({ kind: 'stale-reads', step, title, writes, keys, nodes, afterMs, quorum, expectedMs }));
+    for (const ms of afterMs)
+      this.#expectationTargets.push({ subject: `${step} after=${ms}ms`, step, kind: 'stale', valueSelector: `after=${ms}ms` });
   }
 
-  #parity(file: FileOf<'parity'>, step: string, path: Path): void {
-    const withinMs = file === 'now' ? null : msOf(file.within);
+  #planParity(config: ConfigOf<'parity'>, step: string, path: Path): void {
+    const withinMs = config === 'now' ? null : msOf(config.within);
     const title = withinMs === null ? 'compare the replicas' : `wait up to ${formatMs(withinMs)} for the replicas`;
-    const expectedMs = withinMs === null ? 50 : Math.min(withinMs, this.#planner.settlingMs());
-    this.#must(path, this.#planner.add({ kind: 'parity', step, title, withinMs, expectedMs }));
-    this.#subjects.push({ subject: step, step, kind: 'parity', at: null });
+    const expectedMs = withinMs === null ? COMPARISON_MS : Math.min(withinMs, this.#planner.settlingMs());
+    this.#requireOk(path, this.#planner.add({ kind: 'parity', step, title, withinMs, expectedMs }));
+    this.#expectationTargets.push({ subject: step, step, kind: 'parity', valueSelector: null });
   }
 
-  #wait(file: FileOf<'wait'>, step: string, path: Path): void {
-    if (typeof file === 'string') {
-      const withinMs = msOf(file);
-      this.#must(
+  #planWait(config: ConfigOf<'wait'>, step: string, path: Path): void {
+    if (typeof config === 'string') {
+      const withinMs = msOf(config);
+      this.#requireOk(
         path,
-        this.#planner.add({ kind: 'wait', step, title: `wait ${file}`, until: null, nodes: 'all', withinMs, expectedMs: withinMs }),
+        this.#planner.add({ kind: 'wait', step, title: `wait ${config}`, until: null, nodes: 'all', withinMs, expectedMs: withinMs }),
       );
       return;
     }
-    const until = parseThreshold(withoutUnits(file.until), WAIT_METRICS);
+    const until = parseThreshold(withoutUnits(config.until), WAIT_METRICS);
     if (!until.ok) throw new ScenarioMistake([...path, 'until'], until.message);
-    const { nodes = 'followers' } = file;
+    const { nodes = 'followers' } = config;
     // Without followers, a scenario can still wait for the leader.
-    if (this.#planner.followers.length > 0) this.#must(path, this.#planner.selectFollowers(nodes));
-    const title = `wait until ${file.until}${nodes === 'followers' ? '' : ` of ${nodes}`}, at most ${file.within}`;
-    const waiting = { kind: 'wait', step, title, until: until.value, nodes, withinMs: msOf(file.within), expectedMs: 0 } as const;
-    this.#must(path, this.#planner.add(waiting));
+    if (this.#planner.followers.length > 0) this.#requireOk(path, this.#planner.selectFollowers(nodes));
+    const title = `wait until ${config.until}${nodes === 'followers' ? '' : ` of ${nodes}`}, at most ${config.within}`;
+    const waiting = { kind: 'wait', step, title, until: until.value, nodes, withinMs: msOf(config.within), expectedMs: 0 } as const;
+    this.#requireOk(path, this.#planner.add(waiting));
   }
 
-  #data(
+  #planRequest(
     kind: 'put' | 'get' | 'del',
-    file: FileOf<'get'> & Partial<Pick<FileOf<'put'>, 'value' | 'quorum'>>,
+    config: ConfigOf<'get'> & Partial<Pick<ConfigOf<'put'>, 'value' | 'quorum'>>,
     step: string,
     path: Path,
   ): void {
-    const { key, node = 'leader', quorum = null, read = null } = file;
-    const valueText = kind === 'put' ? JSON.stringify(file.value) : null;
+    const { key, node = 'leader', quorum = null, read = null } = config;
+    const valueText = kind === 'put' ? JSON.stringify(config.value) : null;
     const what = visible(valueText === null ? key : `${key}=${valueText}`);
-    const withinMs = file.within === undefined ? 0 : msOf(file.within);
-    const timeoutMs = file.timeout === undefined ? null : msOf(file.timeout);
+    const withinMs = config.within === undefined ? 0 : msOf(config.within);
+    const timeoutMs = config.timeout === undefined ? null : msOf(config.timeout);
     const title = `${kind} ${what} at ${node}`;
-    const expect = expectationOf(file.expect);
-    this.#must(path, this.#planner.select(node));
+    const expect = expectationOf(config.expect);
+    this.#requireOk(path, this.#planner.select(node));
     // A quorum that is too large is allowed if the step expects an error.
-    if (quorum !== null && expect.kind !== 'error') this.#must(path, this.#planner.checkQuorum(quorum));
-    this.#must(
+    if (quorum !== null && expect.kind !== 'error') this.#requireOk(path, this.#planner.checkQuorum(quorum));
+    this.#requireOk(
       path,
-      this.#planner.add({ kind, step, title, node, key, valueText, quorum, timeoutMs, read, expect, withinMs, expectedMs: 10 }),
+      this.#planner.add({ kind, step, title, node, key, valueText, quorum, timeoutMs, read, expect, withinMs, expectedMs: REQUEST_MS }),
     );
   }
 
   /** Returns the actions that happen during a load, in the order of their times. */
-  #during(entries: readonly unknown[] | undefined, path: Path): TimedAction[] {
+  #timedActions(entries: readonly unknown[] | undefined, path: Path): TimedAction[] {
     const timed = (entries ?? []).map((entry, index): TimedAction => {
-      const file = entry as { at: string } & Partial<Record<ActionKind, unknown>>;
-      const kind = ACTION_KINDS.find((each) => each in file) as ActionKind;
-      const at: Path = [...path, 'during', index];
-      const action = actionOf(file, kind);
-      this.#must([...at, kind], this.#planner.check(action));
-      return { atMs: msOf(file.at), action };
+      const config = entry as { at: string } & Partial<Record<ActionKind, unknown>>;
+      const kind = ACTION_KINDS.find((each) => each in config) as ActionKind;
+      const memberPath: Path = [...path, 'during', index];
+      const action = actionOf(config, kind);
+      this.#requireOk([...memberPath, kind], this.#planner.check(action));
+      return { atMs: msOf(config.at), action };
     });
     return timed.sort((a, b) => a.atMs - b.atMs);
   }
 
-  #must(path: Path, result: Result<unknown>): void {
+  /** Throws a failure of the planner as a mistake at this place in the file. */
+  #requireOk(path: Path, result: Result<unknown>): void {
     if (!result.ok) throw new ScenarioMistake(path, result.message);
   }
 }

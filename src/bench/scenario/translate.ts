@@ -55,7 +55,10 @@ export interface SpecOptions {
 export function specOf(scenario: Scenario, { clusterName, target, seed }: SpecOptions): ClusterSpec {
   const { followers, quorum, store, network, failover, settings = {}, delay = network?.delay } = scenario.cluster;
   if (failover !== undefined && settings['FAILOVER_MS'] !== undefined) {
-    throw new ScenarioMistake(PLACES['--failover'] as Path, 'expected failover or settings.FAILOVER_MS, which are the same, got both');
+    throw new ScenarioMistake(
+      OPTION_PATHS['--failover'] as Path,
+      'expected failover or settings.FAILOVER_MS, which are the same, got both',
+    );
   }
   const isInjecting = needsInjection(scenario);
   if (isInjecting && settings['FAULT_INJECTION'] === 'off') {
@@ -81,20 +84,21 @@ export function specOf(scenario: Scenario, { clusterName, target, seed }: SpecOp
     return parseSpec(input);
   } catch (error) {
     if (!(error instanceof KvctlError)) throw error;
+    // parseSpec begins its messages with the command-line option. Replace that by the place in the file.
     const [, option = '', message = error.message] = /^(--[a-z]+): (.*)$/s.exec(error.message) ?? [];
-    const isOfFailover = failover !== undefined && message.includes('FAILOVER_MS');
-    throw new ScenarioMistake(PLACES[isOfFailover ? '--failover' : option] ?? ['cluster'], message);
+    const isAboutFailover = failover !== undefined && message.includes('FAILOVER_MS');
+    throw new ScenarioMistake(OPTION_PATHS[isAboutFailover ? '--failover' : option] ?? ['cluster'], message);
   }
 }
 
-/** Returns whether some step does what only nodes can do that take such orders. */
+/** Returns whether a step needs nodes that were started with fault injection. */
 function needsInjection({ steps }: Scenario): boolean {
   const actions = steps.flatMap((step) => [step, ...('during' in step ? (step.during ?? []) : [])]);
   return ACTION_KINDS.some((kind) => TRAITS[kind].needsInjection && actions.some((action) => kind in action));
 }
 
 /** The places in a scenario file that correspond to the options in the messages of parseSpec. */
-const PLACES: Readonly<Record<string, Path>> = {
+const OPTION_PATHS: Readonly<Record<string, Path>> = {
   '--followers': ['cluster', 'followers'],
   '--quorum': ['cluster', 'quorum'],
   '--store': ['cluster', 'store'],
@@ -106,32 +110,35 @@ const PLACES: Readonly<Record<string, Path>> = {
 };
 
 /** Returns the load of a step. Missing values are those of the course's lab. Throws ScenarioMistake if the load contradicts itself. */
-export function loadOf(file: ScenarioLoad, path: Path): LoadOptions {
+export function loadOf(config: ScenarioLoad, path: Path): LoadOptions {
   // Like the options of `bench`: a load with only a duration lasts that long.
-  const implied = executorOf({ rate: file.rate ?? null, writes: file.writes ?? (file.duration === undefined ? LAB_LOAD.writes : null) });
-  const { executor = implied } = file;
-  if (file.executor === undefined && file.stages !== undefined) {
+  const implied = executorOf({
+    rate: config.rate ?? null,
+    writes: config.writes ?? (config.duration === undefined ? LAB_LOAD.writes : null),
+  });
+  const { executor = implied } = config;
+  if (config.executor === undefined && config.stages !== undefined) {
     throw new ScenarioMistake(path, 'stages: expected an executor beside them, ramping-vus or ramping-arrival-rate, got none');
   }
-  const isCounted = executor.endsWith('-iterations');
-  if (executor === 'ramping-vus' && file.concurrency !== undefined) {
+  const hasWriteCount = executor.endsWith('-iterations');
+  if (executor === 'ramping-vus' && config.concurrency !== undefined) {
     throw new ScenarioMistake(path, `${executor}: expected no concurrency, because its stages say how many are in flight`);
   }
   const load: LoadOptions = {
     executor,
-    writes: file.writes ?? (isCounted ? LAB_LOAD.writes : null),
-    durationMs: file.duration === undefined ? null : msOf(file.duration),
-    concurrency: file.concurrency ?? LAB_LOAD.concurrency,
-    keys: file.keys ?? LAB_LOAD.keys,
-    valueBytes: file.value_bytes ?? LAB_LOAD.valueBytes,
-    readShare: file.read_share ?? 0,
-    rate: file.rate ?? null,
-    stages: (file.stages ?? []).map(({ duration, target }) => ({ durationMs: msOf(duration), target })),
-    start: file.start ?? 0,
-    warmup: file.warmup ?? 0,
+    writes: config.writes ?? (hasWriteCount ? LAB_LOAD.writes : null),
+    durationMs: config.duration === undefined ? null : msOf(config.duration),
+    concurrency: config.concurrency ?? LAB_LOAD.concurrency,
+    keys: config.keys ?? LAB_LOAD.keys,
+    valueBytes: config.value_bytes ?? LAB_LOAD.valueBytes,
+    readShare: config.read_share ?? 0,
+    rate: config.rate ?? null,
+    stages: (config.stages ?? []).map(({ duration, target }) => ({ durationMs: msOf(duration), target })),
+    start: config.start ?? 0,
+    warmup: config.warmup ?? 0,
   };
-  const possible = checkLoad(load, (field) => field);
-  if (!possible.ok) throw new ScenarioMistake(path, possible.message);
+  const validation = checkLoad(load, (field) => field);
+  if (!validation.ok) throw new ScenarioMistake(path, validation.message);
   const writes = totalWrites(load);
   if (writes !== null && writes > MAX_REQUESTS) {
     throw new ScenarioMistake(path, `expected at most ${MAX_REQUESTS} writes of all clients together, got ${writes}`);
@@ -140,29 +147,29 @@ export function loadOf(file: ScenarioLoad, path: Path): LoadOptions {
 }
 
 /** Returns the action that the member `kind` of a step, or of an entry of `during`, describes. */
-export function actionOf(file: Partial<Record<ActionKind, unknown>>, kind: ActionKind): Action {
+export function actionOf(config: Partial<Record<ActionKind, unknown>>, kind: ActionKind): Action {
   switch (kind) {
     case 'quorum':
-      return { kind, quorum: file.quorum as number };
+      return { kind, quorum: config.quorum as number };
     case 'network':
-      return { kind, change: networkOf(file.network as ScenarioNetwork) };
+      return { kind, change: networkOf(config.network as ScenarioNetwork) };
     case 'partition':
     case 'heal': {
-      const groups = [file[kind] as string | string[]].flat();
+      const groups = [config[kind] as string | string[]].flat();
       // An empty list heals all links.
       return { kind, groups: kind === 'heal' && groups.join() === 'all' ? [] : groups };
     }
     case 'slow-disk': {
-      const { nodes, by } = file[kind] as ScenarioSlowDisk;
-      return { kind, nodes, by: checked(parseDistribution(`${by}`)) };
+      const { nodes, by } = config[kind] as ScenarioSlowDisk;
+      return { kind, nodes, by: unwrap(parseDistribution(`${by}`)) };
     }
     default:
-      return { kind, nodes: file[kind] as string };
+      return { kind, nodes: config[kind] as string };
   }
 }
 
 export function networkOf({ delay, loss, nodes = 'followers' }: ScenarioNetwork): NetworkChange {
-  return { nodes, delay: delay === undefined ? null : checked(parseDelays(`${delay}`)), loss: loss ?? null };
+  return { nodes, delay: delay === undefined ? null : unwrap(parseDelays(`${delay}`)), loss: loss ?? null };
 }
 
 export function expectationOf(expect: DataExpectationText | undefined): DataExpectation {
@@ -172,32 +179,32 @@ export function expectationOf(expect: DataExpectationText | undefined): DataExpe
 }
 
 export function msOf(text: string): Ms {
-  return checked(parseDuration(text));
+  return unwrap(parseDuration(text));
 }
 
 /** Returns the value of a text that the schema has checked before. */
-function checked<T>(parsed: Result<T>): T {
+function unwrap<T>(parsed: Result<T>): T {
   if (parsed.ok) return parsed.value;
   throw new Error(parsed.message);
 }
 
-type Given = string | number | readonly (string | number)[];
+type SweepInput = string | number | readonly (string | number)[];
 
 /** Returns the values of a sweep in their order, with ranges like `1-5` written out. Fails if a value is wrong or occurs twice. */
-export function sweepValues(parameter: SweepParameter, given: Given): Result<string[]> {
+export function sweepValues(parameter: SweepParameter, given: SweepInput): Result<string[]> {
   const isText = parameter === 'delay' || parameter === 'failover';
-  const single = (text: string) => (isText ? [text] : expand(text));
+  const single = (text: string) => (isText ? [text] : expandValues(text));
   const values = Array.isArray(given) ? given.map(String) : single(`${given}`);
   if (values === null) return fail(`expected values like 1-5 or [1, 3, 5], got ${JSON.stringify(given)}`);
-  const usual: string[] = [];
+  const normalized: string[] = [];
   for (const value of values) {
-    const parsed = SWEPT_VALUES[parameter].safeParse(typed(parameter === 'store' ? storeNamed(value) : value));
+    const parsed = SWEPT_VALUES[parameter].safeParse(numberOrText(parameter === 'store' ? storeNamed(value) : value));
     const [mistake] = parsed.error?.issues ?? [];
     if (mistake !== undefined) return fail(`expected ${expectedBy(mistake)}, got ${JSON.stringify(value)}`);
     // Numbers keep their spelling, because it is part of the names of rows.
-    usual.push(typeof typed(value) === 'number' && parameter !== 'failover' ? value : `${parsed.data}`);
+    normalized.push(typeof numberOrText(value) === 'number' && parameter !== 'failover' ? value : `${parsed.data}`);
   }
-  return new Set(usual).size < usual.length ? fail(`expected every value once, got ${values.join(', ')}`) : ok(usual);
+  return new Set(normalized).size < normalized.length ? fail(`expected every value once, got ${values.join(', ')}`) : ok(normalized);
 }
 
 /** Returns the load with the swept value, if the parameter belongs to the load. */
@@ -205,14 +212,15 @@ export function withParameter(load: ScenarioLoad, parameter: SweepParameter, val
   return SWEPT_LOAD.some((field) => field === parameter) ? { ...load, [parameter]: Number(value) } : load;
 }
 
-function expand(text: string): string[] | null {
+/** Expands numbers and ranges like `1,3-5`, or splits another comma list; null if the text is neither. */
+function expandValues(text: string): string[] | null {
   const range = parseQuorums(text);
   if (range.ok) return range.value.map(String);
   return /^[\d.,%\s]+$|^[a-z,\s]+$/i.test(text) ? text.split(',').map((part) => part.trim()) : null;
 }
 
 /** Returns a number if the text is one, as YAML does. */
-function typed(text: string): string | number {
+function numberOrText(text: string): string | number {
   return /^\d+(\.\d+)?$/.test(text) ? Number(text) : text;
 }
 
@@ -221,15 +229,15 @@ export interface ExpectationTarget {
   /** The name in the results. */
   readonly subject: string;
   readonly step: string;
-  /** part: of a row whose settings change during its load. */
+  /** `part` is the period between two changes of the settings during a load. */
   readonly kind: 'row' | 'part' | 'stale' | 'parity';
   /** The value that distinguishes it within its step, for example `quorum=3` or `after=50ms`; null if the step has only one result. */
-  readonly at: string | null;
+  readonly valueSelector: string | null;
 }
 
 export const ALL_ROWS = 'all';
 
-type Bound =
+type BindResult =
   | { readonly ok: true; readonly expectations: readonly Expectation[] }
   | { readonly ok: false; readonly path: Path; readonly message: string };
 
@@ -245,32 +253,32 @@ const VOCABULARIES: Readonly<Record<ExpectationTarget['kind'], Vocabulary>> = {
  * value of a sweep (`quorum=3`), or a step and a value (`three-down quorum=3`). A selector that matches nothing is a mistake, because its
  * thresholds would never be judged.
  */
-export function bindExpectations(expect: Readonly<Record<string, readonly string[]>>, subjects: readonly ExpectationTarget[]): Bound {
+export function bindExpectations(expect: Readonly<Record<string, readonly string[]>>, targets: readonly ExpectationTarget[]): BindResult {
   const expectations: Expectation[] = [];
-  const known = new Set<string>();
+  const seen = new Set<string>();
   for (const [selector, thresholds] of Object.entries(expect)) {
-    const meant = subjects.filter((subject) => matches(selector.trim(), subject));
-    if (meant.length === 0) {
-      const all = subjects.some(({ kind }) => kind === 'row') ? [ALL_ROWS] : [];
-      const names = subjects.flatMap(({ step, at }) => (at === null ? [step] : [step, at]));
+    const matching = targets.filter((subject) => matches(selector.trim(), subject));
+    if (matching.length === 0) {
+      const all = targets.some(({ kind }) => kind === 'row') ? [ALL_ROWS] : [];
+      const names = targets.flatMap(({ step, valueSelector }) => (valueSelector === null ? [step] : [step, valueSelector]));
       const selectors = names.length === 0 ? ['no expectation of steps that find no figures'] : new Set([...all, ...names]);
       return { ok: false, path: ['expect', selector], message: `expected ${[...selectors].join(', ')}, got ${JSON.stringify(selector)}` };
     }
     for (const [index, text] of thresholds.entries()) {
-      for (const { subject, kind } of meant) {
+      for (const { subject, kind } of matching) {
         const threshold = parseThreshold(withoutUnits(text), VOCABULARIES[kind]);
         if (!threshold.ok) return { ok: false, path: ['expect', selector, index], message: threshold.message };
         const { value } = threshold;
         // The same threshold may be given for `all` and for a step. It is judged once.
         const name = `${subject}\n${value.text}`;
-        if (!known.has(name)) expectations.push({ subject, threshold: value });
-        known.add(name);
+        if (!seen.has(name)) expectations.push({ subject, threshold: value });
+        seen.add(name);
       }
     }
   }
   return { ok: true, expectations };
 }
 
-function matches(selector: string, { subject, step, kind, at }: ExpectationTarget): boolean {
-  return selector === subject || selector === step || selector === at || (selector === ALL_ROWS && kind === 'row');
+function matches(selector: string, { subject, step, kind, valueSelector }: ExpectationTarget): boolean {
+  return selector === subject || selector === step || selector === valueSelector || (selector === ALL_ROWS && kind === 'row');
 }

@@ -22,7 +22,7 @@ import { type Pace, Pacer, type Ramp, rampAt } from '../plan/pacer.ts';
 import type { Connect } from './connect.ts';
 
 export interface LoadSpec extends Pick<LoadOptions, 'keys' | 'valueBytes'> {
-  /** The quorum to note in the samples. The caller must have set it. */
+  /** The quorum to record in the samples. The caller must have set it. */
   readonly quorum: number;
   /** The quorum that each write asks for; null leaves it to the cluster. */
   readonly requestQuorum?: number | null;
@@ -65,8 +65,8 @@ export interface LoadOutcome {
   readonly samples: readonly Sample[];
   /** The share of the time, from 0 to 1, in which the event loop of this process was busy, without polling for the next due time. */
   readonly busy: number;
-  /** The longest time in which this process did not run at all, beyond its usual turns. */
-  readonly stillMs: Ms;
+  /** The longest stall of this process: the largest amount by which a periodic timer fired late. */
+  readonly longestStallMs: Ms;
   /** Time from the beginning of the load to the last response. */
   readonly elapsedMs: Ms;
   /** In an open loop, the time at which the first request after the load would have been due; null for a closed loop. */
@@ -76,15 +76,15 @@ export interface LoadOutcome {
   readonly isInterrupted: boolean;
 }
 
-/** Pause after a request without response, or that a node refused because it does not lead, so that neither is called without end. */
-const AFTER_FAILURE_MS = 20;
-const REFUSALS: ReadonlySet<string | null> = new Set(['not_leader', 'not_open', 'deposed', 'draining']);
+/** Pause after a request that got no response or reached a node that does not lead. It prevents a busy loop of failures. */
+const FAILURE_BACKOFF_MS = 20;
+const NOT_LEADING_ERRORS: ReadonlySet<string | null> = new Set(['not_leader', 'not_open', 'deposed', 'draining']);
 /** How often an unused connection checks whether the ramp needs it now. */
 const RAMP_STEP_MS = 10;
 /** Number of overdue requests that an open loop sends before it lets the event loop process responses. */
-const BURST = 64;
-/** How often to look whether this process stood still. */
-const TICK_MS = 100;
+const MAX_BURST = 64;
+/** Interval of the timer that detects stalls of this process. */
+const STALL_CHECK_INTERVAL_MS = 100;
 
 /** A closed loop of writes, which ask for the quorum of the cluster. */
 const DEFAULTS = {
@@ -97,14 +97,14 @@ const DEFAULTS = {
   readShare: 0,
 } as const;
 
-export async function runLoad(spec: LoadSpec, target: Connect, hooks: LoadHooks): Promise<LoadOutcome> {
-  const load = new Load(spec, target, hooks);
+export async function runLoad(spec: LoadSpec, connect: Connect, hooks: LoadHooks): Promise<LoadOutcome> {
+  const load = new Load(spec, connect, hooks);
   return load.run();
 }
 
 class Load {
   readonly #spec: Required<LoadSpec>;
-  readonly #target: Connect;
+  readonly #newConnection: Connect;
   readonly #hooks: LoadHooks;
   readonly #mix: RequestMix;
   readonly #pacer: Pacer;
@@ -112,12 +112,12 @@ class Load {
   readonly #samples: Sample[] = [];
   #originMs = 0;
   /** Time spent polling for the next due time while nothing else happened. */
-  #spunMs = 0;
+  #busyWaitMs = 0;
   #dropped = 0;
 
-  constructor(spec: LoadSpec, target: Connect, hooks: LoadHooks) {
+  constructor(spec: LoadSpec, connect: Connect, hooks: LoadHooks) {
     this.#spec = { ...DEFAULTS, ...spec };
-    this.#target = target;
+    this.#newConnection = connect;
     this.#hooks = hooks;
     const prng = new Prng(spec.seed).fork(spec.phase);
     const { keyPrefix, keys, valueBytes, readShare, durationMs, rate } = this.#spec;
@@ -130,24 +130,24 @@ class Load {
 
   async run(): Promise<LoadOutcome> {
     const { signal } = this.#hooks;
-    const cutOff = () => void this.#close();
-    signal.addEventListener('abort', cutOff);
+    const closeOnAbort = () => void this.#close();
+    signal.addEventListener('abort', closeOnAbort);
     try {
       for (let i = 0; i < this.#spec.connections; i++) this.#connect();
       await Promise.all(this.#connections.map((connection) => connection.open()));
       const before = performance.eventLoopUtilization();
-      const standstill = watchStandstill();
+      const stopStallWatch = watchStalls();
       this.#originMs = performance.now();
       this.#hooks.onBegin?.(this.#originMs);
       await (this.#spec.rate === null ? this.#closedLoop() : this.#openLoop());
       const { active, idle } = performance.eventLoopUtilization(before);
-      const stillMs = standstill();
+      const longestStallMs = stopStallWatch();
       const elapsedMs = this.#samples.reduce((last, { endMs }) => Math.max(last, endMs), 0);
-      const busy = active + idle === 0 ? 0 : Math.max(0, active - this.#spunMs) / (active + idle);
+      const busy = active + idle === 0 ? 0 : Math.max(0, active - this.#busyWaitMs) / (active + idle);
       const { offeredMs } = this.#pacer;
-      return { samples: this.#samples, busy, stillMs, elapsedMs, offeredMs, dropped: this.#dropped, isInterrupted: signal.aborted };
+      return { samples: this.#samples, busy, longestStallMs, elapsedMs, offeredMs, dropped: this.#dropped, isInterrupted: signal.aborted };
     } finally {
-      signal.removeEventListener('abort', cutOff);
+      signal.removeEventListener('abort', closeOnAbort);
       await this.#close();
     }
   }
@@ -157,10 +157,10 @@ class Load {
     const { durationMs } = this.#spec;
     // Connections that are not in use do not ask the pacer, and learn by this flag that the load is over.
     let isDone = false;
-    const work = async (connection: LoadClient, place: number) => {
-      let share = this.#shareOf(place);
-      while (!signal.aborted && !isDone && share > 0) {
-        if (!this.#isInUse(place)) {
+    const work = async (connection: LoadClient, connectionIndex: number) => {
+      let remainingWrites = this.#writeQuota(connectionIndex);
+      while (!signal.aborted && !isDone && remainingWrites > 0) {
+        if (!this.#isInUse(connectionIndex)) {
           isDone ||= this.#nowMs() >= (durationMs ?? Number.POSITIVE_INFINITY);
           await sleep(RAMP_STEP_MS, signal);
           continue;
@@ -170,29 +170,29 @@ class Load {
           isDone = true;
           return;
         }
-        const answer = await this.#send(connection, pace);
-        if (this.#isCounted(pace.index)) share -= 1;
-        if (answer.status === 0 || REFUSALS.has(answer.error)) await sleep(AFTER_FAILURE_MS, signal);
+        const response = await this.#send(connection, pace);
+        if (this.#countsTowardQuota(pace.index)) remainingWrites -= 1;
+        if (response.status === 0 || NOT_LEADING_ERRORS.has(response.error)) await sleep(FAILURE_BACKOFF_MS, signal);
       }
     };
     await Promise.all(this.#connections.map(work));
   }
 
   /** Returns the number of writes that the connection with this index may make. */
-  #shareOf(place: number): number {
+  #writeQuota(connectionIndex: number): number {
     const { isShareFixed, writes, connections } = this.#spec;
     if (!isShareFixed || writes === null) return Number.POSITIVE_INFINITY;
-    return Math.floor(writes / connections) + (place < writes % connections ? 1 : 0);
+    return Math.floor(writes / connections) + (connectionIndex < writes % connections ? 1 : 0);
   }
 
-  #isCounted(index: number): boolean {
+  #countsTowardQuota(index: number): boolean {
     return this.#spec.isShareFixed && this.#mix.isWrite(index);
   }
 
   /** Connection i is in use while the ramp is at least i + 1. */
-  #isInUse(place: number): boolean {
+  #isInUse(connectionIndex: number): boolean {
     const { inFlight } = this.#spec;
-    return inFlight === null || rampAt(inFlight, this.#nowMs()) >= place + 1;
+    return inFlight === null || rampAt(inFlight, this.#nowMs()) >= connectionIndex + 1;
   }
 
   async #openLoop(): Promise<void> {
@@ -201,11 +201,11 @@ class Load {
     const inFlight = new Set<Promise<void>>();
     for (let burst = 0; !signal.aborted; burst++) {
       // A loop that is behind its rate never waits, so it must let the event loop process responses.
-      if (burst % BURST === BURST - 1) await immediate();
+      if (burst % MAX_BURST === MAX_BURST - 1) await immediate();
       const pace = this.#pacer.next(this.#nowMs());
       if (pace.kind === 'done') break;
       if (pace.kind === 'wait') {
-        this.#spunMs += await sleepUntil(performance.now() + pace.ms, signal);
+        this.#busyWaitMs += await sleepUntil(performance.now() + pace.ms, signal);
         continue;
       }
       const connection = free.pop() ?? (this.#connections.length < MAX_OPEN_LOOP_REQUESTS ? this.#connect() : null);
@@ -225,11 +225,11 @@ class Load {
 
   async #send(connection: LoadClient, pace: Extract<Pace, { kind: 'send' }>): Promise<LoadResponse> {
     const request = this.#mix.at(pace.index);
-    const answer = await (request.op === 'put'
+    const response = await (request.op === 'put'
       ? connection.put(request.key, request.valueText, this.#spec.requestQuorum)
       : connection.get(request.key));
-    if (this.#hooks.signal.aborted) return answer;
-    const startMs = answer.startMs - this.#originMs;
+    if (this.#hooks.signal.aborted) return response;
+    const startMs = response.startMs - this.#originMs;
     this.#samples.push({
       quorum: this.#spec.quorum,
       index: pace.index,
@@ -237,16 +237,16 @@ class Load {
       op: request.op,
       key: request.key,
       intendedMs: this.#spec.rate === null ? startMs : pace.intendedMs,
-      ...answer,
+      ...response,
       startMs,
-      endMs: answer.endMs - this.#originMs,
+      endMs: response.endMs - this.#originMs,
     });
     this.#hooks.onSample?.(this.#samples.length, this.#dropped);
-    return answer;
+    return response;
   }
 
   #connect(): LoadClient {
-    const connection = this.#target();
+    const connection = this.#newConnection();
     this.#connections.push(connection);
     return connection;
   }
@@ -261,17 +261,18 @@ class Load {
 }
 
 /** Returns a function that ends the watch and returns the longest time in which no timer could fire. */
-function watchStandstill(): () => Ms {
-  let [lastMs, longestMs] = [performance.now(), 0];
-  const look = () => {
+function watchStalls(): () => Ms {
+  let lastMs = performance.now();
+  let longestMs = 0;
+  const tick = () => {
     const nowMs = performance.now();
-    longestMs = Math.max(longestMs, nowMs - lastMs - TICK_MS);
+    longestMs = Math.max(longestMs, nowMs - lastMs - STALL_CHECK_INTERVAL_MS);
     lastMs = nowMs;
   };
-  const timer = setInterval(look, TICK_MS);
+  const timer = setInterval(tick, STALL_CHECK_INTERVAL_MS);
   return () => {
     clearInterval(timer);
-    look();
+    tick();
     return longestMs;
   };
 }

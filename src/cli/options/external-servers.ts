@@ -34,7 +34,7 @@ export function runningServers(options: ServerFlags, remote: RemoteAddress): Run
     leader,
     followers,
     quorum,
-    unwatched: options.otherFollowers ?? null,
+    otherFollowerCount: options.otherFollowers ?? null,
     delay: options.delay ?? null,
     isDurable: options.durable ?? false,
     control: shellControlOf(options),

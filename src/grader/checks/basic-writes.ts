@@ -21,7 +21,7 @@ export const ROUND_TRIP: Check = {
   run: async ({ subject, probe }) => {
     if (probe.refused !== null) return judgeRefused(subject, probe, probe.refused);
     const { api, leader, followers, pace } = subject;
-    const never = await api.read(leader, subject.key('never'));
+    const never = await api.read(leader, subject.newKey('never'));
     if (never.outcome === 'failed')
       return failed('missing key', 'Reading a key that was never written causes a server error at the leader.', [never]);
     if (String(never.value).startsWith('value'))
@@ -32,12 +32,12 @@ export const ROUND_TRIP: Check = {
       );
     const unseen = readsMissing(probe.unreadable, followers) ?? (probe.safeQuorum === null ? WRITES_GET_LOST : null);
     await subject.useQuorum(probe.safeQuorum ?? 1);
-    const keys = subject.keys('round', KEYS);
+    const keys = subject.newKeys('round', KEYS);
     let wrong: readonly Mismatch[] = [];
     for (const round of [1, 2]) {
       const expected = new Map<string, string>();
       for (const key of keys) {
-        const value = subject.value();
+        const value = subject.newValue();
         const reply = await api.write(leader, key, value);
         if (reply.outcome !== 'success')
           return failed(
@@ -51,7 +51,7 @@ export const ROUND_TRIP: Check = {
         expected.set(key, value);
       }
       // The second values are written after the first have arrived. late-writes tests whether a late one replaces a newer one.
-      if (followers.length > 0 && unseen === null) wrong = await subject.mismatches(expected, followers, pace.settleMs);
+      if (followers.length > 0 && unseen === null) wrong = await subject.pollForMismatches(expected, followers, pace.settleMs);
       if (wrong.length > 0) return unknown(`The leader shows what it took. ${round === 1 ? WRITES_GET_LOST : NOT_REPLACED}`);
     }
     if (followers.length === 0)
@@ -109,14 +109,14 @@ export const LEADER_ONLY: Check = {
     const namesOf = (some: readonly { readonly peer: LabNode }[]) => some.map(({ peer }) => peer.name).join(', ');
     const attempts = await Promise.all(
       followers.map(async (peer) => {
-        const [key, value] = [subject.key('follower'), subject.value()];
+        const [key, value] = [subject.newKey('follower'), subject.newValue()];
         return { peer, key, value, reply: await api.write(peer, key, value) };
       }),
     );
     const took = attempts.filter(({ reply }) => reply.outcome === 'success');
     if (took.length > 0) {
       // A follower may answer before the leader has the write that it forwards.
-      const missing = await subject.mismatches(new Map(took.map(({ key, value }) => [key, value])), [leader], pace.settleMs);
+      const missing = await subject.pollForMismatches(new Map(took.map(({ key, value }) => [key, value])), [leader], pace.settleMs);
       if (missing.length === 0) return pass(`${namesOf(took)} forwarded the write to the leader, which has it.`);
       const kept = took.filter(({ key }) => missing.some((item) => item.key === key));
       return failed(

@@ -70,7 +70,7 @@ export const CONCURRENT_REQUESTS: Check = {
 /** Writes and reads a few keys at the same time, at the leader and at every follower. Ends at the first request that fails. */
 async function mixedLoad(subject: SystemUnderTest): Promise<{ count: number; bad: LabExchange[] }> {
   const { api, leader, followers } = subject;
-  const keys = subject.keys('mixed', KEYS);
+  const keys = subject.newKeys('mixed', KEYS);
   const endMs = performance.now() + SECONDS * 1000;
   const bad: LabExchange[] = [];
   let count = 0;
@@ -85,7 +85,7 @@ async function mixedLoad(subject: SystemUnderTest): Promise<{ count: number; bad
     }
   };
   const reader = (peer: LabNode) => (key: string) => api.read(peer, key);
-  const writer = (key: string) => api.write(leader, key, subject.value());
+  const writer = (key: string) => api.write(leader, key, subject.newValue());
   await Promise.all([
     ...Array.from({ length: WRITERS }, (_, index) => worker(writer, index)),
     ...Array.from({ length: READERS }, (_, index) => worker(reader(leader), index)),

@@ -74,7 +74,7 @@ async function latencyByQuorum(subject: SystemUnderTest): Promise<ReadonlyMap<nu
     // A leader that refuses this quorum has another one.
     if (subject.quorum !== quorum) continue;
     subject.onDetail(`measuring the latency at a write quorum of ${quorum}`);
-    const { replies } = await subject.writeAll(subject.keys('latency', WRITES));
+    const { replies } = await subject.writeAll(subject.newKeys('latency', WRITES));
     const times = replies.flatMap(({ outcome, sentMs, endMs }) => (outcome === 'success' ? [endMs - sentMs] : []));
     if (times.length > 0) measured.set(quorum, medianOf(times));
   }
@@ -115,8 +115,9 @@ export const INTEGRATION_TEST: Check = {
     if (test.kind === 'none') return unknown(`Not found: ${test.why}.`);
     if (test.kind === 'not-run') return unknown(`Not run: ${test.why}.`);
     subject.onDetail('running the integration test of the submission');
-    const [what, unmet] = test.kind === 'service' ? [`The service ${test.service}`, test.unmet] : [test.files.join(', '), []];
-    return findingOf(what, await handedIn.runTest(), unmet);
+    const [what, missingDependencies] =
+      test.kind === 'service' ? [`The service ${test.service}`, test.missingDependencies] : [test.files.join(', '), []];
+    return findingOf(what, await handedIn.runTest(), missingDependencies);
   },
 };
 
@@ -139,8 +140,12 @@ const KILLED = 137;
 /** Pytest ends with this code if it finds no test. */
 const NO_TESTS = 5;
 
-/** `unmet` are the services that the test needs and did not have. */
-export function findingOf(what: string, { exitCode, output, seconds }: ProgramRun, unmet: readonly string[] = []): CheckFinding {
+/** `missingDependencies` are the services that the test needs and did not have. */
+export function findingOf(
+  what: string,
+  { exitCode, output, seconds }: ProgramRun,
+  missingDependencies: readonly string[] = [],
+): CheckFinding {
   // The last one is the reason: what came before may have been tried in vain.
   const line = (patterns: readonly RegExp[]) =>
     patterns
@@ -165,10 +170,10 @@ export function findingOf(what: string, { exitCode, output, seconds }: ProgramRu
       `Not decided: ${what} reached no server at one of its addresses: ${refused}. ` +
         'Use the names of the services. Test files can also use the published ports.',
     );
-  if (unmet.length > 0)
+  if (missingDependencies.length > 0)
     return unknown(
       `Not decided: ${what} ended with the exit code ${exitCode}. ` +
-        `It depends on ${list(unmet)}, and kvctl only starts the servers and the test.`,
+        `It depends on ${list(missingDependencies)}, and kvctl only starts the servers and the test.`,
     );
   return { ...failed('test order', `${what} ended with the exit code ${exitCode}.`, []), output };
 }

@@ -16,17 +16,17 @@ export const DELETE_MISSING: Check = {
   run: async ({ subject }) => {
     const { api, leader, pace } = subject;
     await subject.useQuorum(subject.followers.length);
-    const [gone, never] = [subject.key('gone'), subject.key('never')];
-    const written = await api.write(leader, gone, subject.value());
+    const [gone, never] = [subject.newKey('gone'), subject.newKey('never')];
+    const written = await api.write(leader, gone, subject.newValue());
     const removed = await api.remove(leader, gone);
     if (isRouteMissing(removed)) return unknown('Not tested: the leader does not have this route.');
     if (written.outcome !== 'success' || removed.outcome !== 'success')
       return unknown('Not tested: the leader did not delete an existing key, see deletes.');
     // They are written last, because a program that does not find a key in a list may return the last one.
-    const { written: neighbours } = await subject.writeAll(subject.keys('neighbour', NEIGHBOURS));
+    const { written: neighbours } = await subject.writeAll(subject.newKeys('neighbour', NEIGHBOURS));
     const expected = new Map([...neighbours, [never, null]]);
     // What a node did not show before is not missed there afterwards.
-    const lost = await subject.mismatches(expected, subject.peers, pace.settleMs);
+    const lost = await subject.pollForMismatches(expected, subject.peers, pace.settleMs);
     const whole = subject.peers.filter((peer) => lost.every((copy) => copy.peer !== peer));
     if (neighbours.size === 0 || !whole.includes(leader))
       return unknown('Not tested: the leader does not return plain writes, so a wrong delete could not be detected, see round-trip.');
@@ -39,8 +39,8 @@ export const DELETE_MISSING: Check = {
         'Deleting a key that does not exist causes a server error (status 500 or above, or no response).',
         crashed,
       );
-    await subject.letArrive();
-    const harmed = await subject.mismatches(expected, whole, pace.settleMs);
+    await subject.waitForMessagesInFlight();
+    const harmed = await subject.pollForMismatches(expected, whole, pace.settleMs);
     if (harmed.length > 0) {
       const names = [...new Set(harmed.map(({ peer }) => peer.name))].join(', ');
       return failed('delete of the last', `Two keys that did not exist were deleted, and other keys changed by it, at ${names}.`, [

@@ -5,9 +5,9 @@ import { shows } from '../../labs/api/client.ts';
 import { wordsOf } from '../../labs/api/exchange.ts';
 import { count, list } from '../../lib/text.ts';
 import { type Check, type CheckFinding, failed, pass, unknown } from '../harness/check.ts';
-import { type IndeterminateKey, isSame, type Outage } from '../harness/run-outage.ts';
+import { type IndeterminateKey, isSameReading, type Outage } from '../harness/run-outage.ts';
 import type { SystemUnderTest } from '../harness/system-under-test.ts';
-import { caveatOf } from './quorum.ts';
+import { whyQuorumUntestable } from './quorum.ts';
 
 export const QUORUM_ENFORCED: Check = {
   id: 'quorum-enforced',
@@ -22,17 +22,17 @@ export const QUORUM_ENFORCED: Check = {
     const outage = await context.outage();
     const finding = judgeEnforced(outage, subject);
     if (finding.verdict !== 'fail') return finding;
-    const isEarly = outage.unmet?.replies.some(({ outcome }) => outcome === 'success') === true;
-    const { guessed = [], unwatched = 0, doubt: whoCounts = null } = subject.target;
-    const isUnreliable = guessed.length > 0 || unwatched === null || whoCounts !== null;
+    const isEarly = outage.withoutQuorum?.replies.some(({ outcome }) => outcome === 'success') === true;
+    const { guessed = [], otherFollowerCount = 0, whyQuorumUnclear = null } = subject.target;
+    const isUnreliable = guessed.length > 0 || otherFollowerCount === null || whyQuorumUnclear !== null;
     if (!isUnreliable && !context.isTimed) return finding;
     const timing = await context.timing();
-    const caveat = isUnreliable ? caveatOf(subject, timing, isEarly) : null;
+    const caveat = isUnreliable ? whyQuorumUntestable(subject, timing, isEarly) : null;
     if (caveat !== null) return unknown(`${finding.why} ${caveat}`);
     // A leader that needs too few followers while all are up also needs too few when some are down. The same holds for too many.
     // Any other combination is two mistakes.
-    const isSame = ['ignores-switch', isEarly ? 'early' : 'late'].includes(timing.diagnosis.kind);
-    return isSame ? { ...finding, followsFrom: ['at-quorum'] } : finding;
+    const hasSameCause = ['ignores-switch', isEarly ? 'early' : 'late'].includes(timing.diagnosis.kind);
+    return hasSameCause ? { ...finding, followsFrom: ['at-quorum'] } : finding;
   },
 };
 
@@ -65,98 +65,100 @@ export const DELETES_AWAY: Check = {
   run: async (context) => judgeDeletesAway(await context.outage()),
 };
 
-function judgeEnforced({ trouble, met, unmet }: Outage, subject: SystemUnderTest): CheckFinding {
+function judgeEnforced({ errorMessage, withQuorum, withoutQuorum }: Outage, subject: SystemUnderTest): CheckFinding {
   const followers = subject.followers.length;
-  const lies = (unmet?.replies ?? []).filter(({ outcome }) => outcome === 'success');
-  if (unmet !== null && lies.length > 0) {
+  const falseAcks = (withoutQuorum?.replies ?? []).filter(({ outcome }) => outcome === 'success');
+  if (withoutQuorum !== null && falseAcks.length > 0) {
     return failed(
       'counted errors',
-      `${unmet.alive} of ${count(followers, 'follower')} ${unmet.alive === 1 ? 'was' : 'were'} up and the quorum was ${unmet.quorum ?? 'at least 1'}, ` +
-        `and ${lies.length} of ${count(unmet.replies.length, 'write')} ${lies.length === 1 ? 'was' : 'were'} acknowledged: ${lies[0]?.status} ` +
-        `(${wordsOf(lies[0] as Reply)})${lies.length < unmet.replies.length ? '. It gives up on the quorum after a while' : ''}.`,
-      lies,
+      `${withoutQuorum.alive} of ${count(followers, 'follower')} ${withoutQuorum.alive === 1 ? 'was' : 'were'} up and the quorum was ${withoutQuorum.quorum ?? 'at least 1'}, ` +
+        `and ${falseAcks.length} of ${count(withoutQuorum.replies.length, 'write')} ${falseAcks.length === 1 ? 'was' : 'were'} acknowledged: ${falseAcks[0]?.status} ` +
+        `(${wordsOf(falseAcks[0] as Reply)})${falseAcks.length < withoutQuorum.replies.length ? '. It gives up on the quorum after a while' : ''}.`,
+      falseAcks,
     );
   }
-  const refused = (met?.replies ?? []).filter(({ outcome }) => outcome !== 'success');
-  if (met !== null && refused.length > 0) {
+  const refused = (withQuorum?.replies ?? []).filter(({ outcome }) => outcome !== 'success');
+  if (withQuorum !== null && refused.length > 0) {
     return failed(
       'first error',
-      `${met.alive} of ${followers} followers were up, which is enough for quorum ${met.quorum}, ` +
-        `and ${refused.length} of ${count(met.replies.length, 'write')} ${refused.length === 1 ? 'was' : 'were'} not acknowledged.`,
+      `${withQuorum.alive} of ${followers} followers were up, which is enough for quorum ${withQuorum.quorum}, ` +
+        `and ${refused.length} of ${count(withQuorum.replies.length, 'write')} ${refused.length === 1 ? 'was' : 'were'} not acknowledged.`,
       refused,
     );
   }
-  if (trouble !== null) return unknown(`Not tested: ${trouble}.`);
-  if (unmet === null) return unknown('Not tested: at a write quorum of 0 every write succeeds.');
-  const silent = unmet.replies.filter(({ outcome }) => outcome === 'unanswered');
-  if (silent.length > 0) {
+  if (errorMessage !== null) return unknown(`Not tested: ${errorMessage}.`);
+  if (withoutQuorum === null) return unknown('Not tested: at a write quorum of 0 every write succeeds.');
+  const timedOut = withoutQuorum.replies.filter(({ outcome }) => outcome === 'unanswered');
+  if (timedOut.length > 0) {
     return unknown(
       'No write succeeded without its quorum, but some got no response before the timeout. Check again with a longer --timeout.',
     );
   }
   const whileMet =
-    met === null
+    withQuorum === null
       ? ''
-      : `, and all ${met.replies.length} writes succeeded while ` +
-        (met.alive === met.quorum ? 'exactly as many followers were up as the quorum asks for' : `${met.alive} followers were up`);
-  const atQuorum = unmet.quorum === null ? '' : ` at quorum ${unmet.quorum}`;
+      : `, and all ${withQuorum.replies.length} writes succeeded while ` +
+        (withQuorum.alive === withQuorum.quorum
+          ? 'exactly as many followers were up as the quorum asks for'
+          : `${withQuorum.alive} followers were up`);
+  const atQuorum = withoutQuorum.quorum === null ? '' : ` at quorum ${withoutQuorum.quorum}`;
   return pass(
-    `${unmet.replies.length} writes${atQuorum} with ` +
-      `${unmet.alive} ${unmet.alive === 1 ? 'follower' : 'followers'} up were all refused${whileMet}.`,
+    `${withoutQuorum.replies.length} writes${atQuorum} with ` +
+      `${withoutQuorum.alive} ${withoutQuorum.alive === 1 ? 'follower' : 'followers'} up were all refused${whileMet}.`,
   );
 }
 
-function judgeFailedWrites({ trouble, doubtful: unreliable, unmet, stopped }: Outage): CheckFinding {
-  const failures = unreliable.filter(({ reply }) => reply.outcome !== 'success');
-  const split = failures.filter(({ atLeader, atFollowers }) => atFollowers.some((reading) => !isSame(reading, atLeader)));
-  if (split.length > 0) {
-    const [first] = split as [IndeterminateKey];
+function judgeFailedWrites({ errorMessage, indeterminate, withoutQuorum, stopped }: Outage): CheckFinding {
+  const failures = indeterminate.filter(({ reply }) => reply.outcome !== 'success');
+  const diverged = failures.filter(({ atLeader, atFollowers }) => atFollowers.some((reading) => !isSameReading(reading, atLeader)));
+  if (diverged.length > 0) {
+    const [first] = diverged as [IndeterminateKey];
     return failed(
       'kept failure',
-      `${split.length} of ${failures.length} writes that failed because the quorum was not met are ` +
-        `${isShown(first) ? 'stored by the leader and missing at' : 'missing at the leader and stored by'} followers ` +
+      `${diverged.length} of ${failures.length} writes that failed because the quorum was not met are ` +
+        `${isKeptByLeader(first) ? 'stored by the leader and missing at' : 'missing at the leader and stored by'} followers ` +
         'that were running all the time.',
-      split.flatMap(({ reply, atLeader, atFollowers }) => [reply, atLeader, ...atFollowers]),
+      diverged.flatMap(({ reply, atLeader, atFollowers }) => [reply, atLeader, ...atFollowers]),
     );
   }
-  const odd = failures.filter(({ before, tried, atLeader }) => !shows(atLeader, tried) && !shows(atLeader, before));
-  if (odd.length > 0) {
+  const corrupted = failures.filter(({ before, tried, atLeader }) => !shows(atLeader, tried) && !shows(atLeader, before));
+  if (corrupted.length > 0) {
     return failed(
       'wrong undo',
       'After a write that failed, its key has neither the new value nor the one from before.',
-      odd.flatMap(({ reply, atLeader }) => [reply, atLeader]),
+      corrupted.flatMap(({ reply, atLeader }) => [reply, atLeader]),
     );
   }
-  if (trouble !== null) return unknown(`Not tested: ${trouble}.`);
-  if (unmet === null || failures.length === 0) return unknown('Not tested: no write failed because the quorum was not met.');
+  if (errorMessage !== null) return unknown(`Not tested: ${errorMessage}.`);
+  if (withoutQuorum === null || failures.length === 0) return unknown('Not tested: no write failed because the quorum was not met.');
   if (failures.every(({ atFollowers }) => atFollowers.length === 0)) {
     return unknown(
       `Not tested: ${stopped.length} followers had to be stopped to make a write fail, so no running follower was left to compare with.`,
     );
   }
-  const kept = failures.filter(isShown).length;
+  const kept = failures.filter(isKeptByLeader).length;
   return pass(
     `Of ${failures.length} writes that failed because the quorum was not met, ${kept === 0 ? 'none' : kept} ${kept > 1 ? 'were' : 'was'} kept, ` +
       'and leader and followers agree on each.',
   );
 }
 
-function judgeCatchUp({ trouble, met, unmet, return: back, stopped }: Outage): CheckFinding {
+function judgeCatchUp({ errorMessage, withQuorum, withoutQuorum, recovery, stopped }: Outage): CheckFinding {
   const names = stopped.map(({ name }) => name).join(', ');
-  if (back === null) {
-    if (trouble !== null) return unknown(`Not tested: ${trouble}.`);
+  if (recovery === null) {
+    if (errorMessage !== null) return unknown(`Not tested: ${errorMessage}.`);
     const why =
-      met === null ? 'with this quorum no write succeeds while a follower is away' : 'no write succeeded while followers were away';
+      withQuorum === null ? 'with this quorum no write succeeds while a follower is away' : 'no write succeeded while followers were away';
     return unknown(`Not tested: ${why}, so they missed nothing.`);
   }
-  const { missed, forgotten, counts, waitedMs } = back;
-  // The write and the reads of one key repeat it: the other keys were not written by these commands.
+  const { missed, forgotten, counts, waitedMs } = recovery;
+  // The evidence is the write and the reads of a single key, so that the student can reproduce the failure with these requests alone.
   const lacking = missed.length > 0 ? missed : forgotten;
-  const write = back.writes.find((reply) => containsKey(reply, lacking[0]?.key ?? ''));
-  const upThen = met === null || unmet === null ? 0 : met.alive - unmet.alive;
-  const wereDown = stopped.slice(0, stopped.length - upThen);
-  const own = lacking.filter(({ key, peer }) => key === lacking[0]?.key && wereDown.includes(peer));
-  const requests = [...(write === undefined ? [] : [write]), ...own];
+  const write = recovery.writes.find((reply) => containsKey(reply, lacking[0]?.key ?? ''));
+  const stoppedLater = withQuorum === null || withoutQuorum === null ? 0 : withQuorum.alive - withoutQuorum.alive;
+  const wereDown = stopped.slice(0, stopped.length - stoppedLater);
+  const lackingCopies = lacking.filter(({ key, peer }) => key === lacking[0]?.key && wereDown.includes(peer));
+  const requests = [...(write === undefined ? [] : [write]), ...lackingCopies];
   if (missed.length > 0) {
     const behind = [...Map.groupBy(missed, ({ peer }) => peer.name)].map(([name, { length }]) => `${name} lacked ${length}`);
     return failed(
@@ -169,28 +171,28 @@ function judgeCatchUp({ trouble, met, unmet, return: back, stopped }: Outage): C
     const empty = [...new Set(forgotten.map(({ peer }) => peer.name))].join(', ');
     return failed('empty follower', `After a restart, ${empty} had the missed writes, but not the data from before.`, requests);
   }
-  if (trouble !== null) return unknown(`Not tested: ${trouble}.`);
+  if (errorMessage !== null) return unknown(`Not tested: ${errorMessage}.`);
   return pass(
     `${names} had the earlier data and all ${counts.missed} missed writes ` +
       `${(waitedMs / 1000).toFixed(1)} s after the restart, without a new write.`,
   );
 }
 
-function judgeDeletesAway({ trouble, return: back, stopped }: Outage): CheckFinding {
-  if (back === null) return unknown(`Not tested: ${trouble ?? 'nothing could be deleted while a follower was down'}.`);
-  if (back.counts.deleted === 0) return unknown('Not tested: no delete succeeded while a follower was down.');
-  if (back.missed.length > 0) return unknown('Not tested: the restarted followers did not catch up, see catch-up.');
-  if (back.undeleted.length > 0) {
+function judgeDeletesAway({ errorMessage, recovery, stopped }: Outage): CheckFinding {
+  if (recovery === null) return unknown(`Not tested: ${errorMessage ?? 'nothing could be deleted while a follower was down'}.`);
+  if (recovery.counts.deleted === 0) return unknown('Not tested: no delete succeeded while a follower was down.');
+  if (recovery.missed.length > 0) return unknown('Not tested: the restarted followers did not catch up, see catch-up.');
+  if (recovery.undeleted.length > 0) {
     return failed(
       'deletes not sent',
-      `${back.undeleted.length} of ${back.counts.deleted * stopped.length} copies of keys ` +
+      `${recovery.undeleted.length} of ${recovery.counts.deleted * stopped.length} copies of keys ` +
         'that were deleted while their follower was away are still there, though it caught up with what was written.',
-      [...back.deletes.slice(0, 1), ...back.undeleted],
+      [...recovery.deletes.slice(0, 1), ...recovery.undeleted],
     );
   }
-  if (trouble !== null) return unknown(`Not tested: ${trouble}.`);
+  if (errorMessage !== null) return unknown(`Not tested: ${errorMessage}.`);
   return pass(
-    `${back.counts.deleted} keys were deleted while ${stopped.map(({ name }) => name).join(', ')} were away, and are gone there too.`,
+    `${recovery.counts.deleted} keys were deleted while ${stopped.map(({ name }) => name).join(', ')} were away, and are gone there too.`,
   );
 }
 
@@ -199,6 +201,6 @@ function containsKey({ url, body }: Reply, key: string): boolean {
   return key !== '' && `${url} ${body}`.includes(key);
 }
 
-function isShown({ atLeader, tried }: IndeterminateKey): boolean {
+function isKeptByLeader({ atLeader, tried }: IndeterminateKey): boolean {
   return shows(atLeader, tried);
 }

@@ -24,16 +24,16 @@ export const AT_QUORUM: Check = {
     const { subject } = context;
     const measured = await context.timing();
     const finding = judgeAtQuorum(subject, measured);
-    const caveat = finding.verdict === 'fail' ? caveatOf(subject, measured, measured.diagnosis.kind === 'early') : null;
-    return caveat === null ? finding : unknown(`${SEEN[measured.diagnosis.kind] ?? ''} ${caveat}`.trim(), finding.figures);
+    const caveat = finding.verdict === 'fail' ? whyQuorumUntestable(subject, measured, measured.diagnosis.kind === 'early') : null;
+    return caveat === null ? finding : unknown(`${OBSERVATIONS[measured.diagnosis.kind] ?? ''} ${caveat}`.trim(), finding.figures);
   },
 };
 
 /** An answer that takes longer than this after its quorum, in ms, is mentioned. */
-const SHORT_MS = 30;
+const NEGLIGIBLE_MS = 30;
 
 /** Describes what was observed, without assigning blame. */
-const SEEN: Readonly<Record<string, string>> = {
+const OBSERVATIONS: Readonly<Record<string, string>> = {
   early: 'Some writes succeeded before as many of these followers had them as the quorum asks for.',
   late: 'Success came later than the quorum asks for.',
   'ignores-switch': 'Success came at the same number of followers at every quorum.',
@@ -43,8 +43,12 @@ const SEEN: Readonly<Record<string, string>> = {
  * Returns why the quorum of this leader cannot be judged, and what would help; null if it can. `isEarly`: it seems to need too
  * few followers.
  */
-export function caveatOf({ target, followers, canSetQuorum }: SystemUnderTest, { diagnosis }: Timing, isEarly: boolean): string | null {
-  if (target.doubt != null) return `Not tested: ${target.doubt}.`;
+export function whyQuorumUntestable(
+  { target, followers, canSetQuorum }: SystemUnderTest,
+  { diagnosis }: Timing,
+  isEarly: boolean,
+): string | null {
+  if (target.whyQuorumUnclear != null) return `Not tested: ${target.whyQuorumUnclear}.`;
   const [variable = ''] = target.variables ?? [];
   if (canSetQuorum && target.guessed?.includes(variable) && diagnosis.rule?.kind !== 'quorum') {
     return (
@@ -52,7 +56,7 @@ export function caveatOf({ target, followers, canSetQuorum }: SystemUnderTest, {
       "leader's `environment` in the Compose file."
     );
   }
-  if (isEarly && target.unwatched === null && diagnosis.countsNoOthers !== true) {
+  if (isEarly && target.otherFollowerCount === null && diagnosis.countsNoOthers !== true) {
     return (
       'That is a mistake only if the leader has no followers besides ' +
       `${followers.length === 1 ? 'this one' : `these ${followers.length}`}: ` +
@@ -110,7 +114,7 @@ function judgeAtQuorum(subject: SystemUnderTest, { diagnosis, writes }: Timing):
         );
       }
       return pass(
-        `Success came with the follower that makes the quorum full, ${whenOf(diagnosis.answerMs)}. ${curveOf(figures)}`.trim(),
+        `Success came with the follower that makes the quorum full, ${responseTimeText(diagnosis.answerMs)}. ${latencyByQuorumText(figures)}`.trim(),
         figures,
       );
     case 'unclear':
@@ -132,11 +136,12 @@ type DiagnosisOf<Kind> = Extract<Timing['diagnosis'], { readonly kind: Kind }>;
 
 function tooEarly({ proofs, rule }: DiagnosisOf<'early'>, writes: readonly WatchedWrite[]): CheckFinding {
   const [{ quorum }] = proofs as [WatchedWrite];
-  const [early, all] = [proofs, writes].map((some) => some.filter((write) => write.quorum === quorum).length);
+  const early = proofs.filter((write) => write.quorum === quorum).length;
+  const all = writes.filter((write) => write.quorum === quorum).length;
   const shown = quorum === 1 ? 'no follower' : `fewer than ${quorum} followers`;
   return failed(
     'too early',
-    `Success comes too early: at quorum ${quorum}, ${shown} had the value yet when ${early} of ${all} writes were acknowledged.${fewerOf(rule)}`,
+    `Success comes too early: at quorum ${quorum}, ${shown} had the value yet when ${early} of ${all} writes were acknowledged.${tooFewHint(rule)}`,
     proofs.slice(0, 2).flatMap(earlyRequests),
     tableOf(writes),
   );
@@ -149,7 +154,7 @@ function tooLate(diagnosis: DiagnosisOf<'late'>, writes: readonly WatchedWrite[]
   const when = `at quorum ${quorum} it responds about ${lateMs.toFixed(0)} ms after the quorum is reached`;
   const finding = failed(
     waitsForAll ? 'waits for all' : 'waits for more',
-    `The leader waits for ${whom}: ${when}. ${curveOf(figures)}`.trim(),
+    `The leader waits for ${whom}: ${when}. ${latencyByQuorumText(figures)}`.trim(),
     lateRequests(example),
     figures,
   );
@@ -158,8 +163,8 @@ function tooLate(diagnosis: DiagnosisOf<'late'>, writes: readonly WatchedWrite[]
 }
 
 /** On a slow machine a short pause of the leader cannot be distinguished from its work, so it is not reported as a fault. */
-function whenOf(answerMs: number): string {
-  return answerMs < SHORT_MS
+function responseTimeText(answerMs: number): string {
+  return answerMs < NEGLIGIBLE_MS
     ? 'neither before nor after it'
     : `and not before it. The answer took about ${answerMs.toFixed(0)} ms more, ` +
         'which is usual for servers that are as slow to read as these';
@@ -176,12 +181,12 @@ function tableOf(writes: readonly WatchedWrite[]): Figures[] {
   }));
 }
 
-function fewerOf(rule: Rule | null): string {
+function tooFewHint(rule: Rule | null): string {
   if (rule?.kind === 'quorum' && rule.by === -1) return ' It is always one follower fewer: does the leader count itself?';
   return rule?.kind === 'fixed' && rule.rank === 0 ? ' It waits for no follower at all.' : '';
 }
 
-function curveOf(figures: readonly Figures[]): string {
+function latencyByQuorumText(figures: readonly Figures[]): string {
   const known = figures.filter(({ quorum }) => quorum !== null);
   if (known.length < 2) return '';
   return `Mean latency by quorum: ${known.map(({ quorum, mean_latency_ms: ms }) => `${quorum}: ${ms} ms`).join(', ')}.`;
@@ -202,7 +207,7 @@ function round(value: number): number {
 }
 
 /** The least number of writes that must have been answered while a follower still lacked them. */
-const MIN_OPEN = 10;
+const MIN_PARTLY_REPLICATED = 10;
 
 export const AFTER_QUORUM: Check = {
   id: 'after-quorum',
@@ -213,41 +218,46 @@ export const AFTER_QUORUM: Check = {
   run: async (context) => {
     const { writes, lost, diagnosis } = await context.timing();
     const { followers, pace } = context.subject;
-    const answered = [...context.probe.writes, ...writes].filter((write): write is WatchedWrite & AnsweredWrite => isAnswered(write));
-    const open = answered.filter((write) => ranksAtResponse(write).most < followers.length);
+    const acknowledged = [...context.probe.writes, ...writes].filter((write): write is WatchedWrite & AnsweredWrite => isAnswered(write));
+    const partlyReplicated = acknowledged.filter((write) => ranksAtResponse(write).most < followers.length);
     const figures = followers.map(({ name }) => ({ follower: name, lost_writes: lost.filter(({ peer }) => peer.name === name).length }));
     if (lost.length > 0) {
       const quorumsOf = (isLost: boolean) =>
-        new Set(answered.filter(({ key }) => lost.some((item) => item.key === key) === isLost).map(({ quorum }) => quorum));
-      const spared = [...quorumsOf(false).difference(quorumsOf(true))];
+        new Set(acknowledged.filter(({ key }) => lost.some((item) => item.key === key) === isLost).map(({ quorum }) => quorum));
+      const losslessQuorums = [...quorumsOf(false).difference(quorumsOf(true))];
       const keys = new Set(lost.map(({ key }) => key));
-      const examples = answered.filter(({ key }) => keys.has(key)).slice(0, 4);
+      const examples = acknowledged.filter(({ key }) => keys.has(key)).slice(0, 4);
       const advice =
         lost.length === keys.size * followers.length
           ? 'They came to no follower at all: does the leader send them?'
           : 'Look at what becomes of the requests that are still under way when the leader answers.';
-      const cutOff = figures.filter((row) => row.lost_writes === answered.length).map(({ follower }) => follower);
+      const neverReached = figures.filter((row) => row.lost_writes === acknowledged.length).map(({ follower }) => follower);
       return failed(
-        cutOff.length > 0 ? 'no address' : 'cancelled requests',
-        `${keys.size} of ${answered.length} acknowledged writes ${keys.size === 1 ? 'was' : 'were'} still missing on a follower ` +
+        neverReached.length > 0 ? 'no address' : 'cancelled requests',
+        `${keys.size} of ${acknowledged.length} acknowledged writes ${keys.size === 1 ? 'was' : 'were'} still missing on a follower ` +
           `after ${(pace.settleMs / 1000).toFixed(0)} s. ` +
-          `${spared.length === 0 ? '' : `None was lost at quorum ${list(spared.map(String))}. `}` +
-          (cutOff.length > 0 ? `${cutOff.join(', ')} got none of them: does the leader know the address?` : advice),
+          `${losslessQuorums.length === 0 ? '' : `None was lost at quorum ${list(losslessQuorums.map(String))}. `}` +
+          (neverReached.length > 0 ? `${neverReached.join(', ')} got none of them: does the leader know the address?` : advice),
         examples.flatMap(({ reply, key }) => [reply, ...lost.filter((item) => item.key === key)]),
         figures,
       );
     }
-    if (open.length < MIN_OPEN) {
-      const why = answered.length === 0 ? 'no write was answered with success' : 'when success came, all followers had the write already';
-      const told = `Not tested: ${why}.`;
+    if (partlyReplicated.length < MIN_PARTLY_REPLICATED) {
+      const why =
+        acknowledged.length === 0 ? 'no write was answered with success' : 'when success came, all followers had the write already';
+      const notTested = `Not tested: ${why}.`;
       // A read that ended before the answer is certain, however busy the machine is.
-      const small = answered.filter(({ quorum }) => quorum !== null && quorum < followers.length);
-      const complete = small.filter((write) => ranksAtResponse(write).least === followers.length);
-      if (diagnosis.kind === 'late' || complete.length > small.length / 2) return unknown(`${told} See at-quorum.`, figures);
-      if (small.length > 0) return unclear(told, context.subject, figures);
+      const belowFullQuorum = acknowledged.filter(({ quorum }) => quorum !== null && quorum < followers.length);
+      const fullyReplicated = belowFullQuorum.filter((write) => ranksAtResponse(write).least === followers.length);
+      if (diagnosis.kind === 'late' || fullyReplicated.length > belowFullQuorum.length / 2)
+        return unknown(`${notTested} See at-quorum.`, figures);
+      if (belowFullQuorum.length > 0) return unclear(notTested, context.subject, figures);
       const advice = followers.length === 1 ? 'It takes two followers' : `A quorum below ${followers.length} would show it`;
-      return unknown(`${told} ${advice}.`, figures);
+      return unknown(`${notTested} ${advice}.`, figures);
     }
-    return pass(`${open.length} writes were answered while some followers still lacked them, and all followers got all of them.`, figures);
+    return pass(
+      `${partlyReplicated.length} writes were answered while some followers still lacked them, and all followers got all of them.`,
+      figures,
+    );
   },
 };

@@ -14,8 +14,8 @@ export const RESTART: Check = {
     const { api, leader, peers, followers, pace } = subject;
     if (!subject.target.isDurable) return doesNotApply('Not promised: no volume keeps the data, and --durable was not given.');
     await subject.useQuorum(followers.length);
-    const { written, replies } = await subject.writeAll(subject.keys('restart', KEYS));
-    if (written.size === 0 || (await subject.mismatches(written, followers, pace.settleMs)).length > 0)
+    const { written, replies } = await subject.writeAll(subject.newKeys('restart', KEYS));
+    if (written.size === 0 || (await subject.pollForMismatches(written, followers, pace.settleMs)).length > 0)
       return unknown('Not tested: the keys did not reach every follower before the restart.');
     let whileDown: LabExchange | null = null;
     try {
@@ -26,7 +26,7 @@ export const RESTART: Check = {
     } finally {
       await subject.startStopped();
     }
-    const lost = await subject.mismatches(written, peers, pace.catchUpMs);
+    const lost = await subject.pollForMismatches(written, peers, pace.catchUpMs);
     if (lost.length > 0) {
       const names = [...new Set(lost.map(({ peer }) => peer.name))].join(', ');
       return failed(
@@ -50,7 +50,7 @@ export const RESTART: Check = {
         refused,
       );
     }
-    const stuck = await subject.mismatches(again.written, peers, pace.settleMs);
+    const stuck = await subject.pollForMismatches(again.written, peers, pace.settleMs);
     if (stuck.length > 0) {
       return failed(
         'number from one',

@@ -53,10 +53,10 @@ export const ODD_KEYS_CHECK: Check = {
   run: async ({ subject }) => {
     const { api, leader, followers, pace } = subject;
     await subject.useQuorum(followers.length);
-    const fresh = subject.key('odd');
+    const fresh = subject.newKey('odd');
     const odd = [
-      ...ODD_KEYS.map(([name, key]) => ({ name: `a key with ${name}`, key: key(fresh), value: subject.value() })),
-      ...ODD_VALUES.map(([name, value]) => ({ name, key: subject.key('value'), value })),
+      ...ODD_KEYS.map(([name, key]) => ({ name: `a key with ${name}`, key: key(fresh), value: subject.newValue() })),
+      ...ODD_VALUES.map(([name, value]) => ({ name, key: subject.newKey('value'), value })),
     ];
     const before = await mapConcurrently(odd, AT_ONCE, ({ key }) => api.read(leader, key));
     // All keys are written before any is read, so that it shows if one is taken for another.
@@ -86,7 +86,7 @@ export const ODD_KEYS_CHECK: Check = {
       );
     }
     const taken = results.filter(({ isTaken }) => isTaken);
-    const late = await subject.mismatches(new Map(taken.map(({ key, value }) => [key, value])), followers, pace.settleMs);
+    const late = await subject.pollForMismatches(new Map(taken.map(({ key, value }) => [key, value])), followers, pace.settleMs);
     if (late.length > 0) {
       const names = taken.filter(({ key }) => late.some((item) => item.key === key)).map(({ name }) => name);
       return failed('raw address', `The leader shows what was written, and a follower does not: ${names.join(', ')}.`, late);
@@ -161,6 +161,6 @@ export const ODD_BODIES_CHECK: Check = {
 };
 
 function sendOdd(subject: SystemUnderTest, odd: OddBody): Promise<LabExchange> {
-  const request = renderRequest(subject.api.mapping.write, { key: subject.key('body'), value: subject.value() });
+  const request = renderRequest(subject.api.mapping.write, { key: subject.newKey('body'), value: subject.newValue() });
   return subject.api.send(subject.leader, { ...request, body: odd.bodyOf(request.body as string), contentType: odd.type });
 }

@@ -10,7 +10,7 @@ import { collectPeers, parseNodeName, refuseServerOptions, runningServers, type 
 import { durationOption, examples, formerName, integer, parsedBy, path, someOf, usage } from '../../cli/options/parsers.ts';
 import type { ProgressOutput, ProgressText } from '../../io/progress.ts';
 import { mappingText } from '../../labs/api/mapping-file.ts';
-import { callsOf } from '../../labs/api/resolve-mapping.ts';
+import { resolveApi } from '../../labs/api/resolve-mapping.ts';
 import { blameOf, gradingErrorOf } from '../../labs/grading-error.ts';
 import { parseDistribution } from '../../lib/distribution.ts';
 import { EXIT } from '../../lib/errors.ts';
@@ -78,27 +78,28 @@ export function describe(command: Command): void {
     );
 }
 
-export async function run(context: Context, options: CheckOptions, given: readonly string[] = []): Promise<number> {
+export async function run(context: Context, options: CheckOptions, directories: readonly string[] = []): Promise<number> {
   const { out, signal, remote } = context;
   if (options.list === true) {
     out.result(showList(out));
     return EXIT.ok;
   }
-  const old = given.length > 1 ? given.filter((root) => holdsPages(root, options.pages ?? DEFAULT_PAGES)) : [];
-  for (const root of old) out.note(`not graded: ${visible(root)} has the pages of an earlier run`);
-  const roots = given.filter((root) => !old.includes(root));
-  if (given.length > 0 && roots.length === 0) throw usage('expected directories with submissions, got only pages');
+  // `kvctl check */` also matches the directory to which an earlier run wrote its pages.
+  const pageDirectories = directories.length > 1 ? directories.filter((root) => holdsPages(root, options.pages ?? DEFAULT_PAGES)) : [];
+  for (const root of pageDirectories) out.note(`not graded: ${visible(root)} has the pages of an earlier run`);
+  const roots = directories.filter((root) => !pageDirectories.includes(root));
+  if (directories.length > 0 && roots.length === 0) throw usage('expected directories with submissions, got only pages');
   if (remote === null) refuseServerOptions(options);
   else if (roots.length > 0) throw usage(`expected --leader URL or directories, got both: ${roots.join(' ')}`);
   const servers = remote === null ? null : { name: remote.url, addresses: new Map(), ...runningServers(options, remote) };
   const grading = { ...options, checks: chosenChecks(options.only ?? null) };
   const [root = '.'] = roots;
-  refuseUnused(options, roots, remote !== null);
+  rejectIneffectiveOptions(options, roots, remote !== null);
   if (remote === null && resolve(root) === packageRoot) out.note('this directory is kvctl itself, so its own nodes are graded');
   if (options.printMapping === true) {
     const mapping = await (servers === null
       ? submissionMapping(root, grading, context)
-      : callsOf(servers, options, [], signal).then((calls) => calls.mapping));
+      : resolveApi(servers, options, [], signal).then((calls) => calls.mapping));
     const text = mappingText(mapping);
     out.result({ table: () => text, json: { mapping: text }, content: 'data' });
     return EXIT.ok;
@@ -107,8 +108,8 @@ export async function run(context: Context, options: CheckOptions, given: readon
   const pages = options.pages === undefined ? null : new Pages(options.pages);
   const report = await (servers === null ? gradeOne(root, grading, context, pages) : gradeServers(servers, grading, context));
   out.result(showReport(out, report));
-  const renamed = pages?.write(report.name, gradePage(report)) ?? null;
-  if (renamed !== null) out.warn(renamed);
+  const pageWarning = pages?.write(report.name, gradePage(report)) ?? null;
+  if (pageWarning !== null) out.warn(pageWarning);
   return exitCodeOf([report], options.strict);
 }
 
@@ -126,8 +127,8 @@ async function gradeOne(root: string, grading: GradeOptions, context: Context, p
   }
 }
 
-/** Throws `usage` for what would have no effect. */
-export function refuseUnused(options: CheckOptions, roots: readonly string[], isRunning: boolean): void {
+/** Throws `usage` for options that would have no effect. */
+export function rejectIneffectiveOptions(options: CheckOptions, roots: readonly string[], isRunning: boolean): void {
   const { trust, printMapping, pages, only, strict, durable } = options;
   if (isRunning && trust === true) throw usage('expected no --trust beside --leader URL, where no Compose file is run');
   if (printMapping !== true) return;
@@ -149,15 +150,15 @@ async function gradeAll(
   const pages = new Pages(directory);
   const names = namesOf(roots);
   const graded: Graded[] = [];
-  const renamed: string[] = [];
-  let unchanged = 0;
-  const write = (name: string, text: string, isNew: boolean) => {
+  const pageWarnings: string[] = [];
+  let unchangedCount = 0;
+  const writePage = (name: string, text: string, isNew: boolean) => {
     try {
       const line = isNew ? pages.write(name, text) : pages.keep(name, text);
-      if (line !== null) renamed.push(line);
+      if (line !== null) pageWarnings.push(line);
     } catch (error) {
       // If a page cannot be written, the grading continues.
-      renamed.push(`${name} has no page: ${gradingErrorOf(error).message}`);
+      pageWarnings.push(`${name} has no page: ${gradingErrorOf(error).message}`);
     }
   };
   const steps = roots.map((root, index) => ({
@@ -165,36 +166,39 @@ async function gradeAll(
     run: async (progress: ProgressText) => {
       const name = names[index] as string;
       const results = new StoredResults(root, grading);
-      const same = again ? null : results.same;
-      const outcome = same ?? results.add(await outcomeOf(root, name, grading, { out: inOneLine(progress, out), signal }));
-      if (same !== null) unchanged += 1;
-      const before = same === null ? '' : ' (not changed since it was graded)';
+      // The stored outcome is reused if the submission has not changed since.
+      const cached = again ? null : results.same;
+      const outcome = cached ?? results.add(await tryGrade(root, name, grading, { out: singleLineProgress(progress, out), signal }));
+      const isNew = cached === null;
+      if (!isNew) unchangedCount += 1;
+      const unchangedNote = isNew ? '' : ' (not changed since it was graded)';
       if ('report' in outcome) {
         const report = { ...outcome.report, name };
-        write(name, gradePage(report), same === null);
-        graded.push({ name, report, trouble: null, fault: null });
-        progress.title(`${visible(root)}: ${report.task.failed === 0 ? 'passed' : `begin with ${report.begin_with}`}${before}`);
+        writePage(name, gradePage(report), isNew);
+        graded.push({ name, report, errorMessage: null, blame: null });
+        progress.title(`${visible(root)}: ${report.task.failed === 0 ? 'passed' : `begin with ${report.begin_with}`}${unchangedNote}`);
       } else {
-        const { trouble } = outcome;
-        write(name, errorPage(name, trouble, root), same === null);
-        graded.push({ name, report: null, trouble: trouble.message, fault: blameOf(trouble) });
-        progress.title(`${visible(root)}: could not be graded${before}`);
+        const { trouble: gradingError } = outcome;
+        writePage(name, errorPage(name, gradingError, root), isNew);
+        graded.push({ name, report: null, errorMessage: gradingError.message, blame: blameOf(gradingError) });
+        progress.title(`${visible(root)}: could not be graded${unchangedNote}`);
       }
     },
   }));
   await out.steps(steps).catch((error: unknown) => {
     if (!signal.aborted) throw error;
   });
-  // After an interrupt the others have a row as well.
-  const rest = names
+  // After an interrupt, the submissions that were not graded get a row too.
+  const interrupted = names
     .slice(graded.length)
-    .map((name) => ({ name, report: null, trouble: 'not graded: the run was interrupted', fault: null }));
-  graded.push(...rest);
+    .map((name) => ({ name, report: null, errorMessage: 'not graded: the run was interrupted', blame: null }));
+  graded.push(...interrupted);
   out.result(showAll(out, graded));
-  for (const line of renamed) out.warn(line);
+  for (const line of pageWarnings) out.warn(line);
   const programs = roots.map((root, index) => ({ name: names[index] as string, fingerprint: fingerprintOf(serverSourcesIn(root)) }));
   for (const same of samePrograms(programs)) out.note(`the same program, apart from comments and white space: ${same.join(', ')}`);
-  if (unchanged > 0) out.note(`${unchanged} of ${roots.length} have not changed since they were graded. To grade them, too, say --again`);
+  if (unchangedCount > 0)
+    out.note(`${unchangedCount} of ${roots.length} have not changed since they were graded. To grade them, too, say --again`);
   if (signal.aborted) out.note('the same command continues with those that are not graded yet');
   out.note(`a page for each is in ${directory}, with the whole output of what could not be graded`);
   const reports = graded.flatMap(({ report }) => report ?? []);
@@ -202,10 +206,10 @@ async function gradeAll(
 }
 
 /** Grades a submission of a course. Throws only after an interrupt. */
-async function outcomeOf(root: string, name: string, grading: GradeOptions, run: Parameters<typeof gradeSubmission>[2]): Promise<Outcome> {
+async function tryGrade(root: string, name: string, grading: GradeOptions, run: Parameters<typeof gradeSubmission>[2]): Promise<Outcome> {
   try {
     const report = await gradeSubmission(root, grading, run, name);
-    // These are the results until then.
+    // After an interrupt the report is incomplete, and must not be stored.
     run.signal.throwIfAborted();
     return { report };
   } catch (error) {
@@ -214,15 +218,15 @@ async function outcomeOf(root: string, name: string, grading: GradeOptions, run:
   }
 }
 
-/** What could not be determined has not failed, and with --strict has not passed either. */
+/** An undecided check does not count as a failure. With --strict it makes the result inconclusive. */
 export function exitCodeOf(reports: readonly Pick<GradeReport, 'task' | 'lacks'>[], isStrict = false): number {
   if (reports.some(({ task }) => task.failed > 0)) return EXIT.violation;
-  const isWhole = reports.every(({ task, lacks = [] }) => task.unknown === 0 && lacks.length === 0);
-  return isStrict && !isWhole ? EXIT.inconclusive : EXIT.ok;
+  const isConclusive = reports.every(({ task, lacks = [] }) => task.unknown === 0 && lacks.length === 0);
+  return isStrict && !isConclusive ? EXIT.inconclusive : EXIT.ok;
 }
 
 /** Shows the progress of one submission on a single line, for a list of several. */
-function inOneLine(progress: ProgressText, out: ProgressOutput): ProgressOutput {
+function singleLineProgress(progress: ProgressText, out: ProgressOutput): ProgressOutput {
   const step: ProgressOutput['step'] = (title, work) => {
     progress.detail(title);
     return work({ detail: (text) => progress.detail(`${title}: ${text}`), title() {} });

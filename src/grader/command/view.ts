@@ -32,11 +32,11 @@ export function showReport(out: Output, report: GradeReport): CommandResult {
 /** One of several submissions that were graded together. */
 export interface Graded {
   readonly name: string;
-  /** Null if the submission could not be graded; then `trouble` has the reason. */
+  /** Null if the submission could not be graded; then `errorMessage` has the reason. */
   readonly report: GradeReport | null;
-  readonly trouble: string | null;
+  readonly errorMessage: string | null;
   /** Whose fault that is, it seems; null if it was graded, or if the run was interrupted before. */
-  readonly fault: string | null;
+  readonly blame: string | null;
 }
 
 export function showAll(out: Output, graded: readonly Graded[]): CommandResult {
@@ -46,12 +46,12 @@ export function showAll(out: Output, graded: readonly Graded[]): CommandResult {
     return verdict === 'unknown' ? '?' : verdict;
   };
   const hasChanges = graded.some(({ report }) => changesOf(report) !== '');
-  const troubleText = ({ trouble, fault }: Graded) =>
-    `${reasonOf(trouble ?? '')}${fault === null ? '' : ` (the fault of ${fault}, it seems)`}`;
+  const errorText = ({ errorMessage, blame }: Graded) =>
+    `${reasonOf(errorMessage ?? '')}${blame === null ? '' : ` (the fault of ${blame}, it seems)`}`;
   const cells = graded.map((each) => {
     const { name, report } = each;
     const changes = hasChanges ? [changesOf(report)] : [];
-    if (report === null) return [name, '-', '-', ...files.map(() => '-'), ...changes, out.paint('red', troubleText(each))];
+    if (report === null) return [name, '-', '-', ...files.map(() => '-'), ...changes, out.paint('red', errorText(each))];
     const results = files.map(({ id }) => resultOf(report, id));
     return [name, shareOf(report.task), shareOf(report.beyond), ...results, ...changes, report.begin_with ?? ''];
   });
@@ -65,17 +65,17 @@ export function showAll(out: Output, graded: readonly Graded[]): CommandResult {
         cells.map((row) => row.map(stripVTControlCharacters)),
         graded,
       ),
-    json: { submissions: graded.map(({ name, report, trouble, fault }) => report ?? { name, trouble, fault }) },
+    json: { submissions: graded.map(({ name, report, errorMessage, blame }) => report ?? { name, trouble: errorMessage, fault: blame }) },
     isForSpreadsheets: true,
-    rows: graded.map(({ name, report, trouble, fault }) => ({
+    rows: graded.map(({ name, report, errorMessage, blame }) => ({
       submission: name,
       task_passed: report?.task.passed ?? null,
       task_failed: report?.task.failed ?? null,
       beyond_passed: report?.beyond.passed ?? null,
       beyond_failed: report?.beyond.failed ?? null,
       begin_with: report?.begin_with ?? null,
-      trouble: trouble === null ? null : oneLine(trouble),
-      fault,
+      trouble: errorMessage === null ? null : oneLine(errorMessage),
+      fault: blame,
       ...Object.fromEntries((report?.checks ?? []).map(({ id, verdict }) => [id, verdict])),
       task_unknown: report?.task.unknown ?? null,
       beyond_unknown: report?.beyond.unknown ?? null,
@@ -108,9 +108,9 @@ function changesOf(report: GradeReport | null): string {
 const NAMES_REASON = /error|exception|cannot|not found|no such|denied|refused|invalid/i;
 
 /** Returns an error in one line: what happened and, of the output that follows, the line that has the reason. */
-function reasonOf(trouble: string): string {
+function reasonOf(errorMessage: string): string {
   // Compose begins each line of a log with the name of the container.
-  const [first = '', ...rest] = trouble.split('\n').map((line) => line.replace(/^\s*([\w.-]+ +\| ?)?/, '').trim());
+  const [first = '', ...rest] = errorMessage.split('\n').map((line) => line.replace(/^\s*([\w.-]+ +\| ?)?/, '').trim());
   const output = rest.filter((line) => line !== '');
   if (!first.endsWith(':') || output.length === 0) return oneLine(first);
   const isOutput = /It said:$/.test(first);

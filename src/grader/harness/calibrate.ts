@@ -50,7 +50,7 @@ const SHOWN_MS = 5_000;
 /** Also sets `subject.pace`. */
 export async function probeServers(subject: SystemUnderTest): Promise<ProbeResult> {
   const { followers, api } = subject;
-  const found = await Promise.all(followers.map((peer) => subject.answers(peer, true, CONNECT_MS)));
+  const found = await Promise.all(followers.map((peer) => subject.waitForLiveness(peer, true, CONNECT_MS)));
   const silent = followers.filter((_, index) => found[index] === false);
   const answering = followers.filter((_, index) => found[index] === true);
   await subject.useQuorum(1);
@@ -63,7 +63,7 @@ export async function probeServers(subject: SystemUnderTest): Promise<ProbeResul
   if (silent.length > 0 || unreadable.length > 0 || followers.length === 0) return { ...probe, unreadable };
   const reads: number[] = [];
   for (let index = 0; index < READS; index++) {
-    const { sentMs, endMs } = await api.read(subject.peers[index % subject.peers.length] as LabNode, subject.key('probe'));
+    const { sentMs, endMs } = await api.read(subject.peers[index % subject.peers.length] as LabNode, subject.newKey('probe'));
     reads.push(endMs - sentMs);
   }
   reads.sort((a, b) => a - b);
@@ -97,9 +97,9 @@ async function showNothing(subject: SystemUnderTest, unreliable: readonly Unread
   if (unreliable.length === 0) return [];
   // At this quorum, also leaders that cancel the rest send a write to every follower.
   await subject.useQuorum(subject.followers.length);
-  const { written } = await subject.writeAll([subject.key('shown')]);
+  const { written } = await subject.writeAll([subject.newKey('shown')]);
   const peers = unreliable.map(({ peer }) => peer);
-  const missing = await subject.mismatches(written, peers, SHOWN_MS);
+  const missing = await subject.pollForMismatches(written, peers, SHOWN_MS);
   await subject.useQuorum(1);
   return unreliable.filter(({ peer }) => missing.some((item) => item.peer === peer));
 }
@@ -109,8 +109,8 @@ async function losesNothingAtAll(subject: SystemUnderTest): Promise<number | nul
   const { followers, canSetQuorum, pace } = subject;
   if (!canSetQuorum) return null;
   await subject.useQuorum(followers.length);
-  const { written } = await subject.writeAll(subject.keys('all', WRITES));
-  const lost = written.size < WRITES || (await subject.mismatches(written, followers, pace.watchMs)).length > 0;
+  const { written } = await subject.writeAll(subject.newKeys('all', WRITES));
+  const lost = written.size < WRITES || (await subject.pollForMismatches(written, followers, pace.watchMs)).length > 0;
   return lost ? null : subject.quorum;
 }
 
@@ -133,7 +133,7 @@ export async function findLost(
   const lost = await Promise.all(
     subject.followers.map((peer, index) => {
       const missing = answered.filter(({ arrivals }) => arrivals[index]?.byMs === Infinity);
-      return subject.mismatches(new Map(missing.map(({ key, value }) => [key, value])), [peer], boundMs);
+      return subject.pollForMismatches(new Map(missing.map(({ key, value }) => [key, value])), [peer], boundMs);
     }),
   );
   return lost.flat();
@@ -145,14 +145,14 @@ async function writePlain(subject: SystemUnderTest, answering: readonly LabNode[
   const tried = new Map<string, string>();
   const replies: Reply[] = [];
   for (let index = 0; index < PLAIN_WRITES; index++) {
-    const [key, value] = [subject.key('plain'), subject.value()];
+    const [key, value] = [subject.newKey('plain'), subject.newValue()];
     tried.set(key, value);
     replies.push(await api.write(leader, key, value));
   }
   if (replies.some(({ outcome }) => outcome === 'success')) return null;
   if (replies.every(isRouteMissing)) return { replies, arrivedAt: [], reads: [] };
   const peers = [leader, ...answering];
-  const missing = await subject.mismatches(tried, peers, ARRIVAL_MS);
+  const missing = await subject.pollForMismatches(tried, peers, ARRIVAL_MS);
   const [key] = tried.keys() as Iterable<string> as [string];
   const reads = await Promise.all(peers.map((peer) => api.read(peer, key)));
   return {
@@ -172,7 +172,7 @@ async function isSerial(subject: SystemUnderTest, alone: readonly WatchedWrite[]
   const longest = Math.max(...alone.map(({ answerMs }) => answerMs ?? 0));
   const startMs = performance.now();
   await mapConcurrently(Array.from({ length: WRITES_AT_ONCE }), WRITES_AT_ONCE, () =>
-    subject.api.write(subject.leader, subject.key('probe'), subject.value()),
+    subject.api.write(subject.leader, subject.newKey('probe'), subject.newValue()),
   );
   return performance.now() - startMs > 2 * longest;
 }

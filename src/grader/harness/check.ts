@@ -80,7 +80,7 @@ export interface CheckFinding {
   /** Other checks that see the same mistake, by what was measured here. If one of them fails, this failure follows from it. */
   readonly followsFrom?: readonly string[];
   /** True if these servers lack what the check is about and need not have it, so that there is nothing to find out. */
-  readonly isBeside?: boolean;
+  readonly isNotApplicable?: boolean;
   /** True if longer delays or a quieter machine may tell. */
   readonly isUnclear?: boolean;
   /** True if something outside of the submission prevented the check, such as a package index that cannot be reached. */
@@ -119,11 +119,11 @@ export function unknown(why: string, figures: readonly Figures[] = []): CheckFin
 }
 
 export function doesNotApply(why: string): CheckFinding {
-  return { ...unknown(why), isBeside: true };
+  return { ...unknown(why), isNotApplicable: true };
 }
 
 /** Unknown because of the times, with what would help. */
-export function unclear(why: string, { advice }: SystemUnderTest, figures: readonly Figures[] = []): CheckFinding {
+export function unclear(why: string, { delayAdvice: advice }: SystemUnderTest, figures: readonly Figures[] = []): CheckFinding {
   return { ...unknown(`${why} ${advice}`, figures), isUnclear: true };
 }
 

@@ -16,7 +16,7 @@ export async function blockedReads(subject: SystemUnderTest): Promise<readonly L
 
 async function blockedRead(subject: SystemUnderTest, peer: LabNode): Promise<LabExchange | null> {
   const { hostname, port, protocol } = new URL(peer.url);
-  const read = () => subject.api.read(peer, subject.key('idle'));
+  const read = () => subject.api.read(peer, subject.newKey('idle'));
   let last: LabExchange | null = null;
   for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
     const socket = connect({ host: hostname.replace(/^\[|\]$/g, ''), port: Number(port) || (protocol === 'https:' ? 443 : 80) });

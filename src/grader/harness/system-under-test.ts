@@ -27,12 +27,12 @@ export type Expected = ReadonlyMap<string, unknown>;
 
 /** How many keys are read from one node at the same time. */
 const READS_AT_ONCE = 8;
-const FIRST_PAUSE_MS = 20;
-const LAST_PAUSE_MS = 500;
+const MIN_POLL_INTERVAL_MS = 20;
+const MAX_POLL_INTERVAL_MS = 500;
 const WRITES_AT_ONCE = 4;
 /** How long a node may take to go down after it was stopped, and to answer after it was started, in ms. */
-const DOWN_MS = 20_000;
-const UP_MS = 60_000;
+const STOP_TIMEOUT_MS = 20_000;
+const START_TIMEOUT_MS = 60_000;
 
 export class SystemUnderTest {
   readonly target: GradedServers;
@@ -52,10 +52,10 @@ export class SystemUnderTest {
   /** The nodes that were stopped here and have not been started again. */
   #down: readonly LabNode[] = [];
   /** What was in force from which time on, the latest last. */
-  readonly #settings: (ExchangeSettings & { readonly sinceMs: Ms })[] = [];
+  readonly #settingsHistory: (ExchangeSettings & { readonly sinceMs: Ms })[] = [];
   /** Called with what the current check is doing, for people. */
   onDetail: (text: string) => void = () => {};
-  readonly #tag = randomBytes(4).toString('hex');
+  readonly #runId = randomBytes(4).toString('hex');
   #serial = 0;
 
   constructor(target: GradedServers, control: NodeControl | null, signal: AbortSignal) {
@@ -82,17 +82,17 @@ export class SystemUnderTest {
     return this.control?.setQuorum !== undefined;
   }
 
-  /** This tells the user which delays would be long enough to tell the followers apart. */
-  get advice(): string {
+  /** A sentence for the user about the delays that would be long enough to distinguish the followers. */
+  get delayAdvice(): string {
     if (this.canSetQuorum && this.target.delay !== null)
       return 'Either the servers do not use the delays that were set, or this machine is too busy.';
     const { visibleMs, longestMs } = this.pace;
-    // If the present delays should have been enough, about twice these are.
+    // If the current delays are already close to the computed minimum, suggest twice as much, rounded up to 100 ms.
     const ms = longestMs < 0.8 * visibleMs ? visibleMs : 100 * Math.ceil((2 * longestMs) / 100);
     return `Start the servers with delays of 0 to ${ms} ms to see it.`;
   }
 
-  /** This tells the user how to say the write quorum. */
+  /** A sentence for the user on how to specify the write quorum. */
   get quorumAdvice(): string {
     return this.target.hasFile === true
       ? 'No variable for it was found in the Compose file or the sources: ' +
@@ -103,37 +103,38 @@ export class SystemUnderTest {
   /** True if the delays that this run asked for may not be in force, because it guessed their variables. */
   get isDelayGuessed(): boolean {
     const { variables = [], guessed = [] } = this.target;
+    // The first variable sets the quorum, and the others set the delays.
     return variables.slice(1).some((name) => guessed.includes(name));
   }
 
   /** Returns what this run had set and stopped at that time. */
   settingsAt(ms: Ms): ExchangeSettings {
-    const { environment = {}, stopped = [] } = this.#settings.findLast(({ sinceMs }) => sinceMs <= ms) ?? {};
+    const { environment = {}, stopped = [] } = this.#settingsHistory.findLast(({ sinceMs }) => sinceMs <= ms) ?? {};
     return { environment, stopped };
   }
 
-  #noteSettings(): void {
+  #recordSettings(): void {
     const [variable] = this.target.variables ?? [];
     const isSet = variable !== undefined && this.quorumsSet.size > 0;
     const environment = isSet ? { [variable]: `${this.quorum}`, ...this.target.delayValues } : {};
     const stopped = [...new Set(this.#down.map(({ name, container }) => container ?? name))];
-    this.#settings.push({ environment, stopped, sinceMs: performance.now() });
+    this.#settingsHistory.push({ environment, stopped, sinceMs: performance.now() });
   }
 
   /** Returns a key that no run has used before, because servers keep the data of earlier runs. Some accept only letters and digits. */
-  key(label: string): string {
+  newKey(label: string): string {
     this.#serial += 1;
-    return `check${this.#tag}${label}${this.#serial}`;
+    return `check${this.#runId}${label}${this.#serial}`;
   }
 
-  keys(label: string, count: number): string[] {
-    return Array.from({ length: count }, () => this.key(label));
+  newKeys(label: string, count: number): string[] {
+    return Array.from({ length: count }, () => this.newKey(label));
   }
 
   /** Returns a value that was never written before. It is a string, as in the labs. */
-  value(): string {
+  newValue(): string {
     this.#serial += 1;
-    return `value${this.#tag}n${this.#serial}`;
+    return `value${this.#runId}n${this.#serial}`;
   }
 
   /**
@@ -145,7 +146,7 @@ export class SystemUnderTest {
     this.onDetail(`starting the leader with a write quorum of ${quorum}`);
     this.quorum = await this.control.setQuorum(quorum);
     this.quorumsSet.add(this.quorum);
-    this.#noteSettings();
+    this.#recordSettings();
   }
 
   async pause(ms: Ms): Promise<void> {
@@ -153,18 +154,18 @@ export class SystemUnderTest {
   }
 
   /** Waits until all messages that are under way have arrived. A comparison before that could succeed by chance. */
-  async letArrive(): Promise<void> {
+  async waitForMessagesInFlight(): Promise<void> {
     this.onDetail('waiting for what is still under way');
     await this.pause(this.pace.watchMs);
   }
 
   /** How servers are asked until they show something, for at most `withinMs`. */
   pollOptions(withinMs: Ms): PollOptions {
-    return { withinMs, everyMs: FIRST_PAUSE_MS, slowingToMs: LAST_PAUSE_MS, signal: this.signal };
+    return { withinMs, everyMs: MIN_POLL_INTERVAL_MS, slowingToMs: MAX_POLL_INTERVAL_MS, signal: this.signal };
   }
 
-  /** Waits until every node shows what is expected. Returns what still differs after `boundMs`. */
-  async mismatches(expected: Expected, peers: readonly LabNode[], boundMs: Ms): Promise<Mismatch[]> {
+  /** Waits until every node shows what is expected. Returns what still differs after `timeoutMs`. */
+  async pollForMismatches(expected: Expected, peers: readonly LabNode[], timeoutMs: Ms): Promise<Mismatch[]> {
     let pending: readonly Omit<Mismatch, 'reading'>[] = peers.flatMap((peer) => [...expected.keys()].map((key) => ({ peer, key })));
     const differing = async () => {
       const readings = await this.readAll(pending);
@@ -172,7 +173,7 @@ export class SystemUnderTest {
       pending = left;
       return left;
     };
-    return pollFor(differing, (left) => left.length === 0, this.pollOptions(boundMs));
+    return pollFor(differing, (left) => left.length === 0, this.pollOptions(timeoutMs));
   }
 
   /** Reads the keys from all nodes at the same time, a few keys at once from each. */
@@ -192,7 +193,7 @@ export class SystemUnderTest {
   async writeAll(keys: readonly string[]): Promise<{ readonly written: Expected; readonly replies: readonly Reply[] }> {
     const written = new Map<string, unknown>();
     const replies = await mapConcurrently(keys, WRITES_AT_ONCE, async (key) => {
-      const value = this.value();
+      const value = this.newValue();
       const reply = await this.api.write(this.leader, key, value);
       if (reply.outcome === 'success') written.set(key, value);
       return reply;
@@ -201,9 +202,9 @@ export class SystemUnderTest {
   }
 
   /** Waits until the node answers or, with `isUp` false, no longer answers. Returns false if that did not happen in time. */
-  async answers(peer: LabNode, isUp: boolean, boundMs: Ms): Promise<boolean> {
-    const isSo = async () => ((await this.api.read(peer, this.key('ping'))).status !== null) === isUp;
-    return (await until(isSo, this.pollOptions(boundMs))) !== null;
+  async waitForLiveness(peer: LabNode, isUp: boolean, timeoutMs: Ms): Promise<boolean> {
+    const hasExpectedState = async () => ((await this.api.read(peer, this.newKey('ping'))).status !== null) === isUp;
+    return (await until(hasExpectedState, this.pollOptions(timeoutMs))) !== null;
   }
 
   /** Stops nodes and waits until they are down. The caller must call `startStopped` in the end, also after an error. */
@@ -213,15 +214,15 @@ export class SystemUnderTest {
     this.#down = [...this.#down, ...peers];
     for (const { name } of peers) this.stopped.add(name);
     await this.control?.stop(peers);
-    await this.#expectAnswers(peers, false, DOWN_MS);
-    this.#noteSettings();
+    await this.#requireLiveness(peers, false, STOP_TIMEOUT_MS);
+    this.#recordSettings();
   }
 
   async start(): Promise<void> {
     const peers = this.#down;
     this.onDetail(`starting ${peers.map(({ name }) => name).join(', ')}`);
     await this.startStopped();
-    await this.#expectAnswers(peers, true, UP_MS);
+    await this.#requireLiveness(peers, true, START_TIMEOUT_MS);
   }
 
   /** Starts the stopped nodes, the leader last, because some leaders look for their followers when they start. */
@@ -231,21 +232,22 @@ export class SystemUnderTest {
     if (followers.length < this.#down.length) await this.control?.start([this.leader]);
     if (this.#down.length === 0) return;
     this.#down = [];
-    this.#noteSettings();
+    this.#recordSettings();
   }
 
   /**
-   * Starts nodes that ended by themselves. The others are restarted with them, because a leader that has lost its data may count from one
-   * again, which would look like another mistake. Returns false if that is not possible.
+   * Restarts nodes that crashed. All other nodes are restarted too, because a leader that has lost its data may number its writes from
+   * one again, and running followers would ignore them, which would look like another bug. Returns false if the restart is not possible.
    */
   async revive(dead: readonly LabNode[]): Promise<boolean> {
     const { control } = this;
     if (control === null) return false;
-    const before = new Set(this.stopped);
+    const stoppedBefore = new Set(this.stopped);
     const alive = this.peers.filter((peer) => !dead.includes(peer));
-    const isWith = (peer: LabNode) => alive.some(({ name, container }) => name === peer.name || (container ?? name) === peer.container);
+    const isInLiveContainer = (peer: LabNode) =>
+      alive.some(({ name, container }) => name === peer.name || (container ?? name) === peer.container);
     try {
-      await this.stop(this.peers.filter(isWith));
+      await this.stop(this.peers.filter(isInLiveContainer));
       this.#down = this.peers;
       await this.start();
       return true;
@@ -255,16 +257,16 @@ export class SystemUnderTest {
     } finally {
       await Promise.allSettled(this.#down.map((peer) => control.start([peer])));
       this.#down = [];
-      // A node that ends by itself later on is to blame for it anyway.
-      for (const { name } of this.peers) if (!before.has(name)) this.stopped.delete(name);
+      // This restart does not count as a stop by a check, so that a later crash is still attributed to the node.
+      for (const { name } of this.peers) if (!stoppedBefore.has(name)) this.stopped.delete(name);
     }
   }
 
-  async #expectAnswers(peers: readonly LabNode[], isUp: boolean, boundMs: Ms): Promise<void> {
+  async #requireLiveness(peers: readonly LabNode[], isUp: boolean, timeoutMs: Ms): Promise<void> {
     const [wanted, got] = isUp ? ['to answer', 'nothing'] : ['to be down', 'an answer'];
     for (const peer of peers)
-      if (!(await this.answers(peer, isUp, boundMs)))
-        throw new KvctlError('node_failed', `expected ${peer.name} ${wanted} at ${peer.url} within ${boundMs / 1000} s, got ${got}`);
+      if (!(await this.waitForLiveness(peer, isUp, timeoutMs)))
+        throw new KvctlError('node_failed', `expected ${peer.name} ${wanted} at ${peer.url} within ${timeoutMs / 1000} s, got ${got}`);
   }
 }
 

@@ -37,14 +37,14 @@ export function readsMissing(unreadable: readonly Unreadable[], followers: reado
 
 async function whyUnreadable(subject: SystemUnderTest, peer: LabNode): Promise<string | null> {
   const { api } = subject;
-  const read = await api.read(peer, subject.key('never'));
+  const read = await api.read(peer, subject.newKey('never'));
   const { status, method, url } = read;
   const { pathname, search } = new URL(url);
   if (status === null) return null;
   const said = `answers ${status} to ${method} ${pathname}`;
   if ((status >= 300 && status < 400) || REFUSALS.includes(status)) return said;
   if (status !== 404) return null;
-  const nowhere = `/${subject.key('nowhere')}/${subject.key('nowhere')}`;
+  const nowhere = `/${subject.newKey('nowhere')}/${subject.newKey('nowhere')}`;
   const ask = (verb: 'GET' | 'OPTIONS', target: string) => api.send(peer, { method: verb, target, body: null });
   if (isSame(read, await ask('GET', nowhere))) {
     // Most frameworks answer OPTIONS with 200 or 405 for a path that exists.
@@ -52,7 +52,7 @@ async function whyUnreadable(subject: SystemUnderTest, peer: LabNode): Promise<s
     if (isSame(here, there)) return `${said}, as to a path that does not exist`;
   }
   // A program that handles this path at the leader only may have a text of its own for the others.
-  const atLeader = await api.read(subject.leader, subject.key('never'));
+  const atLeader = await api.read(subject.leader, subject.newKey('never'));
   return isSame(read, atLeader) ? null : `${said} with "${wordsOf(read)}", and the leader answers otherwise for a key without a value`;
 }
 

@@ -20,7 +20,7 @@ export interface WatchedWrite extends TimedWrite {
 
 export async function watchWrite(subject: SystemUnderTest): Promise<WatchedWrite> {
   const { api, leader, followers, pace, quorum, signal } = subject;
-  const [key, value] = [subject.key('timed'), subject.value()];
+  const [key, value] = [subject.newKey('timed'), subject.newValue()];
   const startMs = performance.now();
   let answeredMs = Infinity;
   const answered = api.write(leader, key, value).finally(() => {

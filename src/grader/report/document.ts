@@ -37,6 +37,7 @@ export interface GradeReport {
   readonly environment: Readonly<Record<string, string>>;
   /** Results of the checks for what the course's task asks for. They alone decide the exit code. */
   readonly task: Counts;
+  /** Results of the checks that go beyond the task. */
   readonly beyond: Counts;
   /** The failed check of the task to look at first; null if none failed. */
   readonly begin_with: string | null;
@@ -58,7 +59,7 @@ export interface Counts {
   readonly passed: number;
   readonly failed: number;
   readonly unknown: number;
-  /** Checks of what these servers do not have and need not have. They count nowhere else. */
+  /** Checks of optional features that these servers lack. They are not included in the other counts. */
   readonly not_applicable?: number;
 }
 
@@ -69,7 +70,7 @@ export interface CheckRow extends Pick<Check, 'id' | 'part' | 'title' | 'about'>
   readonly follows_from: string | null;
   /** Where to look for the mistake in the code, in one sentence; only for failures. */
   readonly usual_cause?: string;
-  /** False for what these servers do not have and need not have. */
+  /** False for a check of an optional feature that these servers lack. */
   readonly applies?: boolean;
   /** True if only the times of the requests show the failure. */
   readonly is_timed?: boolean;
@@ -101,21 +102,21 @@ export interface RunFacts {
   readonly compose?: ComposeStart;
 }
 
-const PARTS: readonly Check['part'][] = ['task', 'files', 'beyond'];
-const ORDER: readonly CheckVerdict[] = ['fail', 'unknown', 'pass'];
+const PART_ORDER: readonly Check['part'][] = ['task', 'files', 'beyond'];
+const VERDICT_ORDER: readonly CheckVerdict[] = ['fail', 'unknown', 'pass'];
 
 export function reportOf(results: readonly CheckResult[], { target, originMs }: SystemUnderTest, facts: RunFacts): GradeReport {
   const { name, addresses, environment, lacks = [], settings = [], notGraded = [], compose } = facts;
-  const addressOf = (url: string) => addresses.get(url) ?? url;
+  const authorUrl = (url: string) => addresses.get(url) ?? url;
   const rowOf = (exchange: LabExchange): RequestRow => {
     const row = requestRow(exchange, originMs);
     const { origin } = new URL(row.url);
-    return { ...row, url: addressOf(origin) + row.url.slice(origin.length) };
+    return { ...row, url: authorUrl(origin) + row.url.slice(origin.length) };
   };
   const failed = results.filter(({ verdict }) => verdict === 'fail').map(({ id }) => id);
   const rows = results.map((result): CheckRow => {
     const { id, part, title, about, followsFrom = [], verdict, why, requests, figures } = result;
-    const { isBeside = false, isTimed = false, isPrevented = false, expected, output, outputOf, cause: usualCause, race } = result;
+    const { isNotApplicable = false, isTimed = false, isPrevented = false, expected, output, outputOf, cause: usualCause, race } = result;
     return {
       id,
       part,
@@ -125,7 +126,7 @@ export function reportOf(results: readonly CheckResult[], { target, originMs }: 
       why,
       follows_from: verdict === 'fail' ? (followsFrom.find((cause) => failed.includes(cause)) ?? null) : null,
       ...(usualCause === undefined ? {} : { usual_cause: usualCause }),
-      ...(isBeside ? { applies: false } : {}),
+      ...(isNotApplicable ? { applies: false } : {}),
       ...(isTimed && verdict === 'fail' ? { is_timed: true } : {}),
       ...(isPrevented && verdict === 'unknown' ? { is_prevented: true } : {}),
       ...(expected !== undefined && verdict === 'fail' ? { expected } : {}),
@@ -139,13 +140,11 @@ export function reportOf(results: readonly CheckResult[], { target, originMs }: 
       },
     };
   });
-  const rankOf = ({ part, verdict, follows_from: cause, applies = true }: CheckRow) =>
-    10 * PARTS.indexOf(part) + (applies ? 2 * ORDER.indexOf(verdict) : 8) + (cause === null ? 0 : 1);
-  const checks = rows.toSorted((a, b) => rankOf(a) - rankOf(b));
+  const checks = rows.toSorted(compareChecks);
   return {
     name,
-    leader: addressOf(target.leader.url),
-    followers: target.followers.map(({ url }) => addressOf(url)),
+    leader: authorUrl(target.leader.url),
+    followers: target.followers.map(({ url }) => authorUrl(url)),
     follower_names: target.followers.map(({ name }) => name),
     quorum: target.quorum,
     delay: target.delay === null ? null : formatDistribution(target.delay),
@@ -165,22 +164,35 @@ export function reportOf(results: readonly CheckResult[], { target, originMs }: 
   };
 }
 
+/** Orders by part, then by verdict with inapplicable checks last, and then causes before their consequences. */
+function compareChecks(a: CheckRow, b: CheckRow): number {
+  const partRank = ({ part }: CheckRow) => PART_ORDER.indexOf(part);
+  const verdictRank = ({ verdict, applies = true }: CheckRow) => (applies ? VERDICT_ORDER.indexOf(verdict) : VERDICT_ORDER.length);
+  const causeRank = ({ follows_from: cause }: CheckRow) => (cause === null ? 0 : 1);
+  return partRank(a) - partRank(b) || verdictRank(a) - verdictRank(b) || causeRank(a) - causeRank(b);
+}
+
 function countsOf(checks: readonly CheckRow[], part: CheckRow['part']): Counts {
-  const own = checks.filter((check) => check.part === part);
-  const applying = own.filter(({ applies }) => applies !== false);
-  const count = (wanted: CheckVerdict) => applying.filter(({ verdict }) => verdict === wanted).length;
-  const beside = own.length - applying.length;
-  return { passed: count('pass'), failed: count('fail'), unknown: count('unknown'), ...(beside === 0 ? {} : { not_applicable: beside }) };
+  const partChecks = checks.filter((check) => check.part === part);
+  const applicable = partChecks.filter(({ applies }) => applies !== false);
+  const count = (wanted: CheckVerdict) => applicable.filter(({ verdict }) => verdict === wanted).length;
+  const notApplicable = partChecks.length - applicable.length;
+  return {
+    passed: count('pass'),
+    failed: count('fail'),
+    unknown: count('unknown'),
+    ...(notApplicable === 0 ? {} : { not_applicable: notApplicable }),
+  };
 }
 
 /** Returns for example `7 of 8 passed, 1 failed`. With other results there is no total, because they cost no points. */
-export function countsText({ passed, failed, unknown, not_applicable: beside = 0 }: Counts): string {
-  const total = unknown + beside === 0 ? ` of ${passed + failed}` : '';
+export function countsText({ passed, failed, unknown, not_applicable: notApplicable = 0 }: Counts): string {
+  const total = unknown + notApplicable === 0 ? ` of ${passed + failed}` : '';
   const parts = [
     passed + failed === 0 ? '' : `${passed}${total} passed`,
     failed === 0 ? '' : `${failed} failed`,
     unknown === 0 ? '' : `${unknown} unknown`,
-    beside === 0 ? '' : `${beside} ${beside === 1 ? 'does' : 'do'} not apply`,
+    notApplicable === 0 ? '' : `${notApplicable} ${notApplicable === 1 ? 'does' : 'do'} not apply`,
   ];
   return parts.filter(Boolean).join(', ') || 'none';
 }
@@ -193,6 +205,7 @@ export function changesText({ fixed, broken }: Pick<Changes, 'fixed' | 'broken'>
 
 /** Lists the values that kvctl started the leader with, because the student's file does not contain them. */
 export function settingsSentences({ target, quorumsSet }: SystemUnderTest): string[] {
+  // The first variable sets the quorum, and the others set the delays.
   const { variables: [quorum, ...delays] = [], delay, refusals = [] } = target;
   const values = [
     ...(quorum === undefined || quorumsSet.size === 0 ? [] : [`${quorum} ${list([...quorumsSet].sort((a, b) => a - b).map(String))}`]),

@@ -23,15 +23,18 @@ export interface AuthorsNodes {
   readonly compose?: ComposeStart;
 }
 
-const OVERRIDE = 'check.override.yml';
-/** If kvctl sent a request this long after the one before, in ms, it was waiting for something. The commands wait as well, at most this long. */
-const LATER_MS = 1_000;
-const MAX_SECONDS = 15;
+const OVERRIDE_FILE = 'check.override.yml';
+/**
+ * If kvctl sent a request this long after the one before, in ms, it was waiting for something. The commands wait as well, at most this
+ * long.
+ */
+const MIN_SLEEP_MS = 1_000;
+const MAX_SLEEP_SECONDS = 15;
 /** How many new keys the script for races writes, and for how many seconds it then waits. */
-const RACES = 20;
+const RACE_KEYS = 20;
 const REST_SECONDS = 5;
-/** How often the script looks for the write at each follower, which is for a few seconds. */
-const LOOKS = 300;
+/** How many times the script polls each follower for the write. That takes a few seconds. */
+const MAX_POLLS = 300;
 /** These stand for a fresh key and its value until the shell puts them in. */
 const [KEY, VALUE] = ['KVCTLKEY', 'KVCTLVALUE'];
 
@@ -44,7 +47,7 @@ export function aboutCommands({ compose }: Pick<AuthorsNodes, 'compose'>): strin
   return [
     '## How to repeat the failures',
     `Run the commands in ${where}, in a shell such as bash or zsh. ` +
-      `They write the settings of each check to \`${OVERRIDE}\`, and do not change your files.` +
+      `They write the settings of each check to \`${OVERRIDE_FILE}\`, and do not change your files.` +
       (services.length === 0
         ? ''
         : ` This file also publishes the ports of ${markdownText(list(services))}, which your Compose file does not publish.`),
@@ -53,15 +56,15 @@ export function aboutCommands({ compose }: Pick<AuthorsNodes, 'compose'>): strin
 
 /** Returns the commands for these requests, with the outcomes that kvctl saw. */
 export function repeatRequests(rows: readonly RequestRow[], { compose }: Pick<AuthorsNodes, 'compose'>): string[] {
-  return groupsOf(rows).flatMap((group, index, groups) => {
+  return groupConcurrentWrites(rows).flatMap((group, index, groups) => {
     const [first] = group as [RequestRow];
     const before = groups[index - 1]?.at(-1);
-    const laterMs = before === undefined ? 0 : first.at_ms - before.at_ms - before.ms;
-    const pause = laterMs < LATER_MS ? '' : `sleep ${Math.min(MAX_SECONDS, Math.ceil(laterMs / 1000))}\n`;
+    const gapMs = before === undefined ? 0 : first.at_ms - before.at_ms - before.ms;
+    const pause = gapMs < MIN_SLEEP_MS ? '' : `sleep ${Math.min(MAX_SLEEP_SECONDS, Math.ceil(gapMs / 1000))}\n`;
     const isAlone = group.length === 1;
     const commands = isAlone ? curlOf(first) : [...group.map((row) => `${curlOf(row)} &`), 'wait'].join('\n');
     const outcomes = isAlone ? markdownText(outcomeOf(first)) : outcomesOf(group);
-    return [...preparation(first, groups[index - 1]?.[0], compose), codeBlock(pause + commands, 'sh'), outcomes];
+    return [...setupSteps(first, groups[index - 1]?.[0], compose), codeBlock(pause + commands, 'sh'), outcomes];
   });
 }
 
@@ -71,14 +74,14 @@ export function repeatTimes(rows: readonly RequestRow[], nodes: AuthorsNodes, ex
   if (first === undefined) return [];
   // The evidence may have a second write with reads of its own.
   const next = rows.findIndex((row, index) => index > 0 && row.method !== 'GET');
-  const same = next === -1 ? rows : rows.slice(0, next);
+  const firstWriteRows = next === -1 ? rows : rows.slice(0, next);
   return [
-    ...preparation(first, undefined, nodes.compose),
+    ...setupSteps(first, undefined, nodes.compose),
     'This script writes a new key. It prints when the leader acknowledges the write, and when each follower returns it. ' +
       `Run it a few times. ${markdownText(expected)}`,
-    codeBlock(timeline(nodes), 'sh'),
+    codeBlock(timingScript(nodes), 'sh'),
     'kvctl saw, for example:',
-    same
+    firstWriteRows
       .map(
         (row) =>
           `- ${markdownText(`${responseTextOf(row)}, ${(row.at_ms + row.ms - first.at_ms).toFixed(0)} ms after the write was sent`)}`,
@@ -92,8 +95,8 @@ export function repeatRace(rows: readonly RequestRow[], nodes: AuthorsNodes, rac
   const [first] = rows;
   const what = race.is_deleted ? 'writes and deletes' : `writes ${race.writes} times`;
   return [
-    ...(first === undefined ? [] : preparation(first, undefined, nodes.compose)),
-    `This script ${what} each of ${RACES} new keys within a short time. After ${REST_SECONDS} seconds, it prints each copy that differs ` +
+    ...(first === undefined ? [] : setupSteps(first, undefined, nodes.compose)),
+    `This script ${what} each of ${RACE_KEYS} new keys within a short time. After ${REST_SECONDS} seconds, it prints each copy that differs ` +
       'from that of the leader. A correct program prints nothing.',
     codeBlock(raceScript(nodes, race), 'sh'),
   ];
@@ -104,24 +107,24 @@ function outcomesOf(rows: readonly RequestRow[]): string {
 }
 
 /** Puts writes together that were under way at the same time, because one after the other they would not show the failure. */
-function groupsOf(rows: readonly RequestRow[]): RequestRow[][] {
+function groupConcurrentWrites(rows: readonly RequestRow[]): RequestRow[][] {
   const groups: RequestRow[][] = [];
   for (const row of rows) {
     const last = groups.at(-1)?.at(-1);
-    const isTogether =
+    const isConcurrent =
       last !== undefined &&
       last.method !== 'GET' &&
       row.method !== 'GET' &&
       last.node === row.node &&
       row.at_ms < last.at_ms + last.ms &&
       preparationOf(row, last) === '';
-    if (isTogether) groups.at(-1)?.push(row);
+    if (isConcurrent) groups.at(-1)?.push(row);
     else groups.push([row]);
   }
   return groups;
 }
 
-function preparation(row: RequestRow, before: RequestRow | undefined, compose: ComposeStart | undefined): string[] {
+function setupSteps(row: RequestRow, before: RequestRow | undefined, compose: ComposeStart | undefined): string[] {
   if (compose === undefined) {
     const text = preparationOf(row, before);
     return text === '' ? [] : [markdownText(text)];
@@ -142,17 +145,20 @@ function upCommands(compose: ComposeStart, environment: Readonly<Record<string, 
   const names = [...new Set([...(Object.keys(environment).length === 0 ? [] : [leader]), ...Object.keys(ports)])];
   const networks = Object.fromEntries((compose.internal ?? []).map((name) => [name, { internal: false }]));
   const services = names.map((name) => {
-    const own = ports[name];
+    const servicePorts = ports[name];
     return [
       name,
-      { ...(name === leader ? { environment } : {}), ...(own === undefined ? {} : { ports: own.map((port) => `127.0.0.1:${port}`) }) },
+      {
+        ...(name === leader ? { environment } : {}),
+        ...(servicePorts === undefined ? {} : { ports: servicePorts.map((port) => `127.0.0.1:${port}`) }),
+      },
     ] as const;
   });
   const text = stringify(
     { services: Object.fromEntries(services), ...(Object.keys(networks).length === 0 ? {} : { networks }) },
     { lineWidth: 0, defaultStringType: 'QUOTE_DOUBLE', defaultKeyType: 'PLAIN' },
   );
-  return [`cat > ${OVERRIDE} <<'END'`, `${text}END`, composeCommand(compose, 'up', ['-d', '--build'])].join('\n');
+  return [`cat > ${OVERRIDE_FILE} <<'END'`, `${text}END`, composeCommand(compose, 'up', ['-d', '--build'])].join('\n');
 }
 
 function composeCommand(
@@ -160,7 +166,7 @@ function composeCommand(
   command: string,
   words: readonly string[],
 ): string {
-  const options = [...[...files, OVERRIDE].flatMap((file) => ['-f', file]), ...profiles.flatMap((name) => ['--profile', name])];
+  const options = [...[...files, OVERRIDE_FILE].flatMap((file) => ['-f', file]), ...profiles.flatMap((name) => ['--profile', name])];
   return [...program.split(' '), ...options, command, ...words].map((word) => shellWord(visible(word))).join(' ');
 }
 
@@ -171,16 +177,16 @@ export function startCommand({
   command = 'docker compose',
 }: Pick<ComposeStart, 'files' | 'profiles' | 'command'>): string {
   // Compose finds a file with a usual name, and its override, by itself.
-  const isUsual = /^(docker-)?compose\.ya?ml$/.test(files[0] ?? '');
-  const options = [...(isUsual ? [] : files.flatMap((file) => ['-f', file])), ...profiles.flatMap((name) => ['--profile', name])];
+  const hasDefaultName = /^(docker-)?compose\.ya?ml$/.test(files[0] ?? '');
+  const options = [...(hasDefaultName ? [] : files.flatMap((file) => ['-f', file])), ...profiles.flatMap((name) => ['--profile', name])];
   return [command, ...options.map((word) => shellWord(visible(word))), 'up --build'].join(' ');
 }
 
-function timeline({ mapping, leader, followers, follower_names: names = [] }: AuthorsNodes): string {
+function timingScript({ mapping, leader, followers, follower_names: names = [] }: AuthorsNodes): string {
   const read = mapping.followerRead ?? mapping.read;
-  const looks = followers.map((url, index) => {
+  const polls = followers.map((url, index) => {
     const has = `at ${shellWord(visible(names[index] ?? url))} has it`;
-    return `(for look in $(seq ${LOOKS}); do ${curl(url, read)} | grep -q "value$key" && { ${has}; break; }; done) &`;
+    return `(for look in $(seq ${MAX_POLLS}); do ${curl(url, read)} | grep -q "value$key" && { ${has}; break; }; done) &`;
   });
   return [
     "sh <<'END'",
@@ -188,7 +194,7 @@ function timeline({ mapping, leader, followers, follower_names: names = [] }: Au
     "start=$(perl -MTime::HiRes=time -e 'print time')",
     `at() { perl -MTime::HiRes=time -e 'printf "%.3f s: %s\\n", time - shift, "@ARGV"' $start "$@"; }`,
     `(${curl(leader, mapping.write)} > /dev/null; at the leader acknowledges it) &`,
-    ...looks,
+    ...polls,
     'wait',
     'END',
   ].join('\n');
@@ -203,7 +209,7 @@ function raceScript(nodes: AuthorsNodes, { writes, gap_ms: gapMs, is_deleted: is
   return [
     "sh <<'END'",
     'start=test$(date +%s)',
-    `for try in $(seq ${RACES}); do`,
+    `for try in $(seq ${RACE_KEYS}); do`,
     '  key="$start"n"$try"',
     `  for number in $(seq ${writes}); do`,
     '    value=value"$number"of$key',
@@ -214,7 +220,7 @@ function raceScript(nodes: AuthorsNodes, { writes, gap_ms: gapMs, is_deleted: is
     'done',
     'wait',
     `sleep ${REST_SECONDS}`,
-    `for try in $(seq ${RACES}); do`,
+    `for try in $(seq ${RACE_KEYS}); do`,
     '  key="$start"n"$try"',
     `  right=${valueAt(leader, mapping.read)}`,
     ...followers.flatMap((url, index) => [
@@ -233,8 +239,10 @@ function curl(origin: string, call: DialectCall, value = 'value$key'): string {
   const words = curlOf(row)
     .replace(/^curl/, 'curl -s')
     .split(/('(?:[^']|'\\'')*')/);
-  const put = (text: string, quote: (variable: string) => string) => text.replaceAll(KEY, quote('$key')).replaceAll(VALUE, quote(value));
+  // A shell does not expand variables within single quotes, so there the quote is closed before the variable and opened again after it.
+  const substitute = (text: string, quote: (variable: string) => string) =>
+    text.replaceAll(KEY, quote('$key')).replaceAll(VALUE, quote(value));
   return words
-    .map((word) => (word.startsWith("'") ? put(word, (variable) => `'"${variable}"'`) : put(word, (variable) => variable)))
+    .map((word) => (word.startsWith("'") ? substitute(word, (variable) => `'"${variable}"'`) : substitute(word, (variable) => variable)))
     .join('');
 }

@@ -73,13 +73,13 @@ export function handedIn(root: string, submission: Submission): HandedIn {
 
 function planFor({ plan: { tester } }: Submission, otherwise: () => TestPlan): TestPlan {
   if (tester === null) return otherwise();
-  const { name, refused, unmet } = tester;
-  if (refused.length === 0) return { kind: 'service', service: name, unmet };
+  const { name, refused, missingDependencies } = tester;
+  if (refused.length === 0) return { kind: 'service', service: name, missingDependencies };
   return { kind: 'not-run', files: [], why: `the service ${name} asks for more than its own container (${refused.join('; ')})` };
 }
 
 async function runTest(root: string, submission: Submission, test: TestPlan): Promise<ProgramRun> {
-  const { plan, placeOfLeader: place } = submission;
+  const { plan, leaderImageAndNetworks: place } = submission;
   if (test.kind === 'service' && plan.tester !== null) return submission.runProgram(plan.tester, TEST_MS);
   if (test.kind !== 'program') throw new Error(`there is no test to run: ${test.kind}`);
   const programs = PROGRAMS[test.language];

@@ -2,15 +2,15 @@
  * Finds the integration test of a submission, and the commands that run it in a container beside the servers. Pure.
  *
  * A service of the Compose file that runs tests comes first, because its author says there how to run them. Otherwise, the programs in the
- * submission's files tell their runner. A test that controls Docker itself cannot run in a container without access to this machine. One that
- * only names a command of Docker, as in advice for people, is run.
+ * submission's files tell their runner. A test that controls Docker itself cannot run in a container without access to this machine. One
+ * that only names a command of Docker, as in advice for people, is run.
  */
 import { basename } from 'node:path';
 import type { SourceFile } from '../../labs/submission/source-settings.ts';
 import { shellWord } from '../../lib/text.ts';
 
 export type TestPlan =
-  | { readonly kind: 'service'; readonly service: string; readonly unmet: readonly string[] }
+  | { readonly kind: 'service'; readonly service: string; readonly missingDependencies: readonly string[] }
   | { readonly kind: 'program'; readonly files: readonly string[]; readonly language: Language; readonly script: string }
   /** `why` continues "Not run: ". */
   | { readonly kind: 'none' | 'not-run'; readonly files: readonly string[]; readonly why: string };

@@ -12,7 +12,7 @@ import type { LabNode } from '../servers.ts';
 import type { SourceFile } from '../submission/source-settings.ts';
 import { Api, parsedOrText, shows } from './client.ts';
 import { send } from './connection.ts';
-import { freshText, placeOf, readCalls } from './recognise-api.ts';
+import { freshText, readCalls, templateAround } from './recognise-api.ts';
 import type { Servers } from './verify-api.ts';
 
 /** How long a write may take to reach a follower with the delays of its own file, in ms. */
@@ -60,7 +60,7 @@ export async function readFound(
     for (const call of calls) {
       if (performance.now() > endMs) return null;
       const { status, answer } = await send({ ...first, url }, renderRequest(call, { key }), READ_MS, signal);
-      const body = status !== null && status < 400 ? placeOf(value, key, parsedOrText(answer)) : null;
+      const body = status !== null && status < 400 ? templateAround(value, key, parsedOrText(answer)) : null;
       if (body === null || status === null) continue;
       const read = { ...call, ok: { status, body } };
       return followers.map((peer) => ({ ...peer, url: [peer.url, ...(peer.otherUrls ?? [])][port] ?? peer.url, read }));

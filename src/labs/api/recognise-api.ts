@@ -32,11 +32,11 @@ const BODIES: readonly Template[] = [
   { key: '{key}', val: '{value}' },
 ];
 /** Time limit of a write, in ms. It may wait for the delays of all followers. */
-const WRITE_MS = 15_000;
-const READ_MS = 5_000;
+const WRITE_TIMEOUT_MS = 15_000;
+const READ_TIMEOUT_MS = 5_000;
 /** How long a value may take to reach a follower, in ms. */
-const ARRIVAL_MS = 5_000;
-const PAUSE_MS = 50;
+const REPLICATION_TIMEOUT_MS = 5_000;
+const POLL_MS = 50;
 /** How long the whole search may take, in ms. A server that answers everything with success would be searched for hours. */
 const SEARCH_MS = 2 * 60_000;
 /** How long a leader may say that it is not ready, in ms. */
@@ -66,45 +66,45 @@ class Search {
   readonly #followers: readonly LabNode[];
   readonly #signal: AbortSignal;
   /** Writes that reached a route but whose value was not found afterwards. They are shown if nothing fits. */
-  readonly #refusals: LabExchange[] = [];
-  #isReached = false;
+  readonly #attempts: LabExchange[] = [];
+  #hasLeaderResponded = false;
   readonly #readyByMs = performance.now() + READY_MS;
-  readonly #endMs: number;
+  readonly #deadlineMs: number;
 
   constructor(leader: LabNode, followers: readonly LabNode[], signal: AbortSignal, searchMs: number) {
-    this.#endMs = performance.now() + searchMs;
+    this.#deadlineMs = performance.now() + searchMs;
     this.#leader = leader;
     this.#followers = followers;
     this.#signal = signal;
   }
 
   async run(): Promise<Mapping> {
-    const missing = new Set<string>();
+    const missingRoutes = new Set<string>();
     for (const calls of writeCalls()) {
       for (const call of calls) {
         const place = `${call.method} ${call.path}`;
-        if (missing.has(place)) break;
+        if (missingRoutes.has(place)) break;
         const [key, value] = [freshText('key'), freshText('value')];
         const exchange = await this.#sendOnceReady(call, { key, value });
         // A small server that does not read the body resets the connection, and answers requests without one.
-        if (exchange.status === null && !this.#isReached && !(await this.#answersRoot())) throw unreachable(exchange);
-        this.#isReached = true;
+        if (exchange.status === null && !this.#hasLeaderResponded && !(await this.#respondsAtRoot())) throw unreachable(exchange);
+        this.#hasLeaderResponded = true;
         // There is no such path, so other forms of the key and the value would fail as well.
         if (NO_ROUTE.includes(exchange.status ?? 0)) {
-          missing.add(place);
+          missingRoutes.add(place);
           break;
         }
-        // Noted before the reads, because the time may end during these.
-        this.#refusals.push(exchange);
-        const isRefused = exchange.status === null ? isCutOff(exchange) : exchange.status >= 400 && exchange.status < 500;
+        // Recorded before the reads, because the search may time out during them.
+        this.#attempts.push(exchange);
+        const isRefused = exchange.status === null ? wasClosedByServer(exchange) : exchange.status >= 400 && exchange.status < 500;
         const read = isRefused ? null : await this.#findRead({ call, key, value });
-        if (read === null || !(await this.#isByKey(read, { call, key, value }))) continue;
+        if (read === null || !(await this.#keepsKeysApart(read, { call, key, value }))) continue;
         const write = { ...redirected(call, exchange), ok: { status: okStatusOf(exchange), body: null } };
         const remove = await this.#findRemove(write, read);
         return { write, read, ...(remove === null ? {} : { remove }) };
       }
     }
-    throw notRecognised(this.#leader, this.#refusals);
+    throw notRecognised(this.#leader, this.#attempts);
   }
 
   /**
@@ -117,20 +117,21 @@ class Search {
       const read = await this.#tryRead(this.#leader, call, written);
       if (read === null) continue;
       const [follower] = this.#followers;
-      if (follower === undefined || (await this.#arrives(follower, read, written, found === null ? ARRIVAL_MS : 0))) return read;
+      if (follower === undefined || (await this.#waitForValue(follower, read, written, found === null ? REPLICATION_TIMEOUT_MS : 0)))
+        return read;
       found ??= read;
     }
     return found;
   }
 
-  async #answersRoot(): Promise<boolean> {
-    return (await send(this.#leader, { method: 'GET', target: '/', body: null }, READ_MS, this.#signal)).status !== null;
+  async #respondsAtRoot(): Promise<boolean> {
+    return (await send(this.#leader, { method: 'GET', target: '/', body: null }, READ_TIMEOUT_MS, this.#signal)).status !== null;
   }
 
   /** Sends a write, and repeats it while a leader that has just started says that it is not ready (RFC 9110: 503). */
   #sendOnceReady(call: DialectCall, values: { key: string; value: string }): Promise<LabExchange> {
-    const write = () => this.#send(this.#leader, call, values, WRITE_MS);
-    const pollOptions = { withinMs: this.#readyByMs - performance.now(), everyMs: PAUSE_MS, signal: this.#signal };
+    const write = () => this.#send(this.#leader, call, values, WRITE_TIMEOUT_MS);
+    const pollOptions = { withinMs: this.#readyByMs - performance.now(), everyMs: POLL_MS, signal: this.#signal };
     return pollFor(write, ({ status }) => status !== NOT_READY, pollOptions);
   }
 
@@ -138,28 +139,28 @@ class Search {
    * Writes another key and checks that the first one keeps its value. A server that takes
    * any path for a key would answer `PUT /write`, too.
    */
-  async #isByKey(read: DialectCall, written: Written): Promise<boolean> {
-    await this.#send(this.#leader, written.call, { key: freshText('key'), value: freshText('value') }, WRITE_MS);
+  async #keepsKeysApart(read: DialectCall, written: Written): Promise<boolean> {
+    await this.#send(this.#leader, written.call, { key: freshText('key'), value: freshText('value') }, WRITE_TIMEOUT_MS);
     return (await this.#tryRead(this.#leader, read, written)) !== null;
   }
 
-  async #arrives(follower: LabNode, read: DialectCall, written: Written, boundMs: number): Promise<boolean> {
+  async #waitForValue(follower: LabNode, read: DialectCall, written: Written, timeoutMs: number): Promise<boolean> {
     const attempt = () => this.#tryRead(follower, read, written);
-    return (await until(attempt, { withinMs: boundMs, everyMs: PAUSE_MS, signal: this.#signal })) !== null;
+    return (await until(attempt, { withinMs: timeoutMs, everyMs: POLL_MS, signal: this.#signal })) !== null;
   }
 
   /** Returns the call, completed with the place of the value in its answer, or null if the answer does not contain the value. */
   async #tryRead(peer: LabNode, call: DialectCall, { key, value }: Written): Promise<DialectCall | null> {
-    const exchange = await this.#send(peer, call, { key }, READ_MS);
-    const { status, answer } = exchange;
+    const exchange = await this.#send(peer, call, { key }, READ_TIMEOUT_MS);
+    const { status, answer: responseBody } = exchange;
     if (status === null || status >= 400) return null;
-    const body = placeOf(value, key, parsedOrText(answer));
+    const body = templateAround(value, key, parsedOrText(responseBody));
     return body === null ? null : { ...redirected(call, exchange), ok: { status, body } };
   }
 
   async #findRemove(write: DialectCall, read: DialectCall): Promise<DialectCall | null> {
     const [key, value] = [freshText('key'), freshText('value')];
-    await this.#send(this.#leader, write, { key, value }, WRITE_MS);
+    await this.#send(this.#leader, write, { key, value }, WRITE_TIMEOUT_MS);
     const places = [read, write].map(({ path, query }) => ({ path, query: withoutValue(query) }));
     const keyed = places.filter(({ path, query }) => `${path}${JSON.stringify(query)}`.includes('{key}'));
     for (const { path, query } of [...keyed, { path: '/delete/{key}', query: {} }]) {
@@ -169,7 +170,7 @@ class Search {
         ...(Object.keys(query).length === 0 ? {} : { query }),
         ok: { status: 200, body: null },
       };
-      const { status } = await this.#send(this.#leader, call, { key }, WRITE_MS);
+      const { status } = await this.#send(this.#leader, call, { key }, WRITE_TIMEOUT_MS);
       if (status === null || status >= 300) continue;
       if ((await this.#tryRead(this.#leader, read, { call: write, key, value })) === null) return { ...call, ok: { status, body: null } };
     }
@@ -177,20 +178,20 @@ class Search {
   }
 
   async #send(peer: LabNode, call: DialectCall, values: { key?: string; value?: string }, timeoutMs: number): Promise<LabExchange> {
-    const leftMs = this.#endMs - performance.now();
-    if (leftMs <= 0 && this.#isReached) throw notRecognised(this.#leader, this.#refusals);
+    const leftMs = this.#deadlineMs - performance.now();
+    if (leftMs <= 0 && this.#hasLeaderResponded) throw notRecognised(this.#leader, this.#attempts);
     return send(peer, renderRequest(call, values), Math.min(timeoutMs, Math.max(1, Math.ceil(leftMs))), this.#signal);
   }
 }
 
 /** Returns true if the server closed the connection itself. A write without an answer in time may still be stored. */
-function isCutOff({ sentMs, endMs }: LabExchange): boolean {
-  return endMs - sentMs < WRITE_MS / 2;
+function wasClosedByServer({ sentMs, endMs }: LabExchange): boolean {
+  return endMs - sentMs < WRITE_TIMEOUT_MS / 2;
 }
 
 /**
- * Yields the ways to write, grouped by path and method. If a path does not exist, the rest of its group is skipped. Those without a body come
- * last, because servers that expect one may end over them.
+ * Yields the candidate write calls, grouped by path and method. If a path does not exist, the rest of its group is skipped. Those without a
+ * body come last, because they can crash servers that expect one.
  */
 function* writeCalls(): Iterable<readonly DialectCall[]> {
   const ok = { status: 200, body: null };
@@ -212,12 +213,12 @@ function* writeCalls(): Iterable<readonly DialectCall[]> {
   }
 }
 
-/** Yields the ways to read, beginning with paths like that of the write. */
+/** Yields the candidate read calls, beginning with paths like that of the write. */
 export function* readCalls(write: DialectCall): Iterable<DialectCall> {
   const ok = { status: 200, body: null };
   const prefix = PREFIXES.findLast((each) => write.path.startsWith(`${each}/`)) ?? '';
-  const own = write.path.replace(/\/(\{.*)?$/, '');
-  const paths = new Set([own, ...READ_PATHS.map((each) => prefix + each), ...READ_PATHS]);
+  const writePath = write.path.replace(/\/(\{.*)?$/, '');
+  const paths = new Set([writePath, ...READ_PATHS.map((each) => prefix + each), ...READ_PATHS]);
   const byPath = [...paths].map((path): DialectCall => ({ method: 'GET', path: `${path}/{key}`, ok }));
   const byQuery = [...paths].map((path): DialectCall => ({ method: 'GET', path, query: { key: '{key}' }, ok }));
   yield* write.path.includes('{key}') ? [...byPath, ...byQuery] : [...byQuery, ...byPath];
@@ -229,12 +230,12 @@ export function* readCalls(write: DialectCall): Iterable<DialectCall> {
  * Returns the structure around the value in an answer, with `{value}` in its place and `{key}` for a member that is named like the key;
  * null if the answer does not contain the value.
  */
-export function placeOf(value: string, key: string, answer: unknown): Template | null {
-  if (answer === value) return '{value}';
-  if (Array.isArray(answer)) return placeInList(value, key, answer);
-  if (typeof answer !== 'object' || answer === null) return null;
-  for (const [name, part] of Object.entries(answer)) {
-    const place = placeOf(value, key, part);
+export function templateAround(value: string, key: string, responseBody: unknown): Template | null {
+  if (responseBody === value) return '{value}';
+  if (Array.isArray(responseBody)) return templateInList(value, key, responseBody);
+  if (typeof responseBody !== 'object' || responseBody === null) return null;
+  for (const [name, part] of Object.entries(responseBody)) {
+    const place = templateAround(value, key, part);
     if (place !== null) return { [name === key ? '{key}' : name]: place };
   }
   return null;
@@ -244,8 +245,8 @@ export function placeOf(value: string, key: string, answer: unknown): Template |
  * A list has one element for all entries that look alike, like `[{ key: '{key}', value: '{value}' }]`, or one for each place, like
  * `['{key}', '{value}']`.
  */
-function placeInList(value: string, key: string, list: readonly unknown[]): Template | null {
-  const places = list.map((part) => placeOf(value, key, part));
+function templateInList(value: string, key: string, list: readonly unknown[]): Template | null {
+  const places = list.map((part) => templateAround(value, key, part));
   const index = places.findIndex((place) => place !== null);
   const [entry, place] = [list[index], places[index]];
   if (place === undefined || place === null) return null;
@@ -274,14 +275,14 @@ export function freshText(label: string): string {
   return `check${label}${randomBytes(6).toString('hex')}`;
 }
 
-function unreachable({ url, answer }: LabExchange): KvctlError {
+function unreachable({ url, answer: responseBody }: LabExchange): KvctlError {
   const { origin } = new URL(url);
-  const message = `expected an answer from the leader at ${origin}, got ${answer}. Is it running, and is this its address?`;
+  const message = `expected an answer from the leader at ${origin}, got ${responseBody}. Is it running, and is this its address?`;
   return new KvctlError('unreachable', message, { url: origin });
 }
 
-function notRecognised({ url }: LabNode, refusals: readonly LabExchange[]): KvctlError {
-  const [first] = refusals;
+function notRecognised({ url }: LabNode, attempts: readonly LabExchange[]): KvctlError {
+  const [first] = attempts;
   const closest =
     first === undefined
       ? 'it has none of the usual paths for writing (/write, /set, /put, /kv, /store, ...)'

@@ -22,20 +22,20 @@ const DOCUMENTS = /\.(md|markdown|txt|rst)$/i;
 
 export type KnownCalls = Required<Pick<LabServers, 'mapping' | 'absent' | 'followers'>>;
 
-/** The same as `callsOf`, and what the servers answer for keys without a value. */
+/** The same as `resolveApi`, and what the servers answer for keys without a value. */
 export async function learnCalls(
   nodes: Nodes,
   options: CallOptions,
   texts: readonly SourceFile[],
   signal: AbortSignal,
 ): Promise<KnownCalls> {
-  const { mapping, followers } = await callsOf(nodes, options, texts, signal);
+  const { mapping, followers } = await resolveApi(nodes, options, texts, signal);
   const servers = { leader: nodes.leader, followers, mapping, timeoutMs: options.timeout };
   return { mapping, followers, absent: await verifyMapping(servers, options.mapping === undefined, signal) };
 }
 
 /** Does that as a step whose progress is shown. */
-export async function findCalls(
+export async function detectApi(
   nodes: Nodes,
   options: CallOptions,
   texts: readonly SourceFile[],
@@ -50,7 +50,7 @@ export async function findCalls(
  * Returns the HTTP API of the servers, from the mapping file or by trying, and the followers with the read that they have. `texts` are the
  * documentation and the sources, which may name it.
  */
-export async function callsOf(
+export async function resolveApi(
   { leader, followers }: Nodes,
   { mapping: file, timeout: timeoutMs }: CallOptions,
   texts: readonly SourceFile[],

@@ -26,24 +26,24 @@ interface Container {
 }
 
 /** Time limit of a build, in ms, enough to download a base image and a few packages over a slow line. */
-const BUILD_MS = 15 * 60_000;
-const UP_MS = 5 * 60_000;
-const ASK_MS = 60_000;
+const BUILD_TIMEOUT_MS = 15 * 60_000;
+const UP_TIMEOUT_MS = 5 * 60_000;
+const QUERY_TIMEOUT_MS = 60_000;
 /** How long removing is tried again, in ms. */
-const REMOVE_MS = 15_000;
-const PAUSE_MS = 200;
+const REMOVE_TIMEOUT_MS = 15_000;
+const POLL_MS = 200;
 /** Docker says so if another program took a port since it was chosen. That is not a fault of the submission. */
 const PORT_TAKEN = /external connectivity|port is already allocated|ports are not available|bind host port/i;
 /** How often containers are started whose ports are taken. */
 const MAX_STARTS = 5;
-/** Docker's last words after a failed build, which do not have the reason. */
-const SUMMARY = /failed to solve|did not complete successfully|returned a non-zero code|Service '.*' failed to build/i;
+/** The lines with which Docker ends a failed build. They do not contain the reason. */
+const BUILD_SUMMARY = /failed to solve|did not complete successfully|returned a non-zero code|Service '.*' failed to build/i;
 const LOG_LINES = 15;
 /** Enough for the report of a failed test. */
 const PROGRAM_LINES = 60;
 const MAX_LOG_CHARACTERS = 4_000;
 /** The states in which a container has a process, or gets one again by itself. */
-const UP = ['running', 'restarting', 'paused'];
+const RUNNING_STATES = ['running', 'restarting', 'paused'];
 /** What services of a Compose file use, and the file declares. */
 const RESOURCES = ['volumes', 'networks', 'secrets', 'configs'] as const;
 
@@ -79,13 +79,13 @@ export class Containers {
 
   /** Builds the images, and copies what the containers may write to. `image` is that of any service. */
   async prepare(image: string, onLine: (line: string) => void): Promise<void> {
-    await this.#limit();
+    await this.#applyLimits();
     await this.#build(Object.keys(this.#document.services), { onLine });
     await this.copyFiles(image);
   }
 
   /** Limits what the containers can use. For an author who is trusted, that is only what Docker keeps of their output. */
-  async #limit(): Promise<void> {
+  async #applyLimits(): Promise<void> {
     const { services } = this.#document;
     if (!this.#isTrusted) {
       const [memory, processors, hasQuota] = (await dockerInfo('{{.MemTotal}} {{.NCPU}} {{.CPUCfsQuota}}')).split(' ');
@@ -93,10 +93,10 @@ export class Containers {
       const engine = { memory: Number(memory), processors: hasQuota === 'true' ? Number(processors) : Infinity };
       this.#limits = limitsFor(services, engine);
     }
-    for (const [name, service] of Object.entries(services)) services[name] = this.#limited(service);
+    for (const [name, service] of Object.entries(services)) services[name] = this.#withLimits(service);
   }
 
-  #limited(service: Members): Record<string, unknown> {
+  #withLimits(service: Members): Record<string, unknown> {
     return { ...(this.#limits === null ? service : limited(service, this.#limits)), logging: LOGGING };
   }
 
@@ -104,7 +104,8 @@ export class Containers {
     const built = services.filter((name) => this.service(name)['build'] !== undefined);
     // docker-compose 1 leaves the container of a failed build behind, unless it is told to remove it. Compose 2 ignores the option.
     const command = ['build', '--force-rm', ...built];
-    if (built.length > 0) await this.#tell(command, { ...options, signal: this.#signal, timeoutMs: BUILD_MS }).catch(withReason);
+    if (built.length > 0)
+      await this.#runCompose(command, { ...options, signal: this.#signal, timeoutMs: BUILD_TIMEOUT_MS }).catch(rethrowWithReason);
   }
 
   /** Copies what containers may write to into volumes. Docker can remove these, also if their files belong to other users. */
@@ -113,14 +114,14 @@ export class Containers {
   }
 
   async #copy({ source, name, isFile }: Copy, image: string): Promise<void> {
-    const options = { timeoutMs: UP_MS, signal: this.#signal };
+    const options = { timeoutMs: UP_TIMEOUT_MS, signal: this.#signal };
     const label = ['--label', `${PROJECT_LABEL}=${this.#project}`];
     const volume = await docker(['volume', 'create', ...label, `${this.#project}_${name}`], options);
     if (statSync(source, { throwIfNoEntry: false }) !== undefined) {
       // This container never runs: Docker copies into the volume through it. `/.` stands for what is in the directory.
       const id = await docker(['create', ...label, '--volume', `${volume}:/files`, image, 'none'], options);
       const copying = docker(['cp', '--archive', isFile ? source : `${source}/.`, `${id}:/files`], options);
-      await copying.finally(() => docker(['rm', '--volumes', id], { timeoutMs: ASK_MS }));
+      await copying.finally(() => docker(['rm', '--volumes', id], { timeoutMs: QUERY_TIMEOUT_MS }));
     }
     if (!isFile) {
       this.#document.volumes[name] = { external: true, name: volume };
@@ -136,47 +137,47 @@ export class Containers {
     }
   }
 
-  /** Starts services. If one of their ports is taken, their containers are removed, and started again after `makeRoom`. */
-  async start(args: readonly string[], makeRoom: () => Promise<void>, onLine?: (line: string) => void): Promise<void> {
+  /** Starts services. If one of their ports is taken, their containers are removed, and started again after `beforeRetry`. */
+  async start(args: readonly string[], beforeRetry: () => Promise<void>, onLine?: (line: string) => void): Promise<void> {
     for (let starts = 1; ; starts++) {
       try {
-        await this.#tell(['up', '--detach', '--no-build', ...args], { signal: this.#signal, onLine });
+        await this.#runCompose(['up', '--detach', '--no-build', ...args], { signal: this.#signal, onLine });
         return;
       } catch (error) {
         if (starts === MAX_STARTS || !(error instanceof KvctlError && PORT_TAKEN.test(error.message))) throw error;
       }
       await this.remove(args);
-      await makeRoom();
+      await beforeRetry();
     }
   }
 
   /** Starts the containers of these services again. Compose waits for what the file has a service depend on. */
   async startAgain(services: Iterable<string>): Promise<void> {
-    await this.#noteMemory(await this.list());
-    await this.#tell(['start', ...services]);
+    await this.#recordOutOfMemory(await this.list());
+    await this.#runCompose(['start', ...services]);
   }
 
   /** Nodes are killed and not stopped, because the checks are about crashes, and many programs take ten seconds to stop. */
   kill(services: readonly string[]): Promise<void> {
-    return this.#tellContainers(['kill'], services, UP);
+    return this.#runDockerOn(['kill'], services, RUNNING_STATES);
   }
 
   remove(services: readonly string[]): Promise<void> {
-    return this.#tellContainers(['rm', '--force', '--volumes'], services);
+    return this.#runDockerOn(['rm', '--force', '--volumes'], services);
   }
 
   /** Has Docker do something to the containers of these services, which takes a tenth of the time that Compose needs for it. */
-  async #tellContainers(command: readonly string[], services: readonly string[], states?: readonly string[]): Promise<void> {
+  async #runDockerOn(command: readonly string[], services: readonly string[], states?: readonly string[]): Promise<void> {
     const containers = (await this.list()).filter(({ service, state }) => services.includes(service) && states?.includes(state) !== false);
     if (containers.length === 0) return;
-    await this.#noteMemory(containers);
-    await docker([...command, ...containers.map(({ id }) => id)], { timeoutMs: UP_MS });
+    await this.#recordOutOfMemory(containers);
+    await docker([...command, ...containers.map(({ id }) => id)], { timeoutMs: UP_TIMEOUT_MS });
   }
 
   async list(): Promise<readonly Container[]> {
     const format = '{{.ID}} {{.Label "com.docker.compose.service"}} {{.State}}';
     const filter = ['--filter', `label=${PROJECT_LABEL}=${this.#project}`, '--format', format];
-    const lines = await docker(['ps', '--all', ...filter], { timeoutMs: ASK_MS });
+    const lines = await docker(['ps', '--all', ...filter], { timeoutMs: QUERY_TIMEOUT_MS });
     return lines.split('\n').flatMap((line) => {
       const [id = '', service = '', state = ''] = line.split(' ');
       return service === '' ? [] : [{ id, service, state }];
@@ -189,28 +190,34 @@ export class Containers {
   }
 
   /** Returns what a shell in the container of this service prints; an empty text if the command fails, as where the image has no shell. */
-  async ask(service: string, command: string): Promise<string> {
-    return docker(['exec', (await this.find(service)).id, 'sh', '-c', command], { timeoutMs: ASK_MS }).catch(() => '');
+  async exec(service: string, command: string): Promise<string> {
+    return docker(['exec', (await this.find(service)).id, 'sh', '-c', command], { timeoutMs: QUERY_TIMEOUT_MS }).catch(() => '');
   }
 
   /** Runs a service that ends by itself, with the same restrictions, and removes its container. */
-  async run({ name, service, resources, copies }: Omit<Tester, 'refused' | 'unmet'>, image: string, withinMs: Ms): Promise<ProgramRun> {
+  async run(
+    { name, service, resources, copies }: Omit<Tester, 'refused' | 'missingDependencies'>,
+    image: string,
+    withinMs: Ms,
+  ): Promise<ProgramRun> {
     const { services } = this.#document;
     // Old versions of the format have no secrets and configs, not even empty ones.
     for (const kind of RESOURCES)
       if (resources[kind] !== undefined) this.#document[kind] = { ...members(resources[kind]), ...this.#document[kind] };
-    services[name] = this.#limited(service);
+    services[name] = this.#withLimits(service);
     try {
       await this.copyFiles(image, copies);
       // Compose builds an image by itself only if there is none, and not after a change of the test.
       await this.#build([name]);
-      await this.#tell(['up', '--detach', '--no-deps', name], { timeoutMs: BUILD_MS, signal: this.#signal });
+      await this.#runCompose(['up', '--detach', '--no-deps', name], { timeoutMs: BUILD_TIMEOUT_MS, signal: this.#signal });
       const startMs = performance.now();
-      const hasEnded = async () => !UP.includes((await this.find(name)).state);
-      const isOver = await until(hasEnded, { withinMs, everyMs: PAUSE_MS, slowingToMs: 5 * PAUSE_MS, signal: this.#signal });
+      const hasEnded = async () => !RUNNING_STATES.includes((await this.find(name)).state);
+      const isOver = await until(hasEnded, { withinMs, everyMs: POLL_MS, slowingToMs: 5 * POLL_MS, signal: this.#signal });
       const seconds = Math.round((performance.now() - startMs) / 1000);
       const output = (await this.outputOf(name, PROGRAM_LINES)).replace(/^[\w.-]+ +\| ?/gm, '');
-      const code = await docker(['inspect', '--format', '{{.State.ExitCode}}', (await this.find(name)).id], { timeoutMs: ASK_MS });
+      const code = await docker(['inspect', '--format', '{{.State.ExitCode}}', (await this.find(name)).id], {
+        timeoutMs: QUERY_TIMEOUT_MS,
+      });
       return { exitCode: isOver === null ? null : Number(code), output, seconds };
     } finally {
       await this.remove([name]);
@@ -222,16 +229,18 @@ export class Containers {
   async limitsReached(): Promise<readonly string[]> {
     try {
       const containers = await this.list();
-      const up = containers.filter(({ state }) => UP.includes(state));
+      const up = containers.filter(({ state }) => RUNNING_STATES.includes(state));
       if (this.#limits !== null && up.length > 0) {
         const format = ['--no-stream', '--format', '{{.ID}} {{.PIDs}} {{.CPUPerc}}'];
-        const lines = await docker(['stats', ...format, ...up.map(({ id }) => id)], { timeoutMs: ASK_MS });
+        const lines = await docker(['stats', ...format, ...up.map(({ id }) => id)], { timeoutMs: QUERY_TIMEOUT_MS });
         for (const [id, processes = '', percent = ''] of lines.split('\n').map((line) => line.split(' '))) {
           const service = up.find((each) => each.id === id)?.service;
-          if (service !== undefined) this.#note(service, { processes: Number(processes), processors: Number.parseFloat(percent) / 100 });
+          if (service !== undefined)
+            this.#recordUsage(service, { processes: Number(processes), processors: Number.parseFloat(percent) / 100 });
         }
       }
-      await this.#noteMemory(containers);
+      await this.#recordOutOfMemory(containers);
+      // Reading the output records the limits that it mentions.
       for (const container of containers) if (!up.includes(container)) await this.outputOf(container.service);
     } catch (error) {
       // Docker may be too busy to answer. What is known already counts.
@@ -240,72 +249,74 @@ export class Containers {
     return [...this.#limitsReached.keys()];
   }
 
-  /** True if a limit was reached without which a program never starts. Without processors it only starts slowly. */
-  get isFull(): boolean {
+  /** True if a container reached a limit that keeps a program from starting. The CPU limit only slows it down. */
+  get hasHitFatalLimit(): boolean {
     return [...this.#limitsReached.values()].some((limit) => limit !== 'processors');
   }
 
-  /** Notes which containers had no memory left. Docker forgets that when it starts them again. */
-  async #noteMemory(containers: readonly Container[]): Promise<void> {
+  /** Records which containers ran out of memory. Docker resets that flag when it restarts them. */
+  async #recordOutOfMemory(containers: readonly Container[]): Promise<void> {
     if (containers.length === 0) return;
     const command = ['inspect', '--format', '{{.State.OOMKilled}}', ...containers.map(({ id }) => id)];
-    const states = await docker(command, { timeoutMs: ASK_MS }).catch(() => '');
+    const states = await docker(command, { timeoutMs: QUERY_TIMEOUT_MS }).catch(() => '');
     for (const [index, state] of states.split('\n').entries())
-      this.#note(`${containers[index]?.service}`, { isOutOfMemory: state === 'true' });
+      this.#recordUsage(`${containers[index]?.service}`, { isOutOfMemory: state === 'true' });
   }
 
-  #note(service: string, usage: Usage): void {
+  #recordUsage(service: string, usage: Usage): void {
     if (this.#limits !== null)
       for (const [limit, sentence] of limitsReached(service, usage, this.#limits)) this.#limitsReached.set(sentence, limit);
   }
 
-  /** Returns the last lines that a service has printed, and notes if they say that it could start no more processes. */
+  /** Returns the last lines that a service has printed, and records if they say that it could start no more processes. */
   async outputOf(service: string, lines = LOG_LINES): Promise<string> {
-    const logs = await this.#tell(['logs', '--no-color', '--tail', `${lines}`, service], { timeoutMs: ASK_MS }).catch(() => '');
+    const logs = await this.#runCompose(['logs', '--no-color', '--tail', `${lines}`, service], { timeoutMs: QUERY_TIMEOUT_MS }).catch(
+      () => '',
+    );
     // docker-compose 1.29 begins with a line of its own.
     const output = logs.replace(/^Attaching to .*\n?/, '').trim();
-    this.#note(service, { output });
+    this.#recordUsage(service, { output });
     return output.slice(-MAX_LOG_CHARACTERS);
   }
 
   /** Removes the data and the volumes of all that ran until now, so that the next start is like the first one. */
   async clear(): Promise<void> {
-    await this.#noteMemory(await this.list());
+    await this.#recordOutOfMemory(await this.list());
     await removeProject(this.#project);
   }
 
   /** Removes the containers, volumes and networks. Images are kept, so that the next check of the directory builds only changes. */
   async removeAll(): Promise<void> {
-    let trouble = 'Docker did not remove all of them';
+    let lastError = 'Docker did not remove all of them';
     const remove = () =>
       removeProject(this.#project).catch((error: unknown) => {
         if (!(error instanceof KvctlError)) throw error;
-        trouble = error.message;
+        lastError = error.message;
         return false;
       });
     const attempt = async () => {
       if (!(await remove())) return false;
       if (!this.#signal.aborted) return true;
       // After an interrupt the engine goes on for a while with what it was asked to start.
-      await sleep(2 * PAUSE_MS);
+      await sleep(2 * POLL_MS);
       return remove();
     };
-    if ((await until(attempt, { withinMs: REMOVE_MS, everyMs: 2 * PAUSE_MS })) !== null) return;
-    throw new KvctlError('node_failed', `${trouble}\nThe next \`kvctl check\` removes them`);
+    if ((await until(attempt, { withinMs: REMOVE_TIMEOUT_MS, everyMs: 2 * POLL_MS })) !== null) return;
+    throw new KvctlError('node_failed', `${lastError}\nThe next \`kvctl check\` removes them`);
   }
 
-  #tell(args: readonly string[], options: Partial<CommandOptions> = {}): Promise<string> {
+  #runCompose(args: readonly string[], options: Partial<CommandOptions> = {}): Promise<string> {
     const inherits = this.#isTrusted ? 'all' : 'docker';
-    return runCompose(this.#project, formatComposeFile(this.#document), args, { timeoutMs: UP_MS, inherits, ...options });
+    return runCompose(this.#project, formatComposeFile(this.#document), args, { timeoutMs: UP_TIMEOUT_MS, inherits, ...options });
   }
 }
 
 /** Rethrows the error of a build with the line that has its reason first, because many lines of Docker's output are around it. */
-export function withReason(error: unknown): never {
+export function rethrowWithReason(error: unknown): never {
   if (!(error instanceof KvctlError) || error.code !== 'node_failed') throw error;
   const lines = error.message.split('\n').slice(1);
   const isReason = (line: string) => /\b(error|fatal|not found|no such file)\b/i.test(line);
-  const reason = lines.find((line) => isReason(line) && !SUMMARY.test(line)) ?? lines.find(isReason);
+  const reason = lines.find((line) => isReason(line) && !BUILD_SUMMARY.test(line)) ?? lines.find(isReason);
   if (reason === undefined) throw error;
   const text = reason.replace(/^[\s>]*(#\d+ )?([\d.]+ )?/, '').trim();
   throw failedStart('build', `expected the images to build, got: ${text}\n${error.message}`, error);

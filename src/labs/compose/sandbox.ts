@@ -132,64 +132,66 @@ class Sandbox {
       if (!this.#builds.has(key)) this.#builds.set(key, `${imageName}:${name}`);
       if (typeof image === 'string') this.#images.set(image, this.#builds.get(key) as string);
     }
-    for (const service of Object.values(services)) for (const volume of list(members(service)['volumes'])) this.#noteCopy(mountOf(volume));
+    for (const service of Object.values(services)) for (const volume of list(members(service)['volumes'])) this.#planCopy(mountOf(volume));
   }
 
   document(resolved: Members): SandboxedFile['document'] {
     const known = ['services', 'volumes', 'networks', 'secrets', 'configs', 'version', 'name'];
-    for (const [name, value] of settingsIn(resolved)) if (!known.includes(name)) this.refused.push(`${name}: ${short(value)}`);
-    const services = Object.fromEntries(Object.entries(this.#services).map(([name, each]) => [name, this.#service(name, members(each))]));
+    for (const [name, value] of settingsIn(resolved)) if (!known.includes(name)) this.refused.push(`${name}: ${abbreviate(value)}`);
+    const services = Object.fromEntries(
+      Object.entries(this.#services).map(([name, each]) => [name, this.#restrictService(name, members(each))]),
+    );
     const copied = [...this.copies.values()].filter(({ isFile }) => !isFile).map(({ name }) => [name, {}]);
     return {
       ...(typeof resolved['version'] === 'string' ? { version: resolved['version'] } : {}),
       services,
-      volumes: { ...this.#named('volume', members(resolved['volumes']), new Set()), ...Object.fromEntries(copied) },
-      networks: this.#named('network', members(resolved['networks']), CONTAINED_IN_NETWORKS),
-      ...this.#files('secret', members(resolved['secrets'])),
-      ...this.#files('config', members(resolved['configs'])),
+      volumes: { ...this.#restrictResources('volume', members(resolved['volumes']), new Set()), ...Object.fromEntries(copied) },
+      networks: this.#restrictResources('network', members(resolved['networks']), CONTAINED_IN_NETWORKS),
+      ...this.#restrictFiles('secret', members(resolved['secrets'])),
+      ...this.#restrictFiles('config', members(resolved['configs'])),
     };
   }
 
-  #service(name: string, service: Members): Members {
-    const taken: Record<string, unknown> = {};
+  #restrictService(name: string, service: Members): Members {
+    const kept: Record<string, unknown> = {};
     for (const [member, value] of settingsIn(service)) {
       if (LEFT_OUT.has(member)) continue;
       if (member === 'build' || member === 'image' || member === 'networks') continue;
       if (member !== 'volumes' && !CONTAINED.has(member) && !isHarmless(member, value))
-        this.refused.push(`${name}: ${member}: ${short(value)}`);
-      if (member === 'volumes') taken[member] = list(value).map((volume) => this.#volume(name, volume));
-      else taken[member] = member === 'environment' ? withValues(value) : value;
+        this.refused.push(`${name}: ${member}: ${abbreviate(value)}`);
+      if (member === 'volumes') kept[member] = list(value).map((volume) => this.#restrictMount(name, volume));
+      else kept[member] = member === 'environment' ? withoutUnsetVariables(value) : value;
     }
-    for (const member of PROGRAM) if (service[member] !== undefined && service[member] !== null) taken[member] = service[member];
-    return { ...taken, ...this.#imageOf(name, service), ...networksOf(name, service) };
+    for (const member of PROGRAM) if (service[member] !== undefined && service[member] !== null) kept[member] = service[member];
+    return { ...kept, ...this.#imageOf(name, service), ...networksOf(name, service) };
   }
 
   /** The first service with a `build` section builds the image; others with the same section use it. */
   #imageOf(name: string, { build, image }: Members): Members {
     if (isEmpty(build)) return typeof image === 'string' ? { image: this.#images.get(image) ?? image } : {};
-    const own = this.#builds.get(JSON.stringify(build)) as string;
-    return own === `${this.#imageName}:${name}` ? { build: this.#build(name, build), image: own } : { image: own };
+    const tag = this.#builds.get(JSON.stringify(build)) as string;
+    return tag === `${this.#imageName}:${name}` ? { build: this.#restrictBuild(name, build), image: tag } : { image: tag };
   }
 
-  #build(name: string, build: unknown): Members {
+  #restrictBuild(name: string, build: unknown): Members {
     const { context = '.', dockerfile, ...rest } = typeof build === 'string' ? { context: build } : members(build);
     const directory = resolve(this.#root, String(context));
     const isRemote = /^[a-z+]+:\/\/|^git@/.test(String(context));
     if (isRemote || !isInside(directory, this.#root)) this.refused.push(`${name}: build in ${String(context)}, outside of the submission`);
     if (dockerfile !== undefined && !isInside(resolve(directory, String(dockerfile)), this.#root))
       this.refused.push(`${name}: build by ${String(dockerfile)}, outside of the submission`);
-    const taken = settingsIn(rest).filter(([member]) => !LEFT_OUT_OF_BUILD.has(member));
-    for (const [member, value] of taken)
-      if (!CONTAINED_IN_BUILD.has(member)) this.refused.push(`${name}: build: ${member}: ${short(value)}`);
+    const kept = settingsIn(rest).filter(([member]) => !LEFT_OUT_OF_BUILD.has(member));
+    for (const [member, value] of kept)
+      if (!CONTAINED_IN_BUILD.has(member)) this.refused.push(`${name}: build: ${member}: ${abbreviate(value)}`);
     return {
       context: isRemote ? context : directory,
       ...(dockerfile === undefined ? {} : { dockerfile }),
-      ...Object.fromEntries(taken.map(([member, value]) => [member, member === 'args' ? withValues(value) : value])),
+      ...Object.fromEntries(kept.map(([member, value]) => [member, member === 'args' ? withoutUnsetVariables(value) : value])),
     };
   }
 
-  /** Notes a mount through which a container could change the submission. */
-  #noteCopy({ type, source, isReadOnly }: Mount): void {
+  /** Plans a copy for a mount through which a container could change the submission. */
+  #planCopy({ type, source, isReadOnly }: Mount): void {
     const path = realPath(resolve(this.#root, source));
     if (type !== 'bind' || isReadOnly || !isInside(path, this.#root) || this.copies.has(path)) return;
     const isFile = statSync(path, { throwIfNoEntry: false })?.isFile() === true;
@@ -197,7 +199,7 @@ class Sandbox {
   }
 
   /** Returns the mount for the new file. It is a copy if any container may write there, so that all see the same. */
-  #volume(where: string, volume: unknown): unknown {
+  #restrictMount(where: string, volume: unknown): unknown {
     const { type, source, target, isReadOnly } = mountOf(volume);
     if (type === 'volume' || type === 'tmpfs') return volume;
     if (type !== 'bind') this.refused.push(`${where}: a mount of type ${type}`);
@@ -205,7 +207,7 @@ class Sandbox {
     const copy = type === 'bind' ? this.copies.get(realPath(resolve(this.#root, source))) : undefined;
     if (copy === undefined) return volume;
     const mode = isReadOnly ? ['ro'] : [];
-    // What the image has in this place would otherwise be copied into the volume, and a mounted directory hides it.
+    // `nocopy` keeps Docker from filling the volume with the image's files at the target, which the original bind mount would hide.
     if (!copy.isFile) return [copy.name, target, [...mode, 'nocopy'].join(',')].join(':');
     return [`./${copy.name}/${basename(copy.source)}`, target, ...mode].join(':');
   }
@@ -216,15 +218,15 @@ class Sandbox {
   }
 
   /** Keeps secrets and configs that are files of the submission. Containers cannot write to them. */
-  #files(kind: 'secret' | 'config', all: Members): Members {
+  #restrictFiles(kind: 'secret' | 'config', all: Members): Members {
     const kept = Object.entries(all).map(([name, value]) => {
       const { name: _name, file, content, ...rest } = members(value);
       if (file !== undefined) this.#checkPath(`${kind} ${name}`, resolve(this.#root, String(file)));
-      const more = settingsIn(rest);
-      for (const [member, each] of more) this.refused.push(`${kind} ${name}: ${member}: ${short(each)}`);
+      const otherSettings = settingsIn(rest);
+      for (const [member, each] of otherSettings) this.refused.push(`${kind} ${name}: ${member}: ${abbreviate(each)}`);
       return [
         name,
-        { ...(file === undefined ? {} : { file }), ...(content === undefined ? {} : { content }), ...Object.fromEntries(more) },
+        { ...(file === undefined ? {} : { file }), ...(content === undefined ? {} : { content }), ...Object.fromEntries(otherSettings) },
       ];
     });
     return kept.length === 0 ? {} : { [`${kind}s`]: Object.fromEntries(kept) };
@@ -234,32 +236,32 @@ class Sandbox {
    * Keeps volumes and networks that belong only to this project, and refuses those of other projects and those
    * that are directories or interfaces of this machine.
    */
-  #named(kind: string, all: Members, contained: ReadonlySet<string>): Members {
+  #restrictResources(kind: string, all: Members, contained: ReadonlySet<string>): Members {
     return Object.fromEntries(
       Object.entries(all).map(([name, value]) => {
         const { name: _name, labels: _labels, driver, ...rest } = members(value);
-        const isOwn = driver === undefined || driver === (kind === 'volume' ? 'local' : 'bridge') || driver === 'default';
-        const more = settingsIn(rest).filter(([member]) => kind !== 'network' || !LEFT_OUT_OF_NETWORKS.has(member));
-        for (const [member, each] of [...(isOwn ? [] : [['driver', driver] as const]), ...more])
-          if (!contained.has(member)) this.refused.push(`${kind} ${name}: ${member}: ${short(each)}`);
-        return [name, { ...(isOwn ? {} : { driver }), ...Object.fromEntries(more) }];
+        const isDefaultDriver = driver === undefined || driver === (kind === 'volume' ? 'local' : 'bridge') || driver === 'default';
+        const otherSettings = settingsIn(rest).filter(([member]) => kind !== 'network' || !LEFT_OUT_OF_NETWORKS.has(member));
+        for (const [member, each] of [...(isDefaultDriver ? [] : [['driver', driver] as const]), ...otherSettings])
+          if (!contained.has(member)) this.refused.push(`${kind} ${name}: ${member}: ${abbreviate(each)}`);
+        return [name, { ...(isDefaultDriver ? {} : { driver }), ...Object.fromEntries(otherSettings) }];
       }),
     );
   }
 }
 
 /** Other services may address a container by its `container_name`, which is removed, so it becomes an alias in its networks. */
-function networksOf(name: string, { networks, network_mode: mode, container_name: called }: Members): Members {
+function networksOf(name: string, { networks, network_mode: mode, container_name: containerName }: Members): Members {
   if (!isEmpty(mode)) return {};
   const given = Array.isArray(networks) ? Object.fromEntries(networks.map((each) => [String(each), null])) : members(networks);
   const all = isEmpty(given) ? { default: null } : given;
-  if (typeof called !== 'string' || called === name) return { networks: all };
-  const alias = (network: unknown) => ({ ...members(network), aliases: [...list(members(network)['aliases']), called] });
+  if (typeof containerName !== 'string' || containerName === name) return { networks: all };
+  const alias = (network: unknown) => ({ ...members(network), aliases: [...list(members(network)['aliases']), containerName] });
   return { networks: Object.fromEntries(Object.entries(all).map(([network, each]) => [network, alias(each)])) };
 }
 
 /** Leaves out the variables without a value, to which Compose would give those of this machine. */
-function withValues(variables: unknown): unknown {
+function withoutUnsetVariables(variables: unknown): unknown {
   return Array.isArray(variables)
     ? variables
     : Object.fromEntries(Object.entries(members(variables)).filter(([, value]) => value !== null));
@@ -271,7 +273,7 @@ function isHarmless(member: string, value: unknown): boolean {
     case 'security_opt':
       return list(value).every((each) => /^no-new-privileges/.test(String(each)));
     case 'deploy':
-      // By it a container gets a GPU.
+      // Reserved devices give a container access to a GPU.
       return isEmpty(members(members(members(value)['resources'])['reservations'])['devices']);
     case 'network_mode':
       return /^(service:.*|none)$/.test(String(value));
@@ -303,8 +305,8 @@ export function mountOf(volume: unknown): Mount {
 
 /** Follows symbolic links on both sides. */
 function isInside(path: string, root: string): boolean {
-  const way = relative(realPath(root), realPath(path));
-  return way === '' || (!way.startsWith('..') && !way.startsWith('/'));
+  const relativePath = relative(realPath(root), realPath(path));
+  return relativePath === '' || (!relativePath.startsWith('..') && !relativePath.startsWith('/'));
 }
 
 export function members(value: unknown): Members {
@@ -315,7 +317,7 @@ function list(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : [];
 }
 
-/** Returns the members that ask for something. */
+/** Returns the members that are neither empty nor extensions (`x-…`). */
 function settingsIn(part: Members): (readonly [name: string, value: unknown])[] {
   return Object.entries(part).filter(([name, value]) => !isEmpty(value) && !EXTENSION.test(name));
 }
@@ -330,6 +332,6 @@ function isEmpty(value: unknown): boolean {
   );
 }
 
-function short(value: unknown): string {
+function abbreviate(value: unknown): string {
   return (typeof value === 'string' ? value : JSON.stringify(value)).slice(0, 100);
 }

@@ -13,10 +13,10 @@ export interface ComposeNodes {
   readonly followers: readonly ComposeNode[];
   /** Services like these followers, which the leader's variables do not name. They follow it if they get its writes. */
   readonly unlisted: readonly ComposeNode[];
-  /** How many more followers the leader has by its list, which no service of the file is; null if other services may be some. */
-  readonly unwatched: number | null;
+  /** The number of followers in the leader's list that are not services of the file; null if other services may be followers, too. */
+  readonly otherFollowerCount: number | null;
   /** The reason why it is unknown from outside which followers count for the quorum; null if all do. */
-  readonly doubt: string | null;
+  readonly whyQuorumUnclear: string | null;
 }
 
 export interface ComposeNode {
@@ -63,45 +63,48 @@ const IS_LEADER_VARIABLE = /^(IS_)?(LEADER|MASTER|PRIMARY)$/i;
 const FOLLOWERS_VARIABLE = /FOLLOWER|REPLICA|SLAVE|SECONDAR|BACKUP|PEER|NODES|SERVERS/i;
 const LEADER = /leader|master|primary/i;
 const FOLLOWER = /follower|replica|slave|secondary|backup|^f-?\d+$/i;
-/** Services that call a leader or a follower, and are named after it. */
-const CALLER = /(^|[-_.])(tests?|tester|client|bench\w*|load\w*|dashboard|monitor\w*|ui)([-_.\d]|$)/i;
+/** Clients such as `leader-test`, whose names may contain a role although they are not nodes. */
+const CLIENT_SERVICE = /(^|[-_.])(tests?|tester|client|bench\w*|load\w*|dashboard|monitor\w*|ui)([-_.\d]|$)/i;
 const MAX_PORTS = 4;
 /** The course's task asks for this number of followers. */
 const TASK_FOLLOWERS = 5;
 
 /** `services` are those of a resolved Compose file, by name. */
 export function findComposeNodes(services: Members): Result<ComposeNodes> {
-  const cast = castOf(Object.entries(services).map(([name, each]) => serviceOf(name, members(each))));
-  if (!cast.ok) return cast;
-  const { leader, followers, unlisted, addresses, unwatched, doubt } = cast.value;
-  const repeated = [leader, ...followers, ...unlisted].find(({ copies }) => copies > 1);
-  if (repeated !== undefined) {
+  const assignment = assignRoles(Object.entries(services).map(([name, each]) => parseService(name, members(each))));
+  if (!assignment.ok) return assignment;
+  const { leader, followers, unlisted, addresses, otherFollowerCount, whyQuorumUnclear } = assignment.value;
+  const replicated = [leader, ...followers, ...unlisted].find(({ copies }) => copies > 1);
+  if (replicated !== undefined) {
     const why = 'a check calls, stops and starts each node by itself';
-    return fail(`expected a service for each node, got ${repeated.copies} replicas of ${repeated.name}: ${why}`);
+    return fail(`expected a service for each node, got ${replicated.copies} replicas of ${replicated.name}: ${why}`);
   }
-  const usualPorts = [...leader.ports, ...followers.flatMap(({ ports }) => ports)];
-  const portsTold = (service: Service) => {
-    const told = addresses.flatMap((address) => (address.service === service ? (address.port ?? []) : []));
-    return [...new Set(told)];
+  const fallbackPorts = [...leader.ports, ...followers.flatMap(({ ports }) => ports)];
+  const listedPorts = (service: Service) => {
+    const ports = addresses.flatMap((address) => (address.service === service ? (address.port ?? []) : []));
+    return [...new Set(ports)];
   };
   const nodes = {
-    leader: nodeOf(leader, portsTold(leader), usualPorts),
+    leader: nodeOf(leader, listedPorts(leader), fallbackPorts),
     followers: followers.flatMap((service) => {
-      const told = portsTold(service);
-      return told.length > 1 ? told.map((port) => nodeAt(service, port)) : [nodeOf(service, told, usualPorts)];
+      const ports = listedPorts(service);
+      // A service that the leader lists with several ports runs several nodes.
+      return ports.length > 1 ? ports.map((port) => nodeAt(service, port)) : [nodeOf(service, ports, fallbackPorts)];
     }),
-    unlisted: unlisted.map((service) => nodeOf(service, [], usualPorts)),
-    unwatched,
-    doubt,
+    unlisted: unlisted.map((service) => nodeOf(service, [], fallbackPorts)),
+    otherFollowerCount,
+    whyQuorumUnclear,
   };
-  const hidden = [nodes.leader, ...nodes.followers, ...nodes.unlisted].filter(({ ports }) => ports.length === 0).map(({ name }) => name);
-  return hidden.length === 0
+  const withoutPorts = [nodes.leader, ...nodes.followers, ...nodes.unlisted]
+    .filter(({ ports }) => ports.length === 0)
+    .map(({ name }) => name);
+  return withoutPorts.length === 0
     ? ok(nodes)
-    : fail(`expected \`ports\` or \`expose\` to say where ${hidden.join(', ')} can be reached, got neither`);
+    : fail(`expected \`ports\` or \`expose\` to say where ${withoutPorts.join(', ')} can be reached, got neither`);
 }
 
 /** Which services are the nodes. */
-interface Cast extends Pick<ComposeNodes, 'unwatched' | 'doubt'> {
+interface RoleAssignment extends Pick<ComposeNodes, 'otherFollowerCount' | 'whyQuorumUnclear'> {
   readonly leader: Service;
   readonly followers: readonly Service[];
   readonly unlisted: readonly Service[];
@@ -109,25 +112,25 @@ interface Cast extends Pick<ComposeNodes, 'unwatched' | 'doubt'> {
   readonly addresses: readonly ServiceAddress[];
 }
 
-function castOf(all: readonly Service[]): Result<Cast> {
-  const { roles, namedLeaders } = rolesOf(all);
-  const told = all.filter((service) => roles.get(service) === 'leader');
-  const leaders = told.length > 0 ? told : leadersByList(all, roles, namedLeaders);
+function assignRoles(all: readonly Service[]): Result<RoleAssignment> {
+  const { roles, namedLeaders } = inferRoles(all);
+  const declared = all.filter((service) => roles.get(service) === 'leader');
+  const leaders = declared.length > 0 ? declared : leadersByList(all, roles, namedLeaders);
   const [leader] = leaders;
-  const { addresses, doubt } = leader === undefined ? { addresses: [], doubt: null } : followersListed(leader, all);
+  const { addresses, whyQuorumUnclear } = leader === undefined ? { addresses: [], whyQuorumUnclear: null } : followersListed(leader, all);
   const listed = all.filter((service) => service !== leader && addresses.some((address) => address.service === service));
   const others = all.filter((service) => service !== leader && roles.get(service) === 'follower' && !listed.includes(service));
   const followers = listed.length > 0 ? listed : others;
-  if (leader === undefined || leaders.length > 1 || followers.length === 0) return fail(unclearRoles(all, leaders, followers));
-  if (listed.length === 0) return ok({ leader, followers, unlisted: [], addresses, unwatched: 0, doubt });
+  if (leader === undefined || leaders.length > 1 || followers.length === 0) return fail(unclearRolesMessage(all, leaders, followers));
+  if (listed.length === 0) return ok({ leader, followers, unlisted: [], addresses, otherFollowerCount: 0, whyQuorumUnclear });
   // A list is a lower bound: the program may know more followers from elsewhere.
-  const unlisted = others.filter((service) => isLike(service, listed));
-  const elsewhere = addresses.filter(({ service }) => service === null).length;
-  const unwatched = elsewhere > 0 || others.length === unlisted.length ? elsewhere : null;
-  return ok({ leader, followers, unlisted, addresses, unwatched, doubt });
+  const unlisted = others.filter((service) => resembles(service, listed));
+  const externalCount = addresses.filter(({ service }) => service === null).length;
+  const otherFollowerCount = externalCount > 0 || others.length === unlisted.length ? externalCount : null;
+  return ok({ leader, followers, unlisted, addresses, otherFollowerCount, whyQuorumUnclear });
 }
 
-function unclearRoles(all: readonly Service[], leaders: readonly Service[], followers: readonly Service[]): string {
+function unclearRolesMessage(all: readonly Service[], leaders: readonly Service[], followers: readonly Service[]): string {
   const namesOf = (some: readonly Service[]) => some.map(({ name }) => name).join(', ') || 'none';
   const got = `${leaders.length} and ${followers.length} (${namesOf(leaders)}; ${namesOf(followers)})`;
   return (
@@ -136,11 +139,11 @@ function unclearRoles(all: readonly Service[], leaders: readonly Service[], foll
   );
 }
 
-/** Returns the only node of a service. It may listen on the ports that were `told`, on its own or, without any, on `usual` ones. */
-function nodeOf(service: Service, told: readonly number[], usual: readonly number[]): ComposeNode {
+/** Returns the only node of a service. Its candidate ports are those that the leader lists, then those that it declares, if any. */
+function nodeOf(service: Service, listed: readonly number[], fallbackPorts: readonly number[]): ComposeNode {
   const { name, published } = service;
-  const own = service.ports.length === 0 ? usual : service.ports;
-  const ports = [...new Set([...told, ...own])].slice(0, MAX_PORTS);
+  const declaredPorts = service.ports.length === 0 ? fallbackPorts : service.ports;
+  const ports = [...new Set([...listed, ...declaredPorts])].slice(0, MAX_PORTS);
   const [first] = published.values();
   return { name, service: name, ports, url: urlOf(name, ports[0], published.get(ports[0] ?? 0) ?? first) };
 }
@@ -157,7 +160,7 @@ function urlOf(service: string, port: number | undefined, published: number | un
 /** `services` are those of a resolved Compose file, by name. */
 export function publishedPorts(services: Members): PublishedPort[] {
   return Object.entries(services).flatMap(([name, service]) =>
-    [...serviceOf(name, members(service)).published].map(([inside, outside]) => ({ service: name, inside, outside })),
+    [...parseService(name, members(service)).published].map(([inside, outside]) => ({ service: name, inside, outside })),
   );
 }
 
@@ -166,9 +169,9 @@ export function publishedPorts(services: Members): PublishedPort[] {
  * one leads, and the others call it.
  */
 function leadersByList(all: readonly Service[], roles: Roles['roles'], named: Roles['namedLeaders']): readonly Service[] {
-  const mayLead = (service: Service) => roles.get(service) !== 'follower' && !CALLER.test(service.name);
-  const listing = all.filter((service) => mayLead(service) && listsIn(service, all).length > 0);
-  const isCalled = listing.some((service) => listsIn(service, all).some(({ services }) => named.some((each) => services.has(each))));
+  const mayLead = (service: Service) => roles.get(service) !== 'follower' && !CLIENT_SERVICE.test(service.name);
+  const listing = all.filter((service) => mayLead(service) && addressListsIn(service, all).length > 0);
+  const isCalled = listing.some((service) => addressListsIn(service, all).some(({ services }) => named.some((each) => services.has(each))));
   return named.length > 0 && (listing.length !== 1 || isCalled) ? named : listing;
 }
 
@@ -178,22 +181,28 @@ interface Roles {
   readonly namedLeaders: readonly Service[];
 }
 
-/** Returns the roles that the variables of the services tell and, for services without such variables, followers by their programs or names. */
-function rolesOf(all: readonly Service[]): Roles {
+/**
+ * Returns the roles that the variables of the services tell and, for services without such variables, followers by their programs or names.
+ */
+function inferRoles(all: readonly Service[]): Roles {
   const roles = new Map<Service, Role>();
   const hasLeader = () => [...roles.values()].includes('leader');
   for (const variable of roleVariables(all)) {
-    const told = all.map((service) => [service, roleIn(service, variable)] as const);
-    // If several services are leaders by it, it does not tell a role, but for example the kind of replication.
-    if (told.filter(([, role]) => role === 'leader').length > 1) continue;
-    const isLed = hasLeader();
-    for (const [service, role] of told) if (role !== null && !roles.has(service) && !(role === 'leader' && isLed)) roles.set(service, role);
+    const declared = all.map((service) => [service, roleIn(service, variable)] as const);
+    // A variable that makes several services leaders is not about roles, but for example about the kind of replication.
+    if (declared.filter(([, role]) => role === 'leader').length > 1) continue;
+    const hadLeader = hasLeader();
+    for (const [service, role] of declared) {
+      // The variables that came earlier are more certain, so their roles and their leader stay.
+      if (role === null || roles.has(service) || (role === 'leader' && hadLeader)) continue;
+      roles.set(service, role);
+    }
   }
-  const nodes = all.filter((service) => !CALLER.test(service.name) && !roles.has(service));
-  const callNames = [({ program }: Service) => program, ({ name }: Service) => name];
-  const named = callNames.map((nameOf) => nodes.filter((service) => roleNamed(nameOf(service)) === 'leader'));
+  const nodes = all.filter((service) => !CLIENT_SERVICE.test(service.name) && !roles.has(service));
+  const nameSources = [({ program }: Service) => program, ({ name }: Service) => name];
+  const named = nameSources.map((nameOf) => nodes.filter((service) => roleNamed(nameOf(service)) === 'leader'));
   const namedLeaders = hasLeader() ? [] : (named.find(({ length }) => length === 1) ?? named.flat());
-  for (const nameOf of callNames)
+  for (const nameOf of nameSources)
     for (const service of nodes)
       if (!namedLeaders.includes(service) && !roles.has(service) && roleNamed(nameOf(service)) === 'follower')
         roles.set(service, 'follower');
@@ -205,14 +214,17 @@ function rolesOf(all: readonly Service[]): Roles {
  * tells nothing, unless one of the others may be the leader.
  */
 function roleVariables(all: readonly Service[]): string[] {
-  const mayLead = (service: Service) => listsIn(service, all).length > 0 || roleNamed(`${service.program} ${service.name}`) === 'leader';
-  const isTelling = (name: string) => {
+  const mayLead = (service: Service) =>
+    addressListsIn(service, all).length > 0 || roleNamed(`${service.program} ${service.name}`) === 'leader';
+  const distinguishesRoles = (name: string) => {
     const having = all.filter(({ environment }) => environment.has(name));
     const values = new Set(having.map(({ environment }) => environment.get(name)));
     return values.size > 1 || having.length === 1 || all.some((service) => !having.includes(service) && mayLead(service));
   };
   const names = [...new Set(all.flatMap(({ environment }) => [...environment.keys()]))];
-  return [IS_LEADER_VARIABLE, ...ROLE_VARIABLES].flatMap((pattern) => names.filter((name) => pattern.test(name) && isTelling(name)));
+  return [IS_LEADER_VARIABLE, ...ROLE_VARIABLES].flatMap((pattern) =>
+    names.filter((name) => pattern.test(name) && distinguishesRoles(name)),
+  );
 }
 
 function roleIn({ environment }: Service, variable: string): Role | null {
@@ -226,7 +238,8 @@ function roleIn({ environment }: Service, variable: string): Role | null {
 }
 
 function roleNamed(text: string): Role | null {
-  const [isLeader, isFollower] = [LEADER.test(text), FOLLOWER.test(text)];
+  const isLeader = LEADER.test(text);
+  const isFollower = FOLLOWER.test(text);
   if (isLeader === isFollower) return null;
   return isLeader ? 'leader' : 'follower';
 }
@@ -246,7 +259,7 @@ interface AddressList {
 }
 
 /** Returns the lists of nodes in the variables of this service that name at least one other service, the longest first. */
-function listsIn(service: Service, all: readonly Service[]): AddressList[] {
+function addressListsIn(service: Service, all: readonly Service[]): AddressList[] {
   const variables = [...service.environment].filter(([name]) => FOLLOWERS_VARIABLE.test(name));
   const lists = [...Map.groupBy(variables, ([name]) => withoutNumbers(name)).values()].map((some): AddressList => {
     const addresses = some.flatMap(([, value]) => addressesIn(value, all));
@@ -263,18 +276,18 @@ function listsIn(service: Service, all: readonly Service[]): AddressList[] {
 function followersListed(
   leader: Service,
   all: readonly Service[],
-): Pick<ComposeNodes, 'doubt'> & { readonly addresses: readonly ServiceAddress[] } {
-  const [longest, ...lists] = listsIn(leader, all);
-  if (longest === undefined) return { addresses: [], doubt: null };
+): Pick<ComposeNodes, 'whyQuorumUnclear'> & { readonly addresses: readonly ServiceAddress[] } {
+  const [longest, ...lists] = addressListsIn(leader, all);
+  if (longest === undefined) return { addresses: [], whyQuorumUnclear: null };
   const known = [...longest.services];
-  const isMore = ({ service }: ServiceAddress) =>
-    service !== null && service !== leader && !longest.services.has(service) && isLike(service, known);
-  const more = lists.filter(({ addresses }) => addresses.some(isMore));
-  const names = [longest, ...more].map((list) => list.names[0]);
+  const isAdditionalFollower = ({ service }: ServiceAddress) =>
+    service !== null && service !== leader && !longest.services.has(service) && resembles(service, known);
+  const additionalLists = lists.filter(({ addresses }) => addresses.some(isAdditionalFollower));
+  const names = [longest, ...additionalLists].map((list) => list.names[0]);
   return {
-    addresses: [...longest.addresses, ...more.flatMap(({ addresses }) => addresses.filter(isMore))],
-    doubt:
-      more.length === 0 || known.length === 1
+    addresses: [...longest.addresses, ...additionalLists.flatMap(({ addresses }) => addresses.filter(isAdditionalFollower))],
+    whyQuorumUnclear:
+      additionalLists.length === 0 || known.length === 1
         ? null
         : `the leader's variables ${names.join(' and ')} name different followers, ` +
           'and whether all of them count for the quorum is not seen from outside',
@@ -290,7 +303,7 @@ function addressesIn(text: string, all: readonly Service[]): ServiceAddress[] {
 }
 
 /** Returns true if the service runs the same program as one of the others, or is called like it but for a number or a letter. */
-function isLike({ name, image }: Service, others: readonly Service[]): boolean {
+function resembles({ name, image }: Service, others: readonly Service[]): boolean {
   return others.some((other) => other.image === image || withoutNumbers(other.name) === withoutNumbers(name));
 }
 
@@ -299,11 +312,11 @@ function withoutNumbers(name: string): string {
   return name.replace(/\d+|(?<![a-z])[a-z](?![a-z])/gi, '');
 }
 
-function serviceOf(name: string, service: Members): Service {
+function parseService(name: string, service: Members): Service {
   const { ports, expose, command, entrypoint, build, image, container_name: container, hostname } = service;
   const variables = variablesOf(service);
   const { context, dockerfile } = members(build);
-  const told = [ports, expose].flatMap((each) => (Array.isArray(each) ? each.map(portOf) : []));
+  const declared = [ports, expose].flatMap((each) => (Array.isArray(each) ? each.map(parsePort) : []));
   const listened = [...variables].filter(([variable]) => /(^|_)PORT$/i.test(variable)).map(([, value]) => Number(value));
   return {
     name,
@@ -311,8 +324,8 @@ function serviceOf(name: string, service: Members): Service {
     environment: variables,
     image: JSON.stringify(build ?? image ?? name),
     program: [command, entrypoint, String(context ?? '').replace(/^.*\//, ''), dockerfile].flat().join(' '),
-    ports: [...new Set([...told.map(({ inside }) => inside), ...listened])].filter(isPort),
-    published: new Map(told.flatMap(({ inside, outside }) => (isPort(outside) ? [[inside, outside]] : []))),
+    ports: [...new Set([...declared.map(({ inside }) => inside), ...listened])].filter(isPort),
+    published: new Map(declared.flatMap(({ inside, outside }) => (isPort(outside) ? [[inside, outside]] : []))),
     copies: copiesOf(service),
   };
 }
@@ -321,7 +334,7 @@ function serviceOf(name: string, service: Members): Service {
  * Parses `{ target: 8000, published: "8001" }` of Compose 2, `127.0.0.1:8001:8000/tcp` of docker-compose
  * 1.29, and `8000` of `expose`. A missing port is NaN.
  */
-function portOf(port: unknown): { readonly inside: number; readonly outside: number } {
+function parsePort(port: unknown): { readonly inside: number; readonly outside: number } {
   if (typeof port === 'object' && port !== null) {
     const { target, published } = members(port);
     return { inside: Number(target), outside: Number(published ?? Number.NaN) };

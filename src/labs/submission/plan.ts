@@ -63,13 +63,13 @@ export interface Tester {
   /** One line per setting for which it is not run. */
   readonly refused: readonly string[];
   /** Services that have to run before it, and are not needed by the nodes. kvctl does not start them. */
-  readonly unmet: readonly string[];
+  readonly missingDependencies: readonly string[];
 }
 
-const CONFIG_MS = 60_000;
+const CONFIG_TIMEOUT_MS = 60_000;
 const TEST_SERVICE = /(^|[-_.])(tests?|tester|integration)([-_.\d]|$)/i;
 /** Settings by which Compose starts a service several times, or others before it. kvctl starts one container, when the nodes run. */
-const NOT_ALONE = new Set(['depends_on', 'deploy', 'restart', 'scale']);
+const ORCHESTRATION_SETTINGS = new Set(['depends_on', 'deploy', 'restart', 'scale']);
 
 /**
  * Throws `usage` if there is no such file, if it does not tell leader and followers apart, or if it asks for access to this machine;
@@ -78,29 +78,29 @@ const NOT_ALONE = new Set(['depends_on', 'deploy', 'restart', 'scale']);
 export async function planSubmission(root: string, { isTrusted, signal }: SubmissionOptions): Promise<SubmissionPlan> {
   const file = findComposeFile(root);
   const files = [file, ...overrideOf(file)];
-  if (!isTrusted) checkReads(files, root);
-  const plain = await readWith([], files, { isTrusted, signal });
-  const whole = await readWithProfiles(plain, files, { isTrusted, signal });
-  const { resolved, nodes, profiles } = needsProfiles(plain, whole) ? whole : plain;
+  if (!isTrusted) requireNoOutsideReads(files, root);
+  const withoutProfiles = await resolveCompose([], files, { isTrusted, signal });
+  const withProfiles = await resolveWithAllProfiles(withoutProfiles, files, { isTrusted, signal });
+  const { resolved, nodes, profiles } = needsProfiles(withoutProfiles, withProfiles) ? withProfiles : withoutProfiles;
   if (!nodes.ok)
     throw advised('usage', `${file}: ${nodes.message}`, '. Start the servers yourself, and name them with --leader URL --follower URL');
   const { leader, followers, unlisted } = nodes.value;
   const names = [leader, ...followers, ...unlisted].map(({ service }) => service);
-  const services = needed(members(resolved['services']), names);
+  const services = withDependencies(members(resolved['services']), names);
   const sources = sourcesIn(root);
   const wanted = { ...resolved, services };
-  const own = isTrusted ? { file: wanted, refused: [] } : withoutAddresses(wanted, sources);
+  const portable = isTrusted ? { file: wanted, refused: [] } : withoutAddresses(wanted, sources);
   const imageName = imageNameOf(root);
-  const sandboxed = sandboxedFile(own.file, root, imageName);
-  const refused = [...own.refused, ...sandboxed.refused, ...tooManyContainers(services)];
-  if (refused.length > 0 && !isTrusted) throw refusal(file, refused);
+  const sandboxed = sandboxedFile(portable.file, root, imageName);
+  const refused = [...portable.refused, ...sandboxed.refused, ...tooManyContainers(services)];
+  if (refused.length > 0 && !isTrusted) throw refusalError(file, refused);
   const sandbox = (given: Members) => sandboxedFile(isTrusted ? given : withoutAddresses(given, []).file, root, imageName);
   return {
     nodes: nodes.value,
     settings: settingsOf(services[leader.service], variablesNamed(sources)),
     sandboxed,
     keepsData: hasDataVolume(members(services[leader.service])),
-    tester: testerIn((whole ?? plain).resolved, services, sandboxed, sandbox),
+    tester: findTester((withProfiles ?? withoutProfiles).resolved, services, sandboxed, sandbox),
     published: publishedPorts(services),
     start: {
       command: (await findCompose()).command.join(' '),
@@ -116,28 +116,28 @@ export async function planSubmission(root: string, { isTrusted, signal }: Submis
 }
 
 /** Throws `usage` if one of the files reads what is outside of the submission. */
-function checkReads(files: readonly string[], root: string): void {
+function requireNoOutsideReads(files: readonly string[], root: string): void {
   for (const file of files) {
     const reads = refusedReads(file, readComposeFile, root);
-    if (reads.length > 0) throw refusal(file, reads);
+    if (reads.length > 0) throw refusalError(file, reads);
   }
 }
 
 /** The files as Compose reads them with these profiles. */
-interface Reading {
+interface ResolvedCompose {
   readonly profiles: readonly string[];
   readonly resolved: Members;
   readonly nodes: Result<ComposeNodes>;
 }
 
-async function readWith(profiles: readonly string[], files: readonly string[], options: SubmissionOptions): Promise<Reading> {
+async function resolveCompose(profiles: readonly string[], files: readonly string[], options: SubmissionOptions): Promise<ResolvedCompose> {
   const { isTrusted, signal } = options;
   const [file, ...overrides] = files as [string, ...string[]];
   const more = [...overrides.flatMap((each) => ['--file', each]), ...profiles.flatMap((name) => ['--profile', name])];
   // Its author starts Compose in this directory, where every shell sets the variable.
   const environment = { PWD: dirname(file) };
-  const limits = { timeoutMs: CONFIG_MS, signal, environment, inherits: isTrusted ? 'all' : 'none' } as const;
-  const text = await compose({ project: 'kvctl-check', file }, [...more, 'config'], limits).catch(withCause);
+  const limits = { timeoutMs: CONFIG_TIMEOUT_MS, signal, environment, inherits: isTrusted ? 'all' : 'none' } as const;
+  const text = await compose({ project: 'kvctl-check', file }, [...more, 'config'], limits).catch(rethrowWithCause);
   const resolved = parseResolved(text);
   return { resolved, profiles, nodes: findComposeNodes(members(resolved['services'])) };
 }
@@ -146,17 +146,21 @@ async function readWith(profiles: readonly string[], files: readonly string[], o
  * Compose 2 leaves out what has a profile, as the followers or a test may have. Returns null if the files have no profiles, or if they
  * cannot be read with them and the nodes need none.
  */
-async function readWithProfiles(plain: Reading, files: readonly string[], options: SubmissionOptions): Promise<Reading | null> {
+async function resolveWithAllProfiles(
+  withoutProfiles: ResolvedCompose,
+  files: readonly string[],
+  options: SubmissionOptions,
+): Promise<ResolvedCompose | null> {
   const profiles = [...new Set(files.flatMap(profilesIn))];
   if (profiles.length === 0) return null;
   try {
-    return await readWith(profiles, files, options);
+    return await resolveCompose(profiles, files, options);
   } catch (error) {
     // A service that the nodes do not need may lack a file.
     if (!(error instanceof KvctlError)) throw error;
-    if (plain.nodes.ok) return null;
+    if (withoutProfiles.nodes.ok) return null;
     for (const profile of profiles) {
-      const one = await readWith([profile], files, options).catch(() => null);
+      const one = await resolveCompose([profile], files, options).catch(() => null);
       if (one?.nodes.ok) return one;
     }
     throw error;
@@ -164,12 +168,12 @@ async function readWithProfiles(plain: Reading, files: readonly string[], option
 }
 
 /** Returns true if the nodes, or followers that the leader names, are found only with the profiles. */
-function needsProfiles(plain: Reading, whole: Reading | null): whole is Reading {
-  if (whole === null) return false;
-  return !plain.nodes.ok || (plain.nodes.value.unwatched !== 0 && whole.nodes.ok);
+function needsProfiles(withoutProfiles: ResolvedCompose, withProfiles: ResolvedCompose | null): withProfiles is ResolvedCompose {
+  if (withProfiles === null) return false;
+  return !withoutProfiles.nodes.ok || (withoutProfiles.nodes.value.otherFollowerCount !== 0 && withProfiles.nodes.ok);
 }
 
-/** Many files mount the program or its packages, which promises nothing about data. */
+/** Returns true if the service has a writable mount for data. Mounts of the program or of its packages do not count. */
 export function hasDataVolume({ volumes }: Members): boolean {
   const mounts = Array.isArray(volumes) ? volumes.map(mountOf) : [];
   return mounts.some(({ type, source, target, isReadOnly }) => {
@@ -186,7 +190,7 @@ export function isTestService(name: string): boolean {
   return TEST_SERVICE.test(name);
 }
 
-function testerIn(all: Members, services: Members, nodes: SandboxedFile, sandbox: (file: Members) => SandboxedFile): Tester | null {
+function findTester(all: Members, services: Members, nodes: SandboxedFile, sandbox: (file: Members) => SandboxedFile): Tester | null {
   const others = members(all['services']);
   const name = Object.keys(others).find((each) => services[each] === undefined && isTestService(each));
   if (name === undefined) return null;
@@ -194,15 +198,15 @@ function testerIn(all: Members, services: Members, nodes: SandboxedFile, sandbox
   const { services: sandboxed, ...resources } = document;
   const { links, ...service } = members(sandboxed[name]);
   // Compose refuses a file with a link to a service that is not in it.
-  const own = (Array.isArray(links) ? links : []).filter((link) => services[String(link).replace(/:.*/, '')] !== undefined);
+  const validLinks = (Array.isArray(links) ? links : []).filter((link) => services[String(link).replace(/:.*/, '')] !== undefined);
   const isShared = nodes.copies.some((copy, index) => copies[index]?.source !== copy.source);
-  const unmet = dependenciesOf(members(others[name])).filter((other) => services[other] === undefined);
+  const missingDependencies = dependenciesOf(members(others[name])).filter((other) => services[other] === undefined);
   return {
     name,
-    unmet,
+    missingDependencies,
     service: {
-      ...Object.fromEntries(Object.entries(service).filter(([member]) => !NOT_ALONE.has(member))),
-      ...(own.length === 0 ? {} : { links: own }),
+      ...Object.fromEntries(Object.entries(service).filter(([member]) => !ORCHESTRATION_SETTINGS.has(member))),
+      ...(validLinks.length === 0 ? {} : { links: validLinks }),
     },
     resources,
     copies: copies.slice(nodes.copies.length),
@@ -214,15 +218,16 @@ function testerIn(all: Members, services: Members, nodes: SandboxedFile, sandbox
 }
 
 /** Returns the services of these nodes and all that they depend on, including those that build their images. */
-function needed(services: Members, nodes: readonly string[]): Members {
+function withDependencies(services: Members, nodes: readonly string[]): Members {
   const names = new Set(nodes);
+  // The loop also visits the names that it adds, so dependencies are followed transitively.
   for (const name of names) {
     const { links, image, ...service } = members(services[name]);
     for (const other of dependenciesOf(service)) names.add(other);
     for (const link of Array.isArray(links) ? links : []) names.add(String(link).replace(/:.*/, ''));
     for (const [other, service] of Object.entries(services)) {
-      const { image: theirs, build } = members(service);
-      if (image !== undefined && theirs === image && build !== undefined) names.add(other);
+      const { image: otherImage, build } = members(service);
+      if (image !== undefined && otherImage === image && build !== undefined) names.add(other);
     }
   }
   return Object.fromEntries(Object.entries(services).filter(([name]) => names.has(name)));
@@ -233,18 +238,18 @@ function dependenciesOf({ depends_on: services }: Members): string[] {
 }
 
 /** Rethrows the error of Compose. Its first version refuses some files that its second one takes, and does not say so. */
-function withCause(error: unknown): never {
+function rethrowWithCause(error: unknown): never {
   if (!(error instanceof KvctlError)) throw error;
-  // Reading the file takes no Docker, so what is closed to this user is a file that it names, like .env.
-  const [, closed] = /Errno 13\] Permission denied: '([^']+)'/.exec(String(error.cause)) ?? [];
-  if (error.code === 'no_engine' && closed !== undefined)
-    throw new KvctlError('usage', `expected to read ${closed}, got "permission denied": change its permissions`, {}, error);
+  // `config` does not use the Docker socket, so a denied permission is about a file that the Compose file names, like .env.
+  const [, deniedPath] = /Errno 13\] Permission denied: '([^']+)'/.exec(String(error.cause)) ?? [];
+  if (error.code === 'no_engine' && deniedPath !== undefined)
+    throw new KvctlError('usage', `expected to read ${deniedPath}, got "permission denied": change its permissions`, {}, error);
   if (!/contains (true|false), which is an invalid type/.test(error.message)) throw error;
   const advice = 'docker-compose 1 takes no true or false without quotes, Compose 2 does: install Compose 2 on this machine';
   throw new KvctlError(error.code, `${error.message}\n${advice}`, error.detail, error);
 }
 
-function refusal(file: string, refused: readonly string[]): KvctlError {
+function refusalError(file: string, refused: readonly string[]): KvctlError {
   return advised(
     'usage',
     `${file} asks for more than its own containers:\n${refused.map((line) => `  ${line}`).join('\n')}\nIt was not started`,

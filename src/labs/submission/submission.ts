@@ -30,9 +30,9 @@ import { planSubmission, type SubmissionOptions, type SubmissionPlan, type Teste
  */
 const READY_MS = 60_000;
 const MAX_READY_MS = 240_000;
-const PAUSE_MS = 200;
-const ANSWER_MS = 3_000;
-/** A program that was seen so often between two starts ends by itself, again and again. */
+const POLL_MS = 200;
+const RESPONSE_TIMEOUT_MS = 3_000;
+/** A container that was seen restarting this many times is in a crash loop. */
 const MAX_RESTARTS = 3;
 /** The ports that the nodes get: none that systems give to outgoing connections, which could have taken it when a node is started again. */
 const FIRST_PORT = 20_000;
@@ -40,7 +40,7 @@ const LAST_PORT = 32_000;
 /** Nodes that the file does not publish get ports from here on in commands for the author. */
 const FIRST_AUTHOR_PORT = 8001;
 /** Any answer to this request shows that a node speaks HTTP. */
-const ROOT = { method: 'GET', target: '/', body: null } as const;
+const PROBE_REQUEST = { method: 'GET', target: '/', body: null } as const;
 
 export class Submission {
   readonly plan: SubmissionPlan;
@@ -107,12 +107,12 @@ export class Submission {
   #authorPorts() {
     const { published } = this.plan;
     const taken = new Set(published.map(({ outside }) => outside));
-    return this.#addresses.map(({ service, inside, outside: now }) => {
+    return this.#addresses.map(({ service, inside, outside: currentPort }) => {
       const known = published.find((each) => each.service === service && each.inside === inside)?.outside;
       let outside = known ?? FIRST_AUTHOR_PORT;
       while (known === undefined && taken.has(outside)) outside += 1;
       taken.add(outside);
-      return { service, inside, url: `http://127.0.0.1:${now}`, outside, isPublished: known !== undefined };
+      return { service, inside, url: `http://127.0.0.1:${currentPort}`, outside, isPublished: known !== undefined };
     });
   }
 
@@ -129,16 +129,16 @@ export class Submission {
    * with the output of the build or of the container.
    */
   async up(onLine: (line: string) => void): Promise<void> {
-    await this.#publish();
+    await this.#assignPorts();
     await removeAbandoned();
     this.#isInDocker = true;
-    await this.#containers.prepare(this.placeOfLeader.image, onLine);
+    await this.#containers.prepare(this.leaderImageAndNetworks.image, onLine);
     const services = [...new Set(this.#nodes.map(({ service }) => service))];
-    await this.#containers.start(services, () => this.#publish(), onLine);
+    await this.#containers.start(services, () => this.#assignPorts(), onLine);
     this.#peers = await Promise.all(
       this.#nodes.map(async ({ name, service }): Promise<LabNode> => {
         const urls = this.#addresses.filter((each) => each.name === name).map(({ outside }) => `http://127.0.0.1:${outside}`);
-        const found = await this.#answering(urls.map((url) => ({ name, url, container: service })));
+        const found = await this.#waitForHttp(urls.map((url) => ({ name, url, container: service })));
         if (!found.ok) throw failedStart('program', found.message);
         return { ...found.value, otherUrls: urls.filter((url) => url !== found.value.url) };
       }),
@@ -146,23 +146,23 @@ export class Submission {
   }
 
   /** Chooses free ports of this machine for all ports of the nodes. */
-  async #publish(): Promise<void> {
+  async #assignPorts(): Promise<void> {
     const candidates = this.#nodes.flatMap(({ name, service, ports }) => ports.map((inside) => ({ name, service, inside })));
     const free = await freePorts(candidates.length);
     this.#addresses = candidates.map((each, index) => ({ ...each, outside: free[index] as number }));
-    for (const [service, own] of Map.groupBy(this.#addresses, (each) => each.service))
-      this.#containers.service(service)['ports'] = own.map(({ inside, outside }) => `127.0.0.1:${outside}:${inside}`);
+    for (const [service, addresses] of Map.groupBy(this.#addresses, (each) => each.service))
+      this.#containers.service(service)['ports'] = addresses.map(({ inside, outside }) => `127.0.0.1:${outside}:${inside}`);
   }
 
   /**
    * Restarts the leader, as the lab's experiment does, with these environment variables in addition to those of its file, and
    * waits until it answers. Followers that have a variable of `shared` are restarted with its new value. With `withFollowers` all
    * are, for leaders that cannot lead followers which still know another one. If the program ends instead, because it does not
-   * take these values, this fails with its last words.
+   * take these values, this fails with its last output.
    */
-  async restartLeader(own: Variables, shared: Variables, withFollowers: boolean): Promise<Result<null>> {
+  async restartLeader(leaderOnly: Variables, shared: Variables, withFollowers: boolean): Promise<Result<null>> {
     const [leader, ...others] = this.#peers as [LabNode, ...LabNode[]];
-    this.#setVariables(leader, { ...own, ...shared });
+    this.#setVariables(leader, { ...leaderOnly, ...shared });
     const changed = others.filter((peer) => {
       const given = this.#variablesOf(peer);
       return this.#setVariables(peer, Object.fromEntries(Object.entries(shared).filter(([name]) => given.has(name))));
@@ -173,9 +173,9 @@ export class Submission {
     // works everywhere.
     await this.#containers.remove(services);
     const scope = withFollowers ? [] : ['--no-deps'];
-    await this.#containers.start([...scope, ...services], () => sleep(5 * PAUSE_MS));
-    const answers = await Promise.all(peers.map((peer) => this.#answering([peer], MAX_RESTARTS)));
-    return answers.find((answer) => !answer.ok) ?? ok(null);
+    await this.#containers.start([...scope, ...services], () => sleep(5 * POLL_MS));
+    const results = await Promise.all(peers.map((peer) => this.#waitForHttp([peer], MAX_RESTARTS)));
+    return results.find((result) => !result.ok) ?? ok(null);
   }
 
   /**
@@ -184,7 +184,7 @@ export class Submission {
    */
   async startAfresh(): Promise<void> {
     await this.#containers.clear();
-    await this.#containers.copyFiles(this.placeOfLeader.image);
+    await this.#containers.copyFiles(this.leaderImageAndNetworks.image);
     const started = await this.restartLeader({}, {}, true);
     if (!started.ok) throw failedStart('program', started.message);
   }
@@ -197,7 +197,7 @@ export class Submission {
   async whyUnreachable(error: KvctlError): Promise<KvctlError> {
     // A program that forks or allocates without end takes a while to reach its limit, and Docker takes a while to end its
     // processes.
-    const look = async () => {
+    const poll = async () => {
       const reached = await this.limitsReached();
       const services = this.#nodes.map(({ service }) => service);
       const containers = (await this.#containers.list()).filter(({ service }) => services.includes(service));
@@ -205,7 +205,7 @@ export class Submission {
       return reached.length > 0 || ended.length > 0 ? ended : null;
     };
     // If Docker is too busy to answer, the error itself still counts.
-    const ended = await until(look, { withinMs: READY_MS, everyMs: 5 * PAUSE_MS, signal: this.#signal }).catch(() => null);
+    const ended = await until(poll, { withinMs: READY_MS, everyMs: 5 * POLL_MS, signal: this.#signal }).catch(() => null);
     if (ended === null) return error;
     const ends = await Promise.all(
       ended.map(async ({ service }) => `${service} ended. Its last output:\n${await this.#containers.outputOf(service)}`),
@@ -219,7 +219,7 @@ export class Submission {
    */
   async closedConnections(): Promise<number | null> {
     const { leader, followers } = this.plan.nodes;
-    const tables = await Promise.all([leader, ...followers].map(({ service }) => this.#containers.ask(service, 'cat /proc/net/tcp*')));
+    const tables = await Promise.all([leader, ...followers].map(({ service }) => this.#containers.exec(service, 'cat /proc/net/tcp*')));
     if (tables.includes('')) return null;
     const ports = followers.flatMap((follower) => follower.ports);
     const [ofLeader = '', ...ofFollowers] = tables;
@@ -227,17 +227,17 @@ export class Submission {
   }
 
   async hasProgram(program: string): Promise<boolean> {
-    return (await this.#containers.ask(this.plan.nodes.leader.service, `command -v ${program}`)) !== '';
+    return (await this.#containers.exec(this.plan.nodes.leader.service, `command -v ${program}`)) !== '';
   }
 
-  get placeOfLeader(): { readonly image: string; readonly networks: Members } {
+  get leaderImageAndNetworks(): { readonly image: string; readonly networks: Members } {
     const { image, networks } = this.#containers.service(this.plan.nodes.leader.service);
     return { image: `${image}`, networks: Object.fromEntries(Object.keys(members(networks)).map((name) => [name, null])) };
   }
 
   /** Runs a program that ends by itself beside the nodes, with the same restrictions, and removes its container. */
-  runProgram(program: Omit<Tester, 'refused' | 'unmet'>, withinMs: Ms): Promise<ProgramRun> {
-    return this.#containers.run(program, this.placeOfLeader.image, withinMs);
+  runProgram(program: Omit<Tester, 'refused' | 'missingDependencies'>, withinMs: Ms): Promise<ProgramRun> {
+    return this.#containers.run(program, this.leaderImageAndNetworks.image, withinMs);
   }
 
   async down(): Promise<void> {
@@ -270,38 +270,40 @@ export class Submission {
 
   /**
    * Returns the first of these addresses of one node that answers HTTP. Fails if its program ends. A program that restarts by
-   * itself has ended once `mostRestarts` restarts were seen between two starts. Throws `node_failed` if it does not answer in
+   * itself has ended once it was seen restarting `maxRestarts` times. Throws `node_failed` if it does not answer in
    * time.
    */
-  async #answering(candidates: readonly LabNode[], mostRestarts = Infinity): Promise<Result<LabNode>> {
+  async #waitForHttp(candidates: readonly LabNode[], maxRestarts = Infinity): Promise<Result<LabNode>> {
     const node = this.#nodeOf(candidates[0] as LabNode);
     const startMs = performance.now();
     let restarts = 0;
-    const look = async (): Promise<Result<LabNode> | null> => {
-      for (const peer of candidates) if ((await send(peer, ROOT, ANSWER_MS, this.#signal)).status !== null) return ok(peer);
+    const poll = async (): Promise<Result<LabNode> | null> => {
+      for (const peer of candidates)
+        if ((await send(peer, PROBE_REQUEST, RESPONSE_TIMEOUT_MS, this.#signal)).status !== null) return ok(peer);
       const { state } = await this.#containers.find(node.service);
       if (state === 'restarting') restarts += 1;
-      const hasEnded = ['exited', 'dead'].includes(state) || restarts >= mostRestarts;
+      const hasEnded = ['exited', 'dead'].includes(state) || restarts >= maxRestarts;
       return hasEnded ? fail(await this.#failureText(node, 'its container ended')) : null;
     };
-    const wait = (withinMs: Ms) => until(look, { withinMs, everyMs: PAUSE_MS, slowingToMs: 5 * PAUSE_MS, signal: this.#signal });
-    for (let waited = await wait(READY_MS); ; waited = await wait(READY_MS / 4)) {
-      if (waited !== null) return waited;
+    const wait = (withinMs: Ms) => until(poll, { withinMs, everyMs: POLL_MS, slowingToMs: 5 * POLL_MS, signal: this.#signal });
+    for (let outcome = await wait(READY_MS); ; outcome = await wait(READY_MS / 4)) {
+      if (outcome !== null) return outcome;
+      // This updates `hasHitFatalLimit`.
       await this.limitsReached();
-      const { where, mayStart } = this.#containers.isFull ? { where: '', mayStart: false } : await this.#whereItListens(node);
+      const { where, mayStart } = this.#containers.hasHitFatalLimit ? { where: '', mayStart: false } : await this.#diagnoseSockets(node);
       const seconds = Math.round((performance.now() - startMs) / 1000);
       if (mayStart && 1000 * seconds < MAX_READY_MS) continue;
       const what = `nothing spoke HTTP on its port ${node.ports.join(' or ')} for ${seconds} s${where}`;
-      const doubt = mayStart ? ', so it hangs, or this machine may be too slow for it' : '';
-      throw failedStart(mayStart ? 'slow' : 'program', await this.#failureText(node, `${what}${doubt}`));
+      const slowHint = mayStart ? ', so it hangs, or this machine may be too slow for it' : '';
+      throw failedStart(mayStart ? 'slow' : 'program', await this.#failureText(node, `${what}${slowHint}`));
     }
   }
 
   /** Returns why no client can reach a node, as far as its sockets tell, and whether it may still be starting. */
-  async #whereItListens({ service, ports }: ComposeNode): Promise<{ readonly where: string; readonly mayStart: boolean }> {
+  async #diagnoseSockets({ service, ports }: ComposeNode): Promise<{ readonly where: string; readonly mayStart: boolean }> {
     if ((await this.#containers.find(service)).state === 'restarting')
       return { where: ': its program ends and is started again, again and again', mayStart: false };
-    const sockets = await this.#containers.ask(service, 'cat /proc/net/tcp*');
+    const sockets = await this.#containers.exec(service, 'cat /proc/net/tcp*');
     if (sockets === '') return { where: ' (does it listen on 0.0.0.0?)', mayStart: true };
     return { where: listeningText(sockets, ports), mayStart: !listensAnywhere(sockets) };
   }

@@ -1,4 +1,7 @@
-/** Shows a running cluster: it reads the stream of `kvctl dashboard`, and sends what a user asks for to that process (cluster/model/dashboard-protocol.ts). */
+/**
+ * Shows a running cluster: it reads the stream of `kvctl dashboard`, and sends what a user asks for to that process
+ * (cluster/model/dashboard-protocol.ts).
+ */
 
 import type { PageAction } from '../../cluster/model/action.ts';
 import { formatAction } from '../../cluster/model/action-text.ts';
@@ -110,6 +113,6 @@ export function dashboardMode(): PageMode {
     showTask: null,
     adopt: null,
     begin: null,
-    pass: () => (offsetMs === null ? newestMs : performance.now() + offsetMs) - BEHIND_MS,
+    advance: () => (offsetMs === null ? newestMs : performance.now() + offsetMs) - BEHIND_MS,
   };
 }

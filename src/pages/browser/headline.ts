@@ -18,7 +18,7 @@ export interface PageHeadline {
   readonly reason: string;
   /** True if writes fail. */
   readonly isAlarm: boolean;
-  /** Of a loss, what leads out of it; null for other news. */
+  /** After a loss of writes, how the run could be replayed without it; null for other headlines. */
   readonly wayOut: WayOut | null;
 }
 
@@ -40,10 +40,10 @@ type FactsOfCluster = PageFacts & { readonly cluster: ShownCluster };
 
 const NEWS_MS: Ms = 12_000;
 /** What is done to a cluster is seen this much later, at most. */
-const SEEN_MS: Ms = 250;
+const OBSERVATION_LAG_MS: Ms = 250;
 /** A slow follower is named if waiting for it multiplies the latency by this factor, and adds a noticeable time. */
-const SLOW = 2;
-const FELT_MS: Ms = 50;
+const SLOW_FACTOR = 2;
+const NOTICEABLE_MS: Ms = 50;
 
 export function headlineOf(facts: PageFacts): PageHeadline {
   const { feed, cluster, costs } = facts;
@@ -53,11 +53,19 @@ export function headlineOf(facts: PageFacts): PageHeadline {
   }
   const known = { ...facts, cluster };
   if (cluster.leader === null) return noLeader(known);
-  return newLeader(known) ?? tooFew(cluster) ?? leaderCut(cluster) ?? someAway(cluster) ?? slowFollower(cluster, costs) ?? theCost(known);
+  // The first headline that applies is shown.
+  return (
+    newLeader(known) ??
+    quorumUnavailable(cluster) ??
+    leaderCut(cluster) ??
+    followersUnavailable(cluster) ??
+    slowFollower(cluster, costs) ??
+    normalOperation(known)
+  );
 }
 
 /** The headline of a page that reads no stream; null for one that does. */
-export function silentHeadline(connection: PageConnection, feed: Feed): PageHeadline | null {
+export function disconnectedHeadline(connection: PageConnection, feed: Feed): PageHeadline | null {
   if (connection === 'refused') {
     return calm('This tab is not authorized.', 'Open the full address that `kvctl dashboard` printed, including the part after #.');
   }
@@ -77,9 +85,9 @@ function noLeader({ cluster, feed, nowMs, source }: FactsOfCluster): PageHeadlin
   const last = nodes.find(({ id }) => id === lastLeader);
   const finding = 'No leader: every write fails.';
   if (last === undefined) return alarm(finding, 'The nodes have just started and are looking for each other.');
-  if (isAvailable(last)) return alarm(finding, sayReturned(last.id, nodes));
-  const { available: there, plans: ways } = diagnose(cluster) ?? { available: 0, plans: [] };
-  const steps = ways.flat();
+  if (isAvailable(last)) return alarm(finding, returnedLeaderText(last.id, nodes));
+  const { available, plans: options } = diagnose(cluster) ?? { available: 0, plans: [] };
+  const steps = options.flat();
   if (steps.some((step) => step.kind === 'wait')) {
     if (failoverMs === 0) return alarm(finding, `${last.id} is ${last.condition}. The other nodes elect a new leader.`);
     const seconds = (ms: Ms): string => `${ms / 1000}`;
@@ -87,11 +95,11 @@ function noLeader({ cluster, feed, nowMs, source }: FactsOfCluster): PageHeadlin
     return alarm(finding, reason);
   }
   if (steps.some((step) => step.kind === 'renew')) return alarm(finding, 'No node has data any more. Create the cluster again.');
-  const back = sayBack(steps);
+  const recovery = recoveryText(steps);
   const promotion = steps.find((step) => step.kind === 'promote');
-  if (promotion !== undefined && ways.every((way) => way.length > 1 && way.includes(promotion))) {
-    const price = promotion.isForced ? ' by force. Acknowledged writes may be lost.' : '.';
-    return alarm(finding, `${capitalised(back)}, then promote ${promotion.nodes}${price}`);
+  if (promotion !== undefined && options.every((option) => option.length > 1 && option.includes(promotion))) {
+    const risk = promotion.isForced ? ' by force. Acknowledged writes may be lost.' : '.';
+    return alarm(finding, `${capitalised(recovery)}, then promote ${promotion.nodes}${risk}`);
   }
   const endangered = columnsAt(feed, cluster, nowMs).filter(
     ({ fate, has }) => fate === 'acknowledged' && !nodes.some((node, index) => has[index] && isAvailable(node)),
@@ -102,54 +110,57 @@ function noLeader({ cluster, feed, nowMs, source }: FactsOfCluster): PageHeadlin
     const writes = endangered.length === 1 ? 'acknowledged write' : several;
     return alarm(
       finding,
-      `Only ${holdersOf(endangered, cluster)} ${have(endangered, cluster)} the last ${writes}. ` +
-        `${capitalised(back)}, or promote another node without ${endangered.length === 1 ? 'it' : 'them'}.`,
+      `Only ${holdersOf(endangered, cluster)} ${hasOrHave(endangered, cluster)} the last ${writes}. ` +
+        `${capitalised(recovery)}, or promote another node without ${endangered.length === 1 ? 'it' : 'them'}.`,
     );
   }
   if (promotion !== undefined) {
-    const price =
-      `With ${there} of ${nodes.length} nodes available, ` +
+    const risk =
+      `With ${available} of ${nodes.length} nodes available, ` +
       `${promotion.isForced ? 'acknowledged writes may be lost' : 'no acknowledged write is lost'}.`;
-    return alarm(finding, `Promote another node${back === '' ? '' : `, or ${back}`}. ${price}`);
+    return alarm(finding, `Promote another node${recovery === '' ? '' : `, or ${recovery}`}. ${risk}`);
   }
   if (!steps.some((step) => step.kind === 'ask')) {
-    return alarm(finding, `${capitalised(back)}: only ${there} of ${nodes.length} nodes are available, too few to promote another leader.`);
+    return alarm(
+      finding,
+      `${capitalised(recovery)}: only ${available} of ${nodes.length} nodes are available, too few to promote another leader.`,
+    );
   }
-  return alarm(finding, `${back === '' ? '' : `${capitalised(back)}. `}The other nodes are asked whether one of them can lead.`);
+  return alarm(finding, `${recovery === '' ? '' : `${capitalised(recovery)}. `}The other nodes are asked whether one of them can lead.`);
 }
 
 /** Says why the last leader, which is back, does not lead yet. */
-function sayReturned(leader: string, nodes: readonly ShownNode[]): string {
+function returnedLeaderText(leader: string, nodes: readonly ShownNode[]): string {
   const needed = majorityOf(nodes.length);
   const missing = needed - nodes.filter((node) => isAvailable(node) && !node.isBlank).length;
-  const away = nodes.filter((node) => !isAvailable(node));
-  if (missing <= 0 || away.length === 0) return `${leader} is running again. It contacts the other nodes before it leads.`;
-  const kinds = bringBack(away).map((step) => `${step.kind} ${list(nodesOf(step)?.split(',') ?? []).replace(' and ', ' or ')}`);
-  const ways = missing === away.length ? sayBack(bringBack(away)) : kinds.join(', or ');
-  const many = missing === 1 || missing === away.length ? '' : `. ${missing} of them must return`;
-  return `${leader} is back, but needs ${needed} of ${nodes.length} nodes: ${ways}${many}.`;
+  const unavailable = nodes.filter((node) => !isAvailable(node));
+  if (missing <= 0 || unavailable.length === 0) return `${leader} is running again. It contacts the other nodes before it leads.`;
+  const kinds = bringBack(unavailable).map((step) => `${step.kind} ${list(nodesOf(step)?.split(',') ?? []).replace(' and ', ' or ')}`);
+  const options = missing === unavailable.length ? recoveryText(bringBack(unavailable)) : kinds.join(', or ');
+  const many = missing === 1 || missing === unavailable.length ? '' : `. ${missing} of them must return`;
+  return `${leader} is back, but needs ${needed} of ${nodes.length} nodes: ${options}${many}.`;
 }
 
-function tooFew(cluster: ShownCluster): PageHeadline | null {
-  const trouble = diagnose(cluster);
-  if (trouble === null) return null;
+function quorumUnavailable(cluster: ShownCluster): PageHeadline | null {
+  const diagnosis = diagnose(cluster);
+  if (diagnosis === null) return null;
   if (isLeaderCut(cluster)) {
     const { leader, failoverMs } = cluster;
     const next =
       failoverMs === 0 ? 'or promote another node' : `or wait ${failoverMs / 1000} to ${(2 * failoverMs) / 1000} s for another leader`;
     return alarm(`Every write fails: the leader, ${leader}, is cut off from all followers.`, `Heal ${leader}, ${next}.`);
   }
-  const steps = trouble.plans.flat();
+  const steps = diagnosis.plans.flat();
   const lower = steps.flatMap((step) => (step.kind === 'quorum' ? `lower the quorum to ${step.quorum}` : []));
-  const ways = [sayBack(steps), ...lower].filter((way) => way !== '');
+  const options = [recoveryText(steps), ...lower].filter((option) => option !== '');
   return alarm(
-    `Every write fails: ${count(cluster.quorum, 'follower')} must store it, and ${trouble.available === 0 ? 'none' : `only ${trouble.available}`} can.`,
-    `${capitalised(ways.join(', or '))}.`,
+    `Every write fails: ${count(cluster.quorum, 'follower')} must store it, and ${diagnosis.available === 0 ? 'none' : `only ${diagnosis.available}`} can.`,
+    `${capitalised(options.join(', or '))}.`,
   );
 }
 
 /** Returns what brings nodes back, like `restart n1 and n2`; an empty text if none is needed. */
-function sayBack(steps: readonly Remedy[]): string {
+function recoveryText(steps: readonly Remedy[]): string {
   const isReturn = (step: Remedy): step is Recovery => ['restart', 'resume', 'heal'].includes(step.kind);
   return list(steps.filter(isReturn).map((step) => `${step.kind} ${list(nodesOf(step)?.split(',') ?? [])}`));
 }
@@ -175,38 +186,51 @@ function holdersOf(columns: readonly Column[], { nodes }: ShownCluster): string 
   return list(nodes.flatMap(({ id }, index) => (columns.some(({ has }) => has[index]) ? [id] : [])));
 }
 
-function have(columns: readonly Column[], { nodes }: ShownCluster): string {
+function hasOrHave(columns: readonly Column[], { nodes }: ShownCluster): string {
   return nodes.filter((_, index) => columns.some(({ has }) => has[index])).length === 1 ? 'has' : 'have';
 }
 
 /** @param began the new leader, as it was first seen */
-function newsOfLoss(feed: Feed, began: { readonly atMs: Ms; readonly cluster: ShownCluster }, lost: number, source: Source): PageHeadline {
-  // Those that had them roll them back later.
+function lossHeadline(
+  feed: Feed,
+  began: { readonly atMs: Ms; readonly cluster: ShownCluster },
+  lost: number,
+  source: Source,
+): PageHeadline {
+  // The holders are determined right after the loss, because they roll the writes back later.
   const seenMs = Math.max(began.atMs, ...feed.writes.map((write) => (write.lostMs === undefined ? 0 : write.atMs + write.lostMs + 1)));
-  const gone = columnsAt(feed, began.cluster, seenMs).filter(({ fate }) => fate === 'lost');
+  const lostWrites = columnsAt(feed, began.cluster, seenMs).filter(({ fate }) => fate === 'lost');
   const [number, verb, them] = [count(lost, 'write'), lost === 1 ? 'is' : 'are', lost === 1 ? 'it' : 'them'];
   const finding = `${source === 'simulated' ? number : `At least ${number}`} ${verb} lost, though the client was told “stored”.`;
-  if (gone.length === 0) return alarm(finding, `The new leader does not have ${them}.`);
-  const needs = [...new Set(gone.map(({ write }) => write.need))].sort();
-  const told = `${lost === 1 ? 'It was' : 'They were'} acknowledged while the quorum was ${list(needs.map(String))}.`;
-  const reason = `Only ${holdersOf(gone, began.cluster)} had ${them}. The new leader removes ${them} there after a restart. ${told}`;
-  const quorum = 1 + Math.max(...needs, ...gone.map(({ copies }) => copies));
+  if (lostWrites.length === 0) return alarm(finding, `The new leader does not have ${them}.`);
+  const quorums = [...new Set(lostWrites.map(({ write }) => write.need))].sort();
+  const acknowledgement = `${lost === 1 ? 'It was' : 'They were'} acknowledged while the quorum was ${list(quorums.map(String))}.`;
+  const reason = `Only ${holdersOf(lostWrites, began.cluster)} had ${them}. The new leader removes ${them} there after a restart. ${acknowledgement}`;
+  const quorum = 1 + Math.max(...quorums, ...lostWrites.map(({ copies }) => copies));
   const isPossible = quorum <= quorumLimit(began.cluster.store, began.cluster.nodes.length - 1).most;
-  return { ...alarm(finding, reason), wayOut: { beforeMs: beforeLoss(feed, gone), quorum: isPossible ? quorum : null } };
+  return { ...alarm(finding, reason), wayOut: { beforeMs: beforeLoss(feed, lostWrites), quorum: isPossible ? quorum : null } };
 }
 
 /**
  * Returns the moment before the quorum was lowered to that of the lost writes, if that was in the last minute: from there on, a higher
  * one protects every write. Otherwise the last moment at which all of them were still there.
  */
-function beforeLoss({ clusters }: Feed, gone: readonly Column[]): Ms {
-  const firstMs = Math.min(...gone.map(({ write }) => write.atMs));
-  const need = Math.max(...gone.map(({ write }) => write.need));
+function beforeLoss({ clusters }: Feed, lostWrites: readonly Column[]): Ms {
+  const firstMs = Math.min(...lostWrites.map(({ write }) => write.atMs));
+  const highestQuorum = Math.max(...lostWrites.map(({ write }) => write.need));
   const lowered = clusters.findLast(({ atMs, cluster }, index) => {
     const before = clusters[index - 1]?.cluster;
-    return atMs <= firstMs + SEEN_MS && cluster !== null && cluster.quorum <= need && before != null && before.quorum > need;
+    return (
+      atMs <= firstMs + OBSERVATION_LAG_MS &&
+      cluster !== null &&
+      cluster.quorum <= highestQuorum &&
+      before != null &&
+      before.quorum > highestQuorum
+    );
   });
-  return lowered === undefined ? Math.max(...gone.map(({ write }) => write.atMs + (write.endedMs ?? 0))) : lowered.atMs - SEEN_MS;
+  return lowered === undefined
+    ? Math.max(...lostWrites.map(({ write }) => write.atMs + (write.endedMs ?? 0)))
+    : lowered.atMs - OBSERVATION_LAG_MS;
 }
 
 function newLeader({ feed, cluster, source }: FactsOfCluster): PageHeadline | null {
@@ -216,10 +240,10 @@ function newLeader({ feed, cluster, source }: FactsOfCluster): PageHeadline | nu
   if (before === null || before.lastLeader === null || began === undefined || began.cluster === null) return null;
   const lost = cluster.lost ?? 0;
   if (atMs - began.atMs > NEWS_MS) return null;
-  if (lost > 0) return newsOfLoss(feed, { ...began, cluster: began.cluster }, lost, source);
+  if (lost > 0) return lossHeadline(feed, { ...began, cluster: began.cluster }, lost, source);
   if (diagnose(cluster) !== null || isLeaderCut(cluster)) return null;
   const isAgain = before.lastLeader === cluster.leader;
-  const loss = lossOf(cluster, source);
+  const loss = lossText(cluster, source);
   const old = cluster.nodes.find(({ id }) => id === before.lastLeader);
   const what = old === undefined || isAvailable(old) ? 'follows it now' : `is ${old.condition}. When it is available again, it follows`;
   return calm(
@@ -231,49 +255,52 @@ function newLeader({ feed, cluster, source }: FactsOfCluster): PageHeadline | nu
 }
 
 /** The dashboard can look only for the writes that it has sent itself. */
-function lossOf({ isForced, lost }: ShownCluster, source: Source): string {
+function lossText({ isForced, lost }: ShownCluster, source: Source): string {
   if (isForced && lost === null) return 'acknowledged writes may have been lost';
   return isForced && source !== 'simulated' ? 'has the dashboard’s acknowledged writes' : 'no acknowledged write was lost';
 }
 
-function someAway(cluster: ShownCluster): PageHeadline | null {
-  const { there, away } = sidesOf(cluster);
-  const [first] = away;
+function followersUnavailable(cluster: ShownCluster): PageHeadline | null {
+  const { available, unavailable } = followersByAvailability(cluster);
+  const [first] = unavailable;
   if (first === undefined) return null;
-  const isOne = away.length === 1;
-  const condition = away.every((node) => node.condition === first.condition) ? first.condition : 'unavailable';
-  const who = `${list(away.map(({ id }) => id))} ${isOne ? 'is' : 'are'} ${condition}`;
+  const isOne = unavailable.length === 1;
+  const condition = unavailable.every((node) => node.condition === first.condition) ? first.condition : 'unavailable';
+  const who = `${list(unavailable.map(({ id }) => id))} ${isOne ? 'is' : 'are'} ${condition}`;
   const { quorum } = cluster;
   if (quorum === 0)
     return calm(`${who}. Writes continue: with quorum 0 they wait for no follower.`, 'Only the leader is guaranteed to have them.');
-  if (quorum === there.length) {
-    return calm(`${who}. Writes now need all of the other ${there.length}.`, 'If one more fails, every write fails.');
+  if (quorum === available.length) {
+    return calm(`${who}. Writes now need all of the other ${available.length}.`, 'If one more fails, every write fails.');
   }
-  const [now, whole] = [predictedMs(cluster), predictedMs({ ...cluster, nodes: cluster.nodes.map(asThere) })];
-  const isLonger = now !== null && whole !== null && now - whole > 1;
+  const now = predictedMs(cluster);
+  const withAllAvailable = predictedMs({ ...cluster, nodes: cluster.nodes.map(asRunning) });
+  const isLonger = now !== null && withAllAvailable !== null && now - withAllAvailable > 1;
   return calm(
-    `${who}. Writes continue: ${quorum} of the other ${there.length} ${quorum === 1 ? 'is' : 'are'} enough.`,
+    `${who}. Writes continue: ${quorum} of the other ${available.length} ${quorum === 1 ? 'is' : 'are'} enough.`,
     isLonger
-      ? `They take ${ms(now)} instead of ${ms(whole)} ms, because fewer followers are left.`
+      ? `They take ${ms(now)} instead of ${ms(withAllAvailable)} ms, because fewer followers are left.`
       : `When ${isOne ? 'it is' : 'they are'} available again, the leader sends ${isOne ? 'it' : 'them'} the missed writes.`,
   );
 }
 
 function slowFollower(cluster: ShownCluster, costs: readonly Cost[]): PageHeadline | null {
-  const { there } = sidesOf(cluster);
-  const [cost, less] = [costs[cluster.quorum], costs[cluster.quorum - 1]];
-  if (cluster.quorum < 2 || cluster.quorum !== there.length || !cost || !less) return null;
-  const [predicted, without] = [cost.predictedMs ?? 0, less.predictedMs ?? 0];
-  if (predicted < SLOW * without || predicted - without < FELT_MS) return null;
+  const { available } = followersByAvailability(cluster);
+  const cost = costs[cluster.quorum];
+  const lowerCost = costs[cluster.quorum - 1];
+  if (cluster.quorum < 2 || cluster.quorum !== available.length || !cost || !lowerCost) return null;
+  const predicted = cost.predictedMs ?? 0;
+  const without = lowerCost.predictedMs ?? 0;
+  if (predicted < SLOW_FACTOR * without || predicted - without < NOTICEABLE_MS) return null;
   const meanDelay = ({ delay }: ShownNode): Ms => (delay === null ? 0 : meanOf(delay));
-  const slowest = there.reduce((a, b) => (meanDelay(b) > meanDelay(a) ? b : a));
+  const slowest = available.reduce((a, b) => (meanDelay(b) > meanDelay(a) ? b : a));
   return calm(
     `Every write waits for ${slowest.id}, the slowest: ${ms(cost.measuredMs ?? predicted)} ms on average.`,
-    `With quorum ${less.quorum} no write would wait for it: ${ms(less.measuredMs ?? without)} ms, with one copy fewer.`,
+    `With quorum ${lowerCost.quorum} no write would wait for it: ${ms(lowerCost.measuredMs ?? without)} ms, with one copy fewer.`,
   );
 }
 
-function theCost({ feed, cluster, costs, source }: FactsOfCluster): PageHeadline {
+function normalOperation({ feed, cluster, costs, source }: FactsOfCluster): PageHeadline {
   const { quorum } = cluster;
   const { measuredMs = null, drawnMs = null, predictedMs: predicted = null } = costs[quorum] ?? {};
   const who = quorum === 0 ? 'no follower' : `${quorum} of ${count(followersOf(cluster).length, 'follower')}`;
@@ -296,12 +323,12 @@ function theCost({ feed, cluster, costs, source }: FactsOfCluster): PageHeadline
   return calm(finding, `The delays alone take ${ms(drawnMs)} ms of it; ${title} adds ${ms(Math.max(0, measuredMs - drawnMs))} ms.`);
 }
 
-function sidesOf(cluster: ShownCluster) {
+function followersByAvailability(cluster: ShownCluster) {
   const followers = followersOf(cluster);
-  return { followers, there: followers.filter(isAvailable), away: followers.filter((node) => !isAvailable(node)) };
+  return { followers, available: followers.filter(isAvailable), unavailable: followers.filter((node) => !isAvailable(node)) };
 }
 
-function asThere(node: ShownNode): ShownNode {
+function asRunning(node: ShownNode): ShownNode {
   return { ...node, condition: 'running' };
 }
 

@@ -54,55 +54,64 @@ interface Traffic {
   readonly nowMs: Ms;
 }
 
-/** Draws the ways between the clients, the leader and its followers, and what travels on them. */
+/** Draws the links between the clients, the leader and its followers, and what travels on them. */
 export function paintLinks(brush: Brush, places: Places, { cluster, state }: ShownWithCluster, { writes, nowMs }: Traffic): void {
   const { rem } = brush;
   const { clients, nodes } = places;
-  const leads = cluster.nodes.findIndex(({ id }) => id === (cluster.leader ?? cluster.lastLeader));
-  const leader = nodes[leads];
+  const leaderIndex = cluster.nodes.findIndex(({ id }) => id === (cluster.leader ?? cluster.lastLeader));
+  const leader = nodes[leaderIndex];
   if (leader === undefined) return;
-  const isLed = cluster.leader !== null;
-  const isBeside = clients.right < leader.left;
+  const hasLeader = cluster.leader !== null;
+  const areClientsLeftOfLeader = clients.right < leader.left;
   const reached = new Set(reachableFollowers(cluster).map(({ id }) => id));
-  const ways = cluster.nodes.map(({ id }, index): Curve | null => {
+  const links = cluster.nodes.map(({ id }, index): Curve | null => {
     const node = nodes[index];
-    if (node === undefined || index === leads) return null;
-    const way = curveBetween(leader, node, rem, Math.abs(index - leads) / nodes.length);
-    line(brush, way, isLed && reached.has(id), Math.min(1, 8 / nodes.length));
-    if (isLed && !reached.has(id) && (cluster.nodes[index]?.condition === 'cut off' || cluster.nodes[leads]?.condition === 'cut off'))
-      cross(brush, pointOn(way, 0.5), rem / 3);
-    return way;
+    if (node === undefined || index === leaderIndex) return null;
+    const link = curveBetween(leader, node, rem, Math.abs(index - leaderIndex) / nodes.length);
+    drawCurve(brush, link, hasLeader && reached.has(id), Math.min(1, 8 / nodes.length));
+    if (
+      hasLeader &&
+      !reached.has(id) &&
+      (cluster.nodes[index]?.condition === 'cut off' || cluster.nodes[leaderIndex]?.condition === 'cut off')
+    )
+      drawCross(brush, pointOn(link, 0.5), rem / 3);
+    return link;
   });
-  const door = { x: leader.left, y: (leader.top + leader.bottom) / 2 };
-  const out = { x: clients.right, y: Math.min(clients.bottom, Math.max(clients.top, door.y)) };
-  const request: Curve = [out, { x: (out.x + door.x) / 2, y: out.y }, { x: (out.x + door.x) / 2, y: door.y }, door];
-  if (isBeside) line(brush, request, isLed);
-  if (!isLed) return;
-  if (isBeside && Math.abs(door.y - out.y) < rem) {
-    write(brush, 'write', { x: out.x + rem * 0.3, y: out.y - rem * 0.8 }, { color: 'faint' });
-    write(brush, 'stored', { x: out.x + rem * 0.3, y: out.y + rem * 0.9 }, { color: 'blue' });
+  const leaderEnd = { x: leader.left, y: (leader.top + leader.bottom) / 2 };
+  const clientEnd = { x: clients.right, y: Math.min(clients.bottom, Math.max(clients.top, leaderEnd.y)) };
+  const request: Curve = [
+    clientEnd,
+    { x: (clientEnd.x + leaderEnd.x) / 2, y: clientEnd.y },
+    { x: (clientEnd.x + leaderEnd.x) / 2, y: leaderEnd.y },
+    leaderEnd,
+  ];
+  if (areClientsLeftOfLeader) drawCurve(brush, request, hasLeader);
+  if (!hasLeader) return;
+  if (areClientsLeftOfLeader && Math.abs(leaderEnd.y - clientEnd.y) < rem) {
+    drawText(brush, 'write', { x: clientEnd.x + rem * 0.3, y: clientEnd.y - rem * 0.8 }, { color: 'faint' });
+    drawText(brush, 'stored', { x: clientEnd.x + rem * 0.3, y: clientEnd.y + rem * 0.9 }, { color: 'blue' });
   }
   const shownMs = REQUEST_MS * Math.min(1, state.speed);
   for (const { write: shown, fate } of writes) {
     const ageMs = nowMs - shown.atMs;
     for (const [index, { id }] of cluster.nodes.entries()) {
-      const [way, times] = [ways[index], shown.followers[id]];
-      if (!way || times === undefined || !reached.has(id)) continue;
-      const journeyMs = times.ackedMs ?? times.delayMs;
-      if (ageMs < journeyMs) dot(brush, fate === 'waits' ? 'blue' : 'pale', pointOn(way, ageMs / journeyMs), 0.26);
+      const [link, times] = [links[index], shown.followers[id]];
+      if (!link || times === undefined || !reached.has(id)) continue;
+      const transitMs = times.ackedMs ?? times.delayMs;
+      if (ageMs < transitMs) drawDot(brush, fate === 'waits' ? 'blue' : 'pale', pointOn(link, ageMs / transitMs), 0.26);
     }
-    if (!isBeside) continue;
-    if (ageMs < shownMs) dot(brush, 'ink', pointOn(request, ageMs / shownMs), 0.34);
-    const toldMs = ageMs - (shown.endedMs ?? Number.POSITIVE_INFINITY);
-    if (toldMs >= 0 && toldMs < shownMs) {
-      const { x, y } = pointOn(request, 1 - toldMs / shownMs);
-      dot(brush, shown.ended === 'ok' ? 'blue' : 'bad', { x, y }, 0.34);
+    if (!areClientsLeftOfLeader) continue;
+    if (ageMs < shownMs) drawDot(brush, 'ink', pointOn(request, ageMs / shownMs), 0.34);
+    const sinceResponseMs = ageMs - (shown.endedMs ?? Number.POSITIVE_INFINITY);
+    if (sinceResponseMs >= 0 && sinceResponseMs < shownMs) {
+      const { x, y } = pointOn(request, 1 - sinceResponseMs / shownMs);
+      drawDot(brush, shown.ended === 'ok' ? 'blue' : 'bad', { x, y }, 0.34);
     }
   }
 }
 
-function line({ context, rem, color }: Brush, [from, bend, bendBack, to]: Curve, isWhole: boolean, width = 1): void {
-  context.setLineDash(isWhole ? [] : [rem / 8, rem / 2.6]);
+function drawCurve({ context, rem, color }: Brush, [from, bend, bendBack, to]: Curve, isSolid: boolean, width = 1): void {
+  context.setLineDash(isSolid ? [] : [rem / 8, rem / 2.6]);
   context.lineWidth = rem * 0.11 * width;
   context.strokeStyle = color('rule');
   context.beginPath();
@@ -113,21 +122,21 @@ function line({ context, rem, color }: Brush, [from, bend, bendBack, to]: Curve,
 }
 
 /**
- * Returns the way from one node to another, along their left sides. `part` says how far it bends, so that the ways lie beside each other.
+ * Returns the link between two nodes, along their left sides. `fraction`, from 0 to 1, is how far it bends, so that links do not overlap.
  */
-function curveBetween(leader: Box, node: Box, rem: number, part: number): Curve {
+function curveBetween(leader: Box, node: Box, rem: number, fraction: number): Curve {
   const middle = ({ top, bottom }: Box): number => (top + bottom) / 2;
   const [from, to] = [
     { x: leader.left, y: middle(leader) + Math.sign(node.top - leader.top) * rem * 0.4 },
     { x: node.left, y: middle(node) },
   ];
-  const x = node.left - Math.min(2.2 * rem, 0.9 * node.left) * (0.27 + 0.73 * part);
+  const x = node.left - Math.min(2.2 * rem, 0.9 * node.left) * (0.27 + 0.73 * fraction);
   return [from, { x, y: from.y }, { x, y: to.y }, to];
 }
 
-function pointOn([a, b, c, d]: Curve, part: number): Point {
-  const rest = 1 - part;
-  const [wa, wb, wc, wd] = [rest ** 3, 3 * rest * rest * part, 3 * rest * part * part, part ** 3];
+function pointOn([a, b, c, d]: Curve, fraction: number): Point {
+  const rest = 1 - fraction;
+  const [wa, wb, wc, wd] = [rest ** 3, 3 * rest * rest * fraction, 3 * rest * fraction * fraction, fraction ** 3];
   return { x: wa * a.x + wb * b.x + wc * c.x + wd * d.x, y: wa * a.y + wb * b.y + wc * c.y + wd * d.y };
 }
 
@@ -141,7 +150,7 @@ interface MinuteChart {
   readonly top: number;
   readonly bottom: number;
   readonly xOf: (atMs: Ms) => number;
-  readonly yOf: (tookMs: Ms) => number;
+  readonly yOf: (latencyMs: Ms) => number;
 }
 
 /** Draws the minute that ends at `endMs`. */
@@ -154,15 +163,15 @@ export function paintMinute(brush: Brush, { feed, scaleMs }: ShownWithCluster, e
     top,
     bottom,
     xOf: (atMs) => Math.max(left, right - ((endMs - atMs) / feed.spanMs) * (right - left)),
-    yOf: (tookMs) => bottom - Math.min(1.05, tookMs / scaleMs) * (bottom - top) * 0.95,
+    yOf: (latencyMs) => bottom - Math.min(1.05, latencyMs / scaleMs) * (bottom - top) * 0.95,
   };
   paintWrites(brush, chart, feed, endMs);
   paintPrediction(brush, chart, feed.clusters, endMs);
   paintMarks(brush, chart, feed, endMs);
-  // A lesson leaves no room for them.
+  // During a lesson, the chart is too low for the labels of the axis.
   if (height < LABELLED_REM * rem) return;
-  for (const tookMs of [0, scaleMs])
-    write(brush, `${ms(tookMs)} ms`, { x: left, y: chart.yOf(tookMs) }, { color: 'faint', hasGround: true });
+  for (const latencyMs of [0, scaleMs])
+    drawText(brush, `${ms(latencyMs)} ms`, { x: left, y: chart.yOf(latencyMs) }, { color: 'faint', hasBackground: true });
 }
 
 function paintWrites(brush: Brush, { xOf, yOf, bottom, right }: MinuteChart, feed: Feed, endMs: Ms): void {
@@ -173,26 +182,26 @@ function paintWrites(brush: Brush, { xOf, yOf, bottom, right }: MinuteChart, fee
   for (const { atMs, endedMs, ended, lostMs } of feed.writes) {
     if (endedMs === null || !isOver(atMs, endedMs) || ended === 'client_left') continue;
     const point = { x: xOf(atMs), y: yOf(endedMs) };
-    if (ended === 'ok') dot(brush, lostMs === undefined ? 'blue' : 'bad', point, 0.15);
+    if (ended === 'ok') drawDot(brush, lostMs === undefined ? 'blue' : 'bad', point, 0.15);
     else failures.push(point);
   }
   context.globalAlpha = 1;
   for (const { atMs, endedMs } of feed.refused) if (isOver(atMs, endedMs)) failures.push({ x: xOf(atMs), y: yOf(endedMs) });
-  for (const point of failures) cross(brush, point, rem * 0.2, 0.09);
-  for (const group of groupsOf(failures, rem * 2)) {
+  for (const point of failures) drawCross(brush, point, rem * 0.2, 0.09);
+  for (const group of groupByDistance(failures, rem * 2)) {
     const lowest = Math.max(...group.map(({ y }) => y));
     const middle = ((group[0]?.x ?? 0) + (group.at(-1)?.x ?? 0)) / 2;
     const place = { x: Math.min(middle, right - rem * 2), y: lowest + rem * 1.5 < bottom ? lowest + rem * 0.9 : lowest - rem * 0.9 };
-    write(brush, isEveryWriteShown(feed) ? `${group.length} failed` : 'failed', place, {
+    drawText(brush, isEveryWriteShown(feed) ? `${group.length} failed` : 'failed', place, {
       align: 'center',
       color: 'bad',
       isBold: true,
-      hasGround: true,
+      hasBackground: true,
     });
   }
 }
 
-/** With more writes than that the stream has only some of them, and counting these would tell too few. */
+/** Above this number of writes per second the stream has only a sample, so a count of failures would be too low. */
 const COUNTABLE_RATE = 100;
 
 function isEveryWriteShown({ clusters }: Feed): boolean {
@@ -200,7 +209,7 @@ function isEveryWriteShown({ clusters }: Feed): boolean {
 }
 
 /** Returns the points from left to right, in groups between which nothing failed for a while. */
-function groupsOf(points: readonly Point[], gap: number): readonly (readonly Point[])[] {
+function groupByDistance(points: readonly Point[], gap: number): readonly (readonly Point[])[] {
   const groups: Point[][] = [];
   for (const point of [...points].sort((a, b) => a.x - b.x)) {
     const last = groups.at(-1);
@@ -220,15 +229,15 @@ function paintPrediction(brush: Brush, { xOf, yOf, left }: MinuteChart, clusters
     const until = Math.min(nowMs, clusters[index + 1]?.atMs ?? nowMs);
     if (expectedMs === null || xOf(until) <= left || atMs >= until) return;
     const y = yOf(expectedMs);
-    stroke(brush, 'orange', 0.19, [
+    drawLine(brush, 'orange', 0.19, [
       { x: xOf(atMs), y },
       { x: xOf(until), y },
     ]);
   });
 }
 
-/** Events whose names have no room between them share one, which stands beside their lines. */
-interface Group {
+/** The label of one or more events that are too close for separate labels. `first` and `last` are the x positions of their lines. */
+interface MarkLabel {
   readonly first: number;
   last: number;
   text: string;
@@ -238,14 +247,14 @@ function paintMarks(brush: Brush, { xOf, right }: MinuteChart, { marks, spanMs }
   const { context, rem, height } = brush;
   context.font = fontOf(brush, true);
   const gap = rem * 0.3;
-  const endOf = ({ last, text }: Group): number => last + 2 * gap + context.measureText(text).width;
-  const groups: Group[] = [];
-  const join = (group: Group, last: number, text: string): void => void Object.assign(group, { last, text: `${group.text}, ${text}` });
+  const endOf = ({ last, text }: MarkLabel): number => last + 2 * gap + context.measureText(text).width;
+  const groups: MarkLabel[] = [];
+  const join = (group: MarkLabel, last: number, text: string): void => void Object.assign(group, { last, text: `${group.text}, ${text}` });
   for (const { atMs, text } of marks) {
     if (atMs > endMs || atMs < endMs - spanMs) continue;
     const [x, group] = [xOf(atMs), groups.at(-1)];
     context.setLineDash([rem / 8, rem / 5]);
-    stroke(brush, 'faint', 0.07, [
+    drawLine(brush, 'faint', 0.07, [
       { x, y: 0 },
       { x, y: height },
     ]);
@@ -254,37 +263,39 @@ function paintMarks(brush: Brush, { xOf, right }: MinuteChart, { marks, spanMs }
     else groups.push({ first: x, last: x, text });
   }
   // The newest name stands to the left of its lines if it would leave the chart. It needs room there, too.
-  const startOf = (group: Group): number => group.first - (endOf(group) - group.last);
-  for (let newest = groups.at(-1), older = groups.at(-2); newest && older && endOf(newest) > right && startOf(newest) < endOf(older); ) {
+  const startOf = (group: MarkLabel): number => group.first - (endOf(group) - group.last);
+  while (groups.length >= 2) {
+    const [older, newest] = groups.slice(-2) as [MarkLabel, MarkLabel];
+    const overlaps = endOf(newest) > right && startOf(newest) < endOf(older);
+    if (!overlaps) break;
     join(older, newest.last, newest.text);
     groups.pop();
-    [newest, older] = [older, groups.at(-2)];
   }
   for (const group of groups) {
     const x = endOf(group) > right ? Math.max(0, startOf(group) + gap) : group.last + gap;
-    write(brush, group.text, { x, y: rem * 0.6 }, { isBold: true, hasGround: true });
+    drawText(brush, group.text, { x, y: rem * 0.6 }, { isBold: true, hasBackground: true });
   }
 }
 
-function dot({ context, rem, color }: Brush, name: Color, { x, y }: Point, radiusRem: number): void {
+function drawDot({ context, rem, color }: Brush, name: Color, { x, y }: Point, radiusRem: number): void {
   context.fillStyle = color(name);
   context.beginPath();
   context.arc(x, y, rem * radiusRem, 0, 2 * Math.PI);
   context.fill();
 }
 
-function cross(brush: Brush, { x, y }: Point, size: number, widthRem = 0.16): void {
-  stroke(brush, 'bad', widthRem, [
+function drawCross(brush: Brush, { x, y }: Point, size: number, widthRem = 0.16): void {
+  drawLine(brush, 'bad', widthRem, [
     { x: x - size, y: y - size },
     { x: x + size, y: y + size },
   ]);
-  stroke(brush, 'bad', widthRem, [
+  drawLine(brush, 'bad', widthRem, [
     { x: x + size, y: y - size },
     { x: x - size, y: y + size },
   ]);
 }
 
-function stroke({ context, rem, color }: Brush, name: Color, widthRem: number, [from, to]: readonly [Point, Point]): void {
+function drawLine({ context, rem, color }: Brush, name: Color, widthRem: number, [from, to]: readonly [Point, Point]): void {
   context.strokeStyle = color(name);
   context.lineWidth = rem * widthRem;
   context.beginPath();
@@ -298,20 +309,20 @@ interface TextOptions {
   readonly color?: Color;
   readonly isBold?: boolean;
   /** True to hide what is behind the words. */
-  readonly hasGround?: boolean;
+  readonly hasBackground?: boolean;
 }
 
-function write(
+function drawText(
   brush: Brush,
   text: string,
   { x, y }: Point,
-  { align = 'left', color = 'ink', isBold = false, hasGround = false }: TextOptions,
+  { align = 'left', color = 'ink', isBold = false, hasBackground = false }: TextOptions,
 ): void {
   const { context, rem } = brush;
   context.font = fontOf(brush, isBold);
   context.textAlign = align;
   context.textBaseline = 'middle';
-  if (hasGround) {
+  if (hasBackground) {
     const width = context.measureText(text).width + rem * 0.4;
     context.fillStyle = brush.color('paper');
     const before = { left: rem * 0.2, center: width / 2, right: width - rem * 0.2 }[align];

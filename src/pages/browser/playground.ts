@@ -20,7 +20,7 @@ import { WatchedSession } from './watched-session.ts';
 
 const NAME = 'playground';
 /** What a visitor finds: n2 is near, the others are far, so that a low quorum is quick, and loses something. */
-const FIRST_RUN = 'followers=5 quorum=3 delay=800-1600,n2=20 rate=5';
+const DEFAULT_RUN = 'followers=5 quorum=3 delay=800-1600,n2=20 rate=5';
 const TASK = 'One machine takes the writes, the others copy them. Wait for 1 follower, break n1 and n2, then promote n3: what is lost?';
 const NEXT_TASK = 'Now a ✓ needs only one follower, the fastest. Break n1 and n2 with their power buttons, then promote n3.';
 const LAST_TASK = 'Now break n2 as well, then promote n3.';
@@ -28,86 +28,87 @@ const LAST_TASK = 'Now break n2 as well, then promote n3.';
 const SHOWN_TASK = '500 quorum 1\n3500 kill n1\n4300 kill n2\n6000 promote n3 --force';
 const SHOWN_NOTE = 'A ✓ needs only one follower now. In a moment, n1 and n2 fail, and n3 is promoted.';
 /** Time between two snapshots of the cluster. The picture is delayed by this much, so that it already has the acks that have arrived. */
-const LOOK_MS: Ms = 100;
+const SNAPSHOT_INTERVAL_MS: Ms = 100;
 /** A run begins with this much of a past. */
 const MINUTE_MS: Ms = 60_000;
 /** A past of this length is computed at once. A longer one is computed in parts of this length, with the progress shown in between. */
-const SHORT_MS: Ms = 150_000;
-const WORK_MS: Ms = 50;
+const MAX_BLOCKING_SPAN_MS: Ms = 150_000;
+const COMPUTE_BUDGET_MS: Ms = 50;
 /** How long the clusters that make it possible to go back are computed with each picture, at most. */
-const FOLLOW_MS: Ms = 4;
-/** What is done while time stands still gets this much time to end. */
-const DONE_MS: Ms = 100;
+const REWIND_BUDGET_MS: Ms = 4;
+/** An action that is performed while time is paused gets this much simulated time to complete. */
+const PAUSED_ACTION_MS: Ms = 100;
 /** An embedded run is played from this long before the first action, and for at most this time. */
-const [BEFORE_MS, LONGEST_PLAY_MS]: readonly [Ms, Ms] = [1_500, 20_000];
+const LEAD_IN_MS: Ms = 1_500;
+const LONGEST_PLAY_MS: Ms = 20_000;
 
 /** src/pages/build.ts puts them into the page. A page with a single one begins with it. */
 const LESSONS = JSON.parse(document.getElementById('lessons')?.textContent ?? '[]') as readonly Lesson[];
 
 let run: WatchedSession;
-let tell: (event: PageEvent) => void;
+let dispatch: (event: PageEvent) => void;
 /** The moment up to which the run is computed, and what follows then. */
 let goal: { readonly toMs: Ms; readonly fromMs: Ms; readonly onEnd: () => void } | null = null;
 /** True in a frame of another page. */
 let isEmbedded = false;
 /** How many actions the present step of a lesson began with. */
-let taught = 0;
+let actionsBeforeStep = 0;
 
-function tellAll(lines: readonly DashboardLine[]): void {
-  for (const line of lines) tell(line);
+function dispatchAll(lines: readonly DashboardLine[]): void {
+  for (const line of lines) dispatch(line);
 }
 
-function pass(passedMs: Ms): Ms {
+function advance(passedMs: Ms): Ms {
   const { session } = run;
   if (goal !== null) compute(goal);
   else if (passedMs > 0) {
     session.advanceTo(session.now + passedMs);
-    const lookMs = Math.min(LOOK_MS, 6 * passedMs);
-    if (session.now - run.lookedMs >= lookMs) tellAll(run.look());
-    return session.now - lookMs - passedMs;
-  } else if (session.now > run.lookedMs) tellAll(run.look());
+    const snapshotIntervalMs = Math.min(SNAPSHOT_INTERVAL_MS, 6 * passedMs);
+    if (session.now - run.lookedMs >= snapshotIntervalMs) dispatchAll(run.look());
+    return session.now - snapshotIntervalMs - passedMs;
+  } else if (session.now > run.lookedMs) dispatchAll(run.look());
   return session.now;
 }
 
-/** Also while time stands still, as it does after a link was opened. */
-function follow(): void {
-  requestAnimationFrame(follow);
-  const endMs = performance.now() + FOLLOW_MS;
+/** Advances, a little in each frame, the copies of the cluster from which a rewind starts. This continues while time is paused. */
+function prepareRewind(): void {
+  requestAnimationFrame(prepareRewind);
+  const endMs = performance.now() + REWIND_BUDGET_MS;
   if (goal === null) run.session.follow(() => performance.now() < endMs);
 }
 
 function compute({ toMs, fromMs, onEnd }: NonNullable<typeof goal>): void {
-  const endMs = toMs - fromMs <= SHORT_MS ? Number.POSITIVE_INFINITY : performance.now() + WORK_MS;
+  const endMs = toMs - fromMs <= MAX_BLOCKING_SPAN_MS ? Number.POSITIVE_INFINITY : performance.now() + COMPUTE_BUDGET_MS;
   while (run.compute(toMs)) {
-    if (performance.now() > endMs) return tell({ kind: 'set', change: { computed: (run.session.now - fromMs) / (toMs - fromMs) } });
+    if (performance.now() > endMs) return dispatch({ kind: 'set', change: { computed: (run.session.now - fromMs) / (toMs - fromMs) } });
   }
   goal = null;
   run.look();
-  tell({ kind: 'restart' });
-  tellAll(run.history());
+  dispatch({ kind: 'restart' });
+  dispatchAll(run.history());
   onEnd();
 }
 
 /** Shows another run, or another moment of this one, as soon as it is computed. */
 function goTo(session: Session, toMs: Ms, isStill: boolean, onEnd: () => void = () => undefined): void {
   run = new WatchedSession(session, NAME, (lines) => {
-    if (goal === null) tellAll(lines);
+    if (goal === null) dispatchAll(lines);
   });
   goal = {
     toMs,
     fromMs: session.now,
     onEnd: () => {
-      if (isStill) tell({ kind: 'hold', isStill, nowMs: session.now });
+      if (isStill) dispatch({ kind: 'hold', isStill, nowMs: session.now });
       onEnd();
     },
   };
-  tell({ kind: 'set', change: { computed: 0 } });
+  dispatch({ kind: 'set', change: { computed: 0 } });
   compute(goal);
 }
 
 /** Returns what is left of the first task; null if it is done, or if something else was done. */
-function nextTask(deeds: Session['deeds']): string | null {
-  const done = deeds.map(({ action }) => formatAction(action)).join(', ');
+function nextTask(actions: Session['deeds']): string | null {
+  const done = actions.map(({ action }) => formatAction(action)).join(', ');
   if (done === 'quorum 1') return NEXT_TASK;
   return done === 'quorum 1, kill n1' ? LAST_TASK : null;
 }
@@ -115,7 +116,7 @@ function nextTask(deeds: Session['deeds']): string | null {
 function act(action: Parameters<PageMode['act']>[0], { nowMs, isStill }: Moment): ReturnType<PageMode['act']> {
   return new Promise((resolve) => {
     const { session } = run;
-    const doIt = (): void => {
+    const perform = (): void => {
       const isInTask = location.hash === '';
       // Whole numbers make short links.
       session.advanceTo(Math.ceil(session.now));
@@ -123,128 +124,129 @@ function act(action: Parameters<PageMode['act']>[0], { nowMs, isStill }: Moment)
       session.act(action, (outcome) => {
         isDone = true;
         const next = isInTask ? nextTask(session.deeds) : null;
-        if (next !== null) tell({ kind: 'set', change: { note: next, isNoteNext: true } });
+        if (next !== null) dispatch({ kind: 'set', change: { note: next, isNoteNext: true } });
         const words =
           action.kind === 'write' ? ` ${outcome.ok ? session.cluster.textOf(outcome.version).replace(' = ', ' ') : 'KEY VALUE'}` : '';
         resolve({ ...outcome, command: `kvctl ${formatAction(action)}${words}` });
       });
       const beganMs = session.now;
       const isAwaited = (): boolean =>
-        (action.kind !== 'write' && !isDone && session.now < beganMs + DONE_MS) ||
-        (session.cluster.isAsking && session.now < beganMs + DONE_MS + ASK_MS);
+        (action.kind !== 'write' && !isDone && session.now < beganMs + PAUSED_ACTION_MS) ||
+        (session.cluster.isAsking && session.now < beganMs + PAUSED_ACTION_MS + ASK_MS);
       while (isStill && isAwaited()) session.advanceTo(session.now + 1);
-      tellAll(run.look());
+      dispatchAll(run.look());
     };
-    // While time goes by, the picture is a little older than the cluster.
-    if (isStill ? nowMs >= session.now : nowMs > session.now - 3 * LOOK_MS) return doIt();
+    // Rewind only if the user has gone back in time. While time runs, the picture always lags by up to a few snapshots.
+    if (isStill ? nowMs >= session.now : nowMs > session.now - 3 * SNAPSHOT_INTERVAL_MS) return perform();
     session.rewind(nowMs);
-    goTo(session, nowMs, isStill, doIt);
+    goTo(session, nowMs, isStill, perform);
   });
 }
 
-/** Goes on with a lesson. If nothing was done to the cluster but what the steps before do, it is where the next one begins. */
+/** Begins a step of a lesson. The current cluster is reused if only the actions of the previous step were performed on it. */
 function begin(lesson: Lesson, at: number): void {
   const before = lesson.steps[at - 1];
   const { session } = run;
-  if (before === undefined || session.deeds.length !== taught + before.do.length) return enter(lesson, at);
-  taught = session.deeds.length;
-  nameStep(lesson, at);
+  if (before === undefined || session.deeds.length !== actionsBeforeStep + before.do.length) return enterStep(lesson, at);
+  actionsBeforeStep = session.deeds.length;
+  putStepInAddress(lesson, at);
   settle(session, before.do.length);
-  tellAll(run.look());
+  dispatchAll(run.look());
 }
 
 /** Brings a new cluster to where a step of the lesson begins. Time stands still while its question is open. */
-function enter(lesson: Lesson, at: number): void {
+function enterStep(lesson: Lesson, at: number): void {
   const session = sessionAt(lesson, at);
   if (session === null) return;
-  taught = session.deeds.length;
-  nameStep(lesson, at);
+  actionsBeforeStep = session.deeds.length;
+  putStepInAddress(lesson, at);
   goTo(new Session(session.settings, session.deeds), session.now, true);
 }
 
-function nameStep({ name }: Lesson, at: number): void {
+function putStepInAddress({ name }: Lesson, at: number): void {
   nameAddress(writeHash(`lesson=${name}${at === 0 ? '' : ` step=${at + 1}`}${isEmbedded ? ' embed=1' : ''}`));
 }
 
-/** Begins what the address names. Of one that cannot be read it says why, and shows the usual run. */
+/** Opens the lesson or run in the URL's hash. If the hash is invalid, shows the reason and the default run. */
 function open(hash: string): void {
   const named = readHash(hash);
   const { text, compared } = named ?? { text: '?', compared: null };
   isEmbedded = named?.isEmbedded ?? false;
   const [, name, number = '1'] = /^lesson=([^ ]*)(?: step=(\d+))?$/.exec(text) ?? [];
   const lesson = LESSONS.find((each) => each.name === name) ?? (text === '' && LESSONS.length === 1 ? LESSONS[0] : undefined);
-  tell({ kind: 'set', change: { progress: null, failure: null, note: null, hasTask: false, frame: isEmbedded ? 'poster' : null } });
+  dispatch({ kind: 'set', change: { progress: null, failure: null, note: null, hasTask: false, frame: isEmbedded ? 'poster' : null } });
   if (lesson !== undefined) {
     const at = Math.min(lesson.steps.length, Math.max(1, Number(number))) - 1;
-    tell({ kind: 'set', change: { progress: progressOf(lesson, at), frame: isEmbedded ? 'running' : null } });
-    return enter(lesson, at);
+    dispatch({ kind: 'set', change: { progress: progressOf(lesson, at), frame: isEmbedded ? 'running' : null } });
+    return enterStep(lesson, at);
   }
   const names = LESSONS.map((each) => each.name).join(', ');
-  const read: Result<VirtualRun> =
-    name === undefined ? parseRun(text || FIRST_RUN) : fail(`expected one of the lessons ${names}, got "${name}"`);
-  if (!read.ok) tell({ kind: 'set', change: { failure: `This link is not valid: ${read.message}. The usual simulation was started.` } });
-  const usual = parseRun(FIRST_RUN);
-  if (read.ok) openRun(read.value, text === '' ? TASK : null, compared);
-  else if (usual.ok) openRun(usual.value, null, null);
+  const parsed: Result<VirtualRun> =
+    name === undefined ? parseRun(text || DEFAULT_RUN) : fail(`expected one of the lessons ${names}, got "${name}"`);
+  if (!parsed.ok)
+    dispatch({ kind: 'set', change: { failure: `This link is not valid: ${parsed.message}. The usual simulation was started.` } });
+  const defaultRun = parseRun(DEFAULT_RUN);
+  if (parsed.ok) openRun(parsed.value, text === '' ? TASK : null, compared);
+  else if (defaultRun.ok) openRun(defaultRun.value, null, null);
 }
 
-function openRun({ settings, deeds, untilMs }: VirtualRun, task: string | null, compared: number | null): void {
+function openRun({ settings, deeds: actions, untilMs }: VirtualRun, task: string | null, compared: number | null): void {
   const past = untilMs > 0 ? 'This link shows a run up to this moment. Drag the time back to see how it came to this, or continue.' : null;
-  tell({ kind: 'set', change: { note: task ?? (isEmbedded ? null : past), hasTask: task !== null } });
+  dispatch({ kind: 'set', change: { note: task ?? (isEmbedded ? null : past), hasTask: task !== null } });
   const endMs = untilMs || MINUTE_MS;
-  goTo(new Session(settings, deeds), endMs, untilMs > 0 || isEmbedded, () => {
-    const quorums = deeds.flatMap(({ action }) => (action.kind === 'quorum' ? [action.quorum] : []));
-    const least = Math.min(settings.quorum, ...quorums);
-    if (compared !== null && compared > least && compared <= settings.followers)
-      return tell({ kind: 'set', change: { replay: { quorum: compared, part: 0, feed: null } } });
-    const [first] = deeds.filter(({ atMs }) => atMs > endMs - LONGEST_PLAY_MS);
+  goTo(new Session(settings, actions), endMs, untilMs > 0 || isEmbedded, () => {
+    const quorums = actions.flatMap(({ action }) => (action.kind === 'quorum' ? [action.quorum] : []));
+    const lowestQuorum = Math.min(settings.quorum, ...quorums);
+    if (compared !== null && compared > lowestQuorum && compared <= settings.followers)
+      return dispatch({ kind: 'set', change: { replay: { quorum: compared, part: 0, feed: null } } });
+    const [first] = actions.filter(({ atMs }) => atMs > endMs - LONGEST_PLAY_MS);
     // It is played from before the first thing that was done.
-    if (isEmbedded && first !== undefined) tell({ kind: 'hold', isStill: true, nowMs: first.atMs - BEFORE_MS });
+    if (isEmbedded && first !== undefined) dispatch({ kind: 'hold', isStill: true, nowMs: first.atMs - LEAD_IN_MS });
   });
 }
 
 /** Returns the run up to this moment. */
 function pastOf(nowMs: Ms): Pick<Session, 'settings' | 'deeds'> {
-  const { settings, deeds } = run.session;
-  return { settings, deeds: deeds.filter(({ atMs }) => atMs <= nowMs) };
+  const { settings, deeds: actions } = run.session;
+  return { settings, deeds: actions.filter(({ atMs }) => atMs <= nowMs) };
 }
 
 export const playgroundMode: PageMode = {
   source: 'simulated',
   listen: (to) => {
-    tell = to;
-    tell({ kind: 'connection', connection: 'live' });
-    tell({ kind: 'set', change: { lessons: LESSONS } });
+    dispatch = to;
+    dispatch({ kind: 'connection', connection: 'live' });
+    dispatch({ kind: 'set', change: { lessons: LESSONS } });
     open(location.hash);
     addEventListener('hashchange', () => open(location.hash));
     addEventListener('click', followLink);
     addEventListener('paste', openPasted);
-    follow();
+    prepareRewind();
   },
   act,
-  pass,
+  advance,
   step: () => {
     run.session.step();
-    tellAll(run.look());
+    dispatchAll(run.look());
   },
   link: (nowMs, words) => {
-    const { settings, deeds } = pastOf(nowMs);
+    const { settings, deeds: actions } = pastOf(nowMs);
     // Rounded up, so that it has all that was done.
-    const text = formatRun({ settings, deeds, untilMs: Math.ceil(nowMs * 100) / 100 });
-    return { url: `${addressOfPage()}${writeHash(text.replace(/$/m, words.map((word) => ` ${word}`).join('')))}`, clicks: deeds.length };
+    const text = formatRun({ settings, deeds: actions, untilMs: Math.ceil(nowMs * 100) / 100 });
+    return { url: `${addressOfPage()}${writeHash(text.replace(/$/m, words.map((word) => ` ${word}`).join('')))}`, clicks: actions.length };
   },
   replay: (quorum, _feed, nowMs) => simulateAgain(withQuorum(pastOf(nowMs), quorum), NAME, nowMs),
   showTask: () => {
-    const shown = parseRun(`${FIRST_RUN}\n${SHOWN_TASK}`);
+    const shown = parseRun(`${DEFAULT_RUN}\n${SHOWN_TASK}`);
     if (shown.ok) run.session.plan(shown.value.deeds);
-    tell({ kind: 'set', change: { note: SHOWN_NOTE, hasTask: false } });
-    tell({ kind: 'follow' });
+    dispatch({ kind: 'set', change: { note: SHOWN_NOTE, hasTask: false } });
+    dispatch({ kind: 'follow' });
   },
   adopt: (quorum, nowMs) => {
-    const { settings, deeds } = withQuorum(pastOf(nowMs), quorum);
-    // No step of a lesson ends here.
-    taught = Number.NaN;
-    goTo(new Session(settings, deeds), nowMs, false);
+    const { settings, deeds: actions } = withQuorum(pastOf(nowMs), quorum);
+    // NaN equals no count, so the next step of a lesson starts a new cluster.
+    actionsBeforeStep = Number.NaN;
+    goTo(new Session(settings, actions), nowMs, false);
   },
   begin,
 };

@@ -5,7 +5,7 @@ import { count } from '../../lib/text.ts';
 import type { Cost } from './costs.ts';
 import { button, el, ms } from './element.ts';
 import type { Controls, ShownWithCluster } from './shown.ts';
-import { isAsked } from './state.ts';
+import { isQuestionOpen } from './state.ts';
 
 /** More quorums stand side by side, and only the chosen one has its facts. */
 const MAX_ROWS = 8;
@@ -31,15 +31,17 @@ export function quorums(shown: ShownWithCluster, controls: Controls): VNode {
       ...FACTS.map(([, heading]) => el('span', { class: 'fact' }, heading)),
     ),
     el('div', { class: 'list' }, ...costs.map((cost) => quorum(shown, cost, controls))),
-    chosen === undefined || isAsked(shown.state) ? null : el('p', { class: 'chosen' }, `Quorum ${chosen.quorum}: ${factsOf(chosen)}.`),
-    isAsked(shown.state) ? null : el('p', { class: 'key' }, el('i', { class: 'expected' }), 'expected from the delays'),
+    chosen === undefined || isQuestionOpen(shown.state)
+      ? null
+      : el('p', { class: 'chosen' }, `Quorum ${chosen.quorum}: ${factsOf(chosen)}.`),
+    isQuestionOpen(shown.state) ? null : el('p', { class: 'key' }, el('i', { class: 'expected' }), 'expected from the delays'),
     el('p', { class: 'risk' }, riskOf(shown)),
     el('p', { class: 'why' }, whyNoMore(shown)),
   );
 }
 
 function quorum({ cluster, costs, state, source }: ShownWithCluster, cost: Cost, { act }: Controls): VNode {
-  if (isAsked(state)) return hidden(cost, cluster.quorum, { act });
+  if (isQuestionOpen(state)) return hidden(cost, cluster.quorum, { act });
   const { isPossible, measuredMs, predictedMs } = cost;
   const most = Math.max(1, ...costs.flatMap((each) => [each.measuredMs ?? 0, each.predictedMs ?? 0]));
   const shownMs = measuredMs ?? predictedMs;

@@ -20,7 +20,7 @@ export function recordingMode(lines: readonly DashboardLine[]): PageMode {
       tell({ kind: 'hold', isStill: false, nowMs: fromMs });
     },
     act: async () => ({ ok: false, command: null, error: 'usage', message: NOTE }),
-    pass: () => toMs,
+    advance: () => toMs,
     step: null,
     link: null,
     replay: (quorum, feed) => countAgain(feed, quorum),

@@ -4,7 +4,7 @@ import type { PageAction } from '../../cluster/model/action.ts';
 import type { ShownCluster } from '../../cluster/model/dashboard-protocol.ts';
 import type { Ms } from '../../lib/units.ts';
 import { type Cost, costsOf, networkOf, scaleOf } from './costs.ts';
-import { headlineOf, type PageHeadline, silentHeadline } from './headline.ts';
+import { disconnectedHeadline, headlineOf, type PageHeadline } from './headline.ts';
 import { lackedBy } from './matrix.ts';
 import { type Feed, type LessonProgress, type PageEvent, type Source, type State, shownFeed } from './state.ts';
 
@@ -67,7 +67,7 @@ export function shownOf(state: State, nowMs: Ms, source: Source, before: Shown |
   const recent = recentOf(before, feed, cluster);
   const costs = costsAt(feed, cluster, before, recent);
   const lacked = cluster === null ? NONE : (recent?.lacked ?? lackedBy(feed, cluster, nowMs));
-  const headline = silentHeadline(state.connection, feed) ?? headlineOf({ feed, cluster, costs, nowMs, source });
+  const headline = disconnectedHeadline(state.connection, feed) ?? headlineOf({ feed, cluster, costs, nowMs, source });
   const scaleMs = cluster?.leader === null && before !== null ? before.scaleMs : scaleOf(cluster, costs);
   return { source, state, feed, nowMs, cluster, costs, lacked, costsMs: recent?.costsMs ?? feed.atMs, scaleMs, headline };
 }

@@ -1,6 +1,9 @@
 /**
- * The page at work: it draws what it is told, and asks for what a user wants. Who tells it, and does what it asks for, is its `Way` to a
- * cluster: the process of `kvctl dashboard` (dashboard.ts), a cluster in the page itself (playground.ts), or a recording.
+ * The main loop of the page: it applies events to the state, advances the displayed time, draws, and handles the keyboard. A `PageMode`
+ * supplies the events and performs the user's actions. It connects to the process of `kvctl dashboard` (dashboard.ts), to a simulated
+ * cluster in the page (playground.ts), or to a recording.
+ *
+ * The page is live while `state.held` is null. Otherwise it shows a frozen copy of the last minute, paused (`isStill`) or played back.
  */
 import { render } from 'preact';
 import type { PageAction } from '../../cluster/model/action.ts';
@@ -33,15 +36,14 @@ export interface Moment {
 /** How the page reaches a cluster. */
 export interface PageMode {
   readonly source: Source;
-  /** Tells from now on what happens, in lines like those of the dashboard's stream. */
-  readonly listen: (tell: (event: PageEvent) => void) => void;
-  /** Never throws: what went wrong stands in the answer. A simulation goes back to the moment first. */
+  /** Subscribes to events, which include the lines of the dashboard's stream. */
+  readonly listen: (dispatch: (event: PageEvent) => void) => void;
+  /** Never throws: a failure is reported in the response. A simulation first rewinds to `moment`. */
   readonly act: (action: PageAction, moment: Moment) => Promise<ActionResponse>;
   /**
-   * Lets this much time go by, where time depends on the page, and returns the
-   * newest moment that can be shown. The page asks before each picture.
+   * Advances a simulated clock by `passedMs`, and returns the newest time that can be shown. Called before each frame.
    */
-  readonly pass: (passedMs: Ms) => Ms;
+  readonly advance: (passedMs: Ms) => Ms;
   /** Lets time go by until the next message arrives; null if time does not depend on the page. */
   readonly step: (() => void) | null;
   readonly link: ((nowMs: Ms, words: readonly string[]) => RunLink) | null;
@@ -56,20 +58,20 @@ export interface PageMode {
 }
 
 /** Time between two pictures of the last minute. */
-const CHART_MS: Ms = 250;
-/** Time between two pictures of everything, for users who want little to move. */
-const STILL_MS: Ms = 1_000;
+const CHART_INTERVAL_MS: Ms = 250;
+/** Time between two frames for users who prefer reduced motion. */
+const REDUCED_MOTION_INTERVAL_MS: Ms = 1_000;
 /** Everything but the writes on their way is computed this often. */
-const SHOWN_MS: Ms = 100;
+const RECOMPUTE_INTERVAL_MS: Ms = 100;
 /** A screen reader is told the news at most this often. */
-const NEWS_MS: Ms = 5_000;
-/** A tab that was hidden, or a machine that slept, does not have to catch up. */
-const MAX_MS: Ms = 100;
-/** A loss stops the time if it is seen this soon. */
-const FRESH_MS: Ms = 2_000;
+const ANNOUNCE_INTERVAL_MS: Ms = 5_000;
+/** The longest step of the clock, so that a tab that was hidden, or a machine that slept, does not have to catch up. */
+const MAX_TICK_MS: Ms = 100;
+/** A loss of writes pauses time if it is at most this old. */
+const RECENT_LOSS_MS: Ms = 2_000;
 const COPIED_MS: Ms = 4_000;
 /** How long a run with another quorum is computed before the next picture. */
-const REPLAY_MS: Ms = 50;
+const REPLAY_BUDGET_MS: Ms = 50;
 /** Number of columns of the matrix, as in style.css: as many as there is room for. */
 const COLUMNS = 20;
 const FEWER_COLUMNS: readonly (readonly [window: MediaQueryList, columns: number])[] = [
@@ -83,13 +85,13 @@ const root = document.documentElement;
 const page = document.getElementById('page') as HTMLElement;
 const news = document.getElementById('news') as HTMLElement;
 
-let way: PageMode;
+let mode: PageMode;
 let controls: Controls;
 let state: State = FIRST_STATE;
 let shown: Shown;
 /** The moment that is shown, on the clock of the lines. */
 let nowMs: Ms = 0;
-let drawnMs: Ms = 0;
+let lastTickMs: Ms = 0;
 /** The run with another quorum that is being computed; null if none is. */
 let replaying: { readonly quorum: number; readonly run: Replaying } | null = null;
 /** When acknowledged writes were lost, until the page has shown it. */
@@ -97,33 +99,42 @@ let lossMs: Ms | null = null;
 let isChanged = true;
 /** True if something has changed that cannot wait. */
 let isUrgent = true;
-/** What of the matrix stands in the elements of the page; it changes a few times for each write. */
-let phase = '';
+/** A fingerprint of the matrix of writes and nodes as it is in the DOM. The DOM is rendered again when it changes. */
+let matrixKey = '';
 let places: Places | null = null;
 let paintedMs: Ms = Number.NaN;
-let chartMs = 0;
-let stoodMs = 0;
-let toldMs = 0;
+let lastChartMs = 0;
+let lastDrawnMs = 0;
+let lastAnnouncedMs = 0;
 
-function tell(event: PageEvent): void {
+function dispatch(event: PageEvent): void {
   state = step(state, event);
   isChanged = true;
   isUrgent ||= event.kind !== 'writes' && event.kind !== 'time' && event.kind !== 'cluster';
   if (event.kind === 'set' && event.change.isProjector !== undefined) {
     root.classList.toggle('projector', event.change.isProjector);
-    paintAnew();
+    invalidateLayout();
   }
   if (event.kind === 'hold') nowMs = event.nowMs;
   if (event.kind === 'restart') nowMs = 0;
   if (event.kind === 'writes') for (const write of event.writes) if (write.lostMs !== undefined) lossMs = write.atMs + write.lostMs;
 }
 
-/** Begins to show the cluster that this way leads to. To be called once. */
+/** Starts the page in this mode. To be called once. */
 export function start(to: PageMode): void {
-  way = to;
-  const { link, adopt, showTask } = way;
+  mode = to;
+  const { link, adopt, showTask } = mode;
   controls = {
-    ...{ act, play, begin, tell, pause, resume, goTo, copy, compareWith, showTask },
+    act,
+    play,
+    begin,
+    tell: dispatch,
+    pause,
+    resume,
+    goTo,
+    copy,
+    compareWith,
+    showTask,
     adopt: adopt && ((quorum) => adopt(quorum, nowMs)),
     link:
       link &&
@@ -132,53 +143,53 @@ export function start(to: PageMode): void {
         return link(nowMs, words);
       }),
   };
-  shown = shownOf(state, nowMs, way.source);
-  way.listen(tell);
-  // Keys act on what is shown, and a busy browser delivers them before it asks for a picture.
+  shown = shownOf(state, nowMs, mode.source);
+  mode.listen(dispatch);
+  // Draw the first frame now: key handlers use what is shown, and a busy browser may deliver a key before the first animation frame.
   frame();
 }
 
 async function act(action: PageAction): Promise<boolean> {
-  tell({ kind: 'sent', action });
+  dispatch({ kind: 'sent', action });
   // What is done to real processes happens now, whatever the page shows.
-  if (way.source === 'real') tell({ kind: 'follow' });
-  const answering = way.act(action, { nowMs, isStill: state.isStill });
+  if (mode.source === 'real') dispatch({ kind: 'follow' });
+  const pendingResponse = mode.act(action, { nowMs, isStill: state.isStill });
   showNewest();
-  const answer = await answering;
-  tell({ kind: 'answered', action, answer });
+  const response = await pendingResponse;
+  dispatch({ kind: 'answered', action, answer: response });
   showNewest();
-  return answer.ok;
+  return response.ok;
 }
 
 async function play(progress: LessonProgress, actions: readonly PageAction[]): Promise<void> {
-  tell({ kind: 'set', change: { progress } });
-  tell({ kind: 'follow' });
-  // What is refused may be what the lesson is about. The page says why, and nothing after it may hide that.
+  dispatch({ kind: 'set', change: { progress } });
+  dispatch({ kind: 'follow' });
+  // Stop at a refused action: the refusal may be the point of the lesson, and a later action would clear its message.
   for (const action of actions) if (!(await act(action))) break;
-  if (state.progress === progress) tell({ kind: 'set', change: { progress: { ...progress, isDone: true } } });
+  if (state.progress === progress) dispatch({ kind: 'set', change: { progress: { ...progress, isDone: true } } });
 }
 
 function begin(progress: LessonProgress): void {
-  tell({ kind: 'set', change: { progress, failure: null, question: null } });
-  tell({ kind: 'follow' });
-  way.begin?.(progress.lesson, progress.at);
-  // What the question is about would leave the picture before a class has voted.
+  dispatch({ kind: 'set', change: { progress, failure: null, question: null } });
+  dispatch({ kind: 'follow' });
+  mode.begin?.(progress.lesson, progress.at);
+  // Pause, because the writes that the question is about would scroll away before a class has voted.
   if (state.computed === null) pause();
 }
 
 // Time.
 
 function pause(): void {
-  const newestMs = state.held === null ? way.pass(0) : nowMs;
-  if (state.held === null) tell({ kind: 'hold', isStill: true, nowMs: newestMs });
-  else tell({ kind: 'set', change: { isStill: true } });
+  const newestMs = state.held === null ? mode.advance(0) : nowMs;
+  if (state.held === null) dispatch({ kind: 'hold', isStill: true, nowMs: newestMs });
+  else dispatch({ kind: 'set', change: { isStill: true } });
 }
 
 function resume(): void {
   const { held } = state;
-  if (held === null || (nowMs >= held.atMs && way.source !== 'recorded')) return tell({ kind: 'follow' });
+  if (held === null || (nowMs >= held.atMs && mode.source !== 'recorded')) return dispatch({ kind: 'follow' });
   if (nowMs >= held.atMs) nowMs = held.atMs - held.spanMs;
-  tell({ kind: 'set', change: { isStill: false } });
+  dispatch({ kind: 'set', change: { isStill: false } });
 }
 
 function goTo(atMs: Ms): void {
@@ -189,63 +200,65 @@ function goTo(atMs: Ms): void {
 
 function compareWith(quorum: number): void {
   if (state.held === null || !state.isStill) pause();
-  tell({ kind: 'set', change: { replay: { quorum, part: 0, feed: null } } });
+  dispatch({ kind: 'set', change: { replay: { quorum, part: 0, feed: null } } });
 }
 
 /** Computes the run that is asked for, for a short time. */
 function computeReplay({ quorum }: Replay): void {
-  if (replaying?.quorum !== quorum) replaying = { quorum, run: way.replay(quorum, shownFeed(state, nowMs), nowMs) };
-  const endMs = performance.now() + REPLAY_MS;
+  if (replaying?.quorum !== quorum) replaying = { quorum, run: mode.replay(quorum, shownFeed(state, nowMs), nowMs) };
+  const endMs = performance.now() + REPLAY_BUDGET_MS;
   let next = replaying.run.next();
   while (next.done !== true && performance.now() < endMs) next = replaying.run.next();
-  if (next.done !== true) return tell({ kind: 'set', change: { replay: { quorum, part: next.value, feed: null } } });
+  if (next.done !== true) return dispatch({ kind: 'set', change: { replay: { quorum, part: next.value, feed: null } } });
   replaying = null;
   // Without a loss there is nothing to compare, and the run is shown alone.
   const hasLoss = compare(shownFeed(state, nowMs), next.value, quorum) !== null;
-  tell({ kind: 'set', change: { replay: hasLoss ? { quorum, part: 1, feed: next.value } : null } });
+  dispatch({ kind: 'set', change: { replay: hasLoss ? { quorum, part: 1, feed: next.value } : null } });
 }
 
 /** While a simulation stands still, what was done to it is shown nevertheless. */
 function showNewest(): void {
-  if (way.source === 'simulated' && state.isStill && state.computed === null) tell({ kind: 'hold', isStill: true, nowMs: way.pass(0) });
+  if (mode.source === 'simulated' && state.isStill && state.computed === null)
+    dispatch({ kind: 'hold', isStill: true, nowMs: mode.advance(0) });
 }
 
 /**
  * Goes to the moment of the previous or next event: a write begins, a node has
  * stored it, its client is told, or something is done to the cluster.
  */
-function stepBy(by: -1 | 1): void {
+function stepBy(direction: -1 | 1): void {
   pause();
   const { writes, marks } = state.held ?? state.feed;
   const timesOf = ({ atMs, storedMs, endedMs, followers }: ShownWrite): readonly Ms[] =>
     [0, storedMs, endedMs, ...Object.values(followers).map(({ ackedMs }) => ackedMs)].flatMap((time) => (time === null ? [] : atMs + time));
-  const times = [...writes.flatMap(timesOf), ...marks.map(({ atMs }) => atMs)].filter((atMs) => (atMs - nowMs) * by > 0.01);
-  if (times.length > 0) goTo(times.reduce((a, b) => ((b - a) * by < 0 ? b : a)));
-  else if (by > 0 && way.step !== null) {
-    way.step();
+  const times = [...writes.flatMap(timesOf), ...marks.map(({ atMs }) => atMs)].filter((atMs) => (atMs - nowMs) * direction > 0.01);
+  // Go to the nearest of these times.
+  if (times.length > 0) goTo(times.reduce((a, b) => ((b - a) * direction < 0 ? b : a)));
+  else if (direction > 0 && mode.step !== null) {
+    mode.step();
     showNewest();
   }
 }
 
-function passTime(): void {
+function advanceTime(): void {
   const realMs = performance.now();
-  const passedMs = Math.min(MAX_MS, realMs - drawnMs) * state.speed;
-  drawnMs = realMs;
+  const passedMs = Math.min(MAX_TICK_MS, realMs - lastTickMs) * state.speed;
+  lastTickMs = realMs;
   const { held, isStill, pending, computed, replay } = state;
   if (replay === null) replaying = null;
   else if (replay.feed === null) computeReplay(replay);
-  if (computed !== null) return void way.pass(0);
+  if (computed !== null) return void mode.advance(0);
   // The newest moment is known a little later than that at which time stood still.
-  if (held === null) nowMs = Math.max(nowMs, way.pass(passedMs));
+  if (held === null) nowMs = Math.max(nowMs, mode.advance(passedMs));
   // A promotion, for example, needs time to end.
-  else if (isStill && pending !== null && way.source === 'simulated') tell({ kind: 'follow' });
+  else if (isStill && pending !== null && mode.source === 'simulated') dispatch({ kind: 'follow' });
   else if (!isStill) {
     nowMs = Math.min(held.atMs, nowMs + passedMs);
-    if (nowMs === held.atMs) tell(way.source === 'recorded' ? { kind: 'set', change: { isStill: true } } : { kind: 'follow' });
+    if (nowMs === held.atMs) dispatch(mode.source === 'recorded' ? { kind: 'set', change: { isStill: true } } : { kind: 'follow' });
   }
   if (lossMs === null || nowMs + ROUNDED_MS < lossMs) return;
   // The lost writes would leave the picture before one has seen them.
-  if (nowMs - lossMs < FRESH_MS) pause();
+  if (nowMs - lossMs < RECENT_LOSS_MS) pause();
   lossMs = null;
 }
 
@@ -254,11 +267,12 @@ function passTime(): void {
 function frame(): void {
   // This comes first, so that an error in one frame does not stop all later ones.
   requestAnimationFrame(frame);
-  passTime();
-  if (reducedMotion.matches && !isUrgent && performance.now() - stoodMs < STILL_MS) return;
-  [isUrgent, stoodMs] = [false, performance.now()];
-  const isOld = isChanged || Math.abs(nowMs - shown.nowMs) >= SHOWN_MS * Math.min(1, state.speed);
-  if (isOld) shown = shownOf(state, nowMs, way.source, shown);
+  advanceTime();
+  if (reducedMotion.matches && !isUrgent && performance.now() - lastDrawnMs < REDUCED_MOTION_INTERVAL_MS) return;
+  isUrgent = false;
+  lastDrawnMs = performance.now();
+  const isOutdated = isChanged || Math.abs(nowMs - shown.nowMs) >= RECOMPUTE_INTERVAL_MS * Math.min(1, state.speed);
+  if (isOutdated) shown = shownOf(state, nowMs, mode.source, shown);
   isChanged = false;
   const { cluster, feed } = shown;
   const time = { nowMs, speed: state.speed };
@@ -266,45 +280,46 @@ function frame(): void {
     cluster === null
       ? { stride: 1, columns: [] }
       : columnsOf(feed, cluster, time, FEWER_COLUMNS.find(([window]) => window.matches)?.[1] ?? COLUMNS);
-  const newPhase = matrix.columns.map(({ write, fate, has }) => `${write.version}${fate}${has.map(Number).join('')}`).join();
-  if (isOld || newPhase !== phase) {
-    phase = newPhase;
+  const newMatrixKey = matrix.columns.map(({ write, fate, has }) => `${write.version}${fate}${has.map(Number).join('')}`).join();
+  if (isOutdated || newMatrixKey !== matrixKey) {
+    matrixKey = newMatrixKey;
     render(view(shown, matrix, controls), page);
     // The text of a lesson, for example, moves the nodes.
     places = null;
   }
   if (cluster !== null) paint({ ...shown, cluster }, matrix);
-  tellNews();
+  announceHeadline();
 }
 
 function paint(known: Parameters<typeof paintMinute>[1], matrix: Matrix): void {
   const links = page.querySelector<HTMLCanvasElement>('.links');
   if (links !== null && (nowMs !== paintedMs || places === null)) {
     paintedMs = nowMs;
-    places ??= placesOn(links);
-    if (places !== null) paintLinks(brushOf(links), places, known, { writes: reducedMotion.matches ? [] : matrix.columns, nowMs });
+    places ??= measureLayout(links);
+    if (places !== null) paintLinks(prepareCanvas(links), places, known, { writes: reducedMotion.matches ? [] : matrix.columns, nowMs });
   }
   const whole = state.held ?? known.feed;
   const slider = page.querySelector<HTMLInputElement>('.now');
   const value = `${Math.round(state.held === null ? whole.spanMs : whole.spanMs - (whole.atMs - nowMs))}`;
   if (slider !== null && slider.value !== value) slider.value = value;
   const chart = page.querySelector<HTMLCanvasElement>('.chart');
-  if (chart === null || performance.now() - chartMs < CHART_MS) return;
-  chartMs = performance.now();
-  paintMinute(brushOf(chart), { ...known, feed: whole }, state.held === null ? nowMs : whole.atMs);
+  if (chart === null || performance.now() - lastChartMs < CHART_INTERVAL_MS) return;
+  lastChartMs = performance.now();
+  paintMinute(prepareCanvas(chart), { ...known, feed: whole }, state.held === null ? nowMs : whole.atMs);
 }
 
 /** Makes the next frame draw everything, with the colours and places that hold then. */
-function paintAnew(): void {
+function invalidateLayout(): void {
   colors.clear();
   text = null;
   places = null;
-  chartMs = 0;
-  [isChanged, isUrgent] = [true, true];
+  lastChartMs = 0;
+  isChanged = true;
+  isUrgent = true;
 }
 
 /** Measures where the layout has put the parts of the picture. */
-function placesOn(canvas: HTMLCanvasElement): Places | null {
+function measureLayout(canvas: HTMLCanvasElement): Places | null {
   const { left, top } = canvas.getBoundingClientRect();
   const boxes = (selector: string): Box[] =>
     [...page.querySelectorAll(selector)].map((element) => {
@@ -319,12 +334,17 @@ const colors = new Map<Color, string>();
 /** Size and font of the page's text; null until they are needed. */
 let text: Pick<Brush, 'rem' | 'font'> | null = null;
 
-/** Returns an empty canvas with as many dots as the screen has. */
-function brushOf(canvas: HTMLCanvasElement): Brush {
+/** Clears the canvas, matches its resolution to the screen, and returns what is needed to draw on it. */
+function prepareCanvas(canvas: HTMLCanvasElement): Brush {
   const context = canvas.getContext('2d') as CanvasRenderingContext2D;
-  const [width, height, density] = [canvas.clientWidth, canvas.clientHeight, devicePixelRatio];
-  const [dotsX, dotsY] = [Math.round(width * density), Math.round(height * density)];
-  if (canvas.width !== dotsX || canvas.height !== dotsY) [canvas.width, canvas.height] = [dotsX, dotsY];
+  const { clientWidth: width, clientHeight: height } = canvas;
+  const density = devicePixelRatio;
+  const pixelWidth = Math.round(width * density);
+  const pixelHeight = Math.round(height * density);
+  if (canvas.width !== pixelWidth || canvas.height !== pixelHeight) {
+    canvas.width = pixelWidth;
+    canvas.height = pixelHeight;
+  }
   context.setTransform(density, 0, 0, density, 0, 0);
   context.clearRect(0, 0, width, height);
   if (text === null) {
@@ -340,13 +360,13 @@ function brushOf(canvas: HTMLCanvasElement): Brush {
 }
 
 /** Tells a screen reader what the headline says, unless only its numbers have changed. */
-function tellNews(): void {
+function announceHeadline(): void {
   const { finding, reason } = shown.headline;
   const withoutTimes = (text: string | null): string => (text ?? '').replaceAll(/(?<![\d.])[\d.]+ (?:instead of [\d.]+ )?ms/g, '');
-  const said = `${finding} ${reason}`;
-  if (performance.now() - toldMs < NEWS_MS || withoutTimes(said) === withoutTimes(news.textContent)) return;
-  toldMs = performance.now();
-  news.textContent = said;
+  const announcement = `${finding} ${reason}`;
+  if (performance.now() - lastAnnouncedMs < ANNOUNCE_INTERVAL_MS || withoutTimes(announcement) === withoutTimes(news.textContent)) return;
+  lastAnnouncedMs = performance.now();
+  news.textContent = announcement;
 }
 
 // The keyboard, the mouse and the clipboard.
@@ -360,12 +380,12 @@ addEventListener('keydown', (event) => {
   const isTyping = (target.matches('input, select') && !isSlider) || document.querySelector('dialog[open]') !== null;
   if (event.defaultPrevented || event.ctrlKey || event.altKey || event.metaKey || isTyping) return;
   // A page that is longer than the window is scrolled by its keys.
-  const by = key.startsWith('Page') && (isSlider || root.scrollHeight > innerHeight) ? undefined : STEPS[key];
-  if (by !== undefined && state.replay === null) stepBy(by);
+  const direction = key.startsWith('Page') && (isSlider || root.scrollHeight > innerHeight) ? undefined : STEPS[key];
+  if (direction !== undefined && state.replay === null) stepBy(direction);
   // With the focus of the keyboard on a button, the key is that button's.
   else if (key === ' ' && !target.matches('button, a')) state.isStill ? resume() : pause();
-  else if (key === 'Escape') tell({ kind: 'set', change: { chosen: null, replay: null } });
-  else if (/^\d$/.test(key) && Number(key) < shown.costs.length && way.source !== 'recorded')
+  else if (key === 'Escape') dispatch({ kind: 'set', change: { chosen: null, replay: null } });
+  else if (/^\d$/.test(key) && Number(key) < shown.costs.length && mode.source !== 'recorded')
     void act({ kind: 'quorum', quorum: Number(key) });
   else return;
   event.preventDefault();
@@ -382,12 +402,12 @@ async function copy(text: string, what: 'link' | 'embed'): Promise<void> {
     () => false,
   );
   // Pages without TLS, and some frames, have no clipboard.
-  if (!isCopied && !copyOldWay(text)) prompt('Copy this text:', text);
-  tell({ kind: 'set', change: { copied: what } });
-  setTimeout(() => tell({ kind: 'set', change: { copied: null } }), COPIED_MS);
+  if (!isCopied && !copyWithExecCommand(text)) prompt('Copy this text:', text);
+  dispatch({ kind: 'set', change: { copied: what } });
+  setTimeout(() => dispatch({ kind: 'set', change: { copied: null } }), COPIED_MS);
 }
 
-function copyOldWay(text: string): boolean {
+function copyWithExecCommand(text: string): boolean {
   const field = document.createElement('textarea');
   field.value = text;
   field.className = 'unseen';
@@ -398,5 +418,5 @@ function copyOldWay(text: string): boolean {
   return isCopied;
 }
 
-addEventListener('resize', paintAnew);
-darkScheme.addEventListener('change', paintAnew);
+addEventListener('resize', invalidateLayout);
+darkScheme.addEventListener('change', invalidateLayout);

@@ -19,7 +19,7 @@ import type { Lesson } from '../../store/api/lesson.ts';
 
 /** How much of the past a page knows, unless it is a recording. */
 const MINUTE_MS: Ms = 60_000;
-const KEPT_COMMANDS = 10;
+const MAX_COMMANDS = 10;
 
 /** What the stream has told of the last minute, each list with the oldest first. */
 export interface Feed {
@@ -64,7 +64,7 @@ export interface State {
   readonly connection: PageConnection;
   /** The minute in which a user has stopped or moved the time, as it was known then; null while the page follows the newest moment. */
   readonly held: Feed | null;
-  /** True if time stands still. It does so only in a minute that is held. */
+  /** True if time is paused. That is possible only while `held` is set. */
   readonly isStill: boolean;
   /** 1 is real time, 0.1 ten times slower. */
   readonly speed: number;
@@ -76,7 +76,7 @@ export interface State {
   readonly computed: number | null;
   /** The node whose promotion may lose acknowledged writes, which needs a confirmation. */
   readonly question: string | null;
-  /** Says what the page shows, until the next action; null if the page finds its own words. */
+  /** A text that is shown until the next action; null to show the generated one. */
   readonly note: string | null;
   /** True while the note is a task that the page can do for the reader. */
   readonly hasTask: boolean;
@@ -107,7 +107,7 @@ export type PageEvent =
   | { readonly kind: 'follow' }
   | { readonly kind: 'sent'; readonly action: PageAction }
   | { readonly kind: 'answered'; readonly action: PageAction; readonly answer: ActionResponse }
-  /** Another past begins: everything that was told before is forgotten. */
+  /** Another run, or another branch of this one, begins: the feed is cleared. */
   | { readonly kind: 'restart'; readonly spanMs?: Ms }
   | { readonly kind: 'set'; readonly change: Partial<Omit<State, 'feed' | 'held' | 'connection' | 'pending' | 'commands'>> };
 
@@ -147,7 +147,7 @@ export function step(state: State, event: PageEvent): State {
     case 'hold':
       return { ...state, held: state.feed, isStill: event.isStill, replay: null };
     case 'follow':
-      return { ...state, held: null, isStill: false, replay: null, frame: played(state) };
+      return { ...state, held: null, isStill: false, replay: null, frame: frameAfterPlay(state) };
     case 'sent':
       return {
         ...state,
@@ -162,7 +162,7 @@ export function step(state: State, event: PageEvent): State {
         pending: event.action.kind === 'write' ? state.pending : event.action,
       };
     case 'answered':
-      return answered({ ...state, pending: state.pending === event.action ? null : state.pending }, event.action, event.answer);
+      return withResponse({ ...state, pending: state.pending === event.action ? null : state.pending }, event.action, event.answer);
     case 'restart':
       return {
         ...state,
@@ -176,67 +176,60 @@ export function step(state: State, event: PageEvent): State {
     case 'lesson':
       return { ...state, progress: event.lesson && progressOf(event.lesson) };
     case 'set':
-      return { ...state, ...(event.change.isStill === false ? { frame: played(state) } : {}), ...event.change };
+      return { ...state, ...(event.change.isStill === false ? { frame: frameAfterPlay(state) } : {}), ...event.change };
   }
 }
 
-function played({ frame }: State): State['frame'] {
+function frameAfterPlay({ frame }: State): State['frame'] {
   return frame === null ? null : 'running';
 }
 
 function withLine(feed: Feed, line: Exclude<DashboardLine, { kind: 'lesson' }>): Feed {
   const atMs = Math.max(feed.atMs, line.atMs);
-  const from = atMs - feed.spanMs;
-  const isShown = (item: { readonly atMs: Ms }): boolean => item.atMs >= from;
+  const windowStartMs = atMs - feed.spanMs;
+  const isInWindow = (item: { readonly atMs: Ms }): boolean => item.atMs >= windowStartMs;
   switch (line.kind) {
     case 'cluster': {
+      // A line that differs only in volatile members updates the last state, and does not begin a new one.
       const last = feed.clusters.at(-1);
-      const isSame = last !== undefined && outlineOf(last) === outlineOf(line);
+      const isSame = last !== undefined && stableFingerprint(last) === stableFingerprint(line);
       const clusters = isSame ? [...feed.clusters.slice(0, -1), { ...line, atMs: last.atMs }] : [...feed.clusters, line];
       // The state in which the minute began is kept, however old it is.
-      return {
-        ...feed,
-        atMs,
-        clusters: clusters.slice(
-          Math.max(
-            0,
-            clusters.findLastIndex((each) => !isShown(each)),
-          ),
-        ),
-      };
+      const lastBeforeWindow = clusters.findLastIndex((each) => !isInWindow(each));
+      return { ...feed, atMs, clusters: clusters.slice(Math.max(0, lastBeforeWindow)) };
     }
     case 'writes': {
       const changed = new Map(line.writes.map((write) => [write.version, write]));
-      const writes = feed.writes.filter(isShown).map((write) => {
+      const writes = feed.writes.filter(isInWindow).map((write) => {
         const newer = changed.get(write.version);
         changed.delete(write.version);
         return newer ?? write;
       });
       // A recreated cluster uses the versions of the one before again.
       const inOrder = [...writes, ...changed.values()].sort((a, b) => a.atMs - b.atMs);
-      return { ...feed, atMs, writes: inOrder, refused: [...feed.refused.filter(isShown), ...line.refused] };
+      return { ...feed, atMs, writes: inOrder, refused: [...feed.refused.filter(isInWindow), ...line.refused] };
     }
     case 'mark':
-      return { ...feed, atMs, marks: [...feed.marks.filter(isShown), line] };
+      return { ...feed, atMs, marks: [...feed.marks.filter(isInWindow), line] };
     case 'time':
       return { ...feed, atMs };
   }
 }
 
-/** Members of a cluster and its nodes that change with every write, or while one looks. */
-const PASSING = ['writesPerSecond', 'stride', 'behind', 'lacks', 'isEqual', 'candidacy'];
+/** Members of a cluster and its nodes that change with every write or poll. */
+const VOLATILE_MEMBERS = ['writesPerSecond', 'stride', 'behind', 'lacks', 'isEqual', 'candidacy'];
 
-/** Returns a text that changes with all that lasts. */
-function outlineOf({ cluster }: ClusterLine): string {
-  return JSON.stringify(cluster, (name, value: unknown) => (PASSING.includes(name) ? undefined : value));
+/** Returns a text that is equal for two states that differ only in volatile members. */
+function stableFingerprint({ cluster }: ClusterLine): string {
+  return JSON.stringify(cluster, (name, value: unknown) => (VOLATILE_MEMBERS.includes(name) ? undefined : value));
 }
 
-function answered(state: State, action: PageAction, answer: ActionResponse): State {
-  const commands = answer.command === null ? state.commands : [answer.command, ...state.commands].slice(0, KEPT_COMMANDS);
-  if (answer.ok) return { ...state, commands };
-  if (action.kind === 'promote' && answer.error === 'not_lossless') return { ...state, question: action.nodes };
-  // A page has no button for the last resort of the command line.
-  return { ...state, commands, failure: answer.message.replace(/,? or use (?:--)?force\b[^.]*/, '') };
+function withResponse(state: State, action: PageAction, response: ActionResponse): State {
+  const commands = response.command === null ? state.commands : [response.command, ...state.commands].slice(0, MAX_COMMANDS);
+  if (response.ok) return { ...state, commands };
+  if (action.kind === 'promote' && response.error === 'not_lossless') return { ...state, question: action.nodes };
+  // Remove the advice to use --force, for which the page has no button.
+  return { ...state, commands, failure: response.message.replace(/,? or use (?:--)?force\b[^.]*/, '') };
 }
 
 /** Returns what was known at `nowMs`. */
@@ -264,7 +257,7 @@ export function progressOf(lesson: Lesson, at = 0): LessonProgress {
 }
 
 /** True while a question of a lesson has no answer. What answers it is hidden until then. */
-export function isAsked({ progress }: State): boolean {
+export function isQuestionOpen({ progress }: State): boolean {
   return progress !== null && progress.guess === null;
 }
 

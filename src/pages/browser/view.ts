@@ -13,7 +13,7 @@ import type { Matrix } from './matrix.ts';
 import { minute } from './minute.ts';
 import { quorums } from './quorum.ts';
 import type { Controls, Shown } from './shown.ts';
-import { isAsked, type State } from './state.ts';
+import { isQuestionOpen, type State } from './state.ts';
 
 /** More nodes get a line instead of a box. */
 const MAX_BOXES = 13;
@@ -61,9 +61,9 @@ function header(shown: Shown, compared: Comparison | null, controls: Controls): 
     'header',
     { class: headline.isAlarm ? 'alarm' : '' },
     el('h1', {}, finding),
-    headline.wayOut === null || isAsked(state) ? null : waysOut(shown, headline.wayOut, controls),
+    headline.wayOut === null || isQuestionOpen(state) ? null : waysOut(shown, headline.wayOut, controls),
     state.hasTask && controls.showTask !== null ? el('div', { class: 'buttons' }, button({ onClick: controls.showTask }, 'Show me')) : null,
-    el('p', {}, isAsked(state) ? '' : reasonOf(headline, state)),
+    el('p', {}, isQuestionOpen(state) ? '' : reasonOf(headline, state)),
   );
 }
 

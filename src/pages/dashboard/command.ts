@@ -91,10 +91,10 @@ export async function run(context: Context, options: DashboardOptions): Promise<
   };
   const onRefused = (write: Parameters<DashboardFeed['recordRefused']>[0][number]) => send(feed.recordRefused([write], nowMs()));
   // The number of lost writes is told before them, because the page stops to show them.
-  const onLost = (versions: readonly string[]) => void observer.lookAgain().then(() => send(feed.markLost(versions, nowMs())));
+  const onLost = (versions: readonly string[]) => void observer.refresh().then(() => send(feed.markLost(versions, nowMs())));
   const load = new Load(options.rate ?? lesson?.rate ?? (isOwn ? OWN_RATE : 0), () => observer.leaderUrl, onRefused, onLost);
   const observer = new Observer({ find, feed, rate: () => load.rate, lost: () => load.lost, onLines: send });
-  const actions = { name, find, load, look: () => observer.lookAgain(), signal: ending.signal, entry: nodeEntry() };
+  const actions = { name, find, load, look: () => observer.refresh(), signal: ending.signal, entry: nodeEntry() };
   const token = tokenOfPages();
   const server = new DashboardServer({
     token,
@@ -103,7 +103,7 @@ export async function run(context: Context, options: DashboardOptions): Promise<
   });
   try {
     const url = `http://127.0.0.1:${await listen(server, options.port)}/#${token}`;
-    await observer.lookAgain();
+    await observer.refresh();
     out.result({
       table: () => `the dashboard is at ${out.paint('bold', url)}\n${describeCluster(name, isOwn, context.remote?.url)}`,
       json: { url, cluster: name, is_own: isOwn },

@@ -1,7 +1,7 @@
 /**
- * Looks at a cluster four times a second, for as long as the dashboard runs, and passes the result to the feed.
+ * Polls a cluster four times a second, for as long as the dashboard runs, and passes the result to the feed.
  *
- * This must not slow the cluster down. So most looks ask the leader only for its last writes, and one a second asks for
+ * This must not slow the cluster down. So most polls ask the leader only for its last writes, and one a second asks for
  * everything else. Other nodes are asked if there is no leader or it does not reach them, because another one may then lead them.
  * Processes are also observed from outside, because a killed or paused node cannot answer.
  */
@@ -18,14 +18,14 @@ import type { Ms } from '../../lib/units.ts';
 import type { DumpHeader, NetworkResponse, NodeStatus } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 
-const LOOK_MS: Ms = 250;
-const THOROUGH_MS: Ms = 1_000;
-const CALL_MS: Ms = 1_000;
+const POLL_INTERVAL_MS: Ms = 250;
+const FULL_POLL_INTERVAL_MS: Ms = 1_000;
+const REQUEST_TIMEOUT_MS: Ms = 1_000;
 /** For how long the last answer of a running node counts, so that a busy machine does not make nodes come and go. */
-const TIMEOUT_MS: Ms = 3_000;
+const STATUS_TTL_MS: Ms = 3_000;
 /** How long a node may ask the others before it says whether it could lead. */
-const CANDIDACY_MS: Ms = 30_000;
-const CANDIDACY_AGAIN_MS: Ms = 5_000;
+const CANDIDACY_TIMEOUT_MS: Ms = 30_000;
+const CANDIDACY_INTERVAL_MS: Ms = 5_000;
 
 export interface ObserverOptions {
   /** Returns the cluster as it is known now; null if there is none. */
@@ -39,15 +39,15 @@ export interface ObserverOptions {
   readonly onLines: (lines: readonly DashboardLine[]) => void;
 }
 
-type NodeAnswer = NodeStatus & { readonly answeredMs: Ms };
+type ReceivedStatus = NodeStatus & { readonly answeredMs: Ms };
 
 interface Candidacies {
   /** The nodes that ran when they were asked. */
-  readonly of: string;
+  readonly nodeIds: string;
   /** The answers so far, by node. */
   readonly found: Map<string, Candidacy>;
   /** When they are asked again; never before all have answered. */
-  againMs: Ms;
+  nextPollMs: Ms;
 }
 
 /** Unix time in ms that never goes back, whatever happens to the clock of the machine. */
@@ -57,16 +57,16 @@ export function nowMs(): Ms {
 
 export class Observer {
   readonly #options: ObserverOptions;
-  #client = new KvClient({ timeoutMs: CALL_MS });
+  #client = new KvClient({ timeoutMs: REQUEST_TIMEOUT_MS });
   #token: string | null = null;
-  #looking: Promise<void> = Promise.resolve();
+  #pollQueue: Promise<void> = Promise.resolve();
   #processes: readonly InspectedNode[] = [];
-  /** When everything was asked for; 0 to do so with the next look. */
-  #thoroughMs = 0;
-  readonly #answers = new Map<string, NodeAnswer>();
+  /** When everything was asked for; 0 to do so with the next poll. */
+  #lastFullPollMs = 0;
+  readonly #statuses = new Map<string, ReceivedStatus>();
   readonly #dumps = new Map<string, DumpHeader>();
   #network: NetworkResponse | null = null;
-  #leader: NodeAnswer | null = null;
+  #leader: ReceivedStatus | null = null;
   #candidacies: Candidacies | null = null;
   /** Nodes that answer, but take nothing more until they are started again. */
   #failed: ReadonlySet<string> = new Set();
@@ -80,80 +80,82 @@ export class Observer {
     return this.#processes.find(({ id }) => id === this.#leader?.node)?.url ?? null;
   }
 
-  /** Looks until aborted. */
+  /** Polls until aborted. */
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       const begunMs = nowMs();
-      await this.#lookNext();
-      await sleep(Math.max(0, begunMs + LOOK_MS - nowMs()), signal);
+      await this.#enqueuePoll();
+      await sleep(Math.max(0, begunMs + POLL_INTERVAL_MS - nowMs()), signal);
     }
     await this.#client.close();
   }
 
-  /** Looks at everything that an action may have changed, after the look that is under way. */
-  lookAgain(): Promise<void> {
-    return this.#looking.then(() => {
-      this.#thoroughMs = 0;
-      return this.#lookNext();
+  /** Polls everything that an action may have changed, after the poll that is in progress. */
+  refresh(): Promise<void> {
+    return this.#pollQueue.then(() => {
+      this.#lastFullPollMs = 0;
+      return this.#enqueuePoll();
     });
   }
 
-  #lookNext(): Promise<void> {
-    this.#looking = this.#looking
-      .then(() => this.#look())
+  #enqueuePoll(): Promise<void> {
+    this.#pollQueue = this.#pollQueue
+      .then(() => this.#poll())
       .catch((error: unknown) => {
-        // A state file that is being replaced, or a Docker that does not answer: the next look will tell more.
+        // A state file that is being replaced, or a Docker that does not answer: the next poll tries again.
         if (!(error instanceof KvctlError)) throw error;
       });
-    return this.#looking;
+    return this.#pollQueue;
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     const { find, feed, onLines } = this.#options;
     const cluster = find();
-    const isDue = nowMs() - this.#thoroughMs >= THOROUGH_MS;
+    const isFullPollDue = nowMs() - this.#lastFullPollMs >= FULL_POLL_INTERVAL_MS;
     if (cluster === null) this.#processes = [];
-    else if (isDue || cluster.target !== 'compose') this.#processes = await inspectNodes(cluster);
+    // Inspecting containers is slow, so it is done only in a full poll.
+    else if (isFullPollDue || cluster.target !== 'compose') this.#processes = await inspectNodes(cluster);
     if (cluster === null || this.#processes.every(({ process }) => process === 'stopped')) {
       this.#leader = null;
       return onLines(feed.observe(null, nowMs()));
     }
-    await this.#useAccess(cluster);
+    await this.#switchClientIfNeeded(cluster);
     const running = this.#processes.filter(({ process }) => process === 'running' || process === 'elsewhere');
-    if (isDue || this.#openLeader(running) === null) await this.#lookThoroughly(running);
-    onLines(feed.observe(this.#seen(cluster), nowMs()));
-    const [leader, leaderUrl] = [this.#leader, this.leaderUrl];
+    if (isFullPollDue || this.#openLeader(running) === null) await this.#pollFully(running);
+    onLines(feed.observe(this.#snapshot(cluster), nowMs()));
+    const leader = this.#leader;
+    const leaderUrl = this.leaderUrl;
     if (leader === null || leaderUrl === null) return;
     const { since, stride } = feed.traceQuery(leader, nowMs());
     const trace = await this.#client.traceSample(leaderUrl, since, stride).catch(() => null);
-    // A node that does not answer this perhaps leads no more.
-    if (trace === null) this.#thoroughMs = 0;
+    // The node may no longer lead, so make the next poll a full one.
+    if (trace === null) this.#lastFullPollMs = 0;
     else onLines(feed.mergeTrace(trace, `${leader.node} ${leader.pid}`, nowMs()));
   }
 
-  async #lookThoroughly(running: readonly InspectedNode[]): Promise<void> {
-    this.#thoroughMs = nowMs();
-    const before = this.#leader?.node;
-    await this.#ask(running.filter(({ id }) => id === before));
+  async #pollFully(running: readonly InspectedNode[]): Promise<void> {
+    this.#lastFullPollMs = nowMs();
+    const previousLeader = this.#leader?.node;
+    await this.#fetchStatuses(running.filter(({ id }) => id === previousLeader));
     const reached = reachedBy(this.#openLeader(running));
     // If it did not answer, it is asked once more with the others: perhaps this machine slept.
-    await this.#ask(reached.length === 0 ? running : running.filter(({ id }) => id !== before && !reached.includes(id)));
+    await this.#fetchStatuses(reached.length === 0 ? running : running.filter(({ id }) => id !== previousLeader && !reached.includes(id)));
     this.#leader = this.#openLeader(running);
     const { leaderUrl } = this;
     if (leaderUrl !== null) this.#network = await this.#client.network(leaderUrl).catch(() => this.#network);
-    await this.#askFailures(running);
-    if (leaderUrl === null) this.#askCandidates(running);
+    await this.#fetchFailures(running);
+    if (leaderUrl === null) this.#fetchCandidacies(running);
     else this.#candidacies = null;
-    await this.#compare(running);
+    await this.#fetchDigests(running);
   }
 
-  #seen(cluster: Cluster): ClusterSnapshot {
+  #snapshot(cluster: Cluster): ClusterSnapshot {
     const reached = reachedBy(this.#leader);
     const nodes = this.#processes.map(({ id, process, isDisconnected }): NodeSnapshot => {
-      const answer = this.#answers.get(id);
-      const isRecent = nowMs() - (answer?.answeredMs ?? 0) < TIMEOUT_MS;
-      const hasAnswered = reached.includes(id) || isRecent;
-      const isAnswering = hasAnswered && !this.#failed.has(id);
+      const status = this.#statuses.get(id);
+      const isRecent = nowMs() - (status?.answeredMs ?? 0) < STATUS_TTL_MS;
+      const hasResponded = reached.includes(id) || isRecent;
+      const isAnswering = hasResponded && !this.#failed.has(id);
       return {
         id,
         process,
@@ -161,8 +163,8 @@ export class Observer {
         isAnswering,
         isEqual: this.#isEqual(id),
         candidacy: this.#candidacies?.found.get(id) ?? null,
-        isBlank: answer?.is_blank ?? false,
-        watermark: isRecent ? (answer?.watermark ?? null) : null,
+        isBlank: status?.is_blank ?? false,
+        watermark: isRecent ? (status?.watermark ?? null) : null,
       };
     });
     const hasProcesses = cluster.target !== 'remote';
@@ -185,46 +187,48 @@ export class Observer {
   /** True if a node may still take over by itself. */
   get #hasSuccessor(): boolean {
     if (this.#leader !== null) return false;
-    const recent = [...this.#answers.values()].filter(({ answeredMs }) => nowMs() - answeredMs < TIMEOUT_MS);
+    const recent = [...this.#statuses.values()].filter(({ answeredMs }) => nowMs() - answeredMs < STATUS_TTL_MS);
     return recent.some(({ failover }) => failover) && explainMissingFailover(recent) === null;
   }
 
-  /** Another cluster of the same name has another token. */
-  async #useAccess(cluster: Cluster): Promise<void> {
+  /** Replaces the client and clears all cached state if the token has changed, which means that the cluster was recreated. */
+  async #switchClientIfNeeded(cluster: Cluster): Promise<void> {
     const { token } = cluster;
     if (token === this.#token) return;
     await this.#client.close();
     this.#token = token;
-    this.#client = new KvClient({ ...accessTo(cluster), timeoutMs: CALL_MS });
-    this.#answers.clear();
+    this.#client = new KvClient({ ...accessTo(cluster), timeoutMs: REQUEST_TIMEOUT_MS });
+    this.#statuses.clear();
     this.#dumps.clear();
     this.#network = null;
     this.#candidacies = null;
   }
 
-  async #ask(nodes: readonly InspectedNode[]): Promise<void> {
+  async #fetchStatuses(nodes: readonly InspectedNode[]): Promise<void> {
     const ask = async ({ id, url }: InspectedNode): Promise<void> => {
       const status = await this.#client.status(url).catch(() => null);
-      if (status?.node === id) this.#answers.set(id, { ...status, answeredMs: nowMs() });
+      if (status?.node === id) this.#statuses.set(id, { ...status, answeredMs: nowMs() });
     };
     await Promise.all(nodes.map(ask));
   }
 
   /** A follower that gets all records is well, so only the others are asked. */
-  async #askFailures(running: readonly InspectedNode[]): Promise<void> {
+  async #fetchFailures(running: readonly InspectedNode[]): Promise<void> {
     const streaming = this.#leader?.replicas.filter(({ link }) => link === 'stream').map(({ node }) => node) ?? [];
     const asked = running.filter(({ id }) => id !== this.#leader?.node && !streaming.includes(id));
     this.#failed = new Set((await failuresOf(this.#client, asked)).keys());
   }
 
-  #openLeader(running: readonly InspectedNode[]): NodeAnswer | null {
-    const recent = running.flatMap(({ id }) => this.#answers.get(id) ?? []).filter(({ answeredMs }) => nowMs() - answeredMs < TIMEOUT_MS);
+  #openLeader(running: readonly InspectedNode[]): ReceivedStatus | null {
+    const recent = running
+      .flatMap(({ id }) => this.#statuses.get(id) ?? [])
+      .filter(({ answeredMs }) => nowMs() - answeredMs < STATUS_TTL_MS);
     const leader = leaderOf(recent);
     return leader?.phase === 'open' ? leader : null;
   }
 
   /** Reads the checksums of all data, but not while writes are on their way: then they differ anyway. */
-  async #compare(running: readonly InspectedNode[]): Promise<void> {
+  async #fetchDigests(running: readonly InspectedNode[]): Promise<void> {
     this.#dumps.clear();
     if (this.#leader === null || this.#leader.replicas.some((replica) => replica.is_up && replica.lag_records !== 0)) return;
     const read = async ({ id, url }: InspectedNode): Promise<void> => {
@@ -234,29 +238,30 @@ export class Observer {
     await Promise.all(running.map(read));
   }
 
-  /** Different checksums say something only of nodes that have got the same writes. */
+  /** Returns whether the node has the leader's data. Null if that is unknown, as for different digests at different log positions. */
   #isEqual(id: string): boolean | null {
-    const [own, leaders] = [this.#dumps.get(id), this.#dumps.get(this.#leader?.node ?? '')];
-    if (own === undefined || leaders === undefined) return null;
-    if (own.digest === leaders.digest) return true;
-    return own.head === leaders.head && own.watermark === leaders.watermark ? false : null;
+    const ofNode = this.#dumps.get(id);
+    const ofLeader = this.#dumps.get(this.#leader?.node ?? '');
+    if (ofNode === undefined || ofLeader === undefined) return null;
+    if (ofNode.digest === ofLeader.digest) return true;
+    return ofNode.head === ofLeader.head && ofNode.watermark === ofLeader.watermark ? false : null;
   }
 
   /**
    * Asks each node whether it could lead, now and then and when other nodes answer than before. Runs in the background, because a
    * node needs seconds to find out if a follower is silent.
    */
-  #askCandidates(running: readonly InspectedNode[]): void {
-    const of = running.map(({ id }) => id).join(' ');
-    const known = this.#candidacies?.of === of ? this.#candidacies : null;
-    if (known !== null && nowMs() < known.againMs) return;
-    const candidacies: Candidacies = { of, found: known?.found ?? new Map(), againMs: Number.POSITIVE_INFINITY };
+  #fetchCandidacies(running: readonly InspectedNode[]): void {
+    const nodeIds = running.map(({ id }) => id).join(' ');
+    const known = this.#candidacies?.nodeIds === nodeIds ? this.#candidacies : null;
+    if (known !== null && nowMs() < known.nextPollMs) return;
+    const candidacies: Candidacies = { nodeIds, found: known?.found ?? new Map(), nextPollMs: Number.POSITIVE_INFINITY };
     this.#candidacies = candidacies;
     const ask = async ({ id, url }: InspectedNode): Promise<void> => {
-      candidacies.found.set(id, await candidacyOf(this.#client, url, CANDIDACY_MS));
+      candidacies.found.set(id, await candidacyOf(this.#client, url, CANDIDACY_TIMEOUT_MS));
     };
     void Promise.all(running.map(ask)).then(() => {
-      candidacies.againMs = nowMs() + CANDIDACY_AGAIN_MS;
+      candidacies.nextPollMs = nowMs() + CANDIDACY_INTERVAL_MS;
     });
   }
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type ClusterFacts, Recorder, type RowFinding } from '../../../src/bench/execute/recorder.ts';
+import { type ClusterFacts, Recorder, type RowMeasurements } from '../../../src/bench/execute/recorder.ts';
 import type { QuorumResult } from '../../../src/bench/measure/result-schema.ts';
 import type { ExperimentPlan, MeasureStep } from '../../../src/bench/plan/plan.ts';
 import { loadScenario } from '../../../src/bench/scenario/loader.ts';
@@ -36,13 +36,13 @@ function recording(text = TEXT) {
   if (!planned.ok) throw new Error(planned.message);
   const plan: ExperimentPlan = planned.value;
   const recorder = new Recorder(plan, FACTS);
-  const row = (name: string, found: RowFinding, parts?: RowFinding[]) =>
-    recorder.row(plan.steps.find(({ step }) => step === name) as MeasureStep, found, parts);
+  const row = (name: string, found: RowMeasurements, parts?: RowMeasurements[]) =>
+    recorder.recordRow(plan.steps.find(({ step }) => step === name) as MeasureStep, found, parts);
   const judged = () => recorder.result(100).expectations.map((each) => `${each.step}: ${each.threshold}, ${each.got} ${each.is_met}`);
   return { plan, recorder, row, judged };
 }
 
-function finding(row: string, mean: number, more: Partial<RowFinding> = {}): RowFinding {
+function finding(row: string, mean: number, more: Partial<RowMeasurements> = {}): RowMeasurements {
   const replicated = {
     atLastAck: replicas('match', 'match'),
     settled: replicas('match', 'match'),
@@ -75,13 +75,13 @@ test('a run that found nothing is a whole document in which nothing has passed',
 test('each finding is judged as it comes in, by what is expected of it alone, and what was not reached has failed', () => {
   const { plan, recorder, row, judged } = recording();
   row('sweep quorum=1', finding('sweep quorum=1', 50));
-  recorder.ended(plan.steps[0]!, { status: 'done', beganMs: 0, endedMs: 50, detail: '1 of 1 writes acknowledged' });
-  recorder.ended(plan.steps[1]!, { status: 'failed', beganMs: 50, endedMs: 60, detail: 'interrupted' });
+  recorder.recordStepEnd(plan.steps[0]!, { status: 'done', beganMs: 0, endedMs: 50, detail: '1 of 1 writes acknowledged' });
+  recorder.recordStepEnd(plan.steps[1]!, { status: 'failed', beganMs: 50, endedMs: 60, detail: 'interrupted' });
   const point = { after_ms: 50, sent_ms: 50, reads: 4, stale: 2, share: 0.5, ci95: null, model: null };
   const points = [0, 50].map((after) => ({ ...point, row: `late after=${after}ms` }));
-  recorder.stale({ name: 'late', quorum: 1, followers: 2, delay: '0', points });
-  recorder.parity('parity', 90, replicas('match', 'unreachable'));
-  recorder.expected('get', 'value==1', '2', false);
+  recorder.recordStaleReads({ name: 'late', quorum: 1, followers: 2, delay: '0', points });
+  recorder.recordParity('parity', 90, replicas('match', 'unreachable'));
+  recorder.recordExpectation('get', 'value==1', '2', false);
   expect(judged()).toEqual([
     'sweep quorum=1: failed==0, 0 true',
     'sweep quorum=1: mean<100, 50 true',

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { METRICS } from '../../../src/bench/measure/metrics.ts';
-import { summariseQuorum } from '../../../src/bench/measure/summarize-row.ts';
+import { summarizeRow } from '../../../src/bench/measure/summarize-row.ts';
 import type { WriteTrace } from '../../../src/cluster/model/write-trace.ts';
 import type { Sample } from '../../../src/store/client/sample.ts';
 
@@ -20,7 +20,7 @@ function traced(version: string, ...ackedMs: (number | null)[]): WriteTrace {
 
 const PARITY = { match: 1, lag: 1, mismatch: 1, unreachable: 1, missing: 0, stale: 3 };
 
-const run: Parameters<typeof summariseQuorum>[0] = {
+const run: Parameters<typeof summarizeRow>[0] = {
   row: 'quorum=1',
   quorum: 1,
   delay: '0-300',
@@ -39,14 +39,14 @@ const run: Parameters<typeof summariseQuorum>[0] = {
   generatorBusy: 0.1,
   leaderBusy: 0.2,
   othersBusy: null,
-  stillMs: 0,
+  longestStallMs: 0,
   elapsedMs: 2000,
   offeredMs: null,
   dropped: 0,
 };
 
 test('a row of four writes, two of them failed, worked out by hand', () => {
-  const row = summariseQuorum({
+  const row = summarizeRow({
     ...run,
     samples: [
       sample(0, { endMs: 100, floorMs: 90 }),
@@ -105,7 +105,7 @@ test('a row of four writes, two of them failed, worked out by hand', () => {
 });
 
 test('warm-up counts nowhere, neither in latencies nor in replication', () => {
-  const row = summariseQuorum({
+  const row = summarizeRow({
     ...run,
     samples: [sample(0, { phase: 'warmup', endMs: 9000, version: '1.1' }), sample(0, { endMs: 100, version: '1.2' })],
     trace: [traced('1.1', 8000, 8000), traced('1.2', 95, 96)],
@@ -116,7 +116,7 @@ test('warm-up counts nowhere, neither in latencies nor in replication', () => {
 test('reads are counted for themselves and do not dilute the latency of writes', () => {
   const read = sample(1, { op: 'get', endMs: 12, floorMs: null });
   const failed = sample(2, { op: 'get', ok: false, status: 404, error: 'key_not_found' });
-  const row = summariseQuorum({ ...run, samples: [sample(0, { endMs: 100 }), read, failed] });
+  const row = summarizeRow({ ...run, samples: [sample(0, { endMs: 100 }), read, failed] });
   expect(row).toMatchObject({ requests: 1, avg_latency_ms: 100 });
   expect(row.reads).toEqual({
     requests: 2,
@@ -131,7 +131,7 @@ test('reads are counted for themselves and do not dilute the latency of writes',
 });
 
 test('the throughput of an open loop is the rate that came, however short or slow it is, unless the cluster fell behind', () => {
-  const open = (elapsedMs: number, ...samples: Sample[]) => summariseQuorum({ ...run, samples, elapsedMs, offeredMs: 4000 }).writes_per_s;
+  const open = (elapsedMs: number, ...samples: Sample[]) => summarizeRow({ ...run, samples, elapsedMs, offeredMs: 4000 }).writes_per_s;
   // One write is due every two seconds, and the last response arrives long before the next write would be due.
   expect(open(2018, sample(0, { endMs: 18, floorMs: 15 }), sample(1, { intendedMs: 2000, endMs: 2018, floorMs: 15 }))).toBe(0.5);
   // The last write is late only because of its simulated delay, so the cluster has kept up with the rate.
@@ -144,7 +144,7 @@ test('the floor is that of the followers that were up, if these stayed the same'
   const followers = { n2: { delayMs: 1, sentMs: 1, ackedMs: null }, n3: { delayMs: 60, sentMs: 60, ackedMs: 61 } };
   const load = { ...run, samples: [sample(0, { floorMs: 1 })], trace: [{ version: '1.1', need: 1, storedMs: 1, followers }] };
   const found = [{ followersUp: ['n3'] }, { followersUp: ['n3'], isSteady: false }, {}].map((change) =>
-    summariseQuorum({ ...load, ...change }),
+    summarizeRow({ ...load, ...change }),
   );
   expect(found.map(({ floor_ms, overhead_ms, model_ms }) => [floor_ms, overhead_ms?.mean, model_ms])).toEqual([
     [60, 40, 100],
@@ -155,10 +155,10 @@ test('the floor is that of the followers that were up, if these stayed the same'
 
 test('waiting for a row lock does not count as a cost of the machine', () => {
   const load = { ...run, distributions: [{ kind: 'constant' as const, value: 40 }], samples: [0, 1].map((index) => lockedSample(index)) };
-  const summary = summariseQuorum({ ...load, lockedInFlight: 2 });
+  const summary = summarizeRow({ ...load, lockedInFlight: 2 });
   // Both wrote key0 at once: one took the delay of 40 ms and a cost of 4, the other waited for it first.
   expect(summary).toMatchObject({ overhead_ms: { mean: 26 }, row_locks_ms: 22, verdict: 'ok', reasons: [] });
-  expect(summariseQuorum(load)).toMatchObject({ verdict: 'inconclusive' });
+  expect(summarizeRow(load)).toMatchObject({ verdict: 'inconclusive' });
 });
 
 function lockedSample(index: number): Sample {

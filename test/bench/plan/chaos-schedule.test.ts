@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import { type ChaosSchedule, meantFor, planSchedule, type ScheduleOptions } from '../../../src/bench/plan/chaos-schedule.ts';
+import { type ChaosSchedule, planSchedule, retargetFault, type ScheduleOptions } from '../../../src/bench/plan/chaos-schedule.ts';
 import { describeAction, FAULT_KINDS, type FaultKind } from '../../../src/cluster/model/action.ts';
 import { nodeIds, parseDelayOption } from '../../../src/cluster/spec/spec.ts';
 import { command, flag, list, number } from '../../support/datadriven/command.ts';
@@ -100,12 +100,12 @@ test('a node that is promoted is there and does not lead yet', () => {
 
 test('a fault that is meant for the leader hits the leader, which changes places with the planned one everywhere', () => {
   const [cut] = schedule({ kinds: ['partition'], seed: 3 }).episodes.filter(({ fault }) => fault.victims.includes('n1'));
-  const meant = meantFor(cut!.fault, 'n1', 'n4');
+  const meant = retargetFault(cut!.fault, 'n1', 'n4');
   expect(meant).toMatchObject({
     text: 'partition n4 | the rest',
     begin: { kind: 'partition', groups: ['n4', 'n2,n3,n1,n5,n6'] },
     end: { kind: 'heal', groups: ['n4', 'n2,n3,n1,n5,n6'] },
     victims: ['n4'],
   });
-  expect(meantFor(meant, 'n1', 'n4')).toEqual(cut!.fault);
+  expect(retargetFault(meant, 'n1', 'n4')).toEqual(cut!.fault);
 });

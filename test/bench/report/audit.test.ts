@@ -103,7 +103,7 @@ function experimentOf(lab: DrawnLab, { run: { samples, trace, result }, failover
 /** Returns the headline, the texts, the notes of the tables and the titles of the charts. */
 function paragraphsOf({ input }: MadeRun): string[] {
   const document = documentOf(input);
-  const blocks = [...document.first, ...document.sections.flatMap(({ title, blocks: own }) => (DEFINITIONS.includes(title) ? [] : own))];
+  const blocks = [...document.opening, ...document.sections.flatMap(({ title, blocks: own }) => (DEFINITIONS.includes(title) ? [] : own))];
   return [
     `${document.headline.text} ${document.headline.reason}`.trim(),
     ...blocks.flatMap((block) => (block.kind === 'text' ? [block.text] : [])),

@@ -5,7 +5,7 @@ import { addSweepTradeoffs } from '../../../src/bench/measure/add-tradeoffs.ts';
 import { counterfactual } from '../../../src/bench/measure/counterfactual.ts';
 import type { BenchResult, Parameter, ParityColumn, QuorumResult } from '../../../src/bench/measure/result-schema.ts';
 import { overlappingQuorums } from '../../../src/bench/measure/row-reliability.ts';
-import { summariseQuorum } from '../../../src/bench/measure/summarize-row.ts';
+import { summarizeRow } from '../../../src/bench/measure/summarize-row.ts';
 import type { LatencyDistribution } from '../../../src/bench/report/input.ts';
 import type { RowSample } from '../../../src/bench/run-folder/reader.ts';
 import { cdfKth } from '../../../src/bench/stats/order-statistic.ts';
@@ -211,7 +211,7 @@ function simulate(lab: Lab, name: string, beganMs: number): Simulated {
     { step: name, moment: 'last ack', at_ms: beganMs + elapsedMs, rows: stateAt(elapsedMs) },
     { step: name, moment: 'settled', at_ms: beganMs + elapsedMs + 1200, rows: stateAt(Number.MAX_VALUE) },
   ];
-  const row = summariseQuorum({
+  const row = summarizeRow({
     row: name,
     quorum,
     delay: delayText(delay, followers),
@@ -228,7 +228,7 @@ function simulate(lab: Lab, name: string, beganMs: number): Simulated {
     generatorBusy: lab.busy?.generator ?? 0.06,
     leaderBusy: lab.busy?.leader ?? 0.04,
     othersBusy: null,
-    stillMs: 0,
+    longestStallMs: 0,
     elapsedMs,
     offeredMs: lab.rate == null ? null : (writes * 1000) / lab.rate,
     dropped: lab.dropped ?? 0,

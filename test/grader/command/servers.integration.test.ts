@@ -33,10 +33,10 @@ goldenTests(import.meta, async () => {
 
 test('whether the leader has other followers is not known unless it is said', () => {
   const follower = peers('127.0.0.1:2');
-  expect([runningServers({ follower }, LEADER).unwatched, runningServers({ follower, otherFollowers: 0 }, LEADER).unwatched]).toEqual([
-    null,
-    0,
-  ]);
+  expect([
+    runningServers({ follower }, LEADER).otherFollowerCount,
+    runningServers({ follower, otherFollowers: 0 }, LEADER).otherFollowerCount,
+  ]).toEqual([null, 0]);
 });
 
 test('--unwatched, the earlier name of --other-followers, keeps working', () => {

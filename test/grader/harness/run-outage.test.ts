@@ -1,6 +1,6 @@
 /** Which followers are stopped to see what the quorum is worth. */
 import { expect, test } from 'vitest';
-import { whomToStop } from '../../../src/grader/harness/run-outage.ts';
+import { chooseFollowersToStop } from '../../../src/grader/harness/run-outage.ts';
 
 const followers = (...containers: readonly (string | undefined)[]) =>
   containers.map((container, index) => ({ name: `f${index + 1}`, url: '', ...(container === undefined ? {} : { container }) }));
@@ -14,6 +14,6 @@ test.each<[string, (string | undefined)[], number | null, string[], string[]]>([
   ['an unknown quorum', ['a', 'b'], null, [], ['f1', 'f2']],
   ['a quorum of none', ['a', 'b'], 0, ['f1', 'f2'], []],
 ])('%s: first as many as the quorum allows, then one more', (_what, containers, quorum, first, then) => {
-  const names = whomToStop(followers(...containers), quorum).map((some) => some.map(({ name }) => name));
+  const names = chooseFollowersToStop(followers(...containers), quorum).map((some) => some.map(({ name }) => name));
   expect(names).toEqual([first, then]);
 });

@@ -50,7 +50,7 @@ async function start({ isForwarding = false, delays }: Kind) {
       for (const { name } of started) down.delete(name);
     },
   };
-  const servers = { leader, followers, quorum: 2, delay: null, isDurable: false, timeoutMs: 2_000, unwatched: 0 };
+  const servers = { leader, followers, quorum: 2, delay: null, isDurable: false, timeoutMs: 2_000, otherFollowerCount: 0 };
   return { servers, control, found, signal: new AbortController().signal };
 }
 
@@ -67,7 +67,7 @@ test.each([
   expect(witnesses.followers.map(({ read }) => read?.path)).toEqual([path, path]);
   expect(witnesses.asksLeader).toBe(asksLeader);
   // The leader alone, and then the others with it.
-  expect([found.stops, await subject.answers(servers.leader, true, 1_000)]).toEqual([2, true]);
+  expect([found.stops, await subject.waitForLiveness(servers.leader, true, 1_000)]).toEqual([2, true]);
 });
 
 test('a leader is not stopped if its followers get the writes later', async () => {

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { dockerError } from '../../../src/cluster/drivers/compose/docker.ts';
 import { namesOf, Pages } from '../../../src/grader/report/course-pages.ts';
-import { withReason } from '../../../src/labs/compose/containers.ts';
-import { blameOf, failedStart, forStudent, gradingErrorOf, inItsWords } from '../../../src/labs/grading-error.ts';
+import { rethrowWithReason } from '../../../src/labs/compose/containers.ts';
+import { blameOf, failedStart, forStudent, gradingErrorOf, rewordForAuthor } from '../../../src/labs/grading-error.ts';
 import { findComposeFile } from '../../../src/labs/source-files.ts';
 import { KvctlError } from '../../../src/lib/errors.ts';
 import { directoryWith } from '../../labs/directory.ts';
@@ -101,8 +101,8 @@ test('an error that kvctl does not know is a bug of its own, and one submissionâ
 test('errors have the addresses of the submissionâ€™s own file, and no advice for clusters of kvctl', () => {
   const addresses = new Map([['http://127.0.0.1:4677', 'http://127.0.0.1:5000']]);
   const error = new KvctlError('usage', 'expected a store at http://127.0.0.1:4677, and not http://127.0.0.1:46779');
-  expect(inItsWords(error, addresses).message).toBe('expected a store at http://127.0.0.1:5000, and not http://127.0.0.1:46779');
-  expect(inItsWords(dockerError('Cannot connect to the Docker daemon') as KvctlError, addresses).message).toMatch(
+  expect(rewordForAuthor(error, addresses).message).toBe('expected a store at http://127.0.0.1:5000, and not http://127.0.0.1:46779');
+  expect(rewordForAuthor(dockerError('Cannot connect to the Docker daemon') as KvctlError, addresses).message).toMatch(
     /systemctl start docker`\)$/,
   );
 });
@@ -127,11 +127,11 @@ test('a failed build begins with its reason', () => {
     '#7 1.532 ERROR: No matching distribution found for flask==99',
     'failed to solve: process "/bin/sh -c pip install -r requirements.txt" did not complete successfully: exit code: 1',
   ].join('\n');
-  expect(() => withReason(new KvctlError('node_failed', output))).toThrow(
+  expect(() => rethrowWithReason(new KvctlError('node_failed', output))).toThrow(
     /^expected the images to build, got: ERROR: No matching distribution found for flask==99\nexpected `docker compose build`/,
   );
-  expect(() => withReason(new KvctlError('node_failed', output, { exit_code: 17 }))).toThrow(
+  expect(() => rethrowWithReason(new KvctlError('node_failed', output, { exit_code: 17 }))).toThrow(
     expect.objectContaining({ detail: { exit_code: 17, start: 'build' } }),
   );
-  expect(() => withReason(new KvctlError('no_engine', 'x'))).toThrow(/^x$/);
+  expect(() => rethrowWithReason(new KvctlError('no_engine', 'x'))).toThrow(/^x$/);
 });

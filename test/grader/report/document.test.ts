@@ -69,7 +69,7 @@ test.each(['table', 'csv', 'md', 'json'] as const)('an undecided check costs no 
     },
   });
   const out = new Output({ format, color: 'never', isQuiet: true }, { stdout, stderr: stdout, env: {} } as never);
-  const graded = { trouble: null, fault: null };
+  const graded = { errorMessage: null, blame: null };
   const results = [resultOf('a', pass('')), resultOf('integration-test', pass(''), { part: 'files' })];
   const changes = { since: '2026-01-02', fixed: ['a', 'integration-test'], broken: [] };
   const right = { ...reportWith(results, { notGraded: ['Plots: see a.png'] }), changes };
@@ -78,7 +78,7 @@ test.each(['table', 'csv', 'md', 'json'] as const)('an undecided check costs no 
     showAll(out, [
       { name: 'anna', report: right, ...graded },
       { name: 'boris', report: unclear, ...graded },
-      { name: 'carla', report: null, trouble: 'no file:\nnone', fault: 'the submission' },
+      { name: 'carla', report: null, errorMessage: 'no file:\nnone', blame: 'the submission' },
     ]),
   );
   if (format === 'json') {

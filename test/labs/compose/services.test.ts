@@ -14,7 +14,7 @@ import { LAB_NAMES, readLabText } from '../../support/lab-compose.ts';
 function nodesText(services: Members): string {
   const nodes = findComposeNodes(services);
   if (!nodes.ok) return nodes.message;
-  const { leader, followers, unlisted, unwatched, doubt } = nodes.value;
+  const { leader, followers, unlisted, otherFollowerCount: unwatched, whyQuorumUnclear: doubt } = nodes.value;
   const textOf = (role: string) => (node: typeof leader) => `${role} ${node.name}: ports ${node.ports.join(', ')}, ${node.url}`;
   return [
     textOf('leader')(leader),

@@ -26,7 +26,7 @@ function planText({ tester, sandboxed, start }: Awaited<ReturnType<typeof readLa
   const started = Object.entries(sandboxed.document.services).flatMap(([name, each]) => ('profiles' in each ? [] : [name]));
   const lines = [`starts: ${started.join(', ')}`, `profiles: [${start.profiles}]`, `test service: ${tester?.name ?? 'none'}`];
   if (tester == null) return lines.join('\n');
-  const { service: members, copies, unmet, refused } = tester;
+  const { service: members, copies, missingDependencies: unmet, refused } = tester;
   return [
     ...lines,
     `  has [${Object.keys(members)}]`,

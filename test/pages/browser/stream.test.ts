@@ -29,7 +29,7 @@ goldenTests(import.meta, async () => {
     await act();
     await pass(ms);
     expect(location.hash, 'the token leaves the address').toBe('');
-    return [...said, `shows ${way.pass(0)}`].join('\n');
+    return [...said, `shows ${way.advance(0)}`].join('\n');
   };
   const commands = {
     listen: command({ run: () => after(() => way.listen((event) => said.push(Object.values(event).join(' ')))) }),

@@ -52,7 +52,7 @@ export function historyHtml(judgement: Judgement, name: string): string {
 export function judgementDetails(judgement: Judgement): string {
   const { violations, undecided, orders, time_unit: unit } = judgement;
   const shown = violations.slice(0, MAX_VIOLATIONS);
-  const more = violations.length - shown.length;
+  const omitted = violations.length - shown.length;
   const missing = missingOrders(judgement, orders.length);
   return [
     ...shown.map((violation, i) => violationSection(violation, i, unit)),
@@ -60,7 +60,7 @@ export function judgementDetails(judgement: Judgement): string {
     ...(orders.length === 0 ? [] : [paragraph(ORDER_LEGEND, 'small')]),
     ...orders.map((order, i) => orderSection(order, i, unit)),
     ...(missing === null ? [] : [paragraph(`${capitalised(missing)}.`, 'small')]),
-    ...(more > 0 ? [section('More', paragraph(`${more} more violations are in the document of -o json.`))] : []),
+    ...(omitted > 0 ? [section('More', paragraph(`${omitted} more violations are in the document of -o json.`))] : []),
     ...(undecided.length === 0
       ? []
       : [section('Not decided', table(undecidedTable(judgement), 'One row per key that could not be judged'))]),
@@ -123,19 +123,19 @@ function visibleOrNull(text: string | null): string | null {
   return text === null ? null : visible(text);
 }
 
-const GUTTER = 120;
-const RIGHT = 24;
-const TOP = 26;
-const ROW = 34;
-const BAR = 24;
-const AXIS = 30;
+const LEFT_MARGIN_PX = 120;
+const RIGHT_MARGIN_PX = 24;
+const TOP_MARGIN_PX = 26;
+const LANE_PX = 34;
+const BAR_PX = 24;
+const AXIS_PX = 30;
 /** Bounds of the distance between two moments, in px. */
-const MIN_STEP = 34;
-const MAX_STEP = 90;
-const PAGE = 930;
-const CHARACTER = 6.7;
-const LONGEST_LABEL = 40;
-const LONGEST_LANE = 16;
+const MIN_STEP_PX = 34;
+const MAX_STEP_PX = 90;
+const PAGE_PX = 930;
+const CHARACTER_PX = 6.7;
+const MAX_LABEL_LENGTH = 40;
+const MAX_LANE_NAME_LENGTH = 16;
 
 const FILL = { read: '#00785a', write: '#005a8c', cas: '#8a3f74', delete: '#a84600' } as const;
 
@@ -176,28 +176,33 @@ export function timelineSvg(
   const x = (position: number) => xs[position] as number;
   const right = x(moments.length);
   const lanes = lanesOf(operations);
-  const bottom = TOP + lanes.length * ROW;
-  const [width, height] = [Math.round(right + RIGHT), bottom + AXIS];
+  const bottom = TOP_MARGIN_PX + lanes.length * LANE_PX;
+  const width = Math.round(right + RIGHT_MARGIN_PX);
+  const height = bottom + AXIS_PX;
   const first = moments[0]?.time ?? 0;
   return [
     `<svg class="operations" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" style="max-width:none">` +
       `<style>${STYLE}</style>`,
-    ...moments.map((_, position) => `<line class="moment" x1="${x(position)}" x2="${x(position)}" y1="${TOP}" y2="${bottom}"/>`),
-    ...lanes.flatMap(({ name, isFirst }, lane) => laneParts(name, isFirst, TOP + lane * ROW, right)),
+    ...moments.map((_, position) => `<line class="moment" x1="${x(position)}" x2="${x(position)}" y1="${TOP_MARGIN_PX}" y2="${bottom}"/>`),
+    ...lanes.flatMap(({ name, isFirst }, lane) => laneParts(name, isFirst, TOP_MARGIN_PX + lane * LANE_PX, right)),
     ...marks.map(({ position, text }) => markParts(text, (x(Math.max(0, position - 1)) + x(position)) / 2, bottom)),
-    ...lanes.flatMap(({ members }, lane) => members.map((each) => barParts(each, TOP + lane * ROW, x, moments.length, { first, unit }))),
-    ...(wrong === null ? [] : wrongParts(wrong, TOP + lanes.findIndex(({ members }) => members.includes(wrong)) * ROW, x)),
+    ...lanes.flatMap(({ members }, lane) =>
+      members.map((each) => barParts(each, TOP_MARGIN_PX + lane * LANE_PX, x, moments.length, { first, unit })),
+    ),
+    ...(wrong === null ? [] : wrongParts(wrong, TOP_MARGIN_PX + lanes.findIndex(({ members }) => members.includes(wrong)) * LANE_PX, x)),
     ...effectParts(operations, order, lanes, x),
     ...axisParts(moments, x, bottom, { first, unit }),
     '</svg>',
   ].join('');
 }
 
+/** A call or a completion. The members `call` and `end` of an operation are indexes into the list of moments. */
 interface Moment {
   readonly time: number;
 }
 
 interface Clock {
+  /** The time of the first moment, from which the displayed times count. */
   readonly first: number;
   readonly unit: Judgement['time_unit'];
 }
@@ -213,18 +218,19 @@ function momentsOf(operations: readonly ShownOperation[]): Moment[] {
 
 /** Returns the position of each moment and of the right end, in px, so far apart that every label fits its bar. */
 function positionsOf(operations: readonly ShownOperation[], moments: number): number[] {
-  const even = Math.floor((PAGE - GUTTER - RIGHT) / moments);
-  const steps = Array.from({ length: moments }, () => Math.max(MIN_STEP, Math.min(MAX_STEP, even)));
+  const evenStepPx = Math.floor((PAGE_PX - LEFT_MARGIN_PX - RIGHT_MARGIN_PX) / moments);
+  const steps = Array.from({ length: moments }, () => Math.max(MIN_STEP_PX, Math.min(MAX_STEP_PX, evenStepPx)));
   const spans = operations.map(({ call, end, text }) => ({
     from: call,
     to: end ?? moments,
-    needed: labelOf(text).length * CHARACTER + 14,
+    needed: labelOf(text).length * CHARACTER_PX + 14,
   }));
+  // Widen the shortest bars first, because that also widens the bars that overlap them.
   for (const { from, to, needed } of spans.sort((a, b) => a.to - a.from - (b.to - b.from))) {
     const missing = needed - steps.slice(from, to).reduce((sum, step) => sum + step, 0);
     if (missing > 0) for (let i = from; i < to; i++) steps[i] = (steps[i] as number) + missing / (to - from);
   }
-  const positions = [GUTTER];
+  const positions = [LEFT_MARGIN_PX];
   for (const step of steps) positions.push(Math.round((positions.at(-1) as number) + step));
   return positions;
 }
@@ -238,9 +244,9 @@ interface Lane {
 
 function lanesOf(operations: readonly ShownOperation[]): Lane[] {
   const lanes: Lane[] = [];
-  for (const [name, own] of Map.groupBy(operations, processText)) {
+  for (const [name, clientOperations] of Map.groupBy(operations, processText)) {
     const rows: Lane[] = [];
-    for (const operation of own) {
+    for (const operation of clientOperations) {
       const free = rows.find(({ members }) => members.every(({ end }) => end !== null && end < operation.call));
       if (free === undefined) rows.push({ name, isFirst: rows.length === 0, members: [operation] });
       else free.members.push(operation);
@@ -252,16 +258,16 @@ function lanesOf(operations: readonly ShownOperation[]): Lane[] {
 
 function laneParts(name: string, isFirst: boolean, top: number, right: number): string[] {
   const line = `<line class="lane" x1="0" x2="${right}" y1="${top}" y2="${top}"/>`;
-  const text = `<text x="8" y="${top + ROW / 2 + 4}">client ${escapeHtml(cut(name, LONGEST_LANE))}</text>`;
+  const text = `<text x="8" y="${top + LANE_PX / 2 + 4}">client ${escapeHtml(truncate(name, MAX_LANE_NAME_LENGTH))}</text>`;
   return isFirst ? [line, text] : [];
 }
 
 function markParts(text: string, x: number, bottom: number): string {
-  const label = escapeHtml(visible(cut(text, LONGEST_LABEL)));
+  const label = escapeHtml(visible(truncate(text, MAX_LABEL_LENGTH)));
   return (
     `<g><title>${escapeHtml(visible(text))}</title>` +
-    `<line class="mark" x1="${x}" x2="${x}" y1="${TOP - 6}" y2="${bottom}"/>` +
-    `<text class="mark-text" x="${x + 3}" y="${TOP - 9}">${label}</text></g>`
+    `<line class="mark" x1="${x}" x2="${x}" y1="${TOP_MARGIN_PX - 6}" y2="${bottom}"/>` +
+    `<text class="mark-text" x="${x + 3}" y="${TOP_MARGIN_PX - 9}">${label}</text></g>`
   );
 }
 
@@ -273,16 +279,16 @@ function barParts(operation: ShownOperation, top: number, x: (position: number) 
   const width = x(end ?? moments) - left - 1;
   return [
     `<g class="${BAR_CLASSES[outcome]}"><title>${escapeHtml(detailsOf(operation, clock))}</title>`,
-    `<rect x="${left}" y="${top + (ROW - BAR) / 2}" width="${width}" height="${BAR}" rx="4" fill="${FILL[f]}"/>`,
-    `<text x="${left + 6}" y="${top + ROW / 2 + 4}">${escapeHtml(labelOf(text))}</text></g>`,
+    `<rect x="${left}" y="${top + (LANE_PX - BAR_PX) / 2}" width="${width}" height="${BAR_PX}" rx="4" fill="${FILL[f]}"/>`,
+    `<text x="${left + 6}" y="${top + LANE_PX / 2 + 4}">${escapeHtml(labelOf(text))}</text></g>`,
   ].join('');
 }
 
 /** Frames the bar of an operation with a wrong answer, and says so beside it. */
 function wrongParts({ call, end }: ShownOperation, top: number, x: (position: number) => number): string[] {
   const [left, right] = [x(call) - 2, x(end ?? call + 1) + 1];
-  const frame = `<rect x="${left}" y="${top + (ROW - BAR) / 2 - 3}" width="${right - left}" height="${BAR + 6}" rx="6"/>`;
-  return [`<g class="wrong">${frame}<text x="${left - 5}" y="${top + ROW / 2 + 4}" text-anchor="end">wrong</text></g>`];
+  const frame = `<rect x="${left}" y="${top + (LANE_PX - BAR_PX) / 2 - 3}" width="${right - left}" height="${BAR_PX + 6}" rx="6"/>`;
+  return [`<g class="wrong">${frame}<text x="${left - 5}" y="${top + LANE_PX / 2 + 4}" text-anchor="end">wrong</text></g>`];
 }
 
 /**
@@ -304,7 +310,7 @@ function effectParts(
   return [...Map.groupBy(effects, (effect) => effect.after)].flatMap(([moment, together]) =>
     together.map(({ number, lane }, i) => {
       const left = Math.round(x(moment) + ((i + 1) / (together.length + 1)) * (x(moment + 1) - x(moment)));
-      const top = TOP + lane * ROW + (ROW - BAR) / 2 - 2;
+      const top = TOP_MARGIN_PX + lane * LANE_PX + (LANE_PX - BAR_PX) / 2 - 2;
       return (
         `<g class="effect"><circle cx="${left}" cy="${top}" r="7"/>` +
         `<text x="${left}" y="${top + 3}" text-anchor="middle">${number}</text></g>`
@@ -332,7 +338,7 @@ function axisParts(moments: readonly Moment[], x: (position: number) => number, 
   let free = Number.NEGATIVE_INFINITY;
   for (const [position, { time }] of moments.entries()) {
     const text = momentText(time, first, unit);
-    const half = (text.length * CHARACTER) / 2;
+    const half = (text.length * CHARACTER_PX) / 2;
     if (x(position) - half < free) continue;
     free = x(position) + half + 4;
     parts.push(`<text class="axis" x="${x(position)}" y="${bottom + 16}" text-anchor="middle">${escapeHtml(text)}</text>`);
@@ -341,9 +347,9 @@ function axisParts(moments: readonly Moment[], x: (position: number) => number, 
 }
 
 function labelOf(text: string): string {
-  return visible(cut(text, LONGEST_LABEL));
+  return visible(truncate(text, MAX_LABEL_LENGTH));
 }
 
-function cut(text: string, length: number): string {
+function truncate(text: string, length: number): string {
   return text.length > length ? `${text.slice(0, length - 1)}…` : text;
 }

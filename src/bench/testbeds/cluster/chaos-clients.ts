@@ -51,48 +51,48 @@ interface ClientsOptions extends ClientLoad {
 }
 
 /** Shares of all requests, from 0 to 1. The rest are reads at the leader. */
-const WRITES = 0.45;
-const LOCAL_READS = 0.1;
+const WRITE_SHARE = 0.45;
+const LOCAL_READ_SHARE = 0.1;
 /** Share of the reads at the leader that are linearizable: the leader asks a majority whether it still leads. */
-const LINEARIZABLE_READS = 0.3;
+const LINEARIZABLE_READ_SHARE = 0.3;
 /** Share of deletes among the writes to the last key. No other key is deleted, because one of the judges cannot judge deleted keys. */
-const DELETES = 0.25;
+const DELETE_SHARE = 0.25;
 /** Timeout of a request. It is longer than most faults and shorter than the quorum timeout of the nodes. */
-const GIVE_UP_MS = 3_000;
+const REQUEST_TIMEOUT_MS = 3_000;
 /**
  * Pause after a request that failed. A write with unknown result stays possible for the rest of the history, and a history with too many
  * of them cannot be judged.
  */
-const AFTER_FAILURE_MS = 150;
+const FAILURE_BACKOFF_MS = 150;
 
 export class Clients {
   readonly outcomes: RequestOutcome[] = [];
   readonly #options: ClientsOptions;
-  readonly #client = new KvClient({ timeoutMs: GIVE_UP_MS });
-  readonly #chance: Prng;
-  readonly #keys: Prng;
+  readonly #client = new KvClient({ timeoutMs: REQUEST_TIMEOUT_MS });
+  readonly #operationPrng: Prng;
+  readonly #keyPrng: Prng;
   #isStopping = false;
   #nextSlotMs = 0;
-  #count = 0;
-  #work: Promise<unknown> | null = null;
+  #requestCount = 0;
+  #running: Promise<unknown> | null = null;
 
   constructor(options: ClientsOptions) {
     this.#options = options;
     const prng = new Prng(options.seed).fork('clients');
-    this.#chance = prng.fork('operations');
-    this.#keys = prng.fork('keys');
+    this.#operationPrng = prng.fork('operations');
+    this.#keyPrng = prng.fork('keys');
   }
 
   begin(): void {
-    this.#work = Promise.all(Array.from({ length: this.#options.clients }, (_, index) => this.#run(index)));
+    this.#running = Promise.all(Array.from({ length: this.#options.clients }, (_, index) => this.#run(index)));
     // A full disk ends a client early. end() throws its error; until then it must not end the process.
-    this.#work.catch(() => undefined);
+    this.#running.catch(() => undefined);
   }
 
   /** Stops the clients, and returns when their last requests have ended. */
   async end(): Promise<void> {
     this.#isStopping = true;
-    await this.#work;
+    await this.#running;
   }
 
   /** Reads every key at each of the nodes after all faults are over. By then followers must have the same data as the leader. */
@@ -114,10 +114,10 @@ export class Clients {
   async #run(index: number): Promise<void> {
     const { clients, signal } = this.#options;
     let process = index;
-    while (await this.#mayGoOn()) {
+    while (await this.#waitForSlot()) {
       const type = await this.#request(process);
       if (type === 'info') process += clients;
-      if (type !== 'ok') await sleep(AFTER_FAILURE_MS, signal);
+      if (type !== 'ok') await sleep(FAILURE_BACKOFF_MS, signal);
     }
   }
 
@@ -125,7 +125,7 @@ export class Clients {
    * Waits until the rate allows another request. Returns false if the clients are to stop. Time without sending is not made up
    * for later.
    */
-  async #mayGoOn(): Promise<boolean> {
+  async #waitForSlot(): Promise<boolean> {
     const { rate, nowMs, signal } = this.#options;
     const slotMs = Math.max(nowMs(), this.#nextSlotMs);
     this.#nextSlotMs = slotMs + 1000 / rate;
@@ -137,10 +137,10 @@ export class Clients {
     const { keys, nodes, isLinearizable, history, localHistory, nowMs } = this.#options;
     const leader = this.#options.leader();
     const followers = nodes.filter(({ id }) => id !== leader.id);
-    const number = this.#count++;
-    const key = `key${this.#keys.fork(`${number}`).int(keys)}`;
-    const chance = this.#chance.fork(`${number}`);
-    const draw = chance.next();
+    const requestNumber = this.#requestCount++;
+    const key = `key${this.#keyPrng.fork(`${requestNumber}`).int(keys)}`;
+    const requestPrng = this.#operationPrng.fork(`${requestNumber}`);
+    const draw = requestPrng.next();
     const atMs = nowMs();
     const send = async (operation: OperationName, f: HistoryAction, call: () => Promise<Completion>, value?: string) => {
       const file = operation === 'local read' ? localHistory : history;
@@ -149,23 +149,23 @@ export class Clients {
       this.outcomes.push({ operation, key, atMs, latencyMs: nowMs() - atMs, outcome: completion.type, error });
       return completion.type;
     };
-    if (draw < LOCAL_READS) {
-      const node = followers[chance.int(followers.length)] as NodeAddress;
+    if (draw < LOCAL_READ_SHARE) {
+      const node = followers[requestPrng.int(followers.length)] as NodeAddress;
       return send('local read', 'read', () => this.#read(node, key, 'local'));
     }
-    if (draw >= LOCAL_READS + WRITES) {
-      const read = isLinearizable && chance.next() < LINEARIZABLE_READS ? 'linearizable' : 'committed';
+    if (draw >= LOCAL_READ_SHARE + WRITE_SHARE) {
+      const read = isLinearizable && requestPrng.next() < LINEARIZABLE_READ_SHARE ? 'linearizable' : 'committed';
       return send(read === 'committed' ? 'read' : 'linearizable read', 'read', () => this.#read(leader, key, read));
     }
-    const isDelete = keys > 1 && key === `key${keys - 1}` && chance.next() < DELETES;
+    const isDelete = keys > 1 && key === `key${keys - 1}` && requestPrng.next() < DELETE_SHARE;
     if (isDelete) return send('delete', 'delete', () => this.#delete(key));
-    const value = `v${number}`;
+    const value = `v${requestNumber}`;
     return send('write', 'write', () => this.#write(key, value), value);
   }
 
   async #record(history: HistoryFile, invocation: Invocation, call: () => Promise<Completion>): Promise<Completion> {
     history.invoke(invocation);
-    const completion = await call().catch(completionOf);
+    const completion = await call().catch(completionForError);
     history.complete(invocation, completion);
     return completion;
   }
@@ -191,7 +191,7 @@ export class Clients {
   }
 }
 
-function completionOf(error: unknown): Completion {
+function completionForError(error: unknown): Completion {
   if (!(error instanceof KvctlError)) throw error;
   return { type: error.definite || isRefusedConnection(error) ? 'fail' : 'info', error: error.code };
 }

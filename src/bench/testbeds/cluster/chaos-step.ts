@@ -63,7 +63,7 @@ export async function runChaosStep(context: StepContext, step: ChaosStep): Promi
   await context.keep({ row: step.step, samples: clients.outcomes.flatMap(sampleOf) });
   const faults = nemesis.faults.toSorted((a, b) => a.planned_ms - b.planned_ms);
   const judged = await judgeUnlessAborted(context, files, step.judgeTimeoutMs);
-  recorder.chaos({
+  recorder.recordChaos({
     for_ms: step.forMs,
     followers,
     write_quorum: quorum,
@@ -87,7 +87,7 @@ export async function runChaosStep(context: StepContext, step: ChaosStep): Promi
 
 function expectParity({ recorder }: StepContext, { step }: ChaosStep, settling: SettleResult | null): void {
   const late = (settling?.rows ?? []).filter(({ status }) => status !== 'match').map(({ node, status }) => `${node} ${status}`);
-  recorder.expected(step, 'parity==match', late.join(', ') || 'match', late.length === 0);
+  recorder.recordExpectation(step, 'parity==match', late.join(', ') || 'match', late.length === 0);
 }
 
 /** Notes each takeover in the history and in the report, until aborted. */
@@ -135,7 +135,7 @@ async function disturb(context: StepContext, step: ChaosStep, clients: Clients, 
   await control.faults.recoverAll();
   context.progress({ phase: 'settling', text: 'comparing the replicas' });
   const settling = await waitForParity(cluster, SETTLE_MS, signal);
-  recorder.parity(step.step, context.nowMs(), settling.rows);
+  recorder.recordParity(step.step, context.nowMs(), settling.rows);
   return settling;
 }
 

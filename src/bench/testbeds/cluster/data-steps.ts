@@ -26,7 +26,7 @@ export async function runDataStep(context: StepContext, step: DataStep): Promise
   const fits = (answer: DataAnswer) => meets(answer, step.expect) || context.signal.aborted;
   const answer = await pollFor(() => ask(client, step, node), fits, { withinMs: step.withinMs, everyMs: POLL_MS });
   const [isMet, got] = [meets(answer, step.expect), describeAnswer(answer)];
-  context.recorder.expected(step.step, describeExpectation(step.expect), got, isMet);
+  context.recorder.recordExpectation(step.step, describeExpectation(step.expect), got, isMet);
   return { isMet, detail: got };
 }
 
@@ -93,7 +93,7 @@ export async function runWaitStep(context: StepContext, step: WaitStep): Promise
   const judged = async () => judge(threshold, waitMetrics(await look(context, client, step.nodes)));
   const { got, isMet } = await pollFor(judged, (seen) => seen.isMet || signal.aborted, { withinMs, everyMs: POLL_MS });
   const tookMs = Math.round(performance.now() - beganMs);
-  recorder.expected(step.step, threshold.text, got, isMet);
+  recorder.recordExpectation(step.step, threshold.text, got, isMet);
   return { isMet, detail: isMet ? `after ${tookMs} ms` : `still ${got ?? 'unknown'} after ${tookMs} ms` };
 }
 
@@ -121,8 +121,8 @@ export async function runParityStep(context: StepContext, { step, withinMs }: Pa
     withinMs === null
       ? await tryCompareReplicas(cluster.client, cluster)
       : (await waitForParity(cluster, withinMs, signal, control.faults.unavailable)).rows;
-  recorder.parity(step, context.nowMs(), rows);
+  recorder.recordParity(step, context.nowMs(), rows);
   const unequal = rows.filter(({ status }) => status !== 'match').map(({ node, status }) => `${node} ${status}`);
-  if (withinMs !== null) recorder.expected(step, 'parity==match', unequal.join(', ') || 'match', unequal.length === 0);
+  if (withinMs !== null) recorder.recordExpectation(step, 'parity==match', unequal.join(', ') || 'match', unequal.length === 0);
   return { isMet: withinMs === null || unequal.length === 0, detail: unequal.join(', ') || 'all replicas match' };
 }

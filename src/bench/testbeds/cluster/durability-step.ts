@@ -34,22 +34,25 @@ const POLL_MS = 5;
 export async function runDurabilityStep(context: StepContext, step: DurabilityStep): Promise<string | null> {
   const { recorder, signal } = context;
   const lost = { alone: 0, safe: 0 };
-  if (!traitsOf(context.cluster.store).hasGateway) await start(context, []);
+  if (!traitsOf(context.cluster.store).hasGateway) await restartWithFailpoint(context, []);
   for (const [i, planned] of step.trials.entries()) {
     if (signal.aborted) return null;
-    const tally = i === 0 ? '' : `${i} of ${step.trials.length} trials done; `;
-    const trial = await new Trial(context, step, planned, (text) => context.progress({ phase: 'acting', text: `${tally}${text}` })).run();
+    const progressPrefix = i === 0 ? '' : `${i} of ${step.trials.length} trials done; `;
+    const trial = await new Trial(context, step, planned, (text) =>
+      context.progress({ phase: 'acting', text: `${progressPrefix}${text}` }),
+    ).run();
     if (signal.aborted) return null;
     if (trial.fate === 'lost') lost[trial.way] += 1;
-    recorder.trial(trial);
+    recorder.recordTrial(trial);
     await context.keep({ row: step.step, trials: [trial] });
   }
-  const each = step.trials.length / 2;
-  return `lost unsafely ${lost.alone} of ${each}, safely ${lost.safe} of ${each}`;
+  // Half of the trials promote unsafely (`alone`), and half safely.
+  const perMode = step.trials.length / 2;
+  return `lost unsafely ${lost.alone} of ${perMode}, safely ${lost.safe} of ${perMode}`;
 }
 
-/** Starts n1 again, with its failpoint, and nodes of a database that need a new copy of the data. */
-function start({ cluster, signal }: StepContext, others: readonly string[]): Promise<unknown> {
+/** Restarts n1 with its failpoint. Also restarts `others`, the nodes of a database that need a new copy of the data. */
+function restartWithFailpoint({ cluster, signal }: StepContext, others: readonly string[]): Promise<unknown> {
   const { name, entry, waitTimeoutMs, nodes } = cluster;
   const [first] = nodes as [NodeAddress, ...NodeAddress[]];
   const ids = [...new Set([first.id, ...others])];
@@ -60,18 +63,18 @@ class Trial {
   readonly #context: StepContext;
   readonly #step: DurabilityStep;
   readonly #planned: PlannedTrial;
-  readonly #tell: (text: string) => void;
+  readonly #reportProgress: (text: string) => void;
   /** The node n1, which leads at the beginning and at the end of each trial. */
   readonly #leader: NodeAddress;
   readonly #followers: readonly NodeAddress[];
   readonly #promoted: NodeAddress;
   readonly #key: string;
 
-  constructor(context: StepContext, step: DurabilityStep, planned: PlannedTrial, tell: (text: string) => void) {
+  constructor(context: StepContext, step: DurabilityStep, planned: PlannedTrial, reportProgress: (text: string) => void) {
     this.#context = context;
     this.#step = step;
     this.#planned = planned;
-    this.#tell = tell;
+    this.#reportProgress = reportProgress;
     const [leader, ...followers] = context.cluster.nodes as [NodeAddress, ...NodeAddress[]];
     this.#leader = leader;
     this.#followers = followers;
@@ -80,21 +83,21 @@ class Trial {
   }
 
   async run(): Promise<DurabilityTrial> {
-    const { way, promoted } = this.#planned;
+    const { way: mode, promoted } = this.#planned;
     await this.#prepare();
-    const { answer, latencyMs } = await this.#writeAndDie();
-    const heldBy = await this.#holders();
-    this.#tell(`promoting ${promoted} ${way === 'safe' ? 'safely' : 'alone'}`);
+    const { response, latencyMs } = await this.#writeAndCrashLeader();
+    const heldBy = await this.#findHolders();
+    this.#reportProgress(`promoting ${promoted} ${mode === 'safe' ? 'safely' : 'alone'}`);
     const beganMs = performance.now();
     const promotion = await this.#promote();
     const promoteMs = performance.now() - beganMs;
-    if (way === 'alone' && promotion === null) throw unexpected(`${promoted} to lead by force`, 'it refused');
-    const fate = promotion === null ? 'refused' : await this.#fateOfWrite();
-    const isBack = await this.#restore(promotion);
+    if (mode === 'alone' && promotion === null) throw unexpected(`${promoted} to lead by force`, 'it refused');
+    const fate = promotion === null ? 'refused' : await this.#checkWriteSurvived();
+    const isBack = await this.#restoreLeader(promotion);
     return {
       ...this.#planned,
       key: this.#key,
-      version: answer.version,
+      version: response.version,
       latency_ms: latencyMs,
       held_by: heldBy,
       fate,
@@ -108,11 +111,11 @@ class Trial {
    * Restarts n1 and makes it the leader again. If the promotion was refused, n1 still is the leader; then this returns whether it has the
    * write, otherwise null.
    */
-  async #restore(promotion: PromoteResponse | null): Promise<boolean | null> {
-    this.#tell('starting n1 again');
-    await start(this.#context, promotion?.missing ?? []);
-    if (promotion === null) return this.#isAt(this.#leader, 'committed');
-    this.#tell('promoting n1 back');
+  async #restoreLeader(promotion: PromoteResponse | null): Promise<boolean | null> {
+    this.#reportProgress('starting n1 again');
+    await restartWithFailpoint(this.#context, promotion?.missing ?? []);
+    if (promotion === null) return this.#hasWrite(this.#leader, 'committed');
+    this.#reportProgress('promoting n1 back');
     const { client, name, waitTimeoutMs } = this.#context.cluster;
     const { missing } = await client.promote(this.#leader.url, { quorum: this.#step.quorum });
     if (missing.length > 0) await restart(name, missing, { signal: this.#context.signal, waitTimeoutMs });
@@ -122,51 +125,56 @@ class Trial {
   /** Waits until all nodes have the same data and know the quorum, and then sets the delays and the seed of this trial. */
   async #prepare(): Promise<void> {
     const { client } = this.#context.cluster;
-    const { quorum, seed, trial, way } = this.#planned;
-    this.#tell(`trial ${trial + 1} ${way}: getting ready`);
+    const { quorum, seed, trial, way: mode } = this.#planned;
+    this.#reportProgress(`trial ${trial + 1} ${mode}: getting ready`);
     await client.setQuorum(this.#leader.url, quorum);
-    await this.#until('n1 to lead with all links streaming', async () => isReady(await client.status(this.#leader.url), quorum));
+    await this.#waitUntil('n1 to lead with all links streaming', async () => isReady(await client.status(this.#leader.url), quorum));
     for (let i = 0; i < WARM_UP_WRITES; i++) await client.put(this.#leader.url, 'warm-up', `${i}`);
-    await this.#until(`every node to be in sync and to have quorum ${quorum}`, () => this.#isLevel());
+    await this.#waitUntil(`every node to be in sync and to have quorum ${quorum}`, () => this.#areAllInSync());
     const ids = this.#followers.map(({ id }) => id);
     const delays = delaysOf(this.#step.delay, ids);
     const network = delays.map((distribution, i) => [ids[i] as string, { delay: formatDistribution(distribution) }] as const);
     await client.setNetwork(this.#leader.url, { seed, nodes: Object.fromEntries(network) });
   }
 
-  async #isLevel(): Promise<boolean> {
+  async #areAllInSync(): Promise<boolean> {
     const { client, nodes } = this.#context.cluster;
     const all = await Promise.all(nodes.map(({ url }) => client.status(url)));
     const head = all.find(({ node }) => node === this.#leader.id)?.head;
+    // `k_min` is the smallest quorum among the writes that some node may still lack.
     return all.every(({ watermark, k_min }) => watermark === head && k_min === this.#planned.quorum);
   }
 
-  async #writeAndDie(): Promise<{ readonly answer: WriteResponse; readonly latencyMs: number }> {
+  async #writeAndCrashLeader(): Promise<{ readonly response: WriteResponse; readonly latencyMs: number }> {
     const { client, name, store } = this.#context.cluster;
     const state = loadState(name);
-    const living = (await observeNodes(state)).filter(({ node }) => node.id === this.#leader.id);
-    this.#tell('writing');
+    const leaderProcesses = (await observeNodes(state)).filter(({ node }) => node.id === this.#leader.id);
+    this.#reportProgress('writing');
     const beganMs = performance.now();
-    const answer = await client.put(this.#leader.url, this.#key, JSON.stringify(this.#key));
+    const response = await client.put(this.#leader.url, this.#key, JSON.stringify(this.#key));
     const latencyMs = performance.now() - beganMs;
-    if (traitsOf(store).hasGateway) await (await driverOf(state)).kill(living, 'SIGKILL');
-    await this.#until('n1 to die at its answer', async () => {
+    // A real database has no failpoint, so it is killed.
+    if (traitsOf(store).hasGateway) {
+      const driver = await driverOf(state);
+      await driver.kill(leaderProcesses, 'SIGKILL');
+    }
+    await this.#waitUntil('n1 to die at its answer', async () => {
       const observed = await observeNodes(loadState(name));
       return observed.find(({ node }) => node.id === this.#leader.id)?.state === 'stopped';
     });
-    return { answer, latencyMs };
+    return { response, latencyMs };
   }
 
-  async #holders(): Promise<string[]> {
-    const held = await Promise.all(this.#followers.map((node) => this.#isAt(node, 'local')));
+  async #findHolders(): Promise<string[]> {
+    const held = await Promise.all(this.#followers.map((node) => this.#hasWrite(node, 'local')));
     return this.#followers.filter((_, i) => held[i]).map(({ id }) => id);
   }
 
-  async #fateOfWrite(): Promise<'kept' | 'lost'> {
-    return (await this.#isAt(this.#promoted, 'committed')) ? 'kept' : 'lost';
+  async #checkWriteSurvived(): Promise<'kept' | 'lost'> {
+    return (await this.#hasWrite(this.#promoted, 'committed')) ? 'kept' : 'lost';
   }
 
-  async #isAt({ url }: NodeAddress, read: 'local' | 'committed'): Promise<boolean> {
+  async #hasWrite({ url }: NodeAddress, read: 'local' | 'committed'): Promise<boolean> {
     try {
       const { value } = await this.#context.cluster.client.get(url, this.#key, { read });
       if (value === this.#key) return true;
@@ -179,10 +187,10 @@ class Trial {
 
   /** Promotes the follower. Returns null if the node refused, because an acknowledged write could have been lost. */
   async #promote(): Promise<PromoteResponse | null> {
-    const { quorum, way } = this.#planned;
-    const alone = way === 'alone' ? ({ force: true, gather: 'none' } as const) : {};
+    const { quorum, way: mode } = this.#planned;
+    const unsafeOptions = mode === 'alone' ? ({ force: true, gather: 'none' } as const) : {};
     try {
-      return await this.#context.cluster.client.promote(this.#promoted.url, { quorum, ...alone });
+      return await this.#context.cluster.client.promote(this.#promoted.url, { quorum, ...unsafeOptions });
     } catch (error) {
       if (error instanceof KvctlError && error.code === 'not_lossless') return null;
       throw error;
@@ -190,9 +198,9 @@ class Trial {
   }
 
   /** Waits until the condition holds. A call that throws counts as false. Throws `not_ready` when the time is over. */
-  async #until(what: string, isSo: () => Promise<boolean>): Promise<void> {
+  async #waitUntil(what: string, condition: () => Promise<boolean>): Promise<void> {
     const pollOptions = { withinMs: TIMEOUT_MS, everyMs: POLL_MS, signal: this.#context.signal };
-    const held = await until(() => isSo().catch(() => false), pollOptions);
+    const held = await until(() => condition().catch(() => false), pollOptions);
     if (held === null) throw new KvctlError('not_ready', `expected ${what} within ${TIMEOUT_MS / 1000} s`);
   }
 }

@@ -15,7 +15,7 @@ import type { NetworkResponse, NodeStatus } from '../../../store/api/api.ts';
 import { latencyOf, measured, type Sample } from '../../../store/client/sample.ts';
 import { LostWrites } from '../../measure/lost-writes.ts';
 import type { QuorumResult } from '../../measure/result-schema.ts';
-import { summariseQuorum, withFloors } from '../../measure/summarize-row.ts';
+import { summarizeRow, withFloors } from '../../measure/summarize-row.ts';
 import type { RowEvidence } from '../../measure/threshold-metrics.ts';
 import { parityFromTrace } from '../../measure/trace-parity.ts';
 import { isOpenLoop } from '../../plan/load.ts';
@@ -160,7 +160,7 @@ class RowMeasurement {
   #record(observed: Observations): QuorumResult {
     const { settings, load, after, parity, lost } = observed;
     const step = this.#step;
-    const row = summariseQuorum({
+    const row = summarizeRow({
       ...this.#commonInput(observed),
       ...this.#traceFacts(settings, after),
       ...settingsFor(settings),
@@ -177,7 +177,7 @@ class RowMeasurement {
     }));
     this.#segments = results.map(({ result, samples, trace }) => ({ row: result.row, samples, trace }));
     const shared = { cluster: settings.facts, atLastAck: parity.atLastAck, settled: parity.settled, lookedMs: parity.lookedMs };
-    this.#context.recorder.row(
+    this.#context.recorder.recordRow(
       step,
       { ...shared, ...writeLatencies(this.#samples), row, trace: this.#trace },
       results.map(({ result, samples }) => ({ ...shared, ...writeLatencies(samples), row: result })),
@@ -190,7 +190,7 @@ class RowMeasurement {
     const { load, after, lost } = observed;
     const { found: settings, fromMs, toMs, samples, trace } = segment;
     const step = this.#step;
-    return summariseQuorum({
+    return summarizeRow({
       ...this.#commonInput(observed),
       ...settingsFor(settings),
       row: partName(step.step, plannedMs(fromMs, step)),
@@ -208,7 +208,7 @@ class RowMeasurement {
     });
   }
 
-  /** Returns the input of `summariseQuorum` that the whole load and its segments share. */
+  /** Returns the input of `summarizeRow` that the whole load and its segments share. */
   #commonInput({ leaders, hasNewLeader, load, after, parity }: Observations) {
     return {
       ...load,

@@ -13,7 +13,7 @@ import { type Action, describeAction, TRAITS } from '../../../cluster/model/acti
 import { until } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { ChaosFault } from '../../measure/result-schema.ts';
-import { type ChaosSchedule, type Episode, type Fault, meantFor } from '../../plan/chaos-schedule.ts';
+import { type ChaosSchedule, type Episode, type Fault, retargetFault } from '../../plan/chaos-schedule.ts';
 
 interface NemesisOptions {
   readonly cluster: ControlledCluster;
@@ -59,7 +59,7 @@ export class Nemesis {
     const { atMs, forMs } = episode;
     await this.#sleepUntil(atMs);
     const leader = this.#options.cluster.leader.id;
-    const fault = meantFor(episode.fault, this.#options.plannedLeader ?? leader, leader);
+    const fault = retargetFault(episode.fault, this.#options.plannedLeader ?? leader, leader);
     const { victims } = fault;
     const keep = (beganMs: number | null, endedMs: number | null, effect: string, tookEffect: boolean) =>
       this.faults.push({

@@ -28,7 +28,7 @@ import type { ClusterView } from '../../plan/plan.ts';
 import { newPrefix, removeBenchmarkKeys } from './benchmark-keys.ts';
 
 /** How long a node may take to report its settings, in ms. */
-const ANSWER_MS = 5_000;
+const RESPONSE_TIMEOUT_MS = 5_000;
 
 export interface ExperimentCluster extends ControlledCluster {
   readonly client: KvClient;
@@ -42,15 +42,16 @@ export interface ExperimentCluster extends ControlledCluster {
   /** The beginning of the names of all keys that a load writes. */
   readonly keyPrefix: string;
   /**
-   * Throws `node_failed`, with what to type, if a quorum that is raised now could not
-   * be put back. Always fulfilled by a cluster that the experiment removes.
+   * Call before raising the quorum. Throws `node_failed`, with a remedy, if too few nodes are up to lower it again afterwards. Never throws
+   * for a temporary cluster, because its quorum is not restored.
    */
   requireRestorable(): Promise<void>;
   /**
-   * Removes the cluster, or restores the settings that still have the values of `set`. Never throws, but returns
-   * a message for each setting that it could not restore, and for each that another client changed.
+   * Removes a temporary cluster, or restores the settings of one that was running before. Never throws, but returns a message for each
+   * setting that it could not restore, and for each that another client changed.
+   * @param lastApplied the settings that the run applied last; null if it changed none
    */
-  close(set: RunSettings | null): Promise<string[]>;
+  close(lastApplied: RunSettings | null): Promise<string[]>;
 }
 
 /** The quorum, the delays and losses, and the seed of a cluster. */
@@ -93,16 +94,16 @@ export async function startTemporaryCluster(spec: ClusterSpec, options: OpenOpti
   });
 }
 
-/** Opens a cluster that is already running, and notes its settings before anything changes them. Throws like viewRunningCluster. */
+/** Opens a cluster that is already running, and backs up its settings before anything changes them. Throws like viewRunningCluster. */
 export async function openRunningCluster(cluster: Cluster): Promise<ExperimentCluster> {
   const access = accessTo(cluster);
   const client = new KvClient(access);
-  const first = await requireOpenLeader(cluster);
+  const initialLeader = await requireOpenLeader(cluster);
   const before: SettingsBefore = {
-    leader: first,
-    seed: (await client.network(first.url)).seed,
+    leader: initialLeader,
+    seed: (await client.network(initialLeader.url)).seed,
     // If all followers are paused, none of them reports its link to the leader.
-    ...(await settingsInForce({ ...cluster, leader: first }, new KvClient({ ...access, timeoutMs: ANSWER_MS }))),
+    ...(await settingsInForce({ ...cluster, leader: initialLeader }, new KvClient({ ...access, timeoutMs: RESPONSE_TIMEOUT_MS }))),
   };
   await backUpSettings(cluster, before);
   const opened: ExperimentCluster = withFollowers({
@@ -114,18 +115,18 @@ export async function openRunningCluster(cluster: Cluster): Promise<ExperimentCl
     mayChangeLeader: true,
     client,
     nodes: cluster.nodes.map(({ id, url }) => ({ id, url })),
-    leader: first,
+    leader: initialLeader,
     keyPrefix: newPrefix(),
     requireRestorable: () => requireMajority(cluster, client, opened.leader, before.quorum),
-    close: async (set) => {
-      // Without settings of its own, the run has changed nothing.
-      if (set === null) await dropSettingsBackup(cluster);
+    close: async (lastApplied) => {
+      // The run has changed no settings, so the backup is not needed.
+      if (lastApplied === null) await dropSettingsBackup(cluster);
       const leader = await requireOpenLeader(cluster).catch(() => opened.leader);
-      // Before the seed is restored, because the delays that follow depend on the number of writes since then.
-      const remaining = await removeBenchmarkKeys({ client, leader, store: opened.store }, opened.keyPrefix);
-      const failures = set === null ? remaining : [...remaining, ...(await restore({ cluster, client, leader }, before, set))];
+      // Delete the keys first: deletes draw random delays, and would advance the sequence that restoring the seed resets.
+      const cleanupErrors = await removeBenchmarkKeys({ client, leader, store: opened.store }, opened.keyPrefix);
+      const warnings = lastApplied === null ? [] : await restoreSettings({ cluster, client, leader }, before, lastApplied);
       await client.close();
-      return failures;
+      return [...cleanupErrors, ...warnings];
     },
   });
   return opened;
@@ -142,7 +143,7 @@ export async function restoreAfterKilled(cluster: Cluster): Promise<string[] | n
   try {
     const leader = await requireOpenLeader(cluster);
     return [
-      ...(await restore({ cluster, client, leader }, before, null)),
+      ...(await restoreSettings({ cluster, client, leader }, before, null)),
       ...(await removeBenchmarkKeys({ client, leader, store: storeOf(cluster) })),
     ];
   } finally {
@@ -150,7 +151,7 @@ export async function restoreAfterKilled(cluster: Cluster): Promise<string[] | n
   }
 }
 
-/** A lower quorum is in force only when a majority of the nodes has written it down. Databases need no majority for that. */
+/** A lower quorum takes effect only when a majority of the nodes has persisted it. Databases need no majority for that. */
 async function requireMajority(cluster: Cluster, client: KvClient, leader: NodeAddress, quorum: number): Promise<void> {
   if (traitsOf(storeOf(cluster)).hasGateway) return;
   const { replicas } = await client.replicaStatus(leader.url);
@@ -158,7 +159,7 @@ async function requireMajority(cluster: Cluster, client: KvClient, leader: NodeA
   const majority = majorityOf(cluster.nodes.length);
   if (responding >= majority) return;
   const hints = cluster.target === 'remote' ? [] : recoveryHints(cluster.name, await observeNodes(cluster));
-  // Where too few followers are left for that quorum, its writes would fail.
+  // Suggest measuring the current quorum only if enough followers are up for it.
   const remedies = [...hints, ...(quorum < responding ? [`measure only the quorum that it has, with \`--quorums ${quorum}\``] : [])];
   const found = `expected ${majority} of ${cluster.nodes.length} nodes to answer, but only ${responding} answered`;
   const reason = 'with fewer than that a quorum that was raised cannot be lowered again';
@@ -176,7 +177,7 @@ function withFollowers(parts: Omit<ExperimentCluster, 'followers'>): ExperimentC
 }
 
 /**
- * Returns what a plan needs to know about a running cluster. Throws `not_ready` if no leader accepts writes, and for a cluster elsewhere
+ * Returns what a plan needs to know about a running cluster. Throws `not_ready` if no leader accepts writes, and for a remote cluster
  * whatever requireLeader throws.
  */
 export async function viewRunningCluster(cluster: Cluster): Promise<ClusterView> {
@@ -211,53 +212,64 @@ async function requireOpenLeader(cluster: Cluster): Promise<NodeAddress> {
 }
 
 /** A cluster, and where its settings are changed. */
-interface LedCluster {
+interface ClusterWithLeader {
   readonly cluster: Cluster;
   readonly client: KvClient;
   readonly leader: NodeAddress;
 }
 
 /**
- * An administrator may change a setting during the run. That value stays.
- * @param set what the run has set last; null if that is not known, and everything is to be restored
+ * Restores the quorum, the delays and the seed, and returns warnings. A setting whose value differs from `lastApplied` was changed by
+ * another client during the run, and is left alone.
+ * @param lastApplied what the run has set last; null if that is not known, and everything is to be restored
  */
-async function restore({ cluster, client, leader }: LedCluster, before: SettingsBefore, set: RunSettings | null): Promise<string[]> {
-  const failures: string[] = [];
+async function restoreSettings(
+  { cluster, client, leader }: ClusterWithLeader,
+  before: SettingsBefore,
+  lastApplied: RunSettings | null,
+): Promise<string[]> {
+  const warnings: string[] = [];
   let isRestored = true;
   const attempt = async (what: string, work: () => Promise<unknown>, remedy = '') => {
     try {
       await work();
     } catch (error) {
       isRestored = false;
-      failures.push(`could not restore ${what} (${error instanceof Error ? error.message : String(error)})${remedy}`);
+      warnings.push(`could not restore ${what} (${error instanceof Error ? error.message : String(error)})${remedy}`);
     }
   };
   const restoreQuorum = async () => {
-    const { write_quorum: now } = await client.quorum(leader.url);
-    if (now === before.quorum) return;
-    if (set !== null && now !== set.quorum) failures.push(`another client set quorum ${now} during the run, so it stays`);
-    else
-      await setMeasuredQuorum(client, leader.url, before.quorum).catch((error: unknown) => rethrowWithHint(error, cluster, before.quorum));
+    const { write_quorum: current } = await client.quorum(leader.url);
+    if (current === before.quorum) return;
+    if (lastApplied !== null && current !== lastApplied.quorum) {
+      warnings.push(`another client set quorum ${current} during the run, so it stays`);
+      return;
+    }
+    await setMeasuredQuorum(client, leader.url, before.quorum).catch((error: unknown) => rethrowWithHint(error, cluster, before.quorum));
   };
   // A node that is promoted after the leader died keeps the quorum of the experiment.
   const remedy = `; once a node leads, type ${suggest(`quorum ${before.quorum}`, optionOf(cluster))}`;
   await attempt(`quorum ${before.quorum}`, restoreQuorum, remedy);
   const restoreNetwork = async () => {
-    const now = await client.network(leader.url);
-    // A new leader has a link to the old one, which that did not report.
-    const unchanged = Object.keys(now.nodes).filter((id) => isSameLink(now.nodes[id], set?.network.nodes[id] ?? now.nodes[id]));
-    const nodes = encodeLinks(new Map([...before.links].filter(([id]) => unchanged.includes(id))));
-    const isSeedUnchanged = set === null || now.seed === set.network.seed;
+    const current = await client.network(leader.url);
+    // After a failover, the new leader has a link to the old one, for which `lastApplied` has no entry. Such a link counts as unchanged.
+    const unchangedLinks = Object.keys(current.nodes).filter((id) =>
+      isSameLink(current.nodes[id], lastApplied?.network.nodes[id] ?? current.nodes[id]),
+    );
+    const nodes = encodeLinks(new Map([...before.links].filter(([id]) => unchangedLinks.includes(id))));
+    const isSeedUnchanged = lastApplied === null || current.seed === lastApplied.network.seed;
     await client.setNetwork(leader.url, isSeedUnchanged ? { seed: before.seed, nodes } : { nodes });
-    if (unchanged.length < Object.keys(now.nodes).length) failures.push('another client changed delays during the run, so they stay');
+    if (unchangedLinks.length < Object.keys(current.nodes).length)
+      warnings.push('another client changed delays during the run, so they stay');
   };
   await attempt(`the network of seed ${before.seed}`, restoreNetwork);
-  // The first leader still has the network of the run, and may lead again.
-  const { seed, leader: first } = before;
-  if (leader.id !== first.id) await client.setNetwork(first.url, { seed, nodes: linksFrom(before, first.id) }).catch(() => undefined);
-  // Otherwise other commands report what is left.
+  // After a failover, the initial leader still has the delays of the run. Restore them there too, because it may lead again.
+  const { seed, leader: initialLeader } = before;
+  if (leader.id !== initialLeader.id)
+    await client.setNetwork(initialLeader.url, { seed, nodes: linksFrom(before, initialLeader.id) }).catch(() => undefined);
+  // After a failure the backup is kept, so that later commands can report the settings that were not restored.
   if (isRestored) await dropSettingsBackup(cluster);
-  return failures;
+  return warnings;
 }
 
 type Link = NetworkResponse['nodes'][string];
@@ -266,8 +278,11 @@ function isSameLink(a: Link | undefined, b: Link | undefined): boolean {
   return a?.delay === b?.delay && a?.loss === b?.loss;
 }
 
-/** Partitions are left out: an experiment on a running cluster makes none, so any change of them was made by another user. */
-export function runSettingsOf(network: NetworkResponse): NetworkRequest {
+/**
+ * Returns the seed, the delays and the losses. Partitions are left out: an experiment on a running cluster makes none, so any change of
+ * them was made by another user.
+ */
+export function withoutPartitions(network: NetworkResponse): NetworkRequest {
   const nodes = Object.entries(network.nodes).map(([id, { delay, loss }]) => [id, { delay, loss }] as const);
   return { seed: network.seed, nodes: Object.fromEntries(nodes) };
 }

@@ -6,7 +6,7 @@ import { formatDelayMap, formatDelays } from '../../../lib/delay-plan.ts';
 import type { Distribution } from '../../../lib/distribution.ts';
 import type { NetworkResponse } from '../../../store/api/api.ts';
 import type { ClusterFacts } from '../../execute/recorder.ts';
-import { type ExperimentCluster, runSettingsOf } from './open-cluster.ts';
+import { type ExperimentCluster, withoutPartitions } from './open-cluster.ts';
 
 /** The settings in force, according to the leader. */
 export interface RowSettings {
@@ -59,7 +59,9 @@ export async function changesSince(cluster: ExperimentCluster, { quorum, up }: R
   const gone = [...up.keys()].filter((id) => !upNow.has(id));
   return [
     ...(now === quorum ? [] : [`the write quorum was changed meanwhile, from ${quorum} to ${now}`]),
-    ...(isDeepStrictEqual(runSettingsOf(networkNow), runSettingsOf(network)) ? [] : ['the simulated network was changed meanwhile']),
+    ...(isDeepStrictEqual(withoutPartitions(networkNow), withoutPartitions(network))
+      ? []
+      : ['the simulated network was changed meanwhile']),
     ...(returned.length === 0 ? [] : [`${returned.join(', ')} came back meanwhile`]),
     ...(gone.length === 0 ? [] : [`${gone.join(', ')} went away meanwhile`]),
   ];

@@ -59,7 +59,7 @@ export async function runStaleStep(context: StepContext, step: StaleStep): Promi
   if (signal.aborted) return null;
   const points = stalePoints(step.step, reads, trace, found.facts.loss > 0);
   const { facts } = found;
-  context.recorder.stale({ name: step.step, quorum, followers: facts.followers, delay: formatDelayMap(found.delays), points });
+  context.recorder.recordStaleReads({ name: step.step, quorum, followers: facts.followers, delay: formatDelayMap(found.delays), points });
   const [first] = points;
   const made = reads.filter((read) => read.isStale !== null).length;
   return `${made} reads; right after the answer ${first?.share == null ? 'none' : `${(first.share * 100).toFixed(0)} %`} were stale`;

@@ -118,7 +118,7 @@ export class ClusterTestbed implements Testbed {
 
   async #warmUp(cluster: ExperimentCluster, run: PlanRun): Promise<void> {
     const samples = await warmUpCluster(cluster, run);
-    run.recorder.warmedUp(samples.length);
+    run.recorder.recordWarmUp(samples.length);
     this.#writtenKeys.clear();
     this.#noteWrites(samples);
   }

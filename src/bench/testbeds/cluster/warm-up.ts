@@ -10,7 +10,7 @@ import { isOnCluster, rowsOf } from '../../plan/plan.ts';
 import { warmUpOf } from '../../plan/warm-up.ts';
 import { connectorOf } from '../../workload/connect.ts';
 import { type LoadSpec, runLoad } from '../../workload/load-generator.ts';
-import { type ExperimentCluster, runSettingsOf } from './open-cluster.ts';
+import { type ExperimentCluster, withoutPartitions } from './open-cluster.ts';
 import { settleTimeoutMs } from './row-parity.ts';
 import { readRowSettings } from './settings-in-force.ts';
 
@@ -45,7 +45,7 @@ export async function warmUpCluster(cluster: ExperimentCluster, run: PlanRun): P
   const { concurrency, keys, valueBytes } = rowsOf(plan)[0]?.load ?? LAB_LOAD;
   const { client, leader, keyPrefix } = cluster;
   const { delays, quorum } = await readRowSettings(cluster);
-  const before = runSettingsOf(await client.network(leader.url));
+  const before = withoutPartitions(await client.network(leader.url));
   const connect = await connectorOf(cluster, { quorum, delays: [] });
   let samples: readonly Sample[] = [];
   const onSample = (done: number): void => run.progress({ phase: 'warmup', done: samples.length + done });

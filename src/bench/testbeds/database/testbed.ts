@@ -14,7 +14,7 @@ import type { PlanRun, StepOutcome, Testbed } from '../../execute/execute-plan.t
 import type { ClusterFacts } from '../../execute/recorder.ts';
 import { atQuorum, forecast, type ObservedWrite, traceFromLag, waitFor } from '../../measure/forecast-from-lag.ts';
 import type { QuorumResult, RunResult } from '../../measure/result-schema.ts';
-import { summariseQuorum } from '../../measure/summarize-row.ts';
+import { summarizeRow } from '../../measure/summarize-row.ts';
 import { connectionsOf, durationOf, isOpenLoop, totalWrites } from '../../plan/load.ts';
 import { RequestMix } from '../../plan/mix.ts';
 import type { Step } from '../../plan/plan.ts';
@@ -26,10 +26,11 @@ import { databaseResult, type Level, levelOf } from './result.ts';
 
 /** How much further a replica may fall behind during a load, because other clients need it, too. */
 const MAX_BEHIND_BYTES = 16 * 1024 * 1024;
-const LOOK_MS = 500;
+const HEALTH_POLL_MS = 500;
 /** Number of consecutive failures, each of which may have taken seconds, that ends a level of `synchronous_commit` or the run. */
-const MAX_FAILED = 3;
-const COST_MS: Ms = 20;
+const MAX_CONSECUTIVE_FAILURES = 3;
+/** The latency that is assumed when choosing how many connections an open loop opens in advance. */
+const ASSUMED_LATENCY_MS: Ms = 20;
 
 export class DatabaseTestbed implements Testbed {
   readonly isDisposable = false;
@@ -40,9 +41,9 @@ export class DatabaseTestbed implements Testbed {
   #signal: AbortSignal;
   /** The writes that waited for no replica, with the time until each replica had stored them. */
   #observedWrites: readonly ObservedWrite[] = [];
-  /** Null until the server was asked. */
+  /** The replicas that store writes without applying them; null until the server was asked. */
   #notApplying: readonly string[] | null = null;
-  #written = 0;
+  #writeCount = 0;
   #isOpen = true;
 
   constructor(plan: DatabasePlan, database: ExternalDatabase) {
@@ -53,20 +54,20 @@ export class DatabaseTestbed implements Testbed {
 
   async prepare({ recorder, signal }: PlanRun): Promise<void> {
     this.#signal = AbortSignal.any([signal, this.#database.refusal.signal]);
-    recorder.cluster = this.#facts();
+    recorder.cluster = this.#clusterFacts();
     // The server may have changed since the run was planned.
     requireWritable(this.#database.found);
     await this.#database.prepare?.();
   }
 
-  /** What was measured before Ctrl-C is enough to compute the other quorums. */
+  /** True for a step that sends no requests. It can run even after Ctrl-C, from the writes that were observed until then. */
   isComputed(step: Step): boolean {
-    return this.#planned(step).method === 'forecast' && this.#observedWrites.length > 0;
+    return this.#databaseStep(step).method === 'forecast' && this.#observedWrites.length > 0;
   }
 
   async execute(step: Step, run: PlanRun): Promise<StepOutcome | null> {
     try {
-      await this.#executeStep(this.#planned(step), run);
+      await this.#executeStep(this.#databaseStep(step), run);
     } catch (thrown) {
       if (thrown instanceof KvctlError) throw thrown;
       throw new KvctlError('unreachable', `the database stopped responding: ${(thrown as Error).message}`, {}, thrown);
@@ -93,7 +94,7 @@ export class DatabaseTestbed implements Testbed {
   }
 
   /** Returns the step with the members that only the plan of a database has. */
-  #planned({ step: name }: Step): DatabaseStep {
+  #databaseStep({ step: name }: Step): DatabaseStep {
     const planned = this.#plan.steps.find(({ step }) => step === name);
     if (planned === undefined) throw new Error(`the plan has no step ${name}`);
     return planned;
@@ -107,17 +108,17 @@ export class DatabaseTestbed implements Testbed {
           await this.#observeSingleWrites(step, run);
         } finally {
           // What was measured before an error is a result, too.
-          if (this.#observedWrites.length > 0) await this.#forecast(step, run, beganMs);
+          if (this.#observedWrites.length > 0) await this.#recordForecast(step, run, beganMs);
         }
         return;
       case 'forecast':
-        return this.#forecast(step, run, beganMs);
+        return this.#recordForecast(step, run, beganMs);
       case 'observed':
       case 'waited':
-        // The times of single writes are known only without others beside them.
+        // The replication lag of a single write can be measured only without concurrent writes, so that is done before the load.
         if (forecastsFromLag(step) && this.#database.lags !== undefined)
           await this.#observeSingleWrites({ ...step, load: { ...step.load, writes: OBSERVED_WRITES, durationMs: null } }, run);
-        return this.#load(step, run);
+        return this.#runLoad(step, run);
       case 'level':
         return this.#measureLevel(step, run);
     }
@@ -127,24 +128,25 @@ export class DatabaseTestbed implements Testbed {
   async #observeSingleWrites(step: DatabaseStep, run: PlanRun): Promise<void> {
     const observed: ObservedWrite[] = [];
     this.#observedWrites = observed;
-    await this.#oneByOne(step, run, this.#database.writer(0), async (sample) => {
-      const lags = await this.#lags(sample.ok);
+    await this.#writeSequentially(step, run, this.#database.writer(0), async (sample) => {
+      const lags = await this.#readLags(sample.ok);
       if (sample.phase === 'load' && !this.#signal.aborted) observed.push({ sample, lags });
       return true;
     });
     if (!this.#signal.aborted) this.#notApplying ??= (await this.#database.notApplying?.(this.#signal)) ?? [];
   }
 
-  async #lags(isStored: boolean, count?: number): Promise<Lags> {
-    return (isStored ? await this.#database.lags?.(this.#signal, count) : null) ?? new Map();
+  async #readLags(isStored: boolean, count?: number): Promise<Lags> {
+    if (!isStored) return new Map();
+    return (await this.#database.lags?.(this.#signal, count)) ?? new Map();
   }
 
   /** Sends the writes on one connection, those of the warm-up first. Each is passed to `take` before the next, until it returns false. */
-  async #oneByOne(
+  async #writeSequentially(
     { load }: DatabaseStep,
     { progress, recorder }: PlanRun,
     writer: LoadClient,
-    take: (sample: Sample) => Promise<boolean>,
+    onWrite: (sample: Sample) => Promise<boolean>,
   ): Promise<void> {
     const mix = new RequestMix(
       { label: 'q0', keys: load.keys, valueBytes: load.valueBytes, readShare: 0 },
@@ -157,19 +159,22 @@ export class DatabaseTestbed implements Testbed {
       const originMs = performance.now();
       const endMs = load.durationMs ?? Number.POSITIVE_INFINITY;
       const warmUp = this.#plan.initialWarmUp + load.warmup;
-      let unanswered = 0;
+      let consecutiveUnreachable = 0;
+      // Negative indexes are the warm-up: first that of the run, then that of this load.
       for (let i = -warmUp; i < (load.writes ?? Number.POSITIVE_INFINITY) && performance.now() - originMs < endMs; i++) {
         const request = mix.at(Math.max(0, i));
         if (request.op !== 'put') throw new Error('expected a load of writes');
-        const answer = this.#numbered(await writer.put(request.key, request.valueText, null));
+        const response = this.#withVersion(await writer.put(request.key, request.valueText, null));
         if (this.#signal.aborted) return;
-        unanswered = answer.error === 'unreachable' ? unanswered + 1 : 0;
-        if (unanswered === MAX_FAILED) throw new Error(`no response to ${MAX_FAILED} writes in a row`);
-        const [startMs, answeredMs] = [answer.startMs - originMs, answer.endMs - originMs];
+        consecutiveUnreachable = response.error === 'unreachable' ? consecutiveUnreachable + 1 : 0;
+        if (consecutiveUnreachable === MAX_CONSECUTIVE_FAILURES)
+          throw new Error(`no response to ${MAX_CONSECUTIVE_FAILURES} writes in a row`);
+        const startMs = response.startMs - originMs;
+        const respondedMs = response.endMs - originMs;
         const phase = i < 0 ? 'warmup' : 'load';
-        if (i < -load.warmup) recorder.warmedUp(1);
+        if (i < -load.warmup) recorder.recordWarmUp(1);
         const about = { quorum: 0, index: Math.max(0, i), phase, op: 'put', key: request.key, intendedMs: startMs } as const;
-        if (!(await take({ ...about, ...answer, startMs, endMs: answeredMs }))) return;
+        if (!(await onWrite({ ...about, ...response, startMs, endMs: respondedMs }))) return;
         progress({ phase, done: i < 0 ? i + warmUp + 1 : i + 1 });
       }
     } finally {
@@ -178,18 +183,18 @@ export class DatabaseTestbed implements Testbed {
     }
   }
 
-  async #forecast(step: DatabaseStep, run: PlanRun, beganMs: Ms): Promise<void> {
+  async #recordForecast(step: DatabaseStep, run: PlanRun, beganMs: Ms): Promise<void> {
     const samples = forecast(this.#observedWrites, step.quorum);
-    await this.#keep(step, run, {
+    await this.#recordRow(step, run, {
       samples,
       trace: traceFromLag(this.#observedWrites),
       beganMs,
       parity: parityOfLastWrite(this.#database.found.replicas, this.#observedWrites, step.quorum),
-      load: { busy: 0, stillMs: 0, elapsedMs: samples.at(-1)?.endMs ?? 0, offeredMs: null, dropped: 0 },
+      load: { busy: 0, longestStallMs: 0, elapsedMs: samples.at(-1)?.endMs ?? 0, offeredMs: null, dropped: 0 },
     });
   }
 
-  async #load(step: DatabaseStep, run: PlanRun): Promise<void> {
+  async #runLoad(step: DatabaseStep, run: PlanRun): Promise<void> {
     const beganMs = run.nowMs();
     const { load, quorum } = step;
     const connect = () => this.#connect(step);
@@ -202,16 +207,16 @@ export class DatabaseTestbed implements Testbed {
       durationMs: durationOf(load),
       rate: isOpenLoop(load) ? load.rate : null,
       readShare: load.readShare,
-      connections: connectionsOf(load, COST_MS),
+      connections: connectionsOf(load, ASSUMED_LATENCY_MS),
     } as const;
     const onSample = (done: number, dropped: number) => run.progress({ phase: 'load', done, dropped });
-    const outcome = await this.#guarded(quorum, async (signal) => {
+    const outcome = await this.#withHealthChecks(quorum, async (signal) => {
       const { samples } = await runLoad(warmUp, connect, { signal });
-      run.recorder.warmedUp(Math.min(samples.length, this.#plan.initialWarmUp));
+      run.recorder.recordWarmUp(Math.min(samples.length, this.#plan.initialWarmUp));
       return runLoad(measured, connect, { signal, onSample });
     });
     const parity = await this.#parityAfter(step, outcome);
-    await this.#keep(step, run, { samples: outcome.samples, trace: [], beganMs, parity, load: outcome });
+    await this.#recordRow(step, run, { samples: outcome.samples, trace: [], beganMs, parity, load: outcome });
   }
 
   /** Waits until the replicas have the writes of the load, if the server reports that. */
@@ -229,31 +234,34 @@ export class DatabaseTestbed implements Testbed {
     });
   }
 
-  /** If the server cannot wait, a write is acknowledged when the server reports that enough replicas have stored it. */
+  /**
+   * Returns a connection for the load. With the method `observed`, the server cannot wait for a quorum itself. The client then writes
+   * asynchronously, and counts the write as acknowledged when the server reports that enough replicas have stored it.
+   */
   #connect({ method, quorum }: DatabaseStep): LoadClient {
     const writer = this.#database.writer(method === 'observed' ? 0 : quorum);
     const put = async (key: string, valueText: string) => {
-      const answer = this.#numbered(await writer.put(key, valueText, null));
-      if (method !== 'observed' || quorum === 0) return answer;
+      const response = this.#withVersion(await writer.put(key, valueText, null));
+      if (method !== 'observed' || quorum === 0) return response;
       // If the server does not report the replicas, the write counts as stored by none.
-      const lags = await this.#lags(answer.ok, quorum).catch((): Lags => new Map());
-      const acknowledged = atQuorum(answer, lags, quorum);
+      const lags = await this.#readLags(response.ok, quorum).catch((): Lags => new Map());
+      const acknowledged = atQuorum(response, lags, quorum);
       return acknowledged.ok ? acknowledged : { ...acknowledged, endMs: performance.now() };
     };
     return { open: () => writer.open(), put, get: (key) => writer.get(key), close: () => writer.close() };
   }
 
   /** Gives a successful write the next version, because databases have none. */
-  #numbered(answer: LoadResponse): LoadResponse {
-    if (answer.ok) this.#written += 1;
-    return answer.ok ? { ...answer, version: `1.${this.#written}` } : answer;
+  #withVersion(response: LoadResponse): LoadResponse {
+    if (response.ok) this.#writeCount += 1;
+    return response.ok ? { ...response, version: `1.${this.#writeCount}` } : response;
   }
 
   /** Ends the load if it affects other clients (a replica falls behind, space runs out), or if too few replicas are connected. */
-  async #guarded<T>(quorum: number, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
+  async #withHealthChecks<T>(quorum: number, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const before = await this.#database.status();
     const stop = new AbortController();
-    const troubleOf = ({ connected, behindBytes, freeBytes }: Awaited<ReturnType<ExternalDatabase['status']>>): string | null => {
+    const whyUnhealthy = ({ connected, behindBytes, freeBytes }: Awaited<ReturnType<ExternalDatabase['status']>>): string | null => {
       if (connected !== null && connected < quorum)
         return `quorum ${quorum} needs ${count(quorum, 'connected replica')}, and there ${connected === 1 ? 'is' : 'are'} ${connected}`;
       if ((behindBytes ?? 0) > (before.behindBytes ?? 0) + MAX_BEHIND_BYTES)
@@ -261,51 +269,52 @@ export class DatabaseTestbed implements Testbed {
           `a replica fell ${Math.round((behindBytes ?? 0) / 2 ** 20)} MiB behind: ` +
           'reduce the load with --rate, or run it when other clients write less'
         );
-      const free = this.#database.found.space?.freeBytes;
-      if (free !== undefined && freeBytes !== undefined && freeBytes < free * (1 - MAX_SPACE))
+      const initialFreeBytes = this.#database.found.space?.freeBytes;
+      if (initialFreeBytes !== undefined && freeBytes !== undefined && freeBytes < initialFreeBytes * (1 - MAX_SPACE))
         return `the free space of the server shrank by more than a tenth during the run: write less with --writes or --value-bytes`;
       return null;
     };
-    let trouble = troubleOf(before);
-    if (trouble !== null) throw new KvctlError('not_ready', trouble);
-    const look = async () => {
-      trouble ??= troubleOf(await this.#database.status());
-      if (trouble !== null) stop.abort();
+    let problem = whyUnhealthy(before);
+    if (problem !== null) throw new KvctlError('not_ready', problem);
+    const checkHealth = async () => {
+      problem ??= whyUnhealthy(await this.#database.status());
+      if (problem !== null) stop.abort();
     };
-    const timer = setInterval(() => void look().catch(() => undefined), LOOK_MS);
+    const timer = setInterval(() => void checkHealth().catch(() => undefined), HEALTH_POLL_MS);
     try {
       const done = await work(AbortSignal.any([this.#signal, stop.signal]));
-      if (!this.#signal.aborted) await look().catch(() => undefined);
-      if (trouble !== null) throw new KvctlError('not_ready', trouble);
+      if (!this.#signal.aborted) await checkHealth().catch(() => undefined);
+      if (problem !== null) throw new KvctlError('not_ready', problem);
       return done;
     } finally {
       clearInterval(timer);
     }
   }
 
+  /** Measures one level of PostgreSQL's `synchronous_commit`. */
   async #measureLevel(step: DatabaseStep, run: PlanRun): Promise<void> {
     const writer = this.#database.writerAt?.(step.value);
     if (writer === undefined) throw new Error(`expected a database with the level ${step.value}`);
     const samples: Sample[] = [];
-    let failed = 0;
-    await this.#oneByOne(step, run, writer, async (sample) => {
-      failed = sample.ok ? 0 : failed + 1;
-      // Without its synchronous standbys, the server fails every write after some seconds, and the level needs no more than these.
-      if (sample.phase === 'load' || failed > 0) samples.push(sample);
-      return failed < MAX_FAILED;
+    let consecutiveFailures = 0;
+    await this.#writeSequentially(step, run, writer, async (sample) => {
+      consecutiveFailures = sample.ok ? 0 : consecutiveFailures + 1;
+      // Failures of the warm-up are kept too: without its synchronous standbys, the server fails every write, and the load never begins.
+      if (sample.phase === 'load' || consecutiveFailures > 0) samples.push(sample);
+      return consecutiveFailures < MAX_CONSECUTIVE_FAILURES;
     });
     await run.keep({ row: step.step, samples });
     this.#levels.push(levelOf(step.value, samples));
   }
 
-  async #keep(step: DatabaseStep, run: PlanRun, { parity, load, ...found }: DatabaseFinding): Promise<void> {
+  async #recordRow(step: DatabaseStep, run: PlanRun, { parity, load, ...found }: RowData): Promise<void> {
     const { samples, trace } = found;
     if (this.#signal.aborted && !measured(samples, 'put').some(({ ok }) => ok)) {
       await run.keep({ row: step.step, samples, trace });
       return;
     }
-    const facts = this.#facts();
-    const summary = summariseQuorum({
+    const facts = this.#clusterFacts();
+    const summary = summarizeRow({
       ...load,
       ...found,
       row: step.step,
@@ -323,27 +332,27 @@ export class DatabaseTestbed implements Testbed {
       leaderBusy: null,
       othersBusy: null,
     });
-    const row: QuorumResult = { ...summary, model_ms: this.#expectedWait(step.quorum) };
+    const row: QuorumResult = { ...summary, model_ms: this.#meanReplicaWaitMs(step.quorum) };
     const latencies = measured(samples, 'put')
       .filter(({ ok }) => ok)
       .map(latencyOf);
     const lookedMs = { atLastAck: run.nowMs(), settled: run.nowMs() };
-    run.recorder.row(step, { row, cluster: facts, trace, latencies, atLastAck: parity.atLastAck, settled: parity.settled, lookedMs });
+    run.recorder.recordRow(step, { row, cluster: facts, trace, latencies, atLastAck: parity.atLastAck, settled: parity.settled, lookedMs });
     await run.keep({ row: step.step, samples, trace });
   }
 
   /**
-   * Mean time that the replicas of this quorum took. Null if the server does not report it, and for Redis, where polling is less
-   * exact than a write is long.
+   * Mean time that the replicas of this quorum took. Null if the server does not report it, and for Redis, where the polling
+   * interval is longer than a write takes.
    */
-  #expectedWait(quorum: number): Ms | null {
+  #meanReplicaWaitMs(quorum: number): Ms | null {
     if (this.#database.stages === undefined) return null;
     if (quorum === 0) return 0;
     const waits = this.#observedWrites.map((write) => waitFor(write, quorum)).filter((ms) => ms !== null);
     return waits.length === 0 ? null : mean(waits);
   }
 
-  #facts(): ClusterFacts {
+  #clusterFacts(): ClusterFacts {
     const { address, engine: store, version, settings, replicas } = this.#database.found;
     const medians = replicas.flatMap(({ id }) => {
       const median = summarise(this.#observedWrites.flatMap(({ lags }) => lags.get(id) ?? []))?.median;
@@ -363,10 +372,10 @@ export class DatabaseTestbed implements Testbed {
   }
 }
 
-interface DatabaseFinding {
+interface RowData {
   readonly samples: readonly Sample[];
   readonly trace: readonly WriteTrace[];
   readonly beganMs: Ms;
   readonly parity: DatabaseParity;
-  readonly load: Pick<LoadOutcome, 'busy' | 'stillMs' | 'elapsedMs' | 'offeredMs' | 'dropped'>;
+  readonly load: Pick<LoadOutcome, 'busy' | 'longestStallMs' | 'elapsedMs' | 'offeredMs' | 'dropped'>;
 }

@@ -11,7 +11,7 @@ import type { ClusterFacts } from '../../execute/recorder.ts';
 import { MIN_ROWS, type SingleWrites } from '../../measure/infer-fan-out.ts';
 import { judgedByCurve } from '../../measure/program-curve.ts';
 import type { BenchResult, LabResult, QuorumResult, RunResult } from '../../measure/result-schema.ts';
-import { summariseQuorum } from '../../measure/summarize-row.ts';
+import { summarizeRow } from '../../measure/summarize-row.ts';
 import type { MeasureStep, Step } from '../../plan/plan.ts';
 import { foundMissing } from '../../report/program-differences.ts';
 import { othersBetween, readMachineTimes } from '../cluster/machine-load.ts';
@@ -60,7 +60,7 @@ export class LabTestbed implements Testbed {
     const row = set.ok ? await this.#measure(step, run) : this.#notSet(step, run, set.message);
     if (row === null) return null;
     if (row.successes > 0) await this.#investigate(step, run);
-    run.recorder.revise(step, (sweep: BenchResult) => judgedByCurve(this.#findings(), sweep));
+    run.recorder.reviseRows(step, (sweep: BenchResult) => judgedByCurve(this.#findings(), sweep));
     return { isMet: true, detail: row.not_set ?? `${row.successes} of ${row.requests} writes acknowledged` };
   }
 
@@ -139,7 +139,7 @@ export class LabTestbed implements Testbed {
     if (example !== null) this.#differences.push({ row: step.step, ...example });
     await this.#countConnections(acknowledged.length);
     const facts = this.#facts();
-    const summary = summariseQuorum({
+    const summary = summarizeRow({
       ...outcome,
       row: step.step,
       quorum,
@@ -158,7 +158,7 @@ export class LabTestbed implements Testbed {
     });
     const latencies = acknowledged.map(latencyOf);
     const row: QuorumResult = { ...summary, ...(method === null ? {} : { parity_method: method }) };
-    run.recorder.row(step, { row, cluster: facts, trace: [], latencies, ...replicas, lookedMs });
+    run.recorder.recordRow(step, { row, cluster: facts, trace: [], latencies, ...replicas, lookedMs });
     await run.keep({ row: step.step, samples: outcome.samples });
     return row;
   }
@@ -167,7 +167,7 @@ export class LabTestbed implements Testbed {
   #notSet(step: MeasureStep, run: PlanRun, why: string): QuorumResult {
     const facts = this.#facts();
     const { followers } = this.#lab.servers;
-    const summary = summariseQuorum({
+    const summary = summarizeRow({
       ...NO_LOAD,
       row: step.step,
       quorum: step.quorum,
@@ -179,7 +179,7 @@ export class LabTestbed implements Testbed {
     });
     const row: QuorumResult = { ...summary, verdict: 'ok', reasons: [], not_set: why };
     const lookedMs = { atLastAck: run.nowMs(), settled: run.nowMs() };
-    run.recorder.row(step, { row, cluster: facts, trace: [], latencies: [], atLastAck: [], settled: [], lookedMs });
+    run.recorder.recordRow(step, { row, cluster: facts, trace: [], latencies: [], atLastAck: [], settled: [], lookedMs });
     return row;
   }
 
@@ -213,7 +213,7 @@ const NO_LOAD = {
   generatorBusy: 0,
   leaderBusy: null,
   othersBusy: null,
-  stillMs: 0,
+  longestStallMs: 0,
   elapsedMs: 0,
   offeredMs: null,
   dropped: 0,

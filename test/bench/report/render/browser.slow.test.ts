@@ -32,7 +32,7 @@ interface Page {
 
 const pageOf = (input: ReportInput, title: string): Page => {
   const document = documentOf(input);
-  const blocks = [...document.first, ...document.sections.flatMap((section) => section.blocks)];
+  const blocks = [...document.opening, ...document.sections.flatMap((section) => section.blocks)];
   const charts = blocks.flatMap((block): Page['charts'] => {
     if (block.kind !== 'charts') return [];
     const [{ onPage, large, ...chart }] = block.charts;
