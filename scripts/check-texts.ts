@@ -1,12 +1,20 @@
 /** `npm run check:texts`: prints what the linter of the code cannot find in texts, and exits with 1 if there is anything. */
 import { wrongFailureNumbers } from './lint/failure-numbers.ts';
 import { invalidForms } from './lint/github-files.ts';
-import { brokenLinks } from './lint/links.ts';
+import { brokenLinks, missingSecurityTests } from './lint/links.ts';
 import { incompleteLists } from './lint/lists.ts';
 import { unusualPhrases } from './lint/phrases.ts';
 import { backtrackingExpressions } from './lint/regular-expressions.ts';
 
-const checks = [brokenLinks, unusualPhrases, wrongFailureNumbers, incompleteLists, invalidForms, backtrackingExpressions];
+const checks = [
+  brokenLinks,
+  missingSecurityTests,
+  unusualPhrases,
+  wrongFailureNumbers,
+  incompleteLists,
+  invalidForms,
+  backtrackingExpressions,
+];
 const findings = (await Promise.all(checks.map((check) => check()))).flat();
 for (const finding of findings) console.error(finding);
 process.exitCode = findings.length === 0 ? 0 : 1;

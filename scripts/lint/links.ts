@@ -8,6 +8,12 @@ export function brokenLinks(): string[] {
   return filesLike('*.md', 'docs/*.md', 'test/*.md', 'test/perf/*.md').flatMap(brokenLinksIn);
 }
 
+/** SECURITY.md names the tests of each promise by their paths below `test/`. */
+export function missingSecurityTests(): string[] {
+  const paths = textOf('SECURITY.md').match(/(?<=`)[\w/.-]+\.test\.ts(?=`)/g) ?? [];
+  return paths.filter((path) => !exists(join('test', path))).map((path) => `SECURITY.md: test/${path} does not exist`);
+}
+
 function brokenLinksIn(page: string): string[] {
   return [...textOf(page).matchAll(LOCAL_LINK)].flatMap(([link, path = '', heading]) => {
     const target = path === '' ? page : join(dirname(page), path);
