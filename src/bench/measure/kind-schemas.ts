@@ -1,11 +1,14 @@
-/** What only one kind of run measures: stale reads, durability, chaos, an existing database, and the user's own program. See result-schema.ts. */
+/**
+ * What only one kind of run measures: stale reads, durability, chaos, an existing database, and the user's own program. See
+ * result-schema.ts.
+ */
 import { z } from 'zod';
 import { topologySchema } from '../../databases/advice/topology.ts';
 import type { Judgement } from '../../history/judgement.ts';
 
 const number = z.number();
 const count = z.int().min(0);
-const maybe = z.number().nullable();
+const numberOrNull = z.number().nullable();
 const interval = z.tuple([number, number]);
 
 /** How often a read at a follower, some time after the acknowledgement of a write, did not see that write. */
@@ -24,11 +27,11 @@ export const staleReadsSchema = z.object({
       reads: count,
       stale: count,
       /** 0 to 1; null without reads. */
-      share: maybe,
+      share: numberOrNull,
       /** 95 % interval of the share (Wilson). */
       ci95: interval.nullable(),
       /** The share that the delays drawn for these very writes predict, at the times when the reads were sent. */
-      model: maybe,
+      model: numberOrNull,
     }),
   ),
 });
@@ -37,29 +40,31 @@ const losses = z.object({
   trials: count,
   lost: count,
   /** Null without trials. */
-  share: maybe,
+  share: numberOrNull,
   ci95: interval.nullable(),
   expected: number,
-  /** Whether the interval holds what is expected; null without trials. In one row of twenty it does not by chance. */
+  /** Whether the interval contains the expected share; null without trials. By chance, this is false in one row of twenty. */
   is_expected: z.boolean().nullable(),
 });
 
 /** What a write quorum buys: the shares of acknowledged writes that were lost with their leader, per quorum. */
 export const durabilitySchema = z.object({
-  /** Per quorum and way. */
+  /** The number of trials for each quorum and kind of promotion. */
   trials: count,
   cluster: z.object({ followers: count, store: z.string(), delay: z.string() }),
   results: z.array(
     z.object({
       quorum: count,
-      /** Latencies are those of all trials, of both ways. */
+      /** Latencies are those of all trials, with both kinds of promotion. */
       writes: count,
-      avg_latency_ms: maybe,
+      avg_latency_ms: numberOrNull,
       ci95_ms: interval.nullable(),
       model_ms: number,
       /** Mean number of followers that held the write when its leader was dead. */
-      held_by: maybe,
+      held_by: numberOrNull,
+      /** Unsafe promotions, which collect no data from the other nodes. */
       alone: losses,
+      /** Safe promotions. `refused` counts those that did not take place, because a write could have been lost. */
       safe: losses.extend({ refused: count }),
       verdict: z.enum(['ok', 'inconclusive', 'violation']),
       reasons: z.array(z.string()),
@@ -92,18 +97,18 @@ export const chaosSchema = z.object({
       /** Whether the node that led when it began is one of them. */
       of_leader: z.boolean(),
       planned_ms: number,
-      /** When it had taken effect, and when that was undone; null: it was left out. */
-      began_ms: maybe,
-      ended_ms: maybe,
+      /** When the fault took effect, and when it was undone; null if it was skipped. */
+      began_ms: numberOrNull,
+      ended_ms: numberOrNull,
       took_effect: z.boolean(),
       /** What was seen of its effect, or why there was none. */
       effect: z.string(),
     }),
   ),
-  /** Whether followers were promoted with what they had, as is done with databases. */
+  /** Whether followers were promoted unsafely: without collecting data from the other nodes. */
   promotes_alone: z.boolean().default(false),
   /** From when everything was healed until all replicas were equal; null if they were not in time. */
-  settle_ms: maybe,
+  settle_ms: numberOrNull,
   /** Reads at followers, which may be stale but must not show what was never written; null: not judged. */
   local_reads: z.object({ reads: count, violations: z.array(z.string()) }).nullable(),
   /** Null: not judged. */
@@ -145,10 +150,10 @@ export const databaseSchema = z.object({
       level: z.string(),
       requests: count,
       successes: count,
-      avg_latency_ms: maybe,
+      avg_latency_ms: numberOrNull,
       ci95_ms: interval.nullable(),
-      median_latency_ms: maybe,
-      p95_latency_ms: maybe,
+      median_latency_ms: numberOrNull,
+      p95_latency_ms: numberOrNull,
     }),
   ),
   /** What the server or the user did not allow, with what is missing for it. */
@@ -157,7 +162,7 @@ export const databaseSchema = z.object({
   outage: z.string().optional(),
   /** A failure that deletes data whatever the quorum is, and how to prevent that; absent if none is known. */
   risk: z.string().optional(),
-  /** For how many replicas the server lets each write wait; absent where a write says that itself, and if the server does not tell. */
+  /** For how many replicas the server lets each write wait; absent if each write specifies that, or if the server does not report it. */
   waits_for: count.optional(),
 });
 

@@ -6,19 +6,19 @@ import { MEASURED_STORES } from '../../store/api/store.ts';
 
 const number = z.number();
 const count = z.int().min(0);
-const maybe = z.number().nullable();
+const numberOrNull = z.number().nullable();
 const interval = z.tuple([number, number]);
 
 const reads = z.object({
   requests: count,
   successes: count,
   fails: count,
-  avg_latency_ms: maybe,
-  median_latency_ms: maybe,
-  p95_latency_ms: maybe,
-  p99_latency_ms: maybe,
+  avg_latency_ms: numberOrNull,
+  median_latency_ms: numberOrNull,
+  p95_latency_ms: numberOrNull,
+  p99_latency_ms: numberOrNull,
   /** The 99.9th percentile. It is absent in runs of older versions. */
-  p999_latency_ms: maybe.optional(),
+  p999_latency_ms: numberOrNull.optional(),
 });
 
 /** One row of a table: the writes under one quorum. Latencies are those of successful writes, as the client saw them. */
@@ -36,14 +36,14 @@ const row = reads.extend({
   dropped: count,
   /** 95 % interval of the mean, by Student's t. */
   ci95_ms: interval.nullable(),
-  max_latency_ms: maybe,
+  max_latency_ms: numberOrNull,
   writes_per_s: number,
   /**
    * The longest time without a successful write while one was due. `is_over` is false if none succeeded afterwards. Null if no
    * write succeeded at all; absent in runs of older versions.
    */
   gap: z.object({ ms: number, at_ms: number, is_over: z.boolean() }).nullable().optional(),
-  /** Who led while the load ran, in order. This and `lost` are absent if nothing was planned to happen meanwhile. */
+  /** The leaders during the load, in order. This and `lost` are absent if nothing was planned to happen meanwhile. */
   leaders: z.array(z.string()).optional(),
   /** Acknowledged writes that were missing at the end. Absent for real databases, and if the leader could not be read. */
   lost: count.optional(),
@@ -51,9 +51,9 @@ const row = reads.extend({
    * Mean of the k-th smallest delay of the followers that were up. Null if messages were lost, if fewer followers than the quorum
    * were up, and if quorum, network or followers changed during the load.
    */
-  model_ms: maybe,
+  model_ms: numberOrNull,
   /** Mean of the k-th smallest delays that were really drawn: no system could have answered sooner. */
-  floor_ms: maybe,
+  floor_ms: numberOrNull,
   /** Latency minus that smallest possible latency, write by write; null with simulated loss. */
   overhead_ms: z.object({ mean: number, p99: number }).nullable(),
   /** How much of the overhead is waiting for other writes of the same key, by the model of stats/row-locks.ts; absent without row locks. */
@@ -69,7 +69,7 @@ const row = reads.extend({
       /** `trace`: computed from the acknowledgements in the leader's trace; `read`: the replicas were read after the load. */
       source: z.enum(['trace', 'read']),
       /** Time from the last acknowledgement to the end of the first reading of the replicas; null for `trace`. */
-      read_after_ms: maybe,
+      read_after_ms: numberOrNull,
       /** Time from the last acknowledgement to the end of the final comparison, which always reads the replicas. */
       waited_ms: number,
       /** Present if the trace lacks an acknowledgement, so that the time until all followers were in sync is an upper bound. */
@@ -81,7 +81,7 @@ const row = reads.extend({
   /** How many followers may fail before writes with this quorum stop; absent in runs of older versions. */
   may_be_away: count.optional(),
   /** From the last response until all replicas were in sync; null if they were not in time. Without a trace it is an upper bound. */
-  settle_ms: maybe,
+  settle_ms: numberOrNull,
   /** `inconclusive`: the mean cannot be trusted, and `reasons` say why. */
   verdict: z.enum(['ok', 'inconclusive']),
   reasons: z.array(z.string()),
@@ -89,10 +89,10 @@ const row = reads.extend({
   thin: z.array(z.string()),
   /** Share of the time that the event loop of the load generator, and of the leader, was busy; null if the leader could not be asked. */
   generator_busy: number,
-  leader_busy: maybe,
+  leader_busy: numberOrNull,
   /** Share of this machine's processors that other programs took meanwhile; null if it is not known. */
-  others_busy: maybe.optional(),
-  /** The longest time in which the load generator did not run at all, in ms. */
+  others_busy: numberOrNull.optional(),
+  /** The longest stall of the load generator's process, in ms. */
   still_ms: number.optional(),
   /** How many writes failed, by the code of their error. */
   errors: z.record(z.string(), count).optional(),
@@ -108,7 +108,7 @@ const counterfactual = z.object({
   measured_quorum: count,
   /** Exact for an open loop. In a closed one another quorum would have sent the writes at other times. */
   accuracy: z.enum(['exact', 'approximate']),
-  costs: z.array(z.object({ quorum: count, answered: count, unanswered: count, mean_ms: maybe })),
+  costs: z.array(z.object({ quorum: count, answered: count, unanswered: count, mean_ms: numberOrNull })),
 });
 
 /** What each write quorum costs and protects, and which one to choose. */
@@ -122,7 +122,10 @@ export const tradeoffsSchema = z.object({
   leader_zone: z.object({ name: z.string(), followers: count }).optional(),
   /** False if a follower can be promoted without a majority of the nodes, as in PostgreSQL and Redis. */
   elects_by_majority: z.boolean().optional(),
-  /** What happens to a write without its quorum, if it does not fail: PostgreSQL's commit waits, MySQL's for a time, and Redis keeps the write. */
+  /**
+   * What happens to a write without its quorum, if it does not fail: PostgreSQL's commit waits, MySQL's for a time, and Redis keeps the
+   * write.
+   */
   without_quorum: z.enum(['waits', 'waits for a time', 'is kept']).optional(),
   /** The recommended quorum; null if no write succeeded or there is no advice; absent in runs of older versions. */
   recommended: count.nullable().optional(),
@@ -133,7 +136,7 @@ export const tradeoffsSchema = z.object({
     z.object({
       quorum: count,
       /** Mean latency of a write; null if none succeeded. This and the next three are absent in runs of older versions. */
-      ms: maybe.optional(),
+      ms: numberOrNull.optional(),
       /** True if this mean is not reliable. */
       is_doubted: z.boolean().optional(),
       /** How many nodes have a write when it is acknowledged, at least: the leader and the quorum. Absent in runs of older versions. */
@@ -142,7 +145,7 @@ export const tradeoffsSchema = z.object({
       survives: count.optional(),
       /** The one slow follower that this quorum waits for, and the next lower one does not; null if it is another one for each write. */
       waits_for: z.string().nullable().optional(),
-      /** What a write costs more than with the quorum before in this list; null at the first, and where no write succeeded. */
+      /** The increase in latency over the previous quorum of this list; null at the first, and where no write succeeded. */
       more: z
         .object({
           /** The quorum before. */
@@ -158,17 +161,17 @@ export const tradeoffsSchema = z.object({
            * - `delays`: the delays alone, only in runs of older versions
            */
           basis: z.enum(['writes', 'delays', 'loads', 'forecast']),
-          /** more, less: beyond doubt; undecided: this run cannot tell. */
+          /** `more`, `less`: the difference is significant; `undecided`: the run does not show whether there is one. */
           verdict: z.enum(['more', 'less', 'same', 'undecided']),
         })
         .nullable(),
-      /** How many followers may fail before a write has too few. */
+      /** The number of followers that may be down while writes still succeed. */
       may_be_away: count,
       /** Share of the last acknowledged writes that is lost if the leader dies and a random follower leads with its own data; 0 to 1. */
       lost_alone: number,
       /** The number of followers that must respond for a failover that loses no acknowledged write; null: all of them are not enough. */
       takeover_needs: count.nullable(),
-      /** The line with which a real database waits for as many. */
+      /** The configuration with which each real database waits for the same number of followers. */
       settings: z.object({ postgresql: z.string(), redis: z.string().nullable(), mongodb: z.string() }),
     }),
   ),
@@ -204,15 +207,15 @@ export const sweepSchema = z.object({
     /** By the name that k6 has for it: `shared-iterations`, `constant-arrival-rate`, … */
     executor: z.string(),
     /** Of each row, without warm-up and reads; null if only the duration ends a row. */
-    writes: maybe,
+    writes: numberOrNull,
     concurrency: number,
     keys: number,
     value_bytes: number,
     /** 0 to 1. */
     read_share: number,
     /** Requests per second of an open loop; null in a closed one. */
-    rate: maybe,
-    duration_ms: maybe,
+    rate: numberOrNull,
+    duration_ms: numberOrNull,
     warmup: number,
     loop: z.enum(['closed', 'open']),
   }),
@@ -236,7 +239,7 @@ export const sweepSchema = z.object({
   /** Neighbouring quorums whose intervals of the mean overlap: this run does not show their order. */
   overlaps: z.array(interval),
   counterfactual: z.array(counterfactual),
-  /** Absent for fewer than two quorums, for sweeps of anything else, and in runs of older versions. */
+  /** The tradeoffs between the quorums. Absent for fewer than two quorums, for sweeps of anything else, and in runs of older versions. */
   answer: tradeoffsSchema.optional(),
   /** Path of the picture; null if none was drawn. */
   plot: z.string().nullable(),

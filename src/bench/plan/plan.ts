@@ -50,7 +50,7 @@ export type TestbedChoice =
 export interface SweepPlan {
   readonly name: string;
   readonly parameter: Parameter;
-  /** What keeps the data at the first row. */
+  /** The store or database with which the first row is measured. */
   readonly store: MeasuredStore;
   readonly values: readonly string[];
   /** The load of the first row. In the other rows the swept parameter may differ. */
@@ -76,6 +76,7 @@ export interface ExperimentPlan {
   readonly sweeps: readonly SweepPlan[];
   readonly steps: readonly Step[];
   readonly expectations: readonly Expectation[];
+  /** Whether failed requests and inconclusive rows are tolerated in the verdict of the run. */
   readonly accepted: Accepted;
   /** Estimated duration of the whole run, including the start and the removal of its cluster. */
   readonly expectedMs: Ms;
@@ -139,12 +140,13 @@ export function changesSettings({ kind }: Action): boolean {
   return kind === 'quorum' || kind === 'network';
 }
 
-/** Returns the name of the row of a part, like `ramp from=3s`. */
+/** Returns the name of the row for the part of a load that begins when its settings change, like `ramp from=3s`. */
 export function partName(step: string, fromMs: Ms): string {
   return `${step} from=${fromMs % 1000 === 0 ? `${fromMs / 1000}s` : `${fromMs}ms`}`;
 }
 
 interface StepBase {
+  /** The name of the step, which is unique in the plan. */
   readonly step: string;
   /** Tells people what the step does. */
   readonly title: string;
@@ -156,12 +158,14 @@ export interface MeasureStep extends StepBase {
   readonly kind: 'measure';
   /** Index in `sweeps` of the table that the row belongs to; null for a level of `synchronous_commit`, which is in no such table. */
   readonly sweep: number | null;
+  /** The value of the swept parameter in this row. */
   readonly value: string;
   /** The name of the row for people, for example `quorum 3` or `delay 0-200`. */
   readonly label: string;
   /** Settings that are applied before the load; null leaves one as it is. */
   readonly set: { readonly quorum: number | null; readonly network: NetworkChange | null };
   readonly load: LoadOptions;
+  /** The actions that are performed while the load runs, in the order of their times. */
   readonly during: readonly TimedAction[];
   /** True if the load gets a row for each time between two changes of the quorum or the network. */
   readonly isSplit?: boolean;
@@ -235,7 +239,7 @@ export interface RebuildStep extends StepBase {
   readonly followers: number;
   readonly store: StoreName;
   readonly quorum: number;
-  /** How long the leader may be silent; absent if the setting of the plan stays. */
+  /** The election timeout; absent to keep that of the plan. */
   readonly failoverMs?: Ms;
 }
 
@@ -259,7 +263,7 @@ export interface ChaosStep extends StepBase {
   readonly schedule: ChaosSchedule;
   readonly load: ClientLoad;
   readonly forMs: Ms;
-  /** Whether nodes are promoted with what they have, whatever the others have. */
+  /** Whether nodes are promoted unsafely: without collecting data from the other nodes. */
   readonly promotesAlone: boolean;
   /** True with automatic failover, so that kvctl promotes no node. */
   readonly hasFailover: boolean;

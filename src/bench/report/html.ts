@@ -14,7 +14,7 @@ const NARROW_COLUMNS = 5;
 /** Rendered charts by name, as SVG elements. A chart that could not be rendered is missing. */
 export type Pictures = ReadonlyMap<string, string>;
 
-/** Every page of kvctl begins so, and hardly another one. */
+/** The beginning of every page that kvctl writes. It is distinctive enough to recognise these pages. */
 export const PAGE_BEGIN = `<!doctype html>
 <html lang="en">
 <head>
@@ -77,24 +77,25 @@ function inline(svg: string, name: string): string {
  * row is a list with headings. If no column is brief, it always shows the list.
  */
 export function table({ columns, rows, notes, chosenRow }: Table, caption: string, className = ''): string {
-  const isMany = columns.length > NARROW_COLUMNS;
-  const hasBrief = isMany && columns.some(({ isBrief }) => isBrief);
+  const hasManyColumns = columns.length > NARROW_COLUMNS;
+  const hasBrief = hasManyColumns && columns.some(({ isBrief }) => isBrief);
+  // The class `minor` hides a column on a phone. The first column is always shown.
   const minor = columns.map(({ isBrief }, i) => (hasBrief && !isBrief && i > 0 ? ['minor'] : []));
   const head = columns.map(({ heading, unit, isNumber }, i) => {
-    const classes = classText([...(isNumber ? ['number'] : []), ...(minor[i] ?? [])]);
+    const classes = classAttribute([...(isNumber ? ['number'] : []), ...(minor[i] ?? [])]);
     const unitText = unit === '' ? '' : ` <span class="unit">${unit}</span>`;
     return `<th scope="col"${classes}>${escapeHtml(heading)}${unitText}</th>`;
   });
   const labels = columns.map(({ heading, unit }) => escapeHtml(unit === '' ? heading : `${heading}, ${unit}`));
   const body = rows.map((row, index) => {
     const cells = row.map((cell, i) => {
-      const classes = classText([...classesOf(cell, columns[i]?.isNumber ?? false), ...(minor[i] ?? [])]);
+      const classes = classAttribute([...classesOf(cell, columns[i]?.isNumber ?? false), ...(minor[i] ?? [])]);
       return `<td data-label="${labels[i]}"${classes}>${escapeHtml(cell)}</td>`;
     });
     return `<tr${index === chosenRow ? ' class="chosen"' : ''}>${cells.join('')}</tr>`;
   });
   const below = notes.map((note) => paragraph(note, 'small')).join('');
-  const width = isMany ? 'many' : '';
+  const width = hasManyColumns ? 'many' : '';
   const names = [className, hasBrief ? 'brief' : width].filter((name) => name !== '').join(' ');
   const more = hasBrief ? '<label class="more"><input type="checkbox"> All columns</label>' : '';
   return (
@@ -108,13 +109,17 @@ const ALARMING =
   /^(?:inconclusive|mismatch|unreachable|failed|not met|worse|violation|unknown|never)(?: \(.+\))?$|→(?:\d+|unreachable|mismatch)$/;
 
 /** A longer text gets several lines. */
-const LONGEST_LINE = 45;
+const MAX_UNWRAPPED_LENGTH = 45;
 
 function classesOf(cell: string, isNumber: boolean): string[] {
-  return [...(isNumber ? ['number'] : []), ...(ALARMING.test(cell) ? ['bad'] : []), ...(cell.length > LONGEST_LINE ? ['long'] : [])];
+  return [
+    ...(isNumber ? ['number'] : []),
+    ...(ALARMING.test(cell) ? ['bad'] : []),
+    ...(cell.length > MAX_UNWRAPPED_LENGTH ? ['long'] : []),
+  ];
 }
 
-function classText(names: readonly string[]): string {
+function classAttribute(names: readonly string[]): string {
   return names.length === 0 ? '' : ` class="${names.join(' ')}"`;
 }
 

@@ -28,7 +28,7 @@ const MAX_DURATION_MS = 24 * 3_600_000;
 const name = z
   .string()
   .regex(NAME, {
-    error: ({ input }) => `expected 1 to 40 of a-z, 0-9 and "-", beginning with a letter or digit${likeName(`${input}`)}`,
+    error: ({ input }) => `expected 1 to 40 of a-z, 0-9 and "-", beginning with a letter or digit${nameSuggestion(`${input}`)}`,
   })
   .describe('The name by which `expect`, `--set` and the results refer to the step.');
 
@@ -43,14 +43,14 @@ const title = z
   .regex(VISIBLE, 'expected a text without control characters')
   .describe('The title of the report, and part of the name of the run folder.');
 
-const A_DURATION = 'expected a duration with its unit, like 500ms, 30s, 2m or 1h, of at most 24h';
+const EXPECTED_DURATION = 'expected a duration with its unit, like 500ms, 30s, 2m or 1h, of at most 24h';
 const duration = z
-  .string(A_DURATION)
-  .regex(/^(\d+(\.\d+)?\s?(h|min|m|s|ms)\s?)+$/, { message: A_DURATION, abort: true })
+  .string(EXPECTED_DURATION)
+  .regex(/^(\d+(\.\d+)?\s?(h|min|m|s|ms)\s?)+$/, { message: EXPECTED_DURATION, abort: true })
   .refine((text) => {
     const parsed = parseDuration(text);
     return parsed.ok && parsed.value <= MAX_DURATION_MS;
-  }, A_DURATION)
+  }, EXPECTED_DURATION)
   .describe('With its unit: 500ms, 30s, 2m, 1h.');
 
 const delay = z
@@ -61,8 +61,8 @@ const delay = z
   })
   .describe(`In ms: ${DELAY_KINDS}; then exceptions by node: 0-1000,n2=5,n3=50.`);
 
-/** How much longer something takes because of an action of this kind. */
-const slownessOf = (kind: MarkKind) =>
+/** Returns the schema of the delay that an action of this kind adds. It must be above 0. */
+const addedDelaySchema = (kind: MarkKind) =>
   z
     .union([z.string(), z.number()])
     .superRefine((value, context) => {
@@ -80,10 +80,10 @@ const nodes = z
 const groups = z.union([selector, z.array(nodes).min(1)]).describe('Groups of nodes; one alone is cut from all the others.');
 const followers = z.int().min(0).max(31).describe('The number of followers (default 5).');
 const store = z.enum(STORES).describe(`What stores the data (default sqlite). ${list(ENGINES)} must be installed.`);
-const A_SHARE = 'expected a share from 0 to 1, or a percentage like 10%';
+const EXPECTED_SHARE = 'expected a share from 0 to 1, or a percentage like 10%';
 const percentage = z
   .string()
-  .regex(/^(100(\.0+)?|\d{0,2}\.\d+|\d{1,2}) ?%$/, A_SHARE)
+  .regex(/^(100(\.0+)?|\d{0,2}\.\d+|\d{1,2}) ?%$/, EXPECTED_SHARE)
   .transform((text) => Number(`${Number.parseFloat(text)}e-2`));
 const share = z.union([z.number().min(0).max(1), percentage]);
 /** As with `--failover`, off and 0 mean that only a step promotes. */
@@ -130,8 +130,8 @@ const network = z
   })
   .refine((change) => change.delay !== undefined || change.loss !== undefined, 'expected delay or loss, got neither');
 
-/** Only chaos does these. */
-type ActionOfChaos = 'one-way' | 'disk' | 'clock';
+/** Actions that only `kvctl chaos` performs, and that scenarios cannot contain. */
+type ChaosOnlyAction = 'one-way' | 'disk' | 'clock';
 
 /** The actions on a cluster. A step of this kind, and each entry of `during`, has exactly one of these members. */
 const ACTIONS = {
@@ -145,10 +145,10 @@ const ACTIONS = {
   partition: groups.describe('Cuts one group off from the other nodes, or several groups from each other. Clients still reach all nodes.'),
   heal: groups.describe('Ends all partitions, or those between groups.'),
   'slow-disk': z
-    .strictObject({ nodes, by: slownessOf('slow-disk') })
+    .strictObject({ nodes, by: addedDelaySchema('slow-disk') })
     .describe("Delays every durable write of nodes by a time or a distribution. Only for kvctl's nodes."),
   'mend-disk': nodes.describe('Ends `slow-disk`.'),
-} as const satisfies Record<Exclude<Action['kind'], ActionOfChaos>, z.ZodType>;
+} as const satisfies Record<Exclude<Action['kind'], ChaosOnlyAction>, z.ZodType>;
 
 export type ActionKind = keyof typeof ACTIONS;
 export const ACTION_KINDS = Object.keys(ACTIONS) as ActionKind[];
@@ -164,11 +164,11 @@ const value = z.union([z.string(), z.number()]);
 const values = z.union([z.string(), z.number(), z.array(value).min(1).max(MAX_ENTRIES)]);
 const { concurrency, rate, writes, keys, value_bytes, read_share } = load.shape;
 /** The parameters that a sweep can vary, each with the schema of its values: first those of the load, then all others. */
-const SWEPT_OF_LOAD = { concurrency, rate, writes, keys, value_bytes, read_share } as const;
-export const SWEPT_VALUES = { quorum, delay, loss: share, followers, store, failover, ...SWEPT_OF_LOAD } as const;
+const LOAD_PARAMETERS = { concurrency, rate, writes, keys, value_bytes, read_share } as const;
+export const SWEPT_VALUES = { quorum, delay, loss: share, followers, store, failover, ...LOAD_PARAMETERS } as const;
 export type SweepParameter = keyof typeof SWEPT_VALUES;
 export const SWEEP_PARAMETERS = Object.keys(SWEPT_VALUES) as SweepParameter[];
-export const SWEPT_LOAD = Object.keys(SWEPT_OF_LOAD) as (keyof typeof SWEPT_OF_LOAD)[];
+export const SWEPT_LOAD = Object.keys(LOAD_PARAMETERS) as (keyof typeof LOAD_PARAMETERS)[];
 const sweep = anyOf(SWEEP_PARAMETERS.map((parameter) => z.strictObject({ [parameter]: values }))).describe(
   'Runs `load` for each value of one parameter, given as a range or a list.',
 );
@@ -182,13 +182,13 @@ const json = z.unknown().refine(isJson, { message: 'expected a JSON value', abor
 const refusal = z.strictObject({ error: z.enum([...(Object.keys(API_ERRORS) as (keyof typeof API_ERRORS)[]), 'unreachable']) });
 const writeResponse = z.union([z.literal('ok'), refusal]);
 const readResponse = z.union([z.literal('ok'), z.strictObject({ value: json }), refusal]);
-const data = {
+const requestMembers = {
   node: nodes.optional().describe('The node that gets the request (default: leader).'),
   timeout: duration.optional().describe('The timeout of the request.'),
 };
 const write = {
   quorum: quorum.optional(),
-  ...data,
+  ...requestMembers,
   expect: writeResponse.optional().describe('The expected response: `ok` (default), or `{ error: CODE }`.'),
 };
 const put = z.strictObject({ key, value: json, ...write }).describe('Writes one key.');
@@ -197,7 +197,7 @@ const get = z.strictObject({
   key,
   read: z.enum(['committed', 'local']).optional().describe('The kind of read (default: committed at the leader, local at a follower).'),
   within: duration.optional().describe('Repeats the read for at most this long, until the response is the expected one.'),
-  ...data,
+  ...requestMembers,
   expect: readResponse.optional().describe('The expected response: `ok` (default), `{ value: 1 }`, or `{ error: CODE }`.'),
 });
 
@@ -305,8 +305,8 @@ export type ScenarioNetwork = z.infer<typeof network>;
 export type ScenarioSlowDisk = z.infer<(typeof ACTIONS)['slow-disk']>;
 export type DataExpectationText = z.infer<typeof readResponse>;
 
-/** Returns an example that is as close to the text as a name can be: `prufung-1` for `Prüfung 1`. */
-function likeName(text: string): string {
+/** Returns the end of a message that suggests a valid name similar to the text: `prufung-1` for `Prüfung 1`. */
+function nameSuggestion(text: string): string {
   const alike = text
     .normalize('NFKD')
     .replace(/\p{M}/gu, '')

@@ -46,18 +46,22 @@ interface DashboardOptions {
   readonly lesson?: string;
 }
 
-/** Below the ports of nodes. If it is taken, the next one that is free. */
+/** The default port of the page, which is below those of the nodes. If it is taken, the next free one is used. */
 const FIRST_PORT = 7_700;
-const PORTS = 100;
-/** Writes per second to a cluster of its own: so few that one can follow each. */
-const OWN_RATE = 5;
+const PORTS_TO_TRY = 100;
+/** Writes per second to a temporary cluster. The rate is low enough to follow each write on the page. */
+const TEMPORARY_CLUSTER_RATE = 5;
 
 export function describe(command: Command): void {
   command
     .option('--port <port>', `port of the page (default: ${FIRST_PORT}, or the next free one)`, pagePort)
     .option('--node-port <port>', 'port of n1 of the temporary cluster (default: 8000, or the next free ones)', integer(0))
     .option('--open', 'open the page in the browser')
-    .option('--rate <n>', `initial writes per second (default: ${OWN_RATE}, and none to a running cluster)`, integer(0, MAX_RATE))
+    .option(
+      '--rate <n>',
+      `initial writes per second (default: ${TEMPORARY_CLUSTER_RATE}, and none to a running cluster)`,
+      integer(0, MAX_RATE),
+    )
     .addOption(failoverOption())
     .option('--save <file>', 'save the last five minutes as a page that replays them, offline', path)
     .option('--lesson <name>', 'run a lesson on a temporary cluster: waiting, holes, quorum-1, cut-off, takeover, or a file of your own')
@@ -69,18 +73,18 @@ export function describe(command: Command): void {
 }
 
 export async function run(context: Context, options: DashboardOptions): Promise<void> {
-  const recording = options.save === undefined ? null : await record(options.save);
+  const recording = options.save === undefined ? null : await startRecording(options.save);
   const { out, signal } = context;
-  const lesson = options.lesson === undefined ? null : await prepare(options.lesson, signal);
+  const lesson = options.lesson === undefined ? null : await prepareLesson(options.lesson, signal);
   const { name, isOwn, find } = await chooseCluster(context, options, lesson);
   context.setCleanUpMessage(
     isOwn
       ? `removing the temporary cluster "${name}" (press Ctrl-C again to skip this)`
       : 'ending the dashboard; the cluster stays as it is now',
   );
-  // Also tells a tab that had a lesson before that it is over.
-  const begun: DashboardLine = { kind: 'lesson', atMs: nowMs(), lesson: lesson?.lesson ?? null };
-  // Also ends what runs here if a part of it fails.
+  // This line is sent even without a lesson, so that a tab that reconnects ends the lesson of an earlier dashboard.
+  const lessonLine: DashboardLine = { kind: 'lesson', atMs: nowMs(), lesson: lesson?.lesson ?? null };
+  // Aborts at Ctrl-C, and also if the observer or the load fails, so that the other one stops too.
   const ending = new AbortController();
   signal.addEventListener('abort', () => ending.abort());
   if (signal.aborted) ending.abort();
@@ -90,15 +94,15 @@ export async function run(context: Context, options: DashboardOptions): Promise<
     server.send(lines);
   };
   const onRefused = (write: Parameters<DashboardFeed['recordRefused']>[0][number]) => send(feed.recordRefused([write], nowMs()));
-  // The number of lost writes is told before them, because the page stops to show them.
+  // Refresh first, which sends the number of lost writes: the page pauses as soon as it receives the lost writes themselves.
   const onLost = (versions: readonly string[]) => void observer.refresh().then(() => send(feed.markLost(versions, nowMs())));
-  const load = new Load(options.rate ?? lesson?.rate ?? (isOwn ? OWN_RATE : 0), () => observer.leaderUrl, onRefused, onLost);
+  const load = new Load(options.rate ?? lesson?.rate ?? (isOwn ? TEMPORARY_CLUSTER_RATE : 0), () => observer.leaderUrl, onRefused, onLost);
   const observer = new Observer({ find, feed, rate: () => load.rate, lost: () => load.lost, onLines: send });
   const actions = { name, find, load, look: () => observer.refresh(), signal: ending.signal, entry: nodeEntry() };
-  const token = tokenOfPages();
+  const token = loadOrCreateToken();
   const server = new DashboardServer({
     token,
-    history: (sinceMs) => [...(begun.atMs > sinceMs ? [begun] : []), ...feed.history(sinceMs, nowMs())],
+    history: (sinceMs) => [...(lessonLine.atMs > sinceMs ? [lessonLine] : []), ...feed.history(sinceMs, nowMs())],
     act: (body) => perform(body, actions),
   });
   try {
@@ -129,11 +133,11 @@ export function describeCluster(name: string, isOwn: boolean, url?: string): str
   );
 }
 
-/** Begins to keep what pages are told. Throws before anything runs if it could not be written to that file. */
-async function record(
+/** Starts to record the lines that are sent to pages. Throws before anything runs if the file could not be written. */
+async function startRecording(
   file: string,
 ): Promise<{ readonly add: (lines: readonly DashboardLine[]) => void; readonly save: (out: Context['out']) => Promise<void> }> {
-  // Most dashboards need none of this.
+  // Imported here, because only --save needs these modules.
   const { mustTakePage, writePage } = await import('../../bench/run-folder/overwrite-guard.ts');
   const { Recording } = await import('./recording.ts');
   mustTakePage('--save', file, PLAYGROUND_FILE);
@@ -149,7 +153,7 @@ async function record(
 }
 
 /** A lesson, and the cluster that it is about. */
-interface Prepared {
+interface PreparedLesson {
   readonly lesson: Lesson;
   readonly spec: ClusterSpecInput;
   readonly failoverMs: number;
@@ -157,15 +161,16 @@ interface Prepared {
 }
 
 /** Throws `usage` for a lesson with mistakes. */
-async function prepare(nameOrFile: string, signal: AbortSignal): Promise<Prepared> {
+async function prepareLesson(nameOrFile: string, signal: AbortSignal): Promise<PreparedLesson> {
   const { clusterOf, readLesson } = await import('../lesson-files.ts');
   const lesson = await readLesson(nameOrFile, signal);
   const { followers, quorum, delays, seed, failoverMs, rate } = clusterOf(lesson);
   return { lesson, spec: { followers, quorum, delay: formatDelays(delays), seed }, failoverMs, rate };
 }
 
-interface Chosen {
+interface ChosenCluster {
   readonly name: string;
+  /** True for a temporary cluster that the dashboard started. */
   readonly isOwn: boolean;
   /** Returns the cluster as it is known now; null if there is none. */
   readonly find: () => Cluster | null;
@@ -175,8 +180,8 @@ interface Chosen {
 async function chooseCluster(
   { clusterName, remote, out, signal }: Context,
   { failover, nodePort: port }: DashboardOptions,
-  lesson: Prepared | null,
-): Promise<Chosen> {
+  lesson: PreparedLesson | null,
+): Promise<ChosenCluster> {
   const failoverMs = failover ?? lesson?.failoverMs;
   if (remote !== null) {
     if (lesson !== null) throw usage('--lesson: expected no --leader, because a lesson gets a cluster of its own');
@@ -196,7 +201,7 @@ async function chooseCluster(
       );
     return { name: clusterName, isOwn: false, find: () => readState(clusterPaths(clusterName)) };
   }
-  // A stopped cluster has data that its owner may still need.
+  // If a cluster of that name exists, use another name, because its owner may still need its data.
   const name = state === null ? clusterName : `dashboard-${process.pid}`;
   const spec = parseSpec({ ...lesson?.spec, name, port, settings: failoverSetting(failoverMs) });
   const start = () => up(spec, { isTemporary: true, signal, entry: nodeEntry() });
@@ -209,13 +214,13 @@ async function chooseCluster(
 
 /** Returns the port. Throws `port_taken`. */
 async function listen(server: DashboardServer, wanted: number | undefined): Promise<number> {
-  const ports = wanted === undefined ? Array.from({ length: PORTS }, (_, index) => FIRST_PORT + index) : [wanted];
+  const ports = wanted === undefined ? Array.from({ length: PORTS_TO_TRY }, (_, index) => FIRST_PORT + index) : [wanted];
   for (const port of ports) if (await server.listen(port)) return port;
   throw portTaken(ports[0] as number, 'choose another one with --port');
 }
 
 /** Returns the token of this user's pages. It stays the same, so that a tab goes on when the dashboard is started again. */
-function tokenOfPages(): string {
+function loadOrCreateToken(): string {
   const home = stateHome();
   requirePrivateHome(home);
   const file = join(home, 'dashboard-token');

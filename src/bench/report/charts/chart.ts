@@ -15,13 +15,13 @@ export interface Chart {
   /** Describes the chart with its most important figures, in one or two sentences, for readers who cannot see it. */
   readonly alt: string;
   readonly spec: ChartSpec;
-  /** What a page shows instead: pictures so small that a phone shows them whole. Without them it shows the chart itself. */
+  /** Small variants, which fit a phone, that a web page shows in place of `spec`. If absent, the page shows `spec`. */
   readonly onPage?: readonly Picture[];
   /** For wide screens, if the chart is the main one of its page. */
   readonly large?: Picture;
 }
 
-/** A plot without a title, which is text of the page, so that it is as large as other text and fits any width. */
+/** A plot whose title is not part of the image. The page shows the title as text, so that it wraps and has the size of other text. */
 export interface Picture extends Pick<Panel, 'title' | 'subtitle' | 'alt'> {
   readonly name: string;
   readonly spec: ChartSpec;
@@ -57,10 +57,10 @@ export const LINE_COLORS = [COLORS.measured, '#E69F00', COLORS.kept, '#CC79A7'] 
 
 export const SIZE = { width: 600, height: 320 } as const;
 
-/** Returns a shade of blue, which is darker for higher quorums. */
-export function quorumShade(index: number, of: number): string {
+/** Returns a shade of blue for one of `count` quorums. It is darker for higher ones. */
+export function quorumShade(index: number, count: number): string {
   const shades = ['#9ECAE1', '#6BAED6', '#4292C6', '#2171B5', '#084594'];
-  const position = of < 2 ? 3 : Math.round((index / (of - 1)) * (shades.length - 1));
+  const position = count < 2 ? 3 : Math.round((index / (count - 1)) * (shades.length - 1));
   return shades[position] as string;
 }
 
@@ -117,10 +117,10 @@ export function onAxis(field: string, domain: readonly [from: number, to: number
   return { field, type: 'quantitative', scale: { domain, nice: false }, axis };
 }
 
-/** Room for names at the right end of lines, in px, which the small print may take, too. */
-const BESIDE = 90;
+/** Width of the labels to the right of the plot, in px. A subtitle may extend over them. */
+const LABEL_MARGIN_PX = 90;
 /** A title may be wider, because few letters are as wide as the widest. */
-const TITLE_BESIDE = 150;
+const TITLE_MARGIN_PX = 150;
 /** Width of a picture's plot, in px. With its labels it is little wider than a phone. */
 const PICTURE_WIDTH = 290;
 /** The main chart of a page takes its whole width, or half of a wide screen. */
@@ -128,11 +128,14 @@ const LARGE = { width: 520, height: 230 } as const;
 
 export function chart(name: string, panel: Panel, height: number = SIZE.height): Chart {
   const { title, subtitle, alt, draw } = panel;
-  const room = SIZE.width + BESIDE;
+  const subtitleWidth = SIZE.width + LABEL_MARGIN_PX;
   const spec = {
     $schema: SCHEMA,
     description: alt,
-    title: { text: fitted(title, SIZE.width + TITLE_BESIDE, 15), subtitle: subtitle.flatMap((line) => fitted(line, room, 11.5)) },
+    title: {
+      text: fitted(title, SIZE.width + TITLE_MARGIN_PX, 15),
+      subtitle: subtitle.flatMap((line) => fitted(line, subtitleWidth, 11.5)),
+    },
     width: SIZE.width,
     height,
     ...draw(SIZE.width, height),
@@ -167,17 +170,17 @@ export function overviewOf(
   { title, subtitle }: { readonly title: string; readonly subtitle: string },
   panels: readonly Panel[],
 ): Chart {
-  const room = 2 * PANEL.width + SPACING.column + BESIDE;
+  const subtitleWidth = 2 * PANEL.width + SPACING.column + LABEL_MARGIN_PX;
   const alt = `${title}: ${panels.map((panel) => panel.title).join('; ')}.`;
   const spec = {
     $schema: SCHEMA,
     description: alt,
-    title: { text: title, subtitle: fitted(subtitle, room, 12), fontSize: 18, subtitleFontSize: 12, offset: 22 },
+    title: { text: title, subtitle: fitted(subtitle, subtitleWidth, 12), fontSize: 18, subtitleFontSize: 12, offset: 22 },
     columns: 2,
     spacing: SPACING,
     concat: panels.map(
       (panel): ChartSpec => ({
-        title: { text: fitted(panel.title, PANEL.width + SPACING.column + BESIDE / 2, 13), fontSize: 13, offset: 22 },
+        title: { text: fitted(panel.title, PANEL.width + SPACING.column + LABEL_MARGIN_PX / 2, 13), fontSize: 13, offset: 22 },
         ...PANEL,
         ...panel.draw(PANEL.width, PANEL.height),
       }),

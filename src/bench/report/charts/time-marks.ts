@@ -1,6 +1,8 @@
 /**
  * The strip above the chart over time. It shows what was done to the cluster, and below that the loads that ran. If the labels do not fit,
  * the marks have the numbers of the table beside the chart.
+ *
+ * A `Mark` is an action or a fault of the run. The member `mark` of a vega-lite layer is unrelated: it is the shape that the layer draws.
  */
 
 import { type MarkKind, TRAITS } from '../../../cluster/model/action.ts';
@@ -25,14 +27,14 @@ export interface MarkStrip {
 
 const FONT_SIZE = 10.5;
 /** Heights in px. */
-const LANE = 17;
-const LOADS = 18;
+const LANE_PX = 17;
+const LOADS_ROW_PX = 18;
 /** With more lanes of labels than this, numbers are easier to read. */
-const MAX_WORDED_LANES = 6;
+const MAX_TEXT_LANES = 6;
 const MAX_LANES = 10;
-const MAX_LABEL = 34;
+const MAX_LABEL_LENGTH = 34;
 
-interface Numbered extends Placed {
+interface PlacedMark extends Placed {
   readonly mark: Mark;
   readonly label: string;
 }
@@ -44,21 +46,21 @@ export function marksInOrder(marks: readonly Mark[]): readonly Mark[] {
 
 export function markStrip(result: RunResult, scale: TimeScale): MarkStrip {
   const marks = marksInOrder(result.marks);
-  const worded = placeMarks(marks, scale, (mark) => short(mark.text, MAX_LABEL), MAX_WORDED_LANES);
-  const isWorded = worded.every((each) => each.lane !== null);
-  const placed = isWorded ? worded : placeMarks(marks, scale, (_, i) => `${i + 1}`, MAX_LANES);
+  const withText = placeMarks(marks, scale, (mark) => short(mark.text, MAX_LABEL_LENGTH), MAX_TEXT_LANES);
+  const doTextsFit = withText.every((each) => each.lane !== null);
+  const placed = doTextsFit ? withText : placeMarks(marks, scale, (_, i) => `${i + 1}`, MAX_LANES);
   const loads = loadsOf(result);
   return { strip: stripOf(placed, loads, scale), lines: linesOf(marks, loads, scale) };
 }
 
-function placeMarks(marks: readonly Mark[], scale: TimeScale, labelOf: (mark: Mark, i: number) => string, most: number): Numbered[] {
+function placeMarks(marks: readonly Mark[], scale: TimeScale, labelOf: (mark: Mark, i: number) => string, maxLanes: number): PlacedMark[] {
   const labels = marks.map(labelOf);
   const spans = marks.map((mark, i) => ({
     from: toPx(mark.at_ms, scale),
     to: toPx(mark.until_ms ?? mark.at_ms, scale),
     labelWidth: widthOf(labels[i] as string, FONT_SIZE) + 8,
   }));
-  const places = lanesOf(spans, scale.width, most);
+  const places = lanesOf(spans, scale.width, maxLanes);
   return marks.map((mark, i) => ({ mark, label: labels[i] as string, ...(places[i] as (typeof places)[number]) }));
 }
 
@@ -83,7 +85,7 @@ function loadsOf({ sweeps, steps }: RunResult): readonly Load[] {
   );
   const others = steps.flatMap((step) => {
     if (step.began_ms === null || step.ended_ms === null) return [];
-    const [fromMs, toMs] = [step.began_ms, step.ended_ms];
+    const { began_ms: fromMs, ended_ms: toMs } = step;
     const isCovered = rows.some((row) => row.fromMs < toMs && fromMs < row.toMs);
     return isCovered || toMs === fromMs ? [] : [{ fromMs, toMs, label: step.step }];
   });
@@ -91,24 +93,24 @@ function loadsOf({ sweeps, steps }: RunResult): readonly Load[] {
 }
 
 /** Draws the lanes of marks, and below them the loads. The vertical axis counts px from the top and is not shown. */
-function stripOf(placed: readonly Numbered[], loads: readonly Load[], scale: TimeScale): MarkStrip['strip'] {
+function stripOf(placed: readonly PlacedMark[], loads: readonly Load[], scale: TimeScale): MarkStrip['strip'] {
   const lanes = Math.max(0, ...placed.map((each) => (each.lane ?? -1) + 1));
-  const loadsTop = lanes * LANE + (lanes === 0 ? 0 : 4);
-  const height = loadsTop + (loads.length === 0 ? 0 : LOADS);
+  const loadsTop = lanes * LANE_PX + (lanes === 0 ? 0 : 4);
+  const height = loadsTop + (loads.length === 0 ? 0 : LOADS_ROW_PX);
   if (height === 0) return null;
-  const toS = (px: number) => ((px / scale.width) * scale.endMs) / 1000;
+  const toSeconds = (px: number) => ((px / scale.width) * scale.endMs) / 1000;
   const shown = placed.filter((each) => each.lane !== null);
-  const laneTop = (each: Numbered) => (each.lane ?? 0) * LANE;
+  const laneTop = (each: PlacedMark) => (each.lane ?? 0) * LANE_PX;
   const bars = shown.map((each) => ({
     s: each.mark.at_ms / 1000,
     to: (each.mark.until_ms ?? each.mark.at_ms) / 1000,
     top: laneTop(each),
-    bottom: laneTop(each) + LANE - 3,
+    bottom: laneTop(each) + LANE_PX - 3,
     color: tintOf(each.mark),
   }));
   const labels = shown.map((each) => ({
-    s: toS(each.labelFrom),
-    top: laneTop(each) + (LANE - 3) / 2,
+    s: toSeconds(each.labelFrom),
+    top: laneTop(each) + (LANE_PX - 3) / 2,
     text: each.label,
     color: COLORS.text,
   }));
@@ -116,9 +118,9 @@ function stripOf(placed: readonly Numbered[], loads: readonly Load[], scale: Tim
     s: load.fromMs / 1000,
     to: load.toMs / 1000,
     top: loadsTop,
-    bottom: loadsTop + LOADS - 5,
+    bottom: loadsTop + LOADS_ROW_PX - 5,
     color: i % 2 === 0 ? '#ECECEC' : '#DFDFDF',
-    text: fitted(load, scale),
+    text: fittingLabel(load, scale),
   }));
   return {
     height,
@@ -131,8 +133,10 @@ function stripOf(placed: readonly Numbered[], loads: readonly Load[], scale: Tim
 
 /** What is drawn between two times and two heights. */
 interface Box {
+  /** Start and end, in seconds. */
   readonly s: number;
   readonly to: number;
+  /** Distances from the top of the strip, in px. */
   readonly top: number;
   readonly bottom: number;
   readonly color: string;
@@ -160,7 +164,7 @@ function layersOf(rows: readonly (Box & { readonly text: string })[], bars: read
 }
 
 /** Returns the label if it fits, else its last word, else nothing. */
-function fitted({ fromMs, toMs, label }: Load, scale: TimeScale): string {
+function fittingLabel({ fromMs, toMs, label }: Load, scale: TimeScale): string {
   const room = toPx(toMs - fromMs, scale) - 4;
   const end = label.slice(label.lastIndexOf(' ') + 1);
   return [label, end].find((text) => widthOf(text, FONT_SIZE) <= room) ?? '';
@@ -172,11 +176,11 @@ function tintOf({ kind }: Mark): string {
 }
 
 function linesOf(marks: readonly Mark[], loads: readonly Load[], { endMs }: TimeScale): readonly ChartSpec[] {
-  const shades = marks.flatMap((mark) =>
+  const periods = marks.flatMap((mark) =>
     mark.until_ms === null ? [] : [{ s: mark.at_ms / 1000, to: Math.min(endMs, mark.until_ms) / 1000, color: tintOf(mark) }],
   );
   return [
-    { data: { values: shades }, mark: { type: 'rect', opacity: 0.09 }, encoding: { x2: { field: 'to' }, color: COLOR } },
+    { data: { values: periods }, mark: { type: 'rect', opacity: 0.09 }, encoding: { x2: { field: 'to' }, color: COLOR } },
     { data: { values: loads.map((load) => ({ s: load.fromMs / 1000 })) }, mark: { type: 'rule', color: COLORS.grid } },
     {
       data: { values: marks.map((mark) => ({ s: mark.at_ms / 1000, color: tintOf(mark) })) },
@@ -204,22 +208,22 @@ export interface Placed {
 }
 
 /** Smallest distance between two marks of a lane, in px. */
-const GAP = 6;
+const GAP_PX = 6;
 
 /**
  * Puts each span into the highest lane that is free there. Takes O(spans × lanes).
  * @param spans in ascending order of `from`
- * @param most number of lanes
+ * @param maxLanes number of lanes
  */
-export function lanesOf(spans: readonly Span[], width: number, most: number): Placed[] {
+export function lanesOf(spans: readonly Span[], width: number, maxLanes: number): Placed[] {
   const ends: number[] = [];
   return spans.map(({ from, to, labelWidth }) => {
     const labelFrom = from + labelWidth <= width ? from : Math.max(0, from - labelWidth);
     const start = Math.min(from, labelFrom);
     const end = Math.max(to, labelFrom + labelWidth);
-    const free = ends.findIndex((taken) => taken + GAP <= start);
+    const free = ends.findIndex((taken) => taken + GAP_PX <= start);
     const lane = free === -1 ? ends.length : free;
-    if (lane >= most) return { lane: null, labelFrom };
+    if (lane >= maxLanes) return { lane: null, labelFrom };
     ends[lane] = end;
     return { lane, labelFrom };
   });

@@ -23,21 +23,21 @@ const MAX_POINTS = 2_500;
  * Distances from the upper edge of a panel, in px: where latencies end, and where failed requests are. They are not shares of the height,
  * because the label of the failed requests must not touch the highest tick.
  */
-const TOP = 26;
-const FAILED = 10;
+const AXIS_TOP_PX = 26;
+const FAILED_ROW_PX = 10;
 /** If the largest latency is more than this many times the median, the axis is logarithmic. */
 const MAX_LINEAR_RATIO = 60;
 
 /** Kinds of marks that are faults. */
-const FAULTS = Object.entries(TRAITS).flatMap(([kind, { endedBy }]) => (endedBy.length === 0 ? [] : kind));
+const FAULT_KINDS = Object.entries(TRAITS).flatMap(([kind, { endedBy }]) => (endedBy.length === 0 ? [] : kind));
 
 /** Returns null if no request was made. */
 export function timeChart(result: RunResult, points: readonly TimePoint[]): Chart | null {
   if (points.length === 0) return null;
   const writes = points.filter((point) => point.op === 'put');
   const reads = points.filter((point) => point.op === 'get');
-  const title = writes.length === 0 ? findingOf(result, reads, 'read') : findingOf(result, writes, 'write');
-  const alt = `${title}. ${altOf(result, writes, reads)}`;
+  const title = writes.length === 0 ? chartTitle(result, reads, 'read') : chartTitle(result, writes, 'write');
+  const alt = `${title}. ${altText(result, writes, reads)}`;
   const scale = scaleOf(result, points);
   const { strip, lines } = markStrip(result, scale);
   const panels = [
@@ -80,30 +80,30 @@ interface RequestsPanel {
 
 /** Draws the latencies, and above the end of their axis the failed requests. */
 function requestsPanel(title: string, points: readonly TimePoint[], scale: TimeScale, height: number): RequestsPanel {
-  const answered = points.filter((point) => point.ok);
+  const successful = points.filter((point) => point.ok);
   const failed = points.filter((point) => !point.ok);
   const axis = latencyAxis(
-    answered.map((point) => point.latency_ms),
-    1 - TOP / height,
+    successful.map((point) => point.latency_ms),
+    1 - AXIS_TOP_PX / height,
   );
   const xOf = (point: TimePoint) => (point.at_ms / scale.endMs) * scale.width;
-  const shownAnswered = thinOut(answered, (point) => [xOf(point), axis.share(point.latency_ms) * height], MAX_POINTS);
+  const shownSuccessful = thinOut(successful, (point) => [xOf(point), axis.share(point.latency_ms) * height], MAX_POINTS);
   const shownFailed = thinOut(failed, (point) => [xOf(point), 0], MAX_POINTS);
   const at = (point: TimePoint, value: number) => ({ s: point.at_ms / 1000, ms: value });
-  const failedAt = axis.at(1 - FAILED / height);
+  const failedAt = axis.at(1 - FAILED_ROW_PX / height);
   const y = {
     field: 'ms',
     type: 'quantitative',
     scale: axis.scale,
-    // If no request was answered, figures on the axis would suggest a scale.
-    axis: { title, values: answered.length === 0 ? [] : axis.ticks, format: ',.6~f', ...UPRIGHT_TITLE },
+    // If no request succeeded, figures on the axis would suggest a scale.
+    axis: { title, values: successful.length === 0 ? [] : axis.ticks, format: ',.6~f', ...UPRIGHT_TITLE },
   };
   return {
     height,
-    isThinned: shownAnswered.length < answered.length || shownFailed.length < failed.length,
+    isThinned: shownSuccessful.length < successful.length || shownFailed.length < failed.length,
     layer: [
       {
-        data: { values: shownAnswered.map((point) => at(point, point.latency_ms)) },
+        data: { values: shownSuccessful.map((point) => at(point, point.latency_ms)) },
         mark: { type: 'point', filled: true, color: COLORS.measured, opacity: 0.6, size: 14 },
         encoding: { y },
       },
@@ -133,7 +133,9 @@ interface LatencyAxis {
 /** @param end the share of the panel's height at which the axis of latencies ends */
 function latencyAxis(latencies: readonly number[], end: number): LatencyAxis {
   const sorted = Float64Array.from(latencies).sort();
-  const [least = 0, median = 0, most = 0] = [sorted[0], sorted[Math.floor(sorted.length / 2)], sorted.at(-1)];
+  const least = sorted[0] ?? 0;
+  const median = sorted[Math.floor(sorted.length / 2)] ?? 0;
+  const most = sorted.at(-1) ?? 0;
   const top = roundUp(most);
   if (least > 0 && most > MAX_LINEAR_RATIO * median) {
     const low = 10 ** Math.floor(Math.log10(least));
@@ -152,11 +154,11 @@ function latencyAxis(latencies: readonly number[], end: number): LatencyAxis {
   return { scale: { domain: [0, at(1)], nice: false }, ticks: ticksTo(top), at, share: (value) => (value / top) * end };
 }
 
-function findingOf({ marks }: RunResult, points: readonly TimePoint[], noun: string): string {
+function chartTitle({ marks }: RunResult, points: readonly TimePoint[], noun: string): string {
   const failed = points.filter((point) => !point.ok);
   if (failed.length === 0) return points.length === 1 ? `The ${noun} succeeded` : `All ${count(points.length, noun)} succeeded`;
   if (failed.length === points.length) return `All ${count(points.length, noun)} failed`;
-  const during = failed.filter((point) => marks.some((mark) => FAULTS.includes(mark.kind) && isDuring(mark, point))).length;
+  const during = failed.filter((point) => marks.some((mark) => FAULT_KINDS.includes(mark.kind) && isDuring(mark, point))).length;
   const failures = `${failed.length} of ${count(points.length, noun)} failed`;
   if (during === 0) return failures;
   return `${failures}, ${during === failed.length ? 'all' : during} of them during a fault`;
@@ -166,7 +168,7 @@ function isDuring({ at_ms, until_ms }: Mark, point: TimePoint): boolean {
   return point.at_ms + point.latency_ms >= at_ms && point.at_ms <= (until_ms ?? at_ms);
 }
 
-function altOf({ marks }: RunResult, writes: readonly TimePoint[], reads: readonly TimePoint[]): string {
+function altText({ marks }: RunResult, writes: readonly TimePoint[], reads: readonly TimePoint[]): string {
   const kinds = [
     { noun: 'write', points: writes },
     { noun: 'read', points: reads },
@@ -180,10 +182,10 @@ function altOf({ marks }: RunResult, writes: readonly TimePoint[], reads: readon
 }
 
 /** Sizes of grid cells in px. The first one that leaves few enough points is used. */
-const CELLS = [1, 2, 3, 4, 6, 8, 12, 16, 24, 32, 48] as const;
+const CELL_SIZES = [1, 2, 3, 4, 6, 8, 12, 16, 24, 32, 48] as const;
 
 /** Factor that keeps the columns of the grid apart. It is larger than the number of cells in a column. */
-const COLUMN = 1e5;
+const COLUMN_STRIDE = 1e5;
 
 /**
  * Keeps the first point in every cell of a grid, so that points are only removed where others cover them, and outliers stay. The grid is as
@@ -193,12 +195,14 @@ export function thinOut<T>(points: readonly T[], place: (point: T) => readonly [
   if (points.length <= most) return points;
   // Each grid thins out what the finer one left, so that most of a million points are visited only once or twice.
   let kept: readonly T[] = points;
-  for (const cell of CELLS) {
+  for (const cell of CELL_SIZES) {
     const taken = new Set<number>();
     kept = kept.filter((point) => {
       const [x, y] = place(point);
-      const name = Math.floor(x / cell) * COLUMN + Math.floor(y / cell);
-      return !taken.has(name) && taken.add(name);
+      const cellId = Math.floor(x / cell) * COLUMN_STRIDE + Math.floor(y / cell);
+      if (taken.has(cellId)) return false;
+      taken.add(cellId);
+      return true;
     });
     if (kept.length <= most) return kept;
   }

@@ -20,8 +20,8 @@ import { delaysOf, sendLoad } from './load.ts';
 import { settle } from './settle.ts';
 import { writeSingly } from './single-writes.ts';
 
-/** How long to look what else keeps the machine busy, before each load. */
-const QUIET_MS = 600;
+/** How long the CPU usage of other programs is sampled before each load. */
+const IDLE_SAMPLE_MS = 600;
 
 export interface LabTestbedOptions {
   readonly name: string;
@@ -37,7 +37,7 @@ export class LabTestbed implements Testbed {
   readonly #lab: Lab;
   readonly #differences: LabResult['differences'][number][] = [];
   readonly #experiments: CauseExperiment[] = [];
-  #single: SingleWrites | undefined;
+  #singleWrites: SingleWrites | undefined;
   #warmUpWrites = 0;
   #connections: LabResult['connections'];
   #isOpen = true;
@@ -48,7 +48,7 @@ export class LabTestbed implements Testbed {
   }
 
   async prepare({ recorder }: PlanRun): Promise<void> {
-    recorder.cluster = this.#facts();
+    recorder.cluster = this.#clusterFacts();
   }
 
   async execute(step: Step, run: PlanRun): Promise<StepOutcome | null> {
@@ -57,15 +57,15 @@ export class LabTestbed implements Testbed {
     run.progress({ phase: 'acting', text: `setting quorum ${quorum}` });
     const set = await this.#lab.setQuorum(quorum);
     if (run.signal.aborted) return null;
-    const row = set.ok ? await this.#measure(step, run) : this.#notSet(step, run, set.message);
+    const row = set.ok ? await this.#measure(step, run) : this.#recordQuorumRejected(step, run, set.message);
     if (row === null) return null;
     if (row.successes > 0) await this.#investigate(step, run);
-    run.recorder.reviseRows(step, (sweep: BenchResult) => judgedByCurve(this.#findings(), sweep));
+    run.recorder.reviseRows(step, (sweep: BenchResult) => judgedByCurve(this.#labResult(), sweep));
     return { isMet: true, detail: row.not_set ?? `${row.successes} of ${row.requests} writes acknowledged` };
   }
 
   complete(result: RunResult): RunResult {
-    return { ...result, lab: this.#findings() };
+    return { ...result, lab: this.#labResult() };
   }
 
   async close(): Promise<readonly string[]> {
@@ -80,7 +80,7 @@ export class LabTestbed implements Testbed {
     }
   }
 
-  #findings(): LabResult {
+  #labResult(): LabResult {
     const { servers, delay, setWith, remarks } = this.#lab;
     const { name, isSubmission, checkArgs } = this.#options;
     return {
@@ -91,7 +91,7 @@ export class LabTestbed implements Testbed {
       ...(checkArgs === null ? {} : { check_args: checkArgs }),
       set_with: setWith,
       warm_up_writes: this.#warmUpWrites,
-      ...(this.#single === undefined ? {} : { single_writes: this.#single }),
+      ...(this.#singleWrites === undefined ? {} : { single_writes: this.#singleWrites }),
       ...(this.#experiments.length === 0 ? {} : { experiments: [...this.#experiments] }),
       remarks: [...remarks],
       ...(this.#connections === undefined ? {} : { connections: this.#connections }),
@@ -102,9 +102,9 @@ export class LabTestbed implements Testbed {
   /** Makes the writes that explain a row. They come after its load and its comparison, so that they change neither. */
   async #investigate({ step, quorum }: MeasureStep, { plan, signal, progress }: PlanRun): Promise<void> {
     try {
-      if (this.#single === undefined && quorum > 0 && this.#lab.delay !== null && plan.steps.length >= MIN_ROWS) {
+      if (this.#singleWrites === undefined && quorum > 0 && this.#lab.delay !== null && plan.steps.length >= MIN_ROWS) {
         progress({ phase: 'acting', text: 'making single writes' });
-        this.#single = await writeSingly(this.#lab, quorum, signal);
+        this.#singleWrites = await writeSingly(this.#lab, quorum, signal);
       }
       if (this.#differences.at(-1)?.row === step && this.#needsExperiment(quorum)) {
         progress({ phase: 'acting', text: 'looking for the cause of the differences' });
@@ -118,6 +118,7 @@ export class LabTestbed implements Testbed {
   /** One experiment is enough, except that missing writes usually depend on whether the quorum includes all followers. */
   #needsExperiment(quorum: number): boolean {
     const { length: followers } = this.#lab.servers.followers;
+    // A second experiment is made if the first had the full quorum, or if it found missing writes and this is the full quorum.
     const [first, second] = this.#experiments;
     if (first === undefined) return true;
     return second === undefined && (first.quorum === followers || (quorum === followers && foundMissing(first)));
@@ -125,7 +126,7 @@ export class LabTestbed implements Testbed {
 
   async #measure(step: MeasureStep, run: PlanRun): Promise<QuorumResult | null> {
     const { quorum } = step;
-    const others = await othersInQuiet(run.signal);
+    const others = await measureBackgroundLoad(run.signal);
     const beganMs = run.nowMs();
     const options = { quorum, load: step.load, seed: this.#options.seed, signal: run.signal, progress: run.progress };
     const { writes, ...outcome } = await sendLoad(this.#lab, options);
@@ -138,7 +139,7 @@ export class LabTestbed implements Testbed {
     const lookedMs = { atLastAck, settled: run.nowMs() };
     if (example !== null) this.#differences.push({ row: step.step, ...example });
     await this.#countConnections(acknowledged.length);
-    const facts = this.#facts();
+    const facts = this.#clusterFacts();
     const summary = summarizeRow({
       ...outcome,
       row: step.step,
@@ -164,8 +165,8 @@ export class LabTestbed implements Testbed {
   }
 
   /** Records that the program does not take this quorum. */
-  #notSet(step: MeasureStep, run: PlanRun, why: string): QuorumResult {
-    const facts = this.#facts();
+  #recordQuorumRejected(step: MeasureStep, run: PlanRun, why: string): QuorumResult {
+    const facts = this.#clusterFacts();
     const { followers } = this.#lab.servers;
     const summary = summarizeRow({
       ...NO_LOAD,
@@ -188,7 +189,7 @@ export class LabTestbed implements Testbed {
     if (closed !== null) this.#connections = { closed, writes };
   }
 
-  #facts(): ClusterFacts {
+  #clusterFacts(): ClusterFacts {
     const { servers, delay } = this.#lab;
     const { leader, followers } = servers;
     return {
@@ -220,8 +221,8 @@ const NO_LOAD = {
 } as const;
 
 /** Returns the share of the machine's processors that are busy while no load is sent; null if that is not known. */
-async function othersInQuiet(signal: AbortSignal): Promise<number | null> {
+async function measureBackgroundLoad(signal: AbortSignal): Promise<number | null> {
   const before = await readMachineTimes({ nodes: [], hasLocalNodes: true });
-  await sleep(QUIET_MS, signal);
+  await sleep(IDLE_SAMPLE_MS, signal);
   return othersBetween(before, await readMachineTimes({ nodes: [], hasLocalNodes: true }));
 }
