@@ -28,6 +28,7 @@ const WINDOWS_HEADER =
 const FPING = /^(\S+) +: (?:\[\d+\], (?:\d+ bytes, (\d+(?:\.\d+)?) ms)?|xmt\/rcv\/%loss)/;
 /** An IPv4 address, or the characters of an IPv6 one with the colon that may follow it. */
 const ADDRESS = /(?<![\d.])\d{1,3}(?:\.\d{1,3}){3}(?![\d.])|(?<![\w:])(?=[\da-f]{0,4}:[\da-f]{0,4}:)[\da-f:]{2,46}(?!\w)/i;
+const ADDRESS_IN_BRACKETS = /[([]([\da-f.:]{2,46})[%)\]]/i;
 const UNKNOWN_HOST = /unknown host|not known|cannot resolve|could not find host|bad address|name resolution/i;
 
 const MAX_LINE_CHARACTERS = 1_000;
@@ -156,11 +157,19 @@ export class PingReader {
       run.hasEnded = true;
     } else if (loss !== null) {
       const candidates = ended.filter(({ lossPercent }) => lossPercent === null);
-      if (candidates.length <= 1 && current?.lossPercent === null) current.lossPercent = loss;
+      if (candidates.length === 0 && (current === null || current.hasEnded)) this.#beginWithLoss(loss);
+      else if (candidates.length <= 1 && current?.lossPercent === null) current.lossPercent = loss;
       else this.#unattributedLossPercent = Math.max(this.#unattributedLossPercent, loss);
     }
     // Windows has headings, and lines with three counts or times.
     return summary !== null || loss !== null || /[:：]$/.test(line) || line.split(' = ').length === 4;
+  }
+
+  /** The output of `ping HOST | tail -2` begins with the loss, and has a summary only if the host replied. */
+  #beginWithLoss(lossPercent: number): void {
+    const run = lastRun(this.#beginRun(null, null));
+    run.lossPercent = lossPercent;
+    run.hasEnded = true;
   }
 
   /** Returns the host that a reply belongs to, and adds it if it is new. The output for several hosts may be interleaved. */
@@ -195,8 +204,10 @@ function lastRun({ runs }: PingedHost): PingRun {
 }
 
 function addressIn(line: string): string | null {
+  // A host name can contain something like an address: `7.113.0.203-static.example.net (203.0.113.7)`.
+  const afterName = ADDRESS_IN_BRACKETS.exec(line)?.[1] ?? '';
   // Remove the colon that follows an IPv6 address, unless the address itself ends with `::`.
-  return ADDRESS.exec(line)?.[0].replace(/(?<!:):$/, '') ?? null;
+  return (ADDRESS.exec(afterName) ?? ADDRESS.exec(line))?.[0].replace(/(?<!:):$/, '') ?? null;
 }
 
 function summaryIn(line: string): PingSummary | null {

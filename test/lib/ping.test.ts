@@ -222,3 +222,22 @@ test('damaged or long output ends with finite delays or with a short message', (
     { numRuns: 200 },
   );
 });
+
+const lastTwoLines = (lossPercent: number, ms: number): string =>
+  `20 packets transmitted, ${20 - lossPercent / 5} received, ${lossPercent}% packet loss, time 19430ms\n` +
+  (lossPercent === 100 ? '\n' : `rtt min/avg/max/mdev = ${ms}/${ms}/${ms}/0 ms\n`);
+
+test('without the names of the hosts, a loss belongs to the summary below it', () => {
+  const read = readPing(lastTwoLines(0, 1) + lastTwoLines(40, 5) + lastTwoLines(0, 9));
+  expect(read).toMatchObject({ value: { delays: 'n2=1,n3=5,n4=9', warnings: [expect.stringMatching(/^n3: 40 %/)] } });
+});
+
+test('a host without a name and without a reply is refused', () => {
+  expect(readPing(lastTwoLines(0, 1) + lastTwoLines(100, 0) + lastTwoLines(0, 9))).toMatchObject({ ok: false });
+});
+
+test('an address within a host name is not another host', () => {
+  const header = 'PING a (203.0.113.7) 56(84) bytes of data.\n';
+  const reply = '64 bytes from 7.113.0.203-static.example.net (203.0.113.7): icmp_seq=1 ttl=64 time=2 ms\n';
+  expect(delaysOfPing(header + reply)).toEqual(ok('n2=2'));
+});

@@ -43,6 +43,7 @@ export class EntryReader {
   #isPartialList = false;
   /** Number of CSV cells that were parsed as JSON instead of being stored as strings. */
   #typedCells = 0;
+  #emptyCells = 0;
 
   /** @param isString true if the cells of CSV are strings, whatever they look like */
   constructor(isString: boolean) {
@@ -63,6 +64,7 @@ export class EntryReader {
         this.#typedCells > 0,
         `CSV has no types: ${count(this.#typedCells, 'value')} looked like JSON (12, true, {…}) and got that type; --string stores strings`,
       ],
+      [this.#emptyCells > 0, `CSV has no null: ${count(this.#emptyCells, 'empty value')} became ""`],
     ];
     return candidates.filter(([holds]) => holds).map(([, text]) => text);
   }
@@ -129,14 +131,16 @@ export class EntryReader {
       throw usage(`expected JSON like {"key": "a", "value": 1}, or CSV with the columns key and value, got ${jsonStart(header, 60)}`);
     const [{ CsvError, parse }, { pipeline }] = await Promise.all([import('csv-parse'), import('node:stream')]);
     // Spaces belong to a cell, unless the header shows that they follow each delimiter.
-    const ltrim = header.includes(`${delimiter} `);
+    const ltrim = header.replace(/"[^"]*"/g, '').includes(`${delimiter} `);
     const options = { delimiter, ltrim, record_delimiter: ['\r\n', '\n', '\r'], max_record_size: MAX_CHARACTERS };
-    const parser = parse({ ...options, skip_empty_lines: true, skip_records_with_empty_values: true, relax_column_count: true });
+    const parser = parse({ ...options, skip_empty_lines: true, relax_column_count: true });
     // An error of the input reaches the loop below, because it destroys the parser.
     const rows: AsyncIterable<string[]> = pipeline(withLineFeeds(lines), parser, () => {});
     let columns: readonly string[] | null = null;
     try {
       for await (const cells of rows) {
+        // Spreadsheets save empty rows as `,,`.
+        if (cells.every((cell) => cell === '')) continue;
         if (columns === null) columns = parseHeader(cells);
         else yield this.#parseRow(columns, cells);
       }
@@ -160,6 +164,7 @@ export class EntryReader {
 
   /** A cell is JSON only if `list -o csv` would print that JSON in this way, so 007 and 1.10 stay strings. */
   #parseCell(cell: string): unknown {
+    if (cell === '' && !this.#keepsCellsAsStrings) this.#emptyCells += 1;
     const value = this.#keepsCellsAsStrings ? undefined : parseJson(cell);
     if (value === undefined || value === null || typeof value === 'string' || jsonStart(value, cell.length) !== cell) return cell;
     this.#typedCells += 1;

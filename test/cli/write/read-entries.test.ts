@@ -110,3 +110,11 @@ test('a damaged or long file ends with entries or with a short message', async (
     }),
   );
 });
+
+test('a row of CSV with a blank key is an entry, a row without any text is not, and an empty value is named', async () => {
+  expect(await read('key,value\n" ",\n,\n')).toEqual({ entries: [[' ', '']], remarks: ['CSV has no null: 1 empty value became ""'] });
+});
+
+test('a space within a quoted name of a column does not trim the values', async () => {
+  expect((await read('key,value,"x, y"\na,  b,c\n')).entries).toEqual([['a', '  b']]);
+});
