@@ -114,7 +114,7 @@ async function discoverServers(
     followers,
     quorum: submission.settings.quorum?.value ?? null,
     guessed: submission.settings.guessed,
-    hasFile: true,
+    hasComposeFile: true,
     // A candidate that got no write may be no follower, or a slow one. The number of other followers is then unknown.
     otherFollowerCount: confirmedFollowers.length < unlisted.length ? null : plan.nodes.otherFollowerCount,
     whyQuorumUnclear: plan.nodes.whyQuorumUnclear,

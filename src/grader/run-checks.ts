@@ -82,7 +82,7 @@ export class Grader implements CheckContext {
     if (silent.length === 0) return finding;
     const names = silent.map(({ name }) => name).join(', ');
     const limits = (await this.subject.control?.limitsReached?.()) ?? [];
-    const isOurs = silent.every(({ name }) => this.subject.stopped.has(name));
+    const isOurs = silent.every(({ name }) => this.subject.everStopped.has(name));
     if (!(await this.subject.revive(silent))) this.#ended = `Not tested: ${names} stopped answering during the check ${check.id}.`;
     // If this run stopped the nodes and could not start them again, that says nothing about the servers.
     if (isOurs) return finding;

@@ -29,14 +29,14 @@ export interface LabServers {
   readonly delay: Distribution | null;
   /** The delays that were in force before this run set others; they still are if its variables change nothing. */
   readonly ownDelay?: Distribution | null;
-  /** The environment variables by which this run sets quorum and delays. */
+  /** The environment variables by which this run sets the quorum (the first) and the delays (the others). */
   readonly variables?: readonly string[];
   /** The values of those for the delays. */
   readonly delayValues?: Readonly<Record<string, string>>;
   /** Those of `variables` that the program only seems to read, so that no submission is accused for not obeying them. */
   readonly guessed?: readonly string[];
   /** True if quorum and delays are told by a Compose file, and not by options. */
-  readonly hasFile?: boolean;
+  readonly hasComposeFile?: boolean;
   /** How many followers the leader has besides `followers`; null if it is not known. Any of them may make a quorum full, unseen. */
   readonly otherFollowerCount?: number | null;
   /** The reason why it is unknown which followers count for the quorum; null if all do. */

@@ -195,7 +195,7 @@ const SERVERS: Readonly<Record<string, Servers>> = {
   'has no delays, and an unknown quorum': { max: 1, fixedAt: 3, target: { quorum: null } },
   'is right, and has more followers than were given': { fixedAt: 3, watched: 3, target: { otherFollowerCount: null } },
   'is right, and has more followers than the one that was given': { fixedAt: 1, watched: 1, target: { otherFollowerCount: null } },
-  'waits for all, with variables that were guessed': { mistake: 'waits for all', target: { guessed: VARIABLES, hasFile: true } },
+  'waits for all, with variables that were guessed': { mistake: 'waits for all', target: { guessed: VARIABLES, hasComposeFile: true } },
   'has a fixed delay for each follower, with variables that were guessed': { mistake: 'fixed delays', target: { guessed: VARIABLES } },
   'counts itself, with variables that were guessed': { mistake: 'counts itself', target: { guessed: VARIABLES } },
   'counts itself, and may have other followers': { mistake: 'counts itself', fixedAt: 3, target: { otherFollowerCount: null } },

@@ -46,7 +46,7 @@ export interface RowMeasurements extends RowEvidence {
   readonly cluster: ClusterFacts;
   readonly trace: readonly WriteTrace[];
   /** When the replicas were compared: right after the last ack, and when the followers had caught up. */
-  readonly lookedMs: { readonly atLastAck: Ms; readonly settled: Ms };
+  readonly comparedAtMs: { readonly atLastAck: Ms; readonly settled: Ms };
 }
 
 interface SweepData {
@@ -99,28 +99,29 @@ export class Recorder {
   }
 
   /**
-   * Records a load. If its settings changed, the table gets `parts` instead of the whole: one row for each part.
-   * Expectations about latencies are then judged for each part, and all others for the whole load.
+   * Records a load. If its settings changed, the table gets `segments` instead of the whole: one row for each segment.
+   * Expectations about latencies are then judged for each segment, and all others for the whole load.
    */
-  recordRow(step: MeasureStep, measurements: RowMeasurements, parts: readonly RowEvidence[] = []): void {
+  recordRow(step: MeasureStep, measurements: RowMeasurements, segments: readonly RowEvidence[] = []): void {
     const sweep = this.#sweeps[sweepIndex(step)] as SweepData;
-    const { row, cluster } = measurements;
+    const { row: rowResult, cluster } = measurements;
     const stepName = step.step;
     sweep.cluster ??= cluster;
-    sweep.rows.push(...(parts.length === 0 ? [row] : parts.map((part) => part.row)));
+    sweep.rows.push(...(segments.length === 0 ? [rowResult] : segments.map((segment) => segment.row)));
     const loop = isOpenLoop(step.load) ? 'open' : 'closed';
-    sweep.counterfactuals.push(counterfactual(row.quorum, measurements.trace, cluster.followers, loop));
+    sweep.counterfactuals.push(counterfactual(rowResult.quorum, measurements.trace, cluster.followers, loop));
     sweep.parity = mergeParity(sweep.parity, measurements.settled);
     const addComparison = (moment: ParityColumn['moment'], at_ms: Ms, rows: readonly ParityRow[]) =>
       this.#parity.push({ step: stepName, moment, at_ms, rows: [...rows] });
-    addComparison('last ack', measurements.lookedMs.atLastAck, measurements.atLastAck);
-    addComparison('settled', measurements.lookedMs.settled, measurements.settled);
-    this.#judge(stepName, rowMetrics(measurements), ({ text }) => parts.length === 0 || !isAboutLatency(text));
-    for (const part of parts) {
-      const { row: partName } = part.row;
-      // The step's expectations about latency apply to each part. A part can also be the subject of expectations itself.
-      this.#judge(stepName, rowMetrics(part), ({ text }) => isAboutLatency(text), partName);
-      this.#judge(partName, rowMetrics(part));
+    addComparison('last ack', measurements.comparedAtMs.atLastAck, measurements.atLastAck);
+    addComparison('settled', measurements.comparedAtMs.settled, measurements.settled);
+    this.#judge(stepName, rowMetrics(measurements), ({ text }) => segments.length === 0 || !isAboutLatency(text));
+    for (const segment of segments) {
+      const { row: segmentResult } = segment;
+      const segmentName = segmentResult.row;
+      // The step's expectations about latency apply to each segment. A segment can also be the subject of expectations itself.
+      this.#judge(stepName, rowMetrics(segment), ({ text }) => isAboutLatency(text), segmentName);
+      this.#judge(segmentName, rowMetrics(segment));
     }
   }
 
@@ -135,6 +136,7 @@ export class Recorder {
   }
 
   recordParity(step: string, atMs: Ms, rows: readonly ParityRow[]): void {
+    // In the results, `looked` marks a comparison that was a step of its own, and not the end of a load.
     this.#parity.push({ step, moment: 'looked', at_ms: atMs, rows: [...rows] });
     this.#judge(step, parityMetrics(rows));
   }
@@ -166,8 +168,9 @@ export class Recorder {
     const begun = new Set(this.#steps.map(({ step }) => step));
     const skipped = this.#plan.steps.filter(({ step }) => !begun.has(step));
     const unjudged = this.#plan.expectations.filter(({ subject, threshold }) => !this.#judged.has(expectationKey(subject, threshold)));
+    // `shows` is the conclusion to report if all expectations are met. `accepted` says which failures the verdict tolerates.
     const { kind, name, why, shows, testbed, seed, accepted } = this.#plan;
-    const found = {
+    const measured = {
       schema_version: 1,
       kind,
       scenario: name,
@@ -193,7 +196,7 @@ export class Recorder {
         ...unjudged.map(({ subject, threshold }) => ({ step: subject, threshold: threshold.text, got: null, is_met: false })),
       ],
     } as const;
-    return { ...found, ...conclude(found, ending, accepted) };
+    return { ...measured, ...conclude(measured, ending, accepted) };
   }
 
   #durabilityResult(): DurabilityResult | null {
@@ -208,13 +211,14 @@ export class Recorder {
     const { name, parameter, values, load } = this.#plan.sweeps[index] as ExperimentPlan['sweeps'][number];
     const { rows, parity, counterfactuals, cluster } = this.#sweeps[index] as SweepData;
     const { leaderUrl, ...facts } = cluster ?? this.cluster;
+    // A load that was split where its settings changed is a sweep over the start times of its segments, a parameter named `from`.
+    // The plan does not have these times, so they are taken from the names of the rows, which end in `from=<time>`.
+    const isSegmented = parameter === 'from';
     const zoneOf = (id: string) => (this.#plan.zones === undefined ? {} : { zone: this.#plan.zones[id] });
     return {
       schema_version: 1,
       name,
-      // The parameter `from` stands for a load that was split where its settings changed. The plan does not have the parts, so their
-      // values are taken from the names of the rows, which end in `from=<time>`.
-      sweep: { parameter, values: parameter === 'from' ? rows.map(({ row }) => row.slice(row.lastIndexOf('=') + 1)) : values },
+      sweep: { parameter, values: isSegmented ? rows.map(({ row }) => row.slice(row.lastIndexOf('=') + 1)) : values },
       leader_url: leaderUrl,
       seed: this.#plan.seed,
       workload: workloadOf(load),
@@ -356,7 +360,7 @@ function peersIn(node: string, pairs: readonly Pair[]): Set<string> {
   return new Set(pairs.filter((pair) => pair.includes(node)).map(([a, b]) => (a === node ? b : a)));
 }
 
-function sweepIndex({ step, sweep }: MeasureStep): number {
-  if (sweep === null) throw new Error(`${step} is not a row of a sweep`);
-  return sweep;
+function sweepIndex({ step: stepName, sweep: index }: MeasureStep): number {
+  if (index === null) throw new Error(`${stepName} is not a row of a sweep`);
+  return index;
 }

@@ -95,8 +95,8 @@ export function table({ columns, rows, notes, chosenRow }: Table, caption: strin
     return `<tr${index === chosenRow ? ' class="chosen"' : ''}>${cells.join('')}</tr>`;
   });
   const below = notes.map((note) => paragraph(note, 'small')).join('');
-  const width = hasManyColumns ? 'many' : '';
-  const names = [className, hasBrief ? 'brief' : width].filter((name) => name !== '').join(' ');
+  const widthClass = hasManyColumns ? 'many' : '';
+  const names = [className, hasBrief ? 'brief' : widthClass].filter((name) => name !== '').join(' ');
   const more = hasBrief ? '<label class="more"><input type="checkbox"> All columns</label>' : '';
   return (
     `<div class="wide"><table class="${names}" aria-label="${escapeHtml(caption)}">` +
@@ -123,9 +123,9 @@ function classAttribute(names: readonly string[]): string {
   return names.length === 0 ? '' : ` class="${names.join(' ')}"`;
 }
 
-export function downloadLink(file: string, data: unknown, rawText: string): string {
+export function downloadLink(file: string, data: unknown, note: string): string {
   const href = `data:application/json;charset=utf-8,${encodeURIComponent(JSON.stringify(data))}`;
-  return `<p class="screen"><a download="${file}" href="${href}">Save the results as JSON</a>. ${escapeHtml(rawText)}</p>`;
+  return `<p class="screen"><a download="${file}" href="${href}">Save the results as JSON</a>. ${escapeHtml(note)}</p>`;
 }
 
 export function escapeHtml(text: string): string {

@@ -76,7 +76,7 @@ export async function run(context: Context, { wide = false, watch = false }: Sta
   }
   if (out.format !== 'table' && out.format !== 'ndjson') throw usage(`--watch: expected -o table or -o ndjson, got ${out.format}`);
   while (!signal.aborted) {
-    out.frame(await fetchStatus(context, wide));
+    out.redraw(await fetchStatus(context, wide));
     await sleep(WATCH_INTERVAL_MS, signal);
   }
 }

@@ -161,7 +161,7 @@ export class Output {
   }
 
   /** Prints a result that is refreshed: on a terminal in place of the one before, and cut to its height; else below it. */
-  frame(result: CommandResult): void {
+  redraw(result: CommandResult): void {
     const canRedraw = this.isTty && this.format === 'table' && this.#stdout.rows > 0;
     if (!canRedraw) return this.result(result);
     this.#stdout.write(this.#hasResult ? HOME_AND_ERASE : CLEAR_SCREEN);

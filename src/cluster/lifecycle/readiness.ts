@@ -24,9 +24,9 @@ export interface ReadinessOptions extends DriverOptions {
   readonly state: ClusterState;
   /**
    * Set if the caller does not hold the cluster's lock, so that other commands may change the cluster meanwhile. `current` reads the
-   * state file again; `afterOthers` waits until no other command holds the lock.
+   * state file again; `waitForOtherCommands` waits until no other command holds the lock.
    */
-  readonly shared?: { readonly current: () => ClusterState; readonly afterOthers: () => Promise<void> } | undefined;
+  readonly shared?: { readonly current: () => ClusterState; readonly waitForOtherCommands: () => Promise<void> } | undefined;
   readonly wanted: readonly string[];
   /** The nodes that this process has started. If one of them ends, waiting is over. */
   readonly started: readonly StartedNode[];
@@ -182,7 +182,7 @@ async function throwIfEnded(options: ReadinessOptions, startedPids: ReadonlyMap<
   for (const { id, exit } of options.started) {
     const end = await exit();
     if (end === null) continue;
-    await options.shared?.afterOthers();
+    await options.shared?.waitForOtherCommands();
     const pid = withCurrentState(options).state.nodes.find((node) => node.id === id)?.pid ?? null;
     if (pid !== null && pid !== startedPids.get(id)) continue;
     throw await notReadyError(options, id, `node ${id} ${endText(end)} before it was ready`, end.exitCode);
@@ -202,7 +202,7 @@ async function throwIfStillLeaderless(
   startedPids: ReadonlyMap<string, number | null>,
 ): Promise<void> {
   await throwIfEnded(options, startedPids);
-  await options.shared?.afterOthers();
+  await options.shared?.waitForOtherCommands();
   const now = withCurrentState(options);
   if (await isLeaderless(now, await fetchStatuses(client, now.state.nodes))) throw await leaderlessError(now, startedPids);
 }

@@ -60,7 +60,7 @@ export interface LifecycleOptions extends DriverOptions {
   readonly home?: string | undefined;
 }
 
-export interface WaitOptions extends LifecycleOptions, Pick<StartOptions, 'entry'>, Pick<PortOptions, 'firstPort'> {
+export interface LaunchOptions extends LifecycleOptions, Pick<StartOptions, 'entry'>, Pick<PortOptions, 'firstPort'> {
   /** How long the nodes may take to become ready once they are started, in ms. Defaults to 30 s. */
   readonly waitTimeoutMs?: number | undefined;
   /** Extra environment variables of single nodes, for this start only: later restarts do not have them. Only for clusters of processes. */
@@ -108,11 +108,12 @@ const SURVIVORS_READY_TIMEOUT_MS = 8_000;
  * same spec changes nothing. Throws `cluster_differs`, `port_taken`, `io` or `no_engine`; and `not_ready` or
  * `interrupted` after stopping everything that it had started. Nodes with data of an earlier start go on running after `not_ready`.
  */
-export async function up(spec: ClusterSpec, options: WaitOptions = {}): Promise<UpOutcome> {
+export async function up(spec: ClusterSpec, options: LaunchOptions = {}): Promise<UpOutcome> {
   const paths = clusterPaths(spec.name, options.home);
   const deadlineMs = deadlineOf(options);
   return withLock(paths.lock, { ...options, doing: 'kvctl up' }, async () => {
     const existing = readState(paths);
+    // A quorum that differs from the one in the state file counts as asked for, too.
     const isQuorumExplicit = options.isQuorumExplicit || existing?.spec.quorum !== spec.quorum;
     if (existing !== null && hasRunningNodes(await observeForChange(existing))) {
       const running = await withQuorumInForce(existing);
@@ -121,8 +122,9 @@ export async function up(spec: ClusterSpec, options: WaitOptions = {}): Promise<
     }
     const reused = await reusableState(spec, paths);
     await (await driverOf(spec)).prepare(spec, options);
-    if (existing !== null) await (await driverOf(existing)).release(existing, paths, reused === null);
-    if (reused === null) discard(paths);
+    const shouldPurge = reused === null;
+    if (existing !== null) await (await driverOf(existing)).release(existing, paths, shouldPurge);
+    if (shouldPurge) discard(paths);
     const state = await startCluster({ spec, reused, paths, isQuorumExplicit, deadlineMs }, options);
     return { state, isAlreadyRunning: false, stopped: [], paused: [] };
   });
@@ -139,7 +141,7 @@ interface ClusterStart {
 }
 
 /** Starts all nodes. If another program takes a port between its choice and the start, chooses other ports. */
-async function startCluster(request: ClusterStart, options: WaitOptions): Promise<ClusterState> {
+async function startCluster(request: ClusterStart, options: LaunchOptions): Promise<ClusterState> {
   const { spec, reused, paths, deadlineMs } = request;
   const hasFixedPorts = reused !== null || spec.port !== null;
   for (let attempt = 1; ; attempt += 1) {
@@ -162,7 +164,7 @@ async function startCluster(request: ClusterStart, options: WaitOptions): Promis
   }
 }
 
-async function startAndConfigure(planned: ClusterState, request: ClusterStart, options: WaitOptions): Promise<ClusterState> {
+async function startAndConfigure(planned: ClusterState, request: ClusterStart, options: LaunchOptions): Promise<ClusterState> {
   const { reused, paths, isQuorumExplicit } = request;
   const started = await start(planned, idsOf(planned), paths, options);
   const leader = await untilReady(started, options);
@@ -178,7 +180,7 @@ function isNotReady(error: unknown): boolean {
 }
 
 /** Returns when the nodes have to be ready, by performance.now(). */
-function deadlineOf({ waitTimeoutMs = DEFAULT_WAIT_MS }: WaitOptions): number {
+function deadlineOf({ waitTimeoutMs = DEFAULT_WAIT_MS }: LaunchOptions): number {
   return performance.now() + waitTimeoutMs;
 }
 
@@ -186,7 +188,7 @@ function deadlineOf({ waitTimeoutMs = DEFAULT_WAIT_MS }: WaitOptions): number {
 async function waitForSurvivors(
   { state, wanted, stoppedAt }: Pick<Started, 'state' | 'wanted' | 'stoppedAt'>,
   deadlineMs: number,
-  { signal, onStep }: WaitOptions,
+  { signal, onStep }: LaunchOptions,
 ): Promise<void> {
   const untilMs = Math.min(deadlineMs, performance.now() + SURVIVORS_READY_TIMEOUT_MS);
   const leftMs = () => Math.max(0, untilMs - performance.now());
@@ -259,7 +261,7 @@ function recordStop(state: ClusterState, paths: ClusterPaths): void {
   } catch {}
 }
 
-export interface RestartOptions extends WaitOptions {
+export interface RestartOptions extends LaunchOptions {
   /** Removes the nodes' data first; the leader then sends them everything again. */
   readonly purge?: boolean;
   /**
@@ -301,7 +303,8 @@ export async function restart(name: string, ids: readonly string[] | null, optio
   // The lock is released, so other commands may start further nodes while this one waits.
   const shared = {
     current: () => loadState(name, paths.home),
-    afterOthers: () => withLock(paths.lock, { ...options, doing: 'kvctl restart' }, async () => undefined),
+    // Takes the lock and releases it at once, which waits for the command that holds it.
+    waitForOtherCommands: () => withLock(paths.lock, { ...options, doing: 'kvctl restart' }, async () => undefined),
   };
   const leader = await untilReady(started, options, shared).catch(async (error: unknown) => {
     if (isNotReady(error)) await waitForSurvivors({ ...started, state: shared.current() }, deadlineMs, options);
@@ -369,10 +372,11 @@ function describeAcceptedDamage(id: string, keys: readonly string[]): string {
   return `${id} goes on with ${count(keys.length, 'damaged key')}, whose ${keys.length === 1 ? 'value' : 'values'} may be wrong: ${shown.join(', ')}${more}`;
 }
 
+/** `wanted` has the ids of the nodes that must become ready; `started` has only the processes that this command has launched. */
 type Started = Pick<ReadinessOptions, 'state' | 'wanted' | 'started' | 'stoppedAt'>;
 
 /** Starts the nodes and records each process in the state file at once. */
-async function start(planned: ClusterState, wanted: readonly string[], paths: ClusterPaths, options: WaitOptions): Promise<Started> {
+async function start(planned: ClusterState, wanted: readonly string[], paths: ClusterPaths, options: LaunchOptions): Promise<Started> {
   const plan = planOf(planned, paths);
   let state: ClusterState = { ...planned, machine: thisMachine() };
   const { signal, onStep, entry, environment = {} } = options;
@@ -385,6 +389,7 @@ async function start(planned: ClusterState, wanted: readonly string[], paths: Cl
     state = withProcess(state, id, identity);
     writeState(paths, state);
   };
+  // The last moment at which the nodes were still stopped. What the leader heard from them earlier came from their old processes.
   const stoppedAt = performance.now();
   const started = await (await driverOf(planned)).start({ state: planned, paths, nodes, entry, signal, onStep, onStarted });
   return { state, wanted, started, stoppedAt };
@@ -395,13 +400,13 @@ async function startGateway(
   state: ClusterState,
   observed: readonly ObservedNode[],
   paths: ClusterPaths,
-  options: WaitOptions,
+  options: LaunchOptions,
 ): Promise<Started> {
   return { ...(await start(state, [], paths, options)), wanted: idsIn(observed, 'running') };
 }
 
 /** Returns the id of the leader. */
-function untilReady(started: Started, options: WaitOptions, shared?: ReadinessOptions['shared']): Promise<string> {
+function untilReady(started: Started, options: LaunchOptions, shared?: ReadinessOptions['shared']): Promise<string> {
   const { waitTimeoutMs: timeoutMs = DEFAULT_WAIT_MS, signal, onStep } = options;
   return waitUntilReady({ ...started, shared, timeoutMs, signal, onStep });
 }
@@ -418,7 +423,7 @@ async function withQuorumInForce(state: ClusterState): Promise<ClusterState> {
   return leader?.phase === 'open' ? { ...state, spec: { ...state.spec, quorum: leader.write_quorum } } : state;
 }
 
-async function reuseRunning(existing: ClusterState, paths: ClusterPaths, options: WaitOptions): Promise<UpOutcome> {
+async function reuseRunning(existing: ClusterState, paths: ClusterPaths, options: LaunchOptions): Promise<UpOutcome> {
   const observed = await observeNodes(existing);
   const stopped = idsIn(observed, 'stopped');
   const paused = idsIn(observed, 'paused');

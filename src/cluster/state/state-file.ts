@@ -241,10 +241,10 @@ function parseState(paths: ClusterPaths): ClusterState | null {
 
 /** Earlier versions left the backup behind when they removed the data of a cluster. Such a backup is ignored. */
 function stateOfMissingFile(paths: ClusterPaths): ClusterState | null {
-  const copy = readBackup(paths);
-  if (copy === null) return null;
-  const isOutsideDataRoot = copy.target === 'compose' || copy.spec.store === 'memory';
-  return isOutsideDataRoot || existsSync(paths.dataRoot) ? copy : null;
+  const backup = readBackup(paths);
+  if (backup === null) return null;
+  const isOutsideDataRoot = backup.target === 'compose' || backup.spec.store === 'memory';
+  return isOutsideDataRoot || existsSync(paths.dataRoot) ? backup : null;
 }
 
 /** Returns null if there is no such file. */
@@ -337,7 +337,7 @@ export function removeState({ stateFile }: ClusterPaths): void {
   removePath(stateFile);
 }
 
-/** The backup is read if the state file is damaged or missing. */
+/** The backup is read if the state file is damaged or missing. Despite its suffix, it has nothing to do with a copied cluster. */
 function backupPath(stateFile: string): string {
   return `${stateFile}.copy`;
 }

@@ -45,13 +45,19 @@ export interface GatewayConfig {
   readonly lineage: string;
   /** The cluster's state file, which says by which process each node runs. */
   readonly stateFile: string;
-  /** The file in which the gateway persists the primary and the epoch, for its next start and for the driver, which copies the data of the primary. */
+  /**
+   * The file with the term, which is an epoch together with its primary. The gateway persists it for its next start, and for the driver,
+   * which copies the data of the primary.
+   */
   readonly termFile: string;
+  /** The epoch of that term when the gateway starts. */
   readonly epoch: number;
   readonly quorumTimeoutMs: Ms;
 }
 
+/** A write that the engine has acknowledged, with what the gateway adds for the response. */
 export interface AcceptedWrite extends AcknowledgedWrite {
+  /** The write quorum that applied. */
   readonly required: number;
   /** The smallest latency that the delays allow; null if too few replicas are reached. */
   readonly floorMs: Ms | null;
@@ -64,6 +70,8 @@ export const NODE_STATUS_TIMEOUT_MS = 2_000;
 /** How long a change of the quorum may take. After that time it may still come into force. */
 const QUORUM_CHANGE_MS = 20_000;
 const START_POLL_MS = 20;
+/** Tells `Engine.whyReplicaIsStuck` that it is not known how far the replica is behind. */
+const UNKNOWN_LAG = Number.POSITIVE_INFINITY;
 
 export class Gateway {
   readonly config: GatewayConfig;
@@ -154,11 +162,14 @@ export class Gateway {
   async engineStatus(node: number, timeoutMs = POLL_TIMEOUT_MS): Promise<EngineStatus> {
     const status = await this.awaitResponse(node, timeoutMs, this.engine.status(node));
     this.#heardAt[node] = performance.now();
-    if (status.isStreaming && node !== this.engine.primary) this.network.begin(node);
+    // A replica gets its simulated delay only once it streams.
+    if (status.isStreaming && node !== this.engine.primary) this.network.enableDelay(node);
     // An engine that rolls back may empty a replica and refill it, during which the replica lacks acknowledged writes; `#refills`
     // tracks that. In other engines a replica is replaced by a complete copy.
     if (!this.engine.rollsBack) return status;
-    const { received, mayHaveLostWrites: hasDiscarded = false } = status;
+    const { received } = status;
+    // The engine reports only that the node may have discarded its log. `#refills` remembers that until the node has it again.
+    const hasDiscarded = status.mayHaveLostWrites ?? false;
     const isPrimary = node === this.engine.primary;
     return { ...status, mayHaveLostWrites: this.#refills.observe(node, { received, isPrimary, hasDiscarded }) };
   }
@@ -195,12 +206,12 @@ export class Gateway {
       throw error;
     });
     const { active, idle } = performance.eventLoopUtilization();
-    const { spunMs } = this.network;
+    const { busyWaitMs } = this.network;
     const { user, system } = process.cpuUsage();
     const version = status === null ? '0.0' : formatSeq(status.head);
     const detail = this.#openError === null ? '' : ` (${this.#openError})`;
     const phase = isOpening ? 'installing' : 'open';
-    const waitingFor = isPrimary ? null : await this.whyReplicaIsStuck(node, Infinity);
+    const waitingFor = isPrimary ? null : await this.whyReplicaIsStuck(node, UNKNOWN_LAG);
     return {
       node: this.idOf(node),
       role: this.roleOf(node),
@@ -228,8 +239,8 @@ export class Gateway {
       pid: pidIn(this.config.stateFile, node) ?? 0,
       uptime_ms: performance.now(),
       loop: {
-        active_ms: Math.max(0, active - spunMs),
-        idle_ms: idle + spunMs,
+        active_ms: Math.max(0, active - busyWaitMs),
+        idle_ms: idle + busyWaitMs,
         cpu_user_ms: user / 1000,
         cpu_system_ms: system / 1000,
         rss_bytes: process.memoryUsage.rss(),
@@ -239,7 +250,10 @@ export class Gateway {
     };
   }
 
-  /** Polls each follower, and compares it with a status of the primary that was read just before. */
+  /**
+   * Polls each follower, and compares it with a status of the primary that was read just before. In a status, `position` and `received`
+   * are positions in the engine's log (applied, and received), while `head` is the number of the newest write of kvctl.
+   */
   async replicas(primary: EngineStatus): Promise<ReplicaStatus[]> {
     const followers = this.config.members.map((_, node) => node).filter((node) => node !== this.engine.primary);
     const statuses = await Promise.all(followers.map((node) => this.engineStatus(node).catch(() => null)));
@@ -333,6 +347,7 @@ export class Gateway {
         `which kvctl cannot ask of ${this.title}: its own nodes and etcd compare versions`;
       throw new KvctlError('bad_request', message);
     }
+    // The inverse of `formatSeq`: an engine has one number for each write, and those of epoch e begin at (e - 1) * EPOCH_SIZE.
     const ifSeq = ifVersion && Math.max(0, (ifVersion.epoch - 1) * EPOCH_SIZE + ifVersion.seq);
     if (ifVersion !== null && !Number.isSafeInteger(ifSeq)) {
       const message =

@@ -27,22 +27,22 @@ export class ProxyLink {
   /** Probability that a chunk is lost, 0 to 1. TCP repeats it after RETRANSMIT_MS, and whatever follows waits for it. */
   loss = 0;
   readonly #upstream: () => number;
-  readonly #ownerOf: ((greeting: string) => ProxyLink | null) | null;
+  readonly #ownerByGreeting: ((greeting: string) => ProxyLink | null) | null;
   readonly #isManagedServer: (port: number) => boolean;
   readonly #server = createServer({ noDelay: true }, (replica) => this.#accept(replica));
   /** The connections that have the delay and the cuts of this link. In etcd's cluster they may have been made through another link. */
-  readonly #connections = new Set<Connection>();
+  readonly #controlled = new Set<Connection>();
   /** The connections that were made through the port of this link. */
-  readonly #accepted = new Set<Connection>();
+  readonly #acceptedOnPort = new Set<Connection>();
   #prng = new Prng(1);
   #isCut = false;
   #blockedChunks = 0;
   /** The busy-wait time of connections that have ended. */
-  #spunMs: Ms = 0;
+  #endedBusyWaitMs: Ms = 0;
 
   /**
    * @param upstream returns the port of the present primary
-   * @param ownerOf for an engine whose nodes all connect to each other: returns the link whose delay a connection has, by its
+   * @param ownerByGreeting for an engine whose nodes all connect to each other: returns the link whose delay a connection has, by its
    * first bytes, which identify the node that made it; null for no delay. Without it, all connections are those of one replica.
    * @param isManagedServer returns false if an unrelated program listens on the primary's port. The connection is then closed
    * before anything is forwarded, because a replica begins by sending the password.
@@ -50,12 +50,12 @@ export class ProxyLink {
   constructor(
     port: number,
     upstream: () => number,
-    ownerOf: ((greeting: string) => ProxyLink | null) | null = null,
+    ownerByGreeting: ((greeting: string) => ProxyLink | null) | null = null,
     isManagedServer: (port: number) => boolean = () => true,
   ) {
     this.port = port;
     this.#upstream = upstream;
-    this.#ownerOf = ownerOf;
+    this.#ownerByGreeting = ownerByGreeting;
     this.#isManagedServer = isManagedServer;
   }
 
@@ -67,8 +67,8 @@ export class ProxyLink {
   }
 
   /** How long the event loop has busy-waited to end delays precisely (clock.ts). */
-  get spunMs(): Ms {
-    return [...this.#accepted].reduce((sum, connection) => sum + connection.spunMs, this.#spunMs);
+  get busyWaitMs(): Ms {
+    return [...this.#acceptedOnPort].reduce((sum, connection) => sum + connection.busyWaitMs, this.#endedBusyWaitMs);
   }
 
   seed(seed: number): void {
@@ -87,12 +87,12 @@ export class ProxyLink {
   /** While the link is cut nothing passes, and no connection breaks: the bytes wait, like packets that TCP goes on repeating. */
   set isCut(isCut: boolean) {
     this.#isCut = isCut;
-    for (const connection of this.#connections) connection.setCut(isCut);
+    for (const connection of this.#controlled) connection.setCut(isCut);
   }
 
   /** Breaks all connections, so that the replica connects again, to the present primary. */
   reset(): void {
-    for (const connection of this.#connections) connection.end();
+    for (const connection of this.#controlled) connection.end();
   }
 
   close(): void {
@@ -100,27 +100,28 @@ export class ProxyLink {
     this.reset();
   }
 
+  /** A connection normally has the delay of this link. With `#ownerByGreeting`, another link may own it: its delay and cuts apply. */
   #accept(replica: Socket): void {
     let greeting: string | null = null;
-    let adopted: ProxyLink | null = null;
+    let lastOwner: ProxyLink | null = null;
     // Evaluated for every chunk, because the leader may change, and is unknown until the first election.
-    const ownerOf = (): ProxyLink | null => {
-      if (this.#ownerOf === null) return this;
-      const owner = greeting === null ? null : this.#ownerOf(greeting);
-      if (owner !== null && owner !== adopted) owner.#adopt(connection, replica);
-      adopted = owner ?? adopted;
+    const resolveOwner = (): ProxyLink | null => {
+      if (this.#ownerByGreeting === null) return this;
+      const owner = greeting === null ? null : this.#ownerByGreeting(greeting);
+      if (owner !== null && owner !== lastOwner) owner.#addControlled(connection, replica);
+      lastOwner = owner ?? lastOwner;
       return owner;
     };
     const drawDelay = () => {
-      const owner = ownerOf();
-      return owner === null ? 0 : owner.#drawDelay();
+      const owner = resolveOwner();
+      return owner === null ? 0 : owner.#admitChunk();
     };
     const connection = new Connection(replica, this.#upstream(), drawDelay, this.#isManagedServer);
-    this.#adopt(connection, replica);
-    this.#accepted.add(connection);
+    this.#addControlled(connection, replica);
+    this.#acceptedOnPort.add(connection);
     replica.once('close', () => {
-      this.#accepted.delete(connection);
-      this.#spunMs += connection.spunMs;
+      this.#acceptedOnPort.delete(connection);
+      this.#endedBusyWaitMs += connection.busyWaitMs;
     });
     replica.once('data', (data) => {
       greeting = `${data}`;
@@ -128,13 +129,14 @@ export class ProxyLink {
   }
 
   /** Subjects a connection to the cuts and resets of this link. */
-  #adopt(connection: Connection, replica: Socket): void {
-    this.#connections.add(connection);
-    replica.once('close', () => this.#connections.delete(connection));
+  #addControlled(connection: Connection, replica: Socket): void {
+    this.#controlled.add(connection);
+    replica.once('close', () => this.#controlled.delete(connection));
     if (this.#isCut) connection.setCut(true);
   }
 
-  #drawDelay(): Ms {
+  /** Called once for each chunk of the primary. Returns its delay, and counts it as blocked if the link is cut. */
+  #admitChunk(): Ms {
     if (this.#isCut) this.#blockedChunks += 1;
     let delayMs = this.delayMs;
     while (this.loss > 0 && this.#prng.next() < this.loss) delayMs += RETRANSMIT_MS;
@@ -178,7 +180,7 @@ class Connection {
     for (const socket of [replica, this.#primary]) socket.on('error', () => undefined).on('close', () => this.end());
   }
 
-  get spunMs(): Ms {
+  get busyWaitMs(): Ms {
     return this.#clock.spunMs;
   }
 

@@ -48,8 +48,8 @@ export class GatewayNetwork {
   }
 
   /** How long the event loop has turned without work to wait for the end of a delay (clock.ts). */
-  get spunMs(): Ms {
-    return this.#links.reduce((sum, link) => sum + link.spunMs, 0);
+  get busyWaitMs(): Ms {
+    return this.#links.reduce((sum, link) => sum + link.busyWaitMs, 0);
   }
 
   isCut(a: number, b: number): boolean {
@@ -122,7 +122,7 @@ export class GatewayNetwork {
   }
 
   /** Gives a node its delay, which it has from when it first receives the log of the primary. */
-  begin(node: number): void {
+  enableDelay(node: number): void {
     if (this.#begun.has(node)) return;
     this.#begun.add(node);
     this.#setDelays();

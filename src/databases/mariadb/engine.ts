@@ -58,10 +58,15 @@ interface StoredRow {
 }
 
 export class MariadbEngine implements Engine {
+  /** Readers at the primary see a commit that still waits for a replica. */
   readonly hidesPending = false;
+  /** Conditional writes (`ifSeq`) are not supported. */
   readonly comparesVersions = false;
+  /** A replica that is ahead of a new primary is emptied and refilled by `#reconcileRole`, so it needs no reseeding. */
   readonly rollsBack = true;
+  /** The node that takes the writes. */
   primary: number;
+  /** The node that the others replicate from. It differs from `primary` only during a promotion. */
   source: number;
   readonly #options: EngineOptions;
   readonly #connections: Connections<Connection>;
@@ -84,13 +89,16 @@ export class MariadbEngine implements Engine {
     });
   }
 
-  /** The source may be a replica (cascading replication). The others keep their link port, whose proxy connects to the new source. */
+  /**
+   * Makes `node` the source, which may be a replica (cascading replication). No server is reconfigured: the others keep their link port,
+   * whose proxy connects to the new source.
+   */
   follow(node: number): void {
     if (node !== this.source) this.#catchUpTargets.clear();
     this.source = node;
   }
 
-  /** A server that does not respond in time steps down when it does. */
+  /** Fences the primary before another node replaces it. If it does not respond in time, it steps down once it responds again. */
   async retire(): Promise<void> {
     await tryWithin(CONTROL_CONNECT_MS, this.#connections.withControl(this.primary, stepDown));
   }
@@ -192,6 +200,7 @@ export class MariadbEngine implements Engine {
       this.#positions.set(node, position);
       if (!this.#catchUpTargets.has(node)) this.#setCatchUpTarget(node);
       const hasCaughtUp = link?.state === 'streaming' && position >= (this.#catchUpTargets.get(node) ?? 0);
+      // A connected replica counts as streaming only once it has caught up to where the source was when it connected.
       const isStreaming = node === this.primary || hasCaughtUp;
       return { head: await headOf(server), position, received, isStreaming, mayHaveLostWrites: link?.hasConnected === false };
     });
@@ -225,9 +234,10 @@ export class MariadbEngine implements Engine {
     const port = this.#options.linkPorts[node] as number;
     const isConfigured = link?.port === port;
     if (isConfigured && link.state !== 'stopped' && link.state !== 'rejected') return false;
-    // A source rejects a replica whose last transaction it lacks. If the source was behind, it may still receive that transaction.
-    // If it was already ahead at that attempt, the logs have diverged, and the replica must start over.
-    const hasDiverged = link?.state === 'rejected' && (this.#catchUpTargets.get(node) ?? 0) > position;
+    // A source rejects a replica if it lacks the replica's last transaction. A source that was behind may still receive it.
+    // If the source was ahead of the replica and lacked it anyway, the logs have diverged, and the replica must start over.
+    const sourcePositionAtConnect = this.#catchUpTargets.get(node) ?? 0;
+    const hasDiverged = link?.state === 'rejected' && sourcePositionAtConnect > position;
     this.#setCatchUpTarget(node);
     if (hasDiverged) await discardData(server);
     if (hasDiverged || !isConfigured) await becomeReplica(server, port, this.#options.password);

@@ -113,7 +113,7 @@ export const DELAY_RANGE: Check = {
     const { delay } = subject.target;
     if (delay === null) {
       const advice =
-        subject.target.hasFile === true
+        subject.target.hasComposeFile === true
           ? "add the variables that set the least and the greatest delay to the leader's `environment` in the Compose file, " +
             'like MIN_DELAY and MAX_DELAY'
           : 'name the delays that your servers simulate, for example --delay 0-100';

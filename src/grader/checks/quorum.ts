@@ -60,7 +60,7 @@ export function whyQuorumUntestable(
     return (
       'That is a mistake only if the leader has no followers besides ' +
       `${followers.length === 1 ? 'this one' : `these ${followers.length}`}: ` +
-      (target.hasFile === true
+      (target.hasComposeFile === true
         ? 'name all of them in one variable of the leader, like FOLLOWERS.'
         : 'then say --other-followers 0, else name the others with --follower.')
     );

@@ -22,7 +22,7 @@ export const RESTART: Check = {
       await subject.stop(peers);
       // Between the write and the last read it shows that all nodes were down.
       whileDown = await api.read(leader, [...written.keys()][0] as string);
-      await subject.start();
+      await subject.startStoppedAndWait();
     } finally {
       await subject.startStopped();
     }

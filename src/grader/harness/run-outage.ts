@@ -154,7 +154,7 @@ async function recordOutage(
   }
 
   const startedMs = performance.now();
-  await subject.start();
+  await subject.startStoppedAndWait();
   const gone = new Map(deleted.filter((_, index) => deletes[index]?.outcome === 'success').map((key) => [key, null]));
   const had = new Map(kept.map((key) => [key, before.get(key)]));
   if (isReadable && written.size > 0)

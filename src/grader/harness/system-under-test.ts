@@ -41,16 +41,16 @@ export class SystemUnderTest {
   readonly signal: AbortSignal;
   /** The beginning of the run, from which the times in the evidence count. */
   readonly originMs: Ms = performance.now();
-  /** How often to poll and how long to wait; the probe replaces this default. */
+  /** How often to poll and how long to wait; calibrate.ts replaces this default after timing the first writes. */
   pace: GradingPace = FIRST_PACE;
   /** The write quorum in force; null if it is not known. */
   quorum: number | null;
   /** The quorums with which this run has started the leader. */
   readonly quorumsSet = new Set<number>();
-  /** Names of the nodes that this run has stopped at some time. */
-  readonly stopped = new Set<string>();
+  /** Names of the nodes that this run has stopped at some time, also if they run again. */
+  readonly everStopped = new Set<string>();
   /** The nodes that were stopped here and have not been started again. */
-  #down: readonly LabNode[] = [];
+  #currentlyStopped: readonly LabNode[] = [];
   /** What was in force from which time on, the latest last. */
   readonly #settingsHistory: (ExchangeSettings & { readonly sinceMs: Ms })[] = [];
   /** Called with what the current check is doing, for people. */
@@ -86,6 +86,7 @@ export class SystemUnderTest {
   get delayAdvice(): string {
     if (this.canSetQuorum && this.target.delay !== null)
       return 'Either the servers do not use the delays that were set, or this machine is too busy.';
+    // `visibleMs` is the delay that is needed to tell the followers apart; `longestMs` is the longest that was measured.
     const { visibleMs, longestMs } = this.pace;
     // If the current delays are already close to the computed minimum, suggest twice as much, rounded up to 100 ms.
     const ms = longestMs < 0.8 * visibleMs ? visibleMs : 100 * Math.ceil((2 * longestMs) / 100);
@@ -94,7 +95,7 @@ export class SystemUnderTest {
 
   /** A sentence for the user on how to specify the write quorum. */
   get quorumAdvice(): string {
-    return this.target.hasFile === true
+    return this.target.hasComposeFile === true
       ? 'No variable for it was found in the Compose file or the sources: ' +
           "add the one that the program reads to the leader's `environment`, like WRITE_QUORUM: 3."
       : 'Say it with --quorum.';
@@ -103,8 +104,8 @@ export class SystemUnderTest {
   /** True if the delays that this run asked for may not be in force, because it guessed their variables. */
   get isDelayGuessed(): boolean {
     const { variables = [], guessed = [] } = this.target;
-    // The first variable sets the quorum, and the others set the delays.
-    return variables.slice(1).some((name) => guessed.includes(name));
+    const [_quorumVariable, ...delayVariables] = variables;
+    return delayVariables.some((name) => guessed.includes(name));
   }
 
   /** Returns what this run had set and stopped at that time. */
@@ -114,10 +115,10 @@ export class SystemUnderTest {
   }
 
   #recordSettings(): void {
-    const [variable] = this.target.variables ?? [];
-    const isSet = variable !== undefined && this.quorumsSet.size > 0;
-    const environment = isSet ? { [variable]: `${this.quorum}`, ...this.target.delayValues } : {};
-    const stopped = [...new Set(this.#down.map(({ name, container }) => container ?? name))];
+    const [quorumVariable] = this.target.variables ?? [];
+    const isSet = quorumVariable !== undefined && this.quorumsSet.size > 0;
+    const environment = isSet ? { [quorumVariable]: `${this.quorum}`, ...this.target.delayValues } : {};
+    const stopped = [...new Set(this.#currentlyStopped.map(({ name, container }) => container ?? name))];
     this.#settingsHistory.push({ environment, stopped, sinceMs: performance.now() });
   }
 
@@ -211,27 +212,28 @@ export class SystemUnderTest {
   async stop(peers: readonly LabNode[]): Promise<void> {
     if (peers.length === 0) return;
     this.onDetail(`stopping ${peers.map(({ name }) => name).join(', ')}`);
-    this.#down = [...this.#down, ...peers];
-    for (const { name } of peers) this.stopped.add(name);
+    this.#currentlyStopped = [...this.#currentlyStopped, ...peers];
+    for (const { name } of peers) this.everStopped.add(name);
     await this.control?.stop(peers);
     await this.#requireLiveness(peers, false, STOP_TIMEOUT_MS);
     this.#recordSettings();
   }
 
-  async start(): Promise<void> {
-    const peers = this.#down;
+  /** Calls `startStopped`, and waits until those nodes respond. */
+  async startStoppedAndWait(): Promise<void> {
+    const peers = this.#currentlyStopped;
     this.onDetail(`starting ${peers.map(({ name }) => name).join(', ')}`);
     await this.startStopped();
     await this.#requireLiveness(peers, true, START_TIMEOUT_MS);
   }
 
-  /** Starts the stopped nodes, the leader last, because some leaders look for their followers when they start. */
+  /** Starts the stopped nodes without polling them. The leader is last, because some leaders look for their followers when they start. */
   async startStopped(): Promise<void> {
-    const followers = this.#down.filter((peer) => peer !== this.leader);
+    const followers = this.#currentlyStopped.filter((peer) => peer !== this.leader);
     if (followers.length > 0) await this.control?.start(followers);
-    if (followers.length < this.#down.length) await this.control?.start([this.leader]);
-    if (this.#down.length === 0) return;
-    this.#down = [];
+    if (followers.length < this.#currentlyStopped.length) await this.control?.start([this.leader]);
+    if (this.#currentlyStopped.length === 0) return;
+    this.#currentlyStopped = [];
     this.#recordSettings();
   }
 
@@ -242,23 +244,23 @@ export class SystemUnderTest {
   async revive(dead: readonly LabNode[]): Promise<boolean> {
     const { control } = this;
     if (control === null) return false;
-    const stoppedBefore = new Set(this.stopped);
+    const stoppedBefore = new Set(this.everStopped);
     const alive = this.peers.filter((peer) => !dead.includes(peer));
     const isInLiveContainer = (peer: LabNode) =>
       alive.some(({ name, container }) => name === peer.name || (container ?? name) === peer.container);
     try {
       await this.stop(this.peers.filter(isInLiveContainer));
-      this.#down = this.peers;
-      await this.start();
+      this.#currentlyStopped = this.peers;
+      await this.startStoppedAndWait();
       return true;
     } catch (error) {
       if (!(error instanceof KvctlError)) throw error;
       return false;
     } finally {
-      await Promise.allSettled(this.#down.map((peer) => control.start([peer])));
-      this.#down = [];
+      await Promise.allSettled(this.#currentlyStopped.map((peer) => control.start([peer])));
+      this.#currentlyStopped = [];
       // This restart does not count as a stop by a check, so that a later crash is still attributed to the node.
-      for (const { name } of this.peers) if (!stoppedBefore.has(name)) this.stopped.delete(name);
+      for (const { name } of this.peers) if (!stoppedBefore.has(name)) this.everStopped.delete(name);
     }
   }
 

@@ -7,10 +7,10 @@
  */
 
 import type { SourceFile } from '../submission/source-settings.ts';
-import { type Members, members } from './sandbox.ts';
+import { members, type YamlMapping } from './sandbox.ts';
 
 export interface WithoutAddresses {
-  readonly file: Members;
+  readonly file: YamlMapping;
   /** One line per fixed address that a program contains, where no setting can replace it. */
   readonly refused: readonly string[];
 }
@@ -22,7 +22,7 @@ const SHARED_BRIDGE = /^(bridge|default)$/;
 const VARIABLES_FILE = /\.env$/;
 
 /** `resolved` is the parsed output of `docker compose config`. */
-export function withoutAddresses(resolved: Members, sources: readonly SourceFile[]): WithoutAddresses {
+export function withoutAddresses(resolved: YamlMapping, sources: readonly SourceFile[]): WithoutAddresses {
   const services = Object.entries(members(resolved['services'])).map(([name, service]) => [name, members(service)] as const);
   const fixed = services.flatMap(([name, { networks }]) =>
     Object.values(members(networks)).flatMap((endpoint) => {
@@ -36,7 +36,7 @@ export function withoutAddresses(resolved: Members, sources: readonly SourceFile
       .map((source) => `${name}: the fixed address ${address}, which ${source.name} contains. Use the name ${name} there`),
   );
   const named = (value: unknown) =>
-    JSON.parse(fixed.reduce((text, { name, pattern }) => text.replaceAll(pattern, name), JSON.stringify(value))) as Members;
+    JSON.parse(fixed.reduce((text, { name, pattern }) => text.replaceAll(pattern, name), JSON.stringify(value))) as YamlMapping;
   const file = {
     ...resolved,
     services: Object.fromEntries(services.map(([name, service]) => [name, named(inOwnNetworks(service, fixed))])),
@@ -45,7 +45,7 @@ export function withoutAddresses(resolved: Members, sources: readonly SourceFile
   return { file, refused: [...new Set(refused)] };
 }
 
-function inOwnNetworks(service: Members, fixed: readonly { readonly pattern: RegExp }[]): Members {
+function inOwnNetworks(service: YamlMapping, fixed: readonly { readonly pattern: RegExp }[]): YamlMapping {
   const { networks, network_mode: mode, extra_hosts: hosts, mac_address: _, ...others } = service;
   const isElsewhere = (host: unknown) => !/host-gateway/.test(`${host}`) && fixed.every(({ pattern }) => `${host}`.search(pattern) === -1);
   return {
@@ -61,10 +61,10 @@ function patternOf(address: string): RegExp {
   return new RegExp(`(?<![\\d.])${RegExp.escape(address)}(?!\\.?\\d)`, 'g');
 }
 
-function mapMembers(all: Members, map: (value: unknown) => unknown): Members {
+function mapMembers(all: YamlMapping, map: (value: unknown) => unknown): YamlMapping {
   return Object.fromEntries(Object.entries(all).map(([name, value]) => [name, map(value)]));
 }
 
-function without(all: Members, isLeftOut: (name: string) => boolean): Members {
+function without(all: YamlMapping, isLeftOut: (name: string) => boolean): YamlMapping {
   return Object.fromEntries(Object.entries(all).filter(([name]) => !isLeftOut(name)));
 }

@@ -15,7 +15,7 @@ import { failedStart } from '../grading-error.ts';
 import type { ProgramRun } from '../servers.ts';
 import type { SubmissionOptions, SubmissionPlan, Tester } from '../submission/plan.ts';
 import { type Limits, LOGGING, limited, limitsFor, limitsReached, type Usage } from './limits.ts';
-import { type Copy, type Members, members } from './sandbox.ts';
+import { type Copy, members, type YamlMapping } from './sandbox.ts';
 import { formatComposeFile } from './text.ts';
 
 interface Container {
@@ -51,9 +51,9 @@ export class Containers {
   readonly #document: {
     readonly services: Record<string, Record<string, unknown>>;
     volumes: Record<string, unknown>;
-    networks?: Members;
-    secrets?: Members;
-    configs?: Members;
+    networks?: YamlMapping;
+    secrets?: YamlMapping;
+    configs?: YamlMapping;
   };
   readonly #project: string;
   readonly #copies: readonly Copy[];
@@ -77,7 +77,11 @@ export class Containers {
     return this.#document.services[name] as Record<string, unknown>;
   }
 
-  /** Builds the images, and copies what the containers may write to. `image` is that of any service. */
+  /**
+   * Applies the limits, builds the images, and copies the host's files that the containers may write to into volumes.
+   *
+   * @param image any image that exists after the build. Copying needs a container, which is created from it and never runs.
+   */
   async prepare(image: string, onLine: (line: string) => void): Promise<void> {
     await this.#applyLimits();
     await this.#build(Object.keys(this.#document.services), { onLine });
@@ -96,7 +100,7 @@ export class Containers {
     for (const [name, service] of Object.entries(services)) services[name] = this.#withLimits(service);
   }
 
-  #withLimits(service: Members): Record<string, unknown> {
+  #withLimits(service: YamlMapping): Record<string, unknown> {
     return { ...(this.#limits === null ? service : limited(service, this.#limits)), logging: LOGGING };
   }
 
@@ -137,16 +141,21 @@ export class Containers {
     }
   }
 
-  /** Starts services. If one of their ports is taken, their containers are removed, and started again after `beforeRetry`. */
-  async start(args: readonly string[], beforeRetry: () => Promise<void>, onLine?: (line: string) => void): Promise<void> {
+  /**
+   * Starts services. If one of their ports is taken, their containers are removed, and started again after `beforeRetry`.
+   *
+   * @param optionsAndServices the arguments of `compose up`
+   */
+  async start(optionsAndServices: readonly string[], beforeRetry: () => Promise<void>, onLine?: (line: string) => void): Promise<void> {
     for (let starts = 1; ; starts++) {
       try {
-        await this.#runCompose(['up', '--detach', '--no-build', ...args], { signal: this.#signal, onLine });
+        await this.#runCompose(['up', '--detach', '--no-build', ...optionsAndServices], { signal: this.#signal, onLine });
         return;
       } catch (error) {
         if (starts === MAX_STARTS || !(error instanceof KvctlError && PORT_TAKEN.test(error.message))) throw error;
       }
-      await this.remove(args);
+      // The options match no service, so `remove` ignores them.
+      await this.remove(optionsAndServices);
       await beforeRetry();
     }
   }
@@ -212,13 +221,14 @@ export class Containers {
       await this.#runCompose(['up', '--detach', '--no-deps', name], { timeoutMs: BUILD_TIMEOUT_MS, signal: this.#signal });
       const startMs = performance.now();
       const hasEnded = async () => !RUNNING_STATES.includes((await this.find(name)).state);
-      const isOver = await until(hasEnded, { withinMs, everyMs: POLL_MS, slowingToMs: 5 * POLL_MS, signal: this.#signal });
+      const polling = { withinMs, everyMs: POLL_MS, slowingToMs: 5 * POLL_MS, signal: this.#signal };
+      const hasTimedOut = (await until(hasEnded, polling)) === null;
       const seconds = Math.round((performance.now() - startMs) / 1000);
-      const output = (await this.outputOf(name, PROGRAM_LINES)).replace(/^[\w.-]+ +\| ?/gm, '');
+      const output = (await this.readOutput(name, PROGRAM_LINES)).replace(/^[\w.-]+ +\| ?/gm, '');
       const code = await docker(['inspect', '--format', '{{.State.ExitCode}}', (await this.find(name)).id], {
         timeoutMs: QUERY_TIMEOUT_MS,
       });
-      return { exitCode: isOver === null ? null : Number(code), output, seconds };
+      return { exitCode: hasTimedOut ? null : Number(code), output, seconds };
     } finally {
       await this.remove([name]);
       delete services[name];
@@ -240,8 +250,8 @@ export class Containers {
         }
       }
       await this.#recordOutOfMemory(containers);
-      // Reading the output records the limits that it mentions.
-      for (const container of containers) if (!up.includes(container)) await this.outputOf(container.service);
+      // Called only for its side effect: `readOutput` records the limits that the output of an ended container mentions.
+      for (const container of containers) if (!up.includes(container)) await this.readOutput(container.service);
     } catch (error) {
       // Docker may be too busy to answer. What is known already counts.
       if (!(error instanceof KvctlError)) throw error;
@@ -269,7 +279,7 @@ export class Containers {
   }
 
   /** Returns the last lines that a service has printed, and records if they say that it could start no more processes. */
-  async outputOf(service: string, lines = LOG_LINES): Promise<string> {
+  async readOutput(service: string, lines = LOG_LINES): Promise<string> {
     const logs = await this.#runCompose(['logs', '--no-color', '--tail', `${lines}`, service], { timeoutMs: QUERY_TIMEOUT_MS }).catch(
       () => '',
     );
@@ -279,13 +289,16 @@ export class Containers {
     return output.slice(-MAX_LOG_CHARACTERS);
   }
 
-  /** Removes the data and the volumes of all that ran until now, so that the next start is like the first one. */
-  async clear(): Promise<void> {
+  /** Removes the containers and volumes between two starts, so that the next is like the first. Unlike `removeAll`, it tries once. */
+  async reset(): Promise<void> {
     await this.#recordOutOfMemory(await this.list());
     await removeProject(this.#project);
   }
 
-  /** Removes the containers, volumes and networks. Images are kept, so that the next check of the directory builds only changes. */
+  /**
+   * The final cleanup: removes the containers, volumes and networks, and retries until they are gone. Images are kept, so that the next
+   * check of the directory builds only changes.
+   */
   async removeAll(): Promise<void> {
     let lastError = 'Docker did not remove all of them';
     const remove = () =>

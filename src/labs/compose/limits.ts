@@ -6,7 +6,7 @@
  * and each container leaves processors to the rest of the machine. The limit of processors is near their real number, because JVM
  * and Go count by it.
  */
-import { type Members, members } from './sandbox.ts';
+import { members, type YamlMapping } from './sandbox.ts';
 
 export interface Limits {
   /** Bytes of each container. */
@@ -42,17 +42,17 @@ const OWN_LIMITS =
 const NO_PROCESS =
   /cannot fork|can't start new thread|unable to create (new )?native thread|spawn \S+ EAGAIN|fork.*resource temporarily unavailable/i;
 
-export function copiesOf({ deploy, scale }: Members): number {
+export function copiesOf({ deploy, scale }: YamlMapping): number {
   return Number(members(deploy)['replicas'] ?? scale ?? 1);
 }
 
-export function tooManyContainers(services: Members): string[] {
+export function tooManyContainers(services: YamlMapping): string[] {
   const count = containersOf(services);
   return count <= MAX_CONTAINERS ? [] : [`${count} containers, more than the limit of ${MAX_CONTAINERS}`];
 }
 
 /** `engine` has the bytes of memory and the processors of the Docker engine. */
-export function limitsFor(services: Members, engine: Pick<Limits, 'memory' | 'processors'>): Limits {
+export function limitsFor(services: YamlMapping, engine: Pick<Limits, 'memory' | 'processors'>): Limits {
   return {
     memory: Math.min(MAX_MEMORY, Math.floor((SHARE * engine.memory) / containersOf(services))),
     processes: MAX_PROCESSES,
@@ -60,7 +60,7 @@ export function limitsFor(services: Members, engine: Pick<Limits, 'memory' | 'pr
   };
 }
 
-export function limited(service: Members, { memory, processes, processors }: Limits): Members {
+export function limited(service: YamlMapping, { memory, processes, processors }: Limits): YamlMapping {
   const { deploy, ...others } = service;
   const { resources: _, ...rest } = members(deploy);
   return {
@@ -85,6 +85,6 @@ export function limitsReached(name: string, usage: Usage, { memory, processes, p
   return reached;
 }
 
-function containersOf(services: Members): number {
+function containersOf(services: YamlMapping): number {
   return Object.values(services).reduce((sum: number, service) => sum + copiesOf(members(service)), 0);
 }

@@ -13,11 +13,11 @@ import { basename, dirname, relative, resolve } from 'node:path';
 import { type Document, isNode, visit } from 'yaml';
 import { realPath } from '../../cluster/state/paths.ts';
 
-export type Members = Readonly<Record<string, unknown>>;
+export type YamlMapping = Readonly<Record<string, unknown>>;
 
 export interface SandboxedFile {
   /** The new Compose file, in which every path is absolute. It still contains what was refused, for a user who trusts the author. */
-  readonly document: { readonly services: Readonly<Record<string, Members>> } & Members;
+  readonly document: { readonly services: Readonly<Record<string, YamlMapping>> } & YamlMapping;
   /** One line per refused setting: where it is, and what it asks for. */
   readonly refused: readonly string[];
   /** The containers get copies of these, because they may write to them. */
@@ -77,7 +77,7 @@ export function refusedReads(file: string, read: (file: string) => Document, roo
   const refused: string[] = [];
   const fromHere = (path: string) => resolve(dirname(file), path);
   const check = (what: string, path: unknown) => {
-    const text = typeof path === 'string' ? path : String((path as Members | null)?.['path']);
+    const text = typeof path === 'string' ? path : String((path as YamlMapping | null)?.['path']);
     if (text.includes('$') || !isInside(fromHere(text), root)) refused.push(`${what}: ${text}`);
   };
   const plain = (part: unknown): unknown => (isNode(part) ? part.toJS(document) : part);
@@ -105,7 +105,7 @@ export function refusedReads(file: string, read: (file: string) => Document, roo
  * `resolved` is the parsed output of `docker compose config`, `root` the absolute directory of the submission, and `imageName` the name,
  * without a tag, for the images that are built.
  */
-export function sandboxedFile(resolved: Members, root: string, imageName: string): SandboxedFile {
+export function sandboxedFile(resolved: YamlMapping, root: string, imageName: string): SandboxedFile {
   const sandbox = new Sandbox(root, imageName, members(resolved['services']));
   return { document: sandbox.document(resolved), refused: [...new Set(sandbox.refused)], copies: [...sandbox.copies.values()] };
 }
@@ -114,14 +114,14 @@ class Sandbox {
   readonly refused: string[] = [];
   readonly #root: string;
   readonly #imageName: string;
-  readonly #services: Members;
+  readonly #services: YamlMapping;
   /** The tag of each image that the file builds, by its name in the file; and one tag for each different `build` section. */
   readonly #images = new Map<string, string>();
   readonly #builds = new Map<string, string>();
   /** The keys are the sources of the mounts. */
   readonly copies = new Map<string, Copy>();
 
-  constructor(root: string, imageName: string, services: Members) {
+  constructor(root: string, imageName: string, services: YamlMapping) {
     this.#root = root;
     this.#imageName = imageName;
     this.#services = services;
@@ -135,7 +135,7 @@ class Sandbox {
     for (const service of Object.values(services)) for (const volume of list(members(service)['volumes'])) this.#planCopy(mountOf(volume));
   }
 
-  document(resolved: Members): SandboxedFile['document'] {
+  document(resolved: YamlMapping): SandboxedFile['document'] {
     const known = ['services', 'volumes', 'networks', 'secrets', 'configs', 'version', 'name'];
     for (const [name, value] of settingsIn(resolved)) if (!known.includes(name)) this.refused.push(`${name}: ${abbreviate(value)}`);
     const services = Object.fromEntries(
@@ -152,7 +152,7 @@ class Sandbox {
     };
   }
 
-  #restrictService(name: string, service: Members): Members {
+  #restrictService(name: string, service: YamlMapping): YamlMapping {
     const kept: Record<string, unknown> = {};
     for (const [member, value] of settingsIn(service)) {
       if (LEFT_OUT.has(member)) continue;
@@ -167,13 +167,13 @@ class Sandbox {
   }
 
   /** The first service with a `build` section builds the image; others with the same section use it. */
-  #imageOf(name: string, { build, image }: Members): Members {
+  #imageOf(name: string, { build, image }: YamlMapping): YamlMapping {
     if (isEmpty(build)) return typeof image === 'string' ? { image: this.#images.get(image) ?? image } : {};
     const tag = this.#builds.get(JSON.stringify(build)) as string;
     return tag === `${this.#imageName}:${name}` ? { build: this.#restrictBuild(name, build), image: tag } : { image: tag };
   }
 
-  #restrictBuild(name: string, build: unknown): Members {
+  #restrictBuild(name: string, build: unknown): YamlMapping {
     const { context = '.', dockerfile, ...rest } = typeof build === 'string' ? { context: build } : members(build);
     const directory = resolve(this.#root, String(context));
     const isRemote = /^[a-z+]+:\/\/|^git@/.test(String(context));
@@ -218,7 +218,7 @@ class Sandbox {
   }
 
   /** Keeps secrets and configs that are files of the submission. Containers cannot write to them. */
-  #restrictFiles(kind: 'secret' | 'config', all: Members): Members {
+  #restrictFiles(kind: 'secret' | 'config', all: YamlMapping): YamlMapping {
     const kept = Object.entries(all).map(([name, value]) => {
       const { name: _name, file, content, ...rest } = members(value);
       if (file !== undefined) this.#checkPath(`${kind} ${name}`, resolve(this.#root, String(file)));
@@ -236,7 +236,7 @@ class Sandbox {
    * Keeps volumes and networks that belong only to this project, and refuses those of other projects and those
    * that are directories or interfaces of this machine.
    */
-  #restrictResources(kind: string, all: Members, contained: ReadonlySet<string>): Members {
+  #restrictResources(kind: string, all: YamlMapping, contained: ReadonlySet<string>): YamlMapping {
     return Object.fromEntries(
       Object.entries(all).map(([name, value]) => {
         const { name: _name, labels: _labels, driver, ...rest } = members(value);
@@ -251,7 +251,7 @@ class Sandbox {
 }
 
 /** Other services may address a container by its `container_name`, which is removed, so it becomes an alias in its networks. */
-function networksOf(name: string, { networks, network_mode: mode, container_name: containerName }: Members): Members {
+function networksOf(name: string, { networks, network_mode: mode, container_name: containerName }: YamlMapping): YamlMapping {
   if (!isEmpty(mode)) return {};
   const given = Array.isArray(networks) ? Object.fromEntries(networks.map((each) => [String(each), null])) : members(networks);
   const all = isEmpty(given) ? { default: null } : given;
@@ -309,8 +309,8 @@ function isInside(path: string, root: string): boolean {
   return relativePath === '' || (!relativePath.startsWith('..') && !relativePath.startsWith('/'));
 }
 
-export function members(value: unknown): Members {
-  return typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as Members) : {};
+export function members(value: unknown): YamlMapping {
+  return typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as YamlMapping) : {};
 }
 
 function list(value: unknown): readonly unknown[] {
@@ -318,7 +318,7 @@ function list(value: unknown): readonly unknown[] {
 }
 
 /** Returns the members that are neither empty nor extensions (`x-…`). */
-function settingsIn(part: Members): (readonly [name: string, value: unknown])[] {
+function settingsIn(part: YamlMapping): (readonly [name: string, value: unknown])[] {
   return Object.entries(part).filter(([name, value]) => !isEmpty(value) && !EXTENSION.test(name));
 }
 

@@ -4,7 +4,7 @@
  */
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { copiesOf } from './limits.ts';
-import { type Members, members } from './sandbox.ts';
+import { members, type YamlMapping } from './sandbox.ts';
 import { type ComposeSettings, variablesOf } from './settings.ts';
 
 export interface ComposeNodes {
@@ -70,7 +70,7 @@ const MAX_PORTS = 4;
 const TASK_FOLLOWERS = 5;
 
 /** `services` are those of a resolved Compose file, by name. */
-export function findComposeNodes(services: Members): Result<ComposeNodes> {
+export function findComposeNodes(services: YamlMapping): Result<ComposeNodes> {
   const assignment = assignRoles(Object.entries(services).map(([name, each]) => parseService(name, members(each))));
   if (!assignment.ok) return assignment;
   const { leader, followers, unlisted, addresses, otherFollowerCount, whyQuorumUnclear } = assignment.value;
@@ -158,7 +158,7 @@ function urlOf(service: string, port: number | undefined, published: number | un
 }
 
 /** `services` are those of a resolved Compose file, by name. */
-export function publishedPorts(services: Members): PublishedPort[] {
+export function publishedPorts(services: YamlMapping): PublishedPort[] {
   return Object.entries(services).flatMap(([name, service]) =>
     [...parseService(name, members(service)).published].map(([inside, outside]) => ({ service: name, inside, outside })),
   );
@@ -312,7 +312,7 @@ function withoutNumbers(name: string): string {
   return name.replace(/\d+|(?<![a-z])[a-z](?![a-z])/gi, '');
 }
 
-function parseService(name: string, service: Members): Service {
+function parseService(name: string, service: YamlMapping): Service {
   const { ports, expose, command, entrypoint, build, image, container_name: container, hostname } = service;
   const variables = variablesOf(service);
   const { context, dockerfile } = members(build);

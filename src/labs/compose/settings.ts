@@ -1,7 +1,7 @@
 /** Finds out which environment variables of a submission's leader set the write quorum and the delays. Pure. */
 
 import type { SourceVariable } from '../submission/source-settings.ts';
-import { type Members, members } from './sandbox.ts';
+import { members, type YamlMapping } from './sandbox.ts';
 
 export type Variables = Readonly<Record<string, string>>;
 
@@ -92,7 +92,7 @@ function unitOf(name: string, value: string | undefined): DelaySettings['unit'] 
 }
 
 /** Returns the variables of a service, whose file has them as a list or by name. */
-export function variablesOf({ environment }: Members): ReadonlyMap<string, string> {
+export function variablesOf({ environment }: YamlMapping): ReadonlyMap<string, string> {
   const pairs = Array.isArray(environment)
     ? environment.map((line): [string, unknown] => [String(line).replace(/=.*/s, ''), /=(.*)/s.exec(String(line))?.[1]])
     : Object.entries(members(environment));

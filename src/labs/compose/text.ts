@@ -10,7 +10,7 @@ import { decodeText } from '../../lib/decode.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { advised } from '../grading-error.ts';
 import { readable } from '../source-files.ts';
-import { type Members, members } from './sandbox.ts';
+import { members, type YamlMapping } from './sandbox.ts';
 
 const MAX_ALIASES = 1000;
 const MAX_BYTES = 2 ** 20;
@@ -74,11 +74,11 @@ export function profilesIn(file: string): string[] {
 }
 
 /** Parses what `docker compose config` prints. */
-export function parseResolved(text: string): Members {
+export function parseResolved(text: string): YamlMapping {
   return members(parse(text, { schema: 'failsafe', customTags: ['null', 'bool', NUMBER], maxAliasCount: MAX_ALIASES }));
 }
 
 /** Writes a Compose file. JSON leaves no doubt what is text. */
-export function formatComposeFile(document: Members): string {
+export function formatComposeFile(document: YamlMapping): string {
   return `${JSON.stringify(document, null, 2)}\n`;
 }

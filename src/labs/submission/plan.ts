@@ -9,7 +9,7 @@ import { KvctlError } from '../../lib/errors.ts';
 import type { Result } from '../../lib/result.ts';
 import { withoutAddresses } from '../compose/addresses.ts';
 import { tooManyContainers } from '../compose/limits.ts';
-import { type Copy, type Members, members, mountOf, refusedReads, type SandboxedFile, sandboxedFile } from '../compose/sandbox.ts';
+import { type Copy, members, mountOf, refusedReads, type SandboxedFile, sandboxedFile, type YamlMapping } from '../compose/sandbox.ts';
 import { type ComposeNodes, findComposeNodes, type PublishedPort, publishedPorts } from '../compose/services.ts';
 import { type ComposeSettings, settingsOf } from '../compose/settings.ts';
 import { parseResolved, profilesIn, readComposeFile } from '../compose/text.ts';
@@ -55,9 +55,9 @@ export interface SubmissionPlan {
 /** A service that runs beside the nodes and ends by itself, with the same restrictions. */
 export interface Tester {
   readonly name: string;
-  readonly service: Members;
+  readonly service: YamlMapping;
   /** The networks, volumes, secrets and configs that its file declares, by these words. */
-  readonly resources: Members;
+  readonly resources: YamlMapping;
   /** What it may write to besides the copies of the nodes. */
   readonly copies: readonly Copy[];
   /** One line per setting for which it is not run. */
@@ -94,7 +94,7 @@ export async function planSubmission(root: string, { isTrusted, signal }: Submis
   const sandboxed = sandboxedFile(portable.file, root, imageName);
   const refused = [...portable.refused, ...sandboxed.refused, ...tooManyContainers(services)];
   if (refused.length > 0 && !isTrusted) throw refusalError(file, refused);
-  const sandbox = (given: Members) => sandboxedFile(isTrusted ? given : withoutAddresses(given, []).file, root, imageName);
+  const sandbox = (given: YamlMapping) => sandboxedFile(isTrusted ? given : withoutAddresses(given, []).file, root, imageName);
   return {
     nodes: nodes.value,
     settings: settingsOf(services[leader.service], variablesNamed(sources)),
@@ -126,7 +126,7 @@ function requireNoOutsideReads(files: readonly string[], root: string): void {
 /** The files as Compose reads them with these profiles. */
 interface ResolvedCompose {
   readonly profiles: readonly string[];
-  readonly resolved: Members;
+  readonly resolved: YamlMapping;
   readonly nodes: Result<ComposeNodes>;
 }
 
@@ -174,7 +174,7 @@ function needsProfiles(withoutProfiles: ResolvedCompose, withProfiles: ResolvedC
 }
 
 /** Returns true if the service has a writable mount for data. Mounts of the program or of its packages do not count. */
-export function hasDataVolume({ volumes }: Members): boolean {
+export function hasDataVolume({ volumes }: YamlMapping): boolean {
   const mounts = Array.isArray(volumes) ? volumes.map(mountOf) : [];
   return mounts.some(({ type, source, target, isReadOnly }) => {
     if (isReadOnly || target === '' || /node_modules|site-packages|venv|cache|\.(py|[cm]?[jt]s|go|java|kt|rb|rs|cs|php)$/.test(target))
@@ -190,7 +190,12 @@ export function isTestService(name: string): boolean {
   return TEST_SERVICE.test(name);
 }
 
-function findTester(all: Members, services: Members, nodes: SandboxedFile, sandbox: (file: Members) => SandboxedFile): Tester | null {
+function findTester(
+  all: YamlMapping,
+  services: YamlMapping,
+  nodes: SandboxedFile,
+  sandbox: (file: YamlMapping) => SandboxedFile,
+): Tester | null {
   const others = members(all['services']);
   const name = Object.keys(others).find((each) => services[each] === undefined && isTestService(each));
   if (name === undefined) return null;
@@ -218,7 +223,7 @@ function findTester(all: Members, services: Members, nodes: SandboxedFile, sandb
 }
 
 /** Returns the services of these nodes and all that they depend on, including those that build their images. */
-function withDependencies(services: Members, nodes: readonly string[]): Members {
+function withDependencies(services: YamlMapping, nodes: readonly string[]): YamlMapping {
   const names = new Set(nodes);
   // The loop also visits the names that it adds, so dependencies are followed transitively.
   for (const name of names) {
@@ -233,7 +238,7 @@ function withDependencies(services: Members, nodes: readonly string[]): Members 
   return Object.fromEntries(Object.entries(services).filter(([name]) => names.has(name)));
 }
 
-function dependenciesOf({ depends_on: services }: Members): string[] {
+function dependenciesOf({ depends_on: services }: YamlMapping): string[] {
   return (Array.isArray(services) ? services : Object.keys(members(services))).map(String);
 }
 

@@ -14,7 +14,7 @@ import { fail, ok, type Result } from '../../lib/result.ts';
 import type { Ms } from '../../lib/units.ts';
 import { send } from '../api/connection.ts';
 import { Containers } from '../compose/containers.ts';
-import { type Members, members } from '../compose/sandbox.ts';
+import { members, type YamlMapping } from '../compose/sandbox.ts';
 import type { ComposeNode, PublishedPort } from '../compose/services.ts';
 import { type ComposeSettings, type Variables, variablesOf } from '../compose/settings.ts';
 import { failedStart } from '../grading-error.ts';
@@ -66,7 +66,7 @@ export class Submission {
       stop: async (peers) => this.#containers.kill(this.#servicesOf(peers)),
       start: (peers) => this.#containers.startAgain(new Set(peers.map((peer) => this.#nodeOf(peer).service))),
       limitsReached: () => this.#containers.limitsReached(),
-      outputOf: (peer, lines) => this.#containers.outputOf(this.#nodeOf(peer).service, lines),
+      outputOf: (peer, lines) => this.#containers.readOutput(this.#nodeOf(peer).service, lines),
     };
   }
 
@@ -183,7 +183,7 @@ export class Submission {
    * Throws `node_failed` if a program ends.
    */
   async startAfresh(): Promise<void> {
-    await this.#containers.clear();
+    await this.#containers.reset();
     await this.#containers.copyFiles(this.leaderImageAndNetworks.image);
     const started = await this.restartLeader({}, {}, true);
     if (!started.ok) throw failedStart('program', started.message);
@@ -208,7 +208,7 @@ export class Submission {
     const ended = await until(poll, { withinMs: READY_MS, everyMs: 5 * POLL_MS, signal: this.#signal }).catch(() => null);
     if (ended === null) return error;
     const ends = await Promise.all(
-      ended.map(async ({ service }) => `${service} ended. Its last output:\n${await this.#containers.outputOf(service)}`),
+      ended.map(async ({ service }) => `${service} ended. Its last output:\n${await this.#containers.readOutput(service)}`),
     );
     return new KvctlError(error.code, [error.message, ...(await this.limitsReached()), ...ends].join('\n'), error.detail, error);
   }
@@ -230,7 +230,7 @@ export class Submission {
     return (await this.#containers.exec(this.plan.nodes.leader.service, `command -v ${program}`)) !== '';
   }
 
-  get leaderImageAndNetworks(): { readonly image: string; readonly networks: Members } {
+  get leaderImageAndNetworks(): { readonly image: string; readonly networks: YamlMapping } {
     const { image, networks } = this.#containers.service(this.plan.nodes.leader.service);
     return { image: `${image}`, networks: Object.fromEntries(Object.keys(members(networks)).map((name) => [name, null])) };
   }
@@ -309,7 +309,7 @@ export class Submission {
   }
 
   async #failureText({ name, service }: ComposeNode, what: string): Promise<string> {
-    const output = await this.#containers.outputOf(service);
+    const output = await this.#containers.readOutput(service);
     const facts = [`expected ${name} to answer, but ${what}`, ...(await this.limitsReached())];
     return `${facts.join('. ')}${output === '' ? '' : `. It said:\n${output}`}`;
   }

@@ -64,8 +64,8 @@ export class Network {
     return this.#settings;
   }
 
-  /** These are the other nodes. Those that were not known yet get the usual setting. */
-  meets(nodes: readonly string[]): void {
+  /** Gives each peer that was not known yet the default setting. Known peers are kept, also if `nodes` lacks them. */
+  addPeers(nodes: readonly string[]): void {
     for (const node of nodes) {
       if (this.#settings.has(node)) continue;
       this.#settings.set(node, this.#usual);

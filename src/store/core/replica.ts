@@ -131,12 +131,12 @@ export class Replica {
     return this.#operations.takeEffects();
   }
 
-  /** Returns when a `turn` is needed exactly, because a simulated delay ends; Infinity if never. */
+  /** Returns the next precise deadline for a `turn`: the end of a simulated delay; Infinity if there is none. Compare `wakeAt`. */
   dueAt(): Ms {
     return this.leader?.dueAt() ?? Number.POSITIVE_INFINITY;
   }
 
-  /** Returns when a `turn` is needed for anything else. It may come a little late. */
+  /** Returns the next coarse deadline for a `turn`, such as a heartbeat or a timeout. Unlike at `dueAt`, the turn may be a little late. */
   wakeAt(): Ms {
     const leader = this.leader?.wakeAt(this.#now) ?? Number.POSITIVE_INFINITY;
     const recovery = this.follower.recovery?.wakeAt() ?? Number.POSITIVE_INFINITY;
@@ -158,6 +158,10 @@ export class Replica {
     return this.leader !== null || this.#candidate.current !== null ? 'leader' : 'follower';
   }
 
+  /**
+   * `installing` lasts from a won election until the epoch is open. First the candidate persists the start of the epoch (its own phase
+   * `storing`). Then the leader replicates until a majority has reached the epoch, that is, has its watermark in it.
+   */
   get phase(): Phase {
     if (this.leader !== null) return this.leader.isOpen ? 'open' : 'installing';
     const { current } = this.#candidate;
@@ -227,7 +231,7 @@ export class Replica {
       isDraining: this.isDraining,
       isBlank: follower.isBlank,
       isOutdated: !follower.isBlank && (this.#candidate.current?.assessment.outdated.includes(this.nodeId) || follower.isOutdated),
-      hasReached: !follower.isBlank && position.watermark.epoch === hard?.promisedEpoch,
+      hasReachedEpoch: !follower.isBlank && position.watermark.epoch === hard?.promisedEpoch,
       epoch: this.epoch,
       lineage: hard?.lineage ?? null,
       members: this.members,
@@ -262,6 +266,10 @@ export class Replica {
     return this.follower.nodePosition();
   }
 
+  /**
+   * Clients: the effect `reply` is the result of a `put`, and the input `left` says that its client has disconnected.
+   * Peers: the effect `respond` is this node's response to a `request`, and the input `answer` is a peer's response to a `send`.
+   */
   #dispatch(input: Input): void {
     switch (input.t) {
       case 'put': {
@@ -298,10 +306,10 @@ export class Replica {
       case 'promote':
         return this.#promote({ ...input, reason: 'operator' }, (result) => this.#emit({ t: 'promoteReply', id: input.id, result }));
       case 'setQuorum': {
-        const respond = (result: QuorumOutcome) => this.#emit({ t: 'quorumReply', id: input.id, result });
+        const replyToClient = (result: QuorumOutcome) => this.#emit({ t: 'quorumReply', id: input.id, result });
         const refusal = this.refusal();
-        if (refusal === null) this.leader?.setQuorum(input.quorum, input.isForced, respond);
-        else respond(refusal);
+        if (refusal === null) this.leader?.setQuorum(input.quorum, input.isForced, replyToClient);
+        else replyToClient(refusal);
         return;
       }
       case 'setNetwork':
@@ -322,7 +330,7 @@ export class Replica {
 
   /** Gives the simulated network the current members. A follower may learn them only from its leader. */
   #updateNetworkPeers(): void {
-    this.network.meets(this.members.map(({ id }) => id).filter((id) => id !== this.nodeId && !this.isUnnamed));
+    this.network.addPeers(this.members.map(({ id }) => id).filter((id) => id !== this.nodeId && !this.isUnnamed));
   }
 
   #turn(): void {
@@ -354,9 +362,9 @@ export class Replica {
     const whyIneligible =
       isDryRunBeforeOpen || !this.#mayLead ? (this.waitingFor ?? `${this.nodeId} is shutting down, or has no name`) : null;
     // Blank followers may wait forever for nodes that are gone (see `Recovery`). A forced election of a new epoch ends that wait.
-    const isRefill =
+    const mustOpenNewEpoch =
       options.isForced && !options.isDryRun && whyIneligible === null && this.leader?.isOpen && this.leader.lacksMajorityWithData;
-    if (isRefill) this.#stepDown(`an operator made ${this.nodeId} open a new epoch while the request waited`);
+    if (mustOpenNewEpoch) this.#stepDown(`an operator made ${this.nodeId} open a new epoch while the request waited`);
     this.#candidate.promote(options, respond, this.leader, whyIneligible);
   }
 
@@ -396,7 +404,7 @@ export class Replica {
           onResponse: whileLeading((request, response) => {
             const newerEpoch = leader.onResponse(to, request, response, this.#now);
             if (newerEpoch !== null) this.#depose(newerEpoch, to);
-            else if (response.t === 'replicated') this.#openIfInstalled();
+            else if (response.t === 'replicated') this.#openIfMajorityReached();
           }),
           onFailure: whileLeading((request, reason) => leader.onFailure(to, request, reason, this.#now)),
         }),
@@ -410,7 +418,7 @@ export class Replica {
     const leader = this.#newLeader(settings);
     this.leader = leader;
     this.#log('info', 'installing', { epoch: leader.epoch, head: leader.head.seq });
-    this.#openIfInstalled();
+    this.#openIfMajorityReached();
   }
 
   /** A running commit may still succeed. Its records are then stored, but not acknowledged. */
@@ -450,7 +458,7 @@ export class Replica {
   }
 
   /** Starts to accept writes once a majority has reached the epoch. */
-  #openIfInstalled(): void {
+  #openIfMajorityReached(): void {
     const leader = this.leader;
     if (leader === null || leader.isOpen) return;
     if (leader.installedOn().length < majorityOf(leader.links.length + 1)) return;

@@ -21,7 +21,7 @@ export interface Status {
   /** True if the node is known to hold less than it had stored, and no leader has called it since; see `Position.changes`. */
   readonly isOutdated: boolean;
   /** True if the node has reached the epoch that it promised, and counts. */
-  readonly hasReached: boolean;
+  readonly hasReachedEpoch: boolean;
   readonly epoch: number;
   readonly lineage: string | null;
   readonly members: readonly Member[];

@@ -56,10 +56,10 @@ function* objectText(view: DumpView, textOf: (row: KvRecord) => string): Iterabl
 }
 
 /**
- * Finds out which followers respond, before the first byte of the response is written.
+ * Requests the dump of each follower, to know which of them respond before the first byte of the response is written.
  * They are asked at the same time, so that all that are down cost only one timeout.
  */
-export function findFollowers(requests: readonly DumpRequest[]): Promise<FollowerDump[]> {
+export function fetchFollowerDumps(requests: readonly DumpRequest[]): Promise<FollowerDump[]> {
   return Promise.all(
     requests.map(async (request) => {
       const answer = await ask('HEAD', request);

@@ -19,7 +19,7 @@ import { storedText } from '../api/value.ts';
 import type { WriteSuccess } from '../core/message.ts';
 import type { Version } from '../core/version.ts';
 import { fail, type NodeContext } from './context.ts';
-import { dumpText, type FollowerDump, findFollowers } from './dialect-dump.ts';
+import { dumpText, type FollowerDump, fetchFollowerDumps } from './dialect-dump.ts';
 import { maxBodyBytes, type RouteHandler } from './fast-path.ts';
 import { type ErrorFormat, send } from './response.ts';
 import { mustBeQuorum } from './routes/admin.ts';
@@ -204,7 +204,7 @@ export class DialectRoutes {
       headers: config.knowsEveryNode ? {} : { host: 'localhost' },
       timeoutMs: config.requestTimeoutMs,
     };
-    return findFollowers(members.filter(({ id }) => id !== nodeId).map(({ url }) => ({ url, ...dumpRequest })));
+    return fetchFollowerDumps(members.filter(({ id }) => id !== nodeId).map(({ url }) => ({ url, ...dumpRequest })));
   }
 
   /** Uses the response that the lab specifies for this error, or else its generic error body. */

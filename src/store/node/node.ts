@@ -56,7 +56,7 @@ export async function startNode(config: NodeConfig, exit: (exitCode: number) => 
       hard: hardState,
       position: hardState === null ? EMPTY_POSITION : store.position(),
       head: store.head(),
-      markedChanges: store.markedChanges?.() ?? 0,
+      markedChanges: store.commitMarkAtOpen?.() ?? 0,
     },
     store,
   );
@@ -190,7 +190,7 @@ async function openDiskStorage({ isInitialLeader, diskFault, nodeId, logLevel }:
   const hardStates = new HardStateFile(dataDir);
   const hardState = await hardStates.load();
   // Checks that both files belong together, and writes a new marker into both for the next start.
-  await hardStates.bind((name) => store.nameOpening(name));
+  await hardStates.bind((name) => store.recordOpener(name));
   return { store, hardStates, hardState };
 }
 

@@ -36,7 +36,7 @@ interface Peer {
   readonly pool: Pool;
   readonly headers: readonly string[];
   /** Performs the token handshake on each connection. Null without a token, and for HTTPS, where the certificate identifies the server. */
-  readonly connections: VerifiedConnections | null;
+  readonly verifiedConnections: VerifiedConnections | null;
   stream: ReplicationStream | null;
   /** True while a stream is open or being opened, and permanently if the node does not support streams. */
   hasStream: boolean;
@@ -181,16 +181,16 @@ export class Peers {
     if (!knowsEveryNode) headers.push('host', 'localhost');
     // A proxy in front of a node may offer HTTP/2, which does not support the upgrade to a stream.
     const connector = buildConnector({ timeout: CONNECT_TIMEOUT_MS, allowH2: false });
-    const connections = token === null || url.startsWith('https:') ? null : this.#newVerifiedConnections(to, url, token, connector);
-    if (token !== null && connections === null) headers.push('authorization', `Bearer ${token}`);
+    const verifiedConnections = token === null || url.startsWith('https:') ? null : this.#newVerifiedConnections(to, url, token, connector);
+    if (token !== null && verifiedConnections === null) headers.push('authorization', `Bearer ${token}`);
     const pool = new Pool(url, {
       connections: this.#options.connections,
       pipelining: 1,
-      connect: connections?.connect ?? connector,
+      connect: verifiedConnections?.connect ?? connector,
       keepAliveTimeout: 60_000,
       allowH2: false,
     });
-    const peer: Peer = { pool, headers, connections, stream: null, hasStream: false };
+    const peer: Peer = { pool, headers, verifiedConnections, stream: null, hasStream: false };
     this.#peers.set(to, peer);
     return peer;
   }
@@ -214,14 +214,14 @@ export class Peers {
   }
 }
 
-function headersOf({ headers, connections }: Peer): string[] {
-  const authorization = connections?.authorization ?? null;
+function headersOf({ headers, verifiedConnections }: Peer): string[] {
+  const authorization = verifiedConnections?.authorization ?? null;
   return authorization === null ? [...headers] : [...headers, 'authorization', authorization];
 }
 
-function closePeer({ pool, stream, connections }: Peer): Promise<void> {
+function closePeer({ pool, stream, verifiedConnections }: Peer): Promise<void> {
   stream?.close();
-  connections?.close();
+  verifiedConnections?.close();
   return pool.destroy();
 }
 

@@ -46,7 +46,7 @@ function finding(row: string, mean: number, more: Partial<RowMeasurements> = {})
   const replicated = {
     atLastAck: replicas('match', 'match'),
     settled: replicas('match', 'match'),
-    lookedMs: { atLastAck: 20, settled: 30 },
+    comparedAtMs: { atLastAck: 20, settled: 30 },
   };
   return { row: { ...ROW, row, avg_latency_ms: mean }, cluster: FACTS, trace: [], latencies: [mean], ...replicated, ...more };
 }

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { withoutAddresses } from '../../../src/labs/compose/addresses.ts';
-import type { Members } from '../../../src/labs/compose/sandbox.ts';
+import type { YamlMapping } from '../../../src/labs/compose/sandbox.ts';
 
 const FILE = parse(`
 services:
@@ -16,7 +16,7 @@ services:
   f2: { image: x, networks: { lab: { ipv4_address: 10.1.0.33 } } }
   f3: { image: x, network_mode: bridge }
   f4: { image: x, network_mode: "service:f1" }
-networks: { lab: { internal: true, enable_ipv6: true, ipam: { config: [{ subnet: 10.1.0.0/16 }] } } }`) as Members;
+networks: { lab: { internal: true, enable_ipv6: true, ipam: { config: [{ subnet: 10.1.0.0/16 }] } } }`) as YamlMapping;
 
 test('IP ranges, fixed addresses, the shared bridge and names for this machine are removed', () => {
   const { file, refused } = withoutAddresses(FILE, [{ name: '.env', text: 'F1=10.1.0.3' }]);

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { type Members, refusedReads, sandboxedFile } from '../../../src/labs/compose/sandbox.ts';
+import { refusedReads, sandboxedFile, type YamlMapping } from '../../../src/labs/compose/sandbox.ts';
 import { readComposeFile } from '../../../src/labs/compose/text.ts';
 import { command } from '../../support/datadriven/command.ts';
 import { goldenTests } from '../../support/datadriven/golden-tests.ts';
@@ -29,7 +29,7 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(join(root, '..'), { recursive: true, force: true }));
 
-const contained = (text: string) => sandboxedFile(parse(text.replaceAll('ROOT', root)) as Members, root, 'kvctl-check-x');
+const contained = (text: string) => sandboxedFile(parse(text.replaceAll('ROOT', root)) as YamlMapping, root, 'kvctl-check-x');
 
 const refusalsOf = (file: string): string => contained(file).refused.join('\n') || 'nothing is refused';
 

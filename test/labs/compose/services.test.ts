@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import type { Members } from '../../../src/labs/compose/sandbox.ts';
+import type { YamlMapping } from '../../../src/labs/compose/sandbox.ts';
 import { findComposeNodes } from '../../../src/labs/compose/services.ts';
 import { settingsOf } from '../../../src/labs/compose/settings.ts';
 import { variablesNamed } from '../../../src/labs/submission/source-settings.ts';
@@ -11,7 +11,7 @@ import { goldenTests } from '../../support/datadriven/golden-tests.ts';
 import { filesOf } from '../../support/datadriven/values.ts';
 import { LAB_NAMES, readLabText } from '../../support/lab-compose.ts';
 
-function nodesText(services: Members): string {
+function nodesText(services: YamlMapping): string {
   const nodes = findComposeNodes(services);
   if (!nodes.ok) return nodes.message;
   const { leader, followers, unlisted, otherFollowerCount: unwatched, whyQuorumUnclear: doubt } = nodes.value;
@@ -25,7 +25,7 @@ function nodesText(services: Members): string {
   ].join('\n');
 }
 
-function five(variables: string): Members {
+function five(variables: string): YamlMapping {
   const own = variables.replace(/[^,]*#[^,]*/g, (each) => [1, 2, 3, 4, 5].map((index) => each.replaceAll('#', `${index}`)).join(','));
   const followers = [1, 2, 3, 4, 5].map((index) => [`follower${index}`, { build: '.', expose: [8000] }]);
   const leader = { build: '.', environment: parse(`{ ${own} }`) as unknown, expose: [8000] };
@@ -50,7 +50,7 @@ function settingsText(body: string): string {
 goldenTests(import.meta, () => ({
   commands: {
     /** The body has the services of a Compose file. */
-    nodes: command({ body: 'required', run: ({ body }) => nodesText(parse(`{ ${body} }`) as Members) }),
+    nodes: command({ body: 'required', run: ({ body }) => nodesText(parse(`{ ${body} }`) as YamlMapping) }),
     /** The body has the variables of a leader beside follower1 to follower5. A variable with # stands for five, with their numbers. */
     'five-followers': command({ body: 'optional', run: ({ body }) => nodesText(five(body)) }),
     settings: command({ body: 'required', run: ({ body }) => settingsText(body) }),
@@ -58,7 +58,7 @@ goldenTests(import.meta, () => ({
 }));
 
 test.each(LAB_NAMES)('the nodes of %s are told apart by its own variables', (lab) => {
-  const nodes = findComposeNodes((parse(readLabText(lab)) as { services: Members }).services);
+  const nodes = findComposeNodes((parse(readLabText(lab)) as { services: YamlMapping }).services);
   const names = nodes.ok ? [nodes.value.leader, ...nodes.value.followers].map(({ name }) => name) : nodes.message;
   expect(names).toEqual(['leader', 'follower1', 'follower2', 'follower3', 'follower4', 'follower5']);
 });

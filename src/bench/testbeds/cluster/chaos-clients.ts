@@ -41,7 +41,7 @@ export interface RequestOutcome {
 interface ClientsOptions extends ClientLoad {
   readonly leader: () => NodeAddress;
   readonly nodes: readonly NodeAddress[];
-  readonly isLinearizable: boolean;
+  readonly sendsLinearizableReads: boolean;
   readonly history: HistoryFile;
   /** The history of the reads at followers. */
   readonly localHistory: HistoryFile;
@@ -134,7 +134,7 @@ export class Clients {
   }
 
   async #request(process: number): Promise<Completion['type']> {
-    const { keys, nodes, isLinearizable, history, localHistory, nowMs } = this.#options;
+    const { keys, nodes, sendsLinearizableReads, history, localHistory, nowMs } = this.#options;
     const leader = this.#options.leader();
     const followers = nodes.filter(({ id }) => id !== leader.id);
     const requestNumber = this.#requestCount++;
@@ -154,7 +154,7 @@ export class Clients {
       return send('local read', 'read', () => this.#read(node, key, 'local'));
     }
     if (draw >= LOCAL_READ_SHARE + WRITE_SHARE) {
-      const read = isLinearizable && requestPrng.next() < LINEARIZABLE_READ_SHARE ? 'linearizable' : 'committed';
+      const read = sendsLinearizableReads && requestPrng.next() < LINEARIZABLE_READ_SHARE ? 'linearizable' : 'committed';
       return send(read === 'committed' ? 'read' : 'linearizable read', 'read', () => this.#read(leader, key, read));
     }
     const isDelete = keys > 1 && key === `key${keys - 1}` && requestPrng.next() < DELETE_SHARE;

@@ -37,7 +37,7 @@ export async function runChaosStep(context: StepContext, step: ChaosStep): Promi
     ...step.load,
     leader: () => cluster.leader,
     nodes: cluster.nodes,
-    isLinearizable: !traitsOf(cluster.store).hasGateway,
+    sendsLinearizableReads: !traitsOf(cluster.store).hasGateway,
     history,
     localHistory,
     nowMs,

@@ -176,7 +176,7 @@ class RowMeasurement {
       result: this.#summarizeSegment(observed, segment, segment === segments.at(-1)),
     }));
     this.#segments = results.map(({ result, samples, trace }) => ({ row: result.row, samples, trace }));
-    const shared = { cluster: settings.facts, atLastAck: parity.atLastAck, settled: parity.settled, lookedMs: parity.lookedMs };
+    const shared = { cluster: settings.facts, atLastAck: parity.atLastAck, settled: parity.settled, comparedAtMs: parity.comparedAtMs };
     this.#context.recorder.recordRow(
       step,
       { ...shared, ...writeLatencies(this.#samples), row, trace: this.#trace },

@@ -14,7 +14,7 @@ import { observeNodes } from '../../../cluster/drivers/select-driver.ts';
 import { accessTo, type Cluster, failoverMsOf, optionOf, storeOf } from '../../../cluster/inspect/cluster-ref.ts';
 import { findLeader, requireLeader } from '../../../cluster/inspect/leader.ts';
 import { recoveryHints, rethrowWithHint } from '../../../cluster/inspect/liveness.ts';
-import { removeTemporary, up, type WaitOptions } from '../../../cluster/lifecycle/up-down-restart.ts';
+import { type LaunchOptions, removeTemporary, up } from '../../../cluster/lifecycle/up-down-restart.ts';
 import { decodeLinks, encodeLinks, linksFrom } from '../../../cluster/spec/runtime-settings.ts';
 import type { ClusterSpec } from '../../../cluster/spec/spec.ts';
 import type { ClusterState, NodeAddress } from '../../../cluster/state/state-file.ts';
@@ -60,7 +60,7 @@ export interface RunSettings {
   readonly network: NetworkResponse;
 }
 
-export interface OpenOptions extends Pick<WaitOptions, 'entry' | 'waitTimeoutMs' | 'onStep'> {
+export interface OpenOptions extends Pick<LaunchOptions, 'entry' | 'waitTimeoutMs' | 'onStep'> {
   readonly signal: AbortSignal;
 }
 

@@ -37,7 +37,7 @@ export interface FinalReading extends Pick<ReplicaReading, 'rows' | 'endedMs'> {
 export interface RowParity {
   readonly atLastAck: readonly ParityRow[];
   readonly settled: readonly ParityRow[];
-  readonly lookedMs: { readonly atLastAck: Ms; readonly settled: Ms };
+  readonly comparedAtMs: { readonly atLastAck: Ms; readonly settled: Ms };
   readonly totals: ParityTotals;
   readonly settleMs: Ms | null;
   readonly method: NonNullable<QuorumResult['parity_method']>;
@@ -79,7 +79,7 @@ export function rowParity({ cluster, writtenKeys }: StepContext, { load, first, 
   return {
     atLastAck,
     settled: final.rows,
-    lookedMs: { atLastAck: traced === null ? first.beganMs : lastAckMs, settled: final.endedMs },
+    comparedAtMs: { atLastAck: traced === null ? first.beganMs : lastAckMs, settled: final.endedMs },
     // If the leader did not respond, there is only its row, and all followers count as unreachable.
     totals: { ...totals, unreachable: cluster.followers.length - totals.match - totals.lag - totals.mismatch - (totals.unknown ?? 0) },
     settleMs: observedMs === null ? null : (traced?.inSyncAfterMs ?? observedMs),

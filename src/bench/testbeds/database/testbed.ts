@@ -336,8 +336,16 @@ export class DatabaseTestbed implements Testbed {
     const latencies = measured(samples, 'put')
       .filter(({ ok }) => ok)
       .map(latencyOf);
-    const lookedMs = { atLastAck: run.nowMs(), settled: run.nowMs() };
-    run.recorder.recordRow(step, { row, cluster: facts, trace, latencies, atLastAck: parity.atLastAck, settled: parity.settled, lookedMs });
+    const comparedAtMs = { atLastAck: run.nowMs(), settled: run.nowMs() };
+    run.recorder.recordRow(step, {
+      row,
+      cluster: facts,
+      trace,
+      latencies,
+      atLastAck: parity.atLastAck,
+      settled: parity.settled,
+      comparedAtMs,
+    });
     await run.keep({ row: step.step, samples, trace });
   }
 

@@ -136,7 +136,7 @@ export class LabTestbed implements Testbed {
     const atLastAck = run.nowMs();
     run.progress({ phase: 'settling', text: 'waiting until the replicas are in sync' });
     const { example, method, differences: _, ...replicas } = await settle(this.#lab, writes, run.signal);
-    const lookedMs = { atLastAck, settled: run.nowMs() };
+    const comparedAtMs = { atLastAck, settled: run.nowMs() };
     if (example !== null) this.#differences.push({ row: step.step, ...example });
     await this.#countConnections(acknowledged.length);
     const facts = this.#clusterFacts();
@@ -159,7 +159,7 @@ export class LabTestbed implements Testbed {
     });
     const latencies = acknowledged.map(latencyOf);
     const row: QuorumResult = { ...summary, ...(method === null ? {} : { parity_method: method }) };
-    run.recorder.recordRow(step, { row, cluster: facts, trace: [], latencies, ...replicas, lookedMs });
+    run.recorder.recordRow(step, { row, cluster: facts, trace: [], latencies, ...replicas, comparedAtMs });
     await run.keep({ row: step.step, samples: outcome.samples });
     return row;
   }
@@ -179,8 +179,8 @@ export class LabTestbed implements Testbed {
       parityAtLastAck: parityTotals([]),
     });
     const row: QuorumResult = { ...summary, verdict: 'ok', reasons: [], not_set: why };
-    const lookedMs = { atLastAck: run.nowMs(), settled: run.nowMs() };
-    run.recorder.recordRow(step, { row, cluster: facts, trace: [], latencies: [], atLastAck: [], settled: [], lookedMs });
+    const comparedAtMs = { atLastAck: run.nowMs(), settled: run.nowMs() };
+    run.recorder.recordRow(step, { row, cluster: facts, trace: [], latencies: [], atLastAck: [], settled: [], comparedAtMs });
     return row;
   }
 

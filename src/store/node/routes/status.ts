@@ -93,7 +93,7 @@ function* lines(header: DumpHeader, view: DumpView): Iterable<string> {
 
 function notReady({ runtime: { replica }, nodeName, isQuorumPending }: NodeContext): KvctlError | null {
   const node = nodeName();
-  const { role, phase, storageFailure, isDraining, hasReached } = replica.status(performance.now());
+  const { role, phase, storageFailure, isDraining, hasReachedEpoch } = replica.status(performance.now());
   if (isDraining) return new KvctlError('draining', `${node} is shutting down`);
   // A node whose store has failed cannot be used as a leader or as a follower.
   if (role === 'leader' || storageFailure !== null) {
@@ -101,7 +101,7 @@ function notReady({ runtime: { replica }, nodeName, isQuorumPending }: NodeConte
     if (refusal !== null) return new KvctlError(refusal.code, refusal.message, refusal.detail);
     return isQuorumPending() ? new KvctlError('not_open', `${node} waits until a majority has stored its new WRITE_QUORUM`) : null;
   }
-  return hasReached ? null : new KvctlError('not_caught_up', `${node} has not caught up with a leader yet`, { phase });
+  return hasReachedEpoch ? null : new KvctlError('not_caught_up', `${node} has not caught up with a leader yet`, { phase });
 }
 
 function statusOf({ runtime, config, nodeName, incarnation, notices }: NodeContext): NodeStatus {

@@ -72,10 +72,10 @@ export class HardStateFile {
   /**
    * Checks that the hard state and the data file belong together, and gives
    * this opening a new name in both. Throws a StoreError if they do not.
-   * @param nameOpening stores the name in the data file unless it is null, and returns the name that was there before
+   * @param recordOpener stores the name in the data file unless it is null, and returns the name that was there before
    */
-  async bind(nameOpening: (name: string | null) => string): Promise<void> {
-    const before = nameOpening(null);
+  async bind(recordOpener: (name: string | null) => string): Promise<void> {
+    const before = recordOpener(null);
     if (this.#loaded !== null && !this.#openings.includes(before))
       throw new StoreError(
         `expected the files in ${this.#directory} to belong together, but one of them was replaced by a copy: ` +
@@ -84,7 +84,7 @@ export class HardStateFile {
     const name = randomUUID();
     this.#openings = [name, before];
     if (this.#loaded !== null) await this.save(this.#loaded);
-    nameOpening(name);
+    recordOpener(name);
   }
 
   /**

@@ -42,10 +42,10 @@ export type WriterResponse =
   | { readonly kind: 'ready' }
   | { readonly kind: 'refused'; readonly message: string }
   /**
-   * `previous` has the rows that were asked for, except those that did not exist. `grown` is the change in the number of rows, and
+   * `previous` has the rows that were asked for, except those that did not exist. `rowCountDelta` is the change in the number of rows, and
    * `content` describes all rows after the commit.
    */
-  | { readonly kind: 'persisted'; readonly previous: Columns | null; readonly grown: number; readonly content: Content }
+  | { readonly kind: 'persisted'; readonly previous: Columns | null; readonly rowCountDelta: number; readonly content: Content }
   | { readonly kind: 'failed'; readonly message: string }
   /** Another program has locked the file, and nothing was written. */
   | { readonly kind: 'locked'; readonly message: string }

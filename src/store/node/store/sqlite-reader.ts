@@ -53,7 +53,7 @@ export class SqliteReader {
     this.#selectLive = database.prepare(SELECT_LIVE);
   }
 
-  node(): StoredNode {
+  nodeRow(): StoredNode {
     return this.#guardRead(() => readNode(this.#database));
   }
 

@@ -113,7 +113,7 @@ export class SqliteWriter {
       this.#disk.sync(changed);
       this.#node = node;
       this.#adaptCheckpoints(isCatchingUp(node.position));
-      return { kind: 'persisted', previous, grown: inserted - removed, content };
+      return { kind: 'persisted', previous, rowCountDelta: inserted - removed, content };
     } catch (error) {
       this.#failure = storageError('write', this.#file, error).message;
       if (this.database.isTransaction) this.database.exec('ROLLBACK');

@@ -44,7 +44,7 @@ export async function openSqliteStore(options: SqliteOptions): Promise<SqliteSto
   let mark: CommitMark | undefined;
   try {
     commits = await SqliteCommits.open(file, options.hasWriterThread, options.fault ?? null);
-    mark = new CommitMark(options.dataDir, decodePosition(commits.reader.node()));
+    mark = new CommitMark(options.dataDir, decodePosition(commits.reader.nodeRow()));
     const unseen = await UnseenRollbacks.load(options.dataDir);
     await syncDirectory(options.dataDir);
     return new SqliteStore(file, { lock, commits, mark, rollbacks: new RollbackFile(options.dataDir), unseen });
@@ -83,6 +83,7 @@ export class SqliteStore implements Store {
   #peersText: string;
   #newest: Version;
   #count: number;
+  /** The digest of all rows and the number of live keys. */
   #content: Content;
   #closing: Promise<void> | null = null;
 
@@ -94,7 +95,7 @@ export class SqliteStore implements Store {
     this.#rollbacks = rollbacks;
     this.#unseenRollbacks = unseen;
     const { reader } = commits;
-    const node = reader.node();
+    const node = reader.nodeRow();
     this.#position = decodePosition(node);
     this.#history = this.#position.history;
     this.#peers = this.#position.peers;
@@ -105,6 +106,7 @@ export class SqliteStore implements Store {
   }
 
   async commit(batch: Commit): Promise<Persisted> {
+    // `previousOf` lists the keys whose rows from before this commit are returned.
     const { position, previousOf = [], replacements = [] } = batch;
     const removed = replacements.map(({ key }) => key);
     // The rows that are rolled back must be durable in the rollback file before the commit removes them.
@@ -131,7 +133,7 @@ export class SqliteStore implements Store {
     if (removed.length > 0) this.#newest = this.#commits.reader.newest();
     const markSynced = position === undefined ? null : this.#commitMark.note(this.#position, position);
     this.#position = position ?? this.#position;
-    this.#count += response.grown;
+    this.#count += response.rowCountDelta;
     this.#content = response.content;
     const previous = new Map<string, KvRecord | null>();
     for (const key of previousOf) previous.set(key, null);
@@ -184,6 +186,7 @@ export class SqliteStore implements Store {
     this.#commits.setFault(fault);
   }
 
+  /** Called when this node becomes the leader. Moves the commits to a writer thread, so that they do not block the event loop. */
   lead(): void {
     this.#commits.moveToThread();
   }
@@ -192,7 +195,7 @@ export class SqliteStore implements Store {
    * Must be called before the first commit. Stores the name of the process that opened the data, unless it is null, and returns
    * the previous one (hard-state.ts).
    */
-  nameOpening(name: string | null): string {
+  recordOpener(name: string | null): string {
     try {
       return recordOpener(this.#file, name);
     } catch (error) {
@@ -212,7 +215,8 @@ export class SqliteStore implements Store {
     return this.#unseenRollbacks.markSeen(count);
   }
 
-  markedChanges(): number {
+  /** Returns the count of changes that the commit mark had when the store was opened. If the position has fewer, commits were lost. */
+  commitMarkAtOpen(): number {
     return this.#commitMark.found;
   }
 

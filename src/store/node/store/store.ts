@@ -77,7 +77,7 @@ export interface Store extends StoredRows {
   /** Marks the oldest of these as seen. */
   markRollbacksSeen(count: number): Promise<void>;
   /** Returns `StoredState.markedChanges`. A store in memory does not have this method. */
-  markedChanges?(): number;
+  commitMarkAtOpen?(): number;
   /** Returns the digest and the number of keys of the committed data, in constant time. */
   content(): Content;
   /**

@@ -8,7 +8,7 @@ import { makeTempDirectory, positionAt, record, version } from './model.ts';
 /** Opens the store, makes a commit if `changes` is given, and returns the numbers of the mark and of the data as they were found. */
 async function visit(dataDir: string, changes?: number): Promise<readonly [marked: number, held: number]> {
   const store = await openSqliteStore({ dataDir, hasWriterThread: false });
-  const found = [store.markedChanges(), store.position().changes] as const;
+  const found = [store.commitMarkAtOpen(), store.position().changes] as const;
   if (changes !== undefined)
     await store.commit({ records: [record('a', version(changes))], position: positionAt(version(changes), { changes }) });
   await store.close();

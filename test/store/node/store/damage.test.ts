@@ -155,7 +155,7 @@ test.each([
 test('an older kvctl can write to the file in between, although it leaves the checksums as they are', async () => {
   const dataDir = await written();
   const store = await open(dataDir);
-  store.nameOpening('of this kvctl');
+  store.recordOpener('of this kvctl');
   await store.close();
   // It changes only the columns that it knows.
   change(dataDir, `UPDATE node SET opening = 'of the older one', k_min = 1; UPDATE kv SET need = 3, timestamp_ms = 5 WHERE key = 'key1'`);
