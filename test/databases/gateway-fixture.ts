@@ -143,6 +143,12 @@ export function gatewayFixture(context: TestContext): Fixture {
       isRead: ({ body }) => body.startsWith('select count(*)'),
       run: async ({ id, body }) => `${(await cluster.send(id, body)) ?? ''}`,
     }),
+    'keep-writing': command({
+      args: { id: node },
+      body: 'required',
+      // The statement fails when the server stops.
+      run: ({ id, body }) => void cluster.send(id, body).catch(() => undefined),
+    }),
     'wait-follows': command({
       args: { leader: node, id: node },
       run: ({ leader, id }) => until(`${id} follows`, () => cluster.follows(leader, id)),

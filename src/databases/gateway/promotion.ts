@@ -116,7 +116,9 @@ async function takeOver(
   const { primary: oldPrimary, rollsBack } = gateway.engine;
   const mostAdvanced = statuses[oldPrimary] === null ? nodeWithLongestLog(statuses) : oldPrimary;
   const source = gather === 'none' ? node : mostAdvanced;
-  const status = await within(timeoutMs + LEAD_MS, replacePrimary(gateway, node, source, performance.now() + timeoutMs));
+  const otherReplicas = [...statuses.keys()].filter((other) => statuses[other] !== null && other !== oldPrimary && other !== node);
+  const mayGetAhead = source === oldPrimary && !rollsBack ? otherReplicas : [];
+  const status = await within(timeoutMs + LEAD_MS, replacePrimary(gateway, { node, source, mayGetAhead }, performance.now() + timeoutMs));
   if (status === null) {
     const expected = `expected ${gateway.idOf(node)} to lead within ${timeoutMs} ms`;
     const got = 'it has not answered since it was told to: the promotion goes on when it does';
@@ -133,8 +135,17 @@ async function takeOver(
   };
 }
 
+interface Succession {
+  /** The candidate. */
+  readonly node: number;
+  /** The node from which it catches up. */
+  readonly source: number;
+  /** Replicas that still receive the log of the old primary meanwhile, and that cannot roll back what the candidate lacks. */
+  readonly mayGetAhead: readonly number[];
+}
+
 /** Blocks writes, lets the node catch up from the source, and promotes it. Returns its status just before the promotion. */
-async function replacePrimary(gateway: Gateway, node: number, source: number, deadline: Ms): Promise<EngineStatus> {
+async function replacePrimary(gateway: Gateway, { node, source, mayGetAhead }: Succession, deadline: Ms): Promise<EngineStatus> {
   const { engine, network } = gateway;
   const { termFile } = gateway.config;
   if (gateway.isPromoting)
@@ -148,6 +159,7 @@ async function replacePrimary(gateway: Gateway, node: number, source: number, de
     if (source !== node) await catchUp(gateway, node, source, deadline);
     const status = await statusWithRetry(gateway, node, deadline);
     await engine.retire();
+    if (mayGetAhead.length > 0) await receiveEndOfLog(gateway, node, mayGetAhead);
     // Persist the decision before acting on it, so that a gateway that crashes here completes the promotion at its next start.
     persistTerm(termFile, { primary: node, epoch: gateway.epoch });
     await engine.lead(node, gateway.epoch);
@@ -181,6 +193,30 @@ async function catchUp(gateway: Gateway, node: number, source: number, deadline:
   const id = gateway.idOf(node);
   const other = gateway.idOf(source);
   throw new KvctlError('not_open', `expected ${id} to receive in time what only ${other} has: ask again, or promote ${other}`);
+}
+
+/**
+ * Lets the node receive what other replicas got from the old primary until it stopped: writes of other clients, or the server's own
+ * records. A replica that is ahead of the new primary could never follow it. If this takes too long, the promotion goes on without it.
+ */
+async function receiveEndOfLog(gateway: Gateway, node: number, others: readonly number[]): Promise<void> {
+  const limit = performance.now() + FOLLOW_MS;
+  const statusOf = (replica: number): Promise<EngineStatus | null> => gateway.engineStatus(replica).catch(() => null);
+  let statuses: Statuses = [];
+  const haveStoppedReceiving = async (): Promise<boolean> => {
+    statuses = await Promise.all(gateway.config.members.map((_, each) => (others.includes(each) ? statusOf(each) : null)));
+    return statuses.every((status) => status?.isStreaming !== true);
+  };
+  gateway.network.reconnect();
+  await until(haveStoppedReceiving, pollUntil(limit));
+
+  const source = nodeWithLongestLog(statuses);
+  const goal = statuses[source]?.received ?? 0;
+  const hasReceived = async (): Promise<boolean> => ((await statusOf(node))?.received ?? 0) >= goal;
+  if (goal === 0 || (await hasReceived())) return;
+  gateway.engine.follow(source);
+  gateway.network.reconnect();
+  await until(hasReceived, pollUntil(limit + gateway.network.delayOf(node)));
 }
 
 /** Waits until the nodes follow the primary, and returns those that do not in time. Polling also reconfigures them. */
