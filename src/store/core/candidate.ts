@@ -118,7 +118,7 @@ export class Candidate {
 
   /** Cancels an automatic failover whose vote has not begun. */
   cancelPreVote(why: string): void {
-    if (this.#request?.options.reason !== 'failover' || this.#election?.phase !== 'looking' || this.#election.hasFenced) return;
+    if (this.#request?.options.reason !== 'failover' || this.#election?.phase !== 'looking' || this.#election.hasRequestedVotes) return;
     this.fail(why);
     this.abandon();
   }
@@ -190,7 +190,7 @@ export class Candidate {
       rival === null
         ? 'a majority has not reached the new epoch yet'
         : `epoch ${rival.epoch} of ${rival.node} came first, and is not open yet`;
-    const continues = !isInPreVote || election.hasFenced;
+    const continues = !isInPreVote || election.hasRequestedVotes;
     const outcome = continues ? 'the promotion goes on, and may still succeed' : 'nothing was changed';
     const message = `not open after ${Math.round(options.timeoutMs)} ms: ${election?.waitingFor ?? fallbackReason}; ${outcome}`;
     this.fail(message, 'not_open', { ...(election !== null && detailOf(election)), ...(continues && { goes_on: true }) });

@@ -9,8 +9,14 @@
  *    instead. That is impossible here, because followers receive writes in any order, so that each may have writes that the others lack.
  * 4. Store the start of the epoch (phase `storing`). The node then leads, and the epoch is open once a majority has reached it.
  *
- * An epoch is Raft's term, and a promise is Raft's vote. A node has reached an epoch when its data include the start of that epoch. A
- * blank node is new or has lost its data. See docs/protocol.md, "Opening an epoch".
+ * Terms (see also docs/protocol.md, "Opening an epoch"):
+ *
+ * - An *epoch* is Raft's term, and a *promise* is Raft's vote. A node has *reached* an epoch when its data include the start of that epoch.
+ * - A *position* says how much a node has stored. Nodes respond to both `look` and `fence` with it, in the message `standing`.
+ * - A *blank* node is new or has lost its data. An *outdated* node has lost the end of its log. Neither counts for a majority.
+ * - `start` in a message is the id of the sender's or the receiver's process, which changes with each restart.
+ *
+ * The names of phases and messages are those of the HTTP API, and so cannot change.
  */
 import type { Ms } from '../../lib/units.ts';
 import { ElectionRequests } from './election-requests.ts';
@@ -102,11 +108,11 @@ type PreVoteResult =
 type ElectionRequest = PositionRequest | FenceRequest | RowsRequest;
 
 export class Election {
-  /** The names are those of the HTTP API. The file's header describes the phases. */
+  /** Pre-vote, vote with gathering, and storing the start of the epoch. */
   phase: 'looking' | 'fencing' | 'storing' = 'looking';
   /** Why the election does not proceed, for people. */
   waitingFor = 'not every node has answered yet';
-  /** True if this node gives up, because another one has reached a newer epoch or wins the tie-break. */
+  /** True if this node gives up: the pre-vote is stuck, and `#isSuperseded`. */
   isOvertaken = false;
   /** The newest epoch that this node has promised to itself, or is about to; 0 if there is none. */
   promisedEpoch = 0;
@@ -170,7 +176,7 @@ export class Election {
     if (isVoterAhead) {
       this.#restartPreVote();
     } else {
-      const result = this.result();
+      const result = this.voteResult();
       if (typeof result !== 'string') return this.#storeEpochStart(result);
       this.waitingFor = result;
     }
@@ -246,7 +252,8 @@ export class Election {
   /** Returns the epoch for which this node campaigns. */
   get epoch(): number {
     if (this.phase !== 'looking') return this.promisedEpoch;
-    const skipped = this.assessment.needsRefill ? this.#skippedEpochs : 0;
+    const hasMajorityLostData = this.assessment.needsRefill;
+    const skipped = hasMajorityLostData ? this.#skippedEpochs : 0;
     return Math.max(this.#highestEpoch, this.#ownPosition.promisedEpoch) + 1 + skipped;
   }
 
@@ -266,7 +273,7 @@ export class Election {
   }
 
   /** Returns true if other nodes may have promised an epoch to this one. */
-  get hasFenced(): boolean {
+  get hasRequestedVotes(): boolean {
     return this.promisedEpoch > 0;
   }
 
@@ -280,22 +287,32 @@ export class Election {
    * @param hasTimedOut true if the promotion request has timed out, so that nodes without a response count as missing
    */
   preVoteResult(hasTimedOut = false): PreVoteResult {
-    const positions = [...this.#positions.values()];
-    if (this.#isBootstrap) {
-      const held = dataAtBootstrap(this.#lineage, positions);
-      const obstacle = held ?? missingAtBootstrap(this.#others, this.#positions);
-      return obstacle === null ? { t: 'go' } : { t: 'wait', obstacle, askAgain: held === null ? [] : positions };
-    }
+    if (this.#isBootstrap) return this.#bootstrapResult();
     if (this.#handoverTarget !== null) {
       const why = `${this.#handoverTarget} reached an epoch that this node did not, and is asked to lead`;
       return { t: 'wait', obstacle: notOpen(why), askAgain: [] };
     }
+    const positions = [...this.#positions.values()];
     const obstacle = this.#findObstacle(positions);
     const haveAllResponded = hasTimedOut || this.#haveRespondedOrFailed(this.#others, this.#positions);
-    if (obstacle === null)
-      return haveAllResponded || this.#needsOnlyMajority || !this.#waitsForAllNodes
-        ? { t: 'go' }
-        : { t: 'wait', obstacle: notOpen(this.waitingFor), askAgain: [] };
+    if (obstacle !== null) return this.#resultOfObstacle(obstacle, positions, haveAllResponded);
+    // This node could win with the responses so far, but further ones can make the change of leader safer.
+    const waitsForMore = !haveAllResponded && this.#waitsForAllNodes && !this.#needsOnlyMajority;
+    return waitsForMore ? { t: 'wait', obstacle: notOpen(this.waitingFor), askAgain: [] } : { t: 'go' };
+  }
+
+  /** The first start of a cluster needs every node, and none of them may have other data. */
+  #bootstrapResult(): PreVoteResult {
+    const positions = [...this.#positions.values()];
+    const existingData = dataAtBootstrap(this.#lineage, positions);
+    if (existingData !== null) return { t: 'wait', obstacle: existingData, askAgain: positions };
+    const missingNodes = missingAtBootstrap(this.#others, this.#positions);
+    return missingNodes === null ? { t: 'go' } : { t: 'wait', obstacle: missingNodes, askAgain: [] };
+  }
+
+  /** Decides whether an obstacle may still disappear during this election. */
+  #resultOfObstacle(obstacle: Obstacle, positions: readonly NodePosition[], haveAllResponded: boolean): PreVoteResult {
+    // A response that is still missing may remove it.
     if (!haveAllResponded && !this.#isSuperseded) return { t: 'wait', obstacle, askAgain: [] };
     // The outcome depends on the rival's election, so poll all nodes again.
     if (this.#isContested && this.#candidate.purpose.reason !== 'start') return { t: 'wait', obstacle, askAgain: positions };
@@ -305,7 +322,7 @@ export class Election {
   }
 
   /** Returns the outcome if the votes and the gathered rows are enough to win. Otherwise returns what is missing, for people. */
-  result(): WonEpoch | string {
+  voteResult(): WonEpoch | string {
     const { purpose } = this.#candidate;
     // A node counts only when all its rows are here.
     const complete = this.#gathering.completePositions();
@@ -331,7 +348,7 @@ export class Election {
   #voteForSelf(): void {
     const { config, follower } = this.#parts;
     const { nodeId, members } = this.#candidate;
-    if (this.#candidate.purpose.reason === 'failover' && !this.hasFenced) {
+    if (this.#candidate.purpose.reason === 'failover' && !this.hasRequestedVotes) {
       const data = { epoch: this.epoch, missing: this.assessment.missing };
       this.#host.emit({ t: 'note', level: 'warn', event: 'takes over by itself', data });
     }
@@ -362,6 +379,7 @@ export class Election {
     const epochStart: OpenedEpoch = { epoch: head.epoch, leader: nodeId, seq: head.seq, completeTo, isForced, certainForQuorum };
     const newPosition: Position = {
       watermark: head,
+      // No catch-up is under way.
       cursor: head,
       movedInEpoch: head.epoch,
       quorum,
@@ -468,12 +486,17 @@ export class Election {
     const promised = this.#gathering.positions().map(({ node }) => node);
     // The old leader is fenced, so the cluster accepts no writes now. Therefore, do not wait again for a node that missed the pre-vote.
     if (this.#waitsForAllNodes && !this.#needsOnlyMajority) return [...this.#positions.keys(), ...promised];
-    // A voter that has restarted may have lost the end of its log without detecting it, so the rows of all other voters are needed, too.
+    // Both are the smallest quorum whose writes the voters have: `losslessForQuorum` trusts every voter, and `certainForQuorum` only
+    // those that have caught up since their last start. If they differ, the result depends on a voter that may have lost the end of its
+    // log without detecting it, so the rows of all other voters are needed, too.
     // A node whose disk hangs cannot vote, and so cannot delay the election here.
     return certainForQuorum > losslessForQuorum ? promised : [];
   }
 
-  /** Returns the highest `Position.changes` that any node remembers of this one. The new epoch starts above it, so that this node no longer counts as outdated. */
+  /**
+   * `Position.changes` counts the commits of a node, and a node with fewer than another one remembers is outdated. Returns the highest
+   * count that any node remembers of this one. The new epoch starts above it, so that this node no longer counts as outdated.
+   */
   get #highestKnownChanges(): number {
     const own = this.#ownPosition;
     const known = [own, ...this.#positions.values(), ...this.#gathering.positions()].flatMap(({ peers }) => peers.get(own.node) ?? []);
@@ -511,7 +534,9 @@ export class Election {
     const obstacle = findElectionObstacle(this.#candidate, own, this.assessment, 'answer');
     if (obstacle !== null || this.#candidate.purpose.reason !== 'failover') return obstacle;
     // After the vote has begun, the voters reject their old leader, so only a rival candidate can stop this one.
-    return this.hasFenced ? obstacleOfRival(this.#candidate, positions, this.promisedEpoch) : obstacleOfLeader(this.#candidate, positions);
+    return this.hasRequestedVotes
+      ? obstacleOfRival(this.#candidate, positions, this.promisedEpoch)
+      : obstacleOfLeader(this.#candidate, positions);
   }
 
   /** Returns true if no operator waits for this node to lead, and another one has reached a newer epoch or wins the tie-break. */
@@ -519,7 +544,7 @@ export class Election {
     const { reason } = this.#candidate.purpose;
     const positions = [...this.#positions.values()];
     const own = this.#ownPosition;
-    if (reason === 'failover') return this.hasFenced && obstacleOfRival(this.#candidate, positions, this.promisedEpoch) !== null;
+    if (reason === 'failover') return this.hasRequestedVotes && obstacleOfRival(this.#candidate, positions, this.promisedEpoch) !== null;
     return reason === 'start' && positions.some((each) => isAhead(each, own));
   }
 

@@ -112,7 +112,7 @@ export class Failover {
 
   #contact(leader: Leader | null): LeaderContact {
     if (leader !== null) return leader.needsSuccessor ? 'missed' : 'heard';
-    return this.#timer.contact(this.#parts.candidate.current?.hasFenced ?? false);
+    return this.#timer.contact(this.#parts.candidate.current?.hasRequestedVotes ?? false);
   }
 
   #onLeaderStepDown({ from, successor }: LeaderHeader): void {

@@ -65,10 +65,10 @@ test('a restarted leader needs the promise of a majority, and takes over the sma
   const restart = new Restart();
   restart.answers('n2', 1, 'n1');
   expect(restart.promise()).toBe(2);
-  expect(restart.opening.result()).toMatch(/^1 of the 2 nodes of a majority promised/);
+  expect(restart.opening.voteResult()).toMatch(/^1 of the 2 nodes of a majority promised/);
   restart.answers('n2', 2, 'n1');
   restart.handsOver('n2');
-  expect(restart.opening.result()).toMatchObject({ kMin: 2, completeTo: { epoch: 1, seq: 5 }, isForced: false });
+  expect(restart.opening.voteResult()).toMatchObject({ kMin: 2, completeTo: { epoch: 1, seq: 5 }, isForced: false });
 });
 
 test('a refusal that comes after the epoch was won changes nothing', () => {
@@ -107,13 +107,13 @@ test('a promise for an epoch that was given up does not count for the next one',
   expect(restart.promise()).toBe(6);
   // n2 answers the request for epoch 2 only now.
   restart.answers('n2', 2, 'n1', fenceOfN2);
-  expect(restart.opening.result()).toMatch(/^1 of the 2 nodes of a majority promised/);
+  expect(restart.opening.voteResult()).toMatch(/^1 of the 2 nodes of a majority promised/);
   restart.now = 3000;
   restart.opening.turn(restart.now);
   expect(restart.sent.findLast(({ to }) => to === 'n2')).toMatchObject({ to: 'n2', message: { t: 'fence', epoch: 6 } });
   restart.answers('n2', 6, 'n1');
   restart.handsOver('n2');
-  expect(restart.opening.result()).toMatchObject({ kMin: 2 });
+  expect(restart.opening.voteResult()).toMatchObject({ kMin: 2 });
 });
 
 test('a leader that lost its newest epoch to another does not lead again', () => {
