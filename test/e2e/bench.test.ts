@@ -61,7 +61,7 @@ test('a closed terminal ends it like Ctrl-C, and what a kill leaves over is name
   await isKnown();
   child.kill('SIGKILL');
   await ended;
-  const remedy = ['down', '--purge', '-n', `bench-${child.pid}`];
+  const remedy = ['down', '-n', `bench-${child.pid}`, '--purge'];
   const told = `\`kvctl ${remedy.join(' ')}\` removes it`;
   expect((await runHere(home, ['doctor'])).stdout).toContain(told);
   expect((await runHere(home, ['bench', '--out', '/dev/null/none'])).stderr).toContain(told);
