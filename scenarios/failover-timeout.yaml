@@ -10,11 +10,12 @@ cluster:
   network: { delay: 5-20 }
 steps:
   - sweep: { failover: [500ms, 1s, 2s, 4s] }
-    load: { rate: 50, duration: 8s, keys: 1000 }
+    # An election begins after one to two timeouts, and the load must last until it is over.
+    load: { rate: 50, duration: 11s, keys: 1000 }
     during:
       - { at: 1s, kill: leader }
 expect:
-  all: [lost==0, gap<7000]
+  all: [lost==0, gap<9000]
   failover=500ms: [gap<3000]
   failover=4s: [gap>4000]
 # This scenario does not need reliable means.

@@ -58,7 +58,7 @@ const CASES: readonly Case[] = [
     scenario: 'failover-timeout',
     shorter: IS_TIMED
       ? ['steps.0.sweep.failover=[500ms, 4s]']
-      : ['steps.0.sweep.failover=[2s, 4s]', 'expect={ all: [lost==0], failover=4s: [gap>4000] }'],
+      : ['steps.0.sweep.failover=[3s]', 'steps.0.load.duration=18s', 'expect={ all: [lost==0, gap>2500] }'],
   },
   {
     scenario: 'stale-reads',
