@@ -14,7 +14,7 @@ import { effects, type Mutant, mutant, together } from './mutants.ts';
 
 /** Changes what an opening was won with. */
 function opened(name: string, change: (opened: WonEpoch) => WonEpoch): Mutant {
-  return mutant(name, Election.prototype, 'result', (right) => {
+  return mutant(name, Election.prototype, 'voteResult', (right) => {
     const won = right() as WonEpoch | string;
     return typeof won === 'string' ? won : change(won);
   });
