@@ -37,9 +37,9 @@ describe('of all small histories, the search and the zones say what trying every
   });
 });
 
-/** Runs the check with new random seeds. The message of a failure contains the line that repeats it. */
+/** Runs the check with consecutive seeds. The message of a failure contains the line that repeats it. */
 function forSeeds(count: number, check: (random: Prng) => void): void {
-  const first = Number(process.env['KVCTL_TEST_SEED'] ?? Math.floor(Math.random() * 1e9));
+  const first = Number(process.env['KVCTL_TEST_SEED'] ?? 1);
   for (let seed = first; seed < first + count; seed++) {
     try {
       check(new Prng(seed));

@@ -42,10 +42,10 @@ export interface PortOptions {
 
 /**
  * Returns a `firstPort` that few others use, below those that Linux gives to outgoing connections. The port of a dead node is
- * free for every program, and the node cannot start again while another program has it.
+ * free for every program, and the node cannot start again while another program has it. `fraction`, from 0 to 1, is the place in the range.
  */
-export function seldomUsedPort(): number {
-  return 20_000 + Math.floor(Math.random() * 12_000);
+export function seldomUsedPort(fraction: number = Math.random()): number {
+  return 20_000 + Math.floor(fraction * 12_000);
 }
 
 /**

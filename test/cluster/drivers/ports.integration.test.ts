@@ -4,6 +4,7 @@ import { connect } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { choosePorts, isPortFree, seldomUsedPort } from '../../../src/cluster/drivers/ports.ts';
 import { isListening } from '../../../src/io/listening.ts';
+import { MAX_FOLLOWERS } from '../../../src/store/core/quorum.ts';
 import { freePorts, occupy } from '../sandbox.ts';
 
 const none = new Map<number, string>();
@@ -34,18 +35,18 @@ test('a busy port in the block that was asked for is an error that names the own
 });
 
 test('without a requested port, a block with a busy or a reserved port is passed over as a whole', async () => {
-  const count = 4;
-  const first = await choosePorts({ count, port: null, reserved: none });
-  const second = await choosePorts({ count, port: null, reserved: new Map([[first + 3, 'another']]) });
-  expect((second - 8000) % count).toBe(0);
-  expect(second).toBeGreaterThanOrEqual(first + count);
-  await occupy(second + 1);
-  expect(await choosePorts({ count, port: null, reserved: new Map([[first + 3, 'another']]) })).toBeGreaterThanOrEqual(second + count);
+  const firstPort = await freePorts(12);
+  const options = { count: 4, port: null, firstPort };
+  const reserved = new Map([[firstPort + 3, 'another']]);
+  expect(await choosePorts({ ...options, reserved: none })).toBe(firstPort);
+  expect(await choosePorts({ ...options, reserved })).toBe(firstPort + 4);
+  await occupy(firstPort + 5);
+  expect(await choosePorts({ ...options, reserved })).toBe(firstPort + 8);
 });
 
-test('an experiment looks for ports where few others do, because those of its dead nodes are free for everybody', async () => {
-  const from = seldomUsedPort();
-  expect(from).toBeGreaterThan(9_999);
-  expect(from).toBeLessThan(30_000);
-  expect(await choosePorts({ count: 2, port: null, reserved: none, firstPort: from })).toBeGreaterThanOrEqual(from);
+test('the first port of a temporary cluster is above those of the tests, and below those that Linux gives to outgoing connections', () => {
+  const firstOutgoingPort = 32_768;
+  expect(seldomUsedPort(0)).toBeGreaterThan(19_999);
+  expect(seldomUsedPort(1) + MAX_FOLLOWERS).toBeLessThan(firstOutgoingPort);
+  expect(seldomUsedPort(1) - seldomUsedPort(0)).toBeGreaterThan(10_000);
 });
