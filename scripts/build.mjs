@@ -162,6 +162,11 @@ async function bundle(directory, program) {
     ],
     // A package makes functions with given names by `eval`. A module that one program needs at once, another may need late.
     checks: { eval: false, ineffectiveDynamicImport: false },
+    // Otherwise the build succeeds, and the command that needs the package fails.
+    onLog(level, log, print) {
+      if (log.code === 'UNRESOLVED_IMPORT') throw new Error(`a package is missing: run \`npm ci\`\n${log.message}`);
+      print(level, log);
+    },
   });
   await made.write({
     dir: directory,

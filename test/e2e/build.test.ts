@@ -1,6 +1,6 @@
 // A checkout runs its build only as long as no source has changed.
 import { spawnSync } from 'node:child_process';
-import { cpSync, existsSync, readdirSync, readFileSync, statSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
+import { appendFileSync, cpSync, existsSync, readdirSync, readFileSync, statSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
@@ -89,4 +89,12 @@ test('what a killed build leaves is not run, and does not keep the sources from 
   expect(place()).toBe('src');
   writeFileSync(pointer, whole);
   expect(place()).toBe('dist');
+});
+
+test('a build fails if a package is missing', () => {
+  appendFileSync(join(checkout, 'src', 'cli', 'main.ts'), "await import('not-installed');\n");
+  const { status, stderr } = spawnSync(NODE, ['scripts/build.mjs'], { cwd: checkout, encoding: 'utf8' });
+  expect(status).toBe(1);
+  expect(stderr).toContain('a package is missing: run `npm ci`');
+  expect(stderr).toContain('not-installed');
 });
