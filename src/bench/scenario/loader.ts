@@ -146,6 +146,7 @@ function valueAt(data: unknown, path: Path): unknown {
 
 function show(value: unknown): string {
   if (value === undefined) return 'nothing';
-  const text = typeof value === 'number' ? `${value}` : JSON.stringify(value);
+  if (typeof value === 'number' && !Number.isFinite(value)) return `${value}, which is not a finite number`;
+  const text = JSON.stringify(value);
   return text.length > 60 ? `${text.slice(0, 60)}…` : text;
 }

@@ -200,7 +200,7 @@ export function sweepValues(parameter: SweepParameter, given: SweepInput): Resul
   for (const value of values) {
     const parsed = SWEPT_VALUES[parameter].safeParse(numberOrText(parameter === 'store' ? storeNamed(value) : value));
     const [mistake] = parsed.error?.issues ?? [];
-    if (mistake !== undefined) return fail(`expected ${expectedBy(mistake)}, got ${JSON.stringify(value)}`);
+    if (mistake !== undefined) return fail(`expected ${expectedBy(mistake)}, got ${JSON.stringify(numberOrText(value))}`);
     // Numbers keep their spelling, because it is part of the names of rows.
     normalized.push(typeof numberOrText(value) === 'number' && parameter !== 'failover' ? value : `${parsed.data}`);
   }
@@ -221,7 +221,8 @@ function expandValues(text: string): string[] | null {
 
 /** Returns a number if the text is one, as YAML does. */
 function numberOrText(text: string): string | number {
-  return /^\d+(\.\d+)?$/.test(text) ? Number(text) : text;
+  // Negative zero would pass a minimum of 0, and name a row "-0".
+  return /^-?\d+(\.\d+)?$/.test(text) && !Object.is(Number(text), -0) ? Number(text) : text;
 }
 
 /** A part of a run whose results thresholds can be about. */
