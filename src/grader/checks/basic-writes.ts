@@ -28,7 +28,7 @@ export const ROUND_TRIP: Check = {
       return failed('other key', "The leader shows another key's value for a key that was never written.", [never]);
     if (never.outcome === 'value')
       return unknown(
-        `Not tested: the leader returns a different response each time for keys that were never written, now "${wordsOf(never)}".`,
+        `Not tested: the leader responded differently for two keys that were never written, the second time "${wordsOf(never)}".`,
       );
     const unseen = readsMissing(probe.unreadable, followers) ?? (probe.safeQuorum === null ? WRITES_GET_LOST : null);
     await subject.useQuorum(probe.safeQuorum ?? 1);
