@@ -7,13 +7,13 @@ import { Inexact } from '../lib/exact.ts';
 import { fail, ok, type Result } from '../lib/result.ts';
 import { canonicalText, type Fields, numberOf, plainText } from './data.ts';
 
-/** A string, a comment, a character, or a word such as a number or a keyword. */
-const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"?|;[^\n]*|\\.|[^\s,"\\;()[\]{}]+/gs;
+/** A string, a comment, a character, a brace of a set or a map, or a word such as a number or a keyword, which ends before `#{`. */
+const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"?|;[^\n]*|\\.|#?\{|\}|[^\s,"\\;()[\]{}]+(?!(?<=#)\{)/gs;
 const LONG_NUMBER = /^\+?(-?\d+(?:\.\d+)?(?:e[+-]?\d+)?)[NM]?$/i;
 /** edn-data needs quadratic time for a long word. */
 const MAX_WORD = 1_000;
 const NUMBER_TAG = 'kvctl/number';
-/** edn-data drops a key without a value. An entry is appended to the map, and is intact only if all keys before it have a value. */
+/** edn-data drops a key without a value. An entry is appended to every map, and is intact only if all keys before it have a value. */
 const LAST_KEY = 'kvctl/last';
 
 type Edn =
@@ -32,13 +32,21 @@ const OPTIONS = {
 /** `text` is one map whose brackets match. */
 export function parseEdnFields(text: string): Result<Fields> {
   try {
-    const prepared = `${text.slice(0, -1).replace(TOKEN, prepareToken)} :${LAST_KEY} true}`;
-    const { [LAST_KEY]: isIntact, ...fields } = dataOf(parseEDNString(prepared, OPTIONS)) as Fields;
-    return isIntact === true ? ok(fields) : fail('invalid EDN: a key of the map has no value');
+    return ok(dataOf(parseEDNString(prepare(text), OPTIONS)) as Fields);
   } catch (error) {
     const isOfInput = !(error instanceof TypeError || error instanceof RangeError);
     return fail(isOfInput ? `invalid EDN: ${(error as Error).message}` : 'invalid EDN: a tag has no value');
   }
+}
+
+/** Returns the text as edn-data must get it, with LAST_KEY at the end of every map. */
+function prepare(text: string): string {
+  const openBraces: string[] = [];
+  return text.replace(TOKEN, (token) => {
+    if (token === '{' || token === '#{') openBraces.push(token);
+    if (token === '}' && openBraces.pop() === '{') return ` :${LAST_KEY} true}`;
+    return prepareToken(token);
+  });
 }
 
 /** Rewrites the tokens that edn-data would round or misread. */
@@ -58,8 +66,9 @@ function dataOf(parsed: unknown): unknown {
   const edn = parsed as Edn;
   if ('tag' in edn) return dataOf(edn.val);
   if ('set' in edn) return edn.set.map(dataOf).sort((a, b) => (canonicalText(a) < canonicalText(b) ? -1 : 1));
+  if (edn.map.at(-1)?.[0] !== LAST_KEY) throw new Error('a key of a map has no value');
   const members = new Map<string, unknown>();
-  for (const [key, value] of edn.map) {
+  for (const [key, value] of edn.map.slice(0, -1)) {
     const name = plainText(dataOf(key));
     if (members.has(name)) throw new Error(`a map has the key ${name} twice`);
     members.set(name, dataOf(value));
