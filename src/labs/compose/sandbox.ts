@@ -306,7 +306,7 @@ export function mountOf(volume: unknown): Mount {
 /** Follows symbolic links on both sides. */
 function isInside(path: string, root: string): boolean {
   const relativePath = relative(realPath(root), realPath(path));
-  return relativePath === '' || (!relativePath.startsWith('..') && !relativePath.startsWith('/'));
+  return relativePath.split('/')[0] !== '..' && !relativePath.startsWith('/');
 }
 
 export function members(value: unknown): YamlMapping {

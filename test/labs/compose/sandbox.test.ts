@@ -167,6 +167,7 @@ test.each([
 
 test.each([
   ['variables of the submission’s own files', 'services: { a: { env_file: [x.env], image: y } }'],
+  ['files whose names begin with two dots', 'services: { a: { env_file: ..data/x.env, image: y } }'],
   ['services of the same file', 'services: { a: { image: y }, b: { extends: { service: a } }, c: { extends: a } }'],
   ['services of another file of the submission', 'services: { a: { extends: { file: parts/base.yml, service: b } }, c: { image: y } }'],
 ])('%s are read', (_what, text) => {
