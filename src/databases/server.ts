@@ -24,6 +24,8 @@ export interface Server {
   commandOf(node: ServerNode, all: readonly ServerNode[], isFirst: boolean): ExecCommand;
   /** Lets a node use data that were copied from a node with other ports, if that is not done at each start. */
   adoptCopiedData?(node: ServerNode): Promise<void>;
+  /** Returns true if the data in this directory were written after a promotion. Absent if the files do not show that. */
+  showsPromotion?(dataDir: string): boolean;
   /** Removes what a server that was killed has left outside of its data directory. */
   removeLeftovers?(dataDir: string): void;
   /** What is in the data directory of a node that has data. */

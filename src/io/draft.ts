@@ -5,7 +5,7 @@
  * would overwrite the file that it points to. Create drafts with the flag `wx`, which follows no link.
  */
 import { randomBytes } from 'node:crypto';
-import { renameSync, rmSync, writeFileSync } from 'node:fs';
+import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
 export function draftOf(path: string): string {
@@ -14,9 +14,24 @@ export function draftOf(path: string): string {
 
 /** Replaces a file, or a symbolic link, as a whole. After an error the old one is still there. */
 export function replaceWhole(path: string, content: string | Uint8Array, mode = 0o666): void {
+  replaceByDraft(path, content, { mode, flush: false });
+}
+
+/** Like `replaceWhole`, and returns when the new file would survive a power failure. After an error either file may be there. */
+export function replaceDurably(path: string, content: string): void {
+  replaceByDraft(path, content, { mode: 0o600, flush: true });
+  const directory = openSync(dirname(path), 'r');
+  try {
+    fsyncSync(directory);
+  } finally {
+    closeSync(directory);
+  }
+}
+
+function replaceByDraft(path: string, content: string | Uint8Array, options: { readonly mode: number; readonly flush: boolean }): void {
   const draft = draftOf(path);
   try {
-    writeFileSync(draft, content, { flag: 'wx', mode });
+    writeFileSync(draft, content, { flag: 'wx', ...options });
     renameSync(draft, path);
   } catch (error) {
     rmSync(draft, { force: true });

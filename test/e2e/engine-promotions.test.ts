@@ -1,15 +1,29 @@
 /** An unforced promotion of a database keeps every acknowledged write. `KVCTL_SEED` and `KVCTL_ROUNDS` select other and more cases. */
-import { writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { clusterPaths } from '../../src/cluster/state/paths.ts';
-import { lacksGateway, loadState } from '../../src/cluster/state/state-file.ts';
+import { lacksGateway, loadState, withLeader, writeState } from '../../src/cluster/state/state-file.ts';
 import { KvctlError } from '../../src/lib/errors.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import { runHere } from '../cli/here.ts';
 import { until } from '../cluster/sandbox.ts';
 import { requireEngine } from '../support/require.ts';
-import { client, cutOff, healAll, home, killNode, put, restartNodes, run, start, urlOf, useHome, valueAt } from './engine-cluster.ts';
+import {
+  client,
+  cutOff,
+  healAll,
+  home,
+  killNode,
+  put,
+  restartNodes,
+  run,
+  sendTo,
+  start,
+  urlOf,
+  useHome,
+  valueAt,
+} from './engine-cluster.ts';
 import { homePerTest } from './home-per-test.ts';
 
 homePerTest(useHome);
@@ -46,6 +60,47 @@ test('a replica that was emptied does not count until it has caught up, also aft
   writeFileSync(join(clusterPaths('default', home.path).dataRoot, 'refills.json'), '[1');
   await restartGateway();
   expect((await runHere(home, ['promote', 'n3'])).stderr).toMatch(/n2,\s+n3\s+may\s+have\s+lost\s+data/);
+});
+
+test('a cluster that has lost the record of its promotion does not start with n1 as the primary', async (ctx) => {
+  requireEngine(ctx, 'postgres');
+  await start('postgres', '--followers', '1', '--quorum', '0');
+  await run('promote', 'n2');
+  await put('a', '1');
+  await run('down');
+  const paths = clusterPaths('default', home.path);
+  const refusalOfUp = async (): Promise<string> => (await runHere(home, ['up'])).stderr.replaceAll(/\s+/g, ' ');
+  // Earlier versions of kvctl wrote no marker.
+  for (const file of ['term.json', 'promoted']) rmSync(join(paths.dataRoot, file), { force: true });
+  expect(await refusalOfUp()).toContain('the file is missing, although kvctl last saw n2 as the primary');
+  expect(await refusalOfUp(), 'a refused start keeps the evidence').toContain('kvctl last saw n2 as the primary');
+  // The state file does not record a promotion over HTTP.
+  writeState(paths, withLeader(loadState('default', home.path), 'n1'));
+  expect(await refusalOfUp()).toContain('the data of n2 show a promotion');
+
+  writeFileSync(join(paths.dataRoot, 'term.json'), '{"primary":1,"epoch":2}');
+  await run('up', '--wait-timeout', '100s');
+  expect(await valueAt('n2', 'a')).toBe(1);
+});
+
+test('PostgreSQL promotes a standby although the longest WAL ends within a record', async (ctx) => {
+  requireEngine(ctx, 'postgres');
+  await start('postgres', '--quorum', '1');
+  await cutOff('n3');
+  await put('a', '1');
+  // Without a commit, the primary flushes and sends only the complete pages of this record.
+  const begin = await sendTo('postgres', 'n1', 'select pg_current_wal_insert_lsn()');
+  const unfinished = `select pg_logical_emit_message(false, 'test', repeat('x', 100000)), pg_sleep(600)`;
+  void sendTo('postgres', 'n1', unfinished).catch(() => undefined);
+  const hasReceived = `select pg_last_wal_receive_lsn() - '${begin}' > 50000`;
+  await until('n2 has received most of the record', async () => (await sendTo('postgres', 'n2', hasReceived)) === true);
+  await killNode('n1');
+  await healAll();
+
+  await run('promote', 'n3');
+  expect(await valueAt('n3', 'a')).toBe(1);
+  // This write needs n2, so n2 follows the new timeline.
+  await put('b', '2');
 });
 
 describe.each(['postgres', 'redis', 'mariadb'] as const)('%s', (engine) => {

@@ -22,7 +22,7 @@ import { type ClusterPlan, planCluster, planOf } from '../spec/node-plan.ts';
 import { type ClusterSpec, type ClusterSpecInput, DEFAULT_BASE_PORT, differences, parseSpec, portCount } from '../spec/spec.ts';
 import { withLock } from '../state/lock.ts';
 import { type ClusterPaths, clusterPaths, stateHome } from '../state/paths.ts';
-import { type ClusterState, inodeOf, readableStates, readState, removeState, writeState } from '../state/state-file.ts';
+import { type ClusterState, inodeOf, readableStates, readState, removeState, withLeader, writeState } from '../state/state-file.ts';
 
 /**
  * Completes the requested options to a full spec. What is left out is taken from the existing cluster of that name, so
@@ -126,8 +126,11 @@ export async function reserve(
       created_at: kept?.created_at ?? new Date().toISOString(),
       born_at: kept?.born_at ?? null,
     };
-    writeState(paths, state);
-    return state;
+    // The last primary of a database stays recorded, because it shows a promotion if the gateway's own record is lost.
+    const primary = traitsOf(spec.store).hasGateway ? kept?.nodes.find(({ role }) => role === 'leader') : undefined;
+    const reserved = primary === undefined ? state : withLeader(state, primary.id);
+    writeState(paths, reserved);
+    return reserved;
   });
 }
 

@@ -17,7 +17,7 @@ import { GatewayNetwork } from './network.ts';
 import { type OwnsPort, ownersIn } from './owners.ts';
 import { RolePort, type RolePorts } from './role-port.ts';
 import { createServers } from './routes.ts';
-import { readTerm } from './term.ts';
+import { markTerm, readTerm } from './term.ts';
 
 const HOST = '127.0.0.1';
 
@@ -83,7 +83,8 @@ async function main(): Promise<void> {
   const linkPorts = portsOf('LINK_PORTS');
   const token = setting('CLUSTER_TOKEN');
   const termFile = setting('TERM_FILE');
-  const term = readTerm(termFile);
+  const term = readTerm(termFile, members.length);
+  markTerm(termFile);
   const stateFile = setting('STATE_FILE');
   const owns = ownersIn(stateFile);
   const isManagedServer = (node: number) => owns(node, ports[node] as number);

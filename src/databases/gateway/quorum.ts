@@ -4,7 +4,7 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import * as z from 'zod/mini';
-import { replaceWhole } from '../../io/draft.ts';
+import { replaceDurably } from '../../io/draft.ts';
 import { parseJson } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import { QuorumHistory } from '../../store/core/durability.ts';
@@ -98,7 +98,7 @@ export class DatabaseQuorum {
   }
 
   #save(): void {
-    replaceWhole(this.#file, JSON.stringify({ recent: this.#recent, earlier: [...this.#history.entries] } satisfies QuorumRecord));
+    replaceDurably(this.#file, JSON.stringify({ recent: this.#recent, earlier: [...this.#history.entries] } satisfies QuorumRecord));
   }
 }
 

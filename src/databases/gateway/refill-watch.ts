@@ -5,7 +5,7 @@
  */
 import { existsSync } from 'node:fs';
 import * as z from 'zod/mini';
-import { replaceWhole } from '../../io/draft.ts';
+import { replaceDurably } from '../../io/draft.ts';
 import { readText } from '../../io/process.ts';
 import { parseJson } from '../../lib/text.ts';
 
@@ -40,7 +40,7 @@ export class RefillWatch {
       for (const [replica, goal] of this.#goals) this.#goals.set(replica, Math.min(goal ?? received, received));
     } else if (hasLost) this.#goals.set(node, null);
     else if (received >= (this.#goals.get(node) ?? Number.POSITIVE_INFINITY)) this.#goals.delete(node);
-    if (this.#goals.size !== before) replaceWhole(this.#file, JSON.stringify([...this.#goals.keys()]));
+    if (this.#goals.size !== before) replaceDurably(this.#file, JSON.stringify([...this.#goals.keys()]));
     return this.#goals.has(node);
   }
 }

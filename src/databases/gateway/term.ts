@@ -1,6 +1,12 @@
-/** The file in which the gateway records which node is the primary. It exists after the first promotion. */
+/**
+ * The file in which the gateway records which node is the primary. It exists after the first promotion.
+ *
+ * Invariant: n1 does not become the primary because the file is damaged, or is known to be lost. The other nodes would discard the
+ * writes of later epochs. An empty file beside it, the marker, shows that it has existed.
+ */
 import { existsSync, readFileSync } from 'node:fs';
-import { replaceWhole } from '../../io/draft.ts';
+import { dirname, join } from 'node:path';
+import { replaceDurably } from '../../io/draft.ts';
 import { attempt } from '../../io/file-error.ts';
 import { KvctlError } from '../../lib/errors.ts';
 
@@ -11,19 +17,40 @@ export interface Term {
   readonly epoch: number;
 }
 
+const HOW_TO_WRITE = 'Write them again: {"primary":1,"epoch":2} means n2 after one promotion';
+
+/** Returns when the term is durable. */
 export function persistTerm(file: string, term: Term): void {
-  replaceWhole(file, JSON.stringify(term));
+  replaceDurably(file, JSON.stringify(term));
+  markTerm(file);
 }
 
-/** Throws `io` for a damaged file. Falling back to n1 would make the other nodes discard the writes of later epochs. */
-export function readTerm(file: string): Term {
-  if (!existsSync(file)) return { primary: 0, epoch: 1 };
+/** Creates the marker if the file exists. Earlier versions of kvctl wrote the file without one. */
+export function markTerm(file: string): void {
+  if (existsSync(file) && !existsSync(markerOf(file))) replaceDurably(markerOf(file), '');
+}
+
+/**
+ * Throws `io` if the file is damaged, names a node that does not exist, or is missing after a promotion.
+ * @param nodes the number of nodes of the cluster
+ * @param findPromotion returns what else shows a promotion, as a clause; null if nothing does
+ */
+export function readTerm(file: string, nodes: number, findPromotion: () => string | null = () => null): Term {
+  const refusal = (found: string): KvctlError =>
+    new KvctlError('io', `expected the primary and its epoch in ${file}, but ${found}. ${HOW_TO_WRITE}`);
+  if (!existsSync(file)) {
+    const evidence = findPromotion() ?? (existsSync(markerOf(file)) ? 'a promotion has written it' : null);
+    if (evidence === null) return { primary: 0, epoch: 1 };
+    throw refusal(`the file is missing, although ${evidence}`);
+  }
   const term = parseTerm(attempt(`expected to read ${file}`, () => readFileSync(file, 'utf8')));
-  if (term !== null) return term;
-  throw new KvctlError(
-    'io',
-    `expected the primary and its epoch in ${file}, but the file is damaged. Write them again: {"primary":1,"epoch":2} means n2 after one promotion`,
-  );
+  if (term === null) throw refusal('the file is damaged');
+  if (term.primary >= nodes) throw refusal(`it names n${term.primary + 1}, and the last node is n${nodes}`);
+  return term;
+}
+
+function markerOf(file: string): string {
+  return join(dirname(file), 'promoted');
 }
 
 function parseTerm(text: string): Term | null {

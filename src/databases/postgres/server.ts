@@ -92,6 +92,11 @@ export const postgresServer: Server = {
     const user = postgresUser();
     if (user !== null) await execa('chown', ['-R', `${user.uid}:${user.gid}`, dataDir]);
   },
+  // Every timeline after the first has a history file.
+  showsPromotion: (dataDir) => {
+    const wal = join(dataDir, 'pg_wal');
+    return existsSync(wal) && readdirSync(wal).some((name) => name.endsWith('.history'));
+  },
   dataIn: 'PG_VERSION',
   removeLeftovers: removeSegment,
   // Immediate shutdown, with crash recovery at the next start. Smart and fast shutdown wait for clients or partitioned standbys.

@@ -21,7 +21,7 @@ import type { Driver, StartedNode, StartOptions } from '../driver.ts';
 import { tailLog } from '../log-files.ts';
 import { identitiesOf, localDriver } from '../process/driver.ts';
 import { endProcesses, spawnNode, untilGone } from '../process/spawn.ts';
-import { primaryOf, requireRefill, startRefilled, termFileOf } from './reseed.ts';
+import { primaryOf, requireRefill, requireTerm, startRefilled, termFileOf } from './reseed.ts';
 
 /** How long the gateway may take to listen, in ms. It loads its modules first. */
 const GATEWAY_MS = 20_000;
@@ -108,13 +108,15 @@ async function start(options: StartOptions): Promise<readonly StartedNode[]> {
   });
 }
 
-/** Returns null if the gateway runs already. */
+/** Returns null if the gateway runs already. Throws `io` if it is not known which node is the primary. */
 export async function startGateway(
-  { spec, token, created_at, gateway, nodes }: ClusterState,
+  state: ClusterState,
   all: StartOptions['nodes'],
   paths: StartOptions['paths'],
   onStarted: StartOptions['onStarted'],
 ): Promise<StartedNode | null> {
+  const { spec, token, created_at, gateway, nodes } = state;
+  requireTerm(state, paths);
   if (gateway !== undefined && sameProcess(gateway) !== null) return null;
   const { stateFile, directory, logRoot } = paths;
   const portsOf = (name: string) => all.map(({ environment }) => environment[name]).join(',');

@@ -6,14 +6,16 @@
  */
 
 import { join } from 'node:path';
+import { DATABASES } from '../../../databases/databases.ts';
 import type { EtcdEngine } from '../../../databases/etcd/engine.ts';
 import { ownersIn } from '../../../databases/gateway/owners.ts';
-import { readTerm } from '../../../databases/gateway/term.ts';
+import { readTerm, type Term } from '../../../databases/gateway/term.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 import { retryUntilSuccess, until } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { majorityOf } from '../../../lib/majority.ts';
 import { suggest } from '../../../lib/suggested-command.ts';
+import type { EngineName } from '../../../store/api/store.ts';
 import { nameOption } from '../../spec/names.ts';
 import type { NodePlan } from '../../spec/node-plan.ts';
 import { planOf } from '../../spec/node-plan.ts';
@@ -32,9 +34,27 @@ export function termFileOf({ dataRoot }: ClusterPaths): string {
   return join(dataRoot, 'term.json');
 }
 
+/** Throws `io` if the term is not known any more. */
+export function requireTerm(state: ClusterState, paths: ClusterPaths): Term {
+  return readTerm(termFileOf(paths), state.nodes.length, () => findPromotion(state));
+}
+
+/** Returns what shows a promotion in the state file or the servers' data, as a clause; null if nothing does. */
+function findPromotion({ spec, nodes, target }: ClusterState): string | null {
+  // Such a database changes its leader without a promotion.
+  if (traitsOf(spec.store).successor === 'elected') return null;
+  const promoted = nodes.slice(1).find(({ role }) => role === 'leader');
+  if (promoted !== undefined) return `kvctl last saw ${promoted.id} as the primary`;
+  // The files of containers are not seen from here.
+  if (target === 'compose') return null;
+  const { server } = DATABASES[spec.store as EngineName];
+  const witness = nodes.find(({ data_dir: dataDir }) => dataDir !== null && server.showsPromotion?.(dataDir));
+  return witness === undefined ? null : `the data of ${witness.id} show a promotion`;
+}
+
 /** Returns the node that takes the writes; n1 does as long as no other one was promoted. */
 export function primaryOf(state: ClusterState, paths: ClusterPaths): NodePlan {
-  return planOf(state, paths).nodes[readTerm(termFileOf(paths)).primary] as NodePlan;
+  return planOf(state, paths).nodes[requireTerm(state, paths).primary] as NodePlan;
 }
 
 /** Throws `node_failed`, with what to type, unless these nodes can be filled again once their data are removed. Changes nothing. */

@@ -1,0 +1,32 @@
+/** The gateway's files survive a power failure. strace shows the system calls that ensure it. */
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, realpathSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+
+const moduleOf = (name: string): string => JSON.stringify(new URL(`../../src/databases/gateway/${name}`, import.meta.url).href);
+const TRACE = ['-qq', '-y', '-e', 'trace=fsync,/^rename'];
+const canTrace = spawnSync('strace', [...TRACE, 'true']).status === 0;
+
+test.skipIf(!canTrace)('each file is synced before its rename, and its directory afterwards', () => {
+  const directory = realpathSync(mkdtempSync(join(tmpdir(), 'durable-')));
+  const script = `
+    const { persistTerm } = await import(${moduleOf('term.ts')});
+    const { DatabaseQuorum } = await import(${moduleOf('quorum.ts')});
+    const { RefillWatch } = await import(${moduleOf('refill-watch.ts')});
+    persistTerm('term.json', { primary: 1, epoch: 2 });
+    new RefillWatch('refills.json', [0, 1]).observe(1, { received: 0, isPrimary: false, hasDiscarded: true });
+    // The quorum is recorded before the engine is used, so none is needed.
+    await new DatabaseQuorum(null, 1, 'quorums.json').set(0).catch(() => {});`;
+  const { stderr } = spawnSync('strace', [...TRACE, process.execPath, '--input-type=module', '-e', script], {
+    cwd: directory,
+    encoding: 'utf8',
+  });
+  const calls = stderr.split('\n').flatMap((line) => {
+    if (line.startsWith('fsync')) return line.includes(`<${directory}>`) ? 'sync directory' : 'sync file';
+    return line.startsWith('rename') ? `rename to ${line.split('"')[3]}` : [];
+  });
+  const files = ['term.json', 'promoted', 'refills.json', 'quorums.json'];
+  expect(calls, stderr).toEqual(files.flatMap((file) => ['sync file', `rename to ${file}`, 'sync directory']));
+});
