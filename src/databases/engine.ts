@@ -118,6 +118,8 @@ export interface Engine {
   readonly source: number;
   /** True if a replica that is ahead of a new primary discards its extra writes by itself. Otherwise it must be reseeded. */
   readonly rollsBack: boolean;
+  /** True if `lead` first applies every complete record that the node has received. */
+  readonly appliesLogOnPromotion?: boolean;
   /** Changes the source. It may be a replica. */
   follow(node: number): void;
   /** Fences the primary before another node replaces it, in engines where two primaries would diverge. */

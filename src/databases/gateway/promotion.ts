@@ -183,9 +183,11 @@ async function catchUp(gateway: Gateway, node: number, source: number, deadline:
     gateway.network.reconnect();
   }
   const goal = await statusWithRetry(gateway, source, deadline);
+  // After a crash of the primary, the received log can end within a record, and that end is never applied.
+  const toApply = gateway.engine.appliesLogOnPromotion ? goal.position : goal.received;
   const isCaughtUp = async (): Promise<boolean> => {
     const status = await gateway.engineStatus(node).catch(() => null);
-    if (status === null || status.position < goal.received) return false;
+    if (status === null || status.received < goal.received || status.position < toApply) return false;
     // In Redis, `position` counts only kvctl's writes. If the offsets are comparable, also wait for the writes of other clients.
     return status.offset?.log !== goal.offset?.log || hasApplied(status, goal);
   };

@@ -84,6 +84,7 @@ export class PostgresEngine implements Engine {
   readonly hidesPending = true;
   readonly comparesVersions = false;
   readonly rollsBack = false;
+  readonly appliesLogOnPromotion = true;
   primary: number;
   source: number;
   readonly #options: EngineOptions;
