@@ -91,7 +91,7 @@ export function meanDelayOf({ delays }: Pick<FanOutEvidence, 'delays'>): number 
 /** The mean latency of one quorum with a single client, and under load. */
 export interface Queueing {
   readonly quorum: number;
-  readonly checkQuorumMs: number;
+  readonly singleMs: number;
   readonly loadedMs: number;
   readonly isBusy: boolean;
 }
@@ -106,7 +106,7 @@ export function detectQueueing(evidence: FanOutEvidence): Queueing | null {
   const isFaster =
     upperBoundMs <= SINGLE_WRITE_SPEEDUP.fraction * row.meanMs &&
     row.meanMs - upperBoundMs >= SINGLE_WRITE_SPEEDUP.savedDelays * meanDelayOf(evidence);
-  return isFaster ? { quorum: row.quorum, checkQuorumMs: mean(latencies), loadedMs: row.meanMs, isBusy: row.isBusy } : null;
+  return isFaster ? { quorum: row.quorum, singleMs: mean(latencies), loadedMs: row.meanMs, isBusy: row.isBusy } : null;
 }
 
 /** Returns for each acknowledged single write the followers that had it; writes with a follower that could not be read are left out. */

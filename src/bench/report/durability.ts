@@ -28,15 +28,19 @@ const OUTSIDE_MARK = '!';
 
 export function durabilityTable({ results }: DurabilityResult): Table {
   const isOutside = results.some(({ alone }) => alone.is_expected === false);
-  const isRefused = results.some(({ safe }) => safe.refused > 0);
+  const refusedRows = results.filter(({ safe }) => safe.refused > 0);
+  const refusal = 'refused: the promotion did not take place, as it could have lost an acknowledged write';
   const notes = [
     ...(isOutside ? [`${OUTSIDE_MARK} outside the 95 % interval, as one row in twenty is by chance`] : []),
-    ...(isRefused
-      ? ['refused: the promotion did not take place, as it could have lost an acknowledged write; restarting the leader gave it back']
-      : []),
+    ...(refusedRows.length > 0 ? [hadLeaderEveryWrite(refusedRows) ? `${refusal}; restarting the leader gave it back` : refusal] : []),
     ...results.flatMap(({ quorum, verdict, reasons }) => reasons.map((reason) => `${verdict} at quorum ${quorum}: ${reason}`)),
   ];
   return tableOf(COLUMNS, results, notes);
+}
+
+/** Returns true if the restarted leader is known to have had the write after each refused promotion. A missing write is a violation. */
+function hadLeaderEveryWrite(refusedRows: readonly DurabilityRow[]): boolean {
+  return refusedRows.every(({ verdict }) => verdict !== 'violation');
 }
 
 function expectedText({ expected, is_expected: isExpected }: DurabilityRow['alone']): string {
@@ -73,40 +77,62 @@ export function lossText({ lost, trials, share, ci95 }: LossRow): string {
   return `${lost}/${trials} = ${percent(share)}${interval}`;
 }
 
+const NO_UNSAFE_PROMOTION = 'No unsafe promotion was made';
+
+interface UnsafeLoss {
+  readonly quorum: number;
+  readonly share: number;
+  readonly expected: number;
+}
+
+/** Returns the losses at the lowest and the highest quorum with unsafe promotions. An interrupted run may have one such quorum, or none. */
+function outerUnsafeLosses(rows: readonly AcknowledgedRow[]): UnsafeLoss[] {
+  const losses = rows.flatMap(({ quorum, alone: { share, expected } }) => (share === null ? [] : [{ quorum, share, expected }]));
+  return losses.filter((_, index) => index === 0 || index === losses.length - 1);
+}
+
 /** Returns the title of the chart, which has room for about 80 characters. */
 export function durabilityFinding(result: DurabilityResult): string {
   const rows = measuredRows(result);
-  const [first, last] = [rows[0], rows.at(-1)];
-  if (first === undefined || last === undefined) return 'No write was acknowledged';
+  if (rows.length === 0) return 'No write was acknowledged';
   const lost = rows.reduce((sum, { safe }) => sum + safe.lost, 0);
   if (lost > 0) return `A safe promotion lost ${count(lost, 'acknowledged write')}`;
-  const begin = `An unsafe promotion lost ${percent(first.alone.share ?? 0)} of the writes at quorum ${first.quorum}`;
-  return first === last ? begin : `${begin}, ${percent(last.alone.share ?? 0)} at quorum ${last.quorum}`;
+  const [lowest, highest] = outerUnsafeLosses(rows);
+  if (lowest === undefined) return NO_UNSAFE_PROMOTION;
+  const begin = `An unsafe promotion lost ${percent(lowest.share)} of the writes at quorum ${lowest.quorum}`;
+  return highest === undefined ? begin : `${begin}, ${percent(highest.share)} at quorum ${highest.quorum}`;
 }
 
 /** Returns the conclusion of the run: what is lost, what it costs to lose less, and what a safe promotion changes. */
 export function durabilitySentence(result: DurabilityResult): string {
   const rows = measuredRows(result);
-  const [first, last] = [rows[0], rows.at(-1)];
+  const first = rows[0];
+  const last = rows.at(-1);
   if (first === undefined || last === undefined) return 'No write was acknowledged, so nothing could be lost.';
-  const lostAt = ({ alone, quorum }: AcknowledgedRow) =>
-    `${percent(alone.share ?? 0)}${quorum === first.quorum ? ' of the acknowledged writes' : ''} at quorum ${quorum}`;
-  const expected = [...new Set([first, last])].map(({ alone }) => percent(alone.expected)).join(' and ');
-  const losses = [...new Set([first, last])].map(lostAt).join(', and ');
-  const alone = `Unsafe promotions lost ${losses} (expected ${expected}).`;
   const safeTrials = rows.reduce((sum, { safe }) => sum + safe.trials, 0);
   const safeLost = rows.reduce((sum, { safe }) => sum + safe.lost, 0);
-  return [
-    alone,
-    ...(first === last ? [] : [latencyCostSentence(first, last)]),
-    ...(safeTrials === 0 ? [] : [`Safe promotions lost ${safeLost === 0 ? 'none' : safeLost} of ${safeTrials}.`]),
-    ...(rows.some(({ safe }) => safe.refused > 0)
-      ? [
-          'With quorum 0 a write may be only on the leader, ' +
-            'so the safe promotion was refused, and the leader had the write when it was back.',
-        ]
-      : []),
-  ].join(' ');
+  const refusedRows = rows.filter(({ safe }) => safe.refused > 0);
+  const sentences = [unsafeLossSentence(outerUnsafeLosses(rows))];
+  if (first !== last) sentences.push(latencyCostSentence(first, last));
+  if (safeTrials > 0) sentences.push(`Safe promotions lost ${safeLost === 0 ? 'none' : safeLost} of ${safeTrials}.`);
+  if (refusedRows.length > 0) sentences.push(refusalSentence(refusedRows));
+  return sentences.join(' ');
+}
+
+function unsafeLossSentence(losses: readonly UnsafeLoss[]): string {
+  if (losses.length === 0) return `${NO_UNSAFE_PROMOTION}.`;
+  const measured = losses.map(
+    ({ share, quorum }, index) => `${percent(share)}${index === 0 ? ' of the acknowledged writes' : ''} at quorum ${quorum}`,
+  );
+  const expected = losses.map((loss) => percent(loss.expected));
+  return `Unsafe promotions lost ${measured.join(', and ')} (expected ${expected.join(' and ')}).`;
+}
+
+function refusalSentence(refusedRows: readonly DurabilityRow[]): string {
+  const refusal = refusedRows.every(({ quorum }) => quorum === 0)
+    ? 'With quorum 0 a write may be only on the leader, so the safe promotion was refused'
+    : `A safe promotion was refused at ${refusedRows.map(({ quorum }) => `quorum ${quorum}`).join(' and at ')}`;
+  return hadLeaderEveryWrite(refusedRows) ? `${refusal}, and the leader had the write when it was back.` : `${refusal}.`;
 }
 
 /** With few trials on a busy machine, the higher quorum may have been the faster one. */
@@ -237,7 +263,8 @@ function refusalMarks(rows: readonly AcknowledgedRow[]): ChartSpec {
 
 function altText(rows: readonly AcknowledgedRow[]): string {
   const points = rows.map(({ quorum, avg_latency_ms: mean, alone, safe }) => {
-    const safely = safe.trials === 0 ? 'the safe promotion was refused' : `${safe.lost} of ${safe.trials} lost safely`;
+    const withoutPromotion = safe.refused > 0 ? 'the safe promotion was refused' : 'no safe promotion was tried';
+    const safely = safe.trials === 0 ? withoutPromotion : `${safe.lost} of ${safe.trials} lost safely`;
     const share = alone.share === null ? 'nothing is known' : `${percent(alone.share)} lost unsafely (expected ${percent(alone.expected)})`;
     return `quorum ${quorum}: ${ms(mean)}, ${share}, ${safely}`;
   });

@@ -49,8 +49,8 @@ export function explainProgramLatency(curve: LabCurve): string[] {
 function queueing(curve: LabCurve): string[] {
   const found = detectQueueing(curve);
   if (found === null) return [];
-  const { quorum, checkQuorumMs, loadedMs } = found;
-  const finding = `At quorum ${quorum}, a write takes ${ms(checkQuorumMs)} alone and ${ms(loadedMs)} under the load.`;
+  const { quorum, singleMs, loadedMs } = found;
+  const finding = `At quorum ${quorum}, a write takes ${ms(singleMs)} alone and ${ms(loadedMs)} under the load.`;
   // Without a way that fits, the possible causes follow anyway.
   return curve.sending?.isQueued === false ? [finding, `Possible causes: ${QUEUE}; ${BUSY}.`] : [finding];
 }

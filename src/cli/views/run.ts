@@ -234,7 +234,7 @@ function renderMarkdown({ isWide }: Output, result: RunResult): string {
   const parity = [parityTable(result), parityStepsTable(result)].flatMap((each) =>
     each === null ? [] : [`### ${markdownText(each.title)}`, markdownTable(each.table, isWide)],
   );
-  if (kind === 'bench' && firstSweep !== undefined) return [markdownTable(benchTable(firstSweep), isWide), ...parity].join('\n\n');
+  if (kind === 'bench' && firstSweep !== undefined) return [markdownTable(benchTable(firstSweep, marks), isWide), ...parity].join('\n\n');
   if (durability !== null) return markdownTable(durabilityTable(durability), isWide);
   if (chaos !== null) return [operationsTable(chaos), faultsTable(chaos)].map((table) => markdownTable(table, isWide)).join('\n\n');
   const means = enginesTable(result);

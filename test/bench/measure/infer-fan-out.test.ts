@@ -37,7 +37,7 @@ interface Circumstances {
   /** What the machine adds to each write of a quorum. */
   readonly costMs?: (quorum: number) => number;
   /** The mean latency of a load, from that of a single client. */
-  readonly underLoad?: (checkQuorumMs: number) => number;
+  readonly underLoad?: (singleMs: number) => number;
   readonly isBusy?: boolean;
 }
 

@@ -100,3 +100,11 @@ test('a benchmark fits 80 columns with both tables and the three facts, and give
   expect(Math.max(...text.split('\n').map(({ length }) => length))).toBeLessThanOrEqual(80);
   expect(text.match(/the overhead of a write/g)).toHaveLength(1);
 });
+
+test('the Markdown of a benchmark shows how long no write succeeded during a takeover', () => {
+  const { result } = makeBenchRun({ quorums: [1], ...SMALL });
+  const atMs = result.sweeps[0]!.results[0]!.began_ms + 1;
+  const takeover = { kind: 'takeover', text: 'n2 took over', nodes: ['n2'], at_ms: atMs, until_ms: atMs + 10 } as const;
+  expect(printed(result, 'md')).not.toContain('| gap');
+  expect(printed({ ...result, marks: [takeover] }, 'md')).toContain('| gap');
+});
