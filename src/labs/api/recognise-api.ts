@@ -158,9 +158,11 @@ class Search {
     return body === null ? null : { ...redirected(call, exchange), ok: { status, body } };
   }
 
+  /** Returns the first DELETE before which a key had its value, and after which it had none; null if there is no such call. */
   async #findRemove(write: DialectCall, read: DialectCall): Promise<DialectCall | null> {
-    const [key, value] = [freshText('key'), freshText('value')];
-    await this.#send(this.#leader, write, { key, value }, WRITE_TIMEOUT_MS);
+    const key = freshText('key');
+    const written: Written = { call: write, key, value: freshText('value') };
+    await this.#send(this.#leader, write, { key, value: written.value }, WRITE_TIMEOUT_MS);
     const places = [read, write].map(({ path, query }) => ({ path, query: withoutValue(query) }));
     const keyed = places.filter(({ path, query }) => `${path}${JSON.stringify(query)}`.includes('{key}'));
     for (const { path, query } of [...keyed, { path: '/delete/{key}', query: {} }]) {
@@ -170,11 +172,22 @@ class Search {
         ...(Object.keys(query).length === 0 ? {} : { query }),
         ok: { status: 200, body: null },
       };
+      if ((await this.#tryRead(this.#leader, read, written)) === null) return null;
       const { status } = await this.#send(this.#leader, call, { key }, WRITE_TIMEOUT_MS);
       if (status === null || status >= 300) continue;
-      if ((await this.#tryRead(this.#leader, read, { call: write, key, value })) === null) return { ...call, ok: { status, body: null } };
+      if (await this.#isGone(read, written)) return { ...call, ok: { status, body: null } };
     }
     return null;
+  }
+
+  /** Returns true if the leader responds without the value. A server error counts only if a key that was never written gets it, too. */
+  async #isGone(read: DialectCall, { key, value }: Written): Promise<boolean> {
+    const { status, answer: responseBody } = await this.#send(this.#leader, read, { key }, READ_TIMEOUT_MS);
+    if (status === null) return false;
+    if (status < 400) return templateAround(value, key, parsedOrText(responseBody)) === null;
+    if (status < 500) return true;
+    const ofMissingKey = await this.#send(this.#leader, read, { key: freshText('key') }, READ_TIMEOUT_MS);
+    return ofMissingKey.status === status;
   }
 
   async #send(peer: LabNode, call: DialectCall, values: { key?: string; value?: string }, timeoutMs: number): Promise<LabExchange> {

@@ -88,19 +88,21 @@ export async function planSubmission(root: string, { isTrusted, signal }: Submis
   const names = [leader, ...followers, ...unlisted].map(({ service }) => service);
   const services = withDependencies(members(resolved['services']), names);
   const sources = sourcesIn(root);
-  const wanted = { ...resolved, services };
-  const portable = isTrusted ? { file: wanted, refused: [] } : withoutAddresses(wanted, sources);
   const imageName = imageNameOf(root);
-  const sandboxed = sandboxedFile(portable.file, root, imageName);
-  const refused = [...portable.refused, ...sandboxed.refused, ...tooManyContainers(services)];
+  const restrict = (given: YamlMapping): SandboxedFile => {
+    const portable = isTrusted ? { file: given, refused: [] } : withoutAddresses(given, sources);
+    const restricted = sandboxedFile(portable.file, root, imageName);
+    return { ...restricted, refused: [...portable.refused, ...restricted.refused] };
+  };
+  const sandboxed = restrict({ ...resolved, services });
+  const refused = [...sandboxed.refused, ...tooManyContainers(services)];
   if (refused.length > 0 && !isTrusted) throw refusalError(file, refused);
-  const sandbox = (given: YamlMapping) => sandboxedFile(isTrusted ? given : withoutAddresses(given, []).file, root, imageName);
   return {
     nodes: nodes.value,
     settings: settingsOf(services[leader.service], variablesNamed(sources)),
     sandboxed,
     keepsData: hasDataVolume(members(services[leader.service])),
-    tester: findTester((withProfiles ?? withoutProfiles).resolved, services, sandboxed, sandbox),
+    tester: findTester((withProfiles ?? withoutProfiles).resolved, services, sandboxed, restrict),
     published: publishedPorts(services),
     start: {
       command: (await findCompose()).command.join(' '),
@@ -190,35 +192,38 @@ export function isTestService(name: string): boolean {
   return TEST_SERVICE.test(name);
 }
 
+/**
+ * Returns the first service that is named like a test and is not started with the nodes.
+ * @param wholeFile the file with the services of all profiles
+ * @param started the nodes and the services that they depend on
+ * @param withoutTester what `restrict` made of the file with only `started`
+ */
 function findTester(
-  all: YamlMapping,
-  services: YamlMapping,
-  nodes: SandboxedFile,
-  sandbox: (file: YamlMapping) => SandboxedFile,
+  wholeFile: YamlMapping,
+  started: YamlMapping,
+  withoutTester: SandboxedFile,
+  restrict: (file: YamlMapping) => SandboxedFile,
 ): Tester | null {
-  const others = members(all['services']);
-  const name = Object.keys(others).find((each) => services[each] === undefined && isTestService(each));
+  const allServices = members(wholeFile['services']);
+  const isStarted = (service: string) => started[service] !== undefined;
+  const name = Object.keys(allServices).find((each) => !isStarted(each) && isTestService(each));
   if (name === undefined) return null;
-  const { document, copies, refused } = sandbox({ ...all, services: { ...services, [name]: others[name] } });
-  const { services: sandboxed, ...resources } = document;
-  const { links, ...service } = members(sandboxed[name]);
+  // Copies are numbered in the order of the services. The tester comes last, so the copies of the nodes keep their names, and it
+  // shares those whose source it mounts, too.
+  const withTester = restrict({ ...wholeFile, services: { ...started, [name]: allServices[name] } });
+  const { services: restrictedServices, ...resources } = withTester.document;
+  const { links, ...settings } = members(restrictedServices[name]);
+  const service = Object.fromEntries(Object.entries(settings).filter(([setting]) => !ORCHESTRATION_SETTINGS.has(setting)));
   // Compose refuses a file with a link to a service that is not in it.
-  const validLinks = (Array.isArray(links) ? links : []).filter((link) => services[String(link).replace(/:.*/, '')] !== undefined);
-  const isShared = nodes.copies.some((copy, index) => copies[index]?.source !== copy.source);
-  const missingDependencies = dependenciesOf(members(others[name])).filter((other) => services[other] === undefined);
+  const validLinks = (Array.isArray(links) ? links : []).filter((link) => isStarted(String(link).replace(/:.*/, '')));
+  if (validLinks.length > 0) service['links'] = validLinks;
   return {
     name,
-    missingDependencies,
-    service: {
-      ...Object.fromEntries(Object.entries(service).filter(([member]) => !ORCHESTRATION_SETTINGS.has(member))),
-      ...(validLinks.length === 0 ? {} : { links: validLinks }),
-    },
+    missingDependencies: dependenciesOf(members(allServices[name])).filter((other) => !isStarted(other)),
+    service,
     resources,
-    copies: copies.slice(nodes.copies.length),
-    refused: [
-      ...refused.filter((line) => !nodes.refused.includes(line)),
-      ...(isShared ? [`${name}: it writes to files of the servers`] : []),
-    ],
+    copies: withTester.copies.slice(withoutTester.copies.length),
+    refused: withTester.refused.filter((line) => !withoutTester.refused.includes(line)),
   };
 }
 

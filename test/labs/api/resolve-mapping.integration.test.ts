@@ -9,7 +9,7 @@ import { parse } from 'yaml';
 import { z } from 'zod';
 import { Api } from '../../../src/labs/api/client.ts';
 import { documentedReads, readsToTry } from '../../../src/labs/api/follower-reads.ts';
-import { describeMapping } from '../../../src/labs/api/recognise-api.ts';
+import { describeMapping, recogniseApi } from '../../../src/labs/api/recognise-api.ts';
 import { learnCalls } from '../../../src/labs/api/resolve-mapping.ts';
 import { callText } from '../../../src/store/api/labs/call.ts';
 import { command, number, text } from '../../support/datadriven/command.ts';
@@ -187,4 +187,37 @@ test('a response of a hand-written server is read as curl reads it', async ({ on
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const leader = { name: 'leader', url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
   expect((await new Api({ mapping: USUAL, timeoutMs: 20_000 }, SIGNAL).read(leader, 'a')).value).toBe('ключ');
+});
+
+test.each<[string, Answer, boolean]>([
+  ['fails', [503], false],
+  ['gets no response', null, false],
+  ['finds no value', [404], true],
+])('whether a DELETE is recognised if the read after it %s', async (_what, afterDelete, isRecognised) => {
+  stopClock();
+  const deleted = new Set<string | null>();
+  const leader = await startStore((request, data) => {
+    const key = request.query.get('key');
+    if (request.call === 'DELETE /read') return deleted.add(key) && [200];
+    return deleted.has(key) && key !== null ? afterDelete : usual(request, data);
+  });
+  expect('remove' in (await recogniseApi(leader, [], SIGNAL))).toBe(isRecognised);
+});
+
+test('a DELETE is recognised at a store that responds with 500 for every missing key', async () => {
+  stopClock();
+  const reading = showing(String, () => [500]);
+  const leader = await startStore((request, data) =>
+    request.call === 'DELETE /read' ? [data.delete(`${request.query.get('key')}`) ? 200 : 404] : reading(request, data),
+  );
+  expect((await recogniseApi(leader, [], SIGNAL)).remove).toMatchObject({ method: 'DELETE', path: '/read' });
+});
+
+test('a DELETE is not recognised by a key that was never stored', async () => {
+  stopClock();
+  const leader = await startStore((request, data) => {
+    const isFull = data.size === 2 && request.call === 'POST /write';
+    return isFull || request.call.startsWith('DELETE ') ? [200] : usual(request, data);
+  });
+  expect((await recogniseApi(leader, [], SIGNAL)).remove).toBeUndefined();
 });

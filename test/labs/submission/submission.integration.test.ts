@@ -59,6 +59,27 @@ goldenTests(import.meta, async () => {
   return { commands: { plan } };
 });
 
+test('a test service is refused if a program contains its fixed address, which would be removed', async () => {
+  await startDocker();
+  const tests = 'tests: { image: x, networks: { front: { ipv4_address: 192.0.2.9 } } }';
+  const file = `{ services: { ${nodesWith('')}, ${tests} }, networks: { front: {} } }`;
+  const root = realpathSync(directoryWith({ 'docker-compose.yml': file, 'server.py': 'CLIENT = "192.0.2.9"' }));
+  const { plan } = await readLab(root, { isTrusted: false, signal });
+  expect(plan.tester?.refused).toEqual(['tests: the fixed address 192.0.2.9, which server.py contains. Use the name tests there']);
+});
+
+test('a test service that mounts a directory of the nodes gets their copy of it', async () => {
+  await startDocker();
+  const tests = 'tests: { image: x, volumes: [./out:/out, ./data:/data] }';
+  const { sandboxed, tester } = (await open(`${tests}, ${nodesWith('', 'image: x, volumes: [./data:/data]')}`)).submission.plan;
+  expect(sandboxed.copies).toMatchObject([{ name: 'kvctl-files-1' }]);
+  expect(tester).toMatchObject({
+    service: { volumes: ['kvctl-files-2:/out:nocopy', 'kvctl-files-1:/data:nocopy'] },
+    copies: [{ name: 'kvctl-files-2' }],
+    refused: [],
+  });
+});
+
 test('the names of test services, and the volumes that promise to keep data', () => {
   const names = ['latest', 'redis', 'integration-tests', 'contest', 'test', 'tests2', 'testing'];
   expect(names.filter(isTestService)).toEqual(['integration-tests', 'test', 'tests2']);
