@@ -64,16 +64,22 @@ export async function setMeasuredQuorum(client: KvClient, leaderUrl: string, quo
   return (await client.setQuorum(leaderUrl, quorum, isLower ? {} : { force: true })).previous;
 }
 
-/** Makes the node the leader, with the quorum and the network that are in force. */
-export async function promote({ cluster, client, node, signal }: ChangeTarget, request: PromoteRequest): Promise<PromoteResponse> {
-  const answer = await client.promote(node.url, request);
-  if (request.dry_run || cluster.target === 'remote') return answer;
-  await changeState(cluster, { signal }, (state) =>
-    withLeader({ ...state, spec: { ...state.spec, quorum: answer.write_quorum } }, answer.node),
+/**
+ * Makes the node the leader, with the quorum and the network that are in force.
+ * @returns `isKept` false if the new leader and its quorum could not be recorded in the state file
+ */
+export async function promote(
+  { cluster, client, node, signal }: ChangeTarget,
+  request: PromoteRequest,
+): Promise<{ readonly response: PromoteResponse; readonly isKept: boolean }> {
+  const response = await client.promote(node.url, request);
+  if (request.dry_run || cluster.target === 'remote') return { response, isKept: true };
+  const isKept = await changeState(cluster, { signal }, (state) =>
+    withLeader({ ...state, spec: { ...state.spec, quorum: response.write_quorum } }, response.node),
   );
   // The new leader has missed the changes that were made while it was paused or cut off.
   if (!traitsOf(cluster.spec.store).hasGateway) await sendRecorded(loadState(cluster.name), [node.id], ['links']);
-  return answer;
+  return { response, isKept };
 }
 
 /**

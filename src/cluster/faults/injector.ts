@@ -59,8 +59,10 @@ export class FaultInjector {
   readonly #leadership: LeaderTracker;
   readonly #signal: AbortSignal;
   readonly #dropped: DroppedMessages;
-  /** The nodes that a fault has made unavailable, by id. */
-  readonly #unavailable = new Map<string, 'killed' | 'paused' | 'disk failed'>();
+  /** The nodes that do not respond, by id. A `signalled` node is paused, or is about to be paused or killed. */
+  readonly #unresponsive = new Map<string, 'killed' | 'signalled'>();
+  /** The nodes whose disk has failed. They respond, but store nothing until they are restarted. */
+  readonly #failedDisks = new Set<string>();
   /**
    * Nodes of PostgreSQL that may have writes which the new primary lacks: the old primary, and standbys that missed the promotion.
    * They follow only after a restart with a new base backup.
@@ -78,26 +80,23 @@ export class FaultInjector {
 
   /** The nodes that are killed or paused, or whose disk has failed. */
   get unavailable(): ReadonlySet<string> {
-    return new Set(this.#unavailable.keys());
+    return new Set([...this.#unresponsive.keys(), ...this.#failedDisks]);
   }
 
   /** Returns true for a node in `unavailable`, and for one that has diverged from the primary. */
   isUnavailable(id: string): boolean {
-    return this.#unavailable.has(id) || this.#diverged.has(id);
+    return this.unavailable.has(id) || this.#diverged.has(id);
   }
 
   /** The diverged nodes that can be restarted now, because no other fault affects them. */
   get restartableDiverged(): readonly string[] {
     const { leader } = this.#cluster;
-    return [...this.#diverged].filter((id) => !this.#unavailable.has(id) && !this.#settings.isCut(leader.id, id));
+    return [...this.#diverged].filter((id) => !this.unavailable.has(id) && !this.#settings.isCut(leader.id, id));
   }
 
   /** Returns those of the nodes that are neither killed nor paused. */
   responsive(nodes: readonly NodeAddress[]): NodeAddress[] {
-    return nodes.filter(({ id }) => {
-      const fault = this.#unavailable.get(id);
-      return fault !== 'killed' && fault !== 'paused';
-    });
+    return nodes.filter(({ id }) => !this.#unresponsive.has(id));
   }
 
   /** Throws `usage` for a selector that matches no node, and what the cluster throws. */
@@ -171,21 +170,21 @@ export class FaultInjector {
     const { name } = this.#cluster;
     const signal = this.#signal;
     // The nodes count as unresponsive before the signal is sent, so that no concurrent action waits for them.
-    if (kind !== 'resume') for (const id of ids) if (!this.#unavailable.has(id)) this.#unavailable.set(id, 'paused');
+    if (kind !== 'resume') for (const id of ids) if (!this.#unresponsive.has(id)) this.#unresponsive.set(id, 'signalled');
     let outcomes: readonly FaultOutcome[];
     if (kind === 'kill') outcomes = await kill(name, ids, 'SIGKILL', { signal });
     else if (kind === 'pause') outcomes = await pause(name, ids, { signal, leavesStopped: true });
     else outcomes = await resume(name, ids, { signal, leavesStopped: true });
-    const crashed = outcomes.find(({ node, before }) => before === 'stopped' && this.#unavailable.get(node) !== 'killed');
+    const crashed = outcomes.find(({ node, before }) => before === 'stopped' && this.#unresponsive.get(node) !== 'killed');
     if (crashed !== undefined) throw crashError(crashed.node);
-    if (kind === 'kill') for (const id of ids) this.#unavailable.set(id, 'killed');
+    if (kind === 'kill') for (const id of ids) this.#unresponsive.set(id, 'killed');
     if (kind === 'resume') await this.#reapplySettings(outcomes.filter(({ after }) => after === 'running').map(({ node }) => node));
     return outcomes;
   }
 
   async #restart(ids: readonly string[]): Promise<void> {
     const { name, store, entry, waitTimeoutMs } = this.#cluster;
-    for (const id of ids) this.#unavailable.set(id, 'killed');
+    for (const id of ids) this.#unresponsive.set(id, 'killed');
     try {
       if (traitsOf(store).copiesOldLeader) await this.#restartWithReseed(ids);
       else await restart(name, ids, { force: true, signal: this.#signal, entry, waitTimeoutMs });
@@ -195,6 +194,7 @@ export class FaultInjector {
       if (ids.includes(this.#cluster.leader.id)) await this.#leadership.ensureLeader();
       if (!(await this.#waitUntilFollowing(ids))) throw error;
     }
+    for (const id of ids) this.#failedDisks.delete(id);
     await this.#reapplySettings(ids);
   }
 
@@ -202,7 +202,7 @@ export class FaultInjector {
   async #restartWithReseed(ids: readonly string[]): Promise<void> {
     const { name, waitTimeoutMs = REJOIN_TIMEOUT_MS } = this.#cluster;
     const pollOptions = { withinMs: waitTimeoutMs, everyMs: POLL_MS, signal: this.#signal };
-    const hasPrimary = () => ids.includes(this.#cluster.leader.id) || !this.#unavailable.has(this.#cluster.leader.id);
+    const hasPrimary = () => ids.includes(this.#cluster.leader.id) || !this.unavailable.has(this.#cluster.leader.id);
     const attempt = async () => {
       await until(hasPrimary, pollOptions);
       await restart(name, ids, { force: true, signal: this.#signal, waitTimeoutMs: RESEED_TIMEOUT_MS });
@@ -211,9 +211,9 @@ export class FaultInjector {
     for (const id of ids) this.#diverged.delete(id);
   }
 
-  /** Marks restarted or resumed nodes as available, and sends them the settings that they have lost or missed. */
+  /** Marks restarted or resumed nodes as responsive, and sends them the settings that they have lost or missed. */
   async #reapplySettings(ids: readonly string[]): Promise<void> {
-    for (const id of ids) this.#unavailable.delete(id);
+    for (const id of ids) this.#unresponsive.delete(id);
     const nodes = this.#addresses(ids);
     await this.#settings.sendCuts(nodes);
     for (const node of nodes) await this.#settings.sendFaults(node).catch(() => undefined);
@@ -240,7 +240,7 @@ export class FaultInjector {
   /** Returns the node's report of its failed store; null if the store did not fail in time. */
   async #failDisk({ id, url }: NodeAddress, failure: 'fail-write' | 'fail-fsync'): Promise<string | null> {
     await this.#client.setFaults(url, { disk: failure });
-    this.#unavailable.set(id, 'disk failed');
+    this.#failedDisks.add(id);
     const readFailure = async () => {
       const error = await this.#client.health(url).catch((thrown: unknown) => thrown);
       if (!(error instanceof KvctlError) || error.code !== 'storage_failed') return null;

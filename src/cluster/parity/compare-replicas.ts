@@ -52,15 +52,19 @@ const GIVE_UP_ON_DOWN_MS = 1_000;
 export async function compareReplicas(client: KvClient, replicas: Replicas, maxRows = Number.POSITIVE_INFINITY): Promise<ParityRow[]> {
   const { leader, followers } = replicas;
   const dumps: ReceivedDump[] = [];
+  let isOver = false;
   const openDump = async ({ url }: NodeAddress) => {
     const dump = await client.openDump(url);
-    dumps.push(dump);
+    // A concurrent request may have failed the comparison meanwhile.
+    if (isOver) dump.end();
+    else dumps.push(dump);
     return dump;
   };
   try {
     const dump = await readLeader(leader, () => openDump(leader));
     return dump.count > maxRows ? await compareDigests(client, replicas) : await compareRows(dump, followers, openDump);
   } finally {
+    isOver = true;
     for (const { end } of dumps) end();
   }
 }

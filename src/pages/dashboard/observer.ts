@@ -191,7 +191,7 @@ export class Observer {
     return recent.some(({ failover }) => failover) && explainMissingFailover(recent) === null;
   }
 
-  /** Replaces the client and clears all cached state if the token has changed, which means that the cluster was recreated. */
+  /** Replaces the client and forgets all responses of the nodes if the token has changed, which means that the cluster was recreated. */
   async #switchClientIfNeeded(cluster: Cluster): Promise<void> {
     const { token } = cluster;
     if (token === this.#token) return;
@@ -201,7 +201,9 @@ export class Observer {
     this.#statuses.clear();
     this.#dumps.clear();
     this.#network = null;
+    this.#leader = null;
     this.#candidacies = null;
+    this.#failed = new Set();
   }
 
   async #fetchStatuses(nodes: readonly InspectedNode[]): Promise<void> {

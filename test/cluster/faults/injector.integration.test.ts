@@ -111,6 +111,13 @@ goldenTests(import.meta, async () => {
       args: { id: text },
       run: ({ id }) => until('a message is dropped', async () => ((await client.network(cluster.leader.url)).nodes[id]?.blocked ?? 0) > 0),
     }),
+    availability: command({
+      args: { id: text },
+      run: ({ id }) => {
+        const responds = control.faults.responsive(nodes).some((node) => node.id === id);
+        return `${control.faults.isUnavailable(id) ? 'unavailable' : 'available'}, ${responds ? 'responsive' : 'unresponsive'}`;
+      },
+    }),
     mend: command({ run: () => control.faults.recoverAll() }),
     // A store fails at its next write, so a load runs meanwhile.
     'do-while-writing': command({

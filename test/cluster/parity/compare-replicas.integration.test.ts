@@ -107,6 +107,20 @@ test('a node that answers, but does not give its data, is unknown and not unreac
   ]);
 });
 
+test('a dump that opens after the comparison has failed is ended', async () => {
+  const header = await (await fetch(`${(await node({ id: 'n1' })).url}/dump?rows=0`)).text();
+  const dumpRequested = Promise.withResolvers<ServerResponse>();
+  const leader = await scriptedPeer(({ target }, response) => {
+    if (target.startsWith('/dump')) dumpRequested.resolve(response);
+    else answerJson(response, 500, new KvctlError('storage_failed', 'the disk is full').toBody());
+  });
+  onTestFinished(() => leader.close());
+  await expect(compareReplicas(clientWithin(600_000), { leader: { id: 'n1', ...leader }, followers: [] })).rejects.toThrow('disk is full');
+  const dump = await dumpRequested.promise;
+  dump.write(header);
+  await expect.poll(() => dump.closed, { timeout: 10_000 }).toBe(true);
+});
+
 test('a node is waited for as long as its answer grows, however long that takes', async () => {
   const leader = await node({ id: 'n1' });
   const text = await (await fetch(`${leader.url}/dump?rows=0`)).text();
