@@ -94,6 +94,15 @@ function refuseIncarnation(durable: DurableState, { nodeId, incarnation }: Runni
   return refuse(durable, 'wrong_incarnation', `${nodeId} is incarnation ${incarnation}, not ${addressed}`);
 }
 
+/** Refuses a request that was meant for another process with the same data directory. The sender handles it like another incarnation. */
+function refuseStart(durable: DurableState, { nodeId, start }: RunningIdentity, addressed: number | null): Rejection {
+  const text =
+    addressed === null
+      ? `${nodeId} is start ${start}, and the request names none`
+      : `${nodeId} has restarted: its start is ${start}, not ${addressed}`;
+  return refuse(durable, 'wrong_incarnation', text);
+}
+
 function decideOnVote(message: FenceRequest, self: RunningIdentity, durable: DurableState): Decision {
   const { hard, position } = durable;
   // The bootstrap needs the node's incarnation and a store that never held anything. A late
@@ -103,7 +112,7 @@ function decideOnVote(message: FenceRequest, self: RunningIdentity, durable: Dur
   // restarted since the pre-vote, it refuses below, and is asked again.
   const isRefilled = message.refills === true && message.start !== null;
   if (hard === null && !isBootstrap && !isRefilled) return 'report position';
-  if (message.start !== null && message.start !== self.start) return refuseIncarnation(durable, self, `start ${message.start}`);
+  if (message.start !== null && message.start !== self.start) return refuseStart(durable, self, message.start);
   if (hard !== null && hard.lineage !== message.lineage) return refuseLineage(durable, self, hard.lineage);
   if (hard !== null && hard.promisedEpoch === message.epoch && hard.promisedTo === message.from) return 'report position';
   if (hard !== null && hard.promisedEpoch >= message.epoch) return refuseStale(durable, self, message);
@@ -137,7 +146,7 @@ function decideOnLeaderRequest(message: ReplicateRequest | InstallRequest, self:
   // After a restart, a leader has to learn first whether the data are still those that it knows: this node may be an older copy.
   if (message.start !== self.start) {
     const isEmpty = message.t === 'replicate' && message.records.length === 0 && message.page === null;
-    return isEmpty ? 'report start' : refuseIncarnation(durable, self, `start ${message.start}`);
+    return isEmpty ? 'report start' : refuseStart(durable, self, message.start);
   }
   if (message.epoch === hard.promisedEpoch && !isOtherLeader) return 'take';
   // This node was away when the leader was promoted, or had promised the epoch to a candidate

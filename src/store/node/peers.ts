@@ -2,8 +2,10 @@
  * Sends requests to the other nodes, with a small pool of connections for each. A call ends with a response or the reason why
  * there is none. Nothing is retried here, because the core decides when to send something again.
  *
- * Invariant: with a token, no request is written to a connection before the server has proved that it knows the token
- * (store/handshake).
+ * With a token, no request is written to a connection before the server has proved that it knows the token (store/handshake).
+ * There are two exceptions, which get the token itself: a server whose HTTPS certificate is valid, and a node that responds like an
+ * older kvctl without the handshake. That node must have been started with the token, or be on another machine and never have
+ * given this process a proof (SECURITY.md).
  */
 import type { Socket } from 'node:net';
 import { buildConnector, Pool } from 'undici';
@@ -38,13 +40,18 @@ interface Peer {
   /** Performs the token handshake on each connection. Null without a token, and for HTTPS, where the certificate identifies the server. */
   readonly verifiedConnections: VerifiedConnections | null;
   stream: ReplicationStream | null;
-  /** True while a stream is open or being opened, and permanently if the node does not support streams. */
-  hasStream: boolean;
+  /** When a stream may be requested next, by `performance.now()`; Infinity while one is open or being opened. */
+  nextUpgradeAtMs: number;
+  /** How long to wait if the next request for a stream is refused. */
+  upgradeBackoffMs: number;
 }
 
 /** Largest response in bytes, except for pages of rows. */
 const MAX_RESPONSE_BYTES = 1024 * 1024;
 const CONNECT_TIMEOUT_MS = 1_000;
+/** The wait after a refused stream doubles from the first value to the second, because some nodes and proxies never grant one. */
+const MIN_UPGRADE_BACKOFF_MS = 500;
+const MAX_UPGRADE_BACKOFF_MS = 60_000;
 
 export class Peers {
   readonly #options: PeersOptions;
@@ -122,7 +129,7 @@ export class Peers {
           else chunks.push(chunk);
         },
         onResponseEnd: () => {
-          if (isForStream && !peer.hasStream) this.#openStream(peer);
+          if (isForStream && performance.now() >= peer.nextUpgradeAtMs) this.#openStream(peer);
           if (!hasTimedOut) decodeAndDeliver(Buffer.concat(chunks).toString(), done);
         },
         onResponseError: (_controller, error) => {
@@ -144,10 +151,14 @@ export class Peers {
   /** Opens a replication stream in the background. Until it is open, or if the node offers none, all messages are ordinary requests. */
   #openStream(peer: Peer): void {
     const onClosed = () => {
-      peer.hasStream = false;
+      peer.nextUpgradeAtMs = 0;
+    };
+    const onRefused = () => {
+      peer.nextUpgradeAtMs = performance.now() + peer.upgradeBackoffMs;
+      peer.upgradeBackoffMs = Math.min(2 * peer.upgradeBackoffMs, MAX_UPGRADE_BACKOFF_MS);
     };
     const { requestTimeoutMs } = this.#options;
-    peer.hasStream = true;
+    peer.nextUpgradeAtMs = Number.POSITIVE_INFINITY;
     peer.pool.dispatch(
       {
         path: INTERNAL_PATHS.replicate,
@@ -160,11 +171,12 @@ export class Peers {
         onRequestStart() {},
         onRequestUpgrade: (_controller, _status, _headers, socket) => {
           peer.stream = new ReplicationStream(socket as Socket, requestTimeoutMs);
+          peer.upgradeBackoffMs = MIN_UPGRADE_BACKOFF_MS;
           socket.once('close', onClosed);
         },
         onResponseStart() {},
         onResponseData() {},
-        onResponseEnd() {},
+        onResponseEnd: onRefused,
         onResponseError: onClosed,
       },
     );
@@ -190,7 +202,7 @@ export class Peers {
       keepAliveTimeout: 60_000,
       allowH2: false,
     });
-    const peer: Peer = { pool, headers, verifiedConnections, stream: null, hasStream: false };
+    const peer: Peer = { pool, headers, verifiedConnections, stream: null, nextUpgradeAtMs: 0, upgradeBackoffMs: MIN_UPGRADE_BACKOFF_MS };
     this.#peers.set(to, peer);
     return peer;
   }

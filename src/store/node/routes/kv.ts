@@ -179,7 +179,7 @@ function readLocal(runtime: Runtime, node: string, key: string): string {
 interface Freshness {
   /** False if the record may still be rolled back. */
   readonly isCommitted: boolean;
-  /** How many writes the node lacks; absent if the leader answers. */
+  /** How many writes the node lacks; 0 at the leader. Only a local read has it. */
   readonly lagRecords?: number;
 }
 
