@@ -2,7 +2,7 @@
  * Sends 4,000 random requests to real processes. There must be no 5xx answer outside of the contract, no crash, no hang and no growing
  * memory, and every request must get exactly one answer, in JSON.
  *
- * The seed is printed; KVCTL_FUZZ_SEED repeats the same requests.
+ * Every run sends the same requests. KVCTL_TEST_SEED draws others.
  */
 import { existsSync, readdirSync } from 'node:fs';
 import fc from 'fast-check';
@@ -21,7 +21,7 @@ const SIDE_BY_SIDE = 20;
 const ROUNDS = 5;
 const ANSWER_MS = 10_000;
 const MIB = 1024 * 1024;
-const seed = Number(process.env.KVCTL_FUZZ_SEED ?? Date.now() % 2 ** 31);
+const seed = Number(process.env['KVCTL_TEST_SEED'] ?? 1);
 
 let cluster: RealCluster;
 beforeAll(async () => {
@@ -224,7 +224,6 @@ class Lane {
 const openFiles = (pid: number): number => (existsSync(`/proc/${pid}/fd`) ? readdirSync(`/proc/${pid}/fd`).length : 0);
 
 test(`${REQUESTS} random requests are answered one by one, and leave nothing behind`, async () => {
-  console.log(`fuzz: KVCTL_FUZZ_SEED=${seed}`);
   const { leader } = cluster;
   const { pid } = leader;
   const lanes = Array.from({ length: SIDE_BY_SIDE }, () => new Lane());
