@@ -1,21 +1,29 @@
 /** A cluster that the first release wrote goes on: with all of its data, its quorum, and what it had rolled back; and it answers the calls of that release. */
-import { cpSync } from 'node:fs';
+import { cpSync, globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { beforeAll, expect, test } from 'vitest';
 import { loadState } from '../../src/cluster/state/state-file.ts';
 import { succeed } from '../cli/here.ts';
+import { freePorts } from '../cluster/sandbox.ts';
 import { sharedHome } from './home-per-test.ts';
 
 const home = sharedHome();
 const sample = fileURLToPath(new URL('../released/testdata/cluster', import.meta.url));
+const SAMPLE_PORT = 31_710;
 
 /** Runs a verb that must succeed, and returns its document. */
 const document = async (...words: string[]) => JSON.parse(await succeed(home, ...words, '-o', 'json'));
 
 beforeAll(async () => {
-  cpSync(sample, join(home.path, 'clusters', 'default'), { recursive: true });
-  // Its ports, 31710 to 31712, are fixed by its data. No other test uses ports from 30000 on.
+  const copy = join(home.path, 'clusters', 'default');
+  cpSync(sample, copy, { recursive: true });
+  // A temporary cluster of another test may have the ports of the sample. `up --port` would test a move instead of an ordinary start.
+  const offset = (await freePorts(3)) - SAMPLE_PORT;
+  for (const file of globSync(join(copy, '**/*.json'))) {
+    const text = readFileSync(file, 'utf8').replace(/\b3171[0-2]\b/g, (port) => `${Number(port) + offset}`);
+    writeFileSync(file, text);
+  }
   await document('up');
 });
 
