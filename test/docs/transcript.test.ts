@@ -26,3 +26,7 @@ test.for([
 ] as const)('a transcript with %s is not true', ([, lines]) => {
   expect(firstMissing(lines, OUTPUT)).toBe(lines.at(-1));
 });
+
+test('a measured mean may have fewer decimals than that of the page', () => {
+  expect(firstMissing(['1,100,59.12902949'], '1,100,61.40218\n')).toBeUndefined();
+});
