@@ -20,7 +20,8 @@ const STEPS = {
   'network: { delay: 1 }': 'network done: delay 1',
   'slow-disk: { nodes: n2, by: 2ms }': 'slow-disk done: slow-disk n2 by … ms',
   'quorum: 2': 'quorum done: quorum 1 → 2',
-  'del: { key: a }': 'del done: ok',
+  // Without a timeout, the write fails early unless n2 responds within 250 ms after the partition.
+  'del: { key: a, timeout: 20s }': 'del done: ok',
   'get: { key: a, node: n2, read: local, within: 10s, expect: { error: key_not_found } }': 'get-2 done: key_not_found',
   'mend-disk: n2': 'mend-disk done: mend-disk n2',
   'quorum: 1': 'quorum-2 done: quorum 2 → 1',

@@ -19,8 +19,8 @@ homePerTest(useHome);
 
 test('an acknowledged write is lost with its primary if a replica takes over that lacks it, and not if it asks the others first', async (ctx) => {
   requireEngine(ctx, 'postgres');
-  // With this seed, which also draws whom to promote, it is n3, whose delay is the longer one.
-  const cluster = ['--engine', 'postgres', '--followers', '2', '--delay', '0-900', '--seed', '1', '--wait-timeout', '100s'];
+  // With this seed, which also draws whom to promote, it is n3. Its delay lets a busy machine kill the primary in time.
+  const cluster = ['--engine', 'postgres', '--followers', '2', '--delay', 'n2=5,n3=1000', '--seed', '1', '--wait-timeout', '100s'];
   const { results } = JSON.parse(
     await run('bench', '--durability', ...cluster, '--quorums', '1', '--trials', '1', '-o', 'json'),
   ) as DurabilityResult;

@@ -181,7 +181,8 @@ test('a load continues after the server has ended all its connections', async ()
 
 test('if a standby dies during a run, only the quorums that need it fail (failure 173)', async () => {
   const before = await stateOfServer();
-  const ended = bench(urlOf(), '--writes', '40');
+  // With the far standby, they take five seconds, so a busy machine kills it in time.
+  const ended = bench(urlOf(), '--writes', '200');
   await isWriting();
   await server.kill(1);
   const { exitCode, stderr } = await ended;

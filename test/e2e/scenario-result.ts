@@ -6,8 +6,8 @@ import type { Ran } from '../cli/kvctl.ts';
 /** Set where a test has the machine for itself, as in `npm run test:timing`. */
 export const IS_TIMED = process.env['KVCTL_TEST_TIMING'] === '1';
 
-/** Upper limits of measured times, and the share of stale reads after a time. Any busy machine can miss them. */
-const DEPENDS_ON_SPEED = /^(abs\((mean|med)-\w+\)|mean|med|max|p\(\d+\)|failed_max|gap|distance)<|^share[<>]0\.\d/;
+/** Upper limits of measured times, lower limits of rates, and the share of stale reads after a time. Any busy machine can miss them. */
+const DEPENDS_ON_SPEED = /^(abs\((mean|med)-\w+\)|mean|med|max|p\(\d+\)|failed_max|gap|distance)<|^rate>|^share[<>]0\.\d/;
 
 /** Every step is done, and every expectation is met. Those that depend on the machine only count if `IS_TIMED`, and are reported otherwise. */
 export async function expectPromisesKept({ exitCode, stdout, stderr }: Ran, { annotate }: TestContext): Promise<RunResult> {

@@ -52,15 +52,15 @@ describe('up', () => {
 
   test('gives up on silent nodes after the timeout and stops them, also those that ignore SIGTERM', async () => {
     const home = makeHome();
-    const pids = join(home, 'pids');
-    const silent = program(
-      home,
-      `import { appendFileSync } from 'node:fs'; appendFileSync(${JSON.stringify(pids)}, process.pid + '\\n'); process.on('SIGTERM', () => {}); setInterval(() => {}, 1000);`,
-    );
+    const silent = program(home, "process.on('SIGTERM', () => {}); setInterval(() => {}, 1000);");
     const spec = parseSpec({ name: 'lab', followers: 1, port: await freePorts(2) });
-    const attempt = up(spec, { home, entry: silent, waitTimeoutMs: 700 });
+    // The pids come from the state file, because on a busy machine the program may not have begun when it is stopped.
+    let started: number[] = [];
+    const onStep = (step: string) => {
+      if (step === 'stopping what was started') started = livingPids(loadState('lab', home));
+    };
+    const attempt = up(spec, { home, entry: silent, waitTimeoutMs: 700, onStep });
     await expect(attempt).rejects.toThrow('expected n1, n2 to be ready within 0.7 s (--wait-timeout), but n1 is not: it does not answer');
-    const started = readFileSync(pids, 'utf8').trim().split('\n').map(Number);
     expect(started).toHaveLength(2);
     expect(started.map(findProcess)).toEqual([null, null]);
   });

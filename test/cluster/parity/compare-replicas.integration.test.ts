@@ -95,7 +95,7 @@ test('a node that answers, but does not give its data, is unknown and not unreac
     await node({ id: 'n2' }, (response) => answerJson(response, 429, busy)),
     await node({ id: 'n3' }, (response) => void response.write('\n')),
   ];
-  const client = clientWithin(300);
+  const client = clientWithin(1_000);
   for (const compare of [compareDigests, compareReplicas]) {
     expect(await compare(client, { leader, followers })).toMatchObject([
       { node: 'n2', status: 'unknown', why: 'expected fewer dumps' },
@@ -143,7 +143,8 @@ function leaderThatSays(replicas: Readonly<Record<string, { readonly lag: number
   return node({ id: 'n1', replicas: rows });
 }
 
-const TIMEOUT_MS = 300;
+/** Longer than a busy machine needs for the first request. */
+const TIMEOUT_MS = 1_000;
 
 test.each([
   ['a node that is gone and behind', { n2: { lag: 0, isUp: true }, n3: { lag: 2, isUp: false } }, ['n3'], false],

@@ -31,12 +31,15 @@ const cut = async (is_partitioned: boolean, ...followers: readonly string[]) => 
 
 test('a write whose client is gone goes on: it is committed, and everywhere (failure 44)', async () => {
   const client = new RawConnection(cluster.leader.port);
-  // The write needs the slow follower, so it is still unanswered when the client leaves.
-  client.send(requestText('PUT', '/kv/left?quorum=2', '{"value":"alone"}'));
+  // The write needs a follower that is cut off, so it is still unanswered when the client leaves.
+  await cut(true, 'n3');
+  client.send(requestText('PUT', '/kv/left?quorum=2&timeout_ms=600000', '{"value":"alone"}'));
   const isThere = (path: string) => async () => (await read(LEADER, path)).status === 200;
   await until('the leader has it', isThere('/kv/left?read=local'));
   expectError(await read(LEADER, '/kv/left'), 'key_not_found');
   client.close();
+  await cluster.leader.reaches('has no client that waits', ({ waiting_writes }) => waiting_writes === 0);
+  await cut(false, 'n3');
   await until('it is committed', isThere('/kv/left'));
   expect(expectOk<ReadResponse>(await read(SLOW, '/kv/left'))).toMatchObject({ value: 'alone', node: 'n3' });
   expect(client.answers).toEqual([]);
