@@ -51,18 +51,21 @@ const STRATEGIES: readonly FanOutStrategy[] = ['quorum', 'one fewer', 'all', 'no
 /** With fewer rows, several strategies fit if the program itself takes some time. */
 export const MIN_ROWS = 3;
 
-/** Distances are fractions of the mean delay, or of half the predicted wait if that is longer. */
+/**
+ * The *distance* of a row is its measured latency minus the predicted wait, as a fraction of the mean delay, or of half the predicted wait
+ * if that is longer. The *misfit* of a strategy is its largest distance after a constant overhead is subtracted; see `misfitOf`.
+ */
 interface Tolerance {
   /** A strategy fits if its misfit is at most this. */
   readonly misfit: number;
   /** The largest constant overhead of a write that is subtracted before the comparison. */
-  readonly cost: number;
+  readonly overhead: number;
 }
 
-const IDLE_TOLERANCE: Tolerance = { misfit: 0.25, cost: 0.3 };
-const BUSY_TOLERANCE: Tolerance = { misfit: 0.55, cost: 0.7 };
+const IDLE_TOLERANCE: Tolerance = { misfit: 0.25, overhead: 0.3 };
+const BUSY_TOLERANCE: Tolerance = { misfit: 0.55, overhead: 0.7 };
 /** The share of that overhead that is added to the misfit, so that a strategy that needs less of it is preferred. */
-const COST_WEIGHT = 0.5;
+const OVERHEAD_WEIGHT = 0.5;
 /** By how much the misfit of all other strategies must be larger. */
 const MIN_MISFIT_MARGIN = 0.1;
 /** A single write is clearly faster if it takes at most this fraction of the time, and less by this fraction of the mean delay. */
@@ -135,14 +138,14 @@ function bestFit(evidence: FanOutEvidence, tolerance: Tolerance): FanOut | null 
       const waitMs = predictedWaitMs(strategy, delays, quorum);
       return (meanMs / (isQueued ? inFlight : 1) - waitMs) / Math.max(scaleMs, waitMs / 2);
     });
-    return { sending: { way: strategy, isQueued }, misfit: misfitOf(distances, tolerance) };
+    return { fanOut: { way: strategy, isQueued }, misfit: misfitOf(distances, tolerance) };
   };
   // A leader that waits for no follower needs almost no time, even for one write after the other.
   const queued = STRATEGIES.filter((strategy) => inFlight > 1 && strategy !== 'none');
   const fits = [...STRATEGIES.map((strategy) => fitOf(strategy, false)), ...queued.map((strategy) => fitOf(strategy, true))];
   const [best, next] = fits.sort((a, b) => a.misfit - b.misfit);
   if (best === undefined || next === undefined) return null;
-  return best.misfit <= tolerance.misfit && next.misfit > best.misfit + MIN_MISFIT_MARGIN ? best.sending : null;
+  return best.misfit <= tolerance.misfit && next.misfit > best.misfit + MIN_MISFIT_MARGIN ? best.fanOut : null;
 }
 
 /** A busy machine can slow down a single load by any amount. Returns the strategy that fits the other rows, if there is exactly one. */
@@ -181,6 +184,7 @@ function isConsistent({ way: strategy, isQueued }: FanOut, evidence: FanOutEvide
     case 'all in turn':
       return minHolders === delays.length;
     case 'one first':
+      // Only at quorum 1 does a write wait for the fixed follower alone, so that the holders set it apart from the others.
       return single.quorum === 1 && constantHolders >= 1 && minHolders < delays.length;
     case 'in turn':
       return constantHolders >= single.quorum;
@@ -211,6 +215,6 @@ function predictedWaitMs(strategy: FanOutStrategy, delays: readonly Distribution
 /** Returns the largest residual after a constant overhead is subtracted from all rows, plus a penalty for that overhead. */
 function misfitOf(distances: readonly number[], tolerance: Tolerance): number {
   const middle = (Math.min(...distances) + Math.max(...distances)) / 2;
-  const cost = Math.min(tolerance.cost, Math.max(0, middle));
-  return Math.max(...distances.map((distance) => Math.abs(distance - cost))) + COST_WEIGHT * cost;
+  const overhead = Math.min(tolerance.overhead, Math.max(0, middle));
+  return Math.max(...distances.map((distance) => Math.abs(distance - overhead))) + OVERHEAD_WEIGHT * overhead;
 }

@@ -54,10 +54,10 @@ export interface TradeoffsInput {
 
 /**
  * The confidence interval uses batch means, because consecutive writes are correlated (see serialInterval95). It has fewer and longer
- * batches than that of a mean, because a false significance does more harm than a wide interval. With fewer than MIN_PAIRS pairs, a batch
- * would be shorter than a series of slow writes, so no interval is computed.
+ * batches than that of a mean, because a false significance does more harm than a wide interval.
  */
 const BATCHES = 5;
+/** With fewer pairs, a batch would be shorter than a series of slow writes, so no interval is computed. */
 const MIN_PAIRS = 40;
 /** Smaller differences are rounding errors. */
 const CLOCK_RESOLUTION_MS = 0.001;
@@ -72,6 +72,8 @@ export function computeTradeoffs({
 }: TradeoffsInput): QuorumTradeoffs | null {
   const distinct = costs.filter(({ quorum }, i) => costs.findIndex((other) => other.quorum === quorum) === i);
   if (distinct.length < 2) return null;
+  // `successor` is the follower that can lead next: 'elected', 'by majority' or 'any'. `withoutQuorum` is what happens to a write that
+  // gets too few acks, for example 'fails' or 'waits'.
   const { successor, withoutQuorum } = traitsOf(store);
   // True if a majority must elect the next leader, so that not every follower can take over.
   const isElected = successor !== 'any';
@@ -86,13 +88,15 @@ export function computeTradeoffs({
       // The number of nodes that can fail without the loss of an acknowledged write.
       survives: survivedFailures(cost.quorum, followers, isElected),
       waits_for: cost.waitsFor ?? null,
-      // The increase in latency over the previous quorum.
+      // The increase in latency over the previous quorum. It may be negative; its `verdict` is then 'less'.
       more: latencyIncrease(sorted[i - 1], cost),
+      // The number of followers that can be down while writes still succeed.
       may_be_away: toleratedOutages(cost.quorum, followers),
       // The share of the latest acknowledged writes that an unsafe promotion of a random follower loses.
       lost_alone: followers === 0 ? 1 : expectedLoss(cost.quorum, followers),
       // The number of followers that must respond for a failover without loss.
       takeover_needs: cost.quorum === 0 ? null : promotionOf(cost.quorum, followers, isElected).lossless_promotion_needs,
+      // `withRecommendation` replaces the setting of PostgreSQL by one that fits the placement.
       settings: databaseSettings(cost.quorum, followers),
     }));
   const withoutQuorumMember = withoutQuorum === 'fails' ? {} : { without_quorum: withoutQuorum };

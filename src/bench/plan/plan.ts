@@ -104,31 +104,6 @@ export function rowsOf({ steps }: Pick<ExperimentPlan, 'steps'>): readonly Measu
   return steps.filter((step) => step.kind === 'measure');
 }
 
-/** Returns one line about the cluster, and what the run does to it in the end. */
-export function describeCluster({ testbed: cluster, seed, delay: changed }: ClusterExperiment): string {
-  if (cluster.kind === 'temporary') {
-    const { followers, store, delay, target, port } = cluster.spec;
-    const place = `${target === 'local' ? '' : `, in ${target}`}${port === null ? '' : `, from port ${port}`}`;
-    return `temporary, removed after the run: 1 leader, ${count(followers, 'follower')}, ${store}, delay ${delay} ms, seed ${seed}${place}`;
-  }
-  const { view } = cluster;
-  const what = changed === null ? 'quorum and seed' : 'quorum, delays and seed';
-  const delay = changed === null ? formatDelayMap(view.delays) : formatDelays(changed);
-  const facts = `1 leader, ${count(view.nodes.length - 1, 'follower')}, ${view.store}, delay ${delay} ms, seed ${seed}`;
-  return `"${view.name}", running: ${facts}. Afterwards its ${what} are restored, and the keys of the run are deleted`;
-}
-
-/** Returns the thresholds, each once, though it may apply to several rows. */
-export function describeThresholds({ expectations }: ExperimentPlan): string {
-  return [...new Set(expectations.map(({ threshold }) => threshold.text))].join(', ');
-}
-
-/** Returns an estimated duration in whole seconds, rounded up. */
-export function formatEstimate(ms: Ms): string {
-  const seconds = Math.ceil(ms / 1000);
-  return seconds < 60 ? `${seconds} s` : formatMs(seconds * 1000);
-}
-
 export interface TimedAction {
   /** Time since the load began. */
   readonly atMs: Ms;
@@ -156,7 +131,10 @@ interface StepBase {
 /** Measures one row of a table: applies settings, runs a load, and then compares the replicas. */
 export interface MeasureStep extends StepBase {
   readonly kind: 'measure';
-  /** Index in `sweeps` of the table that the row belongs to; null for a level of `synchronous_commit`, which is in no such table. */
+  /**
+   * Index in `sweeps` of the table that the row belongs to. It is null if the row measures an existing PostgreSQL at one value of its
+   * setting `synchronous_commit`, because these rows have a table of their own.
+   */
   readonly sweep: number | null;
   /** The value of the swept parameter in this row. */
   readonly value: string;
@@ -169,7 +147,7 @@ export interface MeasureStep extends StepBase {
   readonly during: readonly TimedAction[];
   /** True if the load gets a row for each time between two changes of the quorum or the network. */
   readonly isSplit?: boolean;
-  /** The write quorum that the plan expects to be in force. */
+  /** The write quorum that the plan expects to be in force: `set.quorum`, or what earlier steps have left. */
   readonly quorum: number;
   /** Mean latency that the simulated delays alone cause at this quorum while all followers are up. */
   readonly modelMs: Ms;
@@ -255,6 +233,7 @@ export interface DurabilityStep extends StepBase {
   readonly trials: readonly PlannedTrial[];
 }
 
+/** `way` is the kind of promotion: `safe`, or `alone` for an unsafe one. */
 export type PlannedTrial = Pick<DurabilityTrial, 'quorum' | 'way' | 'trial' | 'seed' | 'promoted'>;
 
 /** Lets clients record their requests while faults happen, and judges the recorded history. */
@@ -278,4 +257,29 @@ export interface Expectation {
   /** Name of the row, of the point of stale reads, or of the step whose figures are judged. */
   readonly subject: string;
   readonly threshold: Threshold;
+}
+
+/** Returns one line about the cluster, and what the run does to it in the end. */
+export function describeCluster({ testbed: cluster, seed, delay: changed }: ClusterExperiment): string {
+  if (cluster.kind === 'temporary') {
+    const { followers, store, delay, target, port } = cluster.spec;
+    const place = `${target === 'local' ? '' : `, in ${target}`}${port === null ? '' : `, from port ${port}`}`;
+    return `temporary, removed after the run: 1 leader, ${count(followers, 'follower')}, ${store}, delay ${delay} ms, seed ${seed}${place}`;
+  }
+  const { view } = cluster;
+  const what = changed === null ? 'quorum and seed' : 'quorum, delays and seed';
+  const delay = changed === null ? formatDelayMap(view.delays) : formatDelays(changed);
+  const facts = `1 leader, ${count(view.nodes.length - 1, 'follower')}, ${view.store}, delay ${delay} ms, seed ${seed}`;
+  return `"${view.name}", running: ${facts}. Afterwards its ${what} are restored, and the keys of the run are deleted`;
+}
+
+/** Returns the thresholds, each once, though it may apply to several rows. */
+export function describeThresholds({ expectations }: ExperimentPlan): string {
+  return [...new Set(expectations.map(({ threshold }) => threshold.text))].join(', ');
+}
+
+/** Returns an estimated duration in whole seconds, rounded up. */
+export function formatEstimate(ms: Ms): string {
+  const seconds = Math.ceil(ms / 1000);
+  return seconds < 60 ? `${seconds} s` : formatMs(seconds * 1000);
 }

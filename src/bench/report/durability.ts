@@ -1,6 +1,8 @@
 /**
  * The results of a durability run, in which leaders are killed after they acknowledged a write: as a table, as a sentence, and as a chart
  * of lost writes against latency. In the results, `alone` stands for the unsafe promotion, and `safe` for the safe one.
+ *
+ * The y value of a point is named `ms` in all charts. In this chart it is a share from 0 to 1.
  */
 
 import { count } from '../../lib/text.ts';
@@ -12,6 +14,7 @@ import { ms, percent } from './format.ts';
 import { type ColumnDefinition, type Table, tableOf } from './table.ts';
 import { drawLines } from './terminal-chart.ts';
 
+/** A narrow table loses the columns with the highest `rank` first. A phone shows only the first column and those with `isBrief`. */
 const COLUMNS: readonly ColumnDefinition<DurabilityRow>[] = [
   { heading: 'quorum', isNumber: true, value: ({ quorum }) => `${quorum}` },
   { heading: 'writes', isNumber: true, rank: 4, value: ({ writes }) => `${writes}` },
@@ -54,13 +57,13 @@ function safeText({ lost, trials, refused }: DurabilityRow['safe']): string | nu
 }
 
 export function durabilityTerminalChart(result: DurabilityResult, width: number): string {
-  const lines = measuredRows(result).map(({ quorum, alone }) => ({
+  const terminalLines = measuredRows(result).map(({ quorum, alone }) => ({
     label: `quorum ${quorum}`,
     value: alone.share === null ? null : alone.share * 100,
     interval: alone.ci95 === null ? null : ([alone.ci95[0] * 100, alone.ci95[1] * 100] as const),
     model: alone.expected * 100,
   }));
-  return drawLines({ title: 'lost unsafely, %', names: { value: 'measured', model: 'expected' }, lines, top: 100 }, width);
+  return drawLines({ title: 'lost unsafely, %', names: { value: 'measured', model: 'expected' }, lines: terminalLines, top: 100 }, width);
 }
 
 /** Returns the rows in which a write was acknowledged, by ascending quorum. */
@@ -143,11 +146,19 @@ function latencyCostSentence(first: AcknowledgedRow, last: AcknowledgedRow): str
 }
 
 export const DURABILITY_CHART = 'loss-vs-latency';
-/** Labels of points above the first share would touch the title of the axis, those of points below the second one its figures. */
+/** A label above a point that is higher than this would touch the title of the y axis. */
 const NEAR_TOP_SHARE = 0.95;
+/** A label below a point that is lower than this would touch the figures of the x axis. */
 const NEAR_BOTTOM_SHARE = 0.07;
 /** With more quorums than this, their labels would overlap. */
 const MAX_LABELLED_QUORUMS = 12;
+/** Where the label of a point can be, in pixels from the point. */
+const LABEL_OFFSETS = {
+  aboveRight: { dx: 9, dy: -12 },
+  right: { dx: 16, dy: 0 },
+  belowRight: { dx: 9, dy: 12 },
+  belowLeft: { dx: -46, dy: 12 },
+} as const;
 
 /** Returns the chart of lost writes against latency, with one point per quorum; null if no write was acknowledged. */
 export function durabilityChart(result: DurabilityResult): Chart | null {
@@ -223,7 +234,7 @@ function pointMarks({ points, color }: Series, mark: ChartSpec): ChartSpec {
   return { data: { values: points }, mark: { type: 'point', opacity: 1, color, ...mark } };
 }
 
-/** The y value of a point is named `ms` in all charts. In this chart it is a share from 0 to 1. */
+/** Returns a point for each row that has a share. */
 function pointsOf(
   rows: readonly AcknowledgedRow[],
   x: (row: AcknowledgedRow) => number,
@@ -245,8 +256,8 @@ function quorumLabels(rows: readonly AcknowledgedRow[]): ChartSpec {
 }
 
 function labelOffset(share: number, expected: number, next: number): { readonly dx: number; readonly dy: number } {
-  if (share > NEAR_TOP_SHARE) return next > NEAR_TOP_SHARE ? { dx: 9, dy: 12 } : { dx: 16, dy: 0 };
-  return share < expected && share > NEAR_BOTTOM_SHARE ? { dx: -46, dy: 12 } : { dx: 9, dy: -12 };
+  if (share > NEAR_TOP_SHARE) return next > NEAR_TOP_SHARE ? LABEL_OFFSETS.belowRight : LABEL_OFFSETS.right;
+  return share < expected && share > NEAR_BOTTOM_SHARE ? LABEL_OFFSETS.belowLeft : LABEL_OFFSETS.aboveRight;
 }
 
 /** Marks the quorums at which every safe promotion was refused, so that they have no point. */

@@ -67,6 +67,7 @@ export function showRun(out: Output, view: RunView): CommandResult {
 
 /** Returns the part of the result that belongs to the command. `summary.json` in the run folder has everything. */
 function jsonDocument(result: RunResult): object {
+  // The reason of the verdict is called `why` in the output of commands.
   const { kind, verdict, reason: why, seed, target, sweeps, durability, chaos, parity, database, lab } = result;
   switch (kind) {
     case 'run':
@@ -74,6 +75,7 @@ function jsonDocument(result: RunResult): object {
     case 'bench':
       return {
         ...sweeps[0],
+        // The run contributes the headline (`sentence`, `reason`), and the sweep the table of quorums with the recommendation.
         answer: { ...result.answer, ...sweeps[0]?.answer },
         verdict,
         why,
@@ -94,20 +96,18 @@ function renderText(out: Output, view: RunView): string {
   const { result } = view;
   const { durability, chaos, database } = result;
   const conclusion = conclusionText(out, result);
-  // An outage of an existing database matters more than any table, and its settings refer to the recommendation.
-  const isConclusionFirst = database !== undefined || durability !== null;
   const settings = settingsOfRun(out, result);
-  const parts: string[] = [];
-  if (isConclusionFirst) parts.push(...conclusion, ...settings);
-  if (chaos !== null) parts.push(...chaosText(out, result, chaos));
-  if (durability !== null) parts.push(...durabilityText(out, durability));
-  if (chaos === null && durability === null) parts.push(...measurementText(out, result));
-  parts.push(...databaseText(out, result));
-  if (!isConclusionFirst) parts.push(...conclusion);
-  parts.push(...externalProgramText(out, result));
-  if (!isConclusionFirst) parts.push(...settings);
-  parts.push(...verdictText(out, result), filesText(view));
-  return parts.join('\n\n');
+  const tables: string[] = [];
+  if (chaos !== null) tables.push(...chaosText(out, result, chaos));
+  if (durability !== null) tables.push(...durabilityText(out, durability));
+  if (chaos === null && durability === null) tables.push(...measurementText(out, result));
+  tables.push(...databaseText(out, result));
+  const program = externalProgramText(out, result);
+  // An outage of an existing database matters more than any table, and its settings refer to the recommendation. The conclusion of a
+  // durability run introduces its chart.
+  const isConclusionFirst = database !== undefined || durability !== null;
+  const body = isConclusionFirst ? [conclusion, settings, tables, program] : [tables, conclusion, program, settings];
+  return [...body.flat(), ...verdictText(out, result), filesText(view)].join('\n\n');
 }
 
 function conclusionText(out: Output, result: RunResult): string[] {
@@ -192,16 +192,18 @@ function settingsOfRun(out: Output, { kind, sweeps: [sweep] }: RunResult): strin
   return kind === 'bench' && sweep?.answer !== undefined ? settingsText(out, sweep.answer, sweep.cluster, out.isWide) : [];
 }
 
-/** Returns how to configure the recommended quorum. `hasEquivalents` adds other databases to a result of kvctl's own store. */
-export function settingsText(out: Output, tradeoffs: QuorumTradeoffs, placement: Placement, hasEquivalents: boolean): string[] {
+/** Returns how to configure the recommended quorum. `showsEquivalents` adds other databases to a result of kvctl's own store. */
+export function settingsText(out: Output, tradeoffs: QuorumTradeoffs, placement: Placement, showsEquivalents: boolean): string[] {
   const equivalents = equivalentsTable(tradeoffs, placement);
+  // There are no equivalents if the result is that of a database, or of a cluster without followers.
   if (equivalents === null) {
     const candidates = candidatesTable(tradeoffs);
     return [candidates === null ? null : out.reportTable(candidates), linesText(tradeoffs)].filter((text) => text !== null);
   }
+  const includesUntested = true;
   return [
-    ...(hasEquivalents ? [out.wholeReportTable(equivalents)] : []),
-    ...(out.isWide ? [out.reportTable(settingsTable(tradeoffs, true))] : []),
+    ...(showsEquivalents ? [out.wholeReportTable(equivalents)] : []),
+    ...(out.isWide ? [out.reportTable(settingsTable(tradeoffs, includesUntested))] : []),
   ];
 }
 

@@ -4,11 +4,15 @@
  * Invariant: quorum and network belong to the cluster, not to the node that leads it. The nodes store the quorum themselves. A
  * change of the network is made at the leader, sent to the other nodes, one of which may lead next, and recorded in the state
  * file for nodes that are restarted.
+ *
+ * While a benchmark uses the cluster, the member `run` of the state file has the settings that the benchmark restores at its end. A
+ * change by the user is recorded there, too, so that it outlasts the benchmark.
  */
 
 import { traitsOf } from '../../databases/traits.ts';
 import { delaysByNode, formatDelaysByNode } from '../../lib/delay-plan.ts';
 import type { NetworkRequest, NetworkResponse, PromoteRequest, PromoteResponse } from '../../store/api/api.ts';
+import type { StoreName } from '../../store/api/store.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import { accessTo, type Cluster, storeOf } from '../inspect/cluster-ref.ts';
@@ -51,7 +55,7 @@ export async function changeQuorum(
     spec: { ...state.spec, quorum },
     ...(state.run === undefined ? {} : { run: { ...state.run, quorum } }),
   }));
-  return { ...answer, isKept: isRecorded || !traitsOf(storeOf(cluster)).hasGateway };
+  return { ...answer, isKept: isRecorded || !isDatabase(storeOf(cluster)) };
 }
 
 /**
@@ -78,7 +82,7 @@ export async function promote(
     withLeader({ ...state, spec: { ...state.spec, quorum: response.write_quorum } }, response.node),
   );
   // The new leader has missed the changes that were made while it was paused or cut off.
-  if (!traitsOf(cluster.spec.store).hasGateway) await sendRecorded(loadState(cluster.name), [node.id], ['links']);
+  if (!isDatabase(cluster.spec.store)) await sendRecorded(loadState(cluster.name), [node.id], ['links']);
   return { response, isKept };
 }
 
@@ -91,30 +95,11 @@ export async function changeNetwork(
   request: NetworkRequest,
 ): Promise<{ readonly answer: NetworkResponse; readonly isKept: boolean }> {
   const answer = await client.setNetwork(leader.url, request);
-  const isDatabase = traitsOf(storeOf(cluster)).hasGateway;
-  const isKept = await changeState(cluster, { signal }, (state) => {
-    // The leader may have settings that it got over HTTP. A database reports a constant for each follower instead of a distribution.
-    const baseLinks = state.run?.links ?? (isDatabase ? {} : answer.nodes);
-    const settings = withLinks(withLinks(recordedSettings(state), baseLinks), request.nodes ?? {});
-    const seed = request.seed ?? state.run?.seed ?? answer.seed;
-    // A running benchmark restores `state.run` at its end, so the change is recorded there, too.
-    const run = state.run === undefined ? {} : { run: { ...state.run, seed, links: encodeLinks(settings.links) } };
-    return { ...withNetwork(state, settings, seed), ...run };
-  });
+  const isKept = await changeState(cluster, { signal }, (state) => withNetworkChange(state, request, answer));
   // A database has one process for all links.
-  if (isDatabase) return { answer, isKept };
+  if (isDatabase(storeOf(cluster))) return { answer, isKept };
   const followerClient = new KvClient({ ...accessTo(cluster), timeoutMs: FOLLOWER_TIMEOUT_MS });
-  const send = ({ id, url }: Cluster['nodes'][number]) => {
-    // Each follower gets all of the leader's link settings except the one to itself, because they may have missed earlier changes. Settings for all nodes apply to the
-    // leader, too.
-    const { [id]: _, ...links } = answer.nodes;
-    const nodes = Object.entries(links).map(([other, { delay, loss }]) => [other, { delay, loss }] as const);
-    const forAll = request.nodes?.['*'];
-    return followerClient.setNetwork(url, {
-      ...request,
-      nodes: { ...(forAll === undefined ? {} : { '*': forAll }), ...Object.fromEntries(nodes) },
-    });
-  };
+  const send = ({ id, url }: Cluster['nodes'][number]) => followerClient.setNetwork(url, requestForFollower(id, request, answer));
   // Skip stopped nodes: another program may have their ports, and they get the settings when they are started or promoted.
   const observed = cluster.target === 'remote' ? [] : await observeNodes(cluster);
   const down = observed.filter(({ state }) => state === 'stopped').map(({ node }) => node.id);
@@ -123,28 +108,61 @@ export async function changeNetwork(
 }
 
 /**
+ * Returns the state with a change of the network. The links come from three sources, of which the later overrides the earlier: the state
+ * file, the links that the user had before the change, and the request.
+ */
+function withNetworkChange(state: ClusterState, request: NetworkRequest, ofLeader: NetworkResponse): ClusterState {
+  // The leader may have links and a seed that it got over HTTP, and that the state file lacks. But during a benchmark it has those of
+  // the benchmark, and a database reports a constant for each follower instead of a distribution.
+  const userLinks = state.run?.links ?? (isDatabase(state.spec.store) ? {} : ofLeader.nodes);
+  const userSeed = state.run?.seed ?? ofLeader.seed;
+  const settings = withLinks(withLinks(recordedSettings(state), userLinks), request.nodes ?? {});
+  const seed = request.seed ?? userSeed;
+  const changed = withNetwork(state, settings, seed);
+  if (state.run === undefined) return changed;
+  return { ...changed, run: { ...state.run, seed, links: encodeLinks(settings.links) } };
+}
+
+/**
+ * Returns the request that repeats a change at a follower. It has the leader's links to all other followers, because this follower may
+ * have missed earlier changes. A setting for all nodes (`*`) is passed on, so that it also applies to the follower's link to the leader.
+ */
+function requestForFollower(follower: string, request: NetworkRequest, ofLeader: NetworkResponse): NetworkRequest {
+  const otherLinks = Object.entries(ofLeader.nodes).filter(([id]) => id !== follower);
+  const nodes = Object.fromEntries(otherLinks.map(([id, { delay, loss }]) => [id, { delay, loss }]));
+  const forAll = request.nodes?.['*'];
+  return { ...request, nodes: forAll === undefined ? nodes : { '*': forAll, ...nodes } };
+}
+
+/** A database is reached through one gateway process, which has all links and stores neither the quorum nor the network. */
+function isDatabase(store: StoreName): boolean {
+  return traitsOf(store).hasGateway;
+}
+
+/**
  * Sends restarted nodes the settings that their environment lacks. The environment of a container dates from its creation, and
  * none contains the loss of messages or cut links. The nodes have stored the quorum.
  */
-export async function pushSettings(state: ClusterState, ids: readonly string[], leader: string): Promise<void> {
+export async function sendSettingsAfterStart(state: ClusterState, ids: readonly string[], leader: string): Promise<void> {
   const { spec, loss, cut } = state;
   const isInEnvironment = spec.target === 'local' && loss === undefined && cut === undefined;
   // One process has all links of a database.
-  if (!isInEnvironment) await sendRecorded(state, traitsOf(spec.store).hasGateway ? [leader] : ids, ['links', 'cuts']);
+  if (!isInEnvironment) await sendRecorded(state, isDatabase(spec.store) ? [leader] : ids, ['links', 'cuts']);
 }
 
-/** Sets the quorum of the spec, if another one is in force. A database is started with it. */
-export async function pushQuorum(state: ClusterState, leader: string): Promise<void> {
+/** Sets the quorum of the spec, if another one is in force. A database is skipped, because it was started with that quorum. */
+export async function setSpecQuorum(state: ClusterState, leader: string): Promise<void> {
   const { spec, nodes } = state;
   const url = nodes.find(({ id }) => id === leader)?.url;
-  if (url === undefined || traitsOf(spec.store).hasGateway) return;
+  if (url === undefined || isDatabase(spec.store)) return;
   const client = new KvClient(accessTo(state));
   if ((await client.status(url)).write_quorum !== spec.quorum) await client.setQuorum(url, spec.quorum);
 }
 
 /** Sends nodes that were unreachable the changes of `kvctl network` since the start of the cluster, because one of them may lead next. */
-export async function reapplySettings(state: ClusterState, ids: readonly string[]): Promise<void> {
-  if (state.asked !== undefined && !traitsOf(state.spec.store).hasGateway) await sendRecorded(state, ids, ['links']).catch(() => undefined);
+export async function sendMissedNetwork(state: ClusterState, ids: readonly string[]): Promise<void> {
+  const wasNetworkChanged = state.asked !== undefined;
+  if (wasNetworkChanged && !isDatabase(state.spec.store)) await sendRecorded(state, ids, ['links']).catch(() => undefined);
 }
 
 /** Sends these nodes the settings and the seed of the state file. */
@@ -189,6 +207,7 @@ function withNetwork({ loss: _, ...state }: ClusterState, settings: Settings, se
   const lossy = links.flatMap(([id, { loss }]) => (loss > 0 ? [[id, loss] as const] : []));
   return {
     ...state,
+    // The first change saves the delay and the seed that `kvctl up` was given.
     asked: state.asked ?? { delay: state.spec.delay, seed: state.spec.seed },
     spec: { ...state.spec, delay, seed },
     ...(lossy.length === 0 ? {} : { loss: Object.fromEntries(lossy) }),

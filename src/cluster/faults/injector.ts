@@ -25,6 +25,9 @@ import { type FaultOutcome, kill, pause, resume } from './process-faults.ts';
 /** Every action except a change of the quorum or the network. */
 export type FaultAction = Exclude<Action, { readonly kind: 'quorum' | 'network' }>;
 
+/** An action that cuts or heals the links between groups of nodes. */
+type LinkAction = Extract<Action, { readonly groups: unknown }>;
+
 export interface ActionResult {
   /** What happened, for people. */
   readonly detail: string;
@@ -101,7 +104,7 @@ export class FaultInjector {
 
   /** Throws `usage` for a selector that matches no node, and what the cluster throws. */
   async inject(action: FaultAction): Promise<ActionResult> {
-    if ('groups' in action) return this.#changeLinks(action);
+    if (isLinkAction(action)) return this.#changeLinks(action);
     const nodes = this.#select(action.nodes);
     const result = (detail: string, isObserved: boolean): ActionResult => ({ detail, nodes, pairs: [], isObserved });
     switch (action.kind) {
@@ -119,8 +122,9 @@ export class FaultInjector {
       }
       case 'promote': {
         const [node] = this.#addresses(nodes);
-        const newLeader = node === undefined ? null : await this.#promote(node, action.isAlone ?? false);
-        return result(newLeader ?? `${action.nodes} was refused, or led already`, newLeader !== null);
+        const isUnsafe = action.isAlone ?? false;
+        const sentence = node === undefined ? null : await this.#promote(node, isUnsafe);
+        return result(sentence ?? `${action.nodes} was refused, or led already`, sentence !== null);
       }
       case 'disk': {
         const reports = await Promise.all(this.#addresses(nodes).map((node) => this.#failDisk(node, action.failure)));
@@ -186,7 +190,8 @@ export class FaultInjector {
     const { name, store, entry, waitTimeoutMs } = this.#cluster;
     for (const id of ids) this.#unresponsive.set(id, 'killed');
     try {
-      if (traitsOf(store).copiesOldLeader) await this.#restartWithReseed(ids);
+      const mayNeedBaseBackup = traitsOf(store).copiesOldLeader;
+      if (mayNeedBaseBackup) await this.#restartWithReseed(ids);
       else await restart(name, ids, { force: true, signal: this.#signal, entry, waitTimeoutMs });
     } catch (error) {
       if (!(error instanceof KvctlError) || error.code !== 'not_ready') throw error;
@@ -220,7 +225,7 @@ export class FaultInjector {
     if (ids.includes(this.#cluster.leader.id)) await this.#settings.sendToLeader();
   }
 
-  async #changeLinks(action: Extract<Action, { readonly groups: unknown }>): Promise<ActionResult> {
+  async #changeLinks(action: LinkAction): Promise<ActionResult> {
     const ids = this.#cluster.nodes.map(({ id }) => id);
     const groups = action.groups.map((group) => idsOf(this.#cluster, group));
     const pairs = pairsOf(ids, groups);
@@ -228,6 +233,7 @@ export class FaultInjector {
       throw new KvctlError('usage', `expected nodes on both sides of the cut, got ${action.groups.join(' | ')}`);
     }
     const endpoints = this.responsive(this.#addresses(pairs.flat()));
+    // For a cut, this saves the counters of the links. For a heal, it returns by how much they have grown since.
     const dropped = await this.#dropped.count(cutChangeOf(action.kind), pairs, endpoints);
     this.#settings.record(action);
     await this.#settings.sendCuts(endpoints);
@@ -255,6 +261,7 @@ export class FaultInjector {
     const previous = this.#cluster.leader.id;
     const timeout = { timeout_ms: PROMOTION_TIMEOUT_MS };
     const request: PromoteRequest = isUnsafe ? { ...timeout, force: true, gather: 'none' } : timeout;
+    // `copiesOldLeader`: the old primary can follow the new one only after a new base backup.
     const mayDiverge = traitsOf(store).copiesOldLeader && node.id !== previous;
     this.#leadership.expectPromotion(node.id);
     if (mayDiverge) this.#diverged.add(previous);
@@ -301,6 +308,10 @@ export class FaultInjector {
   #addresses(ids: readonly string[]): NodeAddress[] {
     return this.#cluster.nodes.filter(({ id }) => ids.includes(id));
   }
+}
+
+function isLinkAction(action: Action): action is LinkAction {
+  return 'groups' in action;
 }
 
 function describeOutcome({ node, before, after }: FaultOutcome): string {

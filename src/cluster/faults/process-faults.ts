@@ -1,6 +1,6 @@
 /** Kills and pauses nodes on purpose. partitions.ts cuts the network between them. Repeating a fault is not an error. */
 
-import { reapplySettings } from '../admin/change-settings.ts';
+import { sendMissedNetwork } from '../admin/change-settings.ts';
 import type { Driver } from '../drivers/driver.ts';
 import { driverOf } from '../drivers/select-driver.ts';
 import { requireRunning } from '../inspect/liveness.ts';
@@ -60,7 +60,7 @@ function setPaused(name: string, ids: readonly string[], isPaused: boolean, opti
     await driver.setPaused(living, isPaused);
     if (!isPaused) {
       const missed = living.flatMap(({ node, state }) => (state === 'paused' ? [node.id] : []));
-      await reapplySettings(cluster, missed);
+      await sendMissedNetwork(cluster, missed);
     }
     const after = isPaused ? 'paused' : 'running';
     return observed.map(({ node, state }) => ({ node: node.id, before: state, after: state === 'stopped' ? state : after }));

@@ -22,7 +22,7 @@ import { until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { count } from '../../lib/text.ts';
-import { pushQuorum, pushSettings } from '../admin/change-settings.ts';
+import { sendSettingsAfterStart, setSpecQuorum } from '../admin/change-settings.ts';
 import type { DriverOptions, StartOptions } from '../drivers/driver.ts';
 import { isPortFree, type PortOptions, portTaken } from '../drivers/ports.ts';
 import { driverOf, observeNodes } from '../drivers/select-driver.ts';
@@ -168,10 +168,10 @@ async function startAndConfigure(planned: ClusterState, request: ClusterStart, o
   const { reused, paths, isQuorumExplicit } = request;
   const started = await start(planned, idsOf(planned), paths, options);
   const leader = await untilReady(started, options);
-  await pushSettings(started.state, idsOf(started.state), leader);
+  await sendSettingsAfterStart(started.state, idsOf(started.state), leader);
   if (reused === null) return recordReady(started.state, leader, paths);
   // Nodes with data have stored a quorum, which takes precedence over their environment.
-  if (isQuorumExplicit) await pushQuorum(started.state, leader);
+  if (isQuorumExplicit) await setSpecQuorum(started.state, leader);
   return recordReady(await withQuorumInForce(started.state), leader, paths);
 }
 
@@ -314,7 +314,7 @@ export async function restart(name: string, ids: readonly string[] | null, optio
     return null;
   });
   if (leader === null) return started.state.nodes.filter(({ id }) => started.wanted.includes(id));
-  await pushSettings(loadState(name, paths.home), started.wanted, leader);
+  await sendSettingsAfterStart(loadState(name, paths.home), started.wanted, leader);
   if (started.state.born_at === null)
     await withLock(paths.lock, { ...options, doing: 'kvctl restart' }, async () => recordReady(loadState(name, paths.home), leader, paths));
   return started.state.nodes.filter(({ id }) => started.wanted.includes(id));

@@ -78,6 +78,7 @@ async function compareRows(
   /** The leader's rows so far, buffered for followers whose dumps are not open yet. */
   let buffered: (readonly [key: string, row: ComparedRow])[] = [];
   let awaited = followers.length;
+  // Reads all dumps at the same pace, so that few unmatched rows are in memory.
   const lockstep = new Lockstep();
   const leaderIsRead = lockstep.read(dump.batches, (batch) => {
     for (const { key, version, digest } of batch) {
@@ -86,17 +87,20 @@ async function compareRows(
       for (const comparison of comparisons) comparison.addLeaderRow(key, row);
     }
   });
-  const compare = async (follower: NodeAddress): Promise<ParityRow> => {
-    const read = await readFollower(follower, dump, () => openDump(follower));
-    // A result with `status` is the final row of a follower that could not be read.
-    const comparison = 'status' in read ? null : new ReplicaComparison(dump, read);
-    if (comparison !== null) {
-      for (const [key, row] of buffered) comparison.addLeaderRow(key, row);
-      comparisons.push(comparison);
-    }
+  const stopAwaitingFollower = (): void => {
     awaited -= 1;
     if (awaited === 0) buffered = [];
-    if ('status' in read || comparison === null) return read as ParityRow;
+  };
+  const compare = async (follower: NodeAddress): Promise<ParityRow> => {
+    const read = await readFollower(follower, dump, () => openDump(follower));
+    if (isParityRow(read)) {
+      stopAwaitingFollower();
+      return read;
+    }
+    const comparison = new ReplicaComparison(dump, read);
+    for (const [key, row] of buffered) comparison.addLeaderRow(key, row);
+    comparisons.push(comparison);
+    stopAwaitingFollower();
     try {
       await lockstep.read(read.batches, (batch) => {
         for (const { key, version, digest } of batch) comparison.addFollowerRow(key, { version, content: digest });
@@ -105,6 +109,7 @@ async function compareRows(
       return rowForReadFailure(follower, error as KvctlError);
     }
     await leaderIsRead;
+    // The nodes whose rows do not match their own checksum, because their files were changed without them.
     const altered = [dump, read].filter((each) => !each.isIntact()).map(({ node }) => node);
     return comparison.finish(follower.url, altered);
   };
@@ -119,7 +124,7 @@ export async function compareDigests(client: KvClient, { leader, followers }: Re
     leaderHeader,
     ...followers.map(async (follower): Promise<ParityRow | null> => {
       const read = await readFollower(follower, leaderHeader, () => client.dumpHeader(follower.url));
-      if ('status' in read) return read;
+      if (isParityRow(read)) return read;
       const header = await leaderHeader;
       return haveSameContent(header, read) ? sameRow(follower.id, follower.url, header) : null;
     }),
@@ -181,7 +186,8 @@ async function fetchReplicationState(
 ): Promise<'caught up' | 'gone' | 'down' | 'behind'> {
   const response = await client.replicaStatus(leader.url).catch(() => null);
   if (response === null) return gone.has(leader.id) ? 'gone' : 'down';
-  // While other clients write to a database, its followers are always behind by writes that are not compared.
+  // While other clients write to a database, its followers are always behind by writes that are not compared (`is_behind`).
+  // Such a follower has all of kvctl's writes if its watermark has reached the leader's head.
   const hasComparedWrites = ({ lag_records, is_behind, watermark }: ReplicaStatus): boolean =>
     lag_records === 0 || (is_behind === true && watermark === response.head);
   const lagging = response.replicas.filter((replica) => !hasComparedWrites(replica));
@@ -194,6 +200,7 @@ async function fetchReplicationState(
 /** Throws `node_failed` if the node is only a candidate: writes that it lacks would be mistaken for writes made between the dumps. */
 async function readLeader<Read>({ id, url }: NodeAddress, read: () => Promise<Read>): Promise<Read> {
   const client = new KvClient({ timeoutMs: LEADER_HEALTH_TIMEOUT_MS });
+  // The health check only makes this fail in time if the leader is paused or unhealthy.
   const [found, status] = await Promise.all([read(), client.status(url).catch(() => null), client.health(url)]);
   if (status?.phase !== 'looking' && status?.phase !== 'fencing') return found;
   throw new KvctlError('node_failed', `there is no leader to compare with, because ${id} waits: ${status.waiting_for}`, { node: id });
@@ -208,7 +215,12 @@ async function readFollower<Read extends DumpHeader>(
   const { id, url } = follower;
   if (!(await respondsToHealthCheck(url))) return unreachableRow(id, url);
   const found = await read().catch((error: KvctlError) => rowForReadFailure(follower, error));
-  return 'status' in found || isReplicaOf(await leader, found, id) ? found : unreachableRow(id, url);
+  return isParityRow(found) || isReplicaOf(await leader, found, id) ? found : unreachableRow(id, url);
+}
+
+/** Returns true if `readFollower` has returned the final row of a follower instead of its data. */
+function isParityRow(read: DumpHeader | ParityRow): read is ParityRow {
+  return 'status' in read;
 }
 
 /** Returns the row of a node whose data could not be read. It is `unreachable` only if it answers nothing else either. */

@@ -182,7 +182,7 @@ function tableOf(writes: readonly WatchedWrite[]): Figures[] {
 }
 
 function tooFewHint(rule: Rule | null): string {
-  if (rule?.kind === 'quorum' && rule.by === -1) return ' It is always one follower fewer: does the leader count itself?';
+  if (rule?.kind === 'quorum' && rule.offset === -1) return ' It is always one follower fewer: does the leader count itself?';
   return rule?.kind === 'fixed' && rule.rank === 0 ? ' It waits for no follower at all.' : '';
 }
 

@@ -1,6 +1,9 @@
 /**
  * Judges, from timed writes alone, how many followers the leader waits for before it answers.
  *
+ * The followers that kvctl can read are *watched*; the leader may have others. The arrival of a write at a follower is known only as an
+ * interval (timed-write.ts): the k-th follower did not have it yet at `kthAfter(write, k)`, and had it at `kthBy(write, k)`.
+ *
  * A leader may follow one of several rules: wait for the quorum, for one follower fewer or more, for all, or always for two. For
  * each write a rule says which arrival the answer must follow. The server needs some more time for its answer, which is assumed
  * to be the same for all writes and is fitted to them. A rule misses a write by as much as the answer lies outside of what the
@@ -22,11 +25,11 @@ import { medianOf } from './robust-stats.ts';
 import { type AnsweredWrite, isAnswered, kthAfter, kthBy, ranksAtResponse, type TimedWrite } from './timed-write.ts';
 
 /**
- * quorum: the leader waits for `by` more followers than the quorum, but for at least
- * `least`. fixed: it always waits for `rank` followers.
+ * quorum: the leader waits for `offset` more followers than the quorum, but for at least `minFollowers`.
+ * fixed: it always waits for `rank` followers.
  */
 export type Rule =
-  | { readonly kind: 'quorum'; readonly by: number; readonly least: number }
+  | { readonly kind: 'quorum'; readonly offset: number; readonly minFollowers: number }
   | { readonly kind: 'fixed'; readonly rank: number };
 
 export type TimingDiagnosis<W extends TimedWrite = TimedWrite> =
@@ -95,13 +98,19 @@ const PROOF_SHARE = 0.1;
  */
 const MIN_EXPECTED_EARLY = 15;
 const MAX_EARLY_SHARE = 0.05;
-/**
- * How long a correct server may take from the last acknowledgement that it needs to its
- * answer: this number of reads, but at least MIN_SLOW_MS.
- */
+/** How long a correct server may take from the last ack that it needs to its response, as a multiple of the time of a read. */
 const READS_PER_RESPONSE = 8;
+/** The lower limit of that time. */
 const MIN_SLOW_MS = 30;
+/** The number of writes that must have been seen at every follower for the diagnosis `slow-acks`. */
 const MIN_SLOW_WRITES = 15;
+/** For that diagnosis, this share of the response time must pass after the last follower has the write. */
+const MIN_LATE_SHARE = 0.5;
+/** With several quorums, that time must grow from the lowest to the highest by this share of the response time. */
+const MIN_GROWTH_SHARE = 0.3;
+/** With one quorum, it must be at least this long, and its standard deviation at least this share of it. */
+const MIN_LATE_MS = 50;
+const MIN_SPREAD_SHARE = 0.2;
 /**
  * A follower that is not watched would decide some of the writes, and the rule would miss these by more than this time. None of
  * 6,000 simulated correct servers with two to five followers, some of them not watched, was taken for one that counts no others.
@@ -129,43 +138,64 @@ export function diagnoseTiming<W extends TimedWrite>(writes: readonly W[], readM
   return diagnoseKnown(known, followers, slowMs);
 }
 
+/**
+ * Tests the diagnoses in this order:
+ * 1. `ignores-switch`, because such a leader is also early at high quorums and late at low ones, and this names the cause.
+ * 2. `early`, because reads prove it, whichever rule fits.
+ * 3. If the correct rule fits best: `slow-answer`, and only then `at-quorum`, whose test a slow leader also passes.
+ * 4. `late`, if another rule refutes the correct one.
+ */
 function diagnoseKnown<W extends TimedWrite>(known: readonly WithQuorum<W>[], followers: number, slowMs: number): TimingDiagnosis<W> {
   const proofs = known.filter((write) => isEarly(write, write.quorum));
-  const isProven = proofs.length >= Math.max(MIN_PROOFS, PROOF_SHARE * known.length);
+  const isProvenEarly = proofs.length >= Math.max(MIN_PROOFS, PROOF_SHARE * known.length);
   // No rule can be fitted to arrivals that were not observed.
   if (!known.some(({ arrivals }) => arrivals.some(({ byMs }) => Number.isFinite(byMs))))
-    return isProven ? { kind: 'early', proofs, rule: null } : { kind: 'unclear', why: 'no write was seen at any follower', rule: null };
+    return isProvenEarly
+      ? { kind: 'early', proofs, rule: null }
+      : { kind: 'unclear', why: 'no write was seen at any follower', rule: null };
   const fits = fitRules(known, followers);
   const best = significantlyBest(fits, P_TO_IDENTIFY);
-  const rule = best?.rule ?? null;
+  if (best === null) return isProvenEarly ? { kind: 'early', proofs, rule: null, countsNoOthers: false } : tooClose(null);
+
+  const { rule, overheadMs } = best;
   const correctFit = fits.find((fit) => isCorrectRule(fit.rule)) as Fit;
-  const isExplained = best !== null && best.missesMs.filter((ms) => ms > MISSED_MS).length < MISSED_SHARE * known.length;
-  const beatsCorrectRule = (by: Fit) => signTestP(by, correctFit) < P_TO_FAIL;
-  if (best !== null && best.rule.kind === 'fixed' && best.rule.rank > 0 && best.rule.rank < followers && beatsCorrectRule(best))
-    return { kind: 'ignores-switch', answersAt: best.rule.rank, rule };
-  if (isProven) {
-    // If the right rule explains the answers best, others than these followers may have made the quorum full.
-    return { kind: 'early', proofs, rule, countsNoOthers: isExplained && !isCorrectRule(best.rule) };
-  }
-  const countsNoOthers = isExplained && followers <= MAX_FOLLOWERS && !known.some((write) => isEarly(write, write.quorum));
-  const lateMs = (write: WithQuorum<W>) => write.answerMs - kthBy(write, write.quorum);
+  const isCorrectRuleRefuted = signTestP(best, correctFit) < P_TO_FAIL;
+  if (rule.kind === 'fixed' && rule.rank > 0 && rule.rank < followers && isCorrectRuleRefuted)
+    return { kind: 'ignores-switch', answersAt: rule.rank, rule };
+
+  const explainsNearlyAllWrites = best.missesMs.filter((ms) => ms > MISSED_MS).length < MISSED_SHARE * known.length;
+  // If the correct rule fits best in spite of early responses, followers that are not watched may have completed the quorum.
+  if (isProvenEarly) return { kind: 'early', proofs, rule, countsNoOthers: explainsNearlyAllWrites && !isCorrectRule(rule) };
+
+  // Here even a single early response may be due to a follower that is not watched.
+  const countsNoOthers = explainsNearlyAllWrites && followers <= MAX_FOLLOWERS && proofs.length === 0;
+  const medianAfterQuorumMs = medianOf(known.map(timeAfterQuorumMs));
   // A clearly late write that is no outlier: the upper quartile.
-  const example = known.toSorted((a, b) => lateMs(b) - lateMs(a))[Math.floor(known.length / 4)] as WithQuorum<W>;
-  if (best !== null && isCorrectRule(best.rule)) {
-    if (best.overheadMs > slowMs && medianOf(known.map(lateMs)) > slowMs / 2)
-      return { kind: 'slow-answer', lateMs: best.overheadMs, example, rule, countsNoOthers };
+  const example = known.toSorted((a, b) => timeAfterQuorumMs(b) - timeAfterQuorumMs(a))[Math.floor(known.length / 4)] as WithQuorum<W>;
+  if (isCorrectRule(rule)) {
+    if (overheadMs > slowMs && medianAfterQuorumMs > slowMs / 2)
+      return { kind: 'slow-answer', lateMs: overheadMs, example, rule, countsNoOthers };
     // The second test subtracts half of the server's constant overhead, which could otherwise hide that responses are early.
-    if ([0, best.overheadMs / 2].some((ms) => provesWaiting(known, ms)))
-      return { kind: 'at-quorum', answerMs: best.overheadMs, rule, countsNoOthers };
+    if (provesWaiting(known, 0) || provesWaiting(known, overheadMs / 2))
+      return { kind: 'at-quorum', answerMs: overheadMs, rule, countsNoOthers };
   }
-  if (best !== null && beatsCorrectRule(best) && medianOf(known.map(lateMs)) > 0) {
-    const waitsForAll = known.every(({ quorum }) => awaitedFollowers(best.rule, quorum, followers) === followers);
+  if (isCorrectRuleRefuted && medianAfterQuorumMs > 0) {
+    const waitsForAll = known.every(({ quorum }) => awaitedFollowers(rule, quorum, followers) === followers);
     // The smallest quorum shows best what the waiting costs.
     const quorum = Math.min(...known.map((write) => write.quorum));
-    const lateAtLowestQuorum = known.filter((write) => write.quorum === quorum).map(lateMs);
-    return { kind: 'late', waitsForAll, example, quorum, lateMs: medianOf(lateAtLowestQuorum), rule, countsNoOthers };
+    const lateMs = medianOf(known.filter((write) => write.quorum === quorum).map(timeAfterQuorumMs));
+    return { kind: 'late', waitsForAll, example, quorum, lateMs, rule, countsNoOthers };
   }
+  return tooClose(rule);
+}
+
+function tooClose(rule: Rule | null): TimingDiagnosis<never> {
   return { kind: 'unclear', why: 'the followers get a write too close together to see which of them success waits for', rule };
+}
+
+/** Returns a lower bound for the time from the arrival that completed the quorum to the response. */
+function timeAfterQuorumMs(write: WithQuorum<TimedWrite>): number {
+  return write.answerMs - kthBy(write, write.quorum);
 }
 
 /** Returns one row per quorum, in ascending order. */
@@ -189,9 +219,15 @@ export function isEarly(write: AnsweredWrite, quorum: number): boolean {
   return kthAfter(write, quorum) >= write.answerMs;
 }
 
-/** Returns true if answers that do not depend on the followers would have been too early, or less than `lateMs` late, much more often. */
-function provesWaiting(writes: readonly WithQuorum<TimedWrite>[], lateMs: number): boolean {
-  const responsesMs = writes.map(({ answerMs }) => answerMs - lateMs);
+/**
+ * Returns true if responses that do not depend on the followers would have been too early much more often than these were.
+ *
+ * This is a permutation argument. If a response does not depend on the arrivals of its write, it could as well belong to any other
+ * write. So pairing every response with every write's arrival gives the number of early responses to expect.
+ * @param overheadMs is subtracted from the time of each response
+ */
+function provesWaiting(writes: readonly WithQuorum<TimedWrite>[], overheadMs: number): boolean {
+  const responsesMs = writes.map(({ answerMs }) => answerMs - overheadMs);
   const arrivals = writes.map((write) => kthAfter(write, write.quorum));
   const countBelow = (arrivalMs: number) => responsesMs.filter((ms) => ms < arrivalMs).length;
   const expected = arrivals.reduce((sum, arrivalMs) => sum + countBelow(arrivalMs) / writes.length, 0);
@@ -200,11 +236,11 @@ function provesWaiting(writes: readonly WithQuorum<TimedWrite>[], lateMs: number
 }
 
 function isCorrectRule(rule: Rule): boolean {
-  return rule.kind === 'quorum' && rule.by === 0;
+  return rule.kind === 'quorum' && rule.offset === 0;
 }
 
 function awaitedFollowers(rule: Rule, quorum: number, followers: number): number {
-  return rule.kind === 'fixed' ? rule.rank : Math.min(followers, Math.max(rule.least, quorum + rule.by));
+  return rule.kind === 'fixed' ? rule.rank : Math.min(followers, Math.max(rule.minFollowers, quorum + rule.offset));
 }
 
 /**
@@ -214,11 +250,19 @@ function awaitedFollowers(rule: Rule, quorum: number, followers: number): number
 function fitRules(writes: readonly WithQuorum<TimedWrite>[], followers: number): Fit[] {
   const quorums = [...new Set(writes.map(({ quorum }) => quorum))];
   const fixed = Array.from({ length: followers + 1 }, (_, rank): Rule => ({ kind: 'fixed', rank }));
-  const offsetRules = Array.from({ length: 2 * followers + 1 }, (_, index): Rule => ({ kind: 'quorum', by: index - followers, least: 0 }));
+  const offsetRules = Array.from(
+    { length: 2 * followers + 1 },
+    (_, index): Rule => ({ kind: 'quorum', offset: index - followers, minFollowers: 0 }),
+  );
   // Many programs count their acknowledgements only when a follower has answered, so they wait for at least one.
-  const atLeastOne = { kind: 'quorum', by: -1, least: 1 } as const;
+  const atLeastOne = { kind: 'quorum', offset: -1, minFollowers: 1 } as const;
   const rules = new Map<string, Rule>();
-  for (const rule of [{ kind: 'quorum', by: 0, least: 0 } as const, ...(quorums.length > 1 ? fixed : []), ...offsetRules, atLeastOne]) {
+  for (const rule of [
+    { kind: 'quorum', offset: 0, minFollowers: 0 } as const,
+    ...(quorums.length > 1 ? fixed : []),
+    ...offsetRules,
+    atLeastOne,
+  ]) {
     const ranks = quorums.map((quorum) => awaitedFollowers(rule, quorum, followers)).join();
     if (!rules.has(ranks)) rules.set(ranks, rule);
   }
@@ -279,14 +323,17 @@ function detectSlowAcks<W extends TimedWrite>(acknowledged: readonly (W & Answer
   const high = Math.max(...acknowledged.map(quorumOf));
   const atHighestQuorum = acknowledged.filter((write) => quorumOf(write) === high && Number.isFinite(kthBy(write, followers)));
   if (atHighestQuorum.length < MIN_SLOW_WRITES) return null;
-  const lateMs = (writes: readonly AnsweredWrite[]) => writes.map((write) => write.answerMs - kthBy(write, Math.max(1, quorumOf(write))));
+  const timesAfterQuorumMs = (writes: readonly AnsweredWrite[]) =>
+    writes.map((write) => write.answerMs - kthBy(write, Math.max(1, quorumOf(write))));
   const medianResponseMs = medianOf(atHighestQuorum.map(({ answerMs }) => answerMs));
+  // The time from the arrival at the last follower to the response.
   const medianLateMs = medianOf(atHighestQuorum.map((write) => write.answerMs - kthBy(write, followers)));
-  if (medianLateMs < 0.5 * medianResponseMs || medianLateMs < slowMs / 2) return null;
-  const growth = medianLateMs - medianOf(lateMs(acknowledged.filter((write) => quorumOf(write) === low)));
-  const spread = standardDeviation(lateMs(atHighestQuorum));
-  const isSimulated =
-    low < high ? growth >= Math.max(slowMs / 2, 0.3 * medianResponseMs) : medianLateMs >= 50 && spread >= 0.2 * medianLateMs;
+  if (medianLateMs < MIN_LATE_SHARE * medianResponseMs || medianLateMs < slowMs / 2) return null;
+  const growthMs = medianLateMs - medianOf(timesAfterQuorumMs(acknowledged.filter((write) => quorumOf(write) === low)));
+  const spreadMs = standardDeviation(timesAfterQuorumMs(atHighestQuorum));
+  const growsWithQuorum = growthMs >= Math.max(slowMs / 2, MIN_GROWTH_SHARE * medianResponseMs);
+  const variesMuch = medianLateMs >= MIN_LATE_MS && spreadMs >= MIN_SPREAD_SHARE * medianLateMs;
+  const isSimulated = low < high ? growsWithQuorum : variesMuch;
   return isSimulated ? { kind: 'slow-acks', lateMs: medianLateMs, example: atHighestQuorum[0] as W, rule: null } : null;
 }
 

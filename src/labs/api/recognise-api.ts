@@ -86,7 +86,7 @@ class Search {
         if (missingRoutes.has(place)) break;
         const [key, value] = [freshText('key'), freshText('value')];
         const exchange = await this.#sendOnceReady(call, { key, value });
-        // A small server that does not read the body resets the connection, and answers requests without one.
+        // A small server that does not read the body resets the connection, so try `GET /` before calling the leader unreachable.
         if (exchange.status === null && !this.#hasLeaderResponded && !(await this.#respondsAtRoot())) throw unreachable(exchange);
         this.#hasLeaderResponded = true;
         // There is no such path, so other forms of the key and the value would fail as well.
@@ -117,8 +117,10 @@ class Search {
       const read = await this.#tryRead(this.#leader, call, written);
       if (read === null) continue;
       const [follower] = this.#followers;
-      if (follower === undefined || (await this.#waitForValue(follower, read, written, found === null ? REPLICATION_TIMEOUT_MS : 0)))
-        return read;
+      if (follower === undefined) return read;
+      // Only the first read waits for the replication. After that, the value has had its time to arrive.
+      const timeoutMs = found === null ? REPLICATION_TIMEOUT_MS : 0;
+      if (await this.#waitForValue(follower, read, written, timeoutMs)) return read;
       found ??= read;
     }
     return found;
@@ -197,7 +199,10 @@ class Search {
   }
 }
 
-/** Returns true if the server closed the connection itself. A write without an answer in time may still be stored. */
+/**
+ * Returns true if a write without a response ended well before its timeout, which is taken to mean that the server closed the connection.
+ * A write that timed out may still be stored.
+ */
 function wasClosedByServer({ sentMs, endMs }: LabExchange): boolean {
   return endMs - sentMs < WRITE_TIMEOUT_MS / 2;
 }
@@ -255,8 +260,10 @@ export function templateAround(value: string, key: string, responseBody: unknown
 }
 
 /**
- * A list has one element for all entries that look alike, like `[{ key: '{key}', value: '{value}' }]`, or one for each place, like
- * `['{key}', '{value}']`.
+ * Returns the template for one of three shapes of list:
+ * - a list of objects, with one element that stands for all: `[{ key: '{key}', value: '{value}' }]`
+ * - a list of lists, likewise: `[['{key}', '{value}']]`
+ * - a tuple, with one element for each position: `['{key}', '{value}']`
  */
 function templateInList(value: string, key: string, list: readonly unknown[]): Template | null {
   const places = list.map((part) => templateAround(value, key, part));

@@ -7,7 +7,7 @@
  */
 
 import type { SourceFile } from '../submission/source-settings.ts';
-import { members, type YamlMapping } from './sandbox.ts';
+import { asMapping, type YamlMapping } from './sandbox.ts';
 
 export interface WithoutAddresses {
   readonly file: YamlMapping;
@@ -23,10 +23,10 @@ const VARIABLES_FILE = /\.env$/;
 
 /** `resolved` is the parsed output of `docker compose config`. */
 export function withoutAddresses(resolved: YamlMapping, sources: readonly SourceFile[]): WithoutAddresses {
-  const services = Object.entries(members(resolved['services'])).map(([name, service]) => [name, members(service)] as const);
+  const services = Object.entries(asMapping(resolved['services'])).map(([name, service]) => [name, asMapping(service)] as const);
   const fixed = services.flatMap(([name, { networks }]) =>
-    Object.values(members(networks)).flatMap((endpoint) => {
-      const { ipv4_address: address } = members(endpoint);
+    Object.values(asMapping(networks)).flatMap((endpoint) => {
+      const { ipv4_address: address } = asMapping(endpoint);
       return typeof address === 'string' ? [{ name, address, pattern: patternOf(address) }] : [];
     }),
   );
@@ -40,7 +40,9 @@ export function withoutAddresses(resolved: YamlMapping, sources: readonly Source
   const file = {
     ...resolved,
     services: Object.fromEntries(services.map(([name, service]) => [name, named(inOwnNetworks(service, fixed))])),
-    networks: mapMembers(members(resolved['networks']), (network) => without(members(network), (name) => LEFT_OUT_OF_NETWORKS.has(name))),
+    networks: mapMembers(asMapping(resolved['networks']), (network) =>
+      without(asMapping(network), (name) => LEFT_OUT_OF_NETWORKS.has(name)),
+    ),
   };
   return { file, refused: [...new Set(refused)] };
 }
@@ -52,7 +54,7 @@ function inOwnNetworks(service: YamlMapping, fixed: readonly { readonly pattern:
     ...others,
     ...(SHARED_BRIDGE.test(`${mode}`) ? {} : { network_mode: mode }),
     extra_hosts: Array.isArray(hosts) ? hosts.filter(isElsewhere) : [],
-    networks: mapMembers(members(networks), (endpoint) => without(members(endpoint), (name) => name !== 'aliases')),
+    networks: mapMembers(asMapping(networks), (endpoint) => without(asMapping(endpoint), (name) => name !== 'aliases')),
   };
 }
 

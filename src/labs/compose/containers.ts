@@ -15,7 +15,7 @@ import { failedStart } from '../grading-error.ts';
 import type { ProgramRun } from '../servers.ts';
 import type { SubmissionOptions, SubmissionPlan, Tester } from '../submission/plan.ts';
 import { type Limits, LOGGING, limited, limitsFor, limitsReached, type Usage } from './limits.ts';
-import { type Copy, members, type YamlMapping } from './sandbox.ts';
+import { asMapping, type Copy, type YamlMapping } from './sandbox.ts';
 import { formatComposeFile } from './text.ts';
 
 interface Container {
@@ -212,7 +212,7 @@ export class Containers {
     const { services } = this.#document;
     // Old versions of the format have no secrets and configs, not even empty ones.
     for (const kind of RESOURCES)
-      if (resources[kind] !== undefined) this.#document[kind] = { ...members(resources[kind]), ...this.#document[kind] };
+      if (resources[kind] !== undefined) this.#document[kind] = { ...asMapping(resources[kind]), ...this.#document[kind] };
     services[name] = this.#withLimits(service);
     try {
       await this.copyFiles(image, copies);

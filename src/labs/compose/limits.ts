@@ -6,7 +6,7 @@
  * and each container leaves processors to the rest of the machine. The limit of processors is near their real number, because JVM
  * and Go count by it.
  */
-import { members, type YamlMapping } from './sandbox.ts';
+import { asMapping, type YamlMapping } from './sandbox.ts';
 
 export interface Limits {
   /** Bytes of each container. */
@@ -43,7 +43,7 @@ const NO_PROCESS =
   /cannot fork|can't start new thread|unable to create (new )?native thread|spawn \S+ EAGAIN|fork.*resource temporarily unavailable/i;
 
 export function copiesOf({ deploy, scale }: YamlMapping): number {
-  return Number(members(deploy)['replicas'] ?? scale ?? 1);
+  return Number(asMapping(deploy)['replicas'] ?? scale ?? 1);
 }
 
 export function tooManyContainers(services: YamlMapping): string[] {
@@ -62,7 +62,7 @@ export function limitsFor(services: YamlMapping, engine: Pick<Limits, 'memory' |
 
 export function limited(service: YamlMapping, { memory, processes, processors }: Limits): YamlMapping {
   const { deploy, ...others } = service;
-  const { resources: _, ...rest } = members(deploy);
+  const { resources: _, ...rest } = asMapping(deploy);
   return {
     ...Object.fromEntries(Object.entries(others).filter(([name]) => !OWN_LIMITS.test(name))),
     ...(Object.keys(rest).length === 0 ? {} : { deploy: rest }),
@@ -86,5 +86,5 @@ export function limitsReached(name: string, usage: Usage, { memory, processes, p
 }
 
 function containersOf(services: YamlMapping): number {
-  return Object.values(services).reduce((sum: number, service) => sum + copiesOf(members(service)), 0);
+  return Object.values(services).reduce((sum: number, service) => sum + copiesOf(asMapping(service)), 0);
 }

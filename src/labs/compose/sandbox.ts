@@ -28,7 +28,7 @@ export interface SandboxedFile {
 export interface Copy {
   /** Absolute, without symbolic links. */
   readonly source: string;
-  /** The volume with the copy. A file is mounted by its path in it, `./name/file`, where `.` is the directory of the volumes. */
+  /** The volume with the copy, which containers.ts creates and fills. A file is mounted by its path, `./name/file`. */
   readonly name: string;
   readonly isFile: boolean;
 }
@@ -44,8 +44,8 @@ const CONTAINED = new Set(
 );
 /** Settings that kvctl makes itself, or a check does not need. Annotations can change how the engine runs a container. */
 const LEFT_OUT = new Set(['annotations', 'container_name', 'develop', 'env_file', 'label_file', 'labels', 'logging', 'ports', 'profiles']);
-/** An empty one replaces that of the image. */
-const PROGRAM = ['command', 'entrypoint'];
+/** Unlike other settings, these are kept even if they are empty, because an empty value overrides that of the image. */
+const KEPT_IF_EMPTY = ['command', 'entrypoint'];
 const CONTAINED_IN_BUILD = new Set(['args', 'dockerfile_inline', 'no_cache', 'platforms', 'pull', 'shm_size', 'target']);
 const LEFT_OUT_OF_BUILD = new Set(['cache_from', 'cache_to', 'labels', 'provenance', 'sbom', 'tags']);
 const CONTAINED_IN_NETWORKS = new Set(['attachable']);
@@ -59,14 +59,14 @@ const DOCKER_SOCKET = /docker\.sock$/;
 
 /**
  * What Compose surely takes for a file of this machine. Its second version also reads from repositories, by a URL or by a name that begins
- * with a host.
+ * with a host. Matches `base.yml`, `parts/base.yml` and `./a.b/base.yml`, but not `https://a.b/base.yml` or `github.com/a/b`.
  */
 const LOCAL_PATH = /^(\.{1,2}\/|(?![^/.]*\.[^/]*\/))[\p{L}\p{M}\p{N}_. /-]+$/u;
 
 /**
  * Returns what the file would make Compose read outside of the submission, one line each. This is checked before Compose reads anything,
- * because variables from other files would end up in the containers. `read` reads a Compose file, and throws if others may read it in
- * another way. `root` is the absolute directory of the submission.
+ * because variables from other files would end up in the containers. `read` reads a Compose file, and throws if the YAML parser of
+ * Compose might read it differently. `root` is the absolute directory of the submission.
  *
  * Every pair of the text counts, also if its key is written twice or its anchor is never used. What the file extends counts as well.
  */
@@ -87,7 +87,7 @@ export function refusedReads(file: string, read: (file: string) => Document, roo
       if (READ_BY_COMPOSE.has(`${name}`)) for (const path of [plain(value)].flat()) check(`${name}`, path);
       else if (name === 'include') refused.push('include: other Compose files');
       else if (name === 'extends') {
-        const { file: other } = members(plain(value));
+        const { file: other } = asMapping(plain(value));
         if (other === undefined || fromHere(String(other)) === file) return;
         const path = fromHere(String(other));
         if (!LOCAL_PATH.test(String(other)) || !isInside(path, root))
@@ -106,7 +106,7 @@ export function refusedReads(file: string, read: (file: string) => Document, roo
  * without a tag, for the images that are built.
  */
 export function sandboxedFile(resolved: YamlMapping, root: string, imageName: string): SandboxedFile {
-  const sandbox = new Sandbox(root, imageName, members(resolved['services']));
+  const sandbox = new Sandbox(root, imageName, asMapping(resolved['services']));
   return { document: sandbox.document(resolved), refused: [...new Set(sandbox.refused)], copies: [...sandbox.copies.values()] };
 }
 
@@ -126,29 +126,30 @@ class Sandbox {
     this.#imageName = imageName;
     this.#services = services;
     for (const [name, service] of Object.entries(services)) {
-      const { build, image } = members(service);
+      const { build, image } = asMapping(service);
       if (isEmpty(build)) continue;
       const key = JSON.stringify(build);
       if (!this.#builds.has(key)) this.#builds.set(key, `${imageName}:${name}`);
       if (typeof image === 'string') this.#images.set(image, this.#builds.get(key) as string);
     }
-    for (const service of Object.values(services)) for (const volume of list(members(service)['volumes'])) this.#planCopy(mountOf(volume));
+    for (const service of Object.values(services))
+      for (const volume of asList(asMapping(service)['volumes'])) this.#planCopy(mountOf(volume));
   }
 
   document(resolved: YamlMapping): SandboxedFile['document'] {
     const known = ['services', 'volumes', 'networks', 'secrets', 'configs', 'version', 'name'];
     for (const [name, value] of settingsIn(resolved)) if (!known.includes(name)) this.refused.push(`${name}: ${abbreviate(value)}`);
     const services = Object.fromEntries(
-      Object.entries(this.#services).map(([name, each]) => [name, this.#restrictService(name, members(each))]),
+      Object.entries(this.#services).map(([name, each]) => [name, this.#restrictService(name, asMapping(each))]),
     );
     const copied = [...this.copies.values()].filter(({ isFile }) => !isFile).map(({ name }) => [name, {}]);
     return {
       ...(typeof resolved['version'] === 'string' ? { version: resolved['version'] } : {}),
       services,
-      volumes: { ...this.#restrictResources('volume', members(resolved['volumes']), new Set()), ...Object.fromEntries(copied) },
-      networks: this.#restrictResources('network', members(resolved['networks']), CONTAINED_IN_NETWORKS),
-      ...this.#restrictFiles('secret', members(resolved['secrets'])),
-      ...this.#restrictFiles('config', members(resolved['configs'])),
+      volumes: { ...this.#restrictResources('volume', asMapping(resolved['volumes']), new Set()), ...Object.fromEntries(copied) },
+      networks: this.#restrictResources('network', asMapping(resolved['networks']), CONTAINED_IN_NETWORKS),
+      ...this.#restrictFiles('secret', asMapping(resolved['secrets'])),
+      ...this.#restrictFiles('config', asMapping(resolved['configs'])),
     };
   }
 
@@ -159,10 +160,10 @@ class Sandbox {
       if (member === 'build' || member === 'image' || member === 'networks') continue;
       if (member !== 'volumes' && !CONTAINED.has(member) && !isHarmless(member, value))
         this.refused.push(`${name}: ${member}: ${abbreviate(value)}`);
-      if (member === 'volumes') kept[member] = list(value).map((volume) => this.#restrictMount(name, volume));
+      if (member === 'volumes') kept[member] = asList(value).map((volume) => this.#restrictMount(name, volume));
       else kept[member] = member === 'environment' ? withoutUnsetVariables(value) : value;
     }
-    for (const member of PROGRAM) if (service[member] !== undefined && service[member] !== null) kept[member] = service[member];
+    for (const member of KEPT_IF_EMPTY) if (service[member] !== undefined && service[member] !== null) kept[member] = service[member];
     return { ...kept, ...this.#imageOf(name, service), ...networksOf(name, service) };
   }
 
@@ -170,11 +171,13 @@ class Sandbox {
   #imageOf(name: string, { build, image }: YamlMapping): YamlMapping {
     if (isEmpty(build)) return typeof image === 'string' ? { image: this.#images.get(image) ?? image } : {};
     const tag = this.#builds.get(JSON.stringify(build)) as string;
-    return tag === `${this.#imageName}:${name}` ? { build: this.#restrictBuild(name, build), image: tag } : { image: tag };
+    // The constructor has named each tag after the first service with that section.
+    const isBuilder = tag === `${this.#imageName}:${name}`;
+    return isBuilder ? { build: this.#restrictBuild(name, build), image: tag } : { image: tag };
   }
 
   #restrictBuild(name: string, build: unknown): YamlMapping {
-    const { context = '.', dockerfile, ...rest } = typeof build === 'string' ? { context: build } : members(build);
+    const { context = '.', dockerfile, ...rest } = typeof build === 'string' ? { context: build } : asMapping(build);
     const directory = resolve(this.#root, String(context));
     const isRemote = /^[a-z+]+:\/\/|^git@/.test(String(context));
     if (isRemote || !isInside(directory, this.#root)) this.refused.push(`${name}: build in ${String(context)}, outside of the submission`);
@@ -220,7 +223,7 @@ class Sandbox {
   /** Keeps secrets and configs that are files of the submission. Containers cannot write to them. */
   #restrictFiles(kind: 'secret' | 'config', all: YamlMapping): YamlMapping {
     const kept = Object.entries(all).map(([name, value]) => {
-      const { name: _name, file, content, ...rest } = members(value);
+      const { name: _name, file, content, ...rest } = asMapping(value);
       if (file !== undefined) this.#checkPath(`${kind} ${name}`, resolve(this.#root, String(file)));
       const otherSettings = settingsIn(rest);
       for (const [member, each] of otherSettings) this.refused.push(`${kind} ${name}: ${member}: ${abbreviate(each)}`);
@@ -239,7 +242,7 @@ class Sandbox {
   #restrictResources(kind: string, all: YamlMapping, contained: ReadonlySet<string>): YamlMapping {
     return Object.fromEntries(
       Object.entries(all).map(([name, value]) => {
-        const { name: _name, labels: _labels, driver, ...rest } = members(value);
+        const { name: _name, labels: _labels, driver, ...rest } = asMapping(value);
         const isDefaultDriver = driver === undefined || driver === (kind === 'volume' ? 'local' : 'bridge') || driver === 'default';
         const otherSettings = settingsIn(rest).filter(([member]) => kind !== 'network' || !LEFT_OUT_OF_NETWORKS.has(member));
         for (const [member, each] of [...(isDefaultDriver ? [] : [['driver', driver] as const]), ...otherSettings])
@@ -253,10 +256,10 @@ class Sandbox {
 /** Other services may address a container by its `container_name`, which is removed, so it becomes an alias in its networks. */
 function networksOf(name: string, { networks, network_mode: mode, container_name: containerName }: YamlMapping): YamlMapping {
   if (!isEmpty(mode)) return {};
-  const given = Array.isArray(networks) ? Object.fromEntries(networks.map((each) => [String(each), null])) : members(networks);
+  const given = Array.isArray(networks) ? Object.fromEntries(networks.map((each) => [String(each), null])) : asMapping(networks);
   const all = isEmpty(given) ? { default: null } : given;
   if (typeof containerName !== 'string' || containerName === name) return { networks: all };
-  const alias = (network: unknown) => ({ ...members(network), aliases: [...list(members(network)['aliases']), containerName] });
+  const alias = (network: unknown) => ({ ...asMapping(network), aliases: [...asList(asMapping(network)['aliases']), containerName] });
   return { networks: Object.fromEntries(Object.entries(all).map(([network, each]) => [network, alias(each)])) };
 }
 
@@ -264,17 +267,17 @@ function networksOf(name: string, { networks, network_mode: mode, container_name
 function withoutUnsetVariables(variables: unknown): unknown {
   return Array.isArray(variables)
     ? variables
-    : Object.fromEntries(Object.entries(members(variables)).filter(([, value]) => value !== null));
+    : Object.fromEntries(Object.entries(asMapping(variables)).filter(([, value]) => value !== null));
 }
 
 /** Some settings are harmless with certain values. */
 function isHarmless(member: string, value: unknown): boolean {
   switch (member) {
     case 'security_opt':
-      return list(value).every((each) => /^no-new-privileges/.test(String(each)));
+      return asList(value).every((each) => /^no-new-privileges/.test(String(each)));
     case 'deploy':
       // Reserved devices give a container access to a GPU.
-      return isEmpty(members(members(members(value)['resources'])['reservations'])['devices']);
+      return isEmpty(asMapping(asMapping(asMapping(value)['resources'])['reservations'])['devices']);
     case 'network_mode':
       return /^(service:.*|none)$/.test(String(value));
     case 'ipc':
@@ -295,7 +298,7 @@ interface Mount {
 /** Parses `source:target:mode` or the long form. A source that is not a path is the name of a volume. */
 export function mountOf(volume: unknown): Mount {
   if (typeof volume !== 'string') {
-    const { type, source, target, read_only: isReadOnly } = members(volume);
+    const { type, source, target, read_only: isReadOnly } = asMapping(volume);
     return { type: String(type ?? 'volume'), source: String(source ?? ''), target: String(target), isReadOnly: isReadOnly === true };
   }
   const [source = '', target = '', mode = ''] = volume.split(':');
@@ -309,11 +312,12 @@ function isInside(path: string, root: string): boolean {
   return relativePath.split('/')[0] !== '..' && !relativePath.startsWith('/');
 }
 
-export function members(value: unknown): YamlMapping {
+/** Returns the value if it is a YAML mapping, and otherwise an empty one. */
+export function asMapping(value: unknown): YamlMapping {
   return typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as YamlMapping) : {};
 }
 
-function list(value: unknown): readonly unknown[] {
+function asList(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : [];
 }
 
@@ -322,6 +326,7 @@ function settingsIn(part: YamlMapping): (readonly [name: string, value: unknown]
   return Object.entries(part).filter(([name, value]) => !isEmpty(value) && !EXTENSION.test(name));
 }
 
+/** Returns true for a value that asks for nothing. That includes `false`, as in `privileged: false`. */
 function isEmpty(value: unknown): boolean {
   return (
     value === undefined ||

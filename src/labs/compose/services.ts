@@ -4,7 +4,7 @@
  */
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { copiesOf } from './limits.ts';
-import { members, type YamlMapping } from './sandbox.ts';
+import { asMapping, type YamlMapping } from './sandbox.ts';
 import { type ComposeSettings, variablesOf } from './settings.ts';
 
 export interface ComposeNodes {
@@ -71,7 +71,7 @@ const TASK_FOLLOWERS = 5;
 
 /** `services` are those of a resolved Compose file, by name. */
 export function findComposeNodes(services: YamlMapping): Result<ComposeNodes> {
-  const assignment = assignRoles(Object.entries(services).map(([name, each]) => parseService(name, members(each))));
+  const assignment = assignRoles(Object.entries(services).map(([name, each]) => parseService(name, asMapping(each))));
   if (!assignment.ok) return assignment;
   const { leader, followers, unlisted, addresses, otherFollowerCount, whyQuorumUnclear } = assignment.value;
   const replicated = [leader, ...followers, ...unlisted].find(({ copies }) => copies > 1);
@@ -160,7 +160,7 @@ function urlOf(service: string, port: number | undefined, published: number | un
 /** `services` are those of a resolved Compose file, by name. */
 export function publishedPorts(services: YamlMapping): PublishedPort[] {
   return Object.entries(services).flatMap(([name, service]) =>
-    [...parseService(name, members(service)).published].map(([inside, outside]) => ({ service: name, inside, outside })),
+    [...parseService(name, asMapping(service)).published].map(([inside, outside]) => ({ service: name, inside, outside })),
   );
 }
 
@@ -315,7 +315,7 @@ function withoutNumbers(name: string): string {
 function parseService(name: string, service: YamlMapping): Service {
   const { ports, expose, command, entrypoint, build, image, container_name: container, hostname } = service;
   const variables = variablesOf(service);
-  const { context, dockerfile } = members(build);
+  const { context, dockerfile } = asMapping(build);
   const declared = [ports, expose].flatMap((each) => (Array.isArray(each) ? each.map(parsePort) : []));
   const listened = [...variables].filter(([variable]) => /(^|_)PORT$/i.test(variable)).map(([, value]) => Number(value));
   return {
@@ -336,7 +336,7 @@ function parseService(name: string, service: YamlMapping): Service {
  */
 function parsePort(port: unknown): { readonly inside: number; readonly outside: number } {
   if (typeof port === 'object' && port !== null) {
-    const { target, published } = members(port);
+    const { target, published } = asMapping(port);
     return { inside: Number(target), outside: Number(published ?? Number.NaN) };
   }
   const [, outside, inside] = /(?:(?:^|:)(\d{1,9}):)?(?<!\d)(\d{1,9})(?:\/tcp)?$/.exec(String(port)) ?? [];

@@ -1,7 +1,7 @@
 /** Finds out which environment variables of a submission's leader set the write quorum and the delays. Pure. */
 
 import type { SourceVariable } from '../submission/source-settings.ts';
-import { members, type YamlMapping } from './sandbox.ts';
+import { asMapping, type YamlMapping } from './sandbox.ts';
 
 export type Variables = Readonly<Record<string, string>>;
 
@@ -41,7 +41,7 @@ const MAX_SECONDS = 20;
  * read, for those that the file leaves at their defaults.
  */
 export function settingsOf(service: unknown, sources: readonly SourceVariable[]): ComposeSettings {
-  const own = variablesOf(members(service));
+  const own = variablesOf(asMapping(service));
   const given = new Map(sources.flatMap(({ name, value }) => (value === null ? [] : [[name, value] as const])));
   const environment = new Map([...given, ...own]);
   const certain = [...own.keys(), ...sources.filter(({ isCertain }) => isCertain).map(({ name }) => name)];
@@ -95,6 +95,6 @@ function unitOf(name: string, value: string | undefined): DelaySettings['unit'] 
 export function variablesOf({ environment }: YamlMapping): ReadonlyMap<string, string> {
   const pairs = Array.isArray(environment)
     ? environment.map((line): [string, unknown] => [String(line).replace(/=.*/s, ''), /=(.*)/s.exec(String(line))?.[1]])
-    : Object.entries(members(environment));
+    : Object.entries(asMapping(environment));
   return new Map(pairs.map(([variable, value]) => [variable, String(value ?? '')]));
 }

@@ -10,7 +10,7 @@ import { decodeText } from '../../lib/decode.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { advised } from '../grading-error.ts';
 import { readable } from '../source-files.ts';
-import { members, type YamlMapping } from './sandbox.ts';
+import { asMapping, type YamlMapping } from './sandbox.ts';
 
 const MAX_ALIASES = 1000;
 const MAX_BYTES = 2 ** 20;
@@ -65,8 +65,8 @@ export function readComposeFile(file: string): Document {
 /** Returns the names of all profiles in a submission's Compose file; none if it cannot be read here, which is for Compose to say. */
 export function profilesIn(file: string): string[] {
   try {
-    const services = Object.values(members(members(readComposeFile(file).toJS())['services']));
-    return services.flatMap((service) => members(service)['profiles'] ?? []).map(String);
+    const services = Object.values(asMapping(asMapping(readComposeFile(file).toJS())['services']));
+    return services.flatMap((service) => asMapping(service)['profiles'] ?? []).map(String);
   } catch (error) {
     if (!(error instanceof KvctlError)) throw error;
     return [];
@@ -75,7 +75,7 @@ export function profilesIn(file: string): string[] {
 
 /** Parses what `docker compose config` prints. */
 export function parseResolved(text: string): YamlMapping {
-  return members(parse(text, { schema: 'failsafe', customTags: ['null', 'bool', NUMBER], maxAliasCount: MAX_ALIASES }));
+  return asMapping(parse(text, { schema: 'failsafe', customTags: ['null', 'bool', NUMBER], maxAliasCount: MAX_ALIASES }));
 }
 
 /** Writes a Compose file. JSON leaves no doubt what is text. */

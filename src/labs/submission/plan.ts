@@ -1,6 +1,12 @@
 /**
  * Reads a submission's Compose file without running anything of it: who leads and who follows, what sets the quorum and the delays, and the
- * restricted file that runs instead (compose/sandbox.ts).
+ * restricted file that runs instead.
+ *
+ * The file goes through these stages:
+ * 1. `docker compose config` resolves its variables, overrides and profiles.
+ * 2. The services that the nodes do not need are removed.
+ * 3. Unless the author is trusted, IP ranges and fixed addresses are removed (compose/addresses.ts).
+ * 4. Settings that give access to this machine are listed as refused, and writable mounts get copies (compose/sandbox.ts).
  */
 import { basename, dirname, relative } from 'node:path';
 import { compose, findCompose } from '../../cluster/drivers/compose/docker.ts';
@@ -9,7 +15,7 @@ import { KvctlError } from '../../lib/errors.ts';
 import type { Result } from '../../lib/result.ts';
 import { withoutAddresses } from '../compose/addresses.ts';
 import { tooManyContainers } from '../compose/limits.ts';
-import { type Copy, members, mountOf, refusedReads, type SandboxedFile, sandboxedFile, type YamlMapping } from '../compose/sandbox.ts';
+import { asMapping, type Copy, mountOf, refusedReads, type SandboxedFile, sandboxedFile, type YamlMapping } from '../compose/sandbox.ts';
 import { type ComposeNodes, findComposeNodes, type PublishedPort, publishedPorts } from '../compose/services.ts';
 import { type ComposeSettings, settingsOf } from '../compose/settings.ts';
 import { parseResolved, profilesIn, readComposeFile } from '../compose/text.ts';
@@ -56,9 +62,9 @@ export interface SubmissionPlan {
 export interface Tester {
   readonly name: string;
   readonly service: YamlMapping;
-  /** The networks, volumes, secrets and configs that its file declares, by these words. */
+  /** The top-level sections of its file besides `services`: `networks`, `volumes`, `secrets` and `configs`. */
   readonly resources: YamlMapping;
-  /** What it may write to besides the copies of the nodes. */
+  /** The copies for the writable mounts that only this service has. It shares the others with the nodes. */
   readonly copies: readonly Copy[];
   /** One line per setting for which it is not run. */
   readonly refused: readonly string[];
@@ -81,14 +87,17 @@ export async function planSubmission(root: string, { isTrusted, signal }: Submis
   if (!isTrusted) requireNoOutsideReads(files, root);
   const withoutProfiles = await resolveCompose([], files, { isTrusted, signal });
   const withProfiles = await resolveWithAllProfiles(withoutProfiles, files, { isTrusted, signal });
-  const { resolved, nodes, profiles } = needsProfiles(withoutProfiles, withProfiles) ? withProfiles : withoutProfiles;
+  const { resolved, nodes, profiles } =
+    withProfiles !== null && needsProfiles(withoutProfiles, withProfiles) ? withProfiles : withoutProfiles;
   if (!nodes.ok)
     throw advised('usage', `${file}: ${nodes.message}`, '. Start the servers yourself, and name them with --leader URL --follower URL');
-  const { leader, followers, unlisted } = nodes.value;
-  const names = [leader, ...followers, ...unlisted].map(({ service }) => service);
-  const services = withDependencies(members(resolved['services']), names);
+  // Services that look like followers are started, too, even if the leader's variables do not name them.
+  const { leader, followers, unlisted: possibleFollowers } = nodes.value;
+  const names = [leader, ...followers, ...possibleFollowers].map(({ service }) => service);
+  const services = withDependencies(asMapping(resolved['services']), names);
   const sources = sourcesIn(root);
   const imageName = imageNameOf(root);
+  /** Stages 3 and 4. */
   const restrict = (given: YamlMapping): SandboxedFile => {
     const portable = isTrusted ? { file: given, refused: [] } : withoutAddresses(given, sources);
     const restricted = sandboxedFile(portable.file, root, imageName);
@@ -101,7 +110,7 @@ export async function planSubmission(root: string, { isTrusted, signal }: Submis
     nodes: nodes.value,
     settings: settingsOf(services[leader.service], variablesNamed(sources)),
     sandboxed,
-    keepsData: hasDataVolume(members(services[leader.service])),
+    keepsData: hasDataVolume(asMapping(services[leader.service])),
     tester: findTester((withProfiles ?? withoutProfiles).resolved, services, sandboxed, restrict),
     published: publishedPorts(services),
     start: {
@@ -109,8 +118,8 @@ export async function planSubmission(root: string, { isTrusted, signal }: Submis
       directory: relative(root, dirname(file)),
       files: files.map((each) => basename(each)),
       profiles,
-      internal: Object.entries(members(resolved['networks'])).flatMap(([name, network]) =>
-        members(network)['internal'] === true ? [name] : [],
+      internal: Object.entries(asMapping(resolved['networks'])).flatMap(([name, network]) =>
+        asMapping(network)['internal'] === true ? [name] : [],
       ),
     },
     imageName,
@@ -141,7 +150,7 @@ async function resolveCompose(profiles: readonly string[], files: readonly strin
   const limits = { timeoutMs: CONFIG_TIMEOUT_MS, signal, environment, inherits: isTrusted ? 'all' : 'none' } as const;
   const text = await compose({ project: 'kvctl-check', file }, [...more, 'config'], limits).catch(rethrowWithCause);
   const resolved = parseResolved(text);
-  return { resolved, profiles, nodes: findComposeNodes(members(resolved['services'])) };
+  return { resolved, profiles, nodes: findComposeNodes(asMapping(resolved['services'])) };
 }
 
 /**
@@ -170,9 +179,11 @@ async function resolveWithAllProfiles(
 }
 
 /** Returns true if the nodes, or followers that the leader names, are found only with the profiles. */
-function needsProfiles(withoutProfiles: ResolvedCompose, withProfiles: ResolvedCompose | null): withProfiles is ResolvedCompose {
-  if (withProfiles === null) return false;
-  return !withoutProfiles.nodes.ok || (withoutProfiles.nodes.value.otherFollowerCount !== 0 && withProfiles.nodes.ok);
+function needsProfiles(withoutProfiles: ResolvedCompose, withProfiles: ResolvedCompose): boolean {
+  if (!withoutProfiles.nodes.ok) return true;
+  // The count is 0 if the leader lists its followers and each of them is a service of the file.
+  const mayLackFollowers = withoutProfiles.nodes.value.otherFollowerCount !== 0;
+  return mayLackFollowers && withProfiles.nodes.ok;
 }
 
 /** Returns true if the service has a writable mount for data. Mounts of the program or of its packages do not count. */
@@ -204,7 +215,7 @@ function findTester(
   withoutTester: SandboxedFile,
   restrict: (file: YamlMapping) => SandboxedFile,
 ): Tester | null {
-  const allServices = members(wholeFile['services']);
+  const allServices = asMapping(wholeFile['services']);
   const isStarted = (service: string) => started[service] !== undefined;
   const name = Object.keys(allServices).find((each) => !isStarted(each) && isTestService(each));
   if (name === undefined) return null;
@@ -212,14 +223,14 @@ function findTester(
   // shares those whose source it mounts, too.
   const withTester = restrict({ ...wholeFile, services: { ...started, [name]: allServices[name] } });
   const { services: restrictedServices, ...resources } = withTester.document;
-  const { links, ...settings } = members(restrictedServices[name]);
+  const { links, ...settings } = asMapping(restrictedServices[name]);
   const service = Object.fromEntries(Object.entries(settings).filter(([setting]) => !ORCHESTRATION_SETTINGS.has(setting)));
   // Compose refuses a file with a link to a service that is not in it.
   const validLinks = (Array.isArray(links) ? links : []).filter((link) => isStarted(String(link).replace(/:.*/, '')));
   if (validLinks.length > 0) service['links'] = validLinks;
   return {
     name,
-    missingDependencies: dependenciesOf(members(allServices[name])).filter((other) => !isStarted(other)),
+    missingDependencies: dependenciesOf(asMapping(allServices[name])).filter((other) => !isStarted(other)),
     service,
     resources,
     copies: withTester.copies.slice(withoutTester.copies.length),
@@ -232,11 +243,11 @@ function withDependencies(services: YamlMapping, nodes: readonly string[]): Yaml
   const names = new Set(nodes);
   // The loop also visits the names that it adds, so dependencies are followed transitively.
   for (const name of names) {
-    const { links, image, ...service } = members(services[name]);
+    const { links, image, ...service } = asMapping(services[name]);
     for (const other of dependenciesOf(service)) names.add(other);
     for (const link of Array.isArray(links) ? links : []) names.add(String(link).replace(/:.*/, ''));
     for (const [other, service] of Object.entries(services)) {
-      const { image: otherImage, build } = members(service);
+      const { image: otherImage, build } = asMapping(service);
       if (image !== undefined && otherImage === image && build !== undefined) names.add(other);
     }
   }
@@ -244,7 +255,7 @@ function withDependencies(services: YamlMapping, nodes: readonly string[]): Yaml
 }
 
 function dependenciesOf({ depends_on: services }: YamlMapping): string[] {
-  return (Array.isArray(services) ? services : Object.keys(members(services))).map(String);
+  return (Array.isArray(services) ? services : Object.keys(asMapping(services))).map(String);
 }
 
 /** Rethrows the error of Compose. Its first version refuses some files that its second one takes, and does not say so. */

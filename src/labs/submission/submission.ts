@@ -14,7 +14,7 @@ import { fail, ok, type Result } from '../../lib/result.ts';
 import type { Ms } from '../../lib/units.ts';
 import { send } from '../api/connection.ts';
 import { Containers } from '../compose/containers.ts';
-import { members, type YamlMapping } from '../compose/sandbox.ts';
+import { asMapping, type YamlMapping } from '../compose/sandbox.ts';
 import type { ComposeNode, PublishedPort } from '../compose/services.ts';
 import { type ComposeSettings, type Variables, variablesOf } from '../compose/settings.ts';
 import { failedStart } from '../grading-error.ts';
@@ -232,7 +232,7 @@ export class Submission {
 
   get leaderImageAndNetworks(): { readonly image: string; readonly networks: YamlMapping } {
     const { image, networks } = this.#containers.service(this.plan.nodes.leader.service);
-    return { image: `${image}`, networks: Object.fromEntries(Object.keys(members(networks)).map((name) => [name, null])) };
+    return { image: `${image}`, networks: Object.fromEntries(Object.keys(asMapping(networks)).map((name) => [name, null])) };
   }
 
   /** Runs a program that ends by itself beside the nodes, with the same restrictions, and removes its container. */

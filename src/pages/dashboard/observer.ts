@@ -33,7 +33,7 @@ export interface ObserverOptions {
   readonly feed: DashboardFeed;
   /** Writes per second that the dashboard sends. */
   readonly rate: () => number;
-  /** See `ShownCluster`. */
+  /** Returns how many of the dashboard's acknowledged writes were lost with the last leader; null if that is unknown. */
   readonly lost: () => number | null;
   /** Receives every new line, in order. */
   readonly onLines: (lines: readonly DashboardLine[]) => void;
@@ -120,8 +120,9 @@ export class Observer {
       return onLines(feed.observe(null, nowMs()));
     }
     await this.#switchClientIfNeeded(cluster);
+    // `elsewhere`: another machine has started the node, so it may run although it has no process here.
     const running = this.#processes.filter(({ process }) => process === 'running' || process === 'elsewhere');
-    if (isFullPollDue || this.#openLeader(running) === null) await this.#pollFully(running);
+    if (isFullPollDue || this.#leaderWithOpenEpoch(running) === null) await this.#pollFully(running);
     onLines(feed.observe(this.#snapshot(cluster), nowMs()));
     const leader = this.#leader;
     const leaderUrl = this.leaderUrl;
@@ -135,12 +136,13 @@ export class Observer {
 
   async #pollFully(running: readonly InspectedNode[]): Promise<void> {
     this.#lastFullPollMs = nowMs();
+    // Ask the last leader first, and then only the nodes that it does not reach.
     const previousLeader = this.#leader?.node;
     await this.#fetchStatuses(running.filter(({ id }) => id === previousLeader));
-    const reached = reachedBy(this.#openLeader(running));
+    const reached = reachedBy(this.#leaderWithOpenEpoch(running));
     // If it did not answer, it is asked once more with the others: perhaps this machine slept.
     await this.#fetchStatuses(reached.length === 0 ? running : running.filter(({ id }) => id !== previousLeader && !reached.includes(id)));
-    this.#leader = this.#openLeader(running);
+    this.#leader = this.#leaderWithOpenEpoch(running);
     const { leaderUrl } = this;
     if (leaderUrl !== null) this.#network = await this.#client.network(leaderUrl).catch(() => this.#network);
     await this.#fetchFailures(running);
@@ -151,14 +153,14 @@ export class Observer {
 
   #snapshot(cluster: Cluster): ClusterSnapshot {
     const reached = reachedBy(this.#leader);
-    const nodes = this.#processes.map(({ id, process, isDisconnected }): NodeSnapshot => {
+    const nodes = this.#processes.map(({ id, process: processState, isDisconnected }): NodeSnapshot => {
       const status = this.#statuses.get(id);
       const isRecent = nowMs() - (status?.answeredMs ?? 0) < STATUS_TTL_MS;
       const hasResponded = reached.includes(id) || isRecent;
       const isAnswering = hasResponded && !this.#failed.has(id);
       return {
         id,
-        process,
+        process: processState,
         isDisconnected,
         isAnswering,
         isEqual: this.#isEqual(id),
@@ -221,7 +223,7 @@ export class Observer {
     this.#failed = new Set((await failuresOf(this.#client, asked)).keys());
   }
 
-  #openLeader(running: readonly InspectedNode[]): ReceivedStatus | null {
+  #leaderWithOpenEpoch(running: readonly InspectedNode[]): ReceivedStatus | null {
     const recent = running
       .flatMap(({ id }) => this.#statuses.get(id) ?? [])
       .filter(({ answeredMs }) => nowMs() - answeredMs < STATUS_TTL_MS);
@@ -250,8 +252,8 @@ export class Observer {
   }
 
   /**
-   * Asks each node whether it could lead, now and then and when other nodes answer than before. Runs in the background, because a
-   * node needs seconds to find out if a follower is silent.
+   * Asks each node whether it could lead, every CANDIDACY_INTERVAL_MS and when the set of running nodes changes. Runs in the background,
+   * because a node needs seconds to find out if a follower is silent.
    */
   #fetchCandidacies(running: readonly InspectedNode[]): void {
     const nodeIds = running.map(({ id }) => id).join(' ');

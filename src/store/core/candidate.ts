@@ -260,7 +260,7 @@ function respondAsLeader(leader: Leader, { isDryRun, quorum, isForced }: Promoti
 
 /** Returns what a promotion of a node that leads already has achieved. */
 function summaryOfLeader(leader: Leader): NonNullable<PendingPromotion['won']> {
-  const reached = leader.installedOn();
+  const reached = leader.nodesInEpoch();
   const missing = leader.links.filter(({ node, isUp }) => !isUp || !reached.includes(node)).map(({ node }) => node);
   const responders = reached.filter((node) => !missing.includes(node));
   const { epoch, quorum, kMin } = leader;

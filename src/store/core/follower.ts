@@ -19,16 +19,7 @@ import type {
   Rows,
   RowsRequest,
 } from './message.ts';
-import {
-  decideOnRequest,
-  hasLostWrites,
-  isCurrent,
-  isUnderPromise,
-  Recovery,
-  refuse,
-  type SerialRequest,
-  type StoredState,
-} from './promise.ts';
+import { decideOnRequest, hasLostWrites, isCurrent, isUnderPromise, refuse, type SerialRequest, type StoredState } from './promise.ts';
 import {
   EMPTY_POSITION,
   type HardState,
@@ -41,6 +32,7 @@ import {
   type ProgressTable,
   type RunningIdentity,
 } from './record.ts';
+import { Recovery } from './recovery.ts';
 import { fateOf, MAX_VERSION, Rollback, type SuspectPage } from './rollback.ts';
 import { formatVersion, isNewer, maxVersion, type Version } from './version.ts';
 import { Watermark } from './watermark.ts';

@@ -2,6 +2,12 @@
  * The leader of one epoch: it accepts writes, stores them in group commits and hands them to a link per follower.
  *
  * A write succeeds only after the leader's own store has it. It is sent to the followers meanwhile. See docs/protocol.md, "Writing".
+ *
+ * The cluster's quorum has four views (quorum.ts), which differ only while it is being changed:
+ * - `setting` is sent to the followers and stored. It is the new value as soon as the change is broadcast.
+ * - `inForce` is what a new write waits for. It is the new value once a majority has stored that, or at once if the change is forced.
+ * - `promised` is what a write needs to survive a failover. After a forced decrease it is the old value, until a majority has the new one.
+ * - `settled` is `setting` if no change is under way, and null otherwise.
  */
 
 import { assert } from '../../lib/assert.ts';
@@ -37,7 +43,7 @@ import { compareVersions, isNewer, minVersion, type Version, ZERO } from './vers
 export interface LeaderLimits extends LinkLimits {
   /** Largest number of writes that may wait for their quorum, and of linearizable reads that may wait for a majority. */
   readonly waitingWrites: number;
-  /** Largest approximate size of all pending records, in bytes. */
+  /** Largest approximate size of all pending (not yet committed) records, in bytes. */
   readonly unsettledBytes: number;
   /** How long a write waits for its quorum if its client sets no timeout. */
   readonly quorumTimeoutMs: Ms;
@@ -78,7 +84,7 @@ export class Leader implements LinkOwner {
 
   readonly #nodeId: NodeId;
   /** The follower part of this node, which owns the durable state and the progress of the other nodes. */
-  readonly #node: Follower;
+  readonly #followerPart: Follower;
   /** The epoch, and the seq of the newest record when it began. */
   readonly #epochStart: Version;
   readonly #host: Host;
@@ -111,7 +117,7 @@ export class Leader implements LinkOwner {
     assert(hard !== null, 'a leader has promised itself its epoch');
     const head = position.watermark;
     this.#nodeId = nodeId;
-    this.#node = node;
+    this.#followerPart = node;
     this.#epochStart = head;
     this.#limits = limits;
     this.#network = network;
@@ -165,8 +171,8 @@ export class Leader implements LinkOwner {
   }
 
   /**
-   * Returns how many writes the follower lacks, or null until it has reported its position. It is at least 1 until the follower has reached
-   * the epoch, because seqs of different epochs cannot be compared.
+   * Returns how many writes the follower lacks, or null until it has reported its position. Seqs continue across epochs, but a follower
+   * in an older epoch may have used the same seqs for writes that it must roll back. Then the result is an estimate, and at least 1.
    */
   lagRecords({ incarnation, watermark }: Link): number | null {
     if (incarnation === null) return null;
@@ -210,9 +216,11 @@ export class Leader implements LinkOwner {
       isWaiting: true,
       existed: false,
       unmeetableSince: null,
+      // The lowest seq that is committed with this write. It gets lower if the write replaces an older pending one of its key.
       settles: version.seq,
     };
-    if (this.pendingWrites.admit(write)) this.#keysNeedingPrevious.push(input.key);
+    const needsPreviousRow = this.pendingWrites.admit(write);
+    if (needsPreviousRow) this.#keysNeedingPrevious.push(input.key);
     this.#batch.push(write);
     const lacksFollowers = this.#acks.admit(write, now);
     for (const link of this.links) {
@@ -232,7 +240,7 @@ export class Leader implements LinkOwner {
   }
 
   get history(): OpenedEpochs {
-    return this.#node.position.history;
+    return this.#followerPart.position.history;
   }
 
   /** Sends a request with records, a page of catch-up, or neither (Raft: AppendEntries). Returns the id of the request. */
@@ -250,13 +258,17 @@ export class Leader implements LinkOwner {
       committedThrough: this.committedThrough,
       quorum: this.#quorum.setting,
       kMin: this.kMin,
-      peers: includesProgress ? this.#node.peers : null,
+      peers: includesProgress ? this.#followerPart.peers : null,
       records,
       page,
       history: page !== null && to.watermark.epoch !== this.epoch ? this.history : null,
     });
   }
 
+  /**
+   * Sends a follower of an older epoch the rows with which it rolls back its conflicting writes, so that it reaches this epoch
+   * (rollback.ts). This is not Raft's InstallSnapshot. Returns the id of the request.
+   */
   install(to: Link, after: Version, rows: Rows): number {
     return this.#host.send(to.node, { t: 'install', ...this.#headerFor(to), history: this.history, after, rows });
   }
@@ -265,12 +277,12 @@ export class Leader implements LinkOwner {
   turn(now: Ms): void {
     this.#acks.expire(now);
     this.#confirmations.expire(now);
-    const { watermark: durable } = this.#node.position;
+    const { watermark: durable } = this.#followerPart.position;
     // The lowest watermark: every node has the writes up to it.
     this.#quorum.forget(this.links.reduce((low, link) => minVersion(low, link.watermark), durable));
-    if (this.#quorum.turn(now, this.#node.position.quorum)) this.#heartbeatSoon();
+    if (this.#quorum.turn(now, this.#followerPart.position.quorum)) this.#heartbeatSoon();
     this.#commitBatch();
-    for (const link of this.links) link.pump(now, this.#node.position.watermark);
+    for (const link of this.links) link.pump(now, this.#followerPart.position.watermark);
   }
 
   /**
@@ -303,18 +315,23 @@ export class Leader implements LinkOwner {
 
   onReplicated(link: Link, request: number, response: ReplicateResponse, now: Ms): void {
     const wasUp = link.isUp;
-    // The next request includes the progress of all nodes if the follower has restarted, so that it can detect a loss of stored writes.
-    this.#node.recordProgress(link.node, response);
-    if (link.start !== response.start) this.#progressSentAt[link.index] = Number.NEGATIVE_INFINITY;
+    this.#followerPart.recordProgress(link.node, response);
+    // `start` is the id of the follower's process. After a restart, the next request includes the progress of all nodes, so that the
+    // follower can detect a loss of stored writes.
+    const hasRestarted = link.start !== response.start;
+    if (hasRestarted) this.#progressSentAt[link.index] = Number.NEGATIVE_INFINITY;
     const sent = link.onResponse(request, response, now);
     if (!wasUp) this.#acks.onLinkStateChange(now);
     if (link.state === 'stream' && this.#linkProblems.delete(link.node)) this.#log('info', 'link up', { follower: link.node });
-    if (response.isCounted) this.#confirmations.confirmedBy(link.index, request);
-    if (sent !== null && response.isCounted) {
-      for (const record of sent.records) this.#acks.acked(link, record, sent.page !== null, now);
-      // This matters for the stream, too: a request may fail after the follower stored its records, and they are not sent again.
-      if (isNewer(response.watermark, link.ackedThrough)) this.#acks.ackedThrough(link, response.watermark, now);
-    }
+    // A response counts for no majority and no quorum if the follower is blank, is in an older epoch, or has restarted since the request.
+    if (!response.isCounted) return;
+    this.#confirmations.confirmedBy(link.index, request);
+    // `sent` is what the request carried, or null if the link takes this response for no ack.
+    if (sent === null) return;
+    for (const record of sent.records) this.#acks.acked(link, record, sent.page !== null, now);
+    // The watermark acks all writes up to it. This matters for the stream, too: a request may fail after the follower stored its
+    // records, and they are not sent again.
+    if (isNewer(response.watermark, link.ackedThrough)) this.#acks.ackedThrough(link, response.watermark, now);
   }
 
   /** @param respond is called once */
@@ -326,14 +343,14 @@ export class Leader implements LinkOwner {
   }
 
   /** Returns the nodes that have reached this epoch, the leader included. */
-  installedOn(): NodeId[] {
+  nodesInEpoch(): NodeId[] {
     const reached = this.links.filter((link) => link.isCounted && link.watermark.epoch === this.epoch);
     return [this.#nodeId, ...reached.map((link) => link.node)];
   }
 
   /** Returns why the epoch is not open, for people. */
   get waitingFor(): string {
-    const reached = new Set(this.installedOn());
+    const reached = new Set(this.nodesInEpoch());
     const missing = this.#members.filter(({ id }) => !reached.has(id)).map(({ id }) => id);
     return `${reached.size} of ${this.#members.length} nodes reached epoch ${this.epoch}, a majority must; missing: ${missing.join(', ')}`;
   }
@@ -456,6 +473,7 @@ export class Leader implements LinkOwner {
     const newest = this.pendingWrites.newest(key) ?? this.#host.get(key);
     const version = newest === null || newest.value === null ? ZERO : newest.version;
     if (compareVersions(version, ifVersion) === 0) return null;
+    // The seq identifies the write, because this epoch's seqs continue after those of all rows in the store.
     const isPending = newest !== null && this.pendingWrites.get(newest.version.seq) !== undefined;
     return refusalOfVersion({ key, ifVersion }, version, isPending);
   }
@@ -463,14 +481,15 @@ export class Leader implements LinkOwner {
   /** Stores the batch in one transaction (group commit), unless the store is busy. */
   #commitBatch(): void {
     if (!this.#host.isStoreFree()) return;
-    const { position, peers } = this.#node;
+    const { position, peers: progressOfNodes } = this.#followerPart;
     const { kMin, setting: quorum } = this.#quorum;
     if (this.#batch.length === 0 && position.kMin === kMin && position.quorum === quorum) return;
     const writes = this.#batch;
     const records = writes.map((write) => write.record);
+    // `changes` counts this node's commits, so that the loss of some can be detected.
     const changes = position.changes + 1;
-    // The batch has every write up to the head that the store lacks.
-    const newPosition = { ...position, watermark: this.#head, cursor: this.#head, quorum, kMin, changes, peers };
+    // The batch has every write up to the head that the store lacks. A leader never catches up, so its cursor equals its watermark.
+    const newPosition = { ...position, watermark: this.#head, cursor: this.#head, quorum, kMin, changes, peers: progressOfNodes };
     this.#host.persist({ records, position: newPosition, previousOf: this.#keysNeedingPrevious }, (previous) =>
       this.#onPersisted(writes, previous),
     );

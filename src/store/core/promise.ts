@@ -4,21 +4,15 @@
  * As long as a node keeps its data, a promised epoch never goes down, and it is promised to one node. There is one exception: if two
  * candidates want the same epoch, only one can get a majority and lead it. A node that promised the epoch to the other one then promises it
  * to the leader, unless it has reached the epoch already. See docs/protocol.md, "Opening an epoch".
+ *
+ * The request `fence` asks for a promise (Raft: RequestVote). A request names its receiver by two random ids: the `incarnation` of its
+ * data directory, and the `start` of its process. Either is null if the sender does not know it.
+ *
+ * A node without its data is *blank*, in two stages. First it has no hard state (`hard` is null). Then it has learnt from the others
+ * what it may have promised (recovery.ts), and `hard.blank` is true until a leader has filled it.
  */
-import { majorityOf } from '../../lib/majority.ts';
-import type { Ms } from '../../lib/units.ts';
-import type {
-  FenceRequest,
-  Host,
-  InstallRequest,
-  LeaderHeader,
-  NodeId,
-  NodePosition,
-  Rejection,
-  ReplicateRequest,
-  RowsRequest,
-} from './message.ts';
-import type { HardState, Identity, Member, Position, Progress, RunningIdentity } from './record.ts';
+import type { FenceRequest, InstallRequest, NodePosition, Rejection, ReplicateRequest, RowsRequest } from './message.ts';
+import type { HardState, Position, Progress, RunningIdentity } from './record.ts';
 import type { Version } from './version.ts';
 
 /** Requests that a follower handles one after the other. */
@@ -30,9 +24,9 @@ type Decision =
   | 'take'
   /** The node makes no promise, and responds with its position. */
   | 'report position'
-  /** The leader does not know that this node has restarted. The node reports its new `start`, and stores nothing. */
+  /** The leader does not know that this node has restarted. The node reports the id of its new process, and stores nothing. */
   | 'report start'
-  /** The node is blank, and must first learn what it had promised. */
+  /** The node has no hard state, and must first learn what it had promised. */
   | 'blank'
   /** This promise must be made durable. Then the node decides again. */
   | { readonly t: 'promise'; readonly state: HardState }
@@ -77,13 +71,17 @@ export function isUnderPromise(message: SerialRequest, self: RunningIdentity, ha
 }
 
 /**
- * Returns true unless the request may be a delayed one, or is refused as stale. An outdated node discards its data only for a current
- * request, because they may be the cluster's last copy.
+ * Returns true if the request comes from a candidate or leader that this node would accept now. A node that has lost commits discards
+ * its data only for such a request, not for a delayed or stale one, because they may be the cluster's last copy.
  */
 export function isCurrent(message: SerialRequest, self: RunningIdentity, { promisedEpoch, promisedTo }: HardState): boolean {
   if (message.t === 'rows') return false;
   if (message.t === 'fence') return message.epoch > promisedEpoch;
-  return message.start === self.start && (message.epoch > promisedEpoch || (message.epoch === promisedEpoch && promisedTo !== self.nodeId));
+  const isForThisProcess = message.start === self.start;
+  if (!isForThisProcess) return false;
+  if (message.epoch !== promisedEpoch) return message.epoch > promisedEpoch;
+  // If this node has promised the epoch to itself, it may be its leader, so the sender is not known to lead.
+  return promisedTo !== self.nodeId;
 }
 
 export function refuse({ hard }: DurableState, code: Rejection['code'], message: string): Rejection {
@@ -105,17 +103,15 @@ function refuseStart(durable: DurableState, { nodeId, start }: RunningIdentity, 
 
 function decideOnVote(message: FenceRequest, self: RunningIdentity, durable: DurableState): Decision {
   const { hard, position } = durable;
-  // The bootstrap needs the node's incarnation and a store that never held anything. A late
-  // request could otherwise turn a node that lost its data into a member that counts.
-  const isBootstrap = hard === null && position.changes === 0 && message.isBirth && message.incarnation !== null;
-  // The vote of a blank node does not count, so it casts none, unless an operator forces a leader with the remaining data. If it has
-  // restarted since the pre-vote, it refuses below, and is asked again.
-  const isRefilled = message.refills === true && message.start !== null;
-  if (hard === null && !isBootstrap && !isRefilled) return 'report position';
+  if (hard === null && !mayVoteWhileBlank(message, position)) return 'report position';
+  // The node has restarted since the pre-vote, and may hold other data than it reported there. The candidate asks it again.
   if (message.start !== null && message.start !== self.start) return refuseStart(durable, self, message.start);
-  if (hard !== null && hard.lineage !== message.lineage) return refuseLineage(durable, self, hard.lineage);
-  if (hard !== null && hard.promisedEpoch === message.epoch && hard.promisedTo === message.from) return 'report position';
-  if (hard !== null && hard.promisedEpoch >= message.epoch) return refuseStale(durable, self, message);
+  if (hard !== null) {
+    if (hard.lineage !== message.lineage) return refuseLineage(durable, self, hard.lineage);
+    const hasVotedForSender = hard.promisedEpoch === message.epoch && hard.promisedTo === message.from;
+    if (hasVotedForSender) return 'report position';
+    if (hard.promisedEpoch >= message.epoch) return refuseStale(durable, self, message);
+  }
   const state: HardState = {
     lineage: message.lineage,
     nodeId: self.nodeId,
@@ -123,9 +119,25 @@ function decideOnVote(message: FenceRequest, self: RunningIdentity, durable: Dur
     members: message.members,
     promisedEpoch: message.epoch,
     promisedTo: message.from,
-    blank: hard?.blank ?? !isBootstrap,
+    blank: hard === null ? !isBootstrap(message, position) : hard.blank,
   };
   return { t: 'promise', state };
+}
+
+/**
+ * The vote of a blank node does not count, so it casts none. The exceptions are the bootstrap, and a leader that an operator forces
+ * with the remaining data (`refills`), if this node has responded to its pre-vote, so that the request has a `start`.
+ */
+function mayVoteWhileBlank(message: FenceRequest, position: Position): boolean {
+  return isBootstrap(message, position) || (message.refills === true && message.start !== null);
+}
+
+/**
+ * Returns true if the request makes this node a member of a new cluster (`isBirth` on the wire). That needs the node's incarnation and
+ * a store that never held anything. A late request could otherwise turn a node that lost its data into a member that counts.
+ */
+function isBootstrap(message: FenceRequest, position: Position): boolean {
+  return message.isBirth && message.incarnation !== null && position.changes === 0;
 }
 
 /** Only the candidate that this node promised the epoch to may read its rows. No leader can change them then between two pages. */
@@ -168,133 +180,6 @@ function refuseStale(durable: DurableState, { nodeId }: RunningIdentity, { from,
   return refuse(durable, 'stale_epoch', text);
 }
 
-const RETRY_MS = 200;
-
-/** The leader that has contacted a blank node. */
-interface ContactingLeader {
-  readonly node: NodeId;
-  readonly epoch: number;
-}
-
-/**
- * How a blank node learns what it may have promised before it lost its data: it asks the others.
- *
- * Every promise that matters was made by a majority. Any majority of the other nodes overlaps with it, so the highest
- * promise found there is high enough. Blank nodes are not counted.
- *
- * If too few nodes are left that are not blank, the responses of all other nodes are enough, as long as the node that
- * contacted this one leads the newest epoch among them. A candidate promises its epoch to itself, so a newer leader would have
- * reported it, or has lost its data and leads no more. See docs/protocol.md, "Followers that were down".
- */
-export class Recovery {
-  readonly #self: Identity;
-  readonly #lineage: string;
-  readonly #members: readonly Member[];
-  readonly #host: Host;
-  /** The newest responses of the nodes that are not blank. */
-  readonly #positions = new Map<NodeId, NodePosition>();
-  /** The nodes whose newest response was that they are blank. */
-  readonly #blank = new Set<NodeId>();
-  readonly #inFlight = new Map<number, NodeId>();
-  #leader: ContactingLeader;
-  #retryAt: Ms = Number.NEGATIVE_INFINITY;
-
-  constructor(self: Identity, { lineage, members, from, epoch }: LeaderHeader, host: Host) {
-    this.#self = self;
-    this.#lineage = lineage;
-    this.#members = members;
-    this.#host = host;
-    this.#leader = { node: from, epoch };
-  }
-
-  get lineage(): string {
-    return this.#lineage;
-  }
-
-  /** Returns true if a node of this lineage has responded, so that the lineage exists. */
-  get hasResponses(): boolean {
-    return this.#positions.size > 0;
-  }
-
-  /** Returns the nodes that have not responded yet, or were blank. */
-  get missing(): NodeId[] {
-    return this.#others.filter((id) => !this.#positions.has(id));
-  }
-
-  /** Returns the nodes that have not responded at all. */
-  get silent(): NodeId[] {
-    return this.missing.filter((id) => !this.#blank.has(id));
-  }
-
-  /** Returns which nodes have to respond, for people; null if all have. */
-  get waitingFor(): string | null {
-    const { silent } = this;
-    return silent.length === 0 ? null : `this node lost its data, and asks ${silent.join(', ')} what it had promised`;
-  }
-
-  /** Records the leader of the newest epoch that has contacted this node. */
-  onLeaderContact({ from, epoch }: LeaderHeader): void {
-    if (epoch >= this.#leader.epoch) this.#leader = { node: from, epoch };
-  }
-
-  turn(now: Ms): void {
-    if (now < this.#retryAt || this.#inFlight.size > 0) return;
-    this.#retryAt = now + RETRY_MS;
-    for (const node of this.missing)
-      this.#inFlight.set(this.#host.send(node, { t: 'look', from: this.#self.nodeId, isHandover: false }), node);
-  }
-
-  /** Returns the hard state to continue with, or null if too few nodes have responded. */
-  onResponse(request: number, response: NodePosition): HardState | null {
-    const node = this.#inFlight.get(request);
-    this.#inFlight.delete(request);
-    if (node === undefined) return null;
-    if (response.isBlank) this.#blank.add(node);
-    if (!response.isBlank && response.lineage !== this.#lineage) return null;
-    if (!response.isBlank) {
-      this.#blank.delete(node);
-      this.#positions.set(node, response);
-    }
-    const positions = [...this.#positions.values()];
-    // A node with an older copy of its data has lost its newest promises, too. It is asked again, because it will be filled.
-    const counted = positions.filter((each) => !isOlderCopy(each, positions));
-    for (const each of positions) if (!counted.includes(each)) this.#positions.delete(each.node);
-    if (counted.length < majorityOf(this.#others.length) && !this.#isLeaderNewest(counted)) return null;
-    const highest = counted.reduce((a, b) => (b.promisedEpoch > a.promisedEpoch ? b : a));
-    return {
-      lineage: this.#lineage,
-      nodeId: this.#self.nodeId,
-      incarnation: this.#self.incarnation,
-      members: this.#members,
-      promisedEpoch: highest.promisedEpoch,
-      promisedTo: highest.promisedTo ?? node,
-      blank: true,
-    };
-  }
-
-  onFailure(request: number): void {
-    const node = this.#inFlight.get(request);
-    this.#inFlight.delete(request);
-    // It may come back with another position.
-    if (node !== undefined) this.#blank.delete(node);
-  }
-
-  wakeAt(): Ms {
-    return this.#inFlight.size > 0 ? Number.POSITIVE_INFINITY : this.#retryAt;
-  }
-
-  get #others(): NodeId[] {
-    return this.#members.map(({ id }) => id).filter((id) => id !== this.#self.nodeId);
-  }
-
-  /** Returns true if every other node has responded, and none that has data knows a newer epoch than that of the calling leader. */
-  #isLeaderNewest(counted: readonly NodePosition[]): boolean {
-    const { node, epoch } = this.#leader;
-    const leads = counted.some((each) => each.node === node && each.promisedTo === node && each.promisedEpoch === epoch);
-    return leads && this.silent.length === 0 && counted.every(({ promisedEpoch }) => promisedEpoch <= epoch);
-  }
-}
-
 /**
  * Returns true if the node is known to have stored more than it holds, so that it is outdated; see `Position.changes`.
  * A number from the same process is ignored, because `held` may simply have been read earlier.
@@ -303,7 +188,7 @@ export function hasLostWrites(held: Progress, known: Progress | undefined): know
   return known !== undefined && known.incarnation === held.incarnation && known.start !== held.start && known.changes > held.changes;
 }
 
-/** @param positions the responses of all nodes */
+/** Returns true if one of `positions`, the responses of all nodes, shows that this node has lost commits. */
 export function isOlderCopy(position: NodePosition, positions: readonly NodePosition[]): boolean {
   return positions.some(({ peers }) => hasLostWrites(position, peers.get(position.node)));
 }

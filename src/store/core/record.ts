@@ -142,7 +142,7 @@ export interface HardState {
   readonly promisedEpoch: number;
   /** The candidate or leader to which `promisedEpoch` was promised. */
   readonly promisedTo: string;
-  /** True for a node that lost its hard state and has not recovered yet; see `Recovery` in promise.ts. */
+  /** True for a node that lost its hard state and has not recovered yet; see recovery.ts. */
   readonly blank: boolean;
 }
 

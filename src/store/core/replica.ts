@@ -461,7 +461,7 @@ export class Replica {
   #openIfMajorityReached(): void {
     const leader = this.leader;
     if (leader === null || leader.isOpen) return;
-    if (leader.installedOn().length < majorityOf(leader.links.length + 1)) return;
+    if (leader.nodesInEpoch().length < majorityOf(leader.links.length + 1)) return;
     leader.isOpen = true;
     this.#candidate.onEpochOpen(leader);
     this.#log('info', 'open', { epoch: leader.epoch, head: leader.head.seq });

@@ -48,14 +48,19 @@ export interface RunningNode {
 
 /** @param exit is called with the exit code when the node must end */
 export async function startNode(config: NodeConfig, exit: (exitCode: number) => void): Promise<RunningNode> {
-  const { store, hardState, hardStates } = config.dataDir === null ? openMemoryStorage() : await openDiskStorage(config, config.dataDir);
+  const { store, hardState, hardStateFile } = config.dataDir === null ? openMemoryStorage() : await openDiskStorage(config, config.dataDir);
   const incarnation = hardState?.incarnation ?? randomUUID();
+  // The id that the cluster's data get if this node bootstraps it. The core has no randomness of its own.
+  const newLineage = randomBytes(8).toString('hex');
+  // The random id of this process, by which other nodes detect a restart.
+  const start = randomInt(2 ** 32);
   const replica = new Replica(
-    { ...config, ...storedIdentity(config, hardState), incarnation, newLineage: randomBytes(8).toString('hex'), start: randomInt(2 ** 32) },
+    { ...config, ...storedIdentity(config, hardState), incarnation, newLineage, start },
     {
       hard: hardState,
       position: hardState === null ? EMPTY_POSITION : store.position(),
       head: store.head(),
+      // The number of commits according to a file beside the data. If the data have fewer, the core knows that some were lost.
       markedChanges: store.commitMarkAtOpen?.() ?? 0,
     },
     store,
@@ -76,18 +81,33 @@ export async function startNode(config: NodeConfig, exit: (exitCode: number) => 
   const peers = new Peers({ ...config, members, nodeId: () => replica.nodeId, connections: config.limits.window + 1, warn });
   const failpoints = new Failpoints(config.failpoint);
   const disk = new SlowDisk(new Prng(config.seed).fork(`disk of ${config.nodeId}`));
-  /** Runs after each turn of the core. It uses two objects that are created below, because they need the runtime. */
+  /**
+   * Runs after each turn of the core. Both objects are created below, because they need the runtime. They exist by the first turn, which
+   * comes only when the server listens.
+   */
   const afterTurn = (): void => {
     logState();
-    configured?.turn();
+    configuredQuorum?.turn();
   };
-  const runtime = new Runtime({ replica, store, hardStates, peers, clock, metrics, log, failpoints, disk, fatal, afterTurn });
+  const runtime = new Runtime({
+    replica,
+    store,
+    hardStates: hardStateFile,
+    peers,
+    clock,
+    metrics,
+    log,
+    failpoints,
+    disk,
+    fatal,
+    afterTurn,
+  });
   const logState = stateLogger(runtime, log);
   const notices = [...configWarnings(config), ...nonMemberWarnings(config, members)];
   for (const notice of notices) log.warn(notice);
   const storedQuorum = hardState === null ? null : store.position().quorum;
-  const configured = isQuorumSetAtEachStart(config) ? null : await ConfiguredQuorum.open(config, storedQuorum, runtime, log);
-  const isQuorumPending = () => configured?.isPending ?? false;
+  const configuredQuorum = isQuorumSetAtEachStart(config) ? null : await ConfiguredQuorum.open(config, storedQuorum, runtime, log);
+  const isQuorumPending = () => configuredQuorum?.isPending ?? false;
   const server = createApp({ config, nodeName, incarnation, notices, isQuorumPending, runtime, metrics, log });
 
   const shutDown = async (signal: string): Promise<void> => {
@@ -99,7 +119,7 @@ export async function startNode(config: NodeConfig, exit: (exitCode: number) => 
     runtime.stop(`${nodeName()} shut down while the request waited`);
     await closeServer(server);
     await peers.close();
-    await configured?.close();
+    await configuredQuorum?.close();
     await store.close();
     log.info('stopped');
     exit(0);
@@ -112,7 +132,7 @@ export async function startNode(config: NodeConfig, exit: (exitCode: number) => 
     exit(NODE_EXIT_PORT_TAKEN);
   });
   server.listen({ port: config.port, host: config.host }, () => {
-    // A node that led before its restart finds out only now whether it still does.
+    // `replica.role` is `leader` for a candidate, too. No election has run yet, so such a node is still a candidate.
     const role = replica.role === 'leader' ? 'candidate' : 'follower';
     log.info({ ...configLogFields(config), role, write_quorum: storedQuorum?.quorum ?? null, incarnation }, 'listening');
     runtime.wake();
@@ -153,6 +173,8 @@ function configLogFields({ dialect, recognisedBy, publicUrl, store, dataDir, see
 /**
  * Some labs have no call for the quorum, and restart the leader with another `WRITE_QUORUM`. So a leader that is started with
  * such a lab's variables changes the quorum of the cluster to that value, even if it is the same as at the last start.
+ *
+ * A dialect is the API of a lab assignment. `recognisedBy` is `DIALECT` if that variable chose it, and not the lab's own variables.
  */
 function isQuorumSetAtEachStart({ dialect, recognisedBy }: NodeConfig): boolean {
   return dialect !== null && dialect.setQuorum === undefined && recognisedBy !== 'DIALECT';
@@ -172,13 +194,13 @@ async function applyLabQuorum(config: NodeConfig, runtime: Runtime): Promise<voi
 
 interface NodeStorage {
   readonly store: Store;
-  readonly hardStates: Pick<HardStateFile, 'save'>;
+  readonly hardStateFile: Pick<HardStateFile, 'save'>;
   /** The hard state before this start; null if there was none. */
   readonly hardState: HardState | null;
 }
 
 function openMemoryStorage(): NodeStorage {
-  return { store: new MemoryStore(sha256), hardStates: { save: async () => {} }, hardState: null };
+  return { store: new MemoryStore(sha256), hardStateFile: { save: async () => {} }, hardState: null };
 }
 
 async function openDiskStorage({ isInitialLeader, diskFault, nodeId, logLevel }: NodeConfig, dataDir: string): Promise<NodeStorage> {
@@ -187,11 +209,11 @@ async function openDiskStorage({ isInitialLeader, diskFault, nodeId, logLevel }:
   if (megabytes >= LARGE_DATA_FILE_MB)
     openLog(() => nodeId, logLevel).info({ megabytes: Math.round(megabytes) }, 'checking the data before the start');
   const store = await openSqliteStore({ dataDir, hasWriterThread: isInitialLeader, fault: diskFault });
-  const hardStates = new HardStateFile(dataDir);
-  const hardState = await hardStates.load();
+  const hardStateFile = new HardStateFile(dataDir);
+  const hardState = await hardStateFile.load();
   // Checks that both files belong together, and writes a new marker into both for the next start.
-  await hardStates.bind((name) => store.recordOpener(name));
-  return { store, hardStates, hardState };
+  await hardStateFile.bind((name) => store.recordOpener(name));
+  return { store, hardStateFile, hardState };
 }
 
 /** Returns a warning for each node that is in the environment but not in the stored member list. */

@@ -20,6 +20,7 @@ export interface PeersOptions {
   /** Returns this node's name. */
   readonly nodeId: () => NodeId;
   readonly members: readonly Member[];
+  /** True if this node was given the variable NODES, which lists all nodes. The others are then assumed to have it, too. */
   readonly knowsEveryNode: boolean;
   readonly token: string | null;
   readonly requestTimeoutMs: number;
@@ -212,7 +213,7 @@ export class Peers {
     let hasWarned = false;
     // A remote node of an older kvctl has no handshake, and gets the token without a proof. Otherwise a rolling upgrade would be
     // impossible.
-    const isTrusted = (isLocal: boolean) => {
+    const mayGetTokenWithoutProof = (isLocal: boolean) => {
       if (isLocal || this.#proven.has(to)) return false;
       if (!hasWarned)
         warn(`${to} at ${url} cannot prove that it knows the cluster's token, as an older kvctl: it gets the token until it is updated`);
@@ -220,9 +221,13 @@ export class Peers {
       return true;
     };
     const host = knowsEveryNode ? undefined : 'localhost';
-    return new VerifiedConnections(connector, { token, url, node: to, host, isTrusted, timeoutMs: requestTimeoutMs }, ({ isProven }) => {
-      if (isProven) this.#proven.add(to);
-    });
+    return new VerifiedConnections(
+      connector,
+      { token, url, node: to, host, isTrusted: mayGetTokenWithoutProof, timeoutMs: requestTimeoutMs },
+      ({ isProven }) => {
+        if (isProven) this.#proven.add(to);
+      },
+    );
   }
 }
 

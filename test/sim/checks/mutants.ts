@@ -8,9 +8,9 @@ import { Link } from '../../../src/store/core/link.ts';
 import type { Effect, Input, PeerResponse, ReplicateResponse } from '../../../src/store/core/message.ts';
 import { Network } from '../../../src/store/core/network.ts';
 import { type PendingWrite, PendingWrites } from '../../../src/store/core/pending-writes.ts';
-import { Recovery } from '../../../src/store/core/promise.ts';
 import { AckSet, ClusterQuorum } from '../../../src/store/core/quorum.ts';
 import type { HardState, KvRecord } from '../../../src/store/core/record.ts';
+import { Recovery } from '../../../src/store/core/recovery.ts';
 import { Replica } from '../../../src/store/core/replica.ts';
 import { Backlog } from '../../../src/store/core/send-queue.ts';
 import { type Version, ZERO } from '../../../src/store/core/version.ts';
@@ -166,7 +166,7 @@ export const MUTANTS: readonly Mutant[] = [
   mutant('everything accepted is told as committed', Leader.prototype, 'committedThrough', function () {
     return this.head;
   }),
-  mutant('an epoch opens without being installed', Leader.prototype, 'installedOn', function () {
+  mutant('an epoch opens without being installed', Leader.prototype, 'nodesInEpoch', function () {
     return ['n1', ...this.links.map((link: Link) => link.node)];
   }),
   effects('a restarted leader goes on in its old epoch', (effect, { nodeId }) => {

@@ -5,7 +5,7 @@ import { Follower } from '../../../src/store/core/follower.ts';
 import { Leader } from '../../../src/store/core/leader.ts';
 import type { Link } from '../../../src/store/core/link.ts';
 import type { Effect, Input, NodePosition, PeerResponse } from '../../../src/store/core/message.ts';
-import { Recovery } from '../../../src/store/core/promise.ts';
+import { Recovery } from '../../../src/store/core/recovery.ts';
 import { Replica } from '../../../src/store/core/replica.ts';
 import { Rollback, type SuspectPage } from '../../../src/store/core/rollback.ts';
 import { ZERO } from '../../../src/store/core/version.ts';
@@ -74,7 +74,7 @@ export const PROMOTION_MUTANTS: readonly Mutant[] = [
     if (answer.t !== 'standing' || answer.isBlank || answer.watermark.epoch === 0) return answer;
     return { ...answer, watermark: { ...answer.watermark, epoch: replica.nodePosition().watermark.epoch } };
   }),
-  mutant('a promoted leader opens at once', Leader.prototype, 'installedOn', function (right) {
+  mutant('a promoted leader opens at once', Leader.prototype, 'nodesInEpoch', function (right) {
     return this.epoch === 1 ? right() : ['n1', ...this.links.map(({ node }: Link) => node)];
   }),
   heard('a blank node counts for a promotion', (answer, replica) => {

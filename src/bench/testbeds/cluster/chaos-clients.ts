@@ -51,11 +51,14 @@ interface ClientsOptions extends ClientLoad {
 }
 
 /** Shares of all requests, from 0 to 1. The rest are reads at the leader. */
-const WRITE_SHARE = 0.45;
 const LOCAL_READ_SHARE = 0.1;
+const WRITE_SHARE = 0.45;
 /** Share of the reads at the leader that are linearizable: the leader asks a majority whether it still leads. */
 const LINEARIZABLE_READ_SHARE = 0.3;
-/** Share of deletes among the writes to the last key. No other key is deleted, because one of the judges cannot judge deleted keys. */
+/**
+ * Share of deletes among the writes to the last key. No other key is deleted, because the checker in history/zones.ts needs each value
+ * of a key to be written only once, and every delete writes the same one.
+ */
 const DELETE_SHARE = 0.25;
 /** Timeout of a request. It is longer than most faults and shorter than the quorum timeout of the nodes. */
 const REQUEST_TIMEOUT_MS = 3_000;
@@ -113,10 +116,10 @@ export class Clients {
 
   async #run(index: number): Promise<void> {
     const { clients, signal } = this.#options;
-    let process = index;
+    let processId = index;
     while (await this.#waitForSlot()) {
-      const type = await this.#request(process);
-      if (type === 'info') process += clients;
+      const type = await this.#request(processId);
+      if (type === 'info') processId += clients;
       if (type !== 'ok') await sleep(FAILURE_BACKOFF_MS, signal);
     }
   }
@@ -133,7 +136,7 @@ export class Clients {
     return !this.#isStopping && !signal.aborted;
   }
 
-  async #request(process: number): Promise<Completion['type']> {
+  async #request(processId: number): Promise<Completion['type']> {
     const { keys, nodes, sendsLinearizableReads, history, localHistory, nowMs } = this.#options;
     const leader = this.#options.leader();
     const followers = nodes.filter(({ id }) => id !== leader.id);
@@ -142,9 +145,9 @@ export class Clients {
     const requestPrng = this.#operationPrng.fork(`${requestNumber}`);
     const draw = requestPrng.next();
     const atMs = nowMs();
-    const send = async (operation: OperationName, f: HistoryAction, call: () => Promise<Completion>, value?: string) => {
+    const send = async (operation: OperationName, action: HistoryAction, call: () => Promise<Completion>, value?: string) => {
       const file = operation === 'local read' ? localHistory : history;
-      const completion = await this.#record(file, { process, f, key, value }, call);
+      const completion = await this.#record(file, { process: processId, f: action, key, value }, call);
       const error = completion.type === 'ok' ? null : completion.error;
       this.outcomes.push({ operation, key, atMs, latencyMs: nowMs() - atMs, outcome: completion.type, error });
       return completion.type;
@@ -196,7 +199,7 @@ function completionForError(error: unknown): Completion {
   return { type: error.definite || isRefusedConnection(error) ? 'fail' : 'info', error: error.code };
 }
 
-/** The beginning of an operation. Its completion repeats `process`, `f` and `key`. */
+/** The beginning of an operation. Its completion repeats `process`, `f` (Jepsen's name for the action) and `key`. */
 interface Invocation extends Pick<HistoryEvent, 'process' | 'f' | 'key'> {
   /** The written value; undefined for other operations. */
   readonly value?: string | undefined;

@@ -4,6 +4,9 @@
  * 2. Warm up, and send the load while the planned actions happen.
  * 3. Compare the replicas at once, and again when they are in sync (row-parity.ts).
  * 4. Fetch the leader's trace, and compute the row from the samples and the trace.
+ *
+ * The *model* is the mean latency that the distributions of the simulated delays predict. The *floor* of one write is the latency that
+ * its own delays cause: the k-th smallest delay of the followers that were up.
  */
 
 import { describeAction, TRAITS } from '../../../cluster/model/action.ts';
@@ -111,12 +114,13 @@ class RowMeasurement {
     const { cluster, control } = context;
     await applySettings(context, step);
     const settings = await readRowSettings(cluster, control.faults.unavailable);
+    // `leaders` is live: a watcher appends each new leader to it.
     const { connect, leaders } = await connectToLeader(context, step, settings, watching);
 
     this.#samples = await warmUp(context, step, settings.quorum, connect);
     context.noteWrites(this.#samples);
     if (cluster.mayChangeLeader) await control.leadership.refresh(FAILOVER_TIMEOUT_MS);
-    const before = await readStateBefore(context);
+    const before = await reseedAndReadState(context);
     const load = await loadWith(context, step, settings, connect);
     this.#samples = [...this.#samples, ...load.samples];
     this.#isBeyondModel = settings.facts.loss > 0 || control.settings.isDiskSlow;
@@ -130,8 +134,8 @@ class RowMeasurement {
     const after = await readStateAfter(context, step, { settings, leaders, before, load });
     this.#trace = await traceSince(cluster, before.status.head);
     if (!hasNewLeader) warnOfShortTrace(context, step, this.#trace, load);
-    // The floor of a write is the k-th smallest delay of the followers that were up.
     this.#samples = withFloors(this.#samples, this.#traceFacts(settings, after));
+    // Lost writes are counted by the epochs and versions of kvctl's own nodes, so not for a database.
     const mayHaveLost = (step.during.length > 0 || hasNewLeader) && !traitsOf(cluster.store).hasGateway;
     const lost = mayHaveLost ? await countLost(cluster, this.#samples) : undefined;
     // The trace does not show the parity after a restart, because the node may have lost writes that it had acknowledged.
@@ -165,7 +169,11 @@ class RowMeasurement {
       ...this.#traceFacts(settings, after),
       ...settingsFor(settings),
       row: step.step,
+      beganMs: load.beganMs,
       samples: this.#samples,
+      elapsedMs: load.elapsedMs,
+      offeredMs: load.offeredMs,
+      dropped: load.dropped,
       changes: [...after.changes, ...after.throttling, ...lateFaults(step.during, load.elapsedMs)],
       lost,
     });
@@ -211,8 +219,9 @@ class RowMeasurement {
   /** Returns the input of `summarizeRow` that the whole load and its segments share. */
   #commonInput({ leaders, hasNewLeader, load, after, parity }: Observations) {
     return {
-      ...load,
-      ...after.busy,
+      longestStallMs: load.longestStallMs,
+      leaderBusy: after.busy.leaderBusy,
+      othersBusy: after.busy.othersBusy,
       ...rowLocking(this.#context, this.#step),
       parityAtLastAck: parity.totals,
       parityMethod: parity.method,
@@ -256,7 +265,7 @@ async function connectToLeader(
   return { connect: target.connect, leaders };
 }
 
-async function readStateBefore({ cluster, plan }: StepContext): Promise<StateBefore> {
+async function reseedAndReadState({ cluster, plan }: StepContext): Promise<StateBefore> {
   const { client, leader } = cluster;
   // Setting the seed makes write i of every row draw the same delays. The warm-up must come before, because the order of its writes
   // varies.

@@ -115,6 +115,8 @@ async function waitForVersion(
   const hasArrived = await waitingReads.wait(wanted, timeoutMs, response);
   const node = nodeName();
   const version = formatVersion(wanted.version);
+  // The wait also ends when the watermark passes the version, which it does even if that write was rolled back. So test whether the key
+  // really has a row that is new enough. In the message, the lineage is the history of writes that survived the failover.
   if (!waitingReads.isServed(wanted) && mayBeRolledBack(runtime, wanted.version)) {
     const found = `${version} is not a version of the lineage that ${node} belongs to`;
     const reason = `it was rolled back after a failover (${suggest('list --rolled-back')} shows what is kept of it)`;
@@ -162,8 +164,9 @@ function isLeading(runtime: Runtime): boolean {
 }
 
 /** Returns how many writes this node lacks, as far as it knows; 0 if it leads. */
-function lagInRecords({ leader, head, watermark }: Replica): number {
-  if (leader !== null) return 0;
+function lagInRecords({ leader: leaderPart, head, watermark }: Replica): number {
+  // Only a node that has won its election has this part. `isLeading` is true for a candidate, too.
+  if (leaderPart !== null) return 0;
   // Sequence numbers of different epochs cannot be compared, but the node lacks at least one write then.
   return Math.max(head.epoch === watermark.epoch ? 0 : 1, head.seq - watermark.seq);
 }
