@@ -107,9 +107,10 @@ export class Epochs {
     if (support.isOutdated) this.#goals.reach('an outdated node was forced to lead');
     if (support.hasHeardBlank) this.#goals.reach('a blank node did not count for a promotion');
     if (isForced || base === null) return;
-    for (const [index, kMin] of basis.kMins) {
-      const isSource =
-        (index === leader.index && !support.isOutdated) || support.responders.get(`n${index + 1}`)?.watermark.epoch === base.epoch;
+    for (const [index, written] of basis.kMins) {
+      // An outdated candidate may have lost what it wrote last, but is bound by what it still has.
+      const kMin = index === leader.index && support.isOutdated ? support.own.kMin : written;
+      const isSource = index === leader.index || support.responders.get(`n${index + 1}`)?.watermark.epoch === base.epoch;
       must(
         !isSource || kMin === null || history.keptNeed <= kMin,
         'k_min',
@@ -155,8 +156,8 @@ export class Epochs {
   }
 
   /** A node lost the end of its log, and kept its hard state. */
-  truncated(): void {
-    for (const promises of this.#promises) promises.mayBeUntold = promises.isCopy;
+  truncated(node: SimNode): void {
+    for (const promises of this.#promises) if (promises !== this.#of(node)) promises.mayBeUntold = promises.isCopy;
   }
 
   /** The node says that its epoch is open. */

@@ -160,7 +160,7 @@ export class Oracle implements Observer {
     }
     if (what === 'truncated') {
       this.ledger.truncated(node);
-      this.epochs.truncated();
+      this.epochs.truncated(node);
     }
     if (what === 'crashed') {
       const isOpening = node.replica.role === 'leader' && node.replica.phase !== 'open';

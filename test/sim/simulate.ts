@@ -243,9 +243,10 @@ class Simulation {
     for (const [i, result] of results().entries()) {
       // A message may be lost, and with it a node that the promotion needed.
       const isUnproven = result?.ok === false && ((result.detail['missing'] ?? []) as readonly string[]).length > 0;
-      // A node may learn only now that another one remembers commits which it has lost.
-      const isRight =
-        result?.ok || isUnproven || oracle.ledger.isOlderCopy(rivals[i] as SimNode) || result?.detail['leader'] === cluster.leader?.id;
+      // A node may learn only now that another one remembers commits which it has lost. It need not name a leader, but must not name a wrong one.
+      const named = result?.ok === false ? (result.detail['leader'] ?? null) : null;
+      const isOutdated = named === null && oracle.ledger.isOlderCopy(rivals[i] as SimNode);
+      const isRight = result?.ok || isUnproven || isOutdated || named === cluster.leader?.id;
       must(
         isRight,
         'I15',
