@@ -51,14 +51,14 @@ interface Claims {
 function claimsOf(output: string): Claims {
   const text = output.replaceAll(/\s+/g, ' ');
   const zonesAfter = (beginning: string) =>
-    new RegExp(`${beginning} after the failure of zone (.*?)\\.`).exec(text)?.[1]?.split(' or ') ?? [];
+    new RegExp(`${beginning} after the failure of zone (.*?)[.,]`).exec(text)?.[1]?.split(' or ') ?? [];
   const failover = /loses no acknowledged write after the failure of the primary(?: and (\d+) replica)?/.exec(text);
   const block = /^To apply the recommended setting\n((?: .*\n)+)/m.exec(output)?.[1] ?? '';
   return {
     mayBeDown: Number(/writes go on while (\d+) replica/.exec(text)?.[1] ?? 0),
     mayFailToo: failover === null ? null : Number(failover[1] ?? 0),
-    safeZones: zonesAfter('A failover is safe'),
-    harmlessZones: zonesAfter('Writes go on'),
+    safeZones: zonesAfter('a failover is safe'),
+    harmlessZones: zonesAfter('writes go on'),
     instructions: [...block.matchAll(/^ {2}(\S.*):\n((?: {4}.*\n)+)/gm)].map(([, place = '', lines = '']) => ({
       place,
       lines: lines.trim().split(/\n +/),

@@ -64,7 +64,7 @@ const CLAIMS: Readonly<Record<string, readonly [pattern: string, check: Check]>>
     },
   ],
   replicasDown: [
-    String.raw`Recommended: quorum (\d+),.*\nWith the recommended setting, writes (?:go on while (\d+) replicas? (?:is|are) down|miss their quorum if .* is down)\.`,
+    String.raw`Recommended: quorum (\d+),.*\nWith the recommended setting, writes (?:go on while (\d+) replicas? (?:is|are) down|miss their quorum if .* is down)(?:, (?:and|but) a failover loses no acknowledged write after the failure of the primary(?: and \d+ replicas?)?)?\.`,
     ([k, down], { followers }) => Number(down ?? 0) === followers - Number(k),
   ],
   majority: [

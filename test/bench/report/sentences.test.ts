@@ -200,7 +200,8 @@ function benchHeadline(options: Experiment): string {
   const { result } = sweepOf(options);
   const { text: finding, reason } = headlineOf({ ...NOTHING, kind: 'bench', sweeps: [result] });
   const [, quorum] = /^Recommended: quorum (\d+)/.exec(finding) ?? [];
-  if (options.down !== undefined) expect(reason, 'a follower is down already').not.toMatch(/tolerates the failure of any/);
+  if (options.down !== undefined)
+    expect(reason, 'a follower is down already').not.toMatch(/tolerates the failure of any|recommended setting, writes/);
   if (quorum !== undefined) {
     const row = result.results.find((each) => each.quorum === Number(quorum));
     expect(row?.successes, 'writes succeeded at the recommended quorum').toBeGreaterThan(0);

@@ -5,8 +5,12 @@ import { count, list } from '../../../lib/text.ts';
 import type { QuorumTradeoffs } from '../../measure/result-schema.ts';
 import { ms } from '../format.ts';
 
-/** Returns the first sentence and the others. `basis` says what an estimate leaves out. */
-export function explainChoice(answer: QuorumTradeoffs, chosen: Evaluation, basis: string): readonly string[] {
+/**
+ * Returns the first sentence and the others.
+ * @param basis what an estimate leaves out
+ * @param unreachable the number of followers that did not respond during the measurement
+ */
+export function explainChoice(answer: QuorumTradeoffs, chosen: Evaluation, basis: string, unreachable: number): readonly string[] {
   const { advice, source, quorums } = answer;
   if (advice === undefined) return [];
   const { quorum, replicas: ids } = chosen.setting;
@@ -14,10 +18,15 @@ export function explainChoice(answer: QuorumTradeoffs, chosen: Evaluation, basis
   const among = ids.length === replicas.length ? '' : ` of ${namesOf(replicas.filter(({ id }) => ids.includes(id)))}`;
   const isExact = source !== 'model' && !chosen.is_estimated && !quorums.some((row) => row.quorum === quorum && row.is_doubted === true);
   const cost = chosen.ms === null ? '' : `, at ${isExact ? '' : 'about '}${ms(chosen.ms)} per write${basis}`;
+  // A given topology has all replicas as streaming, while an observed one has their conditions.
+  const isIncomplete = advice.topology.source === 'given' && unreachable > 0;
+  const condition = isIncomplete ? ' in a complete cluster' : '';
+  const absence = `In this run ${count(unreachable, 'replica')} ${unreachable === 1 ? 'was' : 'were'} unreachable, so fewer nodes may fail.`;
   return [
     `Recommended: quorum ${quorum}${among}${cost}.`,
-    toleranceText(chosen),
-    ...zoneTexts(chosen),
+    toleranceText(chosen, condition),
+    ...zoneTexts(chosen, condition),
+    ...(isIncomplete ? [absence] : []),
     ...assumptionTexts(chosen, replicas),
     ...presentTexts(advice),
     ...conditionTexts(advice.topology),
@@ -32,25 +41,30 @@ export function explainObstacle({ obstacle, replicas }: Topology): readonly stri
   return [`No setting is recommended, because ${reason}.`, ...conditionTexts({ replicas })];
 }
 
-function toleranceText({ may_be_down: mayBeDown, safe_failover_after: failures }: Evaluation): string {
+function toleranceText({ may_be_down: mayBeDown, safe_failover_after: failures }: Evaluation, condition: string): string {
   const writes =
     mayBeDown === 0
-      ? 'With the recommended setting, writes miss their quorum if one of the replicas that they wait for is down.'
-      : `With the recommended setting, writes go on while ${count(mayBeDown, 'replica')} ${mayBeDown === 1 ? 'is' : 'are'} down.`;
-  if (failures === 0) return `${writes} It does not ensure a safe failover.`;
+      ? `With the recommended setting${condition}, writes miss their quorum if one of the replicas that they wait for is down`
+      : `With the recommended setting${condition}, writes go on while ${count(mayBeDown, 'replica')} ${mayBeDown === 1 ? 'is' : 'are'} down`;
+  if (failures === 0) return `${writes}. It does not ensure a safe failover.`;
   const failed = failures === 1 ? 'the primary' : `the primary and ${count(failures - 1, 'replica')}`;
-  return `${writes} A failover loses no acknowledged write after the failure of ${failed}.`;
+  return `${writes}, ${mayBeDown === 0 ? 'but' : 'and'} a failover loses no acknowledged write after the failure of ${failed}.`;
 }
 
-function zoneTexts({ zones }: Evaluation): readonly string[] {
-  const sentences = {
-    'safe failover': (names: string) => `A failover is safe after the failure of zone ${names}.`,
-    'no safe failover': (names: string) => `It does not protect against the failure of zone ${names}.`,
-    'writes go on': (names: string) => `Writes go on after the failure of zone ${names}.`,
-    'writes stop': (names: string) => `Writes miss their quorum after the failure of zone ${names}.`,
-  } as const;
-  const alike = Map.groupBy(zones, ({ outcome }) => outcome);
-  return [...alike].map(([outcome, own]) => sentences[outcome](own.map(({ name }) => name).join(' or ')));
+function zoneTexts({ zones }: Evaluation, condition: string): readonly string[] {
+  const clausesOf = (wanted: Evaluation['zones'][number]['outcome'], beginning: string): readonly string[] => {
+    const names = zones.filter(({ outcome }) => outcome === wanted).map(({ name }) => name);
+    return names.length === 0 ? [] : [`${beginning} the failure of zone ${names.join(' or ')}`];
+  };
+  const outcomes = [
+    ...clausesOf('safe failover', 'a failover is safe after'),
+    ...clausesOf('writes go on', 'writes go on after'),
+    ...clausesOf('writes stop', 'writes miss their quorum after'),
+  ];
+  return [
+    ...clausesOf('no safe failover', 'The recommended setting does not protect against').map((clause) => `${clause}.`),
+    ...(outcomes.length === 0 ? [] : [`With that setting${condition}, ${outcomes.join(', and ')}.`]),
+  ];
 }
 
 /** The evaluation takes a replica that is not connected for one that can be promoted, which kvctl has not seen. */

@@ -25,9 +25,11 @@ const EXPENSIVE = 1.5;
 export function explainRecommendation(answer: QuorumTradeoffs, rows: readonly QuorumResult[] = []): Headline {
   const { advice } = answer;
   const basis = answer.source === 'model' ? basisOf(answer) : '';
+  const unreachableAt = (wanted: number): number => rows.find(({ quorum }) => quorum === wanted)?.parity_at_last_ack.unreachable ?? 0;
   if (advice !== undefined) {
+    const { chosen, topology } = advice;
     const [text, ...others] =
-      (advice.chosen === null ? explainObstacle(advice.topology) : explainChoice(answer, advice.chosen, basis)) ?? [];
+      (chosen === null ? explainObstacle(topology) : explainChoice(answer, chosen, basis, unreachableAt(chosen.setting.quorum))) ?? [];
     if (text !== undefined) return { text, reason: others.join(' ') };
   }
   const found = advice === undefined ? recommend(answer) : null;
@@ -37,9 +39,8 @@ export function explainRecommendation(answer: QuorumTradeoffs, rows: readonly Qu
     return { text, reason: '' };
   }
   const { chosen } = found;
-  const unreachable = rows.find(({ quorum }) => quorum === chosen.quorum)?.parity_at_last_ack.unreachable ?? 0;
   const reasons = [
-    toleranceText(answer, chosen, unreachable),
+    toleranceText(answer, chosen, unreachableAt(chosen.quorum)),
     alikeText(answer, found),
     higherText(answer, chosen),
     slowFollowerText(answer),
