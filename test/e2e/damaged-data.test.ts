@@ -31,6 +31,9 @@ test('the other nodes start without it, `status` shows the cause, and `restart -
   const cause = 'the data of n2 are damaged: the row of key "money" was changed';
   expect(await kvctl('up')).toMatchObject({ exitCode: 4, stderr: expect.stringContaining(cause) });
   expect((await kvctl('status')).stdout).toMatch(new RegExp(`\`kvctl restart n2 --purge\`.*\nn2 could not start: ${cause}`));
+  const { nodes } = JSON.parse((await kvctl('status -o json')).stdout);
+  expect(nodes[1].damage).toEqual({ finding: expect.stringContaining(cause), is_acceptable: true });
+  expect(readFileSync(nodes[1].log, 'utf8'), 'the node itself reports it').toContain(`"damage":${JSON.stringify(nodes[1].damage)}`);
   expect(await kvctl('get money --read linearizable')).toMatchObject({ stdout: 'balance-1000\n' });
   // A changed value is not accepted while a leader has the right one.
   expect(await kvctl('restart n2 --force')).toMatchObject(TO_PURGE);

@@ -18,6 +18,7 @@ test('it names no leader, and advises one promotion, which works', async () => {
   expect(status).toMatch(/^cluster "default": no leader\n.*\nn1 +candidate +no data .*\nn2 +follower +no data .*\nn3 +follower +running /);
   expect(status).not.toContain('added after');
   expect(status.match(/(?<=`kvctl )[^`]+(?=`)/g)).toEqual(['promote n3 --force']);
+  expect((await kvctl('put a 2')).stderr.match(/(?<=`kvctl )[^`]+(?=`)/g), 'a write gets the same advice').toEqual(['promote n3 --force']);
   expect(await kvctl('promote n3 --force')).toMatchObject({ exitCode: 0 });
   expect((await kvctl('status')).stdout).toMatch(/^cluster "default": leader n3/);
   expect(await kvctl('get a')).toMatchObject({ stdout: '1\n' });

@@ -6,10 +6,10 @@ import { adviceFor } from '../../cluster/inspect/cluster-ref.ts';
 import { formatRollbacks } from '../../cluster/inspect/rollbacks.ts';
 import { type ClusterStatus, clusterStatus, conditionOfRow, type NodeRow } from '../../cluster/inspect/status.ts';
 import type { DiagnosisText } from '../../cluster/model/diagnosis.ts';
+import { withoutPromotionAdvice } from '../../cluster/model/diagnosis.ts';
 import { sleep } from '../../io/wait.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { formatMs } from '../../lib/units.ts';
-import { damageIn } from '../../store/node/store/file-errors.ts';
 import type { Context } from '../context.ts';
 import { examples, usage } from '../options/parsers.ts';
 import type { CommandResult } from '../output/output.ts';
@@ -92,8 +92,8 @@ async function fetchStatus(context: Context, isWide: boolean): Promise<CommandRe
   return {
     table: () => [renderStatus(context, status, diagnosis, isWide), ...rollbacks, ...leftoverLines].join('\n'),
     json: { ...status, trouble: diagnosis, left_by_run: leftovers },
-    // Only some nodes have `is_behind`. It is left out, so that all rows have the same columns.
-    rows: status.nodes.map(({ is_behind, ...row }) => row),
+    // Only some nodes have `is_behind` and `damage`. They are left out, so that all rows have the same columns.
+    rows: status.nodes.map(({ is_behind, damage, ...row }) => row),
   };
 }
 
@@ -168,9 +168,9 @@ function stateText(row: NodeRow): string {
 
 /** Returns one line for each reason why nodes wait. `hasAdvice` is true if a diagnosis of the cluster is printed, too. */
 function waitingReasons({ target, nodes }: ClusterStatus, hasAdvice: boolean): string[] {
-  const reasonOf = ({ waiting_for: reason }: NodeRow): string => {
+  const reasonOf = ({ waiting_for: reason, damage }: NodeRow): string => {
     // Remove the node's own advice, because only the diagnosis of the whole cluster knows whether a promotion needs --force.
-    const finding = hasAdvice ? (damageIn(`${reason}`)?.finding ?? `${reason}`.replace(/; [^;]*`kvctl promote [^;]*$/, '')) : `${reason}`;
+    const finding = hasAdvice ? (damage?.finding ?? withoutPromotionAdvice(`${reason}`)) : `${reason}`;
     // Remove the hint about added nodes, because no node can be added to a local cluster.
     return target === 'remote' ? finding : finding.replace(/\. A node that was added .*/, '');
   };
@@ -183,7 +183,7 @@ function remarks(status: ClusterStatus, hasAdvice: boolean): string[] {
   const { target, host, nodes } = status;
   /** Leaves out nodes that have a line with their reason, except failed ones with undamaged data, which a restart repairs. */
   const nodesInState = (condition: string): string[] => {
-    const needsCommand = ({ waiting_for: reason }: NodeRow) => reason === null || (condition === 'failed' && damageIn(reason) === null);
+    const needsCommand = ({ waiting_for: reason, damage }: NodeRow) => reason === null || (condition === 'failed' && damage === undefined);
     return nodes.filter((row) => stateText(row) === condition && needsCommand(row)).map(({ node }) => node);
   };
   const waiting = waitingReasons(status, hasAdvice);

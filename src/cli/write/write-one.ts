@@ -1,7 +1,9 @@
 /** What `put` and `del` share: their options, the call itself, and the text about its outcome. */
 import type { Command } from 'commander';
+import type { Cluster } from '../../cluster/inspect/cluster-ref.ts';
 import { failoverMsOf, optionOf } from '../../cluster/inspect/cluster-ref.ts';
 import { requireLeader } from '../../cluster/inspect/leader.ts';
+import { withoutPromotionAdvice } from '../../cluster/model/diagnosis.ts';
 import { sleep } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { commandLine, suggest } from '../../lib/suggested-command.ts';
@@ -88,6 +90,7 @@ export async function timedWrite(
     // It refuses what it does not know.
     if (error.code === 'bad_request' && error.message.endsWith('got "if_version"'))
       throw new KvctlError(error.code, olderNodeMessage(), error.detail, error);
+    if (error.code === 'not_open') throw await withAdviceOfCluster(error, cluster, quorum);
     if (error.definite || isRefusedConnection(error)) throw error;
     // The node's own message says this already.
     const isSaid = error.code === 'quorum_not_met';
@@ -95,6 +98,14 @@ export async function timedWrite(
     const advice = trouble === null ? look : `${trouble.finding}: ${trouble.advice}\n\`${read}\` shows what the key holds`;
     throw new KvctlError(error.code, `${error.message}\n${isSaid ? '' : caveat}${advice}`, error.detail, error);
   }
+}
+
+/** Replaces a promotion that a node advises, because only the diagnosis of the whole cluster knows whether it needs --force. */
+async function withAdviceOfCluster(error: KvctlError, cluster: Cluster, quorum: number | undefined): Promise<KvctlError> {
+  const finding = withoutPromotionAdvice(error.message);
+  if (finding === error.message) return error;
+  const trouble = await (await import('../../cluster/inspect/advice.ts')).diagnoseNodes(cluster, quorum);
+  return trouble?.advice ? new KvctlError(error.code, `${finding}; ${trouble.advice}`, error.detail, error) : error;
 }
 
 /** Returns true if the node did not lead any more, or not yet, so that the write certainly did not happen. */

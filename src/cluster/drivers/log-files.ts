@@ -4,6 +4,8 @@
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { sleep } from '../../io/wait.ts';
+import { parseJson } from '../../lib/text.ts';
+import { type DamageReport, damageInOldMessage, damageReport } from '../../store/api/damage.ts';
 import type { NodeState } from '../state/state-file.ts';
 import { type LogLine, parseLogLine } from './log-lines.ts';
 
@@ -37,9 +39,22 @@ export function tailLog(source: LogSource, count: number): { lines: LogLine[]; s
   }
 }
 
+/** Why a node has failed, or could not start. */
+export interface Failure {
+  readonly message: string;
+  /** Null if the cause is not damaged data. */
+  readonly damage: DamageReport | null;
+}
+
 /** Returns why a node could not start, the last line of its log; null if it was stopped, or its log is not here. */
-export function refusalIn(source: LogSource): string | null {
-  return /^kvctl node: (.+)$/.exec(tailLog(source, 1).lines[0]?.text ?? '')?.[1] ?? null;
+export function refusalIn(source: LogSource): Failure | null {
+  const [last = '', before = ''] = tailLog(source, 2)
+    .lines.map(({ text }) => text)
+    .toReversed();
+  const message = /^kvctl node: (.+)$/.exec(last)?.[1];
+  if (message === undefined) return null;
+  const reported = (parseJson(before) as { readonly damage?: unknown } | null | undefined)?.damage;
+  return { message, damage: damageReport.safeParse(reported).data ?? damageInOldMessage(message) };
 }
 
 /**

@@ -56,14 +56,11 @@ export async function adviceOnDamage(cluster: Cluster, changed: readonly string[
 }
 
 /** @param isChanged true if its rows are known to be changed, although it may not have tried to start */
-async function damageOf({ waiting_for: reason, data_dir }: NodeRow, epoch: number, isChanged: boolean): Promise<SeenDamage | null> {
-  if (reason === null && !isChanged) return null;
-  const { damageIn } = await import('../../store/node/store/file-errors.ts');
-  const found = isChanged ? { isAcceptable: true } : damageIn(reason ?? '');
-  if (found === null) return null;
+async function damageOf({ damage, data_dir }: NodeRow, epoch: number, isChanged: boolean): Promise<SeenDamage | null> {
+  if (damage === undefined && !isChanged) return null;
   const { HardStateFile } = await import('../../store/node/store/hard-state.ts');
   const hard = data_dir === null ? null : await new HardStateFile(data_dir).load().catch(() => null);
-  return { isAcceptable: found.isAcceptable, isAhead: (hard?.promisedEpoch ?? 0) > epoch };
+  return { isAcceptable: isChanged || damage?.is_acceptable === true, isAhead: (hard?.promisedEpoch ?? 0) > epoch };
 }
 
 function commandsFor(cluster: Cluster): CommandsFor {

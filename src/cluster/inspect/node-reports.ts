@@ -7,6 +7,7 @@ import { pollFor } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { KvClient } from '../../store/client/kv-client.ts';
+import type { Failure } from '../drivers/log-files.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import type { Candidacy } from '../model/diagnosis.ts';
 import type { NodeAddress, ProcessState } from '../state/state-file.ts';
@@ -44,7 +45,7 @@ export async function failuresOf(client: Pick<KvClient, 'health'>, nodes: readon
 }
 
 /** Returns why nodes that are stopped could not start, by their ids. Those that were stopped, or have no log here, are left out. */
-export async function refusalsOf(nodes: readonly InspectedNode[]): Promise<ReadonlyMap<string, string>> {
+export async function refusalsOf(nodes: readonly InspectedNode[]): Promise<ReadonlyMap<string, Failure>> {
   const stopped = nodes.filter(({ process }) => process === 'stopped');
   if (stopped.length === 0) return new Map();
   const { refusalIn } = await import('../drivers/log-files.ts');

@@ -5,7 +5,9 @@
 import { traitsOf } from '../../databases/traits.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { NetworkResponse, NodeStatus } from '../../store/api/api.ts';
+import { type DamageReport, damageInOldMessage } from '../../store/api/damage.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
+import type { Failure } from '../drivers/log-files.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import { conditionOf, type NodeCondition } from '../model/diagnosis.ts';
 import { clusterPaths, stateHome } from '../state/paths.ts';
@@ -62,6 +64,8 @@ export interface NodeRow extends Pick<InspectedNode, 'url' | 'pid' | 'data_dir' 
   readonly cut_from: readonly string[] | null;
   /** Why the node is not ready yet, has failed, or could not start. */
   readonly waiting_for: string | null;
+  /** Present if the node has failed, or could not start, because its data are damaged. */
+  readonly damage?: DamageReport;
   /** True if the node lost its data and has not been filled again; null if it does not tell. */
   readonly is_blank: boolean | null;
   /** True if the node lost the end of its log or has an older copy of its data, and no leader has contacted it since. */
@@ -117,11 +121,17 @@ async function fetchStatuses(cluster: Cluster, running: readonly InspectedNode[]
 /** Adds the failure and the partitions of a node to its status. Only databases and the nodes of an older kvctl need more requests for them. */
 async function completeReport(client: KvClient, node: InspectedNode, status: NodeStatus | null): Promise<NodeReport> {
   if (status === null) return { status, failure: null, cutFrom: null };
-  if (status.cut_from !== undefined) return { status, failure: status.failure ?? null, cutFrom: status.cut_from };
+  if (status.cut_from !== undefined) return { status, failure: failureOf(status.failure, status.damage), cutFrom: status.cut_from };
   // Databases get no health check, because the state of their process already shows a failure.
   const checked = traitsOf(status.store).hasGateway ? [] : [node];
   const [failures, cutFrom] = await Promise.all([failuresOf(client, checked), client.network(node.url).then(cutsIn, () => null)]);
-  return { status, failure: failures.get(node.id) ?? null, cutFrom };
+  return { status, failure: failureOf(failures.get(node.id), status.damage), cutFrom };
+}
+
+/** @param damage undefined for a node of an older kvctl */
+function failureOf(message: string | null | undefined, damage: NodeStatus['damage']): Failure | null {
+  if (message === null || message === undefined) return null;
+  return { message, damage: damage === undefined ? damageInOldMessage(message) : damage };
 }
 
 function cutsIn({ nodes }: NetworkResponse): string[] {
@@ -211,7 +221,7 @@ function failoverOf(
 /** What a node says of itself. What it did not report is null. */
 interface NodeReport {
   readonly status: NodeStatus | null;
-  readonly failure: string | null;
+  readonly failure: Failure | null;
   readonly cutFrom: readonly string[] | null;
 }
 
@@ -237,14 +247,15 @@ function rowOf(
     ...(link?.is_behind && { is_behind: true }),
     lag_ms: isLeader ? 0 : (link?.lag_ms ?? null),
     cut_from: cutFrom,
-    waiting_for: isDisconnected ? disconnectedMessage() : (failure ?? status?.waiting_for ?? null),
+    waiting_for: isDisconnected ? disconnectedMessage() : (failure?.message ?? status?.waiting_for ?? null),
+    ...(failure?.damage && { damage: failure.damage }),
     data_dir: data_dir ?? status?.data_dir ?? null,
     log,
     is_blank: status?.is_blank ?? null,
   };
 }
 
-function stateOf(state: ProcessState, status: NodeStatus | null, failure: string | null): NodeRow['state'] {
+function stateOf(state: ProcessState, status: NodeStatus | null, failure: Failure | null): NodeRow['state'] {
   if (state !== 'running') return state;
   if (status === null) return 'unreachable';
   return failure === null ? state : 'failed';

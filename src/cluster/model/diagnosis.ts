@@ -308,6 +308,11 @@ export function formatDiagnosis(
   return { finding, advice: formatRemedies(plans, target) };
 }
 
+/** Returns a node's message without the promotion that it advises at its end. */
+export function withoutPromotionAdvice(message: string): string {
+  return message.replace(/; [^;]*`kvctl promote [^;]*$/, '');
+}
+
 export function formatRemedies(plans: Diagnosis['plans'], target: CommandsFor): string {
   return plans.map((steps) => steps.map((step) => formatRemedy(step, target)).join(' and ')).join(', or ');
 }

@@ -7,6 +7,7 @@
  */
 import * as z from 'zod/mini';
 import english from 'zod/v4/locales/en.js';
+import { damageReport } from './damage.ts';
 import { STORES } from './store.ts';
 
 // Without a locale, zod/mini reports only "Invalid input".
@@ -160,6 +161,8 @@ export const nodeStatus = z.object({
   ),
   /** Why the node needs a restart, as in `GET /health`; null if it does not. Absent for a real database, and from nodes of an older kvctl. */
   failure: z.optional(z.nullable(z.string())),
+  /** Set if the cause of `failure` is damaged data, and otherwise null. Optional like `failure`. */
+  damage: z.optional(z.nullable(damageReport)),
   /** The nodes from which a simulated partition separates it, in one direction or both. Optional like `failure`. */
   cut_from: z.optional(z.array(z.string())),
   /** Number of writes whose clients wait for the quorum. */

@@ -8,6 +8,7 @@ import './wall-clock.ts';
 import { setInvocation } from '../../lib/suggested-command.ts';
 import { parseEnvironment } from './config.ts';
 import { startNode } from './node.ts';
+import { damageOf } from './store/store-error.ts';
 
 // Koa asks whether each body is a `Response`, and Node would load all of fetch to answer. Defining the property instead would
 // load it, too.
@@ -30,7 +31,11 @@ async function main(): Promise<void> {
 
 main().catch((error: unknown) => {
   try {
-    process.stderr.write(`kvctl node: ${error instanceof Error ? error.message : String(error)}\n`);
+    // `kvctl status` reads the last line of the log, and the report before it.
+    const damage = damageOf(error);
+    const report =
+      damage === null ? '' : `${JSON.stringify({ level: 60, time: Date.now(), damage, msg: 'cannot start with damaged data' })}\n`;
+    process.stderr.write(`${report}kvctl node: ${error instanceof Error ? error.message : String(error)}\n`);
   } finally {
     process.exit(1);
   }

@@ -13,6 +13,7 @@ import type { Log } from '../../io/log.ts';
 import { unreachable } from '../../lib/assert.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { Numbered } from '../../lib/numbered.ts';
+import type { DamageReport } from '../api/damage.ts';
 import { Drive } from '../core/drive.ts';
 import type {
   Effect,
@@ -33,7 +34,7 @@ import type { Metrics } from './metrics.ts';
 import type { Peers } from './peers.ts';
 import type { SlowDisk } from './slow-disk.ts';
 import type { Store } from './store/store.ts';
-import { StoreError } from './store/store-error.ts';
+import { damageOf, StoreError } from './store/store-error.ts';
 import { WaitingReads } from './waiting-reads.ts';
 
 export interface HardStates {
@@ -88,6 +89,7 @@ export class Runtime {
   #isTurnScheduled = false;
   readonly #stop = new AbortController();
   #lastRequestId = 0;
+  #damage: DamageReport | null = null;
 
   constructor(parts: RuntimeParts) {
     this.#parts = parts;
@@ -105,7 +107,12 @@ export class Runtime {
       if (isLocked) parts.log.warn('writes wait, because another program has locked the data file: close it there');
       else parts.log.info('the data file is unlocked again');
     });
-    parts.store.onUnreadable?.(({ message }) => this.drive({ t: 'storeFailed', reason: message }));
+    parts.store.onUnreadable?.((error) => this.#storeFailed(error));
+  }
+
+  /** The first damage that the store has detected. */
+  get damage(): DamageReport | null {
+    return this.#damage;
   }
 
   /** Is aborted by `stop`. */
@@ -228,6 +235,11 @@ export class Runtime {
     return null;
   }
 
+  #storeFailed(error: unknown): void {
+    this.#damage ??= damageOf(error);
+    this.drive({ t: 'storeFailed', reason: error instanceof Error ? error.message : String(error) });
+  }
+
   #scheduleTurn(): void {
     if (this.#isTurnScheduled) return;
     this.#isTurnScheduled = true;
@@ -302,7 +314,7 @@ export class Runtime {
         this.#parts.metrics.committed(this.#parts.clock.now() - startedAt);
         this.drive({ t: 'persisted', token, previous });
       },
-      (error: unknown) => this.drive({ t: 'storeFailed', reason: error instanceof Error ? error.message : String(error) }),
+      (error: unknown) => this.#storeFailed(error),
     );
   }
 

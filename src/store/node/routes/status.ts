@@ -138,6 +138,7 @@ function statusOf({ runtime, config, nodeName, incarnation, notices }: NodeConte
       waiting_for: status.failover.waitingFor,
     },
     failure: status.storageFailure === null ? null : status.waitingFor,
+    damage: runtime.damage,
     cut_from: [...replica.network.settings].flatMap(([id, { cut }]) => (cut === null ? [] : [id])),
     waiting_writes: status.leading?.waitingWrites ?? 0,
     keys: store.count(),

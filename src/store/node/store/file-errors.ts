@@ -59,14 +59,12 @@ export function storageError(doing: string, file: string, error: unknown): Store
 /** @param what completes the sentence "the data are damaged: …" */
 export function damaged(file: string, what: string, cause?: unknown): StoreError {
   const { name, refill, accept } = nodeOf(dirname(file));
-  const otherwise = cause instanceof Damage ? accept : '';
-  return new StoreError(`the data of ${name} are damaged: ${what} (${file}). ${refill}${otherwise}`, cause);
-}
-
-/** Returns what a message of `damaged` reports, without its advice; null for any other message. */
-export function damageIn(message: string): { readonly finding: string; readonly isAcceptable: boolean } | null {
-  const [, finding, advice] = /^(.*)\. ((?:Remove them with `|Stop the node, remove ).*)$/s.exec(message) ?? [];
-  return finding === undefined ? null : { finding, isAcceptable: advice?.includes(' --force`') === true };
+  const finding = `the data of ${name} are damaged: ${what} (${file})`;
+  const isAcceptable = cause instanceof Damage;
+  return new StoreError(`${finding}. ${refill}${isAcceptable ? accept : ''}`, cause, {
+    finding,
+    is_acceptable: isAcceptable && accept !== '',
+  });
 }
 
 /** Returns true if the file was locked by another program, so that nothing was read or written. */

@@ -181,7 +181,7 @@ class InlineWriter implements CommitWriter {
     if (!this.#isLocked && this.#shares === 0) this.#lock();
     const response = await this.#queue.commit(request);
     if (response.kind === 'persisted') return response;
-    throw new StoreError(failureMessage(response));
+    throw failureOf(response);
   }
 
   /** Fails the commits that wait for another program's lock. */
@@ -245,10 +245,12 @@ class WriterThread implements CommitWriter {
   private constructor(file: string, worker: Worker) {
     this.#file = file;
     this.#worker = worker;
-    worker.on('error', (error: Error) => this.#fail(`expected a thread that writes to ${file}, got "${error.message}": restart the node`));
+    worker.on('error', (error: Error) =>
+      this.#fail(new StoreError(`expected a thread that writes to ${file}, got "${error.message}": restart the node`)),
+    );
     this.#exited = new Promise((resolve) => {
       worker.once('exit', () => {
-        this.#fail(`expected a thread that writes to ${file}, but it ended: restart the node`);
+        this.#fail(new StoreError(`expected a thread that writes to ${file}, but it ended: restart the node`));
         resolve();
       });
     });
@@ -307,12 +309,12 @@ class WriterThread implements CommitWriter {
   #onResponse(response: WriterResponse): void {
     if (response.kind === 'persisted') this.#waiting.shift()?.resolve(response);
     else if (response.kind === 'waiting') this.onLocked(response.isLocked);
-    else this.#fail(failureMessage(response));
+    else this.#fail(failureOf(response));
   }
 
   /** Rejects the running commits and all later ones. After one error, the content of the disk is unknown. */
-  #fail(reason: string): void {
-    this.#failure ??= new StoreError(reason);
+  #fail(error: StoreError): void {
+    this.#failure ??= error;
     for (const { reject } of this.#waiting.splice(0)) reject(this.#failure);
   }
 }
@@ -327,11 +329,12 @@ function expectMessage(worker: Worker, kind: 'loaded' | 'ready'): Promise<void> 
       worker.off('error', reject);
       worker.off('exit', ended);
       if (response.kind === kind) resolve();
-      else reject(new StoreError(response.kind === 'refused' ? response.message : `expected ${kind}, got ${response.kind}`));
+      else reject(response.kind === 'refused' ? failureOf(response) : new StoreError(`expected ${kind}, got ${response.kind}`));
     });
   });
 }
 
-function failureMessage(response: WriterResponse): string {
-  return 'message' in response ? response.message : `expected an answer to a commit, got ${response.kind}`;
+function failureOf(response: WriterResponse): StoreError {
+  if (!('message' in response)) return new StoreError(`expected an answer to a commit, got ${response.kind}`);
+  return new StoreError(response.message, undefined, 'damage' in response ? response.damage : null);
 }

@@ -3,6 +3,7 @@
  *
  * Rows are sent as columns, because copying 64 rows to another thread takes 15 us in this form and 53 us as objects (Node 24).
  */
+import type { DamageReport } from '../../api/damage.ts';
 import type { Content, KvRecord } from '../../core/record.ts';
 import type { DiskFault } from './disk-fault.ts';
 import type { HistoryRow, PositionRow } from './sqlite-format.ts';
@@ -40,13 +41,13 @@ export type WriterResponse =
   | { readonly kind: 'loaded' }
   /** The file is open and has been checked. */
   | { readonly kind: 'ready' }
-  | { readonly kind: 'refused'; readonly message: string }
+  | { readonly kind: 'refused'; readonly message: string; readonly damage: DamageReport | null }
   /**
    * `previous` has the rows that were asked for, except those that did not exist. `rowCountDelta` is the change in the number of rows, and
    * `content` describes all rows after the commit.
    */
   | { readonly kind: 'persisted'; readonly previous: Columns | null; readonly rowCountDelta: number; readonly content: Content }
-  | { readonly kind: 'failed'; readonly message: string }
+  | { readonly kind: 'failed'; readonly message: string; readonly damage: DamageReport | null }
   /** Another program has locked the file, and nothing was written. */
   | { readonly kind: 'locked'; readonly message: string }
   /** Not an answer to a commit: a commit has waited long for another program, or does so no more. */

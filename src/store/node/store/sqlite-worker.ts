@@ -3,7 +3,7 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { CommitQueue } from './commit-queue.ts';
 import type { CommitRequest, WriterRequest, WriterResponse } from './sqlite-messages.ts';
 import { SqliteWriter } from './sqlite-writer.ts';
-import { reasonOf } from './store-error.ts';
+import { damageOf, reasonOf } from './store-error.ts';
 
 function serve(file: string): void {
   const port = parentPort;
@@ -17,12 +17,12 @@ function serve(file: string): void {
       queue = new CommitQueue(writer, (isLocked) => answer({ kind: 'waiting', isLocked }));
       answer({ kind: 'ready' });
     } catch (error) {
-      answer({ kind: 'refused', message: reasonOf(error) });
+      answer({ kind: 'refused', message: reasonOf(error), damage: damageOf(error) });
       port.close();
     }
   };
   const commit = (request: CommitRequest): void => {
-    const result = queue?.commit(request) ?? { kind: 'failed', message: 'the file is not open' };
+    const result = queue?.commit(request) ?? { kind: 'failed', message: 'the file is not open', damage: null };
     if (result instanceof Promise) void result.then(answer);
     else answer(result);
   };

@@ -63,7 +63,7 @@ export class SqliteWriter {
   #node: StoredNode;
   /** The sum of the checksums of all rows, also of those that the running commit has written. */
   #rowSum: number;
-  #failure: string | null = null;
+  #failure: Extract<WriterResponse, { readonly kind: 'failed' }> | null = null;
   #isCatchingUp = false;
 
   /**
@@ -87,15 +87,15 @@ export class SqliteWriter {
   }
 
   commit(request: CommitRequest): WriterResponse {
-    if (this.#failure !== null) return { kind: 'failed', message: this.#failure };
+    if (this.#failure !== null) return this.#failure;
     try {
       this.#begin.run();
     } catch (error) {
       // Nothing was written. A transaction that has begun does not wait for locks any more, because only one connection writes at a time.
-      const { message } = storageError('write', this.#file, error);
+      const { message, damage } = storageError('write', this.#file, error);
       if (isLockError(error)) return { kind: 'locked', message };
-      this.#failure = message;
-      return { kind: 'failed', message };
+      this.#failure = { kind: 'failed', message, damage };
+      return this.#failure;
     }
     try {
       const previous = request.previousOf.length === 0 ? null : this.#readRows(request.previousOf);
@@ -115,9 +115,10 @@ export class SqliteWriter {
       this.#adaptCheckpoints(isCatchingUp(node.position));
       return { kind: 'persisted', previous, rowCountDelta: inserted - removed, content };
     } catch (error) {
-      this.#failure = storageError('write', this.#file, error).message;
+      const { message, damage } = storageError('write', this.#file, error);
+      this.#failure = { kind: 'failed', message, damage };
       if (this.database.isTransaction) this.database.exec('ROLLBACK');
-      return { kind: 'failed', message: this.#failure };
+      return this.#failure;
     }
   }
 

@@ -87,7 +87,10 @@ describe.each([true, false])('with a writer thread: %s', (hasWriterThread) => {
     expect(reports).toEqual(Array(3).fill(expect.stringMatching(damage)));
     expect(store.get('key2')).toEqual(RECORDS[2]);
     // Otherwise the digest would be wrong from then on.
-    await expect(store.commit({ records: [record('key1', version(50, 2))] })).rejects.toThrow(damage);
+    await expect(store.commit({ records: [record('key1', version(50, 2))] })).rejects.toMatchObject({
+      message: expect.stringMatching(damage),
+      damage: { finding: expect.stringMatching(damage) },
+    });
   });
 });
 

@@ -1,0 +1,30 @@
+/** The end of a stopped node's log says whether damaged data kept it from starting. */
+import { mkdtempSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { type Failure, refusalIn } from '../../../src/cluster/drivers/log-files.ts';
+
+function refusalOf(...lines: readonly string[]): Failure | null {
+  const log = join(mkdtempSync(join(tmpdir(), 'refusal-')), 'n2.log');
+  writeFileSync(log, `${lines.join('\n')}\n`);
+  return refusalIn({ id: 'n2', log });
+}
+
+const damage = { finding: 'the data of n2 are damaged: a row was changed (data.sqlite)', is_acceptable: true };
+const report = JSON.stringify({ level: 60, damage });
+
+test('the report of a node counts, whatever the words of its message', () => {
+  expect(refusalOf(report, 'kvctl node: other words')).toEqual({ message: 'other words', damage });
+});
+
+test('the report of an earlier start does not count', () => {
+  expect(refusalOf(report, 'kvctl node: other words', 'kvctl node: a full disk')).toEqual({ message: 'a full disk', damage: null });
+});
+
+test('the damage of a node of a released commit is recognised by its message', () => {
+  const refill = `kvctl node: ${damage.finding}. Remove them with \`kvctl restart n2 --purge\`, and the other nodes send them again`;
+  const accept = '. If no other node has them, `kvctl restart n2 --force` goes on with what is left';
+  expect(refusalOf(`${refill}${accept}`)?.damage).toEqual(damage);
+  expect(refusalOf(refill)?.damage).toEqual({ ...damage, is_acceptable: false });
+});
