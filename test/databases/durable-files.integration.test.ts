@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
 const moduleOf = (name: string): string => JSON.stringify(new URL(`../../src/databases/gateway/${name}`, import.meta.url).href);
-const TRACE = ['-qq', '-y', '-e', 'trace=fsync,/^rename'];
-const canTrace = spawnSync('strace', [...TRACE, 'true']).status === 0;
+const [TRACER, ...TRACE] = ['strace', '-qq', '-y', '-e', 'trace=fsync,/^rename'] as const;
+const canTrace = spawnSync(TRACER, [...TRACE, 'true']).status === 0;
 
 test.skipIf(!canTrace)('each file is synced before its rename, and its directory afterwards', () => {
   const directory = realpathSync(mkdtempSync(join(tmpdir(), 'durable-')));
@@ -19,7 +19,7 @@ test.skipIf(!canTrace)('each file is synced before its rename, and its directory
     new RefillWatch('refills.json', [0, 1]).observe(1, { received: 0, isPrimary: false, hasDiscarded: true });
     // The quorum is recorded before the engine is used, so none is needed.
     await new DatabaseQuorum(null, 1, 'quorums.json').set(0).catch(() => {});`;
-  const { stderr } = spawnSync('strace', [...TRACE, process.execPath, '--input-type=module', '-e', script], {
+  const { stderr } = spawnSync(TRACER, [...TRACE, process.execPath, '--input-type=module', '-e', script], {
     cwd: directory,
     encoding: 'utf8',
   });
