@@ -199,8 +199,8 @@ export type DataExpectation =
   | { readonly kind: 'ok' }
   /** The value, as JSON text. */
   | { readonly kind: 'value'; readonly valueText: string }
-  /** A code of API_ERRORS, or `unreachable`. */
-  | { readonly kind: 'error'; readonly code: string };
+  /** Any of these codes of API_ERRORS, or `unreachable`. */
+  | { readonly kind: 'error'; readonly codes: readonly string[] };
 
 export interface WaitStep extends StepBase {
   readonly kind: 'wait';

@@ -179,7 +179,8 @@ const key = z
   .describe(`The key, of 1 to ${MAX_KEY_BYTES} bytes.`);
 /** z.json() cannot be used, because it drops members named `__proto__`. */
 const json = z.unknown().refine(isJson, { message: 'expected a JSON value', abort: true }).describe('Any JSON value.');
-const refusal = z.strictObject({ error: z.enum([...(Object.keys(API_ERRORS) as (keyof typeof API_ERRORS)[]), 'unreachable']) });
+const errorCode = z.enum([...(Object.keys(API_ERRORS) as (keyof typeof API_ERRORS)[]), 'unreachable']);
+const refusal = z.strictObject({ error: z.union([errorCode, z.array(errorCode).min(1).max(MAX_ENTRIES)]) });
 const writeResponse = z.union([z.literal('ok'), refusal]);
 const readResponse = z.union([z.literal('ok'), z.strictObject({ value: json }), refusal]);
 const requestMembers = {
@@ -189,7 +190,9 @@ const requestMembers = {
 const write = {
   quorum: quorum.optional(),
   ...requestMembers,
-  expect: writeResponse.optional().describe('The expected response: `ok` (default), or `{ error: CODE }`.'),
+  expect: writeResponse
+    .optional()
+    .describe('The expected response: `ok` (default), or `{ error: CODE }`. A list of codes accepts any of them.'),
 };
 const put = z.strictObject({ key, value: json, ...write }).describe('Writes one key.');
 const del = z.strictObject({ key, ...write }).describe('Deletes one key.');
@@ -198,7 +201,9 @@ const get = z.strictObject({
   read: z.enum(['committed', 'local']).optional().describe('The kind of read (default: committed at the leader, local at a follower).'),
   within: duration.optional().describe('Repeats the read for at most this long, until the response is the expected one.'),
   ...requestMembers,
-  expect: readResponse.optional().describe('The expected response: `ok` (default), `{ value: 1 }`, or `{ error: CODE }`.'),
+  expect: readResponse
+    .optional()
+    .describe('The expected response: `ok` (default), `{ value: 1 }`, or `{ error: CODE }`. A list of codes accepts any of them.'),
 });
 
 const staleReads = z.strictObject({

@@ -174,7 +174,7 @@ export function networkOf({ delay, loss, nodes = 'followers' }: ScenarioNetwork)
 
 export function expectationOf(expect: DataExpectationText | undefined): DataExpectation {
   if (expect === undefined || expect === 'ok') return { kind: 'ok' };
-  if ('error' in expect) return { kind: 'error', code: expect.error };
+  if ('error' in expect) return { kind: 'error', codes: [expect.error].flat() };
   return { kind: 'value', valueText: JSON.stringify(expect.value) };
 }
 

@@ -33,7 +33,7 @@ export async function runDataStep(context: StepContext, step: DataStep): Promise
 /** Returns the expectation in the form of a threshold, for example `value==1` or `error==quorum_not_met`. */
 export function describeExpectation(expect: DataExpectation): string {
   if (expect.kind === 'ok') return 'answer==ok';
-  return expect.kind === 'value' ? `value==${expect.valueText}` : `error==${expect.code}`;
+  return expect.kind === 'value' ? `value==${expect.valueText}` : `error==${expect.codes.join('|')}`;
 }
 
 type DataAnswer = { readonly ok: true; readonly valueText: string | null } | { readonly ok: false; readonly code: string };
@@ -55,7 +55,7 @@ async function ask(client: KvClient, step: DataStep, { url }: NodeAddress): Prom
 }
 
 function meets(answer: DataAnswer, expect: DataExpectation): boolean {
-  if (expect.kind === 'error') return !answer.ok && answer.code === expect.code;
+  if (expect.kind === 'error') return !answer.ok && expect.codes.includes(answer.code);
   return answer.ok && (expect.kind === 'ok' || isSameValue(answer.valueText, expect.valueText));
 }
 
