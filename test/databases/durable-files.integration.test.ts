@@ -9,7 +9,8 @@ const moduleOf = (name: string): string => JSON.stringify(new URL(`../../src/dat
 const [TRACER, ...TRACE] = ['strace', '-qq', '-y', '-e', 'trace=fsync,/^rename'] as const;
 const canTrace = spawnSync(TRACER, [...TRACE, 'true']).status === 0;
 
-test.skipIf(!canTrace)('each file is synced before its rename, and its directory afterwards', () => {
+test('each file is synced before its rename, and its directory afterwards', (context) => {
+  context.skip(!canTrace, 'needs strace, and the right to trace');
   const directory = realpathSync(mkdtempSync(join(tmpdir(), 'durable-')));
   const script = `
     const { persistTerm } = await import(${moduleOf('term.ts')});
