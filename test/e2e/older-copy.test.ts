@@ -61,6 +61,7 @@ test('a follower over an older copy of its data counts for nothing until it is f
   second.start();
   expect(await second.ended).toMatchObject({ exitCode: 1 });
   expect(second.output).toMatch(/expected the files in .*n2 to belong together.*the other nodes send them again/);
+  expect(second.output).toContain('"damage":{"finding":"expected the files in ');
 
   replace('n2', 'older');
   second.start();

@@ -76,11 +76,12 @@ export class HardStateFile {
    */
   async bind(recordOpener: (name: string | null) => string): Promise<void> {
     const before = recordOpener(null);
-    if (this.#loaded !== null && !this.#openings.includes(before))
-      throw new StoreError(
+    if (this.#loaded !== null && !this.#openings.includes(before)) {
+      const finding =
         `expected the files in ${this.#directory} to belong together, but one of them was replaced by a copy: ` +
-          `put the whole copy into an empty directory. ${nodeOf(this.#directory).refill}`,
-      );
+        'put the whole copy into an empty directory';
+      throw new StoreError(`${finding}. ${nodeOf(this.#directory).refill}`, undefined, { finding, is_acceptable: false });
+    }
     const name = randomUUID();
     this.#openings = [name, before];
     if (this.#loaded !== null) await this.save(this.#loaded);
