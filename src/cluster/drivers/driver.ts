@@ -76,6 +76,9 @@ export interface Driver {
   /** Takes the nodes off their network or puts them back. Off the network, a node reaches no other node, and clients cannot reach it. */
   setConnected(state: ClusterState, nodes: readonly ObservedNode[], isConnected: boolean): Promise<void>;
 
+  /** Throws if `start` would refuse the cluster. A restart calls it before it stops a node. */
+  requireStartable?(state: ClusterState, paths: ClusterPaths): void;
+
   /**
    * Throws `node_failed` if no other node could send these nodes their data after `removeData`. Without this method, the protocol
    * of the nodes decides.

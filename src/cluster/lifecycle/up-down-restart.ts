@@ -294,9 +294,11 @@ export async function restart(name: string, ids: readonly string[] | null, optio
     // A restart empties a running node that has its data in memory.
     const emptied = options.purge ? wanted : inMemory;
     if (emptied.length > 0) await checkDataLoss(state, emptied, options);
-    if (options.purge) await (await driverOf(state)).requireRefill?.(state, paths, wanted);
+    const driver = await driverOf(state);
+    driver.requireStartable?.(state, paths);
+    if (options.purge) await driver.requireRefill?.(state, paths, wanted);
     await stopNodes(state, wanted, options);
-    if (options.purge) await (await driverOf(state)).removeData(state, wanted);
+    if (options.purge) await driver.removeData(state, wanted);
     return options.force && !options.purge ? startWithDamagedData(state, wanted, paths, options) : start(state, wanted, paths, options);
   });
   if (started === null) return [];

@@ -17,7 +17,7 @@ import { dockerInfo } from '../compose/docker.ts';
 import { composeDriver } from '../compose/driver.ts';
 import type { Driver, StartedNode, StartOptions } from '../driver.ts';
 import { endGateway, startGateway, untilListening } from './process-driver.ts';
-import { primaryOf, requireRefill, startRefilled } from './reseed.ts';
+import { primaryOf, requireRefill, requireTerm, startRefilled } from './reseed.ts';
 
 /** After this time the others are started without the primary, in ms. The code that waits for all nodes then reports what is missing. */
 const PRIMARY_MS = 30_000;
@@ -32,6 +32,7 @@ export function containerDriver(engine: EngineName): Driver {
       await requireHostNetwork();
       await composeDriver.prepare(spec, options);
     },
+    requireStartable: requireTerm,
     requireRefill,
     start,
     stop: (living, graceMs) => composeDriver.stop(living, Math.min(graceMs, DATABASES[engine].server.end.graceMs)),

@@ -34,6 +34,7 @@ const LAST_LINES = 10;
 export function engineDriver(engine: EngineName): Driver {
   return {
     ...localDriver,
+    requireStartable: requireTerm,
     requireRefill,
     start,
     stop: async (living, graceMs) => {
