@@ -67,11 +67,13 @@ test('a cluster that has lost the record of its promotion does not start with n1
   await start('postgres', '--followers', '1', '--quorum', '0');
   await run('promote', 'n2');
   await put('a', '1');
-  await run('down');
   const paths = clusterPaths('default', home.path);
-  const refusalOfUp = async (): Promise<string> => (await runHere(home, ['up'])).stderr.replaceAll(/\s+/g, ' ');
   // Earlier versions of kvctl wrote no marker.
   for (const file of ['term.json', 'promoted']) rmSync(join(paths.dataRoot, file), { force: true });
+  expect((await runHere(home, ['restart', 'n2'])).stderr).toMatch(/the\s+file\s+is\s+missing/);
+  expect(await valueAt('n2', 'a'), 'a refused restart stops no node').toBe(1);
+  await run('down');
+  const refusalOfUp = async (): Promise<string> => (await runHere(home, ['up'])).stderr.replaceAll(/\s+/g, ' ');
   expect(await refusalOfUp()).toContain('the file is missing, although kvctl last saw n2 as the primary');
   expect(await refusalOfUp(), 'a refused start keeps the evidence').toContain('kvctl last saw n2 as the primary');
   // The state file does not record a promotion over HTTP.
@@ -97,7 +99,7 @@ test('PostgreSQL promotes a standby although the longest WAL ends within a recor
   await killNode('n1');
   await healAll();
 
-  await run('promote', 'n3');
+  expect(await run('promote', 'n3')).toContain('1 write that it lacked came from the others');
   expect(await valueAt('n3', 'a')).toBe(1);
   // This write needs n2, so n2 follows the new timeline.
   await put('b', '2');

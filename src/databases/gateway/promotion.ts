@@ -144,8 +144,11 @@ interface Succession {
   readonly mayGetAhead: readonly number[];
 }
 
-/** Blocks writes, lets the node catch up from the source, and promotes it. Returns its status just before the promotion. */
-async function replacePrimary(gateway: Gateway, { node, source, mayGetAhead }: Succession, deadline: Ms): Promise<EngineStatus> {
+/** What a new primary has of the earlier epochs. */
+type InheritedLog = Pick<EngineStatus, 'head' | 'received'>;
+
+/** Blocks writes, lets the node catch up from the source, and promotes it. */
+async function replacePrimary(gateway: Gateway, { node, source, mayGetAhead }: Succession, deadline: Ms): Promise<InheritedLog> {
   const { engine, network } = gateway;
   const { termFile } = gateway.config;
   if (gateway.isPromoting)
@@ -163,8 +166,10 @@ async function replacePrimary(gateway: Gateway, { node, source, mayGetAhead }: S
     // Persist the decision before acting on it, so that a gateway that crashes here completes the promotion at its next start.
     persistTerm(termFile, { primary: node, epoch: gateway.epoch });
     await engine.lead(node, gateway.epoch);
+    // The promotion may have applied more writes. It has taken place, so a failed query must not undo it.
+    const promoted = engine.appliesLogOnPromotion ? await gateway.engineStatus(node).catch(() => status) : status;
     gateway.isOpen = true;
-    return status;
+    return { head: promoted.head, received: status.received };
   } catch (error) {
     persistTerm(termFile, { primary: engine.primary, epoch: gateway.epoch });
     engine.follow(engine.primary);
