@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
+import { portCount } from '../../src/cluster/spec/spec.ts';
 import { KVCTL, NODE, type Ran } from '../cli/kvctl.ts';
 import { freePorts } from '../cluster/sandbox.ts';
 import { requireEngine, requireOrSkip } from '../support/require.ts';
@@ -21,7 +22,8 @@ function runLocked(args: readonly string[], env: Readonly<Record<string, string>
 
 /** Starts a leader and a follower. Returns the port of the leader. */
 async function up(...more: string[]): Promise<number> {
-  const port = await freePorts(2);
+  // A database needs more ports than kvctl's own store.
+  const port = await freePorts(portCount({ followers: 1, store: 'redis' }));
   const ran = await runLocked(['up', '--followers', '1', '--delay', '0', '--port', `${port}`, ...more]);
   expect(ran.exitCode, ran.stderr).toBe(0);
   return port;
