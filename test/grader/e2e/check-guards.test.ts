@@ -7,7 +7,7 @@ import type { DoctorCheck } from '../../../src/cluster/doctor.ts';
 import { abandonedProjects, removeProject } from '../../../src/cluster/drivers/compose/submission-projects.ts';
 import type { GradeReport } from '../../../src/grader/report/document.ts';
 import { Submission } from '../../../src/labs/submission/submission.ts';
-import { finished, Home } from '../../cli/kvctl.ts';
+import { Home } from '../../cli/kvctl.ts';
 import { until } from '../../cluster/sandbox.ts';
 import { docker, leftByCheck, whyNoDocker } from '../../support/docker.ts';
 import { onDisk, requireNamespaces } from '../../support/other-machine.ts';
@@ -109,16 +109,12 @@ test('after kill -9 `doctor` reports the submission, and the next check removes 
     const { stdout } = await home.kvctl(['doctor', '-o', 'json']);
     return (JSON.parse(stdout) as { checks: DoctorCheck[] }).checks.find(({ id }) => id === 'submissions');
   };
-  const running = home.start(['check', graded]);
-  const ending = finished(running);
-  onTestFinished(async () => {
-    running.kill('SIGCONT');
-    running.kill('SIGINT');
-    await ending;
-  });
-  await until('the first one is up', () => isUp(graded), 120_000, 1_000);
-  // It stays at this point for the rest of the test, and still exists.
-  running.kill('SIGSTOP');
+  // This process grades the first one. A `kvctl check` would replace the leader's container at a moment that the test cannot know.
+  vi.stubEnv('KVCTL_HOME', home.path);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const running = await Submission.open(graded, { isTrusted: false, signal: new AbortController().signal });
+  onTestFinished(() => running.down());
+  await running.up(() => {});
   const victim = home.start(['check', killed]);
   await until('the second one is up', () => isUp(killed), 120_000, 1_000);
   expect(await doctor()).toBeUndefined();
@@ -130,10 +126,6 @@ test('after kill -9 `doctor` reports the submission, and the next check removes 
   expect(leftByCheck(killed, home.path)).toEqual([]);
   expect(await doctor()).toBeUndefined();
   expect(isUp(graded)).toBe(true);
-  running.kill('SIGCONT');
-  running.kill('SIGINT');
-  expect((await ending).exitCode).toBe(105);
-  expect(leftByCheck(graded, home.path)).toEqual([]);
 });
 
 test('Docker needs to see no temporary file of kvctl, as it cannot from a snap or a virtual machine', async (ctx) => {
