@@ -114,6 +114,8 @@ test('after a forced promotion it reports that none of its writes is lost, and C
   const home = homeOfTest();
   await up(parseSpec({ followers: 4, quorum: 1, delay: '0', port: await freePorts(5) }), { home: home.path });
   const dashboard = await Dashboard.start(home);
+  // Its first poll may have timed out, and it sends no write before it has seen a leader.
+  await until('n1 leads', () => dashboard.cluster?.leader === 'n1', TIMEOUT_MS);
   await dashboard.act({ do: 'write' });
   await until('the write has reached everybody', () => isWhole(dashboard.write('1.1')), TIMEOUT_MS);
   expect(await home.kvctl(['kill', 'n1,n2'])).toMatchObject({ exitCode: 0 });
