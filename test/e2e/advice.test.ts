@@ -52,7 +52,8 @@ async function postgresLab(): Promise<Lab> {
   onTestFinished(() => server.stop());
   await server.query('create table writes (text text)');
   const isThere = async (text: string, port?: number) => (await server.query(`select from writes where text = '${text}'`, port)).length > 0;
-  await until('both have the table', async () => !(await Promise.all(server.standbyPorts.map((port) => isThere('', port)))).includes(true));
+  const hasTable = async (port: number) => (await server.query(`select from pg_tables where tablename = 'writes'`, port)).length > 0;
+  for (const port of server.standbyPorts) await until('the standby has the table', () => hasTable(port));
   return {
     links: server.links,
     write: async (text, k) => {
