@@ -15,7 +15,9 @@ async function damaged(followers: number, nodes: string, options = `--quorum ${f
   const home = homeOfTest();
   const kvctl = (words: string) => runHere(home, words.split(' '));
   const port = await freePorts(followers + 1);
-  for (const words of [`up --followers ${followers} ${options} --delay 0 --port ${port}`, 'put money balance-1000', 'down'])
+  // `down` does not wait for followers that lack a write.
+  const putEverywhere = `put money balance-1000 --quorum ${followers}`;
+  for (const words of [`up --followers ${followers} ${options} --delay 0 --port ${port}`, putEverywhere, 'down'])
     expect(await kvctl(words)).toMatchObject({ exitCode: 0 });
   for (const node of nodes.split(',')) {
     const file = join(clusterPaths('default', home.path).dataRoot, node, 'data.sqlite');
