@@ -4,7 +4,9 @@ import { spawn } from 'node:child_process';
 import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { portCount } from '../../src/cluster/spec/spec.ts';
 import { finished, Home, NODE } from '../cli/kvctl.ts';
+import { freePorts } from '../cluster/sandbox.ts';
 import { Installation } from '../support/installation.ts';
 import { hasCommit, PACKING_MS, pack, packOfToday, unpack } from '../support/packed.ts';
 import { requireEngine, requireOrSkip } from '../support/require.ts';
@@ -21,8 +23,14 @@ beforeAll(async () => {
 }, PACKING_MS);
 afterAll(() => installation[Symbol.dispose]());
 
+/** Claims the ports, because `up` in another test would take a default port while its node is down. A database needs the most. */
+async function startCluster(packed: string, options = '--followers 2 --quorum 1'): Promise<Home> {
+  const port = await freePorts(portCount({ followers: 2, store: 'redis' }));
+  return installation.startCluster(packed, `${options} --port ${port}`);
+}
+
 test('over a cluster of this kvctl: no node has to be started again (failure 170)', async () => {
-  expect(await installation.upgradeUnder(await installation.startCluster(today), today)).not.toContain('older kvctl');
+  expect(await installation.upgradeUnder(await startCluster(today), today)).not.toContain('older kvctl');
 });
 
 test('under a command that runs for long: it loads what it needs late, and starts nodes of the new version', async () => {
@@ -55,21 +63,21 @@ describe('over a cluster of an older kvctl', () => {
     async () => {
       mkdirSync(join(installation.directory, 'older'));
       older = pack(join(installation.directory, 'older'), OLDER);
-      expect(await installation.upgradeUnder(await installation.startCluster(older), today)).toContain('n2, n3, n1 ran an older kvctl');
+      expect(await installation.upgradeUnder(await startCluster(older), today)).toContain('n2, n3, n1 ran an older kvctl');
     },
     PACKING_MS,
   );
 
   test('a benchmark uses the database behind a gateway that cannot prove that it knows the token', async (ctx) => {
     requireEngine(ctx, 'redis');
-    const home = await installation.startCluster(older, '--engine redis --followers 1');
+    const home = await startCluster(older, '--engine redis --followers 1');
     installation.upgrade(today);
     const { exitCode, stderr } = await home.kvctl(['bench', '--writes', '20']);
     expect([0, INCONCLUSIVE], stderr).toContain(exitCode);
   });
 
   test('a leader that cannot compare versions writes nothing when it is asked to (failure 176)', async () => {
-    const home = await installation.startCluster(older);
+    const home = await startCluster(older);
     const { version } = (await installation.kvctl(home, 'put a 1')).answer;
     installation.upgrade(today);
     for (const words of [`put a 2 --if-version ${version}`, `del a --if-version ${version}`, 'put b 2 --if-version none']) {
@@ -85,7 +93,7 @@ describe('over a cluster of an older kvctl', () => {
   });
 
   test.each(['n3 n2 n1', 'n1 n2 n3'])('it takes writes while %s are started again one after the other', async (order) => {
-    const home = await installation.startCluster(older);
+    const home = await startCluster(older);
     installation.upgrade(today);
     for (const id of order.split(' ')) {
       await installation.kvctl(home, `restart ${id}`);
@@ -95,7 +103,7 @@ describe('over a cluster of an older kvctl', () => {
   });
 
   test('a dead leader is replaced anyway', async () => {
-    const home = await installation.startCluster(older);
+    const home = await startCluster(older);
     await installation.kvctl(home, 'put a 1');
     installation.upgrade(today);
     await installation.kvctl(home, 'kill leader');
