@@ -3,11 +3,13 @@ import { beforeAll, expect, test } from 'vitest';
 import type { ClusterStatus } from '../../src/cluster/inspect/status.ts';
 import { withLock } from '../../src/cluster/state/lock.ts';
 import { clusterPaths } from '../../src/cluster/state/paths.ts';
+import { isListening } from '../../src/io/listening.ts';
 import { runHere, succeed } from '../cli/here.ts';
-import { freePorts } from '../cluster/sandbox.ts';
+import { freePorts, until } from '../cluster/sandbox.ts';
 import { sharedHome } from './home-per-test.ts';
 
 const home = sharedHome();
+let port: number;
 
 const run = (...words: string[]) => succeed(home, ...words);
 
@@ -17,7 +19,8 @@ async function network(): Promise<Record<string, { delay: string; loss: number }
 }
 
 beforeAll(async () => {
-  await run('up', '--followers', '2', '--quorum', '2', '--delay', '0', '--port', `${await freePorts(3)}`);
+  port = await freePorts(3);
+  await run('up', '--followers', '2', '--quorum', '2', '--delay', '0', '--port', `${port}`);
 });
 
 test('delays and loss stay when another node leads, when it starts again, and after down and up (failure 106)', async () => {
@@ -49,6 +52,8 @@ test('a node that was frozen while the network changed has it when it leads, and
   await run('partition', 'n3');
   const { stderr: late } = await runHere(home, ['restart', 'n3', '--wait-timeout', '2s']);
   expect(late).toContain('n3 is not: it runs, but is cut off from the leader; `kvctl heal` connects them');
+  // `restart` may have given up before n3 has started, and `heal` fails if a running node refuses the connection.
+  await until('n3 listens', () => isListening(port + 2));
   await run('heal');
   await run('restart', 'n1', 'n3');
   expect(await cuts()).toEqual([[], [], []]);
