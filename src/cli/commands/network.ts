@@ -53,7 +53,7 @@ export async function run(context: Context, options: NetworkOptions): Promise<vo
   }
   const { answer: after, isKept } = await changeNetwork({ ...target, signal: context.signal }, change);
   if (!isKept) {
-    const why = 'it could not be noted, because the disk is full or another command is at work';
+    const why = 'it could not be recorded in the state file';
     context.out.warn(`nodes that are started again will have the old network: ${why}; type this command again later`);
   }
   context.out.result({

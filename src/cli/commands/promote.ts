@@ -57,10 +57,7 @@ export async function run(context: Context, options: PromoteOptions, selector: s
     `${dryRun ? 'checking the promotion of' : 'promoting'} ${node.id}`,
     async () => [await client.status(node.url), await promote({ ...target, signal: context.signal }, request)] as const,
   );
-  if (!isKept)
-    context.out.warn(
-      'the new leader could not be recorded, because the state file is locked or the disk is full: repeat this command later',
-    );
+  if (!isKept) context.out.warn('the new leader could not be recorded in the state file: repeat this command later');
   const trouble = dryRun ? null : await diagnoseNodes(cluster, answer.write_quorum);
   context.out.result({
     table: () =>
