@@ -162,7 +162,6 @@ export class FaultInjector {
     await this.#settings.sendToLeader();
     await this.#settings.setQuorum(this.#settings.quorum);
     const followers = nodes.map(({ id }) => id).filter((id) => id !== this.#cluster.leader.id);
-    // The comparison of the replicas that comes next would not wait for a link that is still in its backoff.
     if (await this.#waitUntilFollowing(followers)) return;
     throw new KvctlError(
       'not_ready',

@@ -42,8 +42,10 @@ const LEADER_HEALTH_TIMEOUT_MS = 5_000;
 const MAX_ROWS = 10_000;
 /** Pause between two requests for the leader's replication status; about as long as one request takes. */
 const POLL_MS = 5;
-/** How long to wait for a follower whose link is down. Nodes that were stopped on purpose are not waited for at all. */
-const GIVE_UP_ON_DOWN_MS = 1_000;
+/** How long to wait for a follower that does not respond or is cut off. Nodes that were stopped on purpose are not waited for at all. */
+const GIVE_UP_MS = 1_000;
+/** Pause between two comparisons while the leader reports a link as down. */
+const LINK_DOWN_PAUSE_MS = 1_000;
 
 /**
  * Compares all rows of every follower with those of the leader, and returns one row for each follower. A follower that does not respond is
@@ -144,7 +146,8 @@ export function tryCompareReplicas(client: KvClient, replicas: Replicas): Promis
  * Waits until all replicas are equal, one of them has wrong data, or `timeoutMs` has passed. `gone` names nodes that were killed or
  * paused on purpose, which are not waited for.
  *
- * Comparing is expensive, so it begins only when the leader reports that every follower has everything.
+ * Comparing is expensive, so it begins when the leader reports that every follower has everything, or that only followers whose link
+ * is down do not. Such a follower is waited for if it responds and is not cut off: its link stays down until the next attempt to connect.
  */
 export async function waitForParity(
   { client, ...replicas }: Replicas & { readonly client: KvClient },
@@ -153,23 +156,56 @@ export async function waitForParity(
   gone: ReadonlySet<string> = new Set(),
 ): Promise<SettleResult> {
   const startMs = performance.now();
+  const sinceStartMs = (): Ms => performance.now() - startMs;
   const unsettled = async () => ({ settleMs: null, rows: await tryCompareReplicas(client, replicas) });
+  const compareCaughtUp = async (): Promise<SettleResult | null> => {
+    const elapsedMs = sinceStartMs();
+    const rows = await tryCompareReplicas(client, replicas);
+    if (rows.every(isMatch)) return { settleMs: elapsedMs, rows };
+    if (rows.some(isMismatch)) return { settleMs: null, rows };
+    // If the only other rows are `unreachable`, the leader reaches those nodes but this process does not. Waiting will not help.
+    const isExplained = rows.every((row) => isMatch(row) || gone.has(row.node));
+    return !rows.some(mayConverge) && (isExplained || elapsedMs > GIVE_UP_MS) ? { settleMs: null, rows } : null;
+  };
+  let nextComparisonMs = GIVE_UP_MS;
+  const compareWithLinkDown = async (): Promise<SettleResult | null> => {
+    if (sinceStartMs() < nextComparisonMs) return null;
+    const rows = await tryCompareReplicas(client, replicas);
+    if (rows.every(isMatch)) return { settleMs: sinceStartMs(), rows };
+    const awaited = rows.filter((row) => mayConverge(row) && !gone.has(row.node));
+    if (rows.some(isMismatch) || (await areCutOff(client, replicas.leader, awaited))) return { settleMs: null, rows };
+    nextComparisonMs = sinceStartMs() + LINK_DOWN_PAUSE_MS;
+    return null;
+  };
   const poll = async (): Promise<SettleResult | null> => {
     const progress = await fetchReplicationState(client, replicas.leader, gone);
-    const elapsedMs = performance.now() - startMs;
-    if (progress === 'caught up') {
-      const rows = await tryCompareReplicas(client, replicas);
-      if (rows.every((row) => row.status === 'match')) return { settleMs: elapsedMs, rows };
-      if (rows.some((row) => row.status === 'mismatch')) return { settleMs: null, rows };
-      // If the only other rows are `unreachable`, the leader reaches those nodes but this process does not. Waiting will not help.
-      const mayStillConverge = rows.some((row) => row.status === 'lag' || row.status === 'unknown');
-      const isExplained = rows.every((row) => row.status === 'match' || gone.has(row.node));
-      if (!mayStillConverge && (isExplained || elapsedMs > GIVE_UP_ON_DOWN_MS)) return { settleMs: null, rows };
-    }
-    const isHopeless = progress === 'gone' || (progress === 'down' && elapsedMs > GIVE_UP_ON_DOWN_MS);
-    return isHopeless || signal.aborted ? unsettled() : null;
+    if (progress === 'gone') return unsettled();
+    const result = progress === 'behind' ? null : await (progress === 'down' ? compareWithLinkDown() : compareCaughtUp());
+    return result === null && signal.aborted ? unsettled() : result;
   };
   return (await until(poll, { withinMs: timeoutMs, everyMs: POLL_MS })) ?? unsettled();
+}
+
+function isMatch({ status }: ParityRow): boolean {
+  return status === 'match';
+}
+
+function isMismatch({ status }: ParityRow): boolean {
+  return status === 'mismatch';
+}
+
+function mayConverge({ status }: ParityRow): boolean {
+  return status === 'lag' || status === 'unknown';
+}
+
+/** Returns true if the leader's simulated network drops all messages to or from each of these followers. */
+async function areCutOff(client: KvClient, leader: NodeAddress, followers: readonly ParityRow[]): Promise<boolean> {
+  if (followers.length === 0) return true;
+  const network = await client.network(leader.url).catch(() => null);
+  return followers.every(({ node }) => {
+    const link = network?.nodes[node];
+    return link !== undefined && (link.is_partitioned || link.one_way !== null);
+  });
 }
 
 /**

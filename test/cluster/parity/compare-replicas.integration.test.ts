@@ -19,6 +19,8 @@ interface Content {
   readonly lineage?: string;
   /** The node, if it leads, reports this of its followers. */
   readonly replicas?: readonly object[];
+  /** The node reports these links of its simulated network. */
+  readonly links?: Readonly<Record<string, object>>;
 }
 
 function clientWithin(timeoutMs: number): KvClient {
@@ -34,12 +36,14 @@ interface Node extends ScriptedPeer {
   readonly id: string;
 }
 
-async function node({ id, value = '1', version = '1.1', lineage = 'l', replicas = [] }: Content, refuse?: Refusal): Promise<Node> {
+async function node(content: Content, refuse?: Refusal): Promise<Node> {
+  const { id, value = '1', version = '1.1', lineage = 'l', replicas = [], links = {} } = content;
   const digest = createHash('sha256').update(`a\0${value}\0${version}`).digest('hex').slice(0, 32);
   const header = { node: id, lineage, epoch: 1, head: version, watermark: version, count: 1, digest };
   const peer = await scriptedPeer(({ target }, response) => {
     if (target === '/health') return answerJson(response, 200, { status: 'ok', role: 'follower', node_id: id, epoch: 1 });
     if (target === '/admin/replica-status') return answerJson(response, 200, { node: id, epoch: 1, head: version, replicas });
+    if (target === '/admin/network') return answerJson(response, 200, { seed: 1, writes_since_seed: 0, nodes: links });
     if (refuse !== undefined) return refuse(response);
     const isHeader = target === '/dump?rows=0';
     return response.end(`${JSON.stringify(header)}\n${isHeader ? '' : `{"key":"a","value":${value},"version":"${version}"}\n`}`);
@@ -161,4 +165,43 @@ test.each([
   expect(settling.settleMs).toBeNull();
   const looks = leader.seen.filter(({ target }) => target === '/admin/replica-status').length;
   expect(looks > 1).toBe(isWaitedFor);
+});
+
+const OPEN_LINK = { delay: '0', loss: 0, is_partitioned: false, one_way: null, blocked: 0 };
+/** Longer than the test may take, so that a wait to its end fails the test. */
+const NO_LIMIT_MS = 600_000;
+
+/** Starts a leader that has one write more than n2, and always reports its link to n2 as down. */
+function leaderWithLinkDown(link: object): Promise<Node> {
+  const replicas = [{ ...STREAMS, node: 'n2', is_up: false, lag_records: 1 }];
+  return node({ id: 'n1', value: '2', version: '1.2', replicas, links: { n2: { ...OPEN_LINK, ...link } } });
+}
+
+test('a follower that responds is waited for although its link is down, as it is for a while after a partition', async () => {
+  const leader = await leaderWithLinkDown({});
+  const [behind, caughtUp] = await Promise.all([node({ id: 'n2' }), node({ id: 'n2', value: '2', version: '1.2' })]);
+  const follower = {
+    id: 'n2',
+    // It catches up after the first comparison has found it behind.
+    get url() {
+      return behind.seen.some(({ target }) => target.startsWith('/dump')) ? caughtUp.url : behind.url;
+    },
+  };
+  const cluster = { client: clientWithin(5_000), leader, followers: [follower] };
+  const { rows, settleMs } = await waitForParity(cluster, NO_LIMIT_MS, new AbortController().signal);
+  expect(rows.map(({ status }) => status)).toEqual(['match']);
+  expect(settleMs).not.toBeNull();
+});
+
+test.for([
+  { follower: 'is cut off', link: { is_partitioned: true }, status: 'lag' },
+  { follower: 'is cut off in one direction', link: { one_way: 'out' }, status: 'lag' },
+  { follower: 'does not respond', link: {}, status: 'unreachable' },
+])('a follower that $follower is not waited for until the limit', async ({ link, status }) => {
+  const leader = await leaderWithLinkDown(link);
+  const follower = status === 'lag' ? await node({ id: 'n2' }) : { id: 'n2', url: 'http://127.0.0.1:1' };
+  const cluster = { client: clientWithin(5_000), leader, followers: [follower] };
+  const { rows, settleMs } = await waitForParity(cluster, NO_LIMIT_MS, new AbortController().signal);
+  expect(rows.map((row) => row.status)).toEqual([status]);
+  expect(settleMs).toBeNull();
 });
