@@ -51,11 +51,8 @@ export async function run(context: Context, options: NetworkOptions): Promise<vo
     await warnOfKilledRun(context, target.cluster);
     return context.out.result({ table: () => show(context, before, selected), json: { leader: node.id, ...before }, rows: rowsOf(before) });
   }
-  const { answer: after, isKept } = await changeNetwork({ ...target, signal: context.signal }, change);
-  if (!isKept) {
-    const why = 'it could not be recorded in the state file';
-    context.out.warn(`nodes that are started again will have the old network: ${why}; type this command again later`);
-  }
+  const { answer: after, warning } = await changeNetwork({ ...target, signal: context.signal }, change);
+  if (warning !== null) context.out.warn(warning);
   context.out.result({
     table: () => differences(before, after).join('\n') || 'nothing changed: the network is like that already',
     json: { leader: node.id, ...after, previous: { seed: before.seed, nodes: before.nodes } },

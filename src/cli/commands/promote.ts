@@ -53,11 +53,11 @@ export async function run(context: Context, options: PromoteOptions, selector: s
   const { client, node, cluster } = target;
   const request = { dry_run: dryRun, force, gather, timeout_ms: waitTimeout, ...(quorum === undefined ? {} : { quorum }) };
   if (!dryRun) context.setInterruptMessage(`interrupted: the promotion may go on; ${suggest('status', optionOf(cluster))} shows who leads`);
-  const [{ phase }, { response: answer, isKept }] = await context.out.step(
+  const [{ phase }, { response: answer, warning }] = await context.out.step(
     `${dryRun ? 'checking the promotion of' : 'promoting'} ${node.id}`,
     async () => [await client.status(node.url), await promote({ ...target, signal: context.signal }, request)] as const,
   );
-  if (!isKept) context.out.warn('the new leader could not be recorded in the state file: repeat this command later');
+  if (warning !== null) context.out.warn(warning);
   const trouble = dryRun ? null : await diagnoseNodes(cluster, answer.write_quorum);
   context.out.result({
     table: () =>

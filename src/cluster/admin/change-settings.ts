@@ -37,25 +37,30 @@ const LOCK_TIMEOUT_MS = 1_000;
 /** Timeout for sending a follower a change that the leader has made already. */
 const FOLLOWER_TIMEOUT_MS = 2_000;
 
+export interface Recorded {
+  /** Null if the change was recorded in the state file; otherwise the consequence and the cause. */
+  readonly warning: string | null;
+}
+
 /**
  * Throws the node's error. If too few nodes respond, a hint is added to it.
- * @returns `isKept` false if a database will start with the old quorum, because the new one could not be recorded. Nodes of kvctl
+ * @returns a `warning` if a database will start with the old quorum, because the new one could not be recorded. Nodes of kvctl
  * store it themselves.
  */
 export async function changeQuorum(
   { cluster, client, node, signal }: ChangeTarget,
   quorum: number,
   isForced = false,
-): Promise<{ readonly write_quorum: number; readonly previous: number; readonly isKept: boolean }> {
+): Promise<{ readonly write_quorum: number; readonly previous: number } & Recorded> {
   const answer = await client
     .setQuorum(node.url, quorum, isForced ? { force: true } : {})
     .catch((error: unknown) => rethrowWithHint(error, cluster, quorum));
-  const isRecorded = await changeState(cluster, { signal }, (state) => ({
+  const failure = await changeState(cluster, { signal }, (state) => ({
     ...state,
     spec: { ...state.spec, quorum },
     ...(state.run === undefined ? {} : { run: { ...state.run, quorum } }),
   }));
-  return { ...answer, isKept: isRecorded || !isDatabase(storeOf(cluster)) };
+  return { ...answer, warning: isDatabase(storeOf(cluster)) ? warningOf('the next start will use the old quorum', failure) : null };
 }
 
 /**
@@ -68,43 +73,38 @@ export async function setMeasuredQuorum(client: KvClient, leaderUrl: string, quo
   return (await client.setQuorum(leaderUrl, quorum, isLower ? {} : { force: true })).previous;
 }
 
-/**
- * Makes the node the leader, with the quorum and the network that are in force.
- * @returns `isKept` false if the new leader and its quorum could not be recorded in the state file
- */
+/** Makes the node the leader, with the quorum and the network that are in force. */
 export async function promote(
   { cluster, client, node, signal }: ChangeTarget,
   request: PromoteRequest,
-): Promise<{ readonly response: PromoteResponse; readonly isKept: boolean }> {
+): Promise<{ readonly response: PromoteResponse } & Recorded> {
   const response = await client.promote(node.url, request);
-  if (request.dry_run || cluster.target === 'remote') return { response, isKept: true };
-  const isKept = await changeState(cluster, { signal }, (state) =>
+  if (request.dry_run || cluster.target === 'remote') return { response, warning: null };
+  const failure = await changeState(cluster, { signal }, (state) =>
     withLeader({ ...state, spec: { ...state.spec, quorum: response.write_quorum } }, response.node),
   );
   // The new leader has missed the changes that were made while it was paused or cut off.
   if (!isDatabase(cluster.spec.store)) await sendRecorded(loadState(cluster.name), [node.id], ['links']);
-  return { response, isKept };
+  return { response, warning: warningOf('the new leader could not be recorded', failure) };
 }
 
-/**
- * Changes the network between the leader and its followers.
- * @returns `isKept` false if it could not be recorded, so that nodes that are started again return to the old one
- */
+/** Changes the network between the leader and its followers. */
 export async function changeNetwork(
   { cluster, client, node: leader, signal }: ChangeTarget,
   request: NetworkRequest,
-): Promise<{ readonly answer: NetworkResponse; readonly isKept: boolean }> {
+): Promise<{ readonly answer: NetworkResponse } & Recorded> {
   const answer = await client.setNetwork(leader.url, request);
-  const isKept = await changeState(cluster, { signal }, (state) => withNetworkChange(state, request, answer));
+  const failure = await changeState(cluster, { signal }, (state) => withNetworkChange(state, request, answer));
+  const warning = warningOf('nodes that are started again will have the old network', failure);
   // A database has one process for all links.
-  if (isDatabase(storeOf(cluster))) return { answer, isKept };
+  if (isDatabase(storeOf(cluster))) return { answer, warning };
   const followerClient = new KvClient({ ...accessTo(cluster), timeoutMs: FOLLOWER_TIMEOUT_MS });
   const send = ({ id, url }: Cluster['nodes'][number]) => followerClient.setNetwork(url, requestForFollower(id, request, answer));
   // Skip stopped nodes: another program may have their ports, and they get the settings when they are started or promoted.
   const observed = cluster.target === 'remote' ? [] : await observeNodes(cluster);
   const down = observed.filter(({ state }) => state === 'stopped').map(({ node }) => node.id);
   await Promise.allSettled(cluster.nodes.filter(({ id }) => id !== leader.id && !down.includes(id)).map(send));
-  return { answer, isKept };
+  return { answer, warning };
 }
 
 /**
@@ -215,22 +215,26 @@ function withNetwork({ loss: _, ...state }: ClusterState, settings: Settings, se
 }
 
 /**
- * Changes the state file. Returns false if that fails: on a full disk, or if another command holds the lock for longer than
- * `timeoutMs`. The next start then uses the old setting.
+ * Changes the state file, and returns null. If that fails, it returns the error's message: on a full disk, for example, or if another
+ * command holds the lock for longer than `timeoutMs`. The next start then uses the old setting.
  */
 export async function changeState(
   cluster: Cluster,
   options: Pick<LockOptions, 'signal' | 'timeoutMs'>,
   change: (state: ClusterState) => ClusterState,
-): Promise<boolean> {
-  if (cluster.target === 'remote') return true;
+): Promise<string | null> {
+  if (cluster.target === 'remote') return null;
   const paths = clusterPaths(cluster.name);
   try {
     await withLock(paths.lock, { doing: 'kvctl', timeoutMs: LOCK_TIMEOUT_MS, ...options }, async () => {
       writeState(paths, change(loadState(cluster.name)));
     });
-    return true;
-  } catch {
-    return false;
+    return null;
+  } catch (error) {
+    return error instanceof Error ? error.message : String(error);
   }
+}
+
+function warningOf(consequence: string, failure: string | null): string | null {
+  return failure === null ? null : `${consequence}; repeat this change later. The state file was not written: ${failure}`;
 }

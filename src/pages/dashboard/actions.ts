@@ -1,6 +1,6 @@
 /** Carries out the actions of the page with the functions of the command line, and returns the equivalent command. */
 import { z } from 'zod';
-import { type ChangeTarget, changeNetwork, changeQuorum, promote } from '../../cluster/admin/change-settings.ts';
+import { type ChangeTarget, changeNetwork, changeQuorum, promote, type Recorded } from '../../cluster/admin/change-settings.ts';
 import { heal, partition } from '../../cluster/faults/partitions.ts';
 import { kill, pause, resume } from '../../cluster/faults/process-faults.ts';
 import { accessTo, type Cluster, optionOf } from '../../cluster/inspect/cluster-ref.ts';
@@ -25,6 +25,8 @@ export interface ActionsOptions {
   readonly load: Load;
   /** Looks at the cluster, so that the stream tells what an action has done before the action is answered. */
   readonly look: () => Promise<void>;
+  /** Prints a warning in the terminal of the dashboard. */
+  readonly warn: (text: string) => void;
   readonly signal: AbortSignal;
   /** The program of the nodes, for those that are started; undefined: the node of this package. */
   readonly entry: string | undefined;
@@ -98,7 +100,7 @@ async function writeOnce({ load, find }: ActionsOptions): Promise<ActionResponse
 
 /** Throws what the command line would print. */
 async function carryOut(action: ChangeOfCluster, options: ActionsOptions): Promise<unknown> {
-  const { find, load, name, signal, entry } = options;
+  const { find, load, name, warn, signal, entry } = options;
   if (action.kind === 'rate') {
     if (action.rate > MAX_RATE) throw new KvctlError('usage', `expected at most ${MAX_RATE} writes per second, got ${action.rate}`);
     load.rate = action.rate;
@@ -114,14 +116,17 @@ async function carryOut(action: ChangeOfCluster, options: ActionsOptions): Promi
     throw new KvctlError('usage', `expected one of ${cluster.nodes.map((each) => each.id).join(', ')}, got ${JSON.stringify(id)}`);
   };
   const atLeader = async () => at((await resolveNodes(cluster, 'leader'))[0]);
+  const printWarning = ({ warning }: Recorded): void => {
+    if (warning !== null) warn(warning);
+  };
   const id = nodesOf(action);
-  if (action.kind === 'quorum') return changeQuorum(await atLeader(), action.quorum);
+  if (action.kind === 'quorum') return changeQuorum(await atLeader(), action.quorum).then(printWarning);
   if (action.kind === 'network') {
     const selected = id === null ? '*' : at(id).node.id;
-    return changeNetwork(await atLeader(), { nodes: linkChanges(action.change, [selected]) });
+    return changeNetwork(await atLeader(), { nodes: linkChanges(action.change, [selected]) }).then(printWarning);
   }
   const ids = [at(id).node.id];
-  if (action.kind === 'promote') return promote(at(id), { force: action.isForced ?? false, timeout_ms: PROMOTE_MS });
+  if (action.kind === 'promote') return promote(at(id), { force: action.isForced ?? false, timeout_ms: PROMOTE_MS }).then(printWarning);
   if (action.kind === 'partition') return partition(cluster, [ids], { signal });
   if (action.kind === 'heal') return heal(cluster, [ids], { signal });
   if (cluster.target === 'remote') {

@@ -98,7 +98,15 @@ export async function run(context: Context, options: DashboardOptions): Promise<
   const onLost = (versions: readonly string[]) => void observer.refresh().then(() => send(feed.markLost(versions, nowMs())));
   const load = new Load(options.rate ?? lesson?.rate ?? (isOwn ? TEMPORARY_CLUSTER_RATE : 0), () => observer.leaderUrl, onRefused, onLost);
   const observer = new Observer({ find, feed, rate: () => load.rate, lost: () => load.lost, onLines: send });
-  const actions = { name, find, load, look: () => observer.refresh(), signal: ending.signal, entry: nodeEntry() };
+  const actions = {
+    name,
+    find,
+    load,
+    look: () => observer.refresh(),
+    warn: (text: string) => out.warn(text),
+    signal: ending.signal,
+    entry: nodeEntry(),
+  };
   const token = loadOrCreateToken();
   const server = new DashboardServer({
     token,

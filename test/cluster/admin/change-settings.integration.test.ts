@@ -18,5 +18,6 @@ test('a promotion warns if another command holds the lock of the state file', { 
   const promote = () => runHere(home, ['promote', 'n2', '-n', 'lab']);
   const locked = await withLock(clusterPaths('lab', home.path).lock, { doing: 'a test', timeoutMs: 10_000 }, promote);
   expect(locked).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('the new leader could not be recorded') });
+  expect(locked.stderr.replaceAll(/\s+/g, ' ')).toMatch(/a test.* holds it/);
   expect(await promote()).toMatchObject({ exitCode: 0, stderr: expect.not.stringContaining('could not be recorded') });
 });
