@@ -13,11 +13,12 @@ cluster:
 steps:
   - put: { key: owner, value: none }
   - partition: ["n1,n2", "n3,n4,n5"]
+  # This write comes first, because after two seconds without a majority a leader refuses quorums below the cluster's.
+  - name: old-leader-quorum-0
+    put: { key: unsafe, value: 1, node: n1, quorum: 0 }
   - promote: n3
   - name: old-leader
     put: { key: owner, value: old leader, node: n1, expect: { error: quorum_not_met } }
-  - name: old-leader-quorum-0
-    put: { key: unsafe, value: 1, node: n1, quorum: 0 }
   - name: new-leader
     put: { key: owner, value: new leader, node: n3 }
   - heal: all
