@@ -34,6 +34,24 @@ steps:
   expect(sweeps[0]?.results.map(({ model_ms }) => model_ms)).toEqual([null, null]);
 });
 
+test('a row directly after a heal or a promotion counts the followers that the leader has not contacted yet', async () => {
+  // During the wait, the pause between two probes of n3 grows to a second.
+  const file = scenarioFile(`${SMALL}accept_inconclusive: true
+steps:
+  - partition: [n3]
+  - wait: 2s
+  - heal: all
+  - { name: healed, load: { writes: 5 } }
+  - promote: n2
+  - { name: promoted, load: { writes: 5 } }
+`);
+  const ran = await home.kvctl(['run', file, '-o', 'json', '--no-report']);
+  expect(ran.exitCode, ran.stderr).toBe(0);
+  const rows = (JSON.parse(ran.stdout) as RunResult).sweeps.flatMap(({ results }) => results);
+  // The model is the mean of the smaller one of two delays.
+  expect(rows).toMatchObject(['healed', 'promoted'].map((row) => ({ row, delay: '5-20', model_ms: expect.closeTo(10, 1) })));
+});
+
 /**
  * Returns a node program that ends at once if `condition`, an expression over its environment, is true. Otherwise it runs the real node.
  * `isSecondStart` is about the same port, because a cluster that finds one of its ports taken starts all its nodes again on others.

@@ -13,6 +13,7 @@ import { describeAction, TRAITS } from '../../../cluster/model/action.ts';
 import { toWriteTrace, type WriteTrace } from '../../../cluster/model/write-trace.ts';
 import type { NodeAddress } from '../../../cluster/state/state-file.ts';
 import { traitsOf } from '../../../databases/traits.ts';
+import { pollFor } from '../../../io/wait.ts';
 import { formatMs, type Ms } from '../../../lib/units.ts';
 import type { NetworkResponse, NodeStatus } from '../../../store/api/api.ts';
 import { latencyOf, measured, type Sample } from '../../../store/client/sample.ts';
@@ -36,6 +37,9 @@ import { loadWith, type TimedLoad, warmUp } from './timed-load.ts';
 const IDLE_WATCH_INTERVAL_MS: Ms = 500;
 /** How long to wait for a failover before the load. */
 const FAILOVER_TIMEOUT_MS: Ms = 10_000;
+/** How long to wait for the leader to reach a follower before the load. Its probes are up to 1.5 s apart. */
+const RECONNECT_TIMEOUT_MS: Ms = 5_000;
+const POLL_MS: Ms = 50;
 
 /** The raw data of a row, as the run folder stores them. */
 interface RowData {
@@ -113,7 +117,7 @@ class RowMeasurement {
     const step = this.#step;
     const { cluster, control } = context;
     await applySettings(context, step);
-    const settings = await readRowSettings(cluster, control.faults.unavailable);
+    const settings = await readSettingsWhenConnected(context);
     // `leaders` is live: a watcher appends each new leader to it.
     const { connect, leaders } = await connectToLeader(context, step, settings, watching);
 
@@ -239,6 +243,18 @@ async function applySettings({ cluster, control }: StepContext, { set }: Measure
     await control.settings.setQuorum(set.quorum);
   }
   if (set.network !== null) await control.settings.setNetwork(set.network);
+}
+
+/**
+ * Returns the settings once the leader reaches every follower that has no fault. Right after a heal or a promotion it reports such a
+ * follower as down. The faults of a cluster that was running before are not known, so there nothing is waited for.
+ */
+function readSettingsWhenConnected({ cluster, control: { faults, settings }, plan, signal }: StepContext): Promise<RowSettings> {
+  const hasFault = (id: string) =>
+    faults.isUnavailable(id) || settings.isCut(cluster.leader.id, id) || settings.isCut(id, cluster.leader.id);
+  const isConnected = ({ up }: RowSettings) => signal.aborted || cluster.followers.every(({ id }) => up.has(id) || hasFault(id));
+  const withinMs = plan.testbed.kind === 'temporary' ? RECONNECT_TIMEOUT_MS : 0;
+  return pollFor(() => readRowSettings(cluster, faults.unavailable), isConnected, { withinMs, everyMs: POLL_MS });
 }
 
 /**
