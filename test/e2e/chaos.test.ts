@@ -53,6 +53,14 @@ test('with automatic failover chaos promotes no node, and no response is wrong (
   expect(marks.map(({ kind }) => kind)).not.toContain('promote');
 });
 
+test('a leader that is replaced while the quorum is restored after the last fault does not fail the run', async () => {
+  const entry = join(packageRoot, 'test', 'support', 'broken', 'refuses-first-quorum.ts');
+  const args = ['chaos', '--for', '3s', '--followers', '2', '--faults', 'network', '--seed', SEED, '-o', 'json'];
+  const ran = await chaos(args, { KVCTL_NODE_ENTRY: entry });
+  expect([0, 5], `${ran.stderr}\n${ran.stdout}`).toContain(ran.exitCode);
+  expect(JSON.parse(ran.stdout)).toMatchObject({ parity: Array(2).fill({ status: 'match' }) });
+});
+
 test('a leader whose committed reads are stale is found out: 3, with the operations that show it', async () => {
   const entry = join(packageRoot, 'test', 'support', 'broken', 'stale-reads.ts');
   const args = ['chaos', '--for', '4s', '--followers', '2', '--faults', 'network', '--seed', SEED];

@@ -78,7 +78,8 @@ export interface LoadOutcome {
 
 /** Pause after a request that got no response or reached a node that does not lead. It prevents a busy loop of failures. */
 const FAILURE_BACKOFF_MS = 20;
-const NOT_LEADING_ERRORS: ReadonlySet<string | null> = new Set(['not_leader', 'not_open', 'deposed', 'draining']);
+/** The errors of a node that does not lead, or does not yet. */
+export const NOT_LEADING_ERRORS: ReadonlySet<string | null> = new Set(['not_leader', 'not_open', 'deposed', 'draining']);
 /** How often an unused connection checks whether the ramp needs it now. */
 const RAMP_STEP_MS = 10;
 /** Number of overdue requests that an open loop sends before it lets the event loop process responses. */
