@@ -16,5 +16,5 @@ expect:
   all: [failed==0, parity==match, abs(med-floor)<60+0.5*floor]
   quorum=1: [med<80]
   # The median of the worst of five is above the 87th percentile of one delay: 30 e^1.13 = 93 ms.
-  quorum=5: [med-overhead>60, p(95)>1.5*med]
+  quorum=5: [med>60, floor>60, p(95)>1.5*med]
 accept_inconclusive: true
