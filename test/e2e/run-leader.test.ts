@@ -9,11 +9,11 @@ import { home, homePerTest } from './home-per-test.ts';
 
 homePerTest();
 
-async function run(steps: string, entry?: string, failover = '') {
+async function run(steps: string, { entry = '', failover = '', n3DelayMs = 400 } = {}) {
   const file = join(home.path, 'mine.yaml');
-  const cluster = `cluster: { followers: 3, quorum: 1, store: memory, network: { delay: "5,n3=400" }${failover} }`;
+  const cluster = `cluster: { followers: 3, quorum: 1, store: memory, network: { delay: "5,n3=${n3DelayMs}" }${failover} }`;
   writeFileSync(file, `name: mine\nwhy: a test\n${cluster}\naccept_inconclusive: true\n${steps}`);
-  const env = entry === undefined ? {} : { KVCTL_NODE_ENTRY: join(packageRoot, 'test', 'support', 'broken', `${entry}.ts`) };
+  const env = entry === '' ? {} : { KVCTL_NODE_ENTRY: join(packageRoot, 'test', 'support', 'broken', `${entry}.ts`) };
   const { exitCode, stdout, stderr } = await runHere(home, ['run', file, '-o', 'json', '--no-report', '--out', join(home.path, 'run')], {
     env,
   });
@@ -61,8 +61,7 @@ test('steps find the node that has taken over by itself, and the old leader back
   - parity: { within: 60s }
 expect: { load: [failed==0] }
 `,
-    undefined,
-    ', failover: 2s',
+    { failover: ', failover: 2s' },
   );
   expect(exitCode, `${stderr}${JSON.stringify(result.expectations)}`).toBe(0);
   expect(result.sweeps[0]?.cluster.leader).not.toBe('n1');
@@ -77,7 +76,8 @@ test('a node that takes over without asking what the others have loses writes, a
       - { at: 1s, kill: n1 }
       - { at: 1050ms, promote: n3 }
 `,
-    'promotes-alone',
+    // No write of the load reaches n3, however late the leader is killed.
+    { entry: 'promotes-alone', n3DelayMs: 60_000 },
   );
   expect(result).toMatchObject({ verdict: 'violation', reason: expect.stringMatching(/^dies: \d+ acknowledged writes are lost/) });
   expect(exitCode).toBe(3);
