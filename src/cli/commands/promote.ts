@@ -58,6 +58,8 @@ export async function run(context: Context, options: PromoteOptions, selector: s
     async () => [await client.status(node.url), await promote({ ...target, signal: context.signal }, request)] as const,
   );
   if (warning !== null) context.out.warn(warning);
+  // This waits for the followers. An epoch is open with a majority, and until the others have responded, they seem to be cut off.
+  const rollbacks = dryRun ? [] : await rollbackWarnings(cluster, context.signal);
   const trouble = dryRun ? null : await diagnoseNodes(cluster, answer.write_quorum);
   context.out.result({
     table: () =>
@@ -69,8 +71,7 @@ export async function run(context: Context, options: PromoteOptions, selector: s
     json: answer,
     rows: [{ ...answer, responders: answer.responders.join(' '), missing: answer.missing.join(' ') }],
   });
-  if (dryRun) return;
-  for (const warning of await rollbackWarnings(cluster, context.signal)) context.out.warn(warning);
+  for (const rollback of rollbacks) context.out.warn(rollback);
 }
 
 function adviceOnCopies({ dry_run: isDryRun, missing, responders }: PromoteResponse, store: StoreName): string[] {

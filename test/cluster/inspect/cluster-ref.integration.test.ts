@@ -38,6 +38,8 @@ const behaviour = z.strictObject({
   leads: z.boolean().default(false),
   silent: z.boolean().default(false),
   slow_ms: z.number().default(0),
+  /** If set, a promotion succeeds unless its timeout is shorter: the other nodes take this long to respond to the pre-vote. */
+  pre_vote_ms: z.number().optional(),
   /** The status of GET /health. */
   sick: z.number().default(200),
   /** The error of every change. */
@@ -45,27 +47,37 @@ const behaviour = z.strictObject({
   /** Members of its links, by the other node. */
   links: z.record(z.string(), z.looseObject({})).default({}),
 });
+const PROMOTED = { epoch: 2, missing: [], lossless_for_quorum: 0, k_min: 1, forced: false, recovered: 0 };
+const NO_MAJORITY = { error: 'not_open', message: 'too few answer', definite: true, detail: { missing: [] } };
+
 const behavioursOf = (body: string) => z.partialRecord(z.enum(IDS), behaviour).parse(parse(body));
 
 goldenTests(import.meta, async () => {
   let says: ReturnType<typeof behavioursOf> = {};
   let saysAfterWrite: typeof says | null = null;
+  let afterStatus: { readonly id: string; readonly says: typeof says } | null = null;
   const changes: string[] = [];
   const scriptOf =
     (node: string): Script =>
     async ({ method, target, body }, response) => {
-      const { leads, silent, slow_ms: slowMs, sick, links, refuses, ...own } = says[node] ?? behaviour.parse({});
+      const { leads, silent, slow_ms: slowMs, pre_vote_ms: preVoteMs, sick, links, refuses, ...own } = says[node] ?? behaviour.parse({});
       if (silent) return void response.destroy();
       if (slowMs > 0) await delay(slowMs);
       const others = IDS.filter((id) => id !== node);
       const replicas = others.map((id) => ({ ...STREAMS, node: id, ...links[id] }));
       const members = IDS.map((id, at) => ({ id, url: urls[at] }));
       const role = leads ? { role: 'leader', phase: 'open', leader: node, replicas } : { leader: 'n1' };
+      if (target === '/status' && afterStatus?.id === node) [says, afterStatus] = [afterStatus.says, null];
       if (target === '/status') return answerJson(response, 200, { ...FOLLOWS, node, members, pid: process.pid, ...role, ...own });
       if (target === '/health') return answerJson(response, sick, { status: 'ok', role: 'follower', node_id: node, epoch: 1 });
       if (method === 'PUT' && saysAfterWrite !== null) [says, saysAfterWrite] = [saysAfterWrite, null];
       if (method !== 'GET' && refuses)
         return answerJson(response, 503, { error: refuses, message: refuses, definite: true, detail: { missing: [] } });
+      if (target === '/admin/promote' && preVoteMs !== undefined) {
+        const { dry_run, timeout_ms: timeoutMs } = JSON.parse(body) as { dry_run: boolean; timeout_ms: number };
+        if (timeoutMs < preVoteMs) return answerJson(response, 503, NO_MAJORITY);
+        return answerJson(response, 200, { ...PROMOTED, node, dry_run, responders: IDS, write_quorum: own.write_quorum ?? 1 });
+      }
       if (method === 'PUT')
         return answerJson(response, 200, { key: 'a', version: '2.1', follower_acks: 1, required: 1, quorum_met: true, node });
       if (method === 'POST' && target === '/admin/network') changes.push(`${node} ← ${body}`);
@@ -87,6 +99,13 @@ goldenTests(import.meta, async () => {
       body: 'required',
       run: ({ body }) => {
         saysAfterWrite = behavioursOf(body);
+      },
+    }),
+    'after-status': command({
+      args: { id: text },
+      body: 'required',
+      run: ({ id, body }) => {
+        afterStatus = { id, says: behavioursOf(body) };
       },
     }),
     stop: command({ args: { id: text }, run: ({ id }) => noteRunning(home.path, id, false) }),
