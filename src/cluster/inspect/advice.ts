@@ -18,7 +18,9 @@ import { candidacyOf } from './node-reports.ts';
 import { type ClusterStatus, clusterStatus, conditionOfRow, type NodeRow } from './status.ts';
 
 /** How long a node may ask the others before it says whether it could lead, in ms. Those that are silent until then count as missing. */
-const LOOK_MS = 700;
+const LOOK_MS = 3_000;
+/** The same if a node is expected to stay silent, so that the whole time passes. */
+const SHORT_LOOK_MS = 700;
 /** Time that the client waits longer than the node, in ms, so that the node's own answer arrives. */
 const GRACE_MS = 1_000;
 
@@ -97,7 +99,13 @@ function isNotedLeader({ role }: ClusterState['nodes'][number]): boolean {
 }
 
 async function askCandidates(cluster: Cluster, nodes: readonly NodeRow[]): Promise<Map<string, Candidacy>> {
-  const client = new KvClient({ ...accessTo(cluster), timeoutMs: LOOK_MS + GRACE_MS });
+  const lookMs = nodes.some(mayStaySilent) ? SHORT_LOOK_MS : LOOK_MS;
+  const client = new KvClient({ ...accessTo(cluster), timeoutMs: lookMs + GRACE_MS });
   const running = nodes.filter(({ state }) => state === 'running');
-  return new Map(await Promise.all(running.map(async ({ node, url }) => [node, await candidacyOf(client, url, LOOK_MS)] as const)));
+  return new Map(await Promise.all(running.map(async ({ node, url }) => [node, await candidacyOf(client, url, lookMs)] as const)));
+}
+
+/** Returns true if a request of another node may get neither a response nor an error. A stopped node refuses the connection. */
+function mayStaySilent({ state, cut_from: cutFrom }: NodeRow): boolean {
+  return state === 'paused' || state === 'unreachable' || state === 'elsewhere' || (cutFrom ?? []).length > 0;
 }
