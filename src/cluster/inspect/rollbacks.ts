@@ -12,8 +12,9 @@ import { type Cluster, optionOf, REMOTE_RESPONSE_TIMEOUT_MS, storeOf } from './c
 import { askNodes, leaderOf } from './leader-rules.ts';
 import { inspectNodes } from './node-reports.ts';
 
-const ANSWER_MS: Ms = 800;
-/** How long a command waits for nodes to join their leader. A leader calls a node that was away at least once a second. */
+/** How long a local node may take to respond. One that does not is neither waited for nor reported. */
+const ANSWER_MS: Ms = 5_000;
+/** How long a command waits for nodes to join their leader. A leader calls a node that was away at least every 1.5 s. */
 const JOIN_MS: Ms = 3_000;
 const POLL_MS: Ms = 25;
 
@@ -26,7 +27,7 @@ export function formatRollbacks(cluster: Cluster, node: string, unseen: number):
 /** Returns a warning for each node, after a command that may have made nodes join a newer leader. It waits a moment until they have. */
 export async function rollbackWarnings(cluster: Cluster, signal?: AbortSignal): Promise<string[]> {
   if (traitsOf(storeOf(cluster)).hasGateway) return [];
-  const running = (await inspectNodes(cluster)).filter(({ process }) => process === 'running');
+  const running = (await inspectNodes(cluster)).filter(({ process, isDisconnected }) => process === 'running' && !isDisconnected);
   const asking =
     cluster.target === 'remote' ? { timeoutMs: REMOTE_RESPONSE_TIMEOUT_MS, lineage: cluster.lineage } : { timeoutMs: ANSWER_MS };
   const answers = await pollFor(() => askNodes(running, asking), haveJoined, { withinMs: JOIN_MS, everyMs: POLL_MS, signal });
