@@ -113,7 +113,9 @@ export async function clusterStatus(cluster: Cluster): Promise<ClusterStatus> {
 async function fetchStatuses(cluster: Cluster, running: readonly InspectedNode[]): Promise<NodeStatus[]> {
   if (cluster.target === 'remote') return askNodes(running, { timeoutMs: REMOTE_RESPONSE_TIMEOUT_MS, lineage: cluster.lineage });
   const quick = await askNodes(running, { timeoutMs: QUICK_TIMEOUT_MS });
-  const downLinks = leaderOf(quick)?.replicas.filter(({ is_up }) => !is_up) ?? [];
+  const leader = leaderOf(quick);
+  // A link that is cut on purpose says nothing about the node at its end.
+  const downLinks = leader?.replicas.filter(({ node, is_up }) => !is_up && !leader.cut_from?.includes(node)) ?? [];
   const slow = running.filter(({ id, isDisconnected }) => !isDisconnected && ![...quick, ...downLinks].some(({ node }) => node === id));
   return slow.length === 0 ? quick : [...quick, ...(await askNodes(slow, { timeoutMs: SLOW_TIMEOUT_MS }))];
 }
