@@ -33,6 +33,8 @@ async function copyStopped(node: RealNode, to: string): Promise<void> {
   await node.kill('SIGTERM');
   copy(node.id, to);
   node.start();
+  // Until its next heartbeat, the leader still reports the stream to the old process.
+  await node.reaches('answers', () => true);
   await cluster.isReady();
 }
 

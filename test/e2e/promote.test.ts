@@ -91,12 +91,13 @@ test('an old leader that was cut off gets no success; what only it holds is roll
   const deleted = await client.put(leader.url, 'deleted', '"before"');
   await areEqual(cluster.nodes);
   await cut(leader, true);
+  // With quorum 0 replication is asynchronous: the write succeeds, and its loss is reported later. It comes first, because
+  // the leader refuses it 2 s after the last response of a majority.
+  const lost = await client.put(leader.url, 'new', '"on the old side"', { quorum: 0 });
   // No follower acknowledges, so these writes do not succeed.
   const late = await failureOf(client.put(leader.url, 'there', '"on the old side"', { timeoutMs: 300 }));
   expect(late).toMatchObject({ code: 'quorum_not_met', definite: false });
   await failureOf(client.del(leader.url, 'deleted', { timeoutMs: 300 }));
-  // With quorum 0 replication is asynchronous: the write succeeds, and its loss is reported later.
-  const lost = await client.put(leader.url, 'new', '"on the old side"', { quorum: 0 });
   expect(await client.promote(a.url, {})).toMatchObject({ missing: [leader.id] });
   await client.put(a.url, 'since', '"on the new side"');
   expect(await failureOf(client.put(leader.url, 'there', '"again"', { timeoutMs: 300 }))).toMatchObject({ definite: false });
@@ -104,8 +105,8 @@ test('an old leader that was cut off gets no success; what only it holds is roll
   await roles();
   const rolledBack = (await allOf(client.rolledBack(leader.url))).slice(-3);
   expect(rolledBack.map(({ key, value, instead }) => ({ key, value, instead }))).toEqual([
-    { key: 'deleted', value: undefined, instead: deleted.version },
     { key: 'new', value: 'on the old side', instead: null },
+    { key: 'deleted', value: undefined, instead: deleted.version },
     { key: 'there', value: 'again', instead: there.version },
   ]);
   expect(await client.get(leader.url, 'there')).toMatchObject({ value: 'before' });
