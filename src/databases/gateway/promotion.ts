@@ -27,13 +27,13 @@ const POLL_MS = 5;
  * writes could be lost and `force` is not set.
  */
 export async function promoteReplica(gateway: Gateway, node: number, request: PromoteRequest): Promise<PromoteResponse> {
-  const { dry_run: isDryRun = false, force = false, gather = 'all' } = request;
+  const { dry_run: isDryRun = false, force = false, gather = 'all', timeout_ms: timeoutMs = PROMOTE_MS } = request;
   const { engine } = gateway;
   const { quorum = gateway.quorum.inForce } = request;
   gateway.checkQuorum(quorum);
   const all = [...gateway.config.members.keys()];
   const namesOf = (nodes: readonly number[]) => nodes.map((other) => gateway.idOf(other));
-  const statuses = await pollStatusesFrom(gateway, node);
+  const statuses = await pollStatusesFrom(gateway, node, Math.min(timeoutMs, NODE_STATUS_TIMEOUT_MS));
 
   // The candidate cannot recover an acknowledged write from these two kinds of nodes.
   const unreachable = all.filter((other) => statuses[other] === null);
@@ -76,11 +76,11 @@ export async function promoteReplica(gateway: Gateway, node: number, request: Pr
 /** By node; null for one that does not respond, or that `node` does not reach. */
 type Statuses = readonly (EngineStatus | null)[];
 
-/** Throws if `node` itself does not respond. */
-function pollStatusesFrom(gateway: Gateway, node: number): Promise<Statuses> {
+/** Another node that does not respond within `timeoutMs` counts as missing. Throws if `node` itself does not respond. */
+function pollStatusesFrom(gateway: Gateway, node: number, timeoutMs: Ms): Promise<Statuses> {
   const poll = (other: number) => {
     if (other === node) return gateway.engineStatus(node, NODE_STATUS_TIMEOUT_MS);
-    return gateway.network.isCut(node, other) ? null : gateway.engineStatus(other).catch(() => null);
+    return gateway.network.isCut(node, other) ? null : gateway.engineStatus(other, timeoutMs).catch(() => null);
   };
   return Promise.all(gateway.config.members.map((_, other) => poll(other)));
 }
@@ -167,7 +167,7 @@ async function replacePrimary(gateway: Gateway, { node, source, mayGetAhead }: S
     persistTerm(termFile, { primary: node, epoch: gateway.epoch });
     await engine.lead(node, gateway.epoch);
     // The promotion may have applied more writes. It has taken place, so a failed query must not undo it.
-    const promoted = engine.appliesLogOnPromotion ? await gateway.engineStatus(node).catch(() => status) : status;
+    const promoted = engine.appliesLogOnPromotion ? await gateway.engineStatus(node, NODE_STATUS_TIMEOUT_MS).catch(() => status) : status;
     gateway.isOpen = true;
     return { head: promoted.head, received: status.received };
   } catch (error) {
