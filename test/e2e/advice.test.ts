@@ -54,13 +54,19 @@ async function postgresLab(): Promise<Lab> {
   const isThere = async (text: string, port?: number) => (await server.query(`select from writes where text = '${text}'`, port)).length > 0;
   const hasTable = async (port: number) => (await server.query(`select from pg_tables where tablename = 'writes'`, port)).length > 0;
   for (const port of server.standbyPorts) await until('the standby has the table', () => hasTable(port));
+  const replaying = 'select where pg_is_in_recovery() and pg_last_wal_replay_lsn() < pg_last_wal_receive_lsn()';
   return {
     links: server.links,
     write: async (text, k) => {
       await configure(server, k === 0 ? '' : `ANY ${k} (near, far)`);
       return server.query(`insert into writes values ('${text}')`);
     },
-    shows: (text, replica) => isThere(text, replica === null ? undefined : server.standbyPorts[replica]),
+    shows: async (text, replica) => {
+      const port = replica === null ? undefined : server.standbyPorts[replica];
+      // A standby acknowledges a commit before it replays it.
+      await until('it has replayed what it has received', async () => (await server.query(replaying, port)).length === 0);
+      return isThere(text, port);
+    },
     failOver: server.failOver,
   };
 }
