@@ -68,6 +68,8 @@ describe.each(['postgres', 'redis', 'mariadb'] as const)('%s', (engine) => {
     await goOn(most);
     await put('a', '0');
     if (most === 1) await killNode('n2');
+    // Redis reports how many replicas have acknowledged in this time, so it must be enough for n2 on a busy machine.
+    const timeoutMs = engine === 'redis' ? 1_500 : 500;
     const faults = [
       [() => pause('default', ['n3'], options()), () => resume('default', ['n3'], options())],
       [() => cutOff('n3'), healAll],
@@ -79,7 +81,7 @@ describe.each(['postgres', 'redis', 'mariadb'] as const)('%s', (engine) => {
       const message = expect.stringMatching(
         engine === 'redis' ? /WAIT 2 returned 1/ : /waits for (its standbys|a replica)|without waiting/,
       );
-      await expect(put('a', `${value}`, 500)).rejects.toMatchObject({ code: 'quorum_not_met', message });
+      await expect(put('a', `${value}`, timeoutMs)).rejects.toMatchObject({ code: 'quorum_not_met', message });
       // PostgreSQL hides the write on the primary and shows it on the standbys; the others show it everywhere.
       if (engine === 'postgres') expect(await valueAt('n1', 'a')).toBe(index);
       else await until('the primary shows it early', async () => (await valueAt('n1', 'a')) === value);

@@ -88,7 +88,7 @@ test('the cluster is removed after Ctrl-C during its start, and after kvctl is k
 });
 
 /** Long enough that a busy machine reads before the write has arrived. */
-const LAGGING = ['exec', '--engine', 'postgres', '--delay', '1000', ...PATIENT, '--'];
+const LAGGING = ['exec', '--engine', 'postgres', '--delay', '1500', ...PATIENT, '--'];
 
 test('in the example with vitest, only the test of the bug fails', async (ctx) => {
   requireEngine(ctx, 'postgres');
