@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { pause, resume } from '../../src/cluster/faults/process-faults.ts';
 import { down, up } from '../../src/cluster/lifecycle/up-down-restart.ts';
 import { lacksGateway, listNames, loadState } from '../../src/cluster/state/state-file.ts';
@@ -28,6 +28,7 @@ import {
   redisOf,
   restartNodes,
   run,
+  sendTo,
   start,
   urlOf,
   useHome,
@@ -107,6 +108,26 @@ describe.each(['postgres', 'redis', 'mariadb'] as const)('%s', (engine) => {
       const ran = await home.kvctl(['restart', 'n3', '--purge', '--wait-timeout', '100s'], { env });
       expect(ran.exitCode, ran.stderr).toBe(0);
       expect(existsSync(tried)).toBe(true);
+      await run('parity', '--wait', '30s');
+    });
+
+    test('a quorum that is raised from 0 holds for the next write, although the checkpointer reads the setting late', async () => {
+      await goOn(0);
+      const pidWhere = (condition: string) => sendTo(engine, 'n1', `select pid from pg_stat_activity where ${condition}`);
+      const checkpointer = Number(await pidWhere(`backend_type = 'checkpointer'`));
+      process.kill(checkpointer, 'SIGSTOP');
+      onTestFinished(() => void process.kill(checkpointer, 'SIGCONT'));
+      let isRaised = false;
+      const raising = goOn(2).finally(() => {
+        isRaised = true;
+      });
+      const isWaiting = async () => (await pidWhere(`query = 'checkpoint' and state = 'active'`)) !== undefined;
+      await until('the quorum is raised, or waits for the checkpointer', async () => isRaised || (await isWaiting()));
+      if (!isRaised) process.kill(checkpointer, 'SIGCONT');
+      await raising;
+      await cutOff('n3');
+      await expect(put('a', '4', 300)).rejects.toMatchObject({ code: 'quorum_not_met' });
+      await healAll();
       await run('parity', '--wait', '30s');
     });
   }

@@ -46,8 +46,6 @@ const MAX_CONNECTIONS = 150;
 const CONTROL_CONNECT_MS = 1_000;
 /** The timeout for opening a pooled connection, of which many may be opened at once. It is below the quorum timeout. */
 const POOL_CONNECT_MS = 4_000;
-/** How long each process of the server may take to read a changed setting, in ms. PostgreSQL does not report when the last one has. */
-const RELOAD_MS = 50;
 const POLL_MS = 5;
 
 /** The database has no locale (server.ts), so its order is that of bytes, and the primary key's index has it. */
@@ -144,14 +142,22 @@ export class PostgresEngine implements Engine {
   async setQuorum(quorum: number): Promise<void> {
     await this.#createTable();
     const names = this.#standbyNames(quorum);
+    const readNames = async () => {
+      const [row] = await this.#query<{ names: string }>(this.primary, `select current_setting('synchronous_standby_names') as names`);
+      return row?.names;
+    };
+    const wasAsynchronous = (await readNames()) === '';
     await this.#query(this.primary, `alter system set synchronous_standby_names = '${names}'`);
     await this.#query(this.primary, 'select pg_reload_conf()');
-    const isReloaded = async () => {
-      const [row] = await this.#query<{ names: string }>(this.primary, `select current_setting('synchronous_standby_names') as names`);
-      return row?.names === names;
-    };
-    while (!(await isReloaded())) await sleep(POLL_MS);
-    await sleep(RELOAD_MS);
+    while ((await readNames()) !== names) await sleep(POLL_MS);
+    // The postmaster accepts the next connection only after it has sent the signal for the reload to all its processes.
+    const { client } = await this.#connect(this.primary, POOL_CONNECT_MS);
+    try {
+      // Commits begin to wait for standbys when the checkpointer has read the setting, which it does before the next checkpoint.
+      if (wasAsynchronous && quorum > 0) await client.query('checkpoint');
+    } finally {
+      void client.end().catch(() => undefined);
+    }
   }
 
   async write({ key, value, quorum, timeoutMs }: EngineWrite): Promise<WriteOutcome> {
