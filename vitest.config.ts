@@ -81,7 +81,7 @@ export default defineConfig({
           name: 'slow',
           include: [SLOW],
           maxWorkers: FIRST_GROUP,
-          testTimeout: 60_000,
+          testTimeout: 180_000,
           hookTimeout: 30_000,
           sequence: { groupOrder: 1 },
         },

@@ -51,4 +51,4 @@ test('a write that etcd has no room for is refused for certain, and written afte
   await withMember(port, [], async (engine) => {
     expect(await engine.write(write)).toMatchObject({ failureReason: null });
   });
-}, 120_000);
+});

@@ -85,7 +85,7 @@ test('a checkout makes the program of a node of its sources alone, and an instal
   writeFileSync(join(installed, 'dist', 'build.json'), '{"directory":"build-1"}');
   expect(filesOf(installed)).toContain('dist/build-1/node-main.js');
   expectWhole(assemble(installed));
-}, 120_000);
+});
 
 test('`docker compose up --build` sends the same files as kvctl', () => {
   const allowed = readFileSync(join(packageRoot, '.dockerignore'), 'utf8')

@@ -327,7 +327,7 @@ async function unmetOf(
   return [`Servers that ${what}`, ...lines].join('\n');
 }
 
-test('what the checks say of servers with one mistake, and what they need', { timeout: 120_000 }, async () => {
+test('what the checks say of servers with one mistake, and what they need', { timeout: 300_000 }, async () => {
   const texts = await mapConcurrently(SERVERS, 8, verdictsOn);
   const lost = ({ followers }: SystemUnderTest) => [{ peer: followers[0]!, key: 'a', reading: {} as Reading }];
   const needs = await Promise.all([

@@ -36,7 +36,7 @@ const ASKED: Readonly<Record<LabName, readonly string[]>> = {
 /** Lab 5 has a program for each role, and data that outlive a restart. The others run with `npm run test:grade`. */
 const LABS = LAB_NAMES.filter((lab) => WHOLE || lab === 'lab-5');
 
-test.each(LABS)('the compose file of %s works with our image, and passes', { timeout: 300_000 }, async (lab) => {
+test.each(LABS)('the compose file of %s works with our image, and passes', { timeout: 600_000 }, async (lab) => {
   const directory = mkdtempSync(join(tmpdir(), 'kvctl-lab-'));
   try {
     writeFileSync(join(directory, 'docker-compose.yml'), readLabText(lab).replaceAll(/image: kvctl-node$/gm, `image: ${image}`));

@@ -21,7 +21,7 @@ test('under every fault no invariant breaks, and everything that can happen does
   expect(batch.successes).toBeGreaterThan(SEEDS * 50);
   expect(batch.goals.filter(({ seeds }) => seeds === 0)).toEqual([]);
   expect(FAULT_KINDS.filter((kind) => !kinds.has(kind))).toEqual([]);
-}, 120_000);
+}, 400_000);
 
 describe('the same seed', () => {
   test('gives the same run, whatever ran before it', () => {

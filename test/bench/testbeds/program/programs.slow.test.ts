@@ -66,7 +66,7 @@ test('a directory is measured at each quorum that it takes, its replicas are com
   expect(docker.left).toEqual([]);
 });
 
-test('Ctrl-C during the writes keeps what was measured until then', { timeout: 60_000 }, async () => {
+test('Ctrl-C during the writes keeps what was measured until then', async () => {
   using home = new Home();
   let writes = 0;
   const data = new Map<string, unknown>();

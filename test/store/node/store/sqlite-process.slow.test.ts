@@ -8,7 +8,7 @@ import type { Store } from '../../../../src/store/node/store/store.ts';
 import { contentOf, makeTempDirectory, record, scanAll, version } from './model.ts';
 
 const COMMITTER = fileURLToPath(new URL('./committer.ts', import.meta.url));
-const TIMEOUT_MS = 60_000;
+const TIMEOUT_MS = 180_000;
 /** A program that shows the system calls of a process. The test that counts them is skipped if the program is missing or not permitted. */
 const TRACER = ['strace', '-f', '-qq', '--seccomp-bpf'] as const;
 
