@@ -58,13 +58,16 @@ export async function run(context: Context, options: PromoteOptions, selector: s
     async () => [await client.status(node.url), await promote({ ...target, signal: context.signal }, request)] as const,
   );
   if (warning !== null) context.out.warn(warning);
+  const outcome = (painter: typeof paint): string =>
+    describeAnswer({ ...answer, gather, store: storeOf(cluster) }, phase === 'open', cluster.nodes.length, painter);
+  if (!dryRun) context.setInterruptMessage(`interrupted after the promotion: ${outcome((_, text) => text)}`);
   // This waits for the followers. An epoch is open with a majority, and until the others have responded, they seem to be cut off.
   const rollbacks = dryRun ? [] : await rollbackWarnings(cluster, context.signal);
   const trouble = dryRun ? null : await diagnoseNodes(cluster, answer.write_quorum);
   context.out.result({
     table: () =>
       [
-        describeAnswer({ ...answer, gather, store: storeOf(cluster) }, phase === 'open', cluster.nodes.length, paint),
+        outcome(paint),
         ...adviceOnCopies(answer, storeOf(cluster)),
         ...(trouble === null ? [] : [paint('red', trouble.finding), trouble.advice]),
       ].join('\n'),
