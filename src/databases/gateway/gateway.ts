@@ -64,7 +64,7 @@ export interface AcceptedWrite extends AcknowledgedWrite {
 }
 
 /** The timeout for polling one node among many. A frozen node never responds. */
-const POLL_TIMEOUT_MS = 400;
+export const POLL_TIMEOUT_MS = 400;
 /** The timeout if a request is about this node alone. It is longer, so that a slow node is not reported as unreachable. */
 export const NODE_STATUS_TIMEOUT_MS = 2_000;
 /** How long a change of the quorum may take. After that time it may still come into force. */

@@ -9,7 +9,7 @@ import type { Ms } from '../../lib/units.ts';
 import type { PromoteRequest, PromoteResponse } from '../../store/api/api.ts';
 import { keepsAllWrites, losslessQuorum } from '../../store/core/durability.ts';
 import { type EngineStatus, EPOCH_SIZE, hasApplied, within } from '../engine.ts';
-import { type Gateway, NODE_STATUS_TIMEOUT_MS } from './gateway.ts';
+import { type Gateway, NODE_STATUS_TIMEOUT_MS, POLL_TIMEOUT_MS } from './gateway.ts';
 import { persistTerm } from './term.ts';
 
 /** How long a promotion may take by default. */
@@ -20,6 +20,8 @@ const DRAIN_MS = 1_000;
 const LEAD_MS = 2_000;
 /** How long a promotion waits at most for the other nodes to follow. Redis reconnects to its primary once a second. */
 const FOLLOW_MS = 3_000;
+/** The share of a promotion's timeout that it may spend on waiting for the status of a silent node. */
+const STATUS_SHARE = 1 / 8;
 const POLL_MS = 5;
 
 /**
@@ -33,7 +35,7 @@ export async function promoteReplica(gateway: Gateway, node: number, request: Pr
   gateway.checkQuorum(quorum);
   const all = [...gateway.config.members.keys()];
   const namesOf = (nodes: readonly number[]) => nodes.map((other) => gateway.idOf(other));
-  const statuses = await pollStatusesFrom(gateway, node, Math.min(timeoutMs, NODE_STATUS_TIMEOUT_MS));
+  const statuses = await pollStatusesFrom(gateway, node, statusTimeoutMs(timeoutMs, isDryRun));
 
   // The candidate cannot recover an acknowledged write from these two kinds of nodes.
   const unreachable = all.filter((other) => statuses[other] === null);
@@ -75,6 +77,12 @@ export async function promoteReplica(gateway: Gateway, node: number, request: Pr
 
 /** By node; null for one that does not respond, or that `node` does not reach. */
 type Statuses = readonly (EngineStatus | null)[];
+
+/** A dry run has nothing else to wait for, so it may use all its time. */
+function statusTimeoutMs(timeoutMs: Ms, isDryRun: boolean): Ms {
+  const availableMs = isDryRun ? timeoutMs : timeoutMs * STATUS_SHARE;
+  return Math.max(POLL_TIMEOUT_MS, Math.min(availableMs, NODE_STATUS_TIMEOUT_MS));
+}
 
 /** Another node that does not respond within `timeoutMs` counts as missing. Throws if `node` itself does not respond. */
 function pollStatusesFrom(gateway: Gateway, node: number, timeoutMs: Ms): Promise<Statuses> {
