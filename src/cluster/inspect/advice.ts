@@ -105,7 +105,7 @@ async function askCandidates(cluster: Cluster, nodes: readonly NodeRow[]): Promi
   return new Map(await Promise.all(running.map(async ({ node, url }) => [node, await candidacyOf(client, url, lookMs)] as const)));
 }
 
-/** Returns true if a request of another node may get neither a response nor an error. A stopped node refuses the connection. */
-function mayStaySilent({ state, cut_from: cutFrom }: NodeRow): boolean {
-  return state === 'paused' || state === 'unreachable' || state === 'elsewhere' || (cutFrom ?? []).length > 0;
+/** Returns true if a request of another node may get neither a response nor an error. A stopped node and a cut link cause an error. */
+function mayStaySilent({ state }: NodeRow): boolean {
+  return state === 'paused' || state === 'unreachable' || state === 'elsewhere';
 }
