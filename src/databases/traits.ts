@@ -7,7 +7,7 @@ import type { DatabaseDescriptor, MeasuredDescriptor, StoreTraits } from './desc
 import * as records from './descriptors.ts';
 import { mysql } from './mysql/descriptor.ts';
 
-export type { MeasuredDescriptor as MeasuredDescriptor, StoreTraits } from './descriptor.ts';
+export type { MeasuredDescriptor, StoreTraits } from './descriptor.ts';
 
 export const DESCRIPTORS: Readonly<Record<EngineName, DatabaseDescriptor>> = records;
 
