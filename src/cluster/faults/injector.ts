@@ -86,9 +86,14 @@ export class FaultInjector {
     return new Set([...this.#unresponsive.keys(), ...this.#failedDisks]);
   }
 
-  /** Returns true for a node in `unavailable`, and for one that has diverged from the primary. */
+  /** The nodes that cannot catch up by themselves: those in `unavailable`, and those that have diverged from the primary. */
+  get unableToFollow(): ReadonlySet<string> {
+    return new Set([...this.unavailable, ...this.#diverged]);
+  }
+
+  /** Returns true for a node in `unableToFollow`. */
   isUnavailable(id: string): boolean {
-    return this.unavailable.has(id) || this.#diverged.has(id);
+    return this.unableToFollow.has(id);
   }
 
   /** The diverged nodes that can be restarted now, because no other fault affects them. */

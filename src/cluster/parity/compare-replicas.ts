@@ -143,8 +143,8 @@ export function tryCompareReplicas(client: KvClient, replicas: Replicas): Promis
 }
 
 /**
- * Waits until all replicas are equal, one of them has wrong data, or `timeoutMs` has passed. `gone` names nodes that were killed or
- * paused on purpose, which are not waited for.
+ * Waits until all replicas are equal, one of them has wrong data, or `timeoutMs` has passed. `gone` names nodes that a fault keeps from
+ * catching up, which are not waited for.
  *
  * Comparing is expensive, so it begins when the leader reports that every follower has everything, or that only followers whose link
  * is down do not. Such a follower is waited for if it responds and is not cut off: its link stays down until the next attempt to connect.

@@ -120,7 +120,7 @@ export async function runParityStep(context: StepContext, { step, withinMs }: Pa
   const rows =
     withinMs === null
       ? await tryCompareReplicas(cluster.client, cluster)
-      : (await waitForParity(cluster, withinMs, signal, control.faults.unavailable)).rows;
+      : (await waitForParity(cluster, withinMs, signal, control.faults.unableToFollow)).rows;
   recorder.recordParity(step, context.nowMs(), rows);
   const unequal = rows.filter(({ status }) => status !== 'match').map(({ node, status }) => `${node} ${status}`);
   if (withinMs !== null) recorder.recordExpectation(step, 'parity==match', unequal.join(', ') || 'match', unequal.length === 0);

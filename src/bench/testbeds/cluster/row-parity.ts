@@ -57,7 +57,7 @@ export async function readReplicas({ cluster, nowMs }: StepContext): Promise<Rep
 export async function readWhenInSync(context: StepContext, delays: ReadonlyMap<string, Distribution>): Promise<FinalReading> {
   const { cluster, control, signal, nowMs } = context;
   const beganMs = nowMs();
-  const { rows, settleMs } = await waitForParity(cluster, settleTimeoutMs(delays), signal, control.faults.unavailable);
+  const { rows, settleMs } = await waitForParity(cluster, settleTimeoutMs(delays), signal, control.faults.unableToFollow);
   return { rows, endedMs: nowMs(), inSyncMs: settleMs === null ? null : beganMs + settleMs };
 }
 

@@ -50,7 +50,7 @@ export async function runStaleStep(context: StepContext, step: StaleStep): Promi
     }
   };
   await Promise.all(Array.from({ length: writersOf(step) }, (_, place) => writer(place)));
-  await waitForParity(cluster, settleTimeoutMs(found.delays), signal, control.faults.unavailable);
+  await waitForParity(cluster, settleTimeoutMs(found.delays), signal, control.faults.unableToFollow);
   if (isOfDatabase && quorum !== found.quorum) await control.settings.setQuorum(found.quorum);
   const trace = isOfDatabase
     ? reads.map(({ version }) => constantTrace(version, quorum, found.up))
