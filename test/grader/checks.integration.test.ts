@@ -182,6 +182,11 @@ function forwardsLate(): Mistake {
     return call.kind === 'vain read' && forwarded.has(call.key) && changeAt(forwarded.get(call.key)!, all, 0) && [404];
   };
 }
+/** The first two writes after a restart come before the leader has reached its followers. */
+function readyLate(): Mistake {
+  let count = 0;
+  return (_, { starts }) => starts > 0 && ++count <= 2 && [503, 'not ready'];
+}
 const endsF2: Mistake = ({ key }, { down, starts }) => /never/.test(key) && starts === 0 && down.add('f2') && false;
 const failing = (message: string) => () => Promise.reject(new KvctlError('node_failed', message));
 /** `kind` is that of the requests with the mistake; '' for all. */
@@ -231,6 +236,7 @@ const SERVERS: readonly Case[] = [
   ['answers 500 to half a character', 'odd-bodies', 'write', ({ value }) => `${value}`.endsWith('\ud800') && [500]],
   ['takes a write without a value', 'odd-bodies', 'write', () => [200]],
   ['refuses writes after a restart', 'restart', 'write', (_, { starts }) => starts > 0 && [500]],
+  ['is never ready after a restart', 'restart', 'write', (_, { starts }) => starts > 0 && [503]],
   ['loses its data in a restart', 'restart', 'read', (_, { starts }) => starts > 0 && [404]],
   ['counts from one again after a restart', 'restart', 'write', (call, all) => all.starts > 0 && changeAt(call, all, 0)],
   ['needs no quorum', 'quorum-enforced failed-write', 'write', (call, all) => all.down.size > 0 && changeAt(call, all, 0)],
@@ -263,6 +269,7 @@ const TIMED: readonly Case[] = [
   ['fails after it has sent to f1', 'round-trip', 'write', (call, all) => changeAt(call, all, 0, 1) && [500, 'no'], { isProbed: true }],
   ['takes no writes at all', 'round-trip leader-only', 'write', () => [405], { isProbed: true }],
   ['has followers that forward after they answer', 'leader-only', '', forwardsLate()],
+  ['is right, and not ready at once after a restart', 'restart', 'write', readyLate()],
   ['has a log', 'round-trip', 'vain read', ({ key }) => /never/.test(key) && [500]],
   ['has a follower that ends', 'round-trip leader-only', '', endsF2, { hasSteps: true }],
   ['has one that does not start again', 'round-trip leader-only', '', endsF2, { control: { start: failing('f2 does not start') } }],

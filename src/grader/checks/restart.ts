@@ -1,3 +1,5 @@
+import { pollFor } from '../../io/wait.ts';
+import { NOT_READY } from '../../labs/api/client.ts';
 import type { LabExchange } from '../../labs/api/exchange.ts';
 import { type Check, doesNotApply, failed, pass, unknown } from '../harness/check.ts';
 
@@ -41,7 +43,12 @@ export const RESTART: Check = {
         ],
       );
     }
-    const again = await subject.writeAll([...written.keys()]);
+    // A leader that serves reads may not have reached all followers yet.
+    const again = await pollFor(
+      () => subject.writeAll([...written.keys()]),
+      (attempt) => attempt.replies.every(({ status }) => status !== NOT_READY),
+      subject.pollOptions(pace.catchUpMs),
+    );
     const refused = again.replies.filter(({ outcome }) => outcome !== 'success');
     if (refused.length > 0) {
       return failed(
