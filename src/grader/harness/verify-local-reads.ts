@@ -11,6 +11,7 @@ import { readFound, readsToTry } from '../../labs/api/follower-reads.ts';
 import type { LabNode } from '../../labs/servers.ts';
 import type { SourceFile } from '../../labs/submission/source-settings.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import type { TimedWrite } from '../inference/timed-write.ts';
 import type { GradedServers } from './graded-servers.ts';
 import { SystemUnderTest } from './system-under-test.ts';
 import { type WatchedWrite, watchWrite } from './watch-write.ts';
@@ -21,6 +22,8 @@ const WRITES = 10;
  * without delays were seen to have a write after the answer, also on a busy machine.
  */
 const DELAYED_MS = 15;
+/** The most that one write counts in that average, in either direction, so that a single stall does not decide it. */
+const MAX_GAP_MS = 100;
 
 type Witnesses = Pick<GradedServers, 'followers' | 'asksLeader'>;
 
@@ -60,9 +63,14 @@ async function lookForDifference({ target, leader, followers, signal }: SystemUn
     if (write.answerMs === null || differs(write)) return null;
     writes.push(write);
   }
-  const laterMs = mean(writes.map(({ answerMs, arrivals }) => (answerMs ?? 0) - Math.max(...arrivals.map(({ byMs }) => byMs))));
   const { key, value } = writes.at(-1) as WatchedWrite;
-  return { key, value, isDelayed: laterMs >= DELAYED_MS };
+  return { key, value, isDelayed: areAnsweredLate(writes) };
+}
+
+/** Returns true if the writes were answered clearly later than all nodes showed them. */
+export function areAnsweredLate(writes: readonly TimedWrite[]): boolean {
+  const gapsMs = writes.map(({ answerMs, arrivals }) => (answerMs ?? 0) - Math.max(...arrivals.map(({ byMs }) => byMs)));
+  return mean(gapsMs.map((ms) => Math.max(-MAX_GAP_MS, Math.min(MAX_GAP_MS, ms)))) >= DELAYED_MS;
 }
 
 /** Returns true if a node still lacked the write after another one had shown it. */

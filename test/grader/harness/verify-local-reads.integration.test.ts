@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { gradeServers } from '../../../src/grader/grade-submission.ts';
 import { SystemUnderTest } from '../../../src/grader/harness/system-under-test.ts';
-import { verifyLocalReads } from '../../../src/grader/harness/verify-local-reads.ts';
+import { areAnsweredLate, verifyLocalReads } from '../../../src/grader/harness/verify-local-reads.ts';
 import { chosenChecks } from '../../../src/grader/run-checks.ts';
 import type { LabNode, NodeControl } from '../../../src/labs/servers.ts';
 import { type Answer, type Request, startStore, USUAL, usual } from '../../labs/small-store.ts';
@@ -76,6 +76,15 @@ test('a leader is not stopped if its followers get the writes later', async () =
     followers: servers.followers,
   });
   expect(found.stops).toBe(0);
+});
+
+test.each([
+  ['one late response does not make servers without delays seem delayed', 0, 1_000, false],
+  ['one late read does not hide delays', 100, -1_000, true],
+])('%s', (_what, usualGapMs, oddGapMs, isDelayed) => {
+  const gapsMs = [oddGapMs, ...Array<number>(9).fill(usualGapMs)];
+  const writes = gapsMs.map((gapMs) => ({ quorum: 1, answerMs: 1_005 + gapMs, arrivals: [{ afterMs: 0, byMs: 1_005 }] }));
+  expect(areAnsweredLate(writes)).toBe(isDelayed);
 });
 
 test('nothing is said of replicas that were not seen', async () => {
