@@ -27,6 +27,12 @@ test.for([
   expect(firstMissing(lines, OUTPUT)).toBe(lines.at(-1));
 });
 
+test('more followers than needed may have a write when it is acknowledged', () => {
+  const lines = ['on n1 and 1 follower (1 needed)'];
+  expect(firstMissing(lines, 'on n1 and 2 followers (1 needed)\n')).toBeUndefined();
+  expect(firstMissing(lines, 'on n1 and 2 followers (2 needed)\n')).toBe(lines[0]);
+});
+
 test('a measured mean may have fewer decimals than that of the page', () => {
   expect(firstMissing(['1,100,59.12902949'], '1,100,61.40218\n')).toBeUndefined();
 });

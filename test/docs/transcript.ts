@@ -28,7 +28,7 @@ export function filesOf(page: string): Map<string, string> {
 const VARYING: readonly RegExp[] = [
   /(?:about )?(?<![\d.-])\d[\d.]{0,20} m?s\b/g,
   /(?<=127\.0\.0\.1:|\bpid |: got |PostgreSQL |"lag_records":|"follower_acks":)\d[\d.]*/g,
-  /(?<=\band )\d(?= followers \()/g,
+  /(?<=\band )\d followers?(?= \()/g,
   /(?<![\d.])\d{1,9}\.\d{3,20}/g,
 ];
 
