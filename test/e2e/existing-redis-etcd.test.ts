@@ -35,9 +35,13 @@ describe('Redis', () => {
 
   test('a server that stops responding ends the run, and its keys are removed when it is back', async () => {
     const before = await state();
+    // A single write without a response only counts as failed. So the pause begins while the run polls for a replica that is cut off.
+    const far = server.links[1] ?? expect.unreachable();
+    far.isCut = true;
     const ended = bench('--quorums', '0', '--writes', '2000');
-    await until('it writes', async () => (await server.ask<string[]>(['KEYS', 'kvctl_bench:*'])).length > 0);
+    await until('it polls', async () => (await server.ask<string[]>(['KEYS', 'kvctl_bench:*:probe'])).length > 0);
     await server.ask(['CLIENT', 'PAUSE', '9000', 'ALL']);
+    far.isCut = false;
     const { exitCode, stderr } = await ended;
     expect(stderr).toContain('no response in 6 s');
     expect(exitCode).toBe(1);
