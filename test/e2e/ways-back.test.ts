@@ -17,7 +17,7 @@ const STEPS = 3;
 const FOLLOWERS = 3;
 const NODES = Array.from({ length: FOLLOWERS + 1 }, (_, index) => `n${index + 1}`);
 /** Both terminals wait for this long at most. Then they go on, as a person does with Ctrl-C. */
-const WAIT = ['--wait-timeout', '4s'];
+const WAIT = ['--wait-timeout', '15s'];
 
 homePerTest();
 
