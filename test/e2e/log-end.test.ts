@@ -23,7 +23,7 @@ async function started(quorum: number) {
     return () => truncateSync(log, size);
   };
   await succeed(`up --followers 2 --quorum ${quorum} --delay 0 --port ${await freePorts(3)}`, 'put early 1 --quorum 2');
-  return { kvctl, succeed, cutLater, loseMark: (node: string) => rmSync(fileOf(node, COMMIT_MARK_FILE)) };
+  return { kvctl, succeed, fileOf, cutLater, loseMark: (node: string) => rmSync(fileOf(node, COMMIT_MARK_FILE)) };
 }
 
 test('a leader that lost the end of its log does not lead, and the advised promotion loses nothing (failure 214)', async () => {
@@ -86,4 +86,17 @@ test('a rollback that may lose an acknowledged write is reported until it was li
   expect((await kvctl('list --rolled-back --node n1')).stdout).toMatch(/late +"?2"? +1\.2 +- +perhaps/);
   expect((await kvctl('status')).stdout).not.toContain('rolled back');
   expect((await kvctl('restart n1')).stderr).not.toContain('rolled back');
+});
+
+test('data files that are restored without their hard state are not a first start, and the advised command keeps them', async () => {
+  const { kvctl, succeed, fileOf } = await started(1);
+  await succeed('restart n1', 'put late old', 'down');
+  for (const node of ['n1', 'n2', 'n3']) rmSync(fileOf(node, 'hard-state.json'));
+  expect(await kvctl('up')).toMatchObject({
+    exitCode: 4,
+    stderr: expect.stringMatching(/n1 has data, but the file hard-state.json is missing: .*`kvctl promote n1 --force`/),
+  });
+  await succeed('promote n1 --force', 'put late new', 'parity --full --wait 20s');
+  expect(await kvctl('get late')).toMatchObject({ stdout: 'new\n' });
+  expect(await kvctl('get early --node n3')).toMatchObject({ stdout: '1\n' });
 });

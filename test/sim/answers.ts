@@ -27,14 +27,15 @@ export class Answers {
   }
 
   responded(node: SimNode, request: PeerRequest, answer: PeerResponse): void {
-    const { hard } = node.disk;
+    const { hard, store } = node.disk;
     switch (answer.t) {
       case 'refused':
         return this.#refused(request, answer);
       case 'standing': {
         // A look may be answered with less, while the node has not heard yet that its promise is durable.
         const isDurable =
-          answer.promisedEpoch <= (hard?.promisedEpoch ?? 0) && (answer.lineage === null || answer.lineage === hard?.lineage);
+          answer.promisedEpoch <= (hard?.promisedEpoch ?? store.head().epoch) &&
+          (answer.lineage === null || answer.lineage === hard?.lineage);
         return must(
           isDurable,
           'I6',

@@ -16,6 +16,7 @@ interface Asked {
 interface Candidate {
   epoch: number;
   readonly promised: Map<NodeId, NodePosition>;
+  readonly blankVoters: Set<NodeId>;
   readonly complete: Set<NodeId>;
   /** The nodes to which a request of this epoch has failed. */
   readonly failed: Set<NodeId>;
@@ -29,6 +30,8 @@ export interface Support {
   readonly responders: ReadonlyMap<NodeId, NodePosition>;
   /** The nodes that promised the epoch and have answered every request, whether their rows are gathered or not. */
   readonly answering: readonly NodeId[];
+  /** The same for the blank nodes. */
+  readonly blankVoters: readonly NodeId[];
   /** Where the candidate stood itself. */
   readonly own: NodePosition;
   /** The candidate is known to hold less than it had stored, so it does not count. */
@@ -45,6 +48,7 @@ export class Candidacies {
     this.#candidates = Array.from({ length: nodes }, () => ({
       epoch: 0,
       promised: new Map(),
+      blankVoters: new Set(),
       complete: new Set(),
       failed: new Set(),
       hasHeardBlank: false,
@@ -65,6 +69,7 @@ export class Candidacies {
       candidate.epoch = message.epoch;
       candidate.promised.clear();
       candidate.complete.clear();
+      candidate.blankVoters.clear();
       candidate.failed.clear();
       candidate.hasHeardBlank = false;
     } else if (message.epoch < candidate.epoch) return;
@@ -72,7 +77,9 @@ export class Candidacies {
     if (answer.t === 'rows' && !isNewer(answer.page.head, answer.page.coversTo)) candidate.complete.add(to);
     if (answer.t !== 'standing') return;
     candidate.hasHeardBlank ||= answer.isBlank;
-    if (!answer.isBlank && answer.promisedEpoch === message.epoch && answer.promisedTo === node.id) candidate.promised.set(to, answer);
+    if (answer.promisedEpoch !== message.epoch || answer.promisedTo !== node.id) return;
+    if (answer.isBlank) candidate.blankVoters.add(to);
+    else candidate.promised.set(to, answer);
   }
 
   failed(node: SimNode, request: number): void {
@@ -92,7 +99,7 @@ export class Candidacies {
 
   /** When the candidate begins the epoch. Who reached the same epoch as it counts only with all that it holds. */
   supportOf(node: SimNode, epoch: number): Support {
-    const { epoch: asked, promised, complete, failed, hasHeardBlank } = this.#of(node);
+    const { epoch: asked, promised, blankVoters, complete, failed, hasHeardBlank } = this.#of(node);
     const own = node.replica.nodePosition();
     const counted = [...promised].filter(([id, { watermark }]) => complete.has(id) || watermark.epoch !== own.watermark.epoch);
     const isAsked = asked === epoch;
@@ -101,6 +108,7 @@ export class Candidacies {
     return {
       responders: new Map(isAsked ? counted : []),
       answering: isAsked ? [...promised.keys()].filter((id) => !failed.has(id)) : [],
+      blankVoters: isAsked ? [...blankVoters].filter((id) => !failed.has(id)) : [],
       own,
       isOutdated,
       hasHeardBlank,

@@ -137,7 +137,8 @@ export class SimCluster implements ClusterView {
     node.frozenUntil = 0;
     node.wakeAt = Number.POSITIVE_INFINITY;
     node.isTurnDue = false;
-    node.environment = drawEnvironment(this.world, this.#members, { index: node.index, life: node.life, isEmpty: node.disk.hard === null });
+    const needsNodes = node.disk.hard === null && (node.index === 0 || this.nodes.every(({ disk }) => disk.hard?.blank !== false));
+    node.environment = drawEnvironment(this.world, this.#members, { index: node.index, life: node.life, needsNodes });
     this.#members = this.#members.map((member) => node.environment.members.find(({ id }) => id === member.id) ?? member);
     node.replica = newReplica(this.world, this.#members, node.disk, { ...node, rows: this.#rowsOf(node) });
     node.drive = this.#driveOf(node);
@@ -179,6 +180,12 @@ export class SimCluster implements ClusterView {
   loseLogEnd(node: SimNode, commits: number, isPowerLost: boolean): void {
     node.disk.loseLogEnd(commits, isPowerLost);
     for (const observer of this.#observers) observer.lived?.(node, 'truncated');
+  }
+
+  /** Only its data file is left. */
+  loseHardState(node: SimNode): void {
+    node.disk.loseHardState(`${node.id}-disk${node.life}`);
+    for (const observer of this.#observers) observer.lived?.(node, 'lost its hard state');
   }
 
   /** SIGSTOP until then. */

@@ -9,7 +9,8 @@ import type { Observer } from './observer.ts';
 import type { SimNode } from './sim-node.ts';
 
 export const CRASH_POINTS = ['promise', 'gather', 'opening', 'fall', 'rollback'] as const;
-export type CrashPoint = (typeof CRASH_POINTS)[number];
+/** At a `blank vote`, the candidate crashes instead of the voter. */
+export type CrashPoint = (typeof CRASH_POINTS)[number] | 'blank vote';
 
 export class CrashPoints implements Observer {
   readonly #armed = new Map<CrashPoint, (node: SimNode) => void>();
@@ -36,6 +37,7 @@ export class CrashPoints implements Observer {
 function pointOf(node: SimNode, effect: Effect): CrashPoint | null {
   const { hard, store } = node.disk;
   if (hard === null || node.replica.leader !== null) return null;
+  if (effect.t === 'saveHard' && effect.state.blank && !hard.blank) return 'blank vote';
   if (effect.t === 'saveHard')
     return effect.state.promisedTo === node.id && effect.state.promisedEpoch > hard.promisedEpoch ? 'promise' : null;
   if (effect.t !== 'persist') return null;

@@ -103,6 +103,12 @@ export class Disk {
     if (isPowerLost) this.markedChanges = this.#syncedChanges;
   }
 
+  loseHardState(incarnation: string): void {
+    this.hard = null;
+    this.incarnation = incarnation;
+    this.markedChanges = this.#syncedChanges = this.store.position().changes;
+  }
+
   /** A node opens its data. */
   syncMark(): void {
     this.#syncedChanges = this.markedChanges;

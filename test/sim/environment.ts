@@ -13,12 +13,12 @@ import type { World } from './world.ts';
 /**
  * @param members all nodes at their present addresses
  * @param life counts the node's starts; the first one has the settings of the world
- * @param isEmpty true if the node has no data. Without data and without NODES, n1 would found a cluster of one node.
+ * @param needsNodes true if the node has no hard state, and may have to lead. Without NODES, n1 would found a cluster of one node.
  */
 export function drawEnvironment(
   { seed, followers, quorum }: World,
   members: readonly Member[],
-  { index, life, isEmpty }: { readonly index: number; readonly life: number; readonly isEmpty: boolean },
+  { index, life, needsNodes }: { readonly index: number; readonly life: number; readonly needsNodes: boolean },
 ): ReplicaEnvironment {
   const self = members[index] as Member;
   if (life <= 1) return { quorum, members };
@@ -27,6 +27,6 @@ export function drawEnvironment(
   const moved = { ...self, url: isMoved ? `http://${self.id}-${life}` : self.url };
   return {
     quorum: other === followers + 2 ? null : other > followers ? quorum : other,
-    members: isNamed || (isEmpty && index === 0) ? members.with(index, moved) : [moved],
+    members: isNamed || needsNodes ? members.with(index, moved) : [moved],
   };
 }

@@ -34,6 +34,8 @@ export const FAULT_KINDS = [
   'promote-two',
   'takeover',
   'crash-point',
+  'hard-state',
+  'interrupted-recovery',
 ] as const;
 
 /** Weight relative to the others: what a change of leader leaves behind needs one in the middle of many writes. */
@@ -106,6 +108,8 @@ export function describeFault({ number, kind, forMs, a, b }: Fault): string {
     'promote-two': `two operators promote ${first} and ${second}`,
     takeover: `the leader crashes or is cut off for ${ms}, and an operator promotes ${first}, or else ${second}`,
     'crash-point': `the next node that reaches a certain step of a promotion crashes there, for ${ms}`,
+    'hard-state': `${first} or all nodes crash and lose their hard state, but keep their rows, for ${ms}`,
+    'interrupted-recovery': `all nodes lose the end of their log; ${first} is forced to lead, crashes after a vote, and is forced again`,
   };
   return `fault ${number}: ${texts[kind]}`;
 }

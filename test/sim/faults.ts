@@ -21,6 +21,7 @@ const COPY_PERCENT = 60;
 const REPLAYS = 8;
 const BURST = 12;
 const MAX_LOST_COMMITS = 6;
+const RECOVERY_TIMEOUT_MS = 3000;
 
 type Undo = () => void;
 
@@ -171,6 +172,9 @@ export class Faults {
         this.#points.arm(point, (node) => cluster.at(cluster.now, () => this.#crashFor(node, forMs)));
         return () => {};
       },
+      'hard-state': () => this.#loseHardState(first, x),
+      // Rarely, for the same reason as `wipe-most`.
+      'interrupted-recovery': () => (x < 0.25 ? this.#interruptRecovery(first, x) : null),
     };
     return kinds[kind]();
   }
@@ -239,6 +243,44 @@ export class Faults {
     return () => {
       for (const node of others) this.#cluster.start(node);
     };
+  }
+
+  /** All nodes lose it if only their data files are restored from a backup. */
+  #loseHardState(first: SimNode, x: number): Undo | null {
+    const cluster = this.#cluster;
+    const isIntact = (node: SimNode) => node.isRunning && this.#holds(node) && !this.#oracle.ledger.isOlderCopy(node);
+    const isAll = x < 0.25 && this.#oracle.epochs.opened > 0 && cluster.nodes.every(isIntact);
+    if (cluster.world.store === 'memory' || !(isAll || (first.isRunning && this.#maySpare(first)))) return null;
+    const nodes = isAll ? cluster.nodes : [first];
+    for (const node of nodes) {
+      cluster.crash(node);
+      cluster.loseHardState(node);
+    }
+    cluster.goals.reach(isAll ? 'all nodes lost their hard state and kept their rows' : 'a node lost its hard state and kept its rows');
+    return () => {
+      for (const node of nodes) cluster.start(node);
+    };
+  }
+
+  #interruptRecovery(candidate: SimNode, x: number): Undo | null {
+    const cluster = this.#cluster;
+    const start = this.#loseLogEnds(cluster.nodes, x, false);
+    if (start === null) return null;
+    start();
+    const force = () => {
+      const wish = { isDryRun: false, isForced: true, gathers: true, quorum: null, timeoutMs: RECOVERY_TIMEOUT_MS };
+      if (candidate.isRunning && !this.#isOver) this.#clients.promote(candidate, wish);
+    };
+    const interrupt = () => {
+      if (this.#isOver || !candidate.isRunning) return;
+      cluster.crash(candidate);
+      cluster.start(candidate);
+      cluster.goals.reach('a forced recovery was interrupted and repeated');
+      force();
+    };
+    this.#points.arm('blank vote', () => cluster.at(cluster.now, interrupt));
+    force();
+    return () => {};
   }
 
   #damage(node: SimNode, x: number): Undo | null {

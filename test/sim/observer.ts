@@ -5,7 +5,7 @@ import type { Frame } from './disk.ts';
 import type { ClusterView, SimNode } from './sim-node.ts';
 
 /** `wiped`: it lost everything on its disk. `restored`: it got an older copy. `truncated`: it lost the end of its log. */
-export type LifeEvent = 'started' | 'crashed' | 'wiped' | 'restored' | 'truncated';
+export type LifeEvent = 'started' | 'crashed' | 'wiped' | 'restored' | 'truncated' | 'lost its hard state';
 
 export interface Observer {
   /** Before everything else. */

@@ -96,9 +96,11 @@ export class Oracle implements Observer {
         if (effect.position !== undefined && isOpening(node, effect.position, node.disk.store.position().watermark.epoch)) {
           const { epoch } = effect.position.watermark;
           this.epochs.wants(node, epoch);
-          const { answering, responders } = this.epochs.candidacies.supportOf(node, epoch);
+          const { answering, responders, blankVoters } = this.epochs.candidacies.supportOf(node, epoch);
           const nodesOf = (ids: Iterable<NodeId>) => [node, ...[...ids].map((id) => this.#it.node(id))];
           this.ledger.logEnds.wants(epoch, nodesOf(responders.keys()), nodesOf(answering));
+          const isGatheredByForce = effect.position.history.at(-1)?.isForced === true && !this.promotions.isAlone(node);
+          for (const id of isGatheredByForce ? blankVoters : []) this.#checkGathered(node, epoch, this.#it.node(id));
         }
         return this.requests.effect(node, effect);
       case 'promoteReply':
@@ -154,7 +156,7 @@ export class Oracle implements Observer {
       this.ledger.wiped(node);
       this.epochs.wiped(node);
     }
-    if (what === 'restored') {
+    if (what === 'restored' || what === 'lost its hard state') {
       this.ledger.restored(node);
       this.epochs.wiped(node, true);
     }
@@ -205,6 +207,18 @@ export class Oracle implements Observer {
   finish(): void {
     this.#all.failovers.finish();
     this.requests.finish();
+  }
+
+  /** A forced candidate has every row that a blank voter still holds of the same epoch. */
+  #checkGathered(candidate: SimNode, epoch: number, { id, disk }: SimNode): void {
+    const reached = candidate.disk.store.position().watermark.epoch;
+    if (disk.hard?.promisedEpoch !== epoch || disk.store.position().watermark.epoch !== reached) return;
+    for (const row of disk.store.dump({ tombstones: true }).rows())
+      must(
+        row.version.epoch > reached || this.ledger.holds(candidate, row),
+        'I8',
+        () => `${candidate.id} begins epoch ${epoch} without ${row.key}@${formatVersion(row.version)}, which its voter ${id} holds`,
+      );
   }
 
   #leadership(epoch: number): Leadership {

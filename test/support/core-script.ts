@@ -149,6 +149,9 @@ class Player {
       case 'wipe':
         for (const node of this.#nodes(first)) this.#on.wipe(node);
         return;
+      case 'forget':
+        for (const node of this.#nodes(first)) node.hard = null;
+        return;
       case 'copy':
         return this.#copy(this.#node(first));
       case 'truncate':

@@ -204,10 +204,15 @@ async function throwIfStillLeaderless(
   await throwIfEnded(options, startedPids);
   await options.shared?.waitForOtherCommands();
   const now = withCurrentState(options);
-  if (await isLeaderless(now, await fetchStatuses(client, now.state.nodes))) throw await leaderlessError(now, startedPids);
+  const statuses = await fetchStatuses(client, now.state.nodes);
+  if (await isLeaderless(now, statuses)) throw await leaderlessError(now, startedPids, statuses);
 }
 
-async function leaderlessError(options: ReadinessOptions, startedPids: ReadonlyMap<string, number | null>): Promise<KvctlError> {
+async function leaderlessError(
+  options: ReadinessOptions,
+  startedPids: ReadonlyMap<string, number | null>,
+  statuses: readonly NodeStatus[],
+): Promise<KvctlError> {
   const isOurs = (id: string) => options.started.some((node) => node.id === id);
   // The end of a process may not have been reported yet. How it ended says more than that it is missing, so wait a little for it.
   const haveNoneEnded = async () => {
@@ -219,7 +224,9 @@ async function leaderlessError(options: ReadinessOptions, startedPids: ReadonlyM
   const list = absent.map(({ node, state }) => `${node.id} (${state})`).join(', ');
   const help = await adviceOnLeader(options.state);
   const advice = absent.length === 0 ? help : `expected a leader, which must be among ${list}: ${help}`;
-  const message = `${options.wanted.join(', ')} started, but all running nodes are followers: ${advice}`;
+  // If all nodes are blank, the first one says why it does not start a new cluster.
+  const why = absent.length === 0 && statuses.every(({ is_blank }) => is_blank) ? statuses[0]?.waiting_for : null;
+  const message = `${options.wanted.join(', ')} started, but ${why ?? 'all running nodes are followers'}: ${advice}`;
   return new KvctlError('not_ready', message, { missing: options.wanted, is_leaderless: true });
 }
 

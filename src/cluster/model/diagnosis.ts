@@ -196,8 +196,8 @@ function diagnoseNoLeader(cluster: SeenCluster): Diagnosis {
   // Nodes that kept their data in memory come back without them.
   const returning = unavailable.filter(({ condition }) => store !== 'memory' || condition !== 'stopped');
   if (needsVotes && available + returning.length < majorityOf(nodes.length))
-    return { kind: 'no leader', available, unresponsiveLeader, plans: [forcedRefillSteps(nodes, returning, quorum)] };
-  const promotionSteps = missingVotes > 0 ? [] : recommendPromotion(nodes);
+    return { kind: 'no leader', available, unresponsiveLeader, plans: [forcedRefillSteps(cluster, returning)] };
+  const promotionSteps = missingVotes > 0 ? [] : recommendPromotion(cluster);
   const byPromotion = [...bringBack(others.slice(0, neededNodes)), ...promotionSteps];
   // A leader that lost its data must not lead the others again.
   if (last === undefined || isEmptied) {
@@ -238,8 +238,11 @@ function purgeSteps(nodes: readonly SeenNode[], hasLeader: boolean): readonly Re
 }
 
 /** Too few nodes have data to elect a leader. One of them has to be forced, as soon as a majority runs and can be refilled from it. */
-function forcedRefillSteps(nodes: readonly SeenNode[], returning: readonly SeenNode[], quorum: number): readonly Remedy[] {
-  const candidates = [...outdatedFirst(nodes).filter((node) => isAvailable(node) && !node.isBlank), ...returning];
+function forcedRefillSteps(cluster: SeenCluster, returning: readonly SeenNode[]): readonly Remedy[] {
+  const { nodes, quorum } = cluster;
+  // A blank node reports that it can be forced if it has rows left, and all others are blank, too.
+  const hasRows = ({ isBlank, candidacy }: SeenNode): boolean => !isBlank || candidacy?.kind === 'unsafe';
+  const candidates = [...byPreference(cluster).filter((node) => isAvailable(node) && hasRows(node)), ...returning];
   const next = candidates.find(({ candidacy }) => candidacy?.kind === 'unsafe') ?? candidates[0];
   if (next === undefined) return [{ kind: 'renew' }];
   const unavailable = nodes.filter((node) => !isAvailable(node) && node !== next);
@@ -248,17 +251,24 @@ function forcedRefillSteps(nodes: readonly SeenNode[], returning: readonly SeenN
   return [...recoverySteps, { kind: 'promote', nodes: next.id, isForced: true }];
 }
 
-/** The rows of an outdated node are certainly kept only if it is the one that is forced to lead. */
-function outdatedFirst(nodes: readonly SeenNode[]): readonly SeenNode[] {
-  return [...nodes.filter(({ isOutdated }) => isOutdated), ...nodes.filter(({ isOutdated }) => !isOutdated)];
+/**
+ * The last leader comes first if it is intact, because it has every write. Outdated nodes come next, because their rows are certainly
+ * kept only if they are forced to lead.
+ */
+function byPreference({ nodes, lastLeader }: SeenCluster): readonly SeenNode[] {
+  const rankOf = ({ id, isOutdated, isBlank }: SeenNode): number => {
+    if (isOutdated) return 1;
+    return id === lastLeader && !isBlank ? 0 : 2;
+  };
+  return nodes.toSorted((a, b) => rankOf(a) - rankOf(b));
 }
 
 /** Recommends a safe promotion if there is one, else a forced one, else a dry run that shows why no node can lead. */
-function recommendPromotion(nodes: readonly SeenNode[]): readonly Remedy[] {
-  const select = (kind: Candidacy['kind']) => outdatedFirst(nodes).find(({ candidacy }) => candidacy?.kind === kind);
+function recommendPromotion(cluster: SeenCluster): readonly Remedy[] {
+  const select = (kind: Candidacy['kind']) => byPreference(cluster).find(({ candidacy }) => candidacy?.kind === kind);
   const next = select('safe') ?? select('unsafe');
   if (next !== undefined) return [{ kind: 'promote', nodes: next.id, isForced: next.candidacy?.kind === 'unsafe' }];
-  const [first] = nodes.filter(isAvailable);
+  const [first] = cluster.nodes.filter(isAvailable);
   return first === undefined ? [] : [{ kind: 'ask', nodes: first.id }];
 }
 

@@ -107,6 +107,7 @@ function answerIn(body: Fields): PeerResponse {
       start: readInteger(body, 'start'),
       lineage: body.lineage === null ? null : readName(body, 'lineage'),
       isBlank: body.isBlank === true,
+      ...(body.leftoverEpoch !== undefined && { leftoverEpoch: readInteger(body, 'leftoverEpoch') }),
       promisedEpoch: readInteger(body, 'promisedEpoch'),
       promisedTo: body.promisedTo === null ? null : readString(body, 'promisedTo'),
       watermark: readVersionField(body, 'watermark'),

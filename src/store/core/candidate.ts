@@ -209,8 +209,11 @@ export class Candidate {
 
   /** Returns why this node cannot be promoted now, or null if it can. */
   #whyCannotCampaign(): string | null {
-    const { hard, position, nodeId } = this.#parts.follower;
-    if (position.watermark.epoch > 0) return this.#request === null ? null : 'another promotion of this node is under way';
+    const { hard, position, leftoverEpoch, unknownNodes, nodeId } = this.#parts.follower;
+    if (unknownNodes.length > 0)
+      return `${nodeId} is blank, and has no address of ${unknownNodes.join(', ')}: promote another node, or set NODES`;
+    if (position.watermark.epoch > 0 || leftoverEpoch > 0)
+      return this.#request === null ? null : 'another promotion of this node is under way';
     if (hard?.blank !== false) return `${nodeId} holds nothing that counts yet: promote another node, or wait until the cluster is born`;
     const { promisedEpoch, promisedTo } = hard;
     const remedy = `start ${promisedTo}, or promote a node that holds something`;

@@ -49,6 +49,7 @@ import {
   missingAtBootstrap,
   notOpen,
   type Obstacle,
+  obstacleOfBlank,
   obstacleOfLeader,
   obstacleOfRival,
 } from './responders.ts';
@@ -123,8 +124,11 @@ export class Election {
   readonly #host: Host;
   readonly #candidate: CandidateInfo;
   readonly #others: readonly NodeId[];
-  readonly #lineage: string;
+  /** Null until the vote if this node has no hard state. */
+  #ownLineage: string | null;
   readonly #isBootstrap: boolean;
+  /** True if this node is blank, and campaigns with the rows that it has left. */
+  readonly #hasOnlyLeftover: boolean;
   /** The responses to the pre-vote. */
   readonly #positions = new Map<NodeId, NodePosition>();
   readonly #gathering: Gathering;
@@ -139,7 +143,7 @@ export class Election {
   #isAbandoned = false;
 
   constructor(parts: ElectionParts) {
-    const { config, purpose, follower, host } = parts;
+    const { purpose, follower, host } = parts;
     const { hard, position } = follower;
     this.#parts = parts;
     this.#host = host;
@@ -147,7 +151,8 @@ export class Election {
     this.#candidate = { nodeId: follower.nodeId, members: follower.members, purpose };
     this.#others = this.#candidate.members.map((member) => member.id).filter((id) => id !== follower.nodeId);
     this.#isBootstrap = position.watermark.epoch === 0 && purpose.reason === 'start';
-    this.#lineage = hard?.lineage ?? config.newLineage;
+    this.#hasOnlyLeftover = follower.leftoverEpoch > 0;
+    this.#ownLineage = hard?.lineage ?? null;
     this.#highestEpoch = hard?.promisedEpoch ?? 0;
     this.#skippedEpochs = purpose.isForced ? Math.round(SKIPPED_EPOCHS * host.jitter()) : 0;
   }
@@ -252,7 +257,7 @@ export class Election {
   /** Returns the epoch for which this node campaigns. */
   get epoch(): number {
     if (this.phase !== 'looking') return this.promisedEpoch;
-    const hasMajorityLostData = this.assessment.needsRefill;
+    const hasMajorityLostData = this.assessment.needsRefill || this.#hasOnlyLeftover;
     const skipped = hasMajorityLostData ? this.#skippedEpochs : 0;
     return Math.max(this.#highestEpoch, this.#ownPosition.promisedEpoch) + 1 + skipped;
   }
@@ -340,7 +345,7 @@ export class Election {
     if (!isWaitOver) return `missing: ${assessment.missing.join(', ')}`;
     const sources = this.#gathers ? assessment.sources.flatMap((node) => complete.get(node) ?? []) : [];
     const completeTo = sources.reduce((newest, { watermark }) => maxVersion(newest, watermark), this.#ownPosition.watermark);
-    const isForced = purpose.isForced && (!assessment.isLossless || !purpose.gathers || assessment.needsRefill);
+    const isForced = purpose.isForced && (!assessment.isLossless || !purpose.gathers || assessment.needsRefill || this.#hasOnlyLeftover);
     return { kMin: assessment.kMin, completeTo, isForced, assessment };
   }
 
@@ -353,6 +358,7 @@ export class Election {
       this.#host.emit({ t: 'note', level: 'warn', event: 'takes over by itself', data });
     }
     this.promisedEpoch = this.epoch;
+    this.#ownLineage = this.#lineage;
     this.phase = 'fencing';
     // Promises for another epoch do not count for this one.
     this.#gathering.clear();
@@ -473,6 +479,13 @@ export class Election {
     return reason === 'start' || reason === 'operator';
   }
 
+  /** A node that has lost its hard state continues the lineage that the others remember, if they do. */
+  get #lineage(): string {
+    if (this.#ownLineage !== null) return this.#ownLineage;
+    const remembered = this.#isBootstrap ? null : [...this.#positions.values()].find(({ lineage }) => lineage !== null)?.lineage;
+    return remembered ?? this.#parts.config.newLineage;
+  }
+
   get #ownPosition(): NodePosition {
     return this.#parts.follower.nodePosition();
   }
@@ -503,10 +516,13 @@ export class Election {
     return Math.max(own.changes, ...known.map(({ incarnation, changes }) => (incarnation === own.incarnation ? changes : 0)));
   }
 
-  /** Returns true if the node's rows are gathered. An outdated node is blank once it promises, but still has the rows of its epoch. */
+  /** Returns true if the node's rows are gathered. Those that a blank node has left are gathered only by force. */
   #isSource(promised: NodePosition): boolean {
+    const reached = this.#ownPosition.watermark.epoch;
+    if (this.#candidate.purpose.isForced && promised.leftoverEpoch === reached) return this.#gathers;
+    // An outdated node of an older kvctl reports its epoch only in the pre-vote, because it is blank once it promises.
     const held = promised.isBlank ? this.#positions.get(promised.node) : promised;
-    return this.#gathers && held?.isBlank === false && held.watermark.epoch === this.#ownPosition.watermark.epoch;
+    return this.#gathers && held?.isBlank === false && held.watermark.epoch === reached;
   }
 
   /** True if this node bootstraps the cluster, or was the leader when it stopped. It has every write, so it waits for no optional node. */
@@ -528,9 +544,9 @@ export class Election {
   /** Returns why this node cannot win, according to the pre-vote; null if it can. */
   #findObstacle(positions: readonly NodePosition[]): Obstacle | null {
     const own = this.#ownPosition;
-    if (own.isBlank) return notOpen(`${own.node} is blank: it holds nothing that counts, so promote another node`);
     const foreignNode = findForeignNode(this.#lineage, positions);
     if (foreignNode !== undefined) return foreignNodeObstacle(foreignNode, this.#lineage);
+    if (own.isBlank) return obstacleOfBlank(this.#candidate, own, positions);
     const obstacle = findElectionObstacle(this.#candidate, own, this.assessment, 'answer');
     if (obstacle !== null || this.#candidate.purpose.reason !== 'failover') return obstacle;
     // After the vote has begun, the voters reject their old leader, so only a rival candidate can stop this one.
@@ -551,7 +567,8 @@ export class Election {
   /** Returns true if another candidate is about to lead nodes that are ahead of this one, so that it is not known yet who leads. */
   get #isContested(): boolean {
     const { reached } = this.assessment;
-    const isRival = ({ promisedEpoch, promisedTo }: NodePosition) => promisedEpoch > reached && promisedTo !== this.#candidate.nodeId;
+    const isRival = ({ promisedEpoch, promisedTo }: NodePosition) =>
+      promisedEpoch > reached && promisedTo !== null && promisedTo !== this.#candidate.nodeId;
     return reached > this.#ownPosition.watermark.epoch && [...this.#positions.values()].some(isRival);
   }
 

@@ -68,10 +68,15 @@ export class Follower {
   /** The head of the first leader since this start; null before. This node cannot have acked a newer write before the start. */
   #firstHead: Version | null = null;
   #recovery: Recovery | null = null;
+  /** The stored position, from the moment in which this node finds itself blank until the next commit replaces it. */
+  #leftover: Position | null = null;
 
   /** @param configured the nodes that this start's environment names */
   constructor(self: RunningIdentity, configured: readonly Member[], stored: StoredState, host: Host) {
-    const { hard, position, head, markedChanges = 0 } = stored;
+    const { hard, head, markedChanges = 0 } = stored;
+    // Data without a hard state do not count. The number of changes stays, so that the node does not take part in a first start.
+    const position = hard === null ? { ...EMPTY_POSITION, changes: stored.position.changes } : stored.position;
+    if (hard === null && stored.position.changes > 0) this.#leftover = stored.position;
     this.#self = self;
     this.#configuredMembers = configured;
     this.#members = { of: null, list: configured };
@@ -96,6 +101,18 @@ export class Follower {
   /** Returns true for a node that lost its hard state and has not recovered. Its votes and acks do not count. */
   get isBlank(): boolean {
     return this.hard === null || this.hard.blank;
+  }
+
+  /** Returns the epoch that a blank node had reached with the rows that it still has; 0 if there is none, or the node is not blank. */
+  get leftoverEpoch(): number {
+    return this.isBlank ? (this.#leftover ?? this.position).watermark.epoch : 0;
+  }
+
+  /** Returns the nodes that the data name, but the environment does not. Only the hard state has their addresses. */
+  get unknownNodes(): readonly string[] {
+    if (this.hard !== null || this.#leftover === null) return [];
+    const named = new Set([...this.#leftover.peers.keys(), ...this.#leftover.history.map(({ leader }) => leader)]);
+    return [...named].filter((node) => !this.members.some(({ id }) => id === node)).sort();
   }
 
   /** Returns true if this node's own records show that it has lost stored writes. */
@@ -137,7 +154,7 @@ export class Follower {
 
   /** Returns the position of this node. Only durable data count, because a candidate will rely on them. */
   nodePosition(): NodePosition {
-    const { hard, peers } = this;
+    const { hard, peers, leftoverEpoch } = this;
     const { watermark, quorum, kMin, changes } = this.position;
     const { nodeId, incarnation, start } = this.#self;
     return {
@@ -147,7 +164,8 @@ export class Follower {
       start,
       lineage: hard?.lineage ?? null,
       isBlank: this.isBlank,
-      promisedEpoch: hard?.promisedEpoch ?? 0,
+      ...(leftoverEpoch > 0 && { leftoverEpoch }),
+      promisedEpoch: hard?.promisedEpoch ?? this.newest.epoch,
       promisedTo: hard?.promisedTo ?? null,
       watermark,
       quorum,
@@ -213,6 +231,11 @@ export class Follower {
   hardStateSaved(state: HardState): void {
     this.hard = state;
     this.#recovery = null;
+    if (!state.blank && this.#leftover !== null) {
+      // An operator has forced this node to lead with what it has left.
+      this.#moveTo(this.#leftover);
+      this.#leftover = null;
+    }
     this.#requests.requeueDeferred();
   }
 
@@ -250,6 +273,7 @@ export class Follower {
     const data = { changes: held.changes, expected: recordedChanges, told_by: hasLostWrites(held, reported) ? message.from : nodeId };
     this.#host.emit({ t: 'note', level: 'warn', event: 'stored writes were lost', data });
     this.hard = null;
+    this.#leftover ??= this.position;
     // The number must be higher than the remembered one, or the same difference would be found again.
     this.#moveTo({ ...EMPTY_POSITION, changes: recordedChanges + 1 });
   }
@@ -336,6 +360,7 @@ export class Follower {
   /** @param isChange true if rows, the epoch or a quorum change */
   #commit(rows: Pick<Commit, 'records' | 'replacements'>, moved: Position, isChange: boolean, then: (durable: Position) => void): void {
     const position = { ...moved, changes: moved.changes + (isChange ? 1 : 0), peers: this.peers };
+    this.#leftover = null;
     this.#host.persist({ position, ...rows }, () => {
       if (!this.#hasStoreFailed) then(position);
     });

@@ -388,6 +388,9 @@ export interface NodePosition {
   readonly start: number;
   readonly lineage: string | null;
   readonly isBlank: boolean;
+  /** Only of a blank node that still has rows: the epoch that it had reached with them. An older kvctl does not report it. */
+  readonly leftoverEpoch?: number;
+  /** Without a hard state, the epoch of the node's newest row, because it must have promised that one. */
   readonly promisedEpoch: number;
   readonly promisedTo: NodeId | null;
   /** The watermark's epoch is the epoch that the node has reached. */

@@ -38,6 +38,7 @@ import { Operations, StoreReadError } from './operations.ts';
 import type { StoredState } from './promise.ts';
 import type { KvRecord, Member } from './record.ts';
 import { type NodeAddress, refusalOf, refusalWhileDraining } from './refusal.ts';
+import { describeMissingHardState } from './responders.ts';
 import { isOfNewerLeader, showsOpenEpoch } from './sender-role.ts';
 import type { Phase, Status } from './status.ts';
 import type { TraceRow } from './trace.ts';
@@ -74,6 +75,8 @@ export class Replica {
   /** The follower shares this object, so that it learns a name that comes later. */
   readonly #identity: { nodeId: NodeId; readonly incarnation: string; readonly start: number };
   #isUnnamed: boolean;
+  /** True if the node started with data, but without a hard state. */
+  readonly #isHardStateMissing: boolean;
   readonly #operations: Operations;
   readonly #host: Host;
   /** Why this node stopped leading; null if it was a follower before. */
@@ -84,6 +87,7 @@ export class Replica {
     this.#config = failoverMs > 0 ? { ...config, limits: limitsForFailover(config.limits, failoverMs) } : config;
     this.#identity = { nodeId, incarnation, start };
     this.#isUnnamed = config.isUnnamed ?? false;
+    this.#isHardStateMissing = stored.hard === null && stored.position.changes > 0;
     this.#operations = new Operations(rows, start);
     this.network = new Network(config.seed, config.network, config.defaultLink);
     // The follower itself only calls others to recover. The candidate and the leader have hosts of their own.
@@ -100,7 +104,8 @@ export class Replica {
     });
     this.#failover = failoverMs > 0 ? this.#newFailover(failoverMs) : null;
     this.#updateNetworkPeers();
-    const campaignsAtStart = stored.hard === null ? config.isInitialLeader : stored.hard.promisedTo === config.nodeId;
+    const campaignsAtStart =
+      stored.hard === null ? config.isInitialLeader && !this.#isHardStateMissing : stored.hard.promisedTo === config.nodeId;
     if (campaignsAtStart) this.#candidate.resumeAfterRestart();
   }
 
@@ -179,7 +184,10 @@ export class Replica {
 
   /** Returns why this node has no leader yet; null if it has one, is recovering, or bootstraps the cluster. */
   get #whyNeverContacted(): string | null {
-    if (this.follower.hard !== null || this.follower.recovery !== null || this.#config.isInitialLeader) return null;
+    const { hard, recovery, position } = this.follower;
+    if (hard !== null || recovery !== null) return null;
+    if (position.changes > 0) return this.#isHardStateMissing ? describeMissingHardState([this.nodeId]) : null;
+    if (this.#config.isInitialLeader) return null;
     return 'no leader has called this node yet. A node that was added after the first start of a cluster is never called';
   }
 

@@ -145,6 +145,36 @@ function obstacleOfOutdated({ nodeId }: CandidateInfo, assessment: Assessment): 
   );
 }
 
+/**
+ * A blank node leads only by force, with the rows that it has left, and only if all nodes are blank. Only one of them may, because two
+ * nodes without a hard state would start two clusters.
+ * @param others the positions of the other nodes that responded
+ */
+export function obstacleOfBlank(
+  { nodeId, members, purpose }: CandidateInfo,
+  own: NodePosition,
+  others: readonly NodePosition[],
+): Obstacle | null {
+  if (own.leftoverEpoch === undefined || others.some(({ isBlank }) => !isBlank))
+    return notOpen(`${nodeId} is blank: it holds nothing that counts, so promote another node`);
+  const why = own.lineage === null ? describeMissingHardState([nodeId]) : describeOutdated([nodeId]);
+  const missing = members.map(({ id }) => id).filter((id) => id !== nodeId && !others.some(({ node }) => node === id));
+  if (missing.length > 0) return notOpen(`${why}: start ${missing.join(', ')}`);
+  const best = bestLeftover([own, ...others]);
+  if (purpose.isForced && best === nodeId) return null;
+  const message = `${why}: promote ${best} with --force, which may lose acknowledged writes`;
+  return best === nodeId ? notLossless(message) : notOpen(message);
+}
+
+/** Returns the blank node whose rows are of the newest epoch, and among equals the one whose name sorts first. */
+function bestLeftover(positions: readonly NodePosition[]): NodeId | undefined {
+  return positions.toSorted((a, b) => (b.leftoverEpoch ?? 0) - (a.leftoverEpoch ?? 0) || (a.node < b.node ? -1 : 1))[0]?.node;
+}
+
+export function describeMissingHardState(nodes: readonly NodeId[]): string {
+  return `${nodes.join(', ')} ${nodes.length === 1 ? 'has' : 'have'} data, but the file hard-state.json is missing`;
+}
+
 /** Returns the nodes that did not respond. */
 function unreachableNodes({ missing, blank, outdated }: Assessment): NodeId[] {
   return missing.filter((node) => !blank.includes(node) && !outdated.includes(node));
@@ -232,7 +262,10 @@ export function missingAtBootstrap(others: readonly NodeId[], responded: Readonl
 
 /** The bootstrap needs nodes without data. Returns null if no node that responded has any. */
 export function dataAtBootstrap(lineage: string, positions: readonly NodePosition[]): Obstacle | null {
-  if (findForeignNode(lineage, positions) === undefined && !positions.some((position) => position.watermark.epoch > 0)) return null;
+  if (findForeignNode(lineage, positions) === undefined && !positions.some((position) => position.watermark.epoch > 0)) {
+    const withRows = positions.flatMap(({ node, changes }) => (changes > 0 ? node : [])).sort();
+    return withRows.length === 0 ? null : notOpen(`this is not a first start: ${describeMissingHardState(withRows)}`);
+  }
   const who = positions
     .filter((position) => position.lineage !== null)
     .map((position) => position.node)

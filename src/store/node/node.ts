@@ -13,7 +13,7 @@ import { NODE_EXIT_PORT_TAKEN } from '../../lib/errors.ts';
 import { Prng } from '../../lib/prng.ts';
 import { describeDialect } from '../api/labs/all.ts';
 import type { NodeId } from '../core/message.ts';
-import { EMPTY_POSITION, type HardState, type Member } from '../core/record.ts';
+import type { HardState, Member } from '../core/record.ts';
 import { Replica } from '../core/replica.ts';
 import { createApp } from './app.ts';
 import type { NodeConfig } from './config.ts';
@@ -58,7 +58,7 @@ export async function startNode(config: NodeConfig, exit: (exitCode: number) => 
     { ...config, ...storedIdentity(config, hardState), incarnation, newLineage, start },
     {
       hard: hardState,
-      position: hardState === null ? EMPTY_POSITION : store.position(),
+      position: store.position(),
       head: store.head(),
       // The number of commits according to a file beside the data. If the data have fewer, the core knows that some were lost.
       markedChanges: store.commitMarkAtOpen?.() ?? 0,

@@ -206,6 +206,12 @@ test('they may not, so the damaged data can be accepted if they are readable', (
   `);
 });
 
+test('an intact last leader is forced rather than a follower that lost the end of its log', () => {
+  const situation = { leader: null, quorum: 1, candidacy: 'unsafe', n2: ['running', 'outdated'] } as const;
+  expect(adviceFor({ ...situation, size: 2 })).toContain('`kvctl promote -n lab n1 --force`');
+  expect(adviceFor({ ...situation, size: 3, n3: ['running', 'outdated'] })).toContain('`kvctl promote -n lab n1 --force`');
+});
+
 test('a node that lost the end of its log does not count. If force is needed, it leads, because it keeps its rows then', () => {
   expect(
     adviceFor({ leader: null, size: 3, quorum: 1, candidacy: 'unsafe', n1: ['running', 'outdated'], n3: ['stopped'] }),
