@@ -48,6 +48,11 @@ export interface EngineWrite {
   readonly timeoutMs: Ms;
   /** Compare-and-set: write only if the key's current `seq` equals this; 0 means that the key must have no value. */
   readonly ifSeq?: number;
+  /**
+   * For an engine whose keys are also those of applications: true to protect the values that kvctl has not written. A write or a read
+   * of one rejects with `unauthorized`, and lists and scans treat it as deleted.
+   */
+  readonly isOwnOnly?: boolean;
 }
 
 export type WriteOutcome = AcknowledgedWrite | Unacknowledged;
@@ -87,6 +92,8 @@ export interface EngineRange {
   /** Only keys that come after this one are wanted. */
   readonly after: string;
   readonly limit: number;
+  /** See `EngineWrite`. */
+  readonly isOwnOnly?: boolean;
 }
 
 /** The replication progress of a node. */
@@ -141,12 +148,12 @@ export interface Engine {
    */
   write(write: EngineWrite): Promise<WriteOutcome>;
   /** Returns null for a key without a value. Rejects with `bad_request` for one that the engine cannot hold. */
-  read(node: number, key: string): Promise<EngineRow | null>;
+  read(node: number, key: string, isOwnOnly?: boolean): Promise<EngineRow | null>;
   /**
    * Reads all rows of a node as they are at one moment, with deleted keys if the engine keeps them. They come in batches, in no
    * certain order, and each batch after `take` has resolved. If `take` rejects, so does this.
    */
-  scan(node: number, onBatch: (rows: Iterable<EngineRow>) => Promise<void>): Promise<ScanResult>;
+  scan(node: number, onBatch: (rows: Iterable<EngineRow>) => Promise<void>, isOwnOnly?: boolean): Promise<ScanResult>;
   /** Returns the next rows that have a value, in the order of the keys' UTF-8 bytes: none if there are no more, else at least one. */
   list(node: number, range: EngineRange): Promise<readonly EngineRow[]>;
   /**

@@ -15,7 +15,11 @@ interface ErrorKind {
 /** Errors that a client of a node may receive. */
 export const API_ERRORS = {
   bad_request: { status: 400, definite: true, when: 'the path, query or body is not what the call expects' },
-  unauthorized: { status: 401, definite: true, when: 'an internal or admin call without the cluster token' },
+  unauthorized: {
+    status: 401,
+    definite: true,
+    when: "an internal or admin call, or a call for an application's Redis key, without the cluster token",
+  },
   not_leader: { status: 403, definite: true, when: 'a write, or a committed read, on a follower; names the leader' },
   not_found: { status: 404, definite: true, when: 'no such path' },
   key_not_found: { status: 404, definite: true, when: 'the key has no value' },

@@ -116,20 +116,21 @@ async function start(name: EngineName) {
   };
 }
 
-export function gatewayFixture(context: TestContext): Fixture {
+export function gatewayFixture(context: TestContext): Fixture & { readonly startDatabase: (name: EngineName) => Promise<void> } {
   let cluster: Awaited<ReturnType<typeof start>>;
   const names: Record<string, string> = {};
   const node = z.enum(IDS);
   const signalling = (signal: NodeJS.Signals) => command({ args: { id: node }, run: ({ id }) => cluster.signal(id, signal) });
   const portOf = (id: string) => cluster.nodes[IDS.indexOf(id)]?.port ?? expect.fail(`there is no node ${id}`);
+  const startDatabase = async (name: EngineName): Promise<void> => {
+    requireEngine(context, name);
+    cluster = await start(name);
+    for (const { id, url } of cluster.nodes) names[`http://${id}`] = url;
+  };
   const commands = {
     database: command({
       args: { name: z.enum(['postgres', 'mariadb', 'redis', 'etcd']) },
-      run: async ({ name }) => {
-        requireEngine(context, name);
-        cluster = await start(name);
-        for (const { id, url } of cluster.nodes) names[`http://${id}`] = url;
-      },
+      run: ({ name }) => startDatabase(name),
     }),
     start: command({ args: { ids: text }, run: ({ ids }) => cluster.start(ids) }),
     kill: signalling('SIGKILL'),
@@ -155,7 +156,13 @@ export function gatewayFixture(context: TestContext): Fixture {
     }),
     ...httpCommands({ token: TOKEN, portOf, isNative: () => true }),
   };
-  return { commands, names, masks: [...MEASURED, ...DATABASE_SERVER, ...GATEWAY], checkEnd: () => expectOrderAndMetrics(cluster.nodes) };
+  return {
+    commands,
+    startDatabase,
+    names,
+    masks: [...MEASURED, ...DATABASE_SERVER, ...GATEWAY],
+    checkEnd: () => expectOrderAndMetrics(cluster.nodes),
+  };
 }
 
 async function expectOrderAndMetrics(nodes: readonly NodePlan[]): Promise<void> {
@@ -164,11 +171,11 @@ async function expectOrderAndMetrics(nodes: readonly NodePlan[]): Promise<void> 
   // Requests on one connection take effect in their order.
   const request = (method: string, body?: string) => requestText(method, '/kv/order', body, { Host: '127.0.0.1' });
   const puts = Array.from({ length: 12 }, (_, value) => request('PUT', JSON.stringify({ value })));
-  const refused = [request('GET').replace('/kv', `${url}/kv`), requestText('GET', '/', '', { Host: 'a.b' })];
-  const others = [request('GET'), request('DELETE'), request('GET'), ...refused];
+  const withHosts = [request('GET').replace('/kv', `${url}/kv`), requestText('GET', '/', '', { Host: 'a.b' })];
+  const others = [request('GET'), request('DELETE'), request('GET'), ...withHosts];
   const connection = new RawConnection(port).send([...puts, ...others].join(''));
   const answers = (await connection.first(puts.length + others.length).finally(() => connection.close())).slice(puts.length);
-  expect(answers.map(({ status }) => status)).toEqual([200, 200, 404, 400, 421]);
+  expect(answers.map(({ status }) => status)).toEqual([200, 200, 404, 404, 421]);
   expect(answers[0]?.text).toContain('"value":11,');
   expect(await (await fetch(`${url}/metrics`)).text()).toMatch(/^kvctl_writes_total.* 1\d$.*^kvctl_write_quorum \d$.*^kvctl_link_state/ms);
 }

@@ -103,12 +103,12 @@ export function optionOf(cluster: Cluster): string {
 /** Returns what a client needs to recognise the nodes of the cluster. */
 export function accessTo(cluster: Cluster): Access {
   const { token } = cluster;
+  const isGateway = traitsOf(storeOf(cluster)).hasGateway;
   // The names of nodes elsewhere are known only from what answers there.
-  if (cluster.target === 'remote') return { token };
-  const { gateway, spec, target } = cluster;
-  const isOfDatabase = traitsOf(spec.store).hasGateway;
-  const nodes = cluster.nodes.map(({ id, url }) => ({ id, url, pid: isOfDatabase ? gateway?.pid : undefined }));
-  return { token, nodes, areContainers: target === 'compose' && !isOfDatabase };
+  if (cluster.target === 'remote') return { token, isGateway };
+  const { gateway, target } = cluster;
+  const nodes = cluster.nodes.map(({ id, url }) => ({ id, url, pid: isGateway ? gateway?.pid : undefined }));
+  return { token, nodes, isGateway, areContainers: target === 'compose' && !isGateway };
 }
 
 export function storeOf(cluster: Cluster): StoreName {

@@ -25,11 +25,11 @@ const PAGE_BYTES = 1024 * 1024;
 export type DumpedParts = 'none' | 'values' | 'values and tombstones';
 
 /** Yields the lines of a dump, after blank ones while the rows are being read. Throws what `scan` throws. */
-export async function* dumpText(gateway: Gateway, node: number, shown: DumpedParts): AsyncGenerator<string> {
+export async function* dumpText(gateway: Gateway, node: number, shown: DumpedParts, isOwnOnly: boolean): AsyncGenerator<string> {
   const { epoch } = gateway;
   const rows: EngineRow[] = [];
   let [seen, count, digest, isWanted] = [0, 0, 0n, true];
-  const scanned = scan(gateway, node, (row) => {
+  const scanned = scan(gateway, node, isOwnOnly, (row) => {
     if (!isWanted) throw new Error('the client no longer reads this dump');
     seen += 1;
     if (row.value !== null) {
@@ -71,13 +71,13 @@ export async function* dumpText(gateway: Gateway, node: number, shown: DumpedPar
 export async function listRows(
   gateway: Gateway,
   node: number,
-  { prefix, after, limit }: EngineRange,
+  { after, limit, ...filter }: EngineRange,
 ): Promise<{ readonly rows: readonly EngineRow[]; readonly next: string | null }> {
   const rows: EngineRow[] = [];
   let bytes = 0;
   for (;;) {
     const last = rows.at(-1)?.key ?? after;
-    const range = { prefix, after: last, limit: limit + 1 - rows.length };
+    const range = { ...filter, after: last, limit: limit + 1 - rows.length };
     const found = await gateway.awaitResponse(node, SILENCE_MS, gateway.engine.list(node, range));
     if (found.length === 0) return { rows, next: null };
     for (const row of found) {
@@ -93,17 +93,21 @@ export function itemText({ key, value, seq }: EngineRow): string {
 }
 
 /** Gives each row to `visit`. Throws `storage_failed` if the database stops answering. */
-async function scan(gateway: Gateway, node: number, visit: (row: EngineRow) => void): Promise<ScanResult> {
+async function scan(gateway: Gateway, node: number, isOwnOnly: boolean, visit: (row: EngineRow) => void): Promise<ScanResult> {
   let [turnedAt, heardAt] = [0, performance.now()];
-  const scanned = gateway.engine.scan(node, async (rows) => {
-    for (const row of rows) {
-      visit(row);
-      heardAt = performance.now();
-      if (heardAt - turnedAt < TURN_MS) continue;
-      await nextTurn();
-      turnedAt = performance.now();
-    }
-  });
+  const scanned = gateway.engine.scan(
+    node,
+    async (rows) => {
+      for (const row of rows) {
+        visit(row);
+        heardAt = performance.now();
+        if (heardAt - turnedAt < TURN_MS) continue;
+        await nextTurn();
+        turnedAt = performance.now();
+      }
+    },
+    isOwnOnly,
+  );
   for (;;) {
     const extent = await within(BEAT_MS, scanned);
     if (extent !== null) return extent;

@@ -20,6 +20,7 @@ import {
   type AcknowledgedWrite,
   type Engine,
   type EngineStatus,
+  type EngineWrite,
   EPOCH_SIZE,
   formatSeq,
   hasApplied,
@@ -54,6 +55,8 @@ export interface GatewayConfig {
   readonly epoch: number;
   readonly quorumTimeoutMs: Ms;
 }
+
+type GatewayWrite = RequestedWrite & Pick<EngineWrite, 'isOwnOnly'>;
 
 /** A write that the engine has acknowledged, with what the gateway adds for the response. */
 export interface AcceptedWrite extends AcknowledgedWrite {
@@ -316,7 +319,7 @@ export class Gateway {
   }
 
   /** Throws `quorum_not_met`, which says what the engine answered, and `storage_failed` if nothing was written. */
-  async write(key: string, value: string | null, options: RequestedWrite): Promise<AcceptedWrite> {
+  async write(key: string, value: string | null, options: GatewayWrite): Promise<AcceptedWrite> {
     const node = this.engine.primary;
     const metrics = this.#metrics[node] as CommonMetrics;
     const beganMs = performance.now();
@@ -333,7 +336,7 @@ export class Gateway {
   async #write(
     key: string,
     value: string | null,
-    { quorum, timeoutMs: clientMs, ifVersion, ...unhandledOptions }: RequestedWrite,
+    { quorum, timeoutMs: clientMs, ifVersion, isOwnOnly = false, ...unhandledOptions }: GatewayWrite,
   ): Promise<AcceptedWrite> {
     // Fails to compile when `RequestedWrite` gains an option, which must be implemented or rejected here instead of being ignored.
     unhandledOptions satisfies Record<string, never>;
@@ -362,7 +365,9 @@ export class Gateway {
     const traceEnd = this.trace.begin(required, () => this.#tracedFollowers());
     let outcome: WriteOutcome | undefined;
     try {
-      outcome = await this.quorum.track(this.engine.write({ key, value, quorum: required, timeoutMs, ...(ifSeq !== null && { ifSeq }) }));
+      outcome = await this.quorum.track(
+        this.engine.write({ key, value, quorum: required, timeoutMs, isOwnOnly, ...(ifSeq !== null && { ifSeq }) }),
+      );
     } finally {
       this.pendingWrites -= 1;
       traceEnd(outcome?.seq ?? null, outcome?.failureReason === null && epoch === this.epoch);

@@ -1,11 +1,11 @@
 /**
- * Serves kvctl's HTTP API in front of an engine: the calls of docs/http.md that an engine supports, with the same responses and errors.
- * Each node has a separate port.
+ * Serves kvctl's HTTP API in front of an engine: the calls of docs/http.md that an engine supports. The server, the middleware and the
+ * parsers are those of a node. Each node has a separate port.
  */
-import { createServer, type Server } from 'node:http';
+import type { Server } from 'node:http';
 import { Readable } from 'node:stream';
 import Router from '@koa/router';
-import Koa from 'koa';
+import type Koa from 'koa';
 import type * as z from 'zod/mini';
 import type { Log } from '../../io/log.ts';
 import { KvctlError } from '../../lib/errors.ts';
@@ -13,53 +13,39 @@ import {
   type healthResponse,
   type logStatusResponse,
   MAX_LOG_WAIT_MS,
-  networkRequest,
-  promoteRequest,
-  quorumRequest,
   type quorumResponse,
   type replicaStatusResponse,
   type roleConnectionsResponse,
   type TraceResponse,
 } from '../../store/api/api.ts';
 import { keyInUrl } from '../../store/api/key.ts';
-import { integerParameter, parseQuery, READ_MODES, wordParameter } from '../../store/api/query.ts';
+import { integerParameter, parseQuery } from '../../store/api/query.ts';
 import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import { parseWriteBody } from '../../store/api/value.ts';
-import { parseVersion } from '../../store/core/version.ts';
 import { PROOF_PATH, Prover } from '../../store/handshake/proof.ts';
-import { authorizer, hostChecker, needsToken, proofFor } from '../../store/node/auth.ts';
+import { createApiApp } from '../../store/node/api-app.ts';
+import { createApiServer } from '../../store/node/api-server.ts';
+import { type Authorize, authorizer, hostChecker, proofFor } from '../../store/node/auth.ts';
 import { Bodies } from '../../store/node/body.ts';
-import { BrokenRequests } from '../../store/node/broken-requests.ts';
-import { inOrder } from '../../store/node/in-order.ts';
 import { METRICS_TYPE } from '../../store/node/metrics.ts';
-import { nativeErrorFormat, sendError } from '../../store/node/response.ts';
-import { parseBody } from '../../store/node/routes/body.ts';
-import { ignoredMembers, MAX_TIMEOUT_MS, parseWriteOptions } from '../../store/node/routes/write.ts';
+import { parseNetworkBody, parsePromoteBody, parseQuorumBody } from '../../store/node/routes/body.ts';
+import { ANY_KEY, parseDumpOptions, parseListOptions, parseReadOptions, parseTraceOptions } from '../../store/node/routes/parameters.ts';
+import { ignoredMembers, parseWriteOptions } from '../../store/node/routes/write.ts';
 import { EPOCH_SIZE, formatSeq } from '../engine.ts';
 import { dumpText, itemText, listRows } from './dump.ts';
 import { type Gateway, NODE_STATUS_TIMEOUT_MS } from './gateway.ts';
 import { catchUp, logStatusOf } from './log-status.ts';
 import { promoteReplica } from './promotion.ts';
 
-const ANY_KEY = /^\/kv\/.*$/s;
-const MAX_CONTROL_BYTES = 64 * 1024;
 const MAX_VALUE_BYTES = NUMBER_SETTINGS.MAX_VALUE_BYTES.default;
 /** A request body may be larger than the stored value, because of JSON escapes and whitespace. */
 const MAX_WRITE_BYTES = 8 * MAX_VALUE_BYTES;
 const MAX_BODIES_BYTES = 64 * 1024 * 1024;
-/** How long a database may take to answer a read by default. */
-const READ_MS = 5_000;
-const READ_PARAMETERS = ['read', 'min_version', 'timeout_ms'] as const;
-const LIST_LIMIT = 100;
-const MAX_LIST_LIMIT = 1_000;
 const CATCH_UP_MS = 10_000;
 const MAX_DUMPS = 16;
 /** How long a client may read nothing of a dump that waits for it, before the connection is closed. */
 const STALLED_DUMP_MS = 30_000;
-const KEEP_ALIVE_MS = 65_000;
-/** How long a request may take to arrive whole, and how often that is checked. */
-const REQUEST_MS = 1_000 * NUMBER_SETTINGS.REQUEST_TIMEOUT.default;
-const CHECK_MS = 500;
+const REQUEST_TIMEOUT_MS = 1_000 * NUMBER_SETTINGS.REQUEST_TIMEOUT.default;
 const HOST = '127.0.0.1';
 
 /** Returns a server for each node, in their order; none of them listens yet. */
@@ -68,28 +54,10 @@ export function createServers(gateway: Gateway, token: string, log: Log, cluster
   const authorize = authorizer(token, prover, cluster);
   const checkHost = hostChecker({ publicUrl: `http://${HOST}`, publicUrls: new Map(), members: [], allowedHosts: [] });
   return gateway.config.members.map((_, node) => {
-    const app = new Koa();
-    app.silent = true;
-    app.use(async (context, next) => {
-      try {
-        const wrongHost = checkHost(context.req.headers.host);
-        if (wrongHost !== null) throw wrongHost;
-        // An absolute URL could name another host than the header does, and the key is taken from the path.
-        if (!context.url.startsWith('/')) throw new KvctlError('bad_request', 'expected a request for a path, got one for a whole URL');
-        if (needsToken(context.path)) authorize(context.req);
-        await next();
-        if (context.body == null)
-          throw new KvctlError('not_found', `no such call of ${gateway.title}'s gateway: ${context.method} ${context.path}`);
-      } catch (thrown) {
-        context.respond = false;
-        sendError(context.res, logAndTranslate(thrown, gateway, node, log));
-      }
-    });
-    app.use(createRouter(gateway, node, prover).routes());
-    // Pipelined requests are served one at a time: they would use different database connections, and could be reordered there.
-    const serve = inOrder(new BrokenRequests(nativeErrorFormat), app.callback());
-    const limits = { headersTimeout: REQUEST_MS, requestTimeout: REQUEST_MS, connectionsCheckingInterval: CHECK_MS };
-    return createServer({ ...limits, keepAliveTimeout: KEEP_ALIVE_MS, requireHostHeader: false, joinDuplicateHeaders: true }, serve);
+    const router = createRouter(gateway, node, prover, authorize);
+    const serve = createApiApp(router, { authorize, errorFor: (thrown) => logAndTranslate(thrown, gateway, node, log) }).callback();
+    // Pipelined requests must not overlap: they would use different database connections, and could be reordered there.
+    return createApiServer({ serve, checkHost, requestTimeoutMs: REQUEST_TIMEOUT_MS });
   });
 }
 
@@ -105,24 +73,21 @@ interface RouteContext {
   readonly node: number;
   readonly id: string;
   readonly bodies: Bodies;
+  /** Without the token, a request reaches only the values that kvctl has written, and not those of an application. */
+  readonly lacksToken: (context: Koa.Context) => boolean;
 }
 
-function createRouter(gateway: Gateway, node: number, prover: Prover): Router {
+function createRouter(gateway: Gateway, node: number, prover: Prover, authorize: Authorize): Router {
+  const lacksToken = ({ req }: Koa.Context): boolean => !authorize.accepts(req);
   const router = new Router({ strict: true, sensitive: true });
-  const routed = { router, gateway, node, id: gateway.idOf(node), bodies: new Bodies(MAX_BODIES_BYTES) };
+  const routed = { router, gateway, node, id: gateway.idOf(node), bodies: new Bodies(MAX_BODIES_BYTES), lacksToken };
   addKeyRoutes(routed);
   addStatusRoutes(routed, prover);
   addAdminRoutes(routed);
   return router;
 }
 
-function addKeyRoutes({ router, gateway, node, id, bodies }: RouteContext): void {
-  router.put(ANY_KEY, async (context) => {
-    const { value, others: otherMembers } = parseWriteBody(await bodies.text(context.req, MAX_WRITE_BYTES), MAX_VALUE_BYTES);
-    await write(context, value, otherMembers);
-  });
-  router.delete(ANY_KEY, (context) => write(context, null, null));
-
+function addKeyRoutes({ router, gateway, node, id, bodies, lacksToken }: RouteContext): void {
   /**
    * The response is assembled as text, because `value` already is JSON text.
    * @param value null deletes the key
@@ -132,7 +97,7 @@ function addKeyRoutes({ router, gateway, node, id, bodies }: RouteContext): void
     gateway.requireLeader(node);
     const key = keyInUrl(context.req.url);
     const beganMs = performance.now();
-    const options = parseWriteOptions(context.querystring);
+    const options = { ...parseWriteOptions(context.querystring), isOwnOnly: lacksToken(context) };
     const { seq, acks, existed, required, floorMs } = await gateway.write(key, value, options);
     const floor = floorMs === null ? '' : `, floor;dur=${floorMs.toFixed(3)}`;
     context.set('server-timing', `quorum;dur=${(performance.now() - beganMs).toFixed(3)}${floor}`);
@@ -144,32 +109,36 @@ function addKeyRoutes({ router, gateway, node, id, bodies }: RouteContext): void
   }
 
   router.get(ANY_KEY, async (context) => {
-    const { read: mode = 'local', min_version: minVersion, timeout_ms: timeout } = parseQuery(context.querystring, READ_PARAMETERS);
-    const read = wordParameter('read', mode, READ_MODES);
-    const timeoutMs = timeout === undefined ? READ_MS : integerParameter('timeout_ms', timeout, 1, MAX_TIMEOUT_MS);
-    if (minVersion !== undefined || read === 'linearizable') {
-      const what = minVersion === undefined ? 'read=linearizable' : 'min_version';
+    const { read, minVersion, timeoutMs } = parseReadOptions(context.querystring, 'local');
+    if (minVersion !== null || read === 'linearizable') {
+      const what = minVersion === null ? 'read=linearizable' : 'min_version';
       throw new KvctlError('bad_request', `expected no ${what} with ${gateway.title}, which has no such read: ask the leader`);
     }
     if (read === 'committed') gateway.requireLeader(node);
     const key = keyInUrl(context.req.url);
-    const row = await gateway.awaitResponse(node, timeoutMs, gateway.engine.read(node, key));
+    const row = await gateway.awaitResponse(node, timeoutMs, gateway.engine.read(node, key, lacksToken(context)));
     if (row === null) throw new KvctlError('key_not_found', `${JSON.stringify(key)} has no value on ${id}`, { key });
     context.type = 'application/json';
     const itemWithoutClosingBrace = itemText(row).slice(0, -1);
     context.body = `${itemWithoutClosingBrace},"committed":${gateway.isCommitted(node)},"node":"${id}"}`;
   });
 
+  router.delete(ANY_KEY, (context) => write(context, null, null));
+
+  router.put(ANY_KEY, async (context) => {
+    const { value, others: otherMembers } = parseWriteBody(await bodies.text(context.req, MAX_WRITE_BYTES), MAX_VALUE_BYTES);
+    await write(context, value, otherMembers);
+  });
+
   router.get('/kv', async (context) => {
-    const { prefix = '', after = '', limit } = parseQuery(context.querystring, ['prefix', 'after', 'limit']);
-    const count = limit === undefined ? LIST_LIMIT : integerParameter('limit', limit, 1, MAX_LIST_LIMIT);
-    const { rows, next } = await listRows(gateway, node, { prefix, after, limit: count });
+    const range = { ...parseListOptions(context.querystring), isOwnOnly: lacksToken(context) };
+    const { rows, next } = await listRows(gateway, node, range);
     context.type = 'application/json';
     context.body = `{"items":[${rows.map(itemText).join(',')}],"next":${JSON.stringify(next)}}`;
   });
 }
 
-function addStatusRoutes({ router, gateway, node, id }: RouteContext, prover: Prover): void {
+function addStatusRoutes({ router, gateway, node, id, lacksToken }: RouteContext, prover: Prover): void {
   router.get(PROOF_PATH, (context) => {
     context.type = 'application/json';
     context.body = proofFor(prover, context.querystring, () => id);
@@ -199,15 +168,15 @@ function addStatusRoutes({ router, gateway, node, id }: RouteContext, prover: Pr
 
   let openDumps = 0;
   router.get('/dump', async (context) => {
-    const { tombstones = '0', rows: wanted = '1' } = parseQuery(context.querystring, ['tombstones', 'rows']);
+    const { hasTombstones, hasRows } = parseDumpOptions(context.querystring);
     if (openDumps === MAX_DUMPS)
       throw new KvctlError('overloaded', `expected at most ${MAX_DUMPS} dumps of ${id} at once: ask again later`);
     openDumps += 1;
     context.res.once('close', () => {
       openDumps -= 1;
     });
-    const rows = tombstones === '1' ? 'values and tombstones' : 'values';
-    const text = dumpText(gateway, node, wanted === '0' ? 'none' : rows);
+    const rows = hasTombstones ? 'values and tombstones' : 'values';
+    const text = dumpText(gateway, node, hasRows ? rows : 'none', lacksToken(context));
     // Read the first chunk before sending headers, so that an early failure gets an error response. A later one aborts the stream.
     const { value: first } = await text.next();
     const body = Readable.from(prepend(first, text)).once('error', () => context.res.destroy());
@@ -217,16 +186,7 @@ function addStatusRoutes({ router, gateway, node, id }: RouteContext, prover: Pr
   });
 }
 
-function addAdminRoutes({ router, gateway, node, id, bodies }: RouteContext): void {
-  const readJsonBody = async (context: Koa.Context): Promise<unknown> => {
-    const text = await bodies.text(context.req, MAX_CONTROL_BYTES);
-    try {
-      return JSON.parse(text);
-    } catch (cause) {
-      throw new KvctlError('bad_request', 'expected a JSON object as body', {}, cause);
-    }
-  };
-
+function addAdminRoutes({ router, gateway, node, id }: RouteContext): void {
   router.get('/admin/quorum', (context) => {
     gateway.requireLeader(node);
     const { inForce } = gateway.quorum;
@@ -234,8 +194,8 @@ function addAdminRoutes({ router, gateway, node, id, bodies }: RouteContext): vo
   });
 
   router.post('/admin/quorum', async (context) => {
+    const { write_quorum: quorum } = await parseQuorumBody(context.request.body);
     gateway.requireLeader(node);
-    const { write_quorum: quorum } = parseBody(quorumRequest, await readJsonBody(context), '{"write_quorum": 3}');
     const previous = gateway.quorum.inForce;
     await gateway.setQuorum(quorum);
     context.body = { write_quorum: quorum, previous } satisfies z.infer<typeof quorumResponse>;
@@ -246,10 +206,7 @@ function addAdminRoutes({ router, gateway, node, id, bodies }: RouteContext): vo
   });
 
   router.post('/admin/network', async (context) => {
-    gateway.network.change(
-      node,
-      parseBody(networkRequest, await readJsonBody(context), '{"seed": 1, "nodes": {"n2": {"delay": "0-100"}}}'),
-    );
+    gateway.network.change(node, await parseNetworkBody(context.request.body));
     context.body = gateway.network.answer(node);
   });
 
@@ -269,24 +226,22 @@ function addAdminRoutes({ router, gateway, node, id, bodies }: RouteContext): vo
     context.body = { followers } satisfies z.infer<typeof logStatusResponse>;
   });
 
-  router.get('/admin/connections', (context) => {
-    const { leader, replica } = gateway.rolePorts ?? {};
-    if (leader === undefined || replica === undefined) return;
-    context.body = { leader: leader.connections, replica: replica.connections } satisfies z.infer<typeof roleConnectionsResponse>;
-  });
+  const { rolePorts } = gateway;
+  if (rolePorts !== null)
+    router.get('/admin/connections', (context) => {
+      const { leader, replica } = rolePorts;
+      context.body = { leader: leader.connections, replica: replica.connections } satisfies z.infer<typeof roleConnectionsResponse>;
+    });
 
   /** The gateway's trace is too coarse for measurements. Only live views, which sample it with `stride`, get any items. */
   router.get('/admin/trace', (context) => {
-    const { since = '0.0', stride } = parseQuery(context.querystring, ['since', 'limit', 'stride']);
-    const version = parseVersion(since);
-    if (version === null) throw new KvctlError('bad_request', `expected since to be a version like 1.42, got ${JSON.stringify(since)}`);
-    const seq = (version.epoch - 1) * EPOCH_SIZE + version.seq;
-    const items = stride === undefined ? [] : gateway.trace.sample(seq, integerParameter('stride', stride, 1, EPOCH_SIZE));
+    const { since, stride } = parseTraceOptions(context.querystring);
+    const items = stride === null ? [] : gateway.trace.sample((since.epoch - 1) * EPOCH_SIZE + since.seq, stride);
     context.body = { now_ms: performance.now(), items, next: null } satisfies TraceResponse;
   });
 
   router.post('/admin/promote', async (context) => {
-    context.body = await promoteReplica(gateway, node, parseBody(promoteRequest, await readJsonBody(context), '{"dry_run": true}'));
+    context.body = await promoteReplica(gateway, node, await parsePromoteBody(context.request.body));
   });
 }
 

@@ -24,6 +24,7 @@ import {
 } from '../engine.ts';
 import { Connections } from '../gateway/connections.ts';
 import { type Client, clientOf, infoOf, versionIn } from './client.ts';
+import { foreignValueFunctions, rethrowScriptError } from './foreign-values.ts';
 
 const PREFIX = 'kvctl:';
 const COUNTER = `${PREFIX}seq`;
@@ -39,13 +40,15 @@ local seq = redis.call('INCR', '${COUNTER}')
 local existed = redis.call('EXISTS', KEYS[1])
 if ARGV[1] then redis.call('SET', KEYS[1], ARGV[1]) else redis.call('DEL', KEYS[1]) end
 redis.call('HSET', '${VERSIONS}', KEYS[1], seq)
+noteValue(KEYS[1], ARGV[1])
 return {seq, existed}`;
-const READ = `return {redis.call('GET', KEYS[1]), redis.call('HGET', '${VERSIONS}', KEYS[1])}`;
+const READ = `
+return {redis.call('GET', KEYS[1]), redis.call('HGET', '${VERSIONS}', KEYS[1])}`;
 /** Reads some keys, and stops after 1 MiB of values. Returns key, seq and value of each, then the number of keys that it examined. */
 const LIST = `
 local rows, bytes, seen = {}, 0, 0
 for i, key in ipairs(ARGV) do
-  local value = redis.call('GET', key)
+  local value = valueOf(key)
   seen = i
   if value then
     for _, cell in ipairs({key, redis.call('HGET', '${VERSIONS}', key), value}) do rows[#rows + 1] = cell end
@@ -61,7 +64,7 @@ local versions = redis.call('HGETALL', '${VERSIONS}')
 for i = 1, #versions, 2 do
   rows[#rows + 1] = versions[i]
   rows[#rows + 1] = versions[i + 1]
-  rows[#rows + 1] = redis.call('GET', versions[i])
+  rows[#rows + 1] = valueOf(versions[i])
 end
 return rows`;
 
@@ -120,19 +123,25 @@ export class RedisEngine implements Engine {
 
   async setQuorum(): Promise<void> {}
 
-  async write({ key, value, quorum, timeoutMs }: EngineWrite): Promise<WriteOutcome> {
+  async write({ key, value, quorum, timeoutMs, isOwnOnly }: EngineWrite): Promise<WriteOutcome> {
     rejectReservedKey(key);
     let hasEvalSettled = false;
     const written = this.#connections.use(this.primary, async (client): Promise<WriteOutcome> => {
       // EVAL and WAIT are pipelined. The timeout is rounded up, because 0 would mean "forever".
       const isWaiting = quorum > 0;
-      const stored = client.sendCommand<[number, number]>(['EVAL', WRITE, '1', key, ...(value === null ? [] : [value])]);
+      const stored = client.sendCommand<[number, number]>([
+        'EVAL',
+        scriptOf(WRITE, isOwnOnly),
+        '1',
+        key,
+        ...(value === null ? [] : [value]),
+      ]);
       const waited = isWaiting ? client.sendCommand<number>(['WAIT', `${quorum}`, `${Math.ceil(timeoutMs)}`]) : Promise.resolve(0);
       const acked = waited.catch((error: Error) => error);
       const response = await stored.catch((error: Error) => error);
       hasEvalSettled = true;
       const acks = await acked;
-      if (response instanceof ErrorReply) throw response;
+      if (response instanceof ErrorReply) rethrowScriptError(response);
       // It is unknown whether a write happened whose connection broke.
       if (response instanceof Error) return unknownOutcome(`the connection broke: ${response.message}`);
       const [seq, existed] = response;
@@ -147,21 +156,23 @@ export class RedisEngine implements Engine {
     return late ?? unknownOutcome(`Redis has not answered after ${timeoutMs} ms`);
   }
 
-  async read(node: number, key: string): Promise<EngineRow | null> {
+  async read(node: number, key: string, isOwnOnly?: boolean): Promise<EngineRow | null> {
     rejectReservedKey(key);
     return this.#connections.use(node, async (client) => {
-      const [value, seq] = await client.sendCommand<[string | null, string | null]>(['EVAL_RO', READ, '1', key]);
+      const [value, seq] = await client
+        .sendCommand<[string | null, string | null]>(['EVAL_RO', scriptOf(READ, isOwnOnly), '1', key])
+        .catch(rethrowScriptError);
       return value === null ? null : { key, value: asJson(value), seq: Number(seq ?? 0) };
     });
   }
 
   /** Redis keeps no order of keys, so each call fetches and sorts all keys, and then reads only the values of one page. */
-  list(node: number, { prefix, after, limit }: EngineRange): Promise<readonly EngineRow[]> {
+  list(node: number, { prefix, after, limit, isOwnOnly }: EngineRange): Promise<readonly EngineRow[]> {
     return this.#connections.use(node, async (client) => {
       const known = await client.sendCommand<string[]>(['HKEYS', VERSIONS]);
       const keys = known.filter((key) => key.startsWith(prefix) && compareKeys(key, after) > 0).sort(compareKeys);
       for (let at = 0; at < keys.length; ) {
-        const cells = await client.sendCommand<string[]>(['EVAL_RO', LIST, '0', ...keys.slice(at, at + limit)]);
+        const cells = await client.sendCommand<string[]>(['EVAL_RO', scriptOf(LIST, isOwnOnly), '0', ...keys.slice(at, at + limit)]);
         at += Number(cells.pop());
         // There is none if all of these keys were deleted.
         if (cells.length > 0) return [...rowsOf(cells)];
@@ -170,8 +181,10 @@ export class RedisEngine implements Engine {
     });
   }
 
-  async scan(node: number, onBatch: (rows: Iterable<EngineRow>) => Promise<void>): Promise<ScanResult> {
-    const [head, ...cells] = await this.#connections.use(node, (client) => client.sendCommand<(string | null)[]>(['EVAL_RO', DUMP, '0']));
+  async scan(node: number, onBatch: (rows: Iterable<EngineRow>) => Promise<void>, isOwnOnly?: boolean): Promise<ScanResult> {
+    const [head, ...cells] = await this.#connections.use(node, (client) =>
+      client.sendCommand<(string | null)[]>(['EVAL_RO', scriptOf(DUMP, isOwnOnly), '0']),
+    );
     await onBatch(rowsOf(cells));
     return { head: Number(head ?? 0), isComplete: true };
   }
@@ -223,6 +236,10 @@ export class RedisEngine implements Engine {
     }
     return client;
   }
+}
+
+function scriptOf(body: string, isOwnOnly = false): string {
+  return foreignValueFunctions(VERSIONS, isOwnOnly) + body;
 }
 
 /** Parses triples of key, seq and value lazily, because parsing a whole dump at once would block the event loop. */

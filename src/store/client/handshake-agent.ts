@@ -23,6 +23,8 @@ export interface Access {
    * running container.
    */
   readonly areContainers?: boolean | undefined;
+  /** True if the gateway of a database responds for the nodes. */
+  readonly isGateway?: boolean | undefined;
 }
 
 /** Returns what `introduce` needs to know about the node at the URL. */

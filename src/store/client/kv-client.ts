@@ -298,7 +298,7 @@ export class KvClient {
   /** Over HTTPS, the certificate identifies the node, so it gets the token. Over HTTP, the node must first prove that it knows it. */
   #withAuthentication(call: Call, request: HttpRequest): HttpRequest {
     if (!this.#needsHandshake(call)) return request;
-    const adminHeaders = (authorization: string | null) => (isAdmin(call) && authorization !== null ? { authorization } : {});
+    const adminHeaders = (authorization: string | null) => (this.#sendsToken(call) && authorization !== null ? { authorization } : {});
     if (call.url.startsWith('https:'))
       return { ...request, headers: { ...request.headers, ...adminHeaders(`Bearer ${this.#access.token}`) } };
     const agent = this.#handshakeAgentFor(call.url);
@@ -312,7 +312,13 @@ export class KvClient {
   #needsHandshake(call: Call): boolean {
     const { token = null, nodes } = this.#access;
     const isWrite = call.method === 'PUT' || call.method === 'DELETE';
-    return token !== null && (isAdmin(call) || (isWrite && nodes !== undefined));
+    return token !== null && (this.#sendsToken(call) || (isWrite && nodes !== undefined));
+  }
+
+  /** The gateway of a database shows the values of applications only to a client with the token. */
+  #sendsToken({ path }: Call): boolean {
+    if (path.startsWith('/admin/')) return true;
+    return this.#access.isGateway === true && /^\/(kv|dump)\b/.test(path);
   }
 
   #handshakeAgentFor(url: string): HandshakeAgent {
@@ -321,10 +327,6 @@ export class KvClient {
     this.#handshakeAgents.set(url, agent);
     return agent;
   }
-}
-
-function isAdmin({ path }: Call): boolean {
-  return path.startsWith('/admin/');
 }
 
 /** Returns a `catch` handler that converts any error into a KvctlError about this call. */

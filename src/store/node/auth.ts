@@ -14,7 +14,11 @@ import type { Member } from '../core/record.ts';
 import { NO_TOKEN, type Prover } from '../handshake/proof.ts';
 import type { NodeConfig } from './config.ts';
 
-export type Authorize = (request: IncomingMessage) => void;
+export interface Authorize {
+  /** Throws `unauthorized` unless `accepts` returns true. */
+  (request: IncomingMessage): void;
+  accepts(request: IncomingMessage): boolean;
+}
 
 /** Longest part of a host name that is shown in an error message. */
 const MAX_SHOWN = 253;
@@ -31,15 +35,18 @@ export function needsToken(path: string): boolean {
  * @param cluster the name of the cluster if `kvctl up` started it, for the advice in the error
  */
 export function authorizer(token: string | null, prover: Prover | null = null, cluster: string | null = null): Authorize {
-  if (token === null) return () => {};
   const accepted = [`Bearer ${token}`, ...(prover === null ? [] : [prover.authorization])].map(digest);
-  return (request) => {
-    const given = request.headers.authorization;
-    const hash = digest(given ?? '');
-    if (given !== undefined && accepted.some((expected) => timingSafeEqual(hash, expected))) return;
-    const got = given === undefined ? 'no Authorization header' : 'another token';
+  const accepts = ({ headers: { authorization } }: IncomingMessage): boolean => {
+    if (token === null || authorization === undefined) return token === null;
+    const hash = digest(authorization);
+    return accepted.some((expected) => timingSafeEqual(hash, expected));
+  };
+  const authorize = (request: IncomingMessage): void => {
+    if (accepts(request)) return;
+    const got = request.headers.authorization === undefined ? 'no Authorization header' : 'another token';
     throw new KvctlError('unauthorized', `expected the cluster token as a bearer token, got ${got}. ${adviceFor(request, cluster)}`);
   };
+  return Object.assign(authorize, { accepts });
 }
 
 /** Says how the owner of the cluster gets the token. The caller may be anybody, so the text contains no secret. */

@@ -22,7 +22,7 @@ import { fail, type NodeContext } from './context.ts';
 import { dumpText, type FollowerDump, fetchFollowerDumps } from './dialect-dump.ts';
 import { maxBodyBytes, type RouteHandler } from './fast-path.ts';
 import { type ErrorFormat, send } from './response.ts';
-import { mustBeQuorum } from './routes/admin.ts';
+import { mustBeQuorum } from './routes/body.ts';
 import { healthOf } from './routes/status.ts';
 import { serverTiming, writeError } from './routes/write.ts';
 import type { Runtime } from './runtime.ts';

@@ -8,13 +8,13 @@ import { SETTINGS_MUTANTS } from './settings-mutants.ts';
 const SEEDS = 200;
 /** Where the search begins for mistakes that few seeds show. For the others it begins with 1. */
 const FIRST_SEEDS: Readonly<Record<string, number>> = {
-  'what comes while the candidate stores what it has is taken for stored': 436,
+  'what comes while the candidate stores what it has is taken for stored': 48,
   'all nodes that miss their leader look around at the same moment': 180,
-  'a node that has restarted is taken for complete': 1258,
+  'a node that has restarted is taken for complete': 46,
   'a lost record is not sent again': 50,
   "a birth's fence counts all nodes that respond": 97,
   'candidates are compared by seq alone, whatever epoch they reached': 48,
-  'who promised an epoch to the one who lost refuses the one who won it': 732,
+  'who promised an epoch to the one who lost refuses the one who won it': 101,
   'a write after a forced lower quorum reports no risk': 38,
 };
 const OPTIONS = { events: DEFAULT_EVENTS, followers: null, faults: null };

@@ -4,22 +4,17 @@ import type Router from '@koa/router';
 import type * as z from 'zod/mini';
 import { type Distribution, formatDistribution, parseDistribution } from '../../../lib/distribution.ts';
 import { KvctlError } from '../../../lib/errors.ts';
-import { jsonStart } from '../../../lib/text.ts';
 import type { FaultsRequest, FaultsResponse, NetworkRequest, quorumResponse, replicaStatusResponse, TraceResponse } from '../../api/api.ts';
 import { replicasOf, toNetworkResponse, toTraceItem } from '../../api/from-core.ts';
-import { integerParameter, parseQuery } from '../../api/query.ts';
 import type { LinkChange, LinkSetting } from '../../core/network.ts';
 import type { Status } from '../../core/status.ts';
-import { formatVersion, parseVersion, ZERO } from '../../core/version.ts';
+import { formatVersion } from '../../core/version.ts';
 import type { NodeContext } from '../context.ts';
 import type { Runtime } from '../runtime.ts';
 import { offsetWallClock, wallClockOffset } from '../wall-clock.ts';
-import { parseBody, schemas } from './body.ts';
+import { parseBody, parseNetworkBody, parseQuorumBody, schemas } from './body.ts';
+import { parseTraceOptions } from './parameters.ts';
 import { writeError } from './write.ts';
-
-/** Largest number of writes in one page of the trace, which is also the default. With five followers a page has about 0.5 MB. */
-const TRACE_LIMIT = 1_000;
-const MAX_STRIDE = 1_000_000;
 
 export function adminRoutes(router: Router, { runtime, nodeName }: NodeContext): void {
   const { replica } = runtime;
@@ -30,10 +25,7 @@ export function adminRoutes(router: Router, { runtime, nodeName }: NodeContext):
   });
 
   router.post('/admin/quorum', async (context) => {
-    const body = context.request.body as { readonly write_quorum?: unknown };
-    mustBeQuorum(body.write_quorum, body);
-    const { quorumRequest } = await schemas();
-    const { write_quorum, force = false } = parseBody(quorumRequest, body, '{"write_quorum": 3}');
+    const { write_quorum, force = false } = await parseQuorumBody(context.request.body);
     const result = await runtime.setQuorum(write_quorum, force);
     if (!result.ok) throw writeError(result);
     context.body = { write_quorum: result.quorum, previous: result.previous } satisfies z.infer<typeof quorumResponse>;
@@ -44,8 +36,7 @@ export function adminRoutes(router: Router, { runtime, nodeName }: NodeContext):
   });
 
   router.post('/admin/network', async (context) => {
-    const { networkRequest } = await schemas();
-    const request = parseBody(networkRequest, context.request.body, '{"seed": 1, "nodes": {"n2": {"delay": "0-100"}}}');
+    const request = await parseNetworkBody(context.request.body);
     runtime.drive({ t: 'setNetwork', change: changeOf(request, runtime) });
     context.body = toNetworkResponse(runtime.replica.network);
   });
@@ -62,15 +53,11 @@ export function adminRoutes(router: Router, { runtime, nodeName }: NodeContext):
   });
 
   router.get('/admin/trace', (context) => {
-    const { since: sinceText, limit, stride } = parseQuery(context.querystring, ['since', 'limit', 'stride']);
-    const since = sinceText === undefined ? ZERO : parseVersion(sinceText);
-    if (since === null) throw new KvctlError('bad_request', `expected since to be a version like 1.42, got ${JSON.stringify(sinceText)}`);
-    const count = limit === undefined ? TRACE_LIMIT : integerParameter('limit', limit, 1, TRACE_LIMIT);
-    const step = stride === undefined ? 1 : integerParameter('stride', stride, 1, MAX_STRIDE);
+    const { since, limit, stride } = parseTraceOptions(context.querystring);
     const followers = mustLead(runtime).followers.map(({ node }) => node);
-    const rows = replica.trace(since, count, step);
+    const rows = replica.trace(since, limit, stride ?? 1);
     const last = rows.at(-1);
-    const isMore = rows.length === count && last !== undefined && last.version.seq < replica.head.seq;
+    const isMore = rows.length === limit && last !== undefined && last.version.seq < replica.head.seq;
     const items = rows.map((row) => toTraceItem(row, followers));
     const next = isMore ? formatVersion(last.version) : null;
     context.body = { now_ms: performance.now(), items, next } satisfies TraceResponse;
@@ -115,20 +102,6 @@ export function faultRoutes(router: Router, { runtime, nodeName }: NodeContext):
     for (const obey of obeyed) obey();
     context.body = faults();
   });
-}
-
-/**
- * Throws `invalid_quorum` if the value is not an integer. The core checks
- * whether there are enough followers. `body` is shown in the message.
- */
-export function mustBeQuorum(asked: unknown, body: unknown): asserts asked is number {
-  if (typeof asked === 'number' && Number.isSafeInteger(asked)) return;
-  throw new KvctlError(
-    'invalid_quorum',
-    `expected {"write_quorum": n} with an integer from 0 to the number of followers, got ${jsonStart(body)}`,
-    // An object is left out, because it may be nested too deeply to be written as JSON.
-    { got: typeof asked === 'object' ? null : (asked ?? null) },
-  );
 }
 
 /** Returns what only the leader of an open epoch knows, and throws if this node is not. */

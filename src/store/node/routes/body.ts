@@ -19,3 +19,30 @@ export function parseBody<Schema extends z.ZodMiniType>(schema: Schema, body: un
     `expected a body like ${example}, got ${jsonStart(body)} (${where}: ${issue?.message ?? 'not as expected'})`,
   );
 }
+
+export async function parseQuorumBody(body: unknown): Promise<z.infer<typeof Schemas.quorumRequest>> {
+  mustBeQuorum((body as { readonly write_quorum?: unknown }).write_quorum, body);
+  return parseBody((await schemas()).quorumRequest, body, '{"write_quorum": 3}');
+}
+
+export async function parseNetworkBody(body: unknown): Promise<Schemas.NetworkRequest> {
+  return parseBody((await schemas()).networkRequest, body, '{"seed": 1, "nodes": {"n2": {"delay": "0-100"}}}');
+}
+
+export async function parsePromoteBody(body: unknown): Promise<Schemas.PromoteRequest> {
+  return parseBody((await schemas()).promoteRequest, body, '{"dry_run": true}');
+}
+
+/**
+ * Throws `invalid_quorum` if the value is not an integer. The core checks
+ * whether there are enough followers. `body` is shown in the message.
+ */
+export function mustBeQuorum(asked: unknown, body: unknown): asserts asked is number {
+  if (typeof asked === 'number' && Number.isSafeInteger(asked)) return;
+  throw new KvctlError(
+    'invalid_quorum',
+    `expected {"write_quorum": n} with an integer from 0 to the number of followers, got ${jsonStart(body)}`,
+    // An object is left out, because it may be nested too deeply to be written as JSON.
+    { got: typeof asked === 'object' ? null : (asked ?? null) },
+  );
+}

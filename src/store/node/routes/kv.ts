@@ -3,25 +3,20 @@ import type { ServerResponse } from 'node:http';
 import type Router from '@koa/router';
 import { KvctlError } from '../../../lib/errors.ts';
 import { suggest } from '../../../lib/suggested-command.ts';
-import { keyInUrl, MAX_KEY_BYTES } from '../../api/key.ts';
-import { integerParameter, parseQuery, READ_MODES, wordParameter } from '../../api/query.ts';
+import { keyInUrl } from '../../api/key.ts';
 import type { WriteFailure, WriteSuccess } from '../../core/message.ts';
 import type { KvRecord } from '../../core/record.ts';
 import type { Replica } from '../../core/replica.ts';
-import { formatVersion, parseVersion, type Version } from '../../core/version.ts';
+import { formatVersion, type Version } from '../../core/version.ts';
 import type { NodeContext } from '../context.ts';
 import type { Runtime } from '../runtime.ts';
 import { compareKeys } from '../store/key-order.ts';
 import { takeRows } from '../store/page.ts';
 import type { ListRange } from '../store/store.ts';
 import type { WantedVersion } from '../waiting-reads.ts';
-import { MAX_TIMEOUT_MS, parseWriteOptions, riskOf, serverTiming, writeError } from './write.ts';
+import { ANY_KEY, parseListOptions, parseReadOptions } from './parameters.ts';
+import { parseWriteOptions, riskOf, serverTiming, writeError } from './write.ts';
 
-const ANY_KEY = /^\/kv\/.*$/s;
-/** How long a read waits for its version by default, in ms. */
-const READ_TIMEOUT_MS = 5_000;
-const DEFAULT_LIST_LIMIT = 100;
-const MAX_LIST_LIMIT = 1_000;
 /**
  * Largest size of the keys and values in one page of a list, in bytes. A page has at least
  * one item, even if it is larger. Writing 1 MiB blocks the event loop for about 10 ms.
@@ -54,13 +49,7 @@ export function kvRoutes(router: Router, node: NodeContext): void {
   });
 
   router.get('/kv', async (context) => {
-    const { prefix = '', after = '', limit } = parseQuery(context.querystring, ['prefix', 'after', 'limit']);
-    for (const [name, text] of Object.entries({ prefix, after })) {
-      if (Buffer.byteLength(text) > MAX_KEY_BYTES)
-        throw new KvctlError('bad_request', `expected ${name} of at most ${MAX_KEY_BYTES} bytes`);
-    }
-    const count = limit === undefined ? DEFAULT_LIST_LIMIT : integerParameter('limit', limit, 1, MAX_LIST_LIMIT);
-    const range = { prefix, after, limit: count, maxBytes: PAGE_BYTES };
+    const range = { ...parseListOptions(context.querystring), maxBytes: PAGE_BYTES };
     const { rows, next } = isLeading(runtime) ? await listCommitted(runtime, range) : listStored(runtime, range);
     const items = rows.map(
       ({ key, value, version }) => `{"key":${JSON.stringify(key)},"value":${value},"version":"${formatVersion(version)}"}`,
@@ -68,37 +57,6 @@ export function kvRoutes(router: Router, node: NodeContext): void {
     context.type = 'application/json';
     context.body = `{"items":[${items.join(',')}],"next":${JSON.stringify(next)}}`;
   });
-}
-
-type ReadMode = (typeof READ_MODES)[number];
-
-interface RequestedRead {
-  readonly read: ReadMode;
-  /** The oldest version that the response may have; null if every version is good enough. */
-  readonly minVersion: Version | null;
-  readonly timeoutMs: number;
-}
-
-function parseReadOptions(query: string, defaultMode: ReadMode): RequestedRead {
-  const {
-    read: mode = defaultMode,
-    min_version: versionText,
-    timeout_ms: timeout,
-  } = parseQuery(query, ['read', 'min_version', 'timeout_ms']);
-  const read = wordParameter('read', mode, READ_MODES);
-  if (versionText === undefined && timeout !== undefined)
-    throw new KvctlError('bad_request', 'expected timeout_ms of a read together with min_version, which alone makes it wait');
-  const minVersion = versionText === undefined ? null : parseVersion(versionText);
-  if (versionText !== undefined && minVersion === null)
-    throw new KvctlError(
-      'bad_request',
-      `expected min_version to be a version that a write returned, like 1.42, got ${JSON.stringify(versionText.slice(0, 40))}`,
-    );
-  return {
-    read,
-    minVersion,
-    timeoutMs: timeout === undefined ? READ_TIMEOUT_MS : integerParameter('timeout_ms', timeout, 1, MAX_TIMEOUT_MS),
-  };
 }
 
 /**

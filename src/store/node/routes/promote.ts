@@ -7,15 +7,14 @@ import { KvctlError } from '../../../lib/errors.ts';
 import { formatVersion } from '../../core/version.ts';
 import type { NodeContext } from '../context.ts';
 import type { RolledBack } from '../store/store.ts';
-import { parseBody, schemas } from './body.ts';
+import { parseBody, parsePromoteBody, schemas } from './body.ts';
 
 /** How long a promotion may take by default, in ms. It usually takes a few round trips; if it takes longer, a node is missing. */
 const PROMOTE_TIMEOUT_MS = 30_000;
 
 export function promoteRoutes(router: Router, { runtime, nodeName, streams }: NodeContext): void {
   router.post('/admin/promote', async (context) => {
-    const { promoteRequest } = await schemas();
-    const body = parseBody(promoteRequest, context.request.body, '{"dry_run": true}');
+    const body = await parsePromoteBody(context.request.body);
     const result = await runtime.promote({
       isDryRun: body.dry_run ?? false,
       isForced: body.force ?? false,

@@ -4,13 +4,13 @@ import type Router from '@koa/router';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { DumpHeader, NodeStatus } from '../../api/api.ts';
 import { replicasOf } from '../../api/from-core.ts';
-import { parseQuery } from '../../api/query.ts';
 import { DEFAULT_WRITE_QUORUM } from '../../core/quorum.ts';
 import { formatVersion } from '../../core/version.ts';
 import type { NodeContext } from '../context.ts';
 import { METRICS_TYPE } from '../metrics.ts';
 import type { Runtime } from '../runtime.ts';
 import type { DumpView, Store } from '../store/store.ts';
+import { parseDumpOptions } from './parameters.ts';
 
 export function statusRoutes(router: Router, node: NodeContext): void {
   const { runtime, metrics, nodeName, streams } = node;
@@ -35,14 +35,13 @@ export function statusRoutes(router: Router, node: NodeContext): void {
   });
 
   router.get('/dump', (context) => {
-    const query = parseQuery(context.querystring, ['tombstones', 'rows']);
-    const tombstones = flagOf('tombstones', query.tombstones ?? '0');
+    const { hasTombstones, hasRows } = parseDumpOptions(context.querystring);
     context.type = 'application/x-ndjson';
-    if (!flagOf('rows', query.rows ?? '1')) {
+    if (!hasRows) {
       context.body = headerLine(headerOf(runtime, nodeName(), summaryOf(runtime.store)));
       return;
     }
-    const view = runtime.store.dump({ tombstones });
+    const view = runtime.store.dump({ tombstones: hasTombstones });
     context.body = streams.body(context.res, lines(headerOf(runtime, nodeName(), view), view), () => view.close());
   });
 }
@@ -76,11 +75,6 @@ function headerOf({ replica }: Runtime, node: string, { position, head, content 
 
 function headerLine(header: DumpHeader): string {
   return `${JSON.stringify(header)}\n`;
-}
-
-function flagOf(name: string, text: string): boolean {
-  if (text === '0' || text === '1') return text === '1';
-  throw new KvctlError('bad_request', `expected ${name} to be 0 or 1, got ${JSON.stringify(text)}`);
 }
 
 /** Yields the header, then one line for each row. */
