@@ -58,8 +58,8 @@ const CHECK_EVERY_MS = 20;
 /** Longer than a node takes to act on a message, and the simulator to look again. */
 const LATE_MS = 1000;
 const OPERATOR_WAITS_MS = 5000;
-/** Promotions of each node. */
-const ROUNDS = 3;
+/** Promotions of each node. If only one node may lead and needs all others, a lost message costs a whole round. */
+const ROUNDS = 8;
 /** Between two promotions that are made at about the same time. */
 const RIVAL_MS: readonly Ms[] = [0, 0, 1, 3, 10, 30, 100];
 /** Requests that arrive together just before. */

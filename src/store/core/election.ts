@@ -152,7 +152,7 @@ export class Election {
     this.#others = this.#candidate.members.map((member) => member.id).filter((id) => id !== follower.nodeId);
     this.#isBootstrap = position.watermark.epoch === 0 && purpose.reason === 'start';
     this.#hasOnlyLeftover = follower.leftoverEpoch > 0;
-    this.#ownLineage = hard?.lineage ?? null;
+    this.#ownLineage = follower.storedHard?.lineage ?? null;
     this.#highestEpoch = hard?.promisedEpoch ?? 0;
     this.#skippedEpochs = purpose.isForced ? Math.round(SKIPPED_EPOCHS * host.jitter()) : 0;
   }

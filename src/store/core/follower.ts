@@ -70,6 +70,8 @@ export class Follower {
   #recovery: Recovery | null = null;
   /** The stored position, from the moment in which this node finds itself blank until the next commit replaces it. */
   #leftover: Position | null = null;
+  /** The hard state that this node has discarded because it is outdated. Its file still has it. */
+  #discardedHard: HardState | null = null;
 
   /** @param configured the nodes that this start's environment names */
   constructor(self: RunningIdentity, configured: readonly Member[], stored: StoredState, host: Host) {
@@ -110,7 +112,7 @@ export class Follower {
 
   /** Returns the nodes that the data name, but the environment does not. Only the hard state has their addresses. */
   get unknownNodes(): readonly string[] {
-    if (this.hard !== null || this.#leftover === null) return [];
+    if (this.storedHard !== null || this.#leftover === null) return [];
     const named = new Set([...this.#leftover.peers.keys(), ...this.#leftover.history.map(({ leader }) => leader)]);
     return [...named].filter((node) => !this.members.some(({ id }) => id === node)).sort();
   }
@@ -118,6 +120,11 @@ export class Follower {
   /** Returns true if this node's own records show that it has lost stored writes. */
   get isOutdated(): boolean {
     return hasLostWrites(this.#progress, this.#peers.get(this.nodeId));
+  }
+
+  /** Returns the hard state that the file has, even if it no longer counts. */
+  get storedHard(): HardState | null {
+    return this.hard ?? this.#discardedHard;
   }
 
   get #progress(): Progress {
@@ -129,7 +136,7 @@ export class Follower {
    * environment of this start, if that names the node, because a node may have moved since its address was stored.
    */
   get members(): readonly Member[] {
-    const { hard } = this;
+    const hard = this.storedHard;
     if (hard !== null && hard !== this.#members.of)
       this.#members = {
         of: hard,
@@ -165,7 +172,7 @@ export class Follower {
       lineage: hard?.lineage ?? null,
       isBlank: this.isBlank,
       ...(leftoverEpoch > 0 && { leftoverEpoch }),
-      promisedEpoch: hard?.promisedEpoch ?? this.newest.epoch,
+      promisedEpoch: this.storedHard?.promisedEpoch ?? this.newest.epoch,
       promisedTo: hard?.promisedTo ?? null,
       watermark,
       quorum,
@@ -272,6 +279,7 @@ export class Follower {
     if (recordedChanges === 0) return;
     const data = { changes: held.changes, expected: recordedChanges, told_by: hasLostWrites(held, reported) ? message.from : nodeId };
     this.#host.emit({ t: 'note', level: 'warn', event: 'stored writes were lost', data });
+    this.#discardedHard = hard;
     this.hard = null;
     this.#leftover ??= this.position;
     // The number must be higher than the remembered one, or the same difference would be found again.
