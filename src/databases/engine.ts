@@ -18,6 +18,8 @@ export interface EngineOptions {
   readonly primary: number;
   /** Returns false if an unrelated program listens on the node's port. Neither the password nor a value is then sent there. */
   readonly isManagedServer?: ((node: number) => boolean) | undefined;
+  /** The directory with the data directories of the nodes. The engine keeps its records there. Without it, they last as long as it does. */
+  readonly dataRoot?: string | undefined;
 }
 
 /**
@@ -96,26 +98,54 @@ export interface EngineRange {
   readonly isOwnOnly?: boolean;
 }
 
+/** The position of a node that cannot tell how much of the log it has. It is below all others. */
+export const UNKNOWN_POSITION = -1;
+
 /** The replication progress of a node. */
 export interface EngineStatus {
-  /** The number of the newest write that it has. */
+  /** The number of the newest write of kvctl that it has. It says nothing about the writes of other clients. */
   readonly head: number;
-  /** Position in the engine's log: a node with the same position has the same data, because a log has no holes. */
+  /**
+   * The position up to which it has applied the database's log, which has the writes of all clients and no holes. The log of a later
+   * primary has higher positions than all earlier ones.
+   */
   readonly position: number;
   /** The position up to which it has received the log. It may not have applied all of that yet. */
   readonly received: number;
+  /** Identifies the log, in engines where a node can have a position in an unrelated one. */
+  readonly log?: string;
   /** Whether it receives the log of the present primary; true for the primary itself. */
   readonly isStreaming: boolean;
   /** True if it may lack writes that it has acknowledged, because it has not recovered or received them again. */
   readonly mayHaveLostWrites?: boolean;
-  /** Present if `position` counts only kvctl's writes: the offset in the full log. Comparable only if `log` is equal. */
-  readonly offset?: { readonly log: string; readonly bytes: number };
 }
 
-/** Returns true if a node has applied all that the primary had in its log, also the writes of other clients. */
-export function hasApplied({ position, offset }: EngineStatus, primary: EngineStatus): boolean {
-  if (offset === undefined || primary.offset === undefined) return position >= primary.position;
-  return offset.log === primary.offset.log && offset.bytes >= primary.offset.bytes;
+/** Returns true if a node has applied all that its source had. Positions that cannot be compared never count. */
+export function hasApplied({ position, log }: EngineStatus, source: EngineStatus): boolean {
+  return log === source.log && source.position !== UNKNOWN_POSITION && position >= source.position;
+}
+
+/**
+ * How the log of a node relates to that of another one.
+ * - `contained`: the other one has all of it.
+ * - `replaced`: it has records of an earlier epoch, which a promotion has given up.
+ * - `ahead`: it has records that the other one lacks, and no promotion has given them up.
+ */
+export type Standing = 'contained' | 'replaced' | 'ahead' | 'unknown';
+
+/** What the gateway needs to choose and protect a primary. */
+export interface PrimaryControl {
+  /** Returns a text that changes when the node's server starts again. It asks the server only if the connection to it was lost. */
+  incarnationOf(node: number): Promise<string>;
+  /** Rejects while one of the two does not respond, or still reads its log. */
+  compareLog(node: number, other: number): Promise<Standing>;
+  /**
+   * Ends the writes of the primary, also on open connections, until the next `lead`. When it returns, the primary's position
+   * includes every write that was acknowledged, and replicas can still read its log.
+   */
+  fence(): Promise<void>;
+  /** Stops a primary that was fenced, in engines where it cannot become a replica. */
+  retire?(): Promise<void>;
 }
 
 export interface Engine {
@@ -129,10 +159,10 @@ export interface Engine {
   readonly appliesLogOnPromotion?: boolean;
   /** Changes the source. It may be a replica. */
   follow(node: number): void;
-  /** Fences the primary before another node replaces it, in engines where two primaries would diverge. */
-  retire(): Promise<void>;
-  /** Makes a node the primary of an epoch, with the log that it has, unless it is already. Returns when it can take writes. */
-  lead(node: number, epoch: number): Promise<void>;
+  /** Null if the nodes elect their primary. */
+  readonly control: PrimaryControl | null;
+  /** Makes a node the primary of an epoch, with the log that it has. The quorum is in force before its first write. Safe to repeat. */
+  lead(node: number, epoch: number, quorum: number): Promise<void>;
   /** Returns for example `PostgreSQL 15.18`. */
   version(): Promise<string>;
   /** Returns the settings that a real cluster needs for this quorum, by name. */

@@ -65,3 +65,13 @@ export function quorumLimit(store: MeasuredStore, followers: number): { readonly
   if (mostQuorum === null || mostQuorum >= followers) return { most: followers, why: '(the number of followers)' };
   return { most: mostQuorum, why: `(${title} waits for no more followers)` };
 }
+
+/** Returns which writes of applications do not wait for this quorum, as a clause; null if all do. */
+export function quorumCaveat(store: MeasuredStore, quorum: number): string | null {
+  const { title, hasQuorumPerWrite, withoutQuorum } = traitsOf(store);
+  if (quorum === 0) return null;
+  if (hasQuorumPerWrite) return `an application's write to ${title} waits for followers only if the client sends WAIT ${quorum}`;
+  return withoutQuorum === 'waits for a time'
+    ? `${title} acknowledges an application's commits without a follower after it has waited 10 s`
+    : null;
+}

@@ -79,7 +79,7 @@ async function start(name: EngineName) {
     expect(isKept()).toBe(false);
     rmSync(dataOf(id), { recursive: true, force: true });
   };
-  const engine = new (await DATABASES[name].engine())({ ports, linkPorts, password: TOKEN, primary: 0 });
+  const engine = new (await DATABASES[name].engine())({ ports, linkPorts, password: TOKEN, primary: 0, dataRoot: paths.dataRoot });
   const links = linkPorts.map(
     (port, node) => new ProxyLink(port, () => (name === 'etcd' ? portsOf('PEER_PORT')[node] : ports[engine.source]) ?? 0),
   );

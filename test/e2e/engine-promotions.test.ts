@@ -1,11 +1,9 @@
-/** An unforced promotion of a database keeps every acknowledged write. `KVCTL_SEED` and `KVCTL_ROUNDS` select other and more cases. */
+/** An unforced promotion of a database keeps every acknowledged write. These cases need the gateway's files; contract/ has the others. */
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { clusterPaths } from '../../src/cluster/state/paths.ts';
 import { lacksGateway, loadState, withLeader, writeState } from '../../src/cluster/state/state-file.ts';
-import { KvctlError } from '../../src/lib/errors.ts';
-import { Prng } from '../../src/lib/prng.ts';
 import { runHere } from '../cli/here.ts';
 import { until } from '../cluster/sandbox.ts';
 import { requireEngine } from '../support/require.ts';
@@ -28,19 +26,13 @@ import { homePerTest } from './home-per-test.ts';
 
 homePerTest(useHome);
 
-const SEED = Number(process.env['KVCTL_SEED'] ?? 1);
-const ROUNDS = Number(process.env['KVCTL_ROUNDS'] ?? 3);
-const NODES = ['n1', 'n2', 'n3', 'n4'];
-/** A write without its quorum fails after this time. It may then be kept or lost. */
-const WRITE_MS = 400;
-
 /** For a cluster without a leader. */
 async function restartGateway(): Promise<void> {
   const state = loadState('default', home.path);
   process.kill(state.gateway?.pid as number, 'SIGKILL');
   await until('the gateway has ended', () => lacksGateway(state));
   // It starts the gateway, and then reports that there is no leader.
-  await runHere(home, ['restart', 'n3', '--wait-timeout', '1s']);
+  await runHere(home, ['restart', 'n2', '--wait-timeout', '1s']);
   for (const id of ['n2', 'n3']) await until(`${id} responds`, () => client.health(urlOf(id)).then(Boolean, () => false));
 }
 
@@ -55,7 +47,7 @@ test('a replica that was emptied does not count until it has caught up, also aft
   await killNode('n1');
   await restartGateway();
   await healAll();
-  expect((await runHere(home, ['promote', 'n3'])).stderr).toMatch(/n2\s+may\s+have\s+lost\s+data/);
+  expect((await runHere(home, ['promote', 'n3'])).stderr).toMatch(/because\s+n2\s+may\s+have\s+lost\s+data/);
 
   writeFileSync(join(clusterPaths('default', home.path).dataRoot, 'refills.json'), '[1');
   await restartGateway();
@@ -99,15 +91,13 @@ test('PostgreSQL promotes a standby although the longest WAL ends within a recor
   await killNode('n1');
   await healAll();
 
-  expect(await run('promote', 'n3')).toContain('1 write that it lacked came from the others');
+  expect(await run('promote', 'n3')).toContain("1 of kvctl's writes that it lacked came from the others");
   expect(await valueAt('n3', 'a')).toBe(1);
   // This write needs n2, so n2 follows the new timeline.
   await put('b', '2');
 });
 
 describe.each(['postgres', 'redis', 'mariadb'] as const)('%s', (engine) => {
-  /** MariaDB waits for one replica at most. */
-  const most = engine === 'mariadb' ? 1 : 3;
   beforeEach((ctx) => requireEngine(ctx, engine));
 
   test('a raised quorum does not protect earlier writes until a remaining node has them, also after the gateway restarts', async () => {
@@ -129,63 +119,4 @@ describe.each(['postgres', 'redis', 'mariadb'] as const)('%s', (engine) => {
     await run('promote', 'n2');
     expect(await valueAt('n2', 'early')).toBe(1);
   });
-
-  test(
-    `${ROUNDS} random rounds of writes, changes of the quorum, partitions, kills and promotions lose no acknowledged write`,
-    async () => {
-      const prng = new Prng(SEED);
-      const below = (limit: number): number => Math.floor(prng.next() * limit);
-      const acknowledged: string[] = [];
-      const steps: string[] = [];
-      const command = async (...words: string[]): Promise<boolean> => {
-        const { exitCode } = await runHere(home, words);
-        steps.push(`${words.join(' ')} → ${exitCode}`);
-        return exitCode === 0;
-      };
-      const write = async (): Promise<void> => {
-        const key = `k${steps.length}`;
-        const error = await put(key, '1', WRITE_MS).catch((thrown: unknown) => thrown);
-        if (error !== undefined && !(error instanceof KvctlError)) throw error;
-        steps.push(`put ${key} → ${error?.code ?? 'ok'}`);
-        if (error === undefined) acknowledged.push(key);
-      };
-      const expectAllWrites = async (node: string): Promise<void> => {
-        const values = await Promise.all(acknowledged.map((key) => valueAt(node, key).catch(() => null)));
-        const lost = acknowledged.filter((_, index) => values[index] !== 1);
-        expect(lost, `seed ${SEED}:\n${steps.join('\n')}\n`).toEqual([]);
-      };
-
-      await start(engine, '--followers', '3', '--quorum', '1');
-      let leader = 'n1';
-      for (let round = 0; round < ROUNDS; round += 1) {
-        const followers = NODES.filter((id) => id !== leader);
-        const quorum = below(Math.min(most, 2) + 1);
-        await run('quorum', `${quorum}`);
-        steps.push(`quorum ${quorum}`);
-        await write();
-        // Mostly just as many followers stay connected as the quorum needs.
-        const spare = [0, 0, 1, -1][below(4)] ?? 0;
-        const connected = followers.toSorted(() => prng.next() - 0.5).slice(0, Math.max(0, quorum + spare));
-        for (const id of followers) if (!connected.includes(id)) await command('partition', id);
-        await write();
-        await command('quorum', `${Math.min(most, quorum + below(3))}`);
-        await write();
-
-        const killed = [leader, ...connected.filter(() => prng.next() < 0.6)];
-        await command('kill', killed.join(','));
-        await healAll();
-        const left = NODES.filter((id) => !killed.includes(id));
-        const candidate = left[below(left.length)];
-        if (candidate !== undefined && (await command('promote', candidate))) {
-          leader = candidate;
-          await expectAllWrites(leader);
-        }
-        await restartNodes(...killed);
-        await run('parity', '--wait', '60s');
-        await expectAllWrites(leader);
-      }
-      expect(acknowledged.length).toBeGreaterThanOrEqual(ROUNDS);
-    },
-    60_000 + 40_000 * ROUNDS,
-  );
 });

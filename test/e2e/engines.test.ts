@@ -196,9 +196,8 @@ describe.each(['postgres', 'redis', 'mariadb'] as const)('%s', (engine) => {
     // The gateway has never seen that primary then.
     await down('default', options());
     await expect(restartNodes(...['n1', 'n2', 'n3'].filter((id) => id !== lost.node))).rejects.toMatchObject({ code: 'not_ready' });
-    // A replica of MariaDB acknowledges what is in its relay log, and discards that when it starts.
-    if (engine === 'mariadb') expect((await home.kvctl(['promote', next])).stderr).toContain('may have lost data and not caught up');
-    await run('promote', next, ...(engine === 'mariadb' ? ['--force'] : []));
+    expect((await home.kvctl(['promote', next])).stderr).toContain('may have lost data and not caught up');
+    await run('promote', next, '--force');
     await restartNodes(lost.node);
     expect(await valueAt(lost.node, 'a')).toBe(8);
     await run('parity', '--wait', '30s');

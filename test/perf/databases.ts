@@ -91,7 +91,7 @@ async function end(server: ChildProcess, signal: NodeJS.Signals): Promise<void> 
 /** Returns when all replicas receive the primary's log, and each write waits for `quorum` of them. */
 async function untilReady(engine: Engine, count: number, quorum: number): Promise<void> {
   const isReady = async () => {
-    await engine.lead(0, 1);
+    await engine.lead(0, 1, 0);
     const standings = await Promise.all(Array.from({ length: count }, (_, node) => engine.status(node)));
     return engine.primary === 0 && standings.every(({ isStreaming }) => isStreaming);
   };

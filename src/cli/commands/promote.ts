@@ -8,9 +8,9 @@ import { promote } from '../../cluster/admin/change-settings.ts';
 import { diagnoseNodes } from '../../cluster/inspect/advice.ts';
 import { optionOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
 import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
-import { traitsOf } from '../../databases/traits.ts';
+import { quorumCaveat, traitsOf } from '../../databases/traits.ts';
 import { suggest } from '../../lib/suggested-command.ts';
-import { count } from '../../lib/text.ts';
+import { count, list } from '../../lib/text.ts';
 import type { PromoteResponse } from '../../store/api/api.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import type { Context } from '../context.ts';
@@ -105,10 +105,31 @@ function describeAnswer(
     answer.gather === 'none'
       ? `only the data of ${node} was used; ${responders.length} of ${nodes} nodes answered: ${answered}`
       : `${responders.length} of ${nodes} nodes answered with their data: ${answered}`,
-    answer.forced
-      ? `by force: acknowledged writes that ${given} may be lost; ${fate}`
-      : "no write that was acknowledged with the cluster's quorum is lost: each is on a node that answered",
+    ...(answer.forced ? [`by force: acknowledged writes that ${given} may be lost; ${fate}`] : describeKept(answer)),
   ];
-  if (recovered > 0) lines.push(`${count(recovered, 'write')} that it lacked came from the others`);
+  // A database does not count the writes of its other clients.
+  const writes = answer.log === undefined ? count(recovered, 'write') : `${recovered} of kvctl's writes`;
+  if (recovered > 0) lines.push(`${writes} that it lacked came from the others`);
   return lines.join('\n');
+}
+
+/** Returns what was compared for a promotion that was not forced, and which writes it therefore keeps. */
+function describeKept(answer: PromoteResponse & { readonly store: StoreName }): string[] {
+  const { node, store, log, dry_run: isDryRun, lossless_for_quorum: quorum } = answer;
+  const { hasGateway, successor } = traitsOf(store);
+  if (!hasGateway || successor === 'elected')
+    return ["no write that was acknowledged with the cluster's quorum is lost: each is on a node that answered"];
+  if (log === undefined) return ["only kvctl's own writes were compared, because the cluster was started by an earlier version of kvctl"];
+  if (quorum === 0 && log.source === node) return [];
+  const [has, is] = isDryRun ? ['would get', 'would be'] : ['has', 'is'];
+  if (quorum === 0)
+    return [
+      `no acknowledged write ${is} lost: ${node} ${has} the whole log of ${log.source}, whose writes ${isDryRun ? 'would be' : 'were'} stopped first`,
+    ];
+  const compared = log.compared.length === 1 ? `the log of ${log.source}` : `the longest log of ${list(log.compared)}`;
+  const caveat = quorumCaveat(store, quorum);
+  return [
+    `no write that waited for ${count(quorum, 'follower')} ${is} lost: ${node} ${has} ${compared}`,
+    ...(caveat === null ? [] : [caveat]),
+  ];
 }

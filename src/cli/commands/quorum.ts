@@ -6,7 +6,7 @@ import { failoverMsOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
 import { failoverWarning } from '../../cluster/inspect/failover-warnings.ts';
 import { DEFAULT_NAME } from '../../cluster/spec/names.ts';
 import { DEFAULT_BASE_PORT } from '../../cluster/spec/spec.ts';
-import { traitsOf } from '../../databases/traits.ts';
+import { quorumCaveat, traitsOf } from '../../databases/traits.ts';
 import { promotionOf } from '../../lib/majority.ts';
 import { quorumCurl } from '../../store/api/curl.ts';
 import type { Context } from '../context.ts';
@@ -57,7 +57,8 @@ export async function run(context: Context, options: QuorumOptions, k: number | 
   if (useless !== null) context.out.warn(useless);
   if (k === undefined) await warnOfKilledRun(context, cluster);
   const change = k === undefined ? `quorum ${write_quorum}` : describeChange(previous, k);
-  const first = `${context.out.paint('bold', change)}: ${meaningOf(write_quorum, followers)}`;
+  const caveat = quorumCaveat(storeOf(cluster), write_quorum);
+  const first = `${context.out.paint('bold', change)}: ${meaningOf(write_quorum, followers)}${caveat === null ? '' : `\n${caveat}`}`;
   context.out.result({
     table: () => (k === undefined ? `${first}\n${sentenceOf(promotion, followers)}` : first),
     json: { write_quorum, previous, followers, ...promotion },

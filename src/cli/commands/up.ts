@@ -15,7 +15,7 @@ import { maskToken, renderPlan } from '../../cluster/spec/node-plan.ts';
 import { type ClusterSpec, DEFAULT_BASE_PORT, DEFAULT_DELAY, DEFAULT_FOLLOWERS, specFailoverMs } from '../../cluster/spec/spec.ts';
 import { clusterPaths } from '../../cluster/state/paths.ts';
 import { hasState, isStateLost, readState } from '../../cluster/state/state-file.ts';
-import { quorumLimit } from '../../databases/traits.ts';
+import { quorumCaveat, quorumLimit } from '../../databases/traits.ts';
 import { commandLine, suggest } from '../../lib/suggested-command.ts';
 import { formatMs } from '../../lib/units.ts';
 import type { Context } from '../context.ts';
@@ -119,12 +119,14 @@ function describeOutcome(
   const client = accessOf(spec.store)?.client;
   // Quorum and delays may have changed since a running cluster was started.
   const head = isAlreadyRunning ? 'is already running' : `is ready after ${formatMs(tookMs)}: ${describeSpec(state.spec)}`;
+  const caveat = client === undefined || isAlreadyRunning ? null : quorumCaveat(spec.store, state.spec.quorum);
   const faults = [
     ...(stopped.length === 0 ? [] : [`but ${stopped.join(', ')} stopped: start with ${suggest(`restart ${stopped.join(',')}`, name)}`]),
     ...(paused.length === 0 ? [] : [`but ${paused.join(', ')} paused: resume with ${suggest(`resume ${paused.join(',')}`, name)}`]),
   ];
   return [
     paint('bold', `cluster "${state.name}" ${head}`),
+    ...(caveat === null ? [] : [caveat]),
     ...faults.map((line) => paint('yellow', line)),
     '',
     ...state.nodes.map(({ id, role, url }) => `  ${id.padEnd(4)} ${role.padEnd(9)} ${url}`),

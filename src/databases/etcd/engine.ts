@@ -63,6 +63,7 @@ export class EtcdEngine implements Engine {
   readonly hidesPending = true;
   readonly comparesVersions = true;
   readonly rollsBack = true;
+  readonly control = null;
   readonly #options: EngineOptions;
   /** The id that etcd gave each node; empty until the members have found each other. */
   #memberIds: readonly string[] = [];
@@ -100,8 +101,6 @@ export class EtcdEngine implements Engine {
   }
 
   follow(): void {}
-
-  async retire(): Promise<void> {}
 
   /** Throws `not_open` if there is no leader, because only a leader can hand over. */
   async lead(node: number): Promise<void> {

@@ -8,15 +8,21 @@ interface Sources<Connection> {
   /** Opens a connection to a node for one request at a time. */
   readonly openPooled: (node: number) => Promise<Connection>;
   readonly openControl: (node: number) => Promise<Connection>;
+  /** Returns a text that changes when the server starts again. */
+  readonly identify: (connection: Connection) => Promise<string>;
   readonly close: (connection: Connection) => void;
 }
 
 export class Connections<Connection extends { readonly isOpen: boolean }> {
   readonly #pools: readonly Pool<Connection>[];
   readonly #controls: readonly ControlConnection<Connection>[];
+  readonly #identify: Sources<Connection>['identify'];
+  /** By node. A server cannot start again while a connection to it is open. */
+  readonly #identified = new Map<number, { readonly connection: Connection; readonly incarnation: string }>();
 
   /** @param limit how many requests may wait for one node */
-  constructor(nodes: number, limit: number, { openPooled, openControl, close }: Sources<Connection>) {
+  constructor(nodes: number, limit: number, { openPooled, openControl, identify, close }: Sources<Connection>) {
+    this.#identify = identify;
     const indices = Array.from({ length: nodes }, (_, node) => node);
     this.#pools = indices.map((node) => new Pool(() => openPooled(node), close, limit));
     this.#controls = indices.map((node) => new ControlConnection(() => openControl(node), close));
@@ -32,15 +38,21 @@ export class Connections<Connection extends { readonly isOpen: boolean }> {
     return (this.#controls[node] as ControlConnection<Connection>).withControl(work);
   }
 
-  /** Closes the control connections. The next `withControl` for each node opens a new one. */
-  resetControlConnections(): void {
-    for (const control of this.#controls) control.close();
+  /** See `PrimaryControl.incarnationOf`. */
+  async incarnationOf(node: number): Promise<string> {
+    const known = this.#identified.get(node);
+    if (known?.connection.isOpen) return known.incarnation;
+    return this.withControl(node, async (connection) => {
+      const incarnation = await this.#identify(connection);
+      this.#identified.set(node, { connection, incarnation });
+      return incarnation;
+    });
   }
 
   /** Breaks all connections, those included that wait for a response. */
   close(): void {
     for (const pool of this.#pools) pool.close();
-    this.resetControlConnections();
+    for (const control of this.#controls) control.close();
   }
 }
 
@@ -104,7 +116,7 @@ class Pool<Connection extends { readonly isOpen: boolean }> {
 }
 
 /** One connection to a node for status queries and administration, which no write ever occupies. It is opened again after it broke. */
-class ControlConnection<Connection> {
+class ControlConnection<Connection extends { readonly isOpen: boolean }> {
   readonly #open: () => Promise<Connection>;
   readonly #close: (connection: Connection) => void;
   #connection: Promise<Connection> | null = null;
@@ -131,6 +143,7 @@ class ControlConnection<Connection> {
   }
 
   async #runNow<T>(work: (connection: Connection) => Promise<T>): Promise<T> {
+    if ((await this.#connection)?.isOpen === false) this.close();
     this.#connection ??= this.#open();
     const connection = this.#connection;
     try {

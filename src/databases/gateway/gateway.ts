@@ -26,10 +26,12 @@ import {
   hasApplied,
   isRefused,
   tryWithin,
+  UNKNOWN_POSITION,
   type WriteOutcome,
   within,
 } from '../engine.ts';
 import { quorumLimit, traitsOf } from '../traits.ts';
+import { Gate } from './gate.ts';
 import type { GatewayNetwork } from './network.ts';
 import { pidIn } from './owners.ts';
 import { DatabaseQuorum } from './quorum.ts';
@@ -73,6 +75,7 @@ export const NODE_STATUS_TIMEOUT_MS = 2_000;
 /** How long a change of the quorum may take. After that time it may still come into force. */
 const QUORUM_CHANGE_MS = 20_000;
 const START_POLL_MS = 20;
+const OUTDATED_POLL_MS = 1_000;
 /** Tells `Engine.whyReplicaIsStuck` that it is not known how far the replica is behind. */
 const UNKNOWN_LAG = Number.POSITIVE_INFINITY;
 
@@ -86,9 +89,7 @@ export class Gateway {
   readonly trace = new GatewayTrace();
   /** 1 for the first primary, one more for each that was promoted. */
   epoch: number;
-  /** Whether the primary takes writes: not before it has started, and not while another node is promoted. */
-  isOpen = false;
-  isPromoting = false;
+  readonly gate: Gate;
   /** Writes that are under way. */
   pendingWrites = 0;
   /** The metrics of each node. A write counts for the primary. */
@@ -99,8 +100,8 @@ export class Gateway {
   readonly #caughtUpAt: Ms[];
   readonly #refills: RefillWatch;
   #version = '';
-  /** Why the last attempt to open the primary failed; null before it has failed. */
-  #openError: string | null = null;
+  /** Why the primary could not be asked whether it has started; null if it could. */
+  #contactError: string | null = null;
 
   constructor(config: GatewayConfig, engine: Engine, network: GatewayNetwork, rolePorts: RolePorts | null = null) {
     this.rolePorts = rolePorts;
@@ -108,7 +109,10 @@ export class Gateway {
     this.engine = engine;
     this.network = network;
     this.quorum = new DatabaseQuorum(engine, config.quorum, join(dirname(config.termFile), 'quorums.json'));
-    this.#refills = new RefillWatch(join(dirname(config.termFile), 'refills.json'), [...config.members.keys()]);
+    this.#refills = new RefillWatch(dirname(config.termFile));
+    const ids = config.members.map(({ id }) => id);
+    this.gate = new Gate({ engine, ids, stateFile: config.stateFile, lead: () => this.lead(engine.primary, this.quorum.inForce) });
+    network.guard((node) => this.gate.admitsReplica(node));
     this.epoch = config.epoch;
     this.#metrics = config.members.map(() => new CommonMetrics());
     this.#heardAt = config.members.map(() => null);
@@ -121,22 +125,37 @@ export class Gateway {
    * another node may replace a primary that is gone for good.
    */
   async open(log: Log): Promise<void> {
-    for (;;) {
-      while (this.isPromoting) await sleep(START_POLL_MS);
-      try {
-        await this.engine.lead(this.engine.primary, this.epoch);
-        this.#version = await this.engine.version();
-        await this.quorum.set(this.quorum.inForce);
-        this.isOpen = true;
-        this.#openError = null;
-        return;
-      } catch (error) {
-        const { message } = error as Error;
-        if (message !== this.#openError) log.warn({ err: error, node: this.idOf(this.engine.primary) }, 'the primary takes no writes yet');
-        this.#openError = message;
-        await sleep(START_POLL_MS);
-      }
+    for (
+      let logged: string | null = null;
+      !(await this.#checkPrimary());
+      await sleep(this.gate.isOutdated ? OUTDATED_POLL_MS : START_POLL_MS)
+    ) {
+      const reason = this.#whyClosed;
+      if (reason !== logged) log.warn({ reason, node: this.idOf(this.engine.primary) }, 'the primary takes no writes yet');
+      logged = reason;
     }
+  }
+
+  /** Returns false instead of an error of `Gate.check`. */
+  async #checkPrimary(): Promise<boolean> {
+    try {
+      const isOpen = await this.gate.check();
+      this.#contactError = null;
+      return isOpen;
+    } catch (error) {
+      this.#contactError = (error as Error).message;
+      return false;
+    }
+  }
+
+  get #whyClosed(): string | null {
+    return this.#contactError ?? this.gate.whyClosed;
+  }
+
+  /** Makes a node take writes in the present epoch. */
+  async lead(node: number, quorum: number): Promise<void> {
+    await this.quorum.set(quorum, () => this.engine.lead(node, this.epoch, quorum));
+    this.#version = await this.engine.version().catch(() => this.#version);
   }
 
   idOf(node: number): string {
@@ -163,18 +182,31 @@ export class Gateway {
 
   /** Calls `Engine.status`, with its side effects. Throws `storage_failed` after a timeout or an error of the database. */
   async engineStatus(node: number, timeoutMs = POLL_TIMEOUT_MS): Promise<EngineStatus> {
-    const status = await this.awaitResponse(node, timeoutMs, this.engine.status(node));
+    const status = await this.awaitResponse(node, timeoutMs, this.#observe(node));
     this.#heardAt[node] = performance.now();
-    // A replica gets its simulated delay only once it streams.
-    if (status.isStreaming && node !== this.engine.primary) this.network.enableDelay(node);
-    // An engine that rolls back may empty a replica and refill it, during which the replica lacks acknowledged writes; `#refills`
-    // tracks that. In other engines a replica is replaced by a complete copy.
-    if (!this.engine.rollsBack) return status;
-    const { received } = status;
-    // The engine reports only that the node may have discarded its log. `#refills` remembers that until the node has it again.
-    const hasDiscarded = status.mayHaveLostWrites ?? false;
-    const isPrimary = node === this.engine.primary;
-    return { ...status, mayHaveLostWrites: this.#refills.observe(node, { received, isPrimary, hasDiscarded }) };
+    // A replica gets its simulated delay only once it has caught up.
+    if (status.isStreaming && !status.mayHaveLostWrites && node !== this.engine.primary) this.network.enableDelay(node);
+    return status;
+  }
+
+  /** Returns the status of the engine, in which `mayHaveLostWrites` also covers earlier starts and losses. */
+  async #observe(node: number): Promise<EngineStatus> {
+    const { engine, gate } = this;
+    if (engine.control === null) return engine.status(node);
+    if (node === engine.primary) await within(POLL_TIMEOUT_MS / 2, this.#checkPrimary());
+    const wasOpen = gate.isOpen;
+    const status = await engine.status(node);
+    const seen = { incarnation: await engine.control.incarnationOf(node), received: status.received, hasDiscarded: false };
+    if (node === engine.primary) {
+      const isOpen = wasOpen && gate.isOpen;
+      if (isOpen) this.#refills.observePrimary(node, seen);
+      return { ...status, mayHaveLostWrites: !isOpen };
+    }
+    // A replica that was excluded may have got a new copy.
+    if (gate.isOpen && gate.whyExcluded(node) !== null) await within(POLL_TIMEOUT_MS / 2, gate.standingOf(node));
+    const received = gate.whyExcluded(node) === null ? status.received : UNKNOWN_POSITION;
+    const isComplete = this.#refills.isComplete(node, { ...seen, received, hasDiscarded: status.mayHaveLostWrites ?? false });
+    return { ...status, mayHaveLostWrites: !isComplete };
   }
 
   /** Awaits a call to a node's database. Throws `storage_failed` if it fails or times out. */
@@ -201,29 +233,33 @@ export class Gateway {
 
   async status(node: number): Promise<NodeStatus> {
     const isPrimary = node === this.engine.primary;
-    const isOpening = isPrimary && !this.isOpen;
     // A primary that is still starting gets a status that says what it waits for. If its port is closed, it is down: the error
     // is passed on, so that another node can be promoted.
     const status = await this.engineStatus(node, NODE_STATUS_TIMEOUT_MS).catch((error) => {
-      if (isOpening && this.#openError !== null && !isRefused(error.cause)) return null;
+      if (isPrimary && !this.gate.isOpen && this.#whyClosed !== null && !isRefused(error.cause)) return null;
       throw error;
     });
+    const isOpening = isPrimary && !this.gate.isOpen;
+    const isOutdated = isPrimary && this.gate.isOutdated;
     const { active, idle } = performance.eventLoopUtilization();
     const { busyWaitMs } = this.network;
     const { user, system } = process.cpuUsage();
     const version = status === null ? '0.0' : formatSeq(status.head);
-    const detail = this.#openError === null ? '' : ` (${this.#openError})`;
-    const phase = isOpening ? 'installing' : 'open';
+    const detail = this.#whyClosed === null ? '' : ` (${this.#whyClosed})`;
+    const closedPhase = isOutdated ? 'looking' : 'installing';
+    const phase = isOpening ? closedPhase : 'open';
+    const opening = isOutdated ? this.gate.whyClosed : `${this.title} to take writes${detail}`;
     const waitingFor = isPrimary ? null : await this.whyReplicaIsStuck(node, UNKNOWN_LAG);
     return {
       node: this.idOf(node),
       role: this.roleOf(node),
       phase: isPrimary ? phase : 'following',
-      waiting_for: isOpening ? `${this.title} to take writes${detail}` : waitingFor,
+      waiting_for: isOpening ? opening : waitingFor,
       epoch: this.epoch,
       lineage: this.config.lineage,
       incarnation: this.idOf(node),
       is_blank: false,
+      ...(isOutdated && { is_outdated: true }),
       is_draining: false,
       members: [...this.config.members],
       leader: this.idOf(this.engine.primary),
@@ -249,7 +285,7 @@ export class Gateway {
         rss_bytes: process.memoryUsage.rss(),
       },
       notices: [],
-      replicas: isPrimary && status !== null ? await this.replicas(status) : [],
+      replicas: isPrimary && status !== null && !isOutdated ? await this.replicas(status) : [],
     };
   }
 
@@ -260,14 +296,15 @@ export class Gateway {
   async replicas(primary: EngineStatus): Promise<ReplicaStatus[]> {
     const followers = this.config.members.map((_, node) => node).filter((node) => node !== this.engine.primary);
     const statuses = await Promise.all(followers.map((node) => this.engineStatus(node).catch(() => null)));
-    this.quorum.replicatedThrough(Math.min(primary.position, ...statuses.map((status) => status?.received ?? -1)));
+    const received = statuses.map((status) => (status === null || status.mayHaveLostWrites ? UNKNOWN_POSITION : status.received));
+    if (this.gate.isOpen) this.quorum.replicatedThrough(Math.min(primary.position, ...received));
     return Promise.all(followers.map((node, index) => this.#replicaStatus(node, statuses[index] ?? null, primary)));
   }
 
   async #replicaStatus(node: number, status: EngineStatus | null, primary: EngineStatus): Promise<ReplicaStatus> {
     const { id, url } = this.config.members[node] as GatewayConfig['members'][number];
     const now = performance.now();
-    const isCaughtUp = status !== null && hasApplied(status, primary);
+    const isCaughtUp = status !== null && hasApplied(status, primary) && this.gate.whyExcluded(node) === null;
     if (isCaughtUp) this.#caughtUpAt[node] = now;
     const heardAt = this.#heardAt[node] ?? null;
     // A stuck replica keeps reconnecting, so `isStreaming` alternates. It is reported steadily as up and catching up.
@@ -276,7 +313,7 @@ export class Gateway {
     return {
       node: id,
       url,
-      link: status?.isStreaming === false || isStuck ? 'catch-up' : 'stream',
+      link: status?.isStreaming === false || status?.mayHaveLostWrites || isStuck ? 'catch-up' : 'stream',
       is_up: (status?.isStreaming === true || isStuck) && !this.network.isCut(node, this.engine.primary),
       silent_ms: heardAt === null ? null : now - heardAt,
       is_blank: false,
@@ -290,13 +327,22 @@ export class Gateway {
   }
 
   /** See `Engine.whyReplicaIsStuck`. */
-  whyReplicaIsStuck(node: number, behind: number): Promise<string | null> {
-    return tryWithin(POLL_TIMEOUT_MS, this.engine.whyReplicaIsStuck(node, behind));
+  async whyReplicaIsStuck(node: number, behind: number): Promise<string | null> {
+    return this.gate.whyExcluded(node) ?? tryWithin(POLL_TIMEOUT_MS, this.engine.whyReplicaIsStuck(node, behind));
   }
 
   async setQuorum(quorum: number): Promise<void> {
     this.checkQuorum(quorum);
+    // The setting would undo the fence of a promotion.
+    if (this.gate.promotion !== null) throw this.notOpenError();
     await this.awaitResponse(this.engine.primary, QUORUM_CHANGE_MS, this.quorum.set(quorum));
+  }
+
+  notOpenError(): KvctlError {
+    const why = this.gate.isOutdated
+      ? `${this.gate.whyClosed}: ${suggest(`promote ${this.idOf(this.gate.ahead[0] ?? 0)}`)} keeps them`
+      : `${this.title} is changing it: ask again`;
+    return new KvctlError('not_open', `expected a primary that takes writes, but ${why}`, this.gate.isOutdated ? { missing: [] } : {});
   }
 
   /** Throws `invalid_quorum`. */
@@ -358,8 +404,10 @@ export class Gateway {
         `got ${ifVersion.epoch}.${ifVersion.seq}: nothing was written`;
       throw new KvctlError('bad_request', message);
     }
-    if (!this.isOpen) throw new KvctlError('not_open', `expected a primary that takes writes, but ${this.title} is changing it: ask again`);
     const timeoutMs = clientMs ?? this.config.quorumTimeoutMs;
+    // A primary that has started again must not take this write before its log was compared.
+    if (this.gate.isOpen) await this.awaitResponse(this.engine.primary, timeoutMs, this.gate.check());
+    if (!this.gate.isOpen) throw this.notOpenError();
     const epoch = this.epoch;
     this.pendingWrites += 1;
     const traceEnd = this.trace.begin(required, () => this.#tracedFollowers());

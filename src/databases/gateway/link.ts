@@ -26,10 +26,12 @@ export class ProxyLink {
   delayMs: Ms = 0;
   /** Probability that a chunk is lost, 0 to 1. TCP repeats it after RETRANSMIT_MS, and whatever follows waits for it. */
   loss = 0;
+  /** Decides about each new connection, which waits meanwhile. It must not reject. */
+  admits: () => Promise<boolean> = async () => true;
   readonly #upstream: () => number;
   readonly #ownerByGreeting: ((greeting: string) => ProxyLink | null) | null;
   readonly #isManagedServer: (port: number) => boolean;
-  readonly #server = createServer({ noDelay: true }, (replica) => this.#accept(replica));
+  readonly #server = createServer({ noDelay: true }, (replica) => void this.#admit(replica));
   /** The connections that have the delay and the cuts of this link. In etcd's cluster they may have been made through another link. */
   readonly #controlled = new Set<Connection>();
   /** The connections that were made through the port of this link. */
@@ -98,6 +100,12 @@ export class ProxyLink {
   close(): void {
     this.#server.close();
     this.reset();
+  }
+
+  async #admit(replica: Socket): Promise<void> {
+    replica.on('error', () => undefined);
+    if ((await this.admits()) && !replica.destroyed && this.#server.listening) this.#accept(replica);
+    else replica.destroy();
   }
 
   /** A connection normally has the delay of this link. With `#ownerByGreeting`, another link may own it: its delay and cuts apply. */

@@ -39,9 +39,7 @@ export async function logStatusOf(gateway: Gateway, { waitMs, waitsForStopped, s
   if (engine.flush !== undefined) await gateway.awaitResponse(primary, FLUSH_MS, engine.flush());
   let goal = await gateway.engineStatus(primary, NODE_STATUS_TIMEOUT_MS);
   const look = async (node: number): Promise<FollowerLog> => {
-    // A Redis that has restarted begins another log when the first replica connects.
-    const now = goal.offset === undefined ? goal : await gateway.engineStatus(primary, NODE_STATUS_TIMEOUT_MS);
-    if (now.offset?.log !== goal.offset?.log) goal = now;
+    goal = await renewed(gateway, primary, goal);
     return followerLogOf(gateway, node, goal);
   };
   const followers = gateway.config.members.map((_, node) => node).filter((node) => node !== primary);
@@ -51,11 +49,19 @@ export async function logStatusOf(gateway: Gateway, { waitMs, waitsForStopped, s
   return Promise.all(followers.map((node) => pollFor(() => look(node), isFinal, pollOptions)));
 }
 
+/** Returns the goal, or the present status of its node if that has begun another log, as Redis does when its first replica connects. */
+export async function renewed(gateway: Gateway, node: number, goal: EngineStatus): Promise<EngineStatus> {
+  const now = goal.log === undefined ? goal : await gateway.engineStatus(node, NODE_STATUS_TIMEOUT_MS);
+  return now.log === goal.log ? goal : now;
+}
+
 async function followerLogOf(gateway: Gateway, index: number, goal: EngineStatus): Promise<FollowerLog> {
   const node = gateway.idOf(index);
   const status = await gateway.engineStatus(index, NODE_STATUS_TIMEOUT_MS).catch((error: Error) => error);
   if (status instanceof Error) return { node, state: isRefused(status.cause) ? 'stopped' : 'unknown', error: null };
-  if (hasApplied(status, goal)) return { node, state: 'applied', error: null };
+  // A position counts only in a log that the primary continues.
+  const isCompared = (await gateway.gate.standingOf(index)) !== null;
+  if (isCompared && gateway.gate.whyExcluded(index) === null && hasApplied(status, goal)) return { node, state: 'applied', error: null };
   const error = await gateway.whyReplicaIsStuck(index, goal.position - status.received);
   return { node, state: error === null ? 'behind' : 'failed', error };
 }

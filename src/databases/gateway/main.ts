@@ -3,6 +3,7 @@
  * starts it with its settings in the environment, before any process of the engine. The exit code is 98 if a port is in use.
  */
 
+import { dirname } from 'node:path';
 import { openLog } from '../../io/log.ts';
 import { NODE_EXIT_PORT_TAKEN } from '../../lib/errors.ts';
 import { setInvocation } from '../../lib/suggested-command.ts';
@@ -88,15 +89,12 @@ async function main(): Promise<void> {
   const stateFile = setting('STATE_FILE');
   const owns = ownersIn(stateFile);
   const isManagedServer = (node: number) => owns(node, ports[node] as number);
-  const options = { ports, linkPorts, password: token, primary: term.primary, isManagedServer };
+  const options = { ports, linkPorts, password: token, primary: term.primary, isManagedServer, dataRoot: dirname(termFile) };
   const name = setting('ENGINE') as EngineName;
   const engine = new (await DATABASES[name].engine())(options);
   const links =
     name === 'etcd' ? linksOfPeers(engine as EtcdEngine, options, portsOf('PEER_PORTS'), owns) : linksToPrimary(engine, options, owns);
-  // The replicas look for the primary as soon as they start, and some try again only after a second.
-  await Promise.all(links.map((link) => link.open()));
   const rolePorts = DATABASES[name].application === undefined ? null : rolePortsOf(engine, options, portsOf('ROLE_PORTS'), owns);
-  for (const port of new Set(rolePorts === null ? [] : [rolePorts.leader, rolePorts.replica])) await port.open();
   const config = {
     engine: name,
     members,
@@ -110,6 +108,11 @@ async function main(): Promise<void> {
   const ids = members.map(({ id }) => id);
   const network = new GatewayNetwork(engine, links, { ids, delay: setting('DELAY'), seed: Number(setting('SEED')) });
   const gateway = new Gateway(config, engine, network, rolePorts);
+  await Promise.all(links.map((link) => link.open()));
+  for (const port of new Set(rolePorts === null ? [] : [rolePorts.leader, rolePorts.replica])) {
+    port.admits = (server) => gateway.gate.admitsClient(ports.indexOf(server));
+    await port.open();
+  }
   const servers = createServers(gateway, token, log, process.env['MANAGED_CLUSTER'] ?? null);
   await Promise.all(
     servers.map(

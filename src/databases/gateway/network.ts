@@ -52,6 +52,11 @@ export class GatewayNetwork {
     return this.#links.reduce((sum, link) => sum + link.busyWaitMs, 0);
   }
 
+  /** Lets a node connect to the source only if `admits` agrees. */
+  guard(admits: (node: number) => Promise<boolean>): void {
+    for (const [node, link] of this.#links.entries()) link.admits = () => admits(node);
+  }
+
   isCut(a: number, b: number): boolean {
     return this.#cuts.has(pairOf(a, b));
   }

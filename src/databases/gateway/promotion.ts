@@ -1,6 +1,8 @@
 /**
- * Makes another node the primary. The candidate first catches up from the node with the longest log, so that no acknowledged
- * write is lost. A log has no holes, so the longest one contains all others.
+ * Makes another node the primary. The old primary is fenced first. Then the candidate catches up from the node with the longest log,
+ * and opens with its quorum in force. A log has no holes, so the longest one contains all others.
+ *
+ * Invariant: no write is acknowledged after the positions were read by which the source of the candidate is chosen.
  */
 import { type PollOptions, retryUntilSuccess, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
@@ -8,8 +10,9 @@ import { suggest } from '../../lib/suggested-command.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { PromoteRequest, PromoteResponse } from '../../store/api/api.ts';
 import { keepsAllWrites, losslessQuorum } from '../../store/core/durability.ts';
-import { type EngineStatus, EPOCH_SIZE, hasApplied, within } from '../engine.ts';
+import { type EngineStatus, EPOCH_SIZE, tryWithin, UNKNOWN_POSITION, within } from '../engine.ts';
 import { type Gateway, NODE_STATUS_TIMEOUT_MS, POLL_TIMEOUT_MS } from './gateway.ts';
+import { renewed } from './log-status.ts';
 import { persistTerm } from './term.ts';
 
 /** How long a promotion may take by default. */
@@ -30,49 +33,118 @@ const POLL_MS = 5;
  */
 export async function promoteReplica(gateway: Gateway, node: number, request: PromoteRequest): Promise<PromoteResponse> {
   const { dry_run: isDryRun = false, force = false, gather = 'all', timeout_ms: timeoutMs = PROMOTE_MS } = request;
-  const { engine } = gateway;
+  const { engine, gate } = gateway;
   const { quorum = gateway.quorum.inForce } = request;
   gateway.checkQuorum(quorum);
+  requireNoPromotion(gateway);
   const all = [...gateway.config.members.keys()];
-  const namesOf = (nodes: readonly number[]) => nodes.map((other) => gateway.idOf(other));
-  const statuses = await pollStatusesFrom(gateway, node, statusTimeoutMs(timeoutMs, isDryRun));
+  const order = { node, quorum, force, gather, statusMs: statusTimeoutMs(timeoutMs, isDryRun), timeoutMs };
+  const before = await assess(gateway, order, all);
+  // A primary that has lost writes cannot get them back. It leads again only if the operator gives them up.
+  const isReopening = node === engine.primary && !gate.isOpen && engine.control !== null;
+  if (isReopening && gather !== 'none') throw gateway.notOpenError();
 
-  // The candidate cannot recover an acknowledged write from these two kinds of nodes.
-  const unreachable = all.filter((other) => statuses[other] === null);
-  const possiblyIncomplete = all.filter((other) => statuses[other]?.mayHaveLostWrites === true);
-  // The smallest write quorum at which every acknowledged write is also on one of the remaining nodes.
-  const minSafeQuorum = losslessQuorum(unreachable.length + possiblyIncomplete.length, !unreachable.includes(engine.primary));
-  // Only writes beyond the longest reachable log are at risk. `kMin` is the smallest quorum that any of them may have used.
-  const longestLog = Math.max(...statuses.map((status) => status?.received ?? -1));
-  const kMin = gateway.quorum.kMinAfter(longestLog);
-  const isLossless = gather === 'all' && keepsAllWrites(minSafeQuorum, kMin);
-  if (!isLossless && !force) {
-    const earlierQuorum = kMin < gateway.quorum.inForce ? kMin : null;
-    throw notLosslessError(gather, { unreachable: namesOf(unreachable), possiblyIncomplete: namesOf(possiblyIncomplete), earlierQuorum });
-  }
-
-  const isChange = !isDryRun && node !== engine.primary;
-  const { recovered, needingReseed } = isChange ? await takeOver(gateway, node, statuses, request) : { recovered: 0, needingReseed: [] };
+  const isChange = !isDryRun && (node !== engine.primary || isReopening);
+  const outcome = isChange ? await takeOver(gateway, order, before) : { ...before, recovered: 0, needingReseed: [] };
   // The nodes that do not replicate from the new primary afterwards.
-  const notFollowing = [...unreachable, ...needingReseed];
+  const notFollowing = [...outcome.unreachable, ...outcome.needingReseed];
   if (!isDryRun) {
-    await gateway.setQuorum(quorum);
+    if (!isChange) await gateway.setQuorum(quorum);
     const others = all.filter((other) => !notFollowing.includes(other));
-    const timedOut = await waitUntilFollowing(gateway, others);
-    notFollowing.push(...timedOut);
+    notFollowing.push(...(await waitUntilFollowing(gateway, others)));
   }
+  const namesOf = (nodes: readonly number[]): string[] => nodes.map((other) => gateway.idOf(other));
+  const counted = all.filter((other) => outcome.statuses[other]?.mayHaveLostWrites === false);
   return {
     node: gateway.idOf(node),
     dry_run: isDryRun,
     epoch: gateway.epoch,
     responders: namesOf(all.filter((other) => !notFollowing.includes(other))),
     missing: namesOf(notFollowing),
-    lossless_for_quorum: minSafeQuorum,
-    k_min: Math.min(kMin, quorum),
-    forced: !isLossless,
-    recovered,
+    lossless_for_quorum: outcome.minSafeQuorum,
+    k_min: Math.min(outcome.kMin, quorum),
+    forced: !outcome.isLossless,
+    recovered: outcome.recovered,
     write_quorum: quorum,
+    ...(engine.control !== null && { log: { source: gateway.idOf(outcome.source), compared: namesOf(counted) } }),
   };
+}
+
+/** A request with its defaults. */
+interface Order {
+  /** The candidate. */
+  readonly node: number;
+  readonly quorum: number;
+  readonly force: boolean;
+  readonly gather: 'all' | 'none';
+  /** How long a node may take to report its status. */
+  readonly statusMs: Ms;
+  readonly timeoutMs: Ms;
+}
+
+/** What a promotion would keep, by the statuses of one moment. */
+interface Assessment {
+  readonly statuses: Statuses;
+  readonly unreachable: readonly number[];
+  /** The node from which the candidate catches up. */
+  readonly source: number;
+  /** The smallest write quorum at which every acknowledged write is on a node that counts. */
+  readonly minSafeQuorum: number;
+  /** The smallest quorum that a write beyond the source's log may have used. */
+  readonly kMin: number;
+  readonly isLossless: boolean;
+}
+
+function requireNoPromotion({ gate }: Gateway): void {
+  if (gate.promotion === null) return;
+  throw new KvctlError('not_open', `expected one promotion at a time: ask again when ${suggest('status')} shows a leader`);
+}
+
+/** Polls these nodes. Throws `not_lossless` if acknowledged writes could be lost, unless that is forced. */
+async function assess(gateway: Gateway, order: Order, asked: readonly number[]): Promise<Assessment> {
+  const { engine, gate } = gateway;
+  const statuses = await pollStatusesFrom(gateway, order, asked);
+  const all = [...statuses.keys()];
+  // The candidate cannot recover an acknowledged write from these two kinds of nodes.
+  const unreachable = all.filter((other) => statuses[other] === null);
+  const possiblyIncomplete = all.filter((other) => statuses[other]?.mayHaveLostWrites === true);
+  const hasPrimary = ![...unreachable, ...possiblyIncomplete].includes(engine.primary);
+  // If a primary has gone on after it lost writes, no node has all of them.
+  const { diverged } = gate;
+  const source = await chooseSource(gateway, order, statuses, { hasPrimary, diverged });
+  const minSafeQuorum = losslessQuorum(unreachable.length + possiblyIncomplete.length, hasPrimary);
+  const kMin = gateway.quorum.kMinAfter(statuses[source]?.received ?? UNKNOWN_POSITION);
+  const isLossless = order.gather === 'all' && diverged.length === 0 && keepsAllWrites(minSafeQuorum, kMin);
+  if (isLossless || order.force) return { statuses, unreachable, source, minSafeQuorum, kMin, isLossless };
+  const namesOf = (nodes: readonly number[]): string[] => nodes.map((other) => gateway.idOf(other));
+  throw notLosslessError(order.gather, {
+    unreachable: namesOf(unreachable),
+    possiblyIncomplete: namesOf(possiblyIncomplete),
+    diverged: namesOf(diverged),
+    earlierQuorum: kMin < gateway.quorum.inForce ? kMin : null,
+  });
+}
+
+/** Returns the primary if it counts, else the replica with the longest log. */
+async function chooseSource(
+  { engine }: Gateway,
+  { node, gather, force, statusMs }: Order,
+  statuses: Statuses,
+  { hasPrimary, diverged }: { readonly hasPrimary: boolean; readonly diverged: readonly number[] },
+): Promise<number> {
+  if (gather === 'none' || diverged.includes(node)) return node;
+  if (hasPrimary) return engine.primary;
+  const replicas = statuses.map((status, other) => (other === engine.primary || diverged.includes(other) ? null : status));
+  let source = nodeWithLongestLog(replicas, node);
+  if (!force || engine.control === null) return source;
+  // A node without a position may still have the most, and a forced promotion should keep that.
+  for (const [other, status] of replicas.entries()) {
+    if (status?.received !== UNKNOWN_POSITION || other === source) continue;
+    const standing = (await tryWithin(statusMs, engine.control.compareLog(other, source))) ?? 'unknown';
+    const lead = status.head - (replicas[source]?.head ?? 0);
+    if (standing === 'ahead' || (standing === 'unknown' && (lead > 0 || (lead === 0 && other === node)))) source = other;
+  }
+  return source;
 }
 
 /** By node; null for one that does not respond, or that `node` does not reach. */
@@ -84,11 +156,11 @@ function statusTimeoutMs(timeoutMs: Ms, isDryRun: boolean): Ms {
   return Math.max(POLL_TIMEOUT_MS, Math.min(availableMs, NODE_STATUS_TIMEOUT_MS));
 }
 
-/** Another node that does not respond within `timeoutMs` counts as missing. Throws if `node` itself does not respond. */
-function pollStatusesFrom(gateway: Gateway, node: number, timeoutMs: Ms): Promise<Statuses> {
-  const poll = (other: number) => {
+/** Another node that does not respond in time counts as missing. Throws if the candidate itself does not respond. */
+function pollStatusesFrom(gateway: Gateway, { node, statusMs }: Order, asked: readonly number[]): Promise<Statuses> {
+  const poll = (other: number): Promise<EngineStatus | null> | null => {
     if (other === node) return gateway.engineStatus(node, NODE_STATUS_TIMEOUT_MS);
-    return gateway.network.isCut(node, other) ? null : gateway.engineStatus(other, timeoutMs).catch(() => null);
+    return !asked.includes(other) || gateway.network.isCut(node, other) ? null : gateway.engineStatus(other, statusMs).catch(() => null);
   };
   return Promise.all(gateway.config.members.map((_, other) => poll(other)));
 }
@@ -98,111 +170,139 @@ interface LossRisk {
   readonly unreachable: readonly string[];
   /** Nodes that respond, but may have lost writes that they had acknowledged. */
   readonly possiblyIncomplete: readonly string[];
+  /** Replicas with writes that the primary had lost when it opened. */
+  readonly diverged: readonly string[];
   /** An earlier, lower quorum, if the reachable nodes may lack writes that were acknowledged under it. */
   readonly earlierQuorum: number | null;
 }
 
-function notLosslessError(gather: PromoteRequest['gather'], { unreachable, possiblyIncomplete, earlierQuorum }: LossRisk): KvctlError {
-  const restarted =
-    possiblyIncomplete.length === 0 ? '' : `, because ${possiblyIncomplete.join(', ')} may have lost data and not caught up`;
-  const earlier = earlierQuorum === null ? '' : ` (the quorum was ${earlierQuorum} before it was raised)`;
-  const why =
-    gather === 'none'
-      ? 'other nodes may have more writes'
-      : `${unreachable.join(', ')} may have writes that no other node has${restarted}${earlier}`;
-  const message = `expected to lose no acknowledged write, but ${why}: start what is missing, or go on with --force`;
-  return new KvctlError('not_lossless', message, { missing: unreachable });
+function notLosslessError(gather: PromoteRequest['gather'], risk: LossRisk): KvctlError {
+  const why = gather === 'none' ? 'other nodes may have more writes' : describeRisk(risk);
+  const advice = risk.diverged.length > 0 ? `${suggest('status')} shows how to choose` : 'start what is missing';
+  const message = `expected to lose no acknowledged write, but ${why}: ${advice}, or go on with --force`;
+  return new KvctlError('not_lossless', message, { missing: risk.unreachable });
 }
 
-/** Makes `node` the primary. Returns how many writes it received for that, and the nodes that may need a new copy of the data. */
-async function takeOver(
-  gateway: Gateway,
-  node: number,
-  statuses: Statuses,
-  { gather, timeout_ms: timeoutMs = PROMOTE_MS }: PromoteRequest,
-): Promise<{ readonly recovered: number; readonly needingReseed: readonly number[] }> {
+function describeRisk({ unreachable, possiblyIncomplete, diverged, earlierQuorum }: LossRisk): string {
+  if (diverged.length > 0) return `the logs of the primary and ${diverged.join(', ')} have diverged`;
+  const restarted = `${possiblyIncomplete.join(', ')} may have lost data and not caught up`;
+  const earlier = earlierQuorum === null ? '' : ` (the quorum was ${earlierQuorum} before it was raised)`;
+  if (unreachable.length === 0) return `${restarted}${earlier}`;
+  const because = possiblyIncomplete.length === 0 ? '' : `, because ${restarted}`;
+  return `${unreachable.join(', ')} may have writes that no other node has${because}${earlier}`;
+}
+
+interface Outcome extends Assessment {
+  /** How many of kvctl's writes the candidate received. */
+  readonly recovered: number;
+  /** The nodes that may need a new copy of the data. */
+  readonly needingReseed: readonly number[];
+}
+
+async function takeOver(gateway: Gateway, order: Order, before: Assessment): Promise<Outcome> {
+  const { node, gather, timeoutMs } = order;
   const { primary: oldPrimary, rollsBack } = gateway.engine;
-  const mostAdvanced = statuses[oldPrimary] === null ? nodeWithLongestLog(statuses) : oldPrimary;
-  const source = gather === 'none' ? node : mostAdvanced;
-  const otherReplicas = [...statuses.keys()].filter((other) => statuses[other] !== null && other !== oldPrimary && other !== node);
-  const mayGetAhead = source === oldPrimary && !rollsBack ? otherReplicas : [];
-  const status = await within(timeoutMs + LEAD_MS, replacePrimary(gateway, { node, source, mayGetAhead }, performance.now() + timeoutMs));
-  if (status === null) {
+  const inherited = await within(timeoutMs + LEAD_MS, replacePrimary(gateway, order, before));
+  if (inherited === null) {
     const expected = `expected ${gateway.idOf(node)} to lead within ${timeoutMs} ms`;
     const got = 'it has not answered since it was told to: the promotion goes on when it does';
     throw new KvctlError('not_open', `${expected}, but ${got}`);
   }
-  const { head, received } = status;
-  const { head: headBefore } = statuses[node] as EngineStatus;
+  const { head, received, assessment } = inherited;
+  const { head: headBefore } = before.statuses[node] as EngineStatus;
   // A replica that has more than the new primary, or a primary that was replaced, may need a new copy of the data.
-  const needsReseed = (each: EngineStatus | null, other: number) =>
-    each !== null && (other === oldPrimary || (gather === 'none' && each.received > received));
+  const needsReseed = (each: EngineStatus | null, other: number): boolean =>
+    each !== null && other !== node && (other === oldPrimary || (gather === 'none' && each.received > received));
   return {
-    recovered: (head % EPOCH_SIZE) - (headBefore % EPOCH_SIZE),
-    needingReseed: rollsBack ? [] : statuses.flatMap((each, other) => (needsReseed(each, other) ? [other] : [])),
+    ...assessment,
+    recovered: Math.max(0, (head % EPOCH_SIZE) - (headBefore % EPOCH_SIZE)),
+    needingReseed: rollsBack ? [] : assessment.statuses.flatMap((each, other) => (needsReseed(each, other) ? [other] : [])),
   };
 }
 
-interface Succession {
-  /** The candidate. */
-  readonly node: number;
-  /** The node from which it catches up. */
-  readonly source: number;
-  /** Replicas that still receive the log of the old primary meanwhile, and that cannot roll back what the candidate lacks. */
-  readonly mayGetAhead: readonly number[];
+/** What a new primary has of the earlier epochs, and by which statuses it was chosen. */
+interface InheritedLog extends Pick<EngineStatus, 'head' | 'received'> {
+  readonly assessment: Assessment;
 }
 
-/** What a new primary has of the earlier epochs. */
-type InheritedLog = Pick<EngineStatus, 'head' | 'received'>;
-
-/** Blocks writes, lets the node catch up from the source, and promotes it. */
-async function replacePrimary(gateway: Gateway, { node, source, mayGetAhead }: Succession, deadline: Ms): Promise<InheritedLog> {
-  const { engine, network } = gateway;
+/** Stops the writes, lets the node catch up, and promotes it. After an error, the old primary opens again if it still runs. */
+async function replacePrimary(gateway: Gateway, order: Order, before: Assessment): Promise<InheritedLog> {
+  const { engine, network, gate } = gateway;
+  const { node, quorum } = order;
   const { termFile } = gateway.config;
-  if (gateway.isPromoting)
-    throw new KvctlError('not_open', `expected one promotion at a time: ask again when ${suggest('status')} shows a leader`);
-  const wasOpen = gateway.isOpen;
-  gateway.isPromoting = true;
-  gateway.isOpen = false;
+  const deadline = performance.now() + order.timeoutMs;
+  const oldPrimary = engine.primary;
+  requireNoPromotion(gateway);
+  gate.promotion = 'attached';
   try {
-    if (source !== node) await until(() => gateway.pendingWrites === 0, pollUntil(Math.min(deadline, performance.now() + DRAIN_MS)));
-    gateway.epoch += 1;
+    const assessment = await stopWrites(gateway, order, before, deadline);
+    const { source, statuses } = assessment;
     if (source !== node) await catchUp(gateway, node, source, deadline);
     const status = await statusWithRetry(gateway, node, deadline);
-    await engine.retire();
-    if (mayGetAhead.length > 0) await receiveEndOfLog(gateway, node, mayGetAhead);
+    if (node !== oldPrimary) await engine.control?.retire?.();
+    const others = [...statuses.keys()].filter((other) => statuses[other] !== null && other !== oldPrimary && other !== node);
+    const mayGetAhead = others.filter((other) => gate.whyExcluded(other) === null);
+    if (source === oldPrimary && source !== node && !engine.rollsBack && mayGetAhead.length > 0)
+      await receiveEndOfLog(gateway, node, mayGetAhead);
+    gate.promotion = 'detached';
+    const incarnation = (await engine.control?.incarnationOf(node)) ?? '';
+    gateway.epoch += 1;
     // Persist the decision before acting on it, so that a gateway that crashes here completes the promotion at its next start.
     persistTerm(termFile, { primary: node, epoch: gateway.epoch });
-    await engine.lead(node, gateway.epoch);
+    await gateway.lead(node, quorum);
+    gate.recordPromotion(incarnation);
     // The promotion may have applied more writes. It has taken place, so a failed query must not undo it.
     const promoted = engine.appliesLogOnPromotion ? await gateway.engineStatus(node, NODE_STATUS_TIMEOUT_MS).catch(() => status) : status;
-    gateway.isOpen = true;
-    return { head: promoted.head, received: status.received };
+    return { head: promoted.head, received: status.received, assessment };
   } catch (error) {
     persistTerm(termFile, { primary: engine.primary, epoch: gateway.epoch });
     engine.follow(engine.primary);
-    gateway.isOpen = wasOpen;
+    if (engine.control !== null) gate.recordFence();
+    gate.promotion = null;
+    await tryWithin(LEAD_MS, gate.check());
     throw error;
   } finally {
     network.reconnect();
-    gateway.isPromoting = false;
+    gate.promotion = null;
   }
 }
 
-/** Returns once a node has received all that the source has. Throws `not_open` at the deadline. */
-async function catchUp(gateway: Gateway, node: number, source: number, deadline: Ms): Promise<void> {
-  if (source !== gateway.engine.primary) {
-    gateway.engine.follow(source);
-    gateway.network.reconnect();
+/**
+ * Returns when the old primary can acknowledge no more writes, with an assessment that still holds then. A primary that cannot be
+ * fenced loses its replicas, so that its writes no longer get a quorum.
+ */
+async function stopWrites(gateway: Gateway, order: Order, before: Assessment, deadline: Ms): Promise<Assessment> {
+  const { engine, network, gate } = gateway;
+  const { primary, control } = engine;
+  const isPlanned = before.source === primary && order.node !== primary;
+  if (isPlanned) await until(() => gateway.pendingWrites === 0, pollUntil(Math.min(deadline, performance.now() + DRAIN_MS)));
+  if (control === null) return before;
+  if (isPlanned) {
+    await gateway.awaitResponse(primary, deadline - performance.now(), control.fence());
+    return before;
   }
-  const goal = await statusWithRetry(gateway, source, deadline);
-  // After a crash of the primary, the received log can end within a record, and that end is never applied.
-  const toApply = gateway.engine.appliesLogOnPromotion ? goal.position : goal.received;
+  gate.promotion = 'detached';
+  network.reconnect();
+  // A frozen primary is fenced when it resumes.
+  await tryWithin(POLL_TIMEOUT_MS, control.fence());
+  if (order.gather === 'none') return before;
+  const responders = [...before.statuses.keys()].filter((other) => before.statuses[other] !== null);
+  return assess(gateway, order, responders);
+}
+
+/** Returns once a node has applied all that the source has. Throws `not_open` at the deadline. */
+async function catchUp(gateway: Gateway, node: number, source: number, deadline: Ms): Promise<void> {
+  const { engine, gate } = gateway;
+  engine.follow(source);
+  if (source !== engine.primary) gateway.network.reconnect();
+  let goal = await statusWithRetry(gateway, source, deadline);
+  gate.promotion = 'attached';
   const isCaughtUp = async (): Promise<boolean> => {
+    goal = await renewed(gateway, source, goal).catch(() => goal);
     const status = await gateway.engineStatus(node).catch(() => null);
-    if (status === null || status.received < goal.received || status.position < toApply) return false;
-    // In Redis, `position` counts only kvctl's writes. If the offsets are comparable, also wait for the writes of other clients.
-    return status.offset?.log !== goal.offset?.log || hasApplied(status, goal);
+    // After a crash of the primary, the received log can end within a record, and that end is never applied.
+    const toApply = engine.appliesLogOnPromotion ? goal.position : goal.received;
+    return status !== null && status.log === goal.log && status.received >= goal.received && status.position >= toApply;
   };
   if (await until(isCaughtUp, pollUntil(deadline))) return;
   const id = gateway.idOf(node);
@@ -211,7 +311,7 @@ async function catchUp(gateway: Gateway, node: number, source: number, deadline:
 }
 
 /**
- * Lets the node receive what other replicas got from the old primary until it stopped: writes of other clients, or the server's own
+ * Lets the node receive what other replicas got from the old primary until it stopped, which are the server's own
  * records. A replica that is ahead of the new primary could never follow it. If this takes too long, the promotion goes on without it.
  */
 async function receiveEndOfLog(gateway: Gateway, node: number, others: readonly number[]): Promise<void> {
@@ -225,7 +325,7 @@ async function receiveEndOfLog(gateway: Gateway, node: number, others: readonly 
   gateway.network.reconnect();
   await until(haveStoppedReceiving, pollUntil(limit));
 
-  const source = nodeWithLongestLog(statuses);
+  const source = nodeWithLongestLog(statuses, node);
   const goal = statuses[source]?.received ?? 0;
   const hasReceived = async (): Promise<boolean> => ((await statusOf(node))?.received ?? 0) >= goal;
   if (goal === 0 || (await hasReceived())) return;
@@ -240,11 +340,14 @@ async function waitUntilFollowing(gateway: Gateway, nodes: readonly number[]): P
   const deadline = performance.now() + FOLLOW_MS + Math.max(0, ...nodes.map((node) => network.delayOf(node)));
   const { position: goal } = await statusWithRetry(gateway, engine.primary, deadline);
   let pending = nodes;
-  const isCaughtUp = async () => {
+  const isCaughtUp = async (): Promise<boolean> => {
+    // A replica that has restarted counts again once it has reached a position of the primary.
+    await gateway.engineStatus(engine.primary).catch(() => null);
     const statuses = await Promise.all(pending.map((node) => gateway.engineStatus(node).catch(() => null)));
     // If the engine rolls back, a streaming replica always converges. Otherwise a diverged replica may stream briefly, fail and
     // reconnect forever, so it has to reach the primary's position.
-    const isFollowing = ({ isStreaming, position }: EngineStatus) => (engine.rollsBack ? isStreaming : position >= goal);
+    const isFollowing = ({ isStreaming, position, mayHaveLostWrites }: EngineStatus): boolean =>
+      !mayHaveLostWrites && (engine.rollsBack ? isStreaming : position >= goal);
     pending = pending.filter((_, index) => !(statuses[index] && isFollowing(statuses[index])));
     return pending.length === 0;
   };
@@ -257,10 +360,10 @@ function statusWithRetry(gateway: Gateway, node: number, deadline: Ms): Promise<
   return retryUntilSuccess(() => gateway.engineStatus(node), pollUntil(deadline));
 }
 
-function nodeWithLongestLog(statuses: Statuses): number {
-  const ranked = statuses.flatMap((status, node) => (status === null ? [] : [{ ...status, node }]));
-  ranked.sort((a, b) => b.received - a.received || (b.offset?.bytes ?? 0) - (a.offset?.bytes ?? 0));
-  return ranked[0]?.node ?? 0;
+/** @param preferred wins among equals */
+function nodeWithLongestLog(statuses: Statuses, preferred: number): number {
+  const receivedBy = (node: number): number => statuses[node]?.received ?? Number.NEGATIVE_INFINITY;
+  return [...statuses.keys()].reduce((best, node) => (receivedBy(node) > receivedBy(best) ? node : best), preferred);
 }
 
 function pollUntil(deadline: Ms): PollOptions {

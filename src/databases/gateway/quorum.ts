@@ -51,13 +51,17 @@ export class DatabaseQuorum {
     return Math.min(this.#recent, this.#history.smallestAfter(position));
   }
 
-  /** Returns when the quorum is in force. */
-  async set(quorum: number): Promise<void> {
+  /**
+   * Returns when the quorum is in force.
+   * @param first a step that may already accept writes with this quorum
+   */
+  async set(quorum: number, first?: () => Promise<void>): Promise<void> {
     // A lower quorum is recorded before a write can use it.
     this.#recent = Math.min(this.#recent, quorum);
     this.#save();
     this.#begun += 1;
     try {
+      await first?.();
       await this.#engine.setQuorum(quorum);
       this.#inForce = quorum;
     } finally {

@@ -1,46 +1,54 @@
 /**
- * Finds the replicas that have lost writes and have not received them again, for example after `restart --purge`. Such a replica
- * responds, but does not prove that the writes which it acknowledged are there. They are kept in a file, because they can stay behind
- * for longer than the gateway runs.
+ * Finds the replicas that may lack writes which they have acknowledged. A server that starts may have an older copy of its data, or none,
+ * and cannot detect that. So it counts only after it has received what the primary had after that start.
  */
-import { existsSync } from 'node:fs';
 import * as z from 'zod/mini';
-import { replaceDurably } from '../../io/draft.ts';
-import { readText } from '../../io/process.ts';
-import { parseJson } from '../../lib/text.ts';
+import { RecordFile } from '../record-file.ts';
 
 export interface Observation {
-  /** The position up to which the node has received the log. */
+  /** See `PrimaryControl.incarnationOf`. */
+  readonly incarnation: string;
+  /** The position up to which the node has received the primary's log. */
   readonly received: number;
-  readonly isPrimary: boolean;
   /** True if the node itself reports that it may have discarded a part of the log. */
   readonly hasDiscarded: boolean;
 }
 
-export class RefillWatch {
-  readonly #last = new Map<number, number>();
-  /** By node: the position that it must reach. Null until the primary has been observed after the loss. */
-  readonly #goals: Map<number, number | null>;
-  readonly #file: string;
+/** `goal` is the position that the node must reach: null until the primary has been observed. */
+const entrySchema = z.object({ node: z.int(), incarnation: z.string(), goal: z.nullable(z.number()), isComplete: z.boolean() });
+type Entry = z.infer<typeof entrySchema>;
 
-  /** @param all the nodes of the cluster. If the file is damaged, any of them may have been in it */
-  constructor(file: string, all: readonly number[]) {
-    const nodes = existsSync(file) ? (z.array(z.int()).safeParse(parseJson(readText(file))).data ?? all) : [];
-    this.#goals = new Map(nodes.map((node) => [node, null]));
-    this.#file = file;
+export class RefillWatch {
+  /** A file, because a replica can stay behind for longer than the gateway runs. */
+  readonly #file: RecordFile<Entry[]>;
+
+  constructor(dataRoot: string) {
+    this.#file = new RecordFile(dataRoot, 'refills.json', z.array(entrySchema), []);
   }
 
-  /** Returns true if the node may lack writes that it has acknowledged. */
-  observe(node: number, { received, isPrimary, hasDiscarded }: Observation): boolean {
-    const before = this.#goals.size;
-    const hasLost = hasDiscarded || received < (this.#last.get(node) ?? 0);
-    this.#last.set(node, received);
-    if (isPrimary) {
-      this.#goals.delete(node);
-      for (const [replica, goal] of this.#goals) this.#goals.set(replica, Math.min(goal ?? received, received));
-    } else if (hasLost) this.#goals.set(node, null);
-    else if (received >= (this.#goals.get(node) ?? Number.POSITIVE_INFINITY)) this.#goals.delete(node);
-    if (this.#goals.size !== before) replaceDurably(this.#file, JSON.stringify([...this.#goals.keys()]));
-    return this.#goals.has(node);
+  /** Records the position of a primary that is open. */
+  observePrimary(node: number, { incarnation, received }: Observation): void {
+    const others = this.#file.value.filter((entry) => entry.node !== node);
+    this.#save([...others.map((entry) => ({ ...entry, goal: entry.goal ?? received })), { node, incarnation, goal: 0, isComplete: true }]);
+  }
+
+  /** Returns true if the replica has all writes that it has ever acknowledged. */
+  isComplete(node: number, { incarnation, received, hasDiscarded }: Observation): boolean {
+    const others = this.#file.value.filter((entry) => entry.node !== node);
+    // Its entry begins when it has stopped discarding.
+    if (hasDiscarded) {
+      this.#save(others);
+      return false;
+    }
+    const known = this.#file.value.find((entry) => entry.node === node && entry.incarnation === incarnation);
+    const goal = known?.goal ?? null;
+    const isComplete = goal !== null && (known?.isComplete === true || received >= goal);
+    this.#save([...others, { node, incarnation, goal, isComplete }]);
+    return isComplete;
+  }
+
+  #save(entries: Entry[]): void {
+    entries.sort((a, b) => a.node - b.node);
+    if (JSON.stringify(entries) !== JSON.stringify(this.#file.value)) this.#file.save(entries, false);
   }
 }

@@ -15,6 +15,8 @@ export interface RolePorts {
 export class RolePort {
   /** How many clients have connected. */
   connections = 0;
+  /** Decides whether the server at a port may get a connection now. It must not reject. */
+  admits: (port: number) => Promise<boolean> = async () => true;
   readonly #port: number;
   readonly #candidates: () => readonly number[];
   readonly #isManagedServer: (port: number) => boolean;
@@ -50,6 +52,7 @@ export class RolePort {
 
   async #connect(): Promise<Socket | null> {
     for (const port of this.#candidates()) {
+      if (!(await this.admits(port))) continue;
       const server = connect({ host: HOST, port, noDelay: true, allowHalfOpen: true }).on('error', () => undefined);
       const isConnected = await once(server, 'connect').then(Boolean, () => false);
       if (isConnected && this.#isManagedServer(port)) return server;

@@ -16,9 +16,12 @@ import {
   type EngineRow,
   type EngineStatus,
   type EngineWrite,
+  EPOCH_SIZE,
+  type PrimaryControl,
   requireManagedServer,
   SCAN_ROWS,
   type ScanResult,
+  type Standing,
   tryWithin,
   unknownOutcome,
   type WriteOutcome,
@@ -26,6 +29,7 @@ import {
 } from '../engine.ts';
 import { Connections } from '../gateway/connections.ts';
 import { Connection, isRejected, ServerError } from './connection.ts';
+import { Gaps } from './gaps.ts';
 import { becomePrimary, becomeReplica, discardData, headOf, type Role, resumeReplication, roleOf, setQuorum, stepDown } from './roles.ts';
 import { DATABASE, USERS } from './schema.ts';
 
@@ -64,15 +68,21 @@ export class MariadbEngine implements Engine {
   readonly comparesVersions = false;
   /** A replica that is ahead of a new primary is emptied and refilled by `#reconcileRole`, so it needs no reseeding. */
   readonly rollsBack = true;
+  readonly control: PrimaryControl = {
+    incarnationOf: (node) => this.#connections.incarnationOf(node),
+    compareLog: (node, other) => this.#compareLog(node, other),
+    fence: () => {
+      const node = this.primary;
+      return this.#connections.withControl(node, (server) => this.#stepDown(node, server));
+    },
+  };
   /** The node that takes the writes. */
   primary: number;
   /** The node that the others replicate from. It differs from `primary` only during a promotion. */
   source: number;
   readonly #options: EngineOptions;
   readonly #connections: Connections<Connection>;
-  /** The epoch and quorum to restore on a primary that restarts. The epoch is null until the first `lead`. */
-  #epoch: number | null = null;
-  #quorum = 0;
+  readonly #gaps: Gaps;
   /** By node: its log position at the last poll. */
   readonly #positions = new Map<number, number>();
   /** By node: the source's position when the node last began to connect to it. The node has caught up once it gets there. */
@@ -80,11 +90,13 @@ export class MariadbEngine implements Engine {
 
   constructor(options: EngineOptions) {
     this.#options = options;
+    this.#gaps = new Gaps(options.dataRoot);
     this.primary = options.primary;
     this.source = options.primary;
     this.#connections = new Connections(options.ports.length, MAX_CONNECTIONS, {
       openPooled: (node) => this.#connectClient(node),
       openControl: (node) => this.#connect(node, USERS.admin, CONTROL_CONNECT_MS),
+      identify: startTimeOf,
       close: (connection) => connection.close(),
     });
   }
@@ -98,22 +110,34 @@ export class MariadbEngine implements Engine {
     this.source = node;
   }
 
-  /** Fences the primary before another node replaces it. If it does not respond in time, it steps down once it responds again. */
-  async retire(): Promise<void> {
-    await tryWithin(CONTROL_CONNECT_MS, this.#connections.withControl(this.primary, stepDown));
-  }
-
-  async lead(node: number, epoch: number): Promise<void> {
+  async lead(node: number, epoch: number, quorum: number): Promise<void> {
     this.follow(node);
     await this.#connections.withControl(node, async (server) => {
       // A frozen node may resume after another one has been promoted, so check again after each wait.
-      const isStillChosen = (): boolean => this.source === node;
-      if ((await roleOf(server)).isReadOnly && isStillChosen()) await becomePrimary(server, epoch, this.#quorum);
+      const requireChosen = (): void => {
+        if (this.source !== node) throw new Error('another node leads');
+      };
+      const { isReadOnly } = await roleOf(server);
+      requireChosen();
+      if (isReadOnly) await becomePrimary(server, epoch, quorum, (last) => this.#gaps.nextAfter(last, epoch));
+      else await setQuorum(server, quorum);
       this.#positions.set(node, (await roleOf(server)).position);
-      if (!isStillChosen()) throw new Error('another node leads');
+      requireChosen();
       this.primary = node;
-      this.#epoch = epoch;
     });
+  }
+
+  async #stepDown(node: number, server: Connection): Promise<void> {
+    const helper = await this.#connect(node, USERS.admin, POOL_CONNECT_MS);
+    await stepDown(server, helper).finally(() => helper.close());
+  }
+
+  async #compareLog(node: number, other: number): Promise<Standing> {
+    // The node is asked first, because the other one may be a primary that writes.
+    const { received } = await this.#connections.withControl(node, roleOf);
+    const { received: end } = await this.#connections.withControl(other, roleOf);
+    if (received <= end && !this.#gaps.has(received)) return 'contained';
+    return epochOf(received) < epochOf(end) ? 'replaced' : 'ahead';
   }
 
   async version(): Promise<string> {
@@ -136,10 +160,7 @@ export class MariadbEngine implements Engine {
   }
 
   setQuorum(quorum: number): Promise<void> {
-    return this.#connections.withControl(this.primary, async (server) => {
-      await setQuorum(server, quorum);
-      this.#quorum = quorum;
-    });
+    return this.#connections.withControl(this.primary, (server) => setQuorum(server, quorum));
   }
 
   async write({ key, value, quorum, timeoutMs }: EngineWrite): Promise<WriteOutcome> {
@@ -190,7 +211,7 @@ export class MariadbEngine implements Engine {
     return { head, isComplete };
   }
 
-  /** Also gives the server its role, which it does not have after a start or a promotion. */
+  /** Also gives a replica its role, which it does not have after a start or a promotion. */
   status(node: number): Promise<EngineStatus> {
     return this.#connections.withControl(node, async (server) => {
       let role = await roleOf(server);
@@ -222,22 +243,17 @@ export class MariadbEngine implements Engine {
     this.#connections.close();
   }
 
-  /** Makes the server a primary or a connected replica, whichever it should be. Returns true if it changed anything. */
+  /** Makes the server a connected replica if it should be one. Returns true if it changed anything. */
   async #reconcileRole(node: number, server: Connection, { isReadOnly, position, link }: Role): Promise<boolean> {
-    if (node === this.primary || node === this.source) {
-      // During a promotion, the old primary and the source keep their roles. Otherwise a read-only primary has restarted.
-      const isPromoting = this.primary !== this.source;
-      if (!isReadOnly || isPromoting || this.#epoch === null) return false;
-      await becomePrimary(server, this.#epoch, this.#quorum);
-      return true;
-    }
+    if (node === this.primary || node === this.source) return false;
+    if (!isReadOnly) await this.#stepDown(node, server);
     const port = this.#options.linkPorts[node] as number;
     const isConfigured = link?.port === port;
     if (isConfigured && link.state !== 'stopped' && link.state !== 'rejected') return false;
     // A source rejects a replica if it lacks the replica's last transaction. A source that was behind may still receive it.
-    // If the source was ahead of the replica and lacked it anyway, the logs have diverged, and the replica must start over.
+    // If the source was in a later epoch and lacked it anyway, a promotion has given it up, and the replica must start over.
     const sourcePositionAtConnect = this.#catchUpTargets.get(node) ?? 0;
-    const hasDiverged = link?.state === 'rejected' && sourcePositionAtConnect > position;
+    const hasDiverged = link?.state === 'rejected' && epochOf(sourcePositionAtConnect) > epochOf(position);
     this.#setCatchUpTarget(node);
     if (hasDiverged) await discardData(server);
     if (hasDiverged || !isConfigured) await becomeReplica(server, port, this.#options.password);
@@ -275,6 +291,16 @@ export class MariadbEngine implements Engine {
       onConnected: () => requireManagedServer(this.#options, node),
     });
   }
+}
+
+function epochOf(position: number): number {
+  return Math.floor(position / EPOCH_SIZE) + 1;
+}
+
+/** The upper bits of this number are the id of the server and the second of its start. */
+async function startTimeOf(server: Connection): Promise<string> {
+  const [row] = await server.query<{ time: string }>('select cast(uuid_short() >> 24 as char) as time');
+  return `${row?.time}`;
 }
 
 /** The server becomes semi-synchronous again only when a replica has acknowledged all commits. */

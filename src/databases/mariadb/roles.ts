@@ -4,8 +4,9 @@
  * The transactions of an epoch are numbered after all of earlier ones, so a GTID never means two transactions, and the number of
  * a server's last one is its position in the log.
  */
+import { sleep } from '../../io/wait.ts';
 import { APPLICATION } from '../application.ts';
-import { EPOCH_SIZE } from '../engine.ts';
+import { EPOCH_SIZE, within } from '../engine.ts';
 import type { Connection } from './connection.ts';
 import { DATABASE, SCHEMA_STATEMENTS, USERS } from './schema.ts';
 
@@ -62,6 +63,15 @@ select user as user, host as host, is_role = 'Y' as isRole from mysql.user
 where user not in ('', 'PUBLIC', 'mariadb.sys', 'mysql', '${APPLICATION}', '${Object.values(USERS).join(`', '`)}')`;
 /** How long a replica may take to apply what it has received, in s. */
 const APPLY_S = 20;
+/** How long the statements of clients may delay a step-down before they are ended, in ms. */
+const STATEMENT_GRACE_MS = 500;
+/** How long a step-down waits for locks that idle clients hold, in s. */
+const LOCK_WAIT_S = 10;
+const POLL_MS = 5;
+/** The connections of clients, without the two of a step-down. */
+const CLIENTS = `
+select id from information_schema.processlist
+where id not in (connection_id(), ?) and user not in ('system user', 'event_scheduler', '${USERS.replica}')`;
 
 export async function roleOf(server: Connection): Promise<Role> {
   const [status] = await server.query<SlaveStatus>('show slave status');
@@ -88,15 +98,18 @@ function numberOf(gtid: string): number {
   return Number(gtid.split('-').at(-1));
 }
 
-/** Opens a server for writes, after it has applied all that it has received: it may have acknowledged that. */
-export async function becomePrimary(server: Connection, epoch: number, quorum: number): Promise<void> {
+/**
+ * Opens a server for writes, after it has applied all that it has received: it may have acknowledged that.
+ * @param nextAfter returns the number of its next transaction, given that of its last one
+ */
+export async function becomePrimary(server: Connection, epoch: number, quorum: number, nextAfter: (last: number) => number): Promise<void> {
   await server.query('stop slave io_thread');
   await applyReceived(server);
   await server.query('stop slave');
   await server.query('reset slave all');
   await setQuorum(server, 0);
   const first = (epoch - 1) * EPOCH_SIZE;
-  if ((await roleOf(server)).position < first) await server.query('set gtid_seq_no = ?', [first]);
+  await server.query('set gtid_seq_no = ?', [nextAfter((await roleOf(server)).position)]);
   await server.query('alter sequence kv_seq restart with ?', [first + ((await headOf(server)) % EPOCH_SIZE)]);
   // The first number takes a commit of its own, for which no write should wait.
   await server.query('do nextval(kv_seq)');
@@ -121,15 +134,28 @@ export async function setQuorum(server: Connection, quorum: number): Promise<voi
   await server.query('set global rpl_semi_sync_master_enabled = ?', [quorum]);
 }
 
-/** Ends the writes of a primary. Commits that wait for a replica return first, because they would hold up the change. */
-export async function stepDown(server: Connection): Promise<void> {
-  await setQuorum(server, 0);
-  await server.query('set global read_only = 1');
+/**
+ * Ends the writes of a primary. Idle connections stay open, except those of administrators, who could still write. Commits that wait
+ * for a replica are ended without a response, because they would report success when the server stops waiting.
+ * @param helper a second connection of the administrator
+ */
+export async function stepDown(server: Connection, helper: Connection): Promise<void> {
+  const [own] = await helper.query<{ id: number }>('select connection_id() as id');
+  const endClients = async (condition: string): Promise<number> => {
+    const clients = await server.query<{ id: number }>(`${CLIENTS} and ${condition}`, [own?.id ?? 0]);
+    // A client may have gone meanwhile.
+    for (const { id } of clients) await server.query('kill connection ?', [id]).catch(() => undefined);
+    return clients.length;
+  };
+  const locked = helper.query(`set statement lock_wait_timeout = ${LOCK_WAIT_S} for set global read_only = 1`);
+  while ((await within(STATEMENT_GRACE_MS, locked)) === null) await endClients(`command <> 'Sleep'`);
+  const mayCommit = `(user = '${USERS.admin}' or state like '%semi-sync%' or state like 'commit%')`;
+  while ((await endClients(mayCommit)) > 0) await sleep(POLL_MS);
 }
 
-/** Lets a server follow the one behind a port, from its own last transaction on. */
+/** Lets a read-only server follow the one behind a port, from its own last transaction on. */
 export async function becomeReplica(server: Connection, port: number, password: string): Promise<void> {
-  await stepDown(server);
+  await setQuorum(server, 0);
   await server.query('stop slave');
   await server.query('reset slave all');
   await server.query('set global gtid_slave_pos = @@gtid_binlog_pos');

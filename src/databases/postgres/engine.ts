@@ -21,9 +21,11 @@ import {
   type EngineStatus,
   type EngineWrite,
   EPOCH_SIZE,
+  type PrimaryControl,
   requireManagedServer,
   SCAN_ROWS,
   type ScanResult,
+  type Standing,
   tryWithin,
   unknownOutcome,
   type WriteOutcome,
@@ -31,6 +33,7 @@ import {
 } from '../engine.ts';
 import { Connections } from '../gateway/connections.ts';
 import { managedClient } from './client.ts';
+import { compareWal } from './wal.ts';
 
 interface Connection {
   readonly client: Client;
@@ -40,6 +43,8 @@ interface Connection {
   warning: string | null;
 }
 
+type Settings = Readonly<Record<string, string>>;
+
 /** Below max_connections of the configuration that kvctl writes, so that the control connection can always be opened. */
 const MAX_CONNECTIONS = 150;
 /** The timeout for opening the control connection. */
@@ -47,6 +52,8 @@ const CONTROL_CONNECT_MS = 1_000;
 /** The timeout for opening a pooled connection, of which many may be opened at once. It is below the quorum timeout. */
 const POOL_CONNECT_MS = 4_000;
 const POLL_MS = 5;
+/** The commits of the control connection do not wait for standbys, because these may not be there yet. */
+const LOCAL_COMMITS = 'set synchronous_commit = local';
 
 /** The database has no locale (server.ts), so its order is that of bytes, and the primary key's index has it. */
 const LIST = `
@@ -75,6 +82,12 @@ where pg_current_wal_insert_lsn() > pg_current_wal_flush_lsn()`;
 
 /** An immediate shutdown by SQL. COPY runs the program in the data directory, where postmaster.pid is. */
 const SHUT_DOWN = `copy (select 1) to program 'kill -QUIT $(head -n 1 postmaster.pid)'`;
+/** The sessions of clients that began before a time, which is a parameter. The caller's is not among them. */
+const END_SESSIONS = `
+select pg_terminate_backend(pid) from pg_stat_activity
+where backend_type = 'client backend' and pid <> pg_backend_pid() and backend_start <= $1::timestamptz`;
+/** A client can overrule either of these for its session, so both are set. No standby has this name. */
+const FENCED = { default_transaction_read_only: 'on', synchronous_standby_names: 'fenced' };
 /** Larger than any LSN here. A position is `epoch * this + LSN`, so that positions order by epoch first. */
 const POSITIONS_PER_EPOCH = 2 ** 40;
 
@@ -83,11 +96,17 @@ export class PostgresEngine implements Engine {
   readonly comparesVersions = false;
   readonly rollsBack = false;
   readonly appliesLogOnPromotion = true;
+  readonly control: PrimaryControl = {
+    incarnationOf: (node) => this.#connections.incarnationOf(node),
+    compareLog: (node, other) => this.#compareLog(node, other),
+    fence: () => this.#fence(),
+    // A server that does not respond in time is ended when it does.
+    retire: async () => void (await tryWithin(CONTROL_CONNECT_MS, this.#query(this.primary, SHUT_DOWN))),
+  };
   primary: number;
   source: number;
   readonly #options: EngineOptions;
   readonly #connections: Connections<Connection>;
-  #tableCreated: Promise<void> | null = null;
 
   constructor(options: EngineOptions) {
     this.#options = options;
@@ -95,7 +114,8 @@ export class PostgresEngine implements Engine {
     this.source = options.primary;
     this.#connections = new Connections(options.ports.length, MAX_CONNECTIONS, {
       openPooled: (node) => this.#connect(node, POOL_CONNECT_MS),
-      openControl: (node) => this.#connect(node, CONTROL_CONNECT_MS),
+      openControl: (node) => this.#connect(node, CONTROL_CONNECT_MS, LOCAL_COMMITS),
+      identify: async ({ client }) => (await client.query('select pg_postmaster_start_time()::text as time')).rows[0].time,
       close: ({ client }) => void client.end().catch(() => undefined),
     });
   }
@@ -105,21 +125,36 @@ export class PostgresEngine implements Engine {
     this.source = node;
   }
 
-  /** A server that does not respond in time is ended when it does. */
-  async retire(): Promise<void> {
-    await tryWithin(CONTROL_CONNECT_MS, this.#query(this.primary, SHUT_DOWN));
-  }
-
-  async lead(node: number, epoch: number): Promise<void> {
+  async lead(node: number, epoch: number, quorum: number): Promise<void> {
     this.follow(node);
+    // A frozen node may resume after another one has been promoted, so check again after each wait.
+    const requireChosen = (): void => {
+      if (this.source !== node) throw new Error('another node leads');
+    };
+    await this.#configure(node, { default_transaction_read_only: 'off', synchronous_standby_names: this.#standbyNames(quorum, node) });
+    requireChosen();
     await this.#query(node, 'select pg_promote() where pg_is_in_recovery()');
-    // A frozen node may resume after another one has been promoted.
-    if (this.source !== node) throw new Error('another node leads');
+    requireChosen();
     this.primary = node;
-    this.#tableCreated = null;
-    await this.#createTable();
+    await this.#query(node, TABLE);
     const first = (epoch - 1) * EPOCH_SIZE;
     await this.#query(node, `select setval('kv_seq', ${first} + last_value % ${EPOCH_SIZE}) from kv_seq where last_value < ${first}`);
+  }
+
+  /** Open sessions are ended, because a transaction that has begun stays writable. */
+  async #fence(): Promise<void> {
+    const node = this.primary;
+    await this.#configure(node, FENCED);
+    const [now] = await this.#query<{ time: string }>(node, 'select now()::text as time');
+    while ((await this.#query(node, END_SESSIONS, [now?.time])).length > 0) await sleep(POLL_MS);
+    await this.#query(node, FLUSH);
+  }
+
+  #compareLog(node: number, other: number): Promise<Standing> {
+    return compareWal(
+      (text, values) => this.#query(node, text, values),
+      (text, values) => this.#query(other, text, values),
+    );
   }
 
   async version(): Promise<string> {
@@ -139,22 +174,19 @@ export class PostgresEngine implements Engine {
     );
   }
 
-  async setQuorum(quorum: number): Promise<void> {
-    await this.#createTable();
-    const names = this.#standbyNames(quorum);
-    const readNames = async () => {
-      const [row] = await this.#query<{ names: string }>(this.primary, `select current_setting('synchronous_standby_names') as names`);
-      return row?.names;
-    };
-    const wasAsynchronous = (await readNames()) === '';
-    await this.#query(this.primary, `alter system set synchronous_standby_names = '${names}'`);
-    await this.#query(this.primary, 'select pg_reload_conf()');
-    while ((await readNames()) !== names) await sleep(POLL_MS);
+  setQuorum(quorum: number): Promise<void> {
+    return this.#configure(this.primary, { synchronous_standby_names: this.#standbyNames(quorum) });
+  }
+
+  /** Returns when the settings hold for the next statement of every session. */
+  async #configure(node: number, settings: Settings): Promise<void> {
+    const before = await this.#connections.withControl(node, ({ client }) => changeSettings(client, settings));
+    if (before === null) return;
     // The postmaster accepts the next connection only after it has sent the signal for the reload to all its processes.
-    const { client } = await this.#connect(this.primary, POOL_CONNECT_MS);
+    const { client } = await this.#connect(node, POOL_CONNECT_MS);
     try {
       // Commits begin to wait for standbys when the checkpointer has read the setting, which it does before the next checkpoint.
-      if (wasAsynchronous && quorum > 0) await client.query('checkpoint');
+      if (before['synchronous_standby_names'] === '' && settings !== FENCED) await client.query('checkpoint');
     } finally {
       void client.end().catch(() => undefined);
     }
@@ -250,8 +282,7 @@ export class PostgresEngine implements Engine {
 
   async status(node: number): Promise<EngineStatus> {
     const isPrimary = node === this.primary;
-    if (isPrimary) await this.#createTable();
-    const shown = isPrimary ? 'pg_current_wal_flush_lsn()' : 'pg_last_wal_replay_lsn()';
+    const shown = 'case when pg_is_in_recovery() then pg_last_wal_replay_lsn() else pg_current_wal_flush_lsn() end';
     const text = `
 select pg_is_in_recovery() as "isReplica", exists (select from pg_stat_wal_receiver where status = 'streaming') as "isStreaming",
   (select last_value / ${EPOCH_SIZE} from kv_seq)::float8 as epoch, (select coalesce(max(seq), 0) from kv)::float8 as head,
@@ -300,12 +331,12 @@ select pg_is_in_recovery() as "isReplica", exists (select from pg_stat_wal_recei
     return `${primary} has removed the log that ${id} lacks: ${suggest(`restart ${id} --purge`)} gives it a new copy of the data`;
   }
 
-  #standbyNames(quorum: number): string {
-    const names = this.#options.ports.flatMap((_, node) => (node === this.primary ? [] : [`n${node + 1}`]));
+  #standbyNames(quorum: number, primary = this.primary): string {
+    const names = this.#options.ports.flatMap((_, node) => (node === primary ? [] : [`n${node + 1}`]));
     return quorum === 0 ? '' : `ANY ${quorum} (${names.join(', ')})`;
   }
 
-  async #connect(node: number, timeoutMs: Ms): Promise<Connection> {
+  async #connect(node: number, timeoutMs: Ms, firstStatement?: string): Promise<Connection> {
     const { ports, password } = this.#options;
     const passwordFor = async () => {
       requireManagedServer(this.#options, node);
@@ -323,25 +354,29 @@ select pg_is_in_recovery() as "isReplica", exists (select from pg_stat_wal_recei
     await client.connect();
     // Check again, because `passwordFor` is not called if an unrelated server accepts the connection without a password.
     requireManagedServer(this.#options, node);
+    if (firstStatement !== undefined) await client.query(firstStatement);
     return connection;
   }
 
-  #query<T extends object>(node: number, text: string): Promise<T[]> {
-    return this.#connections.withControl(node, async ({ client }) => (await client.query<T>(text)).rows);
+  #query<T extends object>(node: number, text: string, values: readonly unknown[] = []): Promise<T[]> {
+    return this.#connections.withControl(node, async ({ client }) => (await client.query<T>(text, [...values])).rows);
   }
+}
 
-  /** Creates the table of kvctl, once for each primary. That commit does not wait for standbys, because they may not be there yet. */
-  #createTable(): Promise<void> {
-    const create = async () => {
-      await this.#query(this.primary, 'set synchronous_commit = local');
-      await this.#query(this.primary, TABLE);
-    };
-    this.#tableCreated ??= create().catch((error) => {
-      this.#tableCreated = null;
-      throw error;
-    });
-    return this.#tableCreated;
+/** Changes settings of the whole server. Returns the earlier values of those that differed; null if none did. */
+async function changeSettings(client: Client, settings: Settings): Promise<Settings | null> {
+  const read = async (name: string): Promise<string> => (await client.query('select current_setting($1) as value', [name])).rows[0].value;
+  const before: Record<string, string> = {};
+  for (const [name, value] of Object.entries(settings)) {
+    const present = await read(name);
+    if (present === value) continue;
+    before[name] = present;
+    await client.query(`alter system set ${name} = '${value}'`);
   }
+  if (Object.keys(before).length === 0) return null;
+  await client.query('select pg_reload_conf()');
+  for (const name of Object.keys(before)) while ((await read(name)) !== settings[name]) await sleep(POLL_MS);
+  return before;
 }
 
 function rejectNul(key: string): void {

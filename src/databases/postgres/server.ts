@@ -149,7 +149,8 @@ const INITDB_OPTIONS = ['--auth=scram-sha-256', '--encoding=UTF8', '--no-locale'
  * standby that joins later, or was away for longer than the primary keeps its log, gets a copy of the running primary.
  *
  * Each promotion begins a new timeline. A standby that has not reached that of the primary may have writes that the primary
- * lacks, as an old primary has. It gets a copy, too, because that is faster than finding out.
+ * lacks, as an old primary has. It gets a copy, too, because that is faster than finding out. A standby that is ahead of the
+ * primary keeps its data, because they may be the only copy.
  */
 async function preparePostgres(nodes: readonly ServerNode[], primary: ServerNode, isManagedServer: () => boolean): Promise<void> {
   for (const node of nodes) removeStaleLock(node);
@@ -160,8 +161,11 @@ async function preparePostgres(nodes: readonly ServerNode[], primary: ServerNode
     await createDatabase(primary);
   }
   const timeline = readTimeline(primary);
-  const isUsableStandby = (node: ServerNode) =>
-    existsSync(join(dataDirOf(node), 'standby.signal')) && readTimeline(node) === timeline && primaryHasWalFor(node, primary);
+  const isUsableStandby = (node: ServerNode): boolean => {
+    if (!existsSync(join(dataDirOf(node), 'standby.signal'))) return false;
+    const own = readTimeline(node);
+    return own > timeline || (own === timeline && !hasRemovedWalOf(primary, node));
+  };
   const outdated = nodes.filter((node) => node.id !== primary.id && !isUsableStandby(node));
   if (outdated.length === 0) return;
   if (!isPrimaryStarting && !(isManagedServer() && (await isListening(Number(primary.environment['PORT']))))) {
@@ -194,15 +198,15 @@ function readTimeline(node: ServerNode): string {
 }
 
 /**
- * Returns true if the primary still has the log with which the recovery of a standby begins. It keeps `wal_keep_size` of it. A
+ * Returns true if the primary has removed the log with which the recovery of a standby begins. It keeps `wal_keep_size` of it. A
  * replication slot for each standby could fill the disk, because it keeps everything for a standby that never returns.
  */
-function primaryHasWalFor(node: ServerNode, primary: ServerNode): boolean {
+function hasRemovedWalOf(primary: ServerNode, node: ServerNode): boolean {
   const redoLsn = recoveryBeginOf(dataDirOf(node));
   const hex = (part: bigint) => part.toString(16).toUpperCase().padStart(8, '0');
   // After the timeline, a segment's name has the upper 32 bits of the LSN, then the segment number within the lower 32 bits.
   const file = `${hex(redoLsn >> 32n)}${hex((redoLsn & 0xffffffffn) / SEGMENT_BYTES)}`;
-  return readdirSync(join(dataDirOf(primary), 'pg_wal')).some((name) => name.length === 24 && name.endsWith(file));
+  return !readdirSync(join(dataDirOf(primary), 'pg_wal')).some((name) => name.length === 24 && name.slice(8) <= file);
 }
 
 async function createDatabase(node: ServerNode): Promise<void> {

@@ -10,9 +10,9 @@ export function clientOf(socket: object, options: RedisClientOptions): Client {
   return client as Client;
 }
 
-/** Returns a section of INFO by field; null if this user may not read it. */
-export async function infoOf(client: Client, section: string): Promise<ReadonlyMap<string, string> | null> {
-  const text = await client.sendCommand<string>(['INFO', section]).catch((error: Error) => {
+/** Returns sections of INFO by field; null if this user may not read it. */
+export async function infoOf(client: Client, ...sections: readonly string[]): Promise<ReadonlyMap<string, string> | null> {
+  const text = await client.sendCommand<string>(['INFO', ...sections]).catch((error: Error) => {
     if (/^NOPERM/.test(error.message)) return null;
     throw error;
   });

@@ -3,12 +3,15 @@
  * write that misses its quorum is not rolled back, and readers see it at once.
  *
  * The script that writes a key also stores its sequence number in the hash VERSIONS, so that replicas can be compared write by write.
+ * Clients can delete these keys, so no decision rests on them: a position is the replication id and offset (logs.ts).
  */
+import { join } from 'node:path';
 import { ErrorReply } from '@redis/client';
 import { KvctlError } from '../../lib/errors.ts';
 import { compareKeys } from '../../store/node/store/key-order.ts';
 import {
   asJson,
+  CAUGHT_UP_CHECK_MS,
   type Engine,
   type EngineOptions,
   type EngineRange,
@@ -16,15 +19,22 @@ import {
   type EngineStatus,
   type EngineWrite,
   EPOCH_SIZE,
+  hasApplied,
+  type PrimaryControl,
   requireManagedServer,
   type ScanResult,
+  type Standing,
+  tryWithin,
+  UNKNOWN_POSITION,
   unknownOutcome,
   type WriteOutcome,
   within,
 } from '../engine.ts';
 import { Connections } from '../gateway/connections.ts';
+import { compareSections, MARK, markText, readSections, type Section } from './append-only-file.ts';
 import { type Client, clientOf, infoOf, versionIn } from './client.ts';
 import { foreignValueFunctions, rethrowScriptError } from './foreign-values.ts';
+import { Logs } from './logs.ts';
 
 const PREFIX = 'kvctl:';
 const COUNTER = `${PREFIX}seq`;
@@ -34,6 +44,25 @@ const MAX_CONNECTIONS = 5_000;
 const CONTROL_CONNECT_MS = 1_000;
 /** How much later than its timeout the response of WAIT may come. The server counts that time itself, from when it gets the command. */
 const WAIT_GRACE_MS = 1_000;
+/** A primary rejects every write while it has fewer replicas than this. Unlike CLIENT PAUSE, that does not end by itself. */
+const FENCE = ['CONFIG', 'SET', 'min-replicas-to-write', '1000000'];
+const UNFENCE = ['CONFIG', 'SET', 'min-replicas-to-write', '0'];
+/** How often the servers are asked whether they have begun a new append-only file. */
+const REWRITE_POLL_MS = 1_000;
+
+/** What a server reports of itself. */
+interface Report {
+  readonly isMaster: boolean;
+  readonly isLinkUp: boolean;
+  readonly log: string;
+  readonly offset: number;
+  /** Changes when the server starts, and when it joins another log. */
+  readonly session: string;
+  /** Changes when the server begins a new append-only file. */
+  readonly file: string;
+  /** True while its files lack a part of what it has in memory, or the other way round. */
+  readonly isWriting: boolean;
+}
 
 const WRITE = `
 local seq = redis.call('INCR', '${COUNTER}')
@@ -72,41 +101,60 @@ export class RedisEngine implements Engine {
   readonly hidesPending = false;
   readonly comparesVersions = false;
   readonly rollsBack = true;
+  readonly control: PrimaryControl = {
+    incarnationOf: (node) => this.#connections.incarnationOf(node),
+    compareLog: (node, other) => this.#compareLog(node, other),
+    fence: () => this.#connections.withControl(this.primary, async (client) => void (await client.sendCommand(FENCE))),
+  };
   primary: number;
   source: number;
   readonly #options: EngineOptions;
   readonly #connections: Connections<Client>;
+  readonly #logs: Logs;
+  /** The source at its last poll. */
+  #sourceReport: Report | null = null;
+  #epoch = 1;
+  #lastSerial = 0;
+  /** By node: the file that has a mark, and the offset at which the node has the first mark of its session. */
+  readonly #marked = new Map<number, Pick<Report, 'session' | 'file' | 'offset'>>();
+  #rewriteWatch: NodeJS.Timeout | undefined;
 
   constructor(options: EngineOptions) {
     this.#options = options;
+    this.#logs = new Logs(options.dataRoot);
     this.primary = options.primary;
     this.source = options.primary;
     this.#connections = new Connections(options.ports.length, MAX_CONNECTIONS, {
       openPooled: (node) => this.#connect(node),
-      openControl: (node) => this.#connectAndAssignRole(node),
+      openControl: (node) => this.#connect(node),
+      identify: async (client) => `${(await infoOf(client, 'server'))?.get('run_id')}`,
       close: (client) => client.destroy(),
     });
   }
 
-  /** Closes the control connections, so that each server gets its new role when it is next polled (`#connectAndAssignRole`). */
+  /** Each server gets its new role when it is next polled. */
   follow(node: number): void {
-    if (node === this.source) return;
     this.source = node;
-    this.#connections.resetControlConnections();
   }
-
-  /** Nothing to do: the old primary becomes a replica when it receives REPLICAOF. */
-  async retire(): Promise<void> {}
 
   async lead(node: number, epoch: number): Promise<void> {
     this.follow(node);
     await this.#connections.withControl(node, async (client) => {
+      const { isMaster } = await reportOf(client);
+      // A frozen node may resume after another one has been promoted.
+      if (this.source !== node) throw new Error('another node leads');
+      if (!isMaster) await becomeFencedMaster(client);
+      const report = await reportOf(client);
+      const { log } = report;
+      if (this.#logs.find(log)?.epoch !== epoch) this.#logs.begin(log, epoch);
+      [this.primary, this.#epoch, this.#sourceReport] = [node, epoch, report];
       const seq = Number((await client.sendCommand<string | null>(['GET', COUNTER])) ?? 0);
-      await client.sendCommand(['SET', COUNTER, `${(epoch - 1) * EPOCH_SIZE + (seq % EPOCH_SIZE)}`]);
+      const renumber = ['SET', COUNTER, `${(epoch - 1) * EPOCH_SIZE + (seq % EPOCH_SIZE)}`];
+      // These are sent together, so that no write of a client comes between them.
+      await Promise.all([UNFENCE, this.#nextMark(), renumber].map((command) => client.sendCommand(command)));
+      this.#marked.set(node, report);
     });
-    // A frozen node may resume after another one has been promoted.
-    if (this.source !== node) throw new Error('another node leads');
-    this.primary = node;
+    this.#rewriteWatch ??= this.#watchRewrites();
   }
 
   async version(): Promise<string> {
@@ -182,22 +230,113 @@ export class RedisEngine implements Engine {
   }
 
   async scan(node: number, onBatch: (rows: Iterable<EngineRow>) => Promise<void>, isOwnOnly?: boolean): Promise<ScanResult> {
+    // After FLUSHDB the numbers begin again, so only the position tells whether a replica has everything.
+    const isComplete = node === this.primary || (await tryWithin(CAUGHT_UP_CHECK_MS, this.#isCaughtUp(node))) === true;
     const [head, ...cells] = await this.#connections.use(node, (client) =>
       client.sendCommand<(string | null)[]>(['EVAL_RO', scriptOf(DUMP, isOwnOnly), '0']),
     );
     await onBatch(rowsOf(cells));
-    return { head: Number(head ?? 0), isComplete: true };
+    return { head: Number(head ?? 0), isComplete };
   }
 
-  status(node: number): Promise<EngineStatus> {
-    return this.#connections.withControl(node, async (client) => {
-      const info = await infoOf(client, 'replication');
-      const head = Number((await client.sendCommand<string | null>(['GET', COUNTER])) ?? 0);
-      // The offset begins at 0 after a restart, so it cannot tell which of two nodes has more.
-      const offset = { log: info?.get('master_replid') ?? '', bytes: Number(info?.get('master_repl_offset')) };
-      const isStreaming = node === this.primary || info?.get('master_link_status') === 'up';
-      return { head, position: head, received: head, isStreaming, offset };
+  async #isCaughtUp(node: number): Promise<boolean> {
+    const goal = await this.status(this.primary);
+    return hasApplied(await this.status(node), goal);
+  }
+
+  async status(node: number): Promise<EngineStatus> {
+    const { report, head } = await this.#connections.withControl(node, async (client) => ({
+      report: await this.#reconcileRole(node, client),
+      head: Number((await client.sendCommand<string | null>(['GET', COUNTER])) ?? 0),
+    }));
+    const { log, offset, isLinkUp } = report;
+    const position = this.#logs.positionOf(log, offset);
+    if (node === this.primary) return { head, position, received: position, log, isStreaming: true };
+    const isFollowing = isLinkUp && log === this.#sourceReport?.log;
+    if (isFollowing) await tryWithin(CONTROL_CONNECT_MS / 5, this.#markNewFile(node, report));
+    const marked = this.#marked.get(node);
+    const isStreaming = isFollowing && marked?.session === report.session && offset >= marked.offset;
+    return { head, position, received: position, log, isStreaming };
+  }
+
+  /** Only a master serves replicas without a link of its own, so the source of a promotion becomes one. */
+  async #reconcileRole(node: number, client: Client): Promise<Report> {
+    const before = await reportOf(client);
+    const isSource = node === this.source;
+    if (isSource && before.isMaster) {
+      if (this.#sourceReport?.session === before.session) this.#logs.rename(this.#sourceReport.log, before.log);
+      this.#sourceReport = before;
+    }
+    if (node === this.primary || isSource === before.isMaster) return before;
+    if (!isSource) await client.sendCommand(['REPLICAOF', '127.0.0.1', `${this.#options.linkPorts[node]}`]);
+    else await becomeFencedMaster(client);
+    const after = await reportOf(client);
+    if (isSource) {
+      this.#logs.rename(before.log, after.log);
+      this.#sourceReport = after;
+    }
+    return after;
+  }
+
+  async #compareLog(node: number, other: number): Promise<Standing> {
+    // The node is asked first, because the other one may be a primary that writes.
+    const [ours, theirs] = [await this.#report(node), await this.#report(other)];
+    if (ours.log === theirs.log) return ours.offset <= theirs.offset ? 'contained' : 'ahead';
+    if (ours.isWriting) throw new Error('it still reads or writes its log');
+    const sections = await this.#sectionsOf(node);
+    if (sections.length > 0) return compareSections(sections, await this.#sectionsOf(other));
+    const isEmpty = async (): Promise<boolean> =>
+      (await this.#connections.withControl(node, (client) => infoOf(client, 'keyspace')))?.size === 0;
+    return this.#logs.positionOf(ours.log, ours.offset) === UNKNOWN_POSITION && (await isEmpty()) ? 'contained' : 'unknown';
+  }
+
+  #report(node: number): Promise<Report> {
+    return this.#connections.withControl(node, reportOf);
+  }
+
+  async #sectionsOf(node: number): Promise<readonly Section[]> {
+    const { dataRoot } = this.#options;
+    return dataRoot === undefined ? [] : readSections(join(dataRoot, `n${node + 1}`));
+  }
+
+  /** Sends a mark through the log if the node's append-only file has none (append-only-file.ts). */
+  async #markNewFile(node: number, { session, file }: Report): Promise<void> {
+    if (this.source !== this.primary) return;
+    const isMarked = (): boolean => this.#marked.get(node)?.session === session && this.#marked.get(node)?.file === file;
+    if (isMarked()) return;
+    await this.#connections.withControl(this.primary, async (client) => {
+      if (isMarked()) return;
+      // A primary that is fenced or closed rejects the mark. It writes one when it opens.
+      const written = await client.sendCommand(this.#nextMark()).catch((error: Error) => error);
+      if (written instanceof Error) return;
+      const before = this.#marked.get(node);
+      this.#marked.set(node, { session, file, offset: before?.session === session ? before.offset : (await reportOf(client)).offset });
     });
+  }
+
+  /** The clock keeps the numbers rising when the gateway starts again. */
+  #nextMark(): string[] {
+    this.#lastSerial = Math.max(this.#lastSerial + 1, Date.now());
+    return ['EVAL', MARK, '0', markText({ epoch: this.#epoch, serial: this.#lastSerial })];
+  }
+
+  /** A server rewrites its log when that has grown, and a replica when it gets a copy. No command of kvctl is involved then. */
+  #watchRewrites(): NodeJS.Timeout {
+    const asked = new Set<number>();
+    const look = async (node: number): Promise<void> => {
+      const report = await this.#connections.withControl(node, (client) => this.#reconcileRole(node, client));
+      if (report.log === this.#sourceReport?.log && (report.isLinkUp || node === this.primary)) await this.#markNewFile(node, report);
+    };
+    const lookAtAll = (): void => {
+      for (const node of this.#options.ports.keys()) {
+        if (asked.has(node)) continue;
+        asked.add(node);
+        void look(node)
+          .catch(() => undefined)
+          .finally(() => asked.delete(node));
+      }
+    };
+    return setInterval(lookAtAll, REWRITE_POLL_MS).unref();
   }
 
   isServerError(error: unknown): boolean {
@@ -210,6 +349,7 @@ export class RedisEngine implements Engine {
   }
 
   close(): void {
+    clearInterval(this.#rewriteWatch);
     this.#connections.close();
   }
 
@@ -223,19 +363,26 @@ export class RedisEngine implements Engine {
     const client = clientOf({ host: '127.0.0.1', port: ports[node], connectTimeout: CONTROL_CONNECT_MS }, { credentialsProvider });
     return (await client.connect()) as Client;
   }
+}
 
-  /** Opens the control connection. REPLICAOF does not survive a restart, so it is sent on each new connection. */
-  async #connectAndAssignRole(node: number): Promise<Client> {
-    const client = await this.#connect(node);
-    const source = node === this.source ? ['NO', 'ONE'] : ['127.0.0.1', `${this.#options.linkPorts[node]}`];
-    try {
-      await client.sendCommand(['REPLICAOF', ...source]);
-    } catch (error) {
-      client.destroy();
-      throw error;
-    }
-    return client;
-  }
+async function reportOf(client: Client): Promise<Report> {
+  const info = await infoOf(client, 'server', 'persistence', 'replication');
+  const field = (name: string): string => info?.get(name) ?? '';
+  const isMaster = field('role') === 'master';
+  return {
+    isMaster,
+    isLinkUp: field('master_link_status') === 'up',
+    log: field('master_replid'),
+    offset: Number(field('master_repl_offset')),
+    session: isMaster ? field('run_id') : `${field('run_id')} ${field('master_replid')}`,
+    file: field('aof_rewrites'),
+    isWriting: ['loading', 'aof_rewrite_in_progress', 'aof_rewrite_scheduled', 'aof_buffer_length'].some((name) => Number(field(name)) > 0),
+  };
+}
+
+async function becomeFencedMaster(client: Client): Promise<void> {
+  await client.sendCommand(FENCE);
+  await client.sendCommand(['REPLICAOF', 'NO', 'ONE']);
 }
 
 function scriptOf(body: string, isOwnOnly = false): string {

@@ -31,12 +31,14 @@ export const redisServer: Server = {
 
 /** It has the password, so other users must not be able to read it. A command line would be visible to all users. */
 function redisConfiguration(node: ServerNode, password: string): string {
-  const { PORT, CLUSTER_TOKEN } = node.environment;
+  const { PORT, LINK_PORT, CLUSTER_TOKEN } = node.environment;
   return `${[
     'bind 127.0.0.1',
     `port ${PORT}`,
     `requirepass ${CLUSTER_TOKEN}`,
     `masterauth ${CLUSTER_TOKEN}`,
+    // Every server starts as a replica, so that it takes no write before the gateway has made it the primary.
+    `replicaof 127.0.0.1 ${LINK_PORT}`,
     `user ${APPLICATION} on >${password} ~* &* +@all -@admin`,
     `dir ${JSON.stringify(dataDirOf(node))}`,
     'save ""',

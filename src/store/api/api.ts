@@ -218,6 +218,8 @@ export const promoteResponse = z.object({
   /** Number of records that this node lacked and copied from the others. */
   recovered: z.int(),
   write_quorum: z.int(),
+  /** Present for a database: the nodes whose logs are known to be complete, and the one whose whole log the new leader has. */
+  log: z.optional(z.object({ source: z.string(), compared: z.array(z.string()) })),
 });
 export type PromoteResponse = z.infer<typeof promoteResponse>;
 

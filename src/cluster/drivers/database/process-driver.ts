@@ -100,7 +100,9 @@ async function start(options: StartOptions): Promise<readonly StartedNode[]> {
       ),
     );
     await untilListening(gateway, state, paths);
-    const commands = nodes.map((node) => ({
+    // The primary comes last, so that the gateway finds the processes of the replicas, and waits for their logs.
+    const ordered = nodes.toSorted((a, b) => Number(a.id === primary.id) - Number(b.id === primary.id));
+    const commands = ordered.map((node) => ({
       ...node,
       data_dir: null,
       environment: { [EXEC_VARIABLE]: JSON.stringify(commandOf(node, all, state.born_at === null)) },

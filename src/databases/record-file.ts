@@ -1,0 +1,31 @@
+/** A small JSON file in which the gateway keeps what must outlive it. */
+import { join } from 'node:path';
+import type * as z from 'zod/mini';
+import { replaceDurably } from '../io/draft.ts';
+import { replaceFile } from '../io/private-files.ts';
+import { readText } from '../io/process.ts';
+import { parseJson } from '../lib/text.ts';
+
+export class RecordFile<T> {
+  readonly #path: string | null;
+  #value: T;
+
+  /**
+   * @param directory undefined keeps the value in memory
+   * @param initial the value if the file is missing or damaged, so it must be the one that promises least
+   */
+  constructor(directory: string | undefined, name: string, schema: z.ZodMiniType<T>, initial: T) {
+    this.#path = directory === undefined ? null : join(directory, name);
+    this.#value = (this.#path === null ? undefined : schema.safeParse(parseJson(readText(this.#path))).data) ?? initial;
+  }
+
+  get value(): T {
+    return this.#value;
+  }
+
+  /** @param isDurable false if the value means nothing after a crash of the machine */
+  save(value: T, isDurable = true): void {
+    if (this.#path !== null) (isDurable ? replaceDurably : replaceFile)(this.#path, JSON.stringify(value));
+    this.#value = value;
+  }
+}
