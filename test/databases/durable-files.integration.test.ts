@@ -15,9 +15,9 @@ test('each file is synced before its rename, and its directory afterwards', (con
   const script = `
     const { persistTerm } = await import(${moduleOf('term.ts')});
     const { DatabaseQuorum } = await import(${moduleOf('quorum.ts')});
-    const { RefillWatch } = await import(${moduleOf('refill-watch.ts')});
+    const { Gaps } = await import(${moduleOf('../mariadb/gaps.ts')});
     persistTerm('term.json', { primary: 1, epoch: 2 });
-    new RefillWatch('refills.json', [0, 1]).observe(1, { received: 0, isPrimary: false, hasDiscarded: true });
+    new Gaps('.').nextAfter(7, 1);
     // The quorum is recorded before the engine is used, so none is needed.
     await new DatabaseQuorum(null, 1, 'quorums.json').set(0).catch(() => {});`;
   const { stderr } = spawnSync(TRACER, [...TRACE, process.execPath, '--input-type=module', '-e', script], {
@@ -28,6 +28,6 @@ test('each file is synced before its rename, and its directory afterwards', (con
     if (line.startsWith('fsync')) return line.includes(`<${directory}>`) ? 'sync directory' : 'sync file';
     return line.startsWith('rename') ? `rename to ${line.split('"')[3]}` : [];
   });
-  const files = ['term.json', 'promoted', 'refills.json', 'quorums.json'];
+  const files = ['term.json', 'promoted', 'gaps.json', 'quorums.json'];
   expect(calls, stderr).toEqual(files.flatMap((file) => ['sync file', `rename to ${file}`, 'sync directory']));
 });
