@@ -75,6 +75,8 @@ export interface ServerStatus {
 export interface ExternalDatabase {
   readonly found: FoundDatabase;
   readonly refusal: ConnectFailure;
+  /** Set when a write of the run was not replicated as the settings say: the evidence, as a clause. `refusal` then ends the run. */
+  readonly unreplicated?: string | undefined;
   /** Tries one write. Throws `not_ready` with the server's own message. */
   prepare?(): Promise<void>;
   /**
@@ -138,7 +140,7 @@ export async function removeKeys(prefix: string, remove: () => Promise<unknown>)
   }
 }
 
-/** Ends a run when the server rejects a request, which repeating it would not change. */
+/** Ends a run for a reason that repeating a request would not change, for example when the server rejects it. */
 export class ConnectFailure {
   readonly #controller = new AbortController();
 
@@ -147,7 +149,11 @@ export class ConnectFailure {
   }
 
   refuse({ message }: Error, advice = ''): void {
-    this.#controller.abort(new KvctlError('not_ready', `the server rejected a request: ${message}${advice}`));
+    this.end(`the server rejected a request: ${message}${advice}`);
+  }
+
+  end(message: string): void {
+    this.#controller.abort(new KvctlError('not_ready', message));
   }
 }
 

@@ -1,10 +1,22 @@
-/** Compares the figures of `evaluate` with a search through all failures and all sets of replicas that can acknowledge a write. */
+/** Compares the figures of `evaluate` and the choice of `advise` with a search through all failures and all sets of replicas that can acknowledge a write. */
 import { expect, test } from 'vitest';
+import { advise } from '../../src/databases/advice/advise.ts';
 import { evaluate } from '../../src/databases/advice/evaluate.ts';
 import type { Setting, Topology, TopologyReplica } from '../../src/databases/advice/topology.ts';
+import { MEASURED_DESCRIPTORS } from '../../src/databases/traits.ts';
 import { Prng } from '../../src/lib/prng.ts';
 
-const CONDITIONS = ['streaming', 'streaming', 'streaming', 'delayed', 'not applying', 'no standby', 'not connected', 'cascading'] as const;
+const CONDITIONS = [
+  'streaming',
+  'streaming',
+  'streaming',
+  'delayed',
+  'not applying',
+  'filtered',
+  'no standby',
+  'not connected',
+  'cascading',
+] as const;
 
 function subsetsOf<T>(values: readonly T[]): T[][] {
   return Array.from({ length: 2 ** values.length }, (_, bits) => values.filter((_value, index) => (bits >> index) % 2 === 1));
@@ -64,4 +76,54 @@ test('no figure of 2,000 random settings promises more than the worst case allow
       if (isPromised || !setting.is_ordered) expect(isPromised, `zone ${name} of ${story}`).toBe(isHarmless);
     }
   }
+});
+
+/** Returns what every write has under a setting, at worst. */
+function protectionOf({ primary, replicas }: Topology, setting: Setting) {
+  const direct = setting.replicas.flatMap((id) => replicas.filter((each) => each.id === id && each.condition !== 'cascading'));
+  const connected = direct.filter(({ condition }) => condition !== 'not connected');
+  const holders = subsetsOf(direct).flatMap((up) => quorumsOf({ ...setting, level: 'on' }, up));
+  const today = quorumsOf({ ...setting, level: 'on' }, connected);
+  const least = (measure: (set: readonly TopologyReplica[]) => number): number => Math.min(...holders.map(measure));
+  return {
+    copies: least(({ length }) => length),
+    fullCopies: least((set) => set.filter(({ condition }) => condition === 'streaming' || condition === 'not connected').length),
+    zones: least((set) => new Set([primary.zone, ...set.map(({ zone }) => zone)]).size),
+    onList: (ids: readonly string[]): number => least((set) => set.filter(({ id }) => ids.includes(id)).length),
+    awaited: connected.filter((replica) => today.every((set) => set.includes(replica))).map(({ id }) => id),
+  };
+}
+
+test('no recommendation for 3,000 random servers has fewer copies, zones or awaited receivers than the present setting', () => {
+  const prng = new Prng(2);
+  const seen = { kept: 0, changed: 0 };
+  for (let round = 0; round < 3_000; round += 1) {
+    const { topology: placed, setting } = randomCase(prng);
+    const isPostgres = prng.int(3) > 0;
+    const replicas = placed.replicas.map((replica) => ({ ...replica, name: isPostgres && prng.int(5) === 0 ? 'same' : replica.name }));
+    const names = replicas.filter(({ id }) => setting.replicas.includes(id)).map(({ name }) => name);
+    const ids = replicas.filter(({ name }) => names.includes(name)).map(({ id }) => id);
+    const present: Setting = isPostgres
+      ? { ...setting, replicas: prng.int(2) === 0 ? ids : ids.toReversed(), level: prng.int(4) === 0 ? 'local' : setting.level }
+      : { quorum: setting.quorum, replicas: ids };
+    const topology: Topology = { ...placed, ...(prng.int(3) === 0 ? { primary: { is_persistent: true } } : {}), replicas, present };
+    const isAlike = prng.int(2) === 0;
+    const { chosen, lines } = advise(MEASURED_DESCRIPTORS[isPostgres ? 'postgres' : 'mysql'], topology, {
+      quorums: [0, 1, 2, 3, 4].filter(() => prng.int(5) > 0),
+      latency: () => ({ ms: 1, is_estimated: false }),
+      isAlike: () => isAlike,
+    });
+    if (chosen === null) continue;
+    const story = JSON.stringify({ topology, chosen: chosen.setting });
+    const [now, then] = [protectionOf(topology, present), protectionOf(topology, chosen.setting)];
+    expect(chosen.commits_hang, story).toBe(false);
+    expect(chosen.copies, story).toBeGreaterThan(present.quorum);
+    for (const fact of ['copies', 'fullCopies', 'zones'] as const)
+      expect(then[fact], `${fact} of ${story}`).toBeGreaterThanOrEqual(now[fact]);
+    expect(then.onList(ids), story).toBeGreaterThanOrEqual(present.quorum);
+    expect(then.awaited, story).toEqual(expect.arrayContaining(now.awaited));
+    expect(chosen.setting.level, story).toBe(present.level === 'local' ? 'on' : present.level);
+    seen[lines.length === 0 ? 'kept' : 'changed'] += 1;
+  }
+  expect(Math.min(seen.kept, seen.changed)).toBeGreaterThan(200);
 });

@@ -46,7 +46,8 @@ function findingsOf({ found: { address: _, topology, ...found }, levels }: Exter
   const replicas = found.replicas.map(({ id, name, state }) => `${id} ${name} ${state}`);
   const others = topology?.replicas.slice(replicas.length).map(({ id, name, condition }) => `${id} ${name} ${condition}`) ?? [];
   const obstacle = topology?.obstacle === undefined || found.hidesReplicas ? {} : { obstacle: topology.obstacle };
-  const all = { ...found, replicas: [...replicas, ...others], limits, ...obstacle, levels: levels.join(' ') || null };
+  const manager = topology?.manager === undefined ? {} : { manager: `${topology.manager.name}: ${topology.manager.sign}` };
+  const all = { ...found, replicas: [...replicas, ...others], limits, ...obstacle, ...manager, levels: levels.join(' ') || null };
   return Object.entries(all).flatMap(([name, value]) => {
     const items: unknown[] = Array.isArray(value) && value.length > 0 ? value : [value];
     return items.map((item) => `${name}: ${typeof item === 'string' ? item : JSON.stringify(item)}`);

@@ -1,7 +1,7 @@
 /** An existing MariaDB or MySQL with replicas, which kvctl did not start. Each replica follows through a link that delays what it gets. */
 
 import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_process';
-import { appendFileSync, cpSync, mkdtempSync, rmSync } from 'node:fs';
+import { appendFileSync, cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -22,14 +22,14 @@ const KINDS = {
     options: ['--innodb-log-file-size=8M', '--log-bin=binlog'],
     semiSync: ['rpl_semi_sync_slave_enabled = ON'],
     follow: `change master to master_host = '127.0.0.1', master_port = ?, master_user = 'root', master_connect_retry = 1, master_use_gtid = slave_pos`,
-    words: { source: 'master', monitor: 'slave monitor, replication master admin' },
+    words: { source: 'master', title: 'MariaDB' },
   },
   mysql: {
     install: ['mysqld', '--initialize-insecure'],
     options: ['--mysqlx=0', '--innodb-redo-log-capacity=8M', '--performance-schema=OFF'],
     semiSync: ['plugin-load = "semisync_source.so;semisync_replica.so"', 'rpl_semi_sync_replica_enabled = ON'],
     follow: `change replication source to source_host = '127.0.0.1', source_port = ?, source_user = 'root', source_connect_retry = 1, source_retry_count = 999`,
-    words: { source: 'source', monitor: 'replication client, replication slave' },
+    words: { source: 'source', title: 'MySQL' },
   },
 } as const;
 
@@ -45,7 +45,19 @@ interface Layout {
   readonly cascading?: readonly number[];
 }
 
-/** The user `bench` may write to the database `app`, and see the replicas. */
+/** Returns the statements of the manual that create the user `bench`, for this machine and the database `app`. */
+function statementsOfManual(title: string): string {
+  const manual = readFileSync(join(import.meta.dirname, '../../docs/existing-database.md'), 'utf8');
+  const [, block = ''] = /```sql\n(CREATE USER [^`]*)```/.exec(manual) ?? [];
+  const own = block.split('\n').filter((line) => !line.includes('--') || line.endsWith(`-- ${title}`));
+  return own
+    .join('\n')
+    .replaceAll(/\bbench\b/g, 'bench@localhost')
+    .replace('…', PASSWORD)
+    .replace('test.*', 'app.*');
+}
+
+/** The user `bench` has exactly the privileges that the manual grants. */
 export async function startMariadb(kind: keyof typeof KINDS, delays: readonly number[], { files, cascading = [] }: Layout = {}) {
   const { install, options, semiSync, follow, words } = KINDS[kind];
   const port = await freePorts(1 + 2 * delays.length);
@@ -88,8 +100,8 @@ export async function startMariadb(kind: keyof typeof KINDS, delays: readonly nu
   );
   await Promise.all([...[port, ...standbyPorts].map(start), ...links.map((link) => link.open())]);
   for (const [index, link] of links.entries()) await query(`${follow}; start replica`, standbyPorts[index], link.port);
-  await query(`create user bench@localhost identified by '${PASSWORD}'; grant ${words.monitor} on *.* to bench@localhost`);
-  await query('create database app; grant all on app.* to bench@localhost; create table app.writes (text text)');
+  await query(statementsOfManual(words.title));
+  await query('create database app; create table app.writes (text text)');
   /** Returns when all replicas have applied a new commit. */
   const settle = async () => {
     const name = `t${process.hrtime.bigint()}`;

@@ -133,7 +133,7 @@ export function adminOf(port: number): ClientConfig {
 const end = (child: ChildProcess) => endWith(child, 'SIGQUIT');
 
 /** PostgreSQL refuses to run as root. */
-function postgresUser(): { readonly uid: number; readonly gid: number } | null {
+export function postgresUser(): { readonly uid: number; readonly gid: number } | null {
   if (process.getuid?.() !== 0) return null;
   const [, uid, gid] = /^postgres:[^:]*:(\d+):(\d+):/m.exec(readFileSync('/etc/passwd', 'utf8')) ?? [];
   return { uid: Number(uid), gid: Number(gid) };

@@ -63,7 +63,16 @@ test('a real Redis reports what the scripted one does', async (context) => {
   // Valkey and Redis each have their own names.
   expect(invented.filter((name) => !['valkey_version', 'server_mode', 'redis_mode'].includes(name))).toEqual([]);
 
-  const requests = ['PING', 'CLIENT SETNAME a', 'WAIT 0 1', 'EXISTS a', 'UNLINK a', 'CONFIG GET save', 'CONFIG GET min-replicas-to-write'];
+  const requests = [
+    'PING',
+    'CLIENT SETNAME a',
+    'WAIT 0 1',
+    'EXISTS a',
+    'UNLINK a',
+    'CONFIG GET save',
+    'CONFIG GET min-replicas-to-write',
+    'PUBSUB NUMSUB __sentinel__:hello',
+  ];
   const kindOf = (value: unknown): string => (Array.isArray(value) ? `${value[0]} and ${typeof value[1]}` : typeof value);
   for (const request of requests) {
     const real = await server.ask(request.split(' '));

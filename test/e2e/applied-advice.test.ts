@@ -1,5 +1,6 @@
 /**
- * Follows the advice of `kvctl bench --database` on random topologies of real servers, and causes the failures that it calls harmless.
+ * Follows the advice of `kvctl bench --database` on random topologies of real servers, and checks where acknowledged writes then are.
+ * The failover at the end follows the conditions of the manual.
  * Everything that the test knows of the advice is read from the printed text.
  *
  * A replica counts as down while its link is cut. Before a failover, the links of the survivors are cut, too, and are restored one by
@@ -41,24 +42,28 @@ const CASES = SEEDS.map((seed) => [TURNS[seed % TURNS.length] ?? 'postgres', see
 
 interface Claims {
   readonly mayBeDown: number;
-  /** How many replicas may fail together with the primary; null if no failover is called safe. */
-  readonly mayFailToo: number | null;
-  readonly safeZones: readonly string[];
-  readonly harmlessZones: readonly string[];
+  readonly quorum: number;
+  /** The names of the replicas of which `quorum` have each write. */
+  readonly members: readonly string[];
+  /** The zones outside which each write has a copy, and those without which writes miss their quorum. */
+  readonly leftZones: readonly string[];
+  readonly neededZones: readonly string[];
   readonly instructions: readonly Instruction[];
 }
 
-function claimsOf(output: string): Claims {
-  const text = output.replaceAll(/\s+/g, ' ');
-  const zonesAfter = (beginning: string) =>
-    new RegExp(`${beginning} after the failure of zone (.*?)[.,]`).exec(text)?.[1]?.split(' or ') ?? [];
-  const failover = /loses no acknowledged write after the failure of the primary(?: and (\d+) replica)?/.exec(text);
-  const block = /^To apply the recommended setting\n((?: .*\n)+)/m.exec(output)?.[1] ?? '';
+/** Returns what the output says about the recommended setting, which may be the present one. */
+function claimsOf(output: string, names: readonly string[]): Claims {
+  const [headline = ''] = output.replaceAll(/\s+/g, ' ').split('Keeping these writes');
+  const own = headline.slice(headline.lastIndexOf('waits until '));
+  const [, first, number, list = ''] = /^waits until (the first )?(\d+ )?(?:connected )?(?:of )?(.*?) ha(?:s|ve) /.exec(own) ?? [];
+  const members = names.filter((name) => list.includes(`${name} (n`));
+  const block = /^To apply this setting.*\n((?: .*\n)+)/m.exec(output)?.[1] ?? '';
   return {
-    mayBeDown: Number(/writes go on while (\d+) replica/.exec(text)?.[1] ?? 0),
-    mayFailToo: failover === null ? null : Number(failover[1] ?? 0),
-    safeZones: zonesAfter('a failover is safe'),
-    harmlessZones: zonesAfter('writes go on'),
+    mayBeDown: Number(/Writes go on while (\d+)/.exec(own)?.[1] ?? 0),
+    quorum: Number(number ?? (first === undefined ? members.length : 1)),
+    members,
+    leftZones: /has a copy outside zone (\w+)/.exec(own)?.slice(1) ?? [],
+    neededZones: /also happens without zone (.*?)\./.exec(own)?.[1]?.split(' or ') ?? [],
     instructions: [...block.matchAll(/^ {2}(\S.*):\n((?: {4}.*\n)+)/gm)].map(([, place = '', lines = '']) => ({
       place,
       lines: lines.trim().split(/\n +/),
@@ -79,7 +84,7 @@ function cutOnly({ links }: Fleet, replicas: readonly number[]): void {
   for (const [index, link] of links.entries()) link.isCut = replicas.includes(index);
 }
 
-test.for(CASES)('the printed setting of %s protects as printed: seed %d', { timeout: 600_000 }, async ([database, seed], ctx) => {
+test.for(CASES)('the printed setting of %s waits as printed: seed %d', { timeout: 600_000 }, async ([database, seed], ctx) => {
   if (database === 'mysql') requireOrSkip(ctx, database, hasMysql(), 'no mysqld of MySQL in PATH');
   else requireEngine(ctx, database);
   const prng = new Prng(seed);
@@ -103,22 +108,29 @@ test.for(CASES)('the printed setting of %s protects as printed: seed %d', { time
 
   const output = await bench();
   const story = `${kinds} in ${zones}, with ${fleet.description}\n${output}`;
-  const { mayBeDown, mayFailToo, safeZones, harmlessZones, instructions } = claimsOf(output);
-  // The advice must also use what the topology offers.
-  expect(mayFailToo, story).not.toBeNull();
-  if (zones === null && promotable.length > 1) expect(mayBeDown, story).toBeGreaterThan(0);
-  if (zones !== null) expect(safeZones, story).toEqual(promotable.some((index) => zones[index] !== 'a') ? ['a'] : []);
+  expect(output, story).toContain('Recommended:');
+  const { instructions, ...claims } = claimsOf(output, fleet.names);
+  const { mayBeDown, quorum, leftZones, neededZones } = claims;
+  const members = connected.filter((index) => claims.members.includes(`${fleet.names[index]}`));
+  // The advice must also use what the topology offers, unless that would give up something of the present setting.
+  if (zones !== null && !output.includes('gives up'))
+    expect(leftZones, story).toEqual(promotable.some((index) => zones[index] !== 'a') ? ['a'] : []);
 
   await fleet.apply(instructions);
-  if (database !== 'redis') expect(claimsOf(await bench()), story).toMatchObject({ mayBeDown, mayFailToo, safeZones, instructions: [] });
+  if (database !== 'redis') expect(claimsOf(await bench(), fleet.names), story).toEqual({ ...claims, instructions: [] });
 
-  for (const down of [...subsetsOf(connected, mayBeDown), ...harmlessZones.map(inZone)]) {
+  const harmlessZones = ['b', 'c'].filter((zone) => !neededZones.includes(zone));
+  // An ordered list waits for a standby whose link is cut until the server closes its connection.
+  const outages = /waits until the first(?!.*A write then)/.test(output.replaceAll(/\s+/g, ' '))
+    ? [[]]
+    : [...subsetsOf(members, mayBeDown), ...harmlessZones.map(inZone)];
+  for (const down of outages) {
     cutOnly(fleet, down);
     expect(await isAcknowledged(fleet.write(`without ${down}`), WRITE_MS), `a write without ${down}: ${story}`).toBe(true);
   }
 
-  const losses = [...subsetsOf(connected, mayFailToo ?? 0), ...safeZones.map(inZone)];
-  const survivorsOf = (lost: readonly number[]): number[] => promotable.filter((index) => !lost.includes(index));
+  const losses = [...subsetsOf(members, quorum - 1), ...leftZones.map(inZone)];
+  const survivorsOf = (lost: readonly number[]): number[] => members.filter((index) => !lost.includes(index));
   for (const lost of losses) {
     cutOnly(fleet, survivorsOf(lost));
     const write = fleet.write(`only on ${lost}`);
@@ -138,7 +150,8 @@ test.for(CASES)('the printed setting of %s protects as printed: seed %d', { time
   await last;
   for (const replica of lost) await fleet.kill(replica);
   const holders: boolean[] = [];
-  for (const replica of survivorsOf(lost)) holders.push(await fleet.hasAfterFailover(replica, 'last'));
+  for (const replica of survivorsOf(lost).filter((index) => promotable.includes(index)))
+    holders.push(await fleet.hasAfterFailover(replica, 'last'));
   expect(holders, `after the loss of ${lost}: ${story}`).toContain(true);
 });
 
@@ -155,5 +168,5 @@ test('a standby that replays with a delay is named, and gets no replay time', { 
   });
   expect(fleet.names.map((name) => replayTimes.has(name))).toEqual([true, true]);
   expect(replayTimes.get(fleet.names[1])).toBeUndefined();
-  expect(stdout.replaceAll(/\s+/g, ' ')).toContain(`not counted for a failover: ${fleet.names[1]}`);
+  expect(stdout.replaceAll(/\s+/g, ' ')).toContain(`or with a delay: ${fleet.names[1]}`);
 });

@@ -83,7 +83,7 @@ test('a subscription to a publication for all tables goes on, and its connection
     await until('the subscriber has the first row', () => hasRow(1));
     const ran = await bench(urlOf(), '--writes', '5');
     expect(MEASURED, ran.stderr).toContain(ran.exitCode);
-    expect(ran.stdout).toMatch(/cannot be promoted .*: cdc/);
+    expect(ran.stdout).toMatch(/they are not standbys .*: cdc/);
     expect(ran.stdout).toMatch(/logical replication slots \(cdc\)/);
     expect(resultOf().database?.replicas.map(({ name }) => name)).toEqual(['far', 'near']);
     await server.query('insert into t values (2)');

@@ -22,6 +22,7 @@ type Requirement =
   | 'flock'
   | 'django'
   | 'mysql'
+  | 'patroni'
   | EngineName;
 
 /** Continues if the thing is available; otherwise skips the test, or fails if it is required. `why` says what is missing. */

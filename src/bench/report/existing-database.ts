@@ -2,7 +2,7 @@
 import { descriptorOf, levelNameOf, type MeasuredDescriptor, traitsOf } from '../../databases/traits.ts';
 import { capitalised, count } from '../../lib/text.ts';
 import type { BenchCluster, BenchResult, DatabaseResult, RunResult } from '../measure/result-schema.ts';
-import { explainObstacle } from './explain/advice.ts';
+import { explainChoice, explainObstacle } from './explain/advice.ts';
 import type { Headline } from './explain/recommendation.ts';
 import { ms, percent, quorums } from './format.ts';
 import { type ColumnDefinition, type Table, tableOf } from './table.ts';
@@ -109,23 +109,38 @@ function explainLocks(locks: DatabaseResult['row_locks'], title: string): readon
 }
 
 /**
- * Begins with what matters more than a quorum: that no write succeeds now, or that a restart deletes all data. The recommendation
- * follows, or the reason why there is none.
+ * Begins with what matters more than a quorum: that no write succeeds now, or that a restart deletes all data. The present setting
+ * and the recommendation follow, or the reason why there is none.
  */
 export function databaseHeadline(database: DatabaseResult, sweep: BenchResult, found: Headline): Headline {
   const { outage, risk } = database;
   // Without the missing replicas, there is nothing to recommend.
   if (outage !== undefined)
     return sentences(outage, risk, 'The values below are of the connected replicas, and of writes that do not wait for the others.');
-  const { text, reason } = sweep.answer === undefined ? withoutChoice(database, sweep, found) : found;
+  const { text, reason } = adviceHeadline(database, sweep) ?? withoutChoice(database, sweep, found);
   return risk === undefined ? sentences(text, reason) : sentences(risk, text, reason);
+}
+
+/** Returns null if no setting was evaluated. */
+function adviceHeadline({ commit_levels: levels }: DatabaseResult, { answer }: BenchResult): Headline | null {
+  if (answer?.advice === undefined) return null;
+  const { present, chosen } = answer.advice;
+  const [text, ...others] = present === null && chosen === null ? [] : explainChoice(answer, chosen, '', 0);
+  if (text === undefined) return null;
+  // A receiver can be connected and still acknowledge nothing, which only a commit shows.
+  const own = levels.find(({ level }) => level === (present?.setting.level ?? 'on'));
+  if (own === undefined || own.successes > 0 || own.requests === 0 || present?.commits_hang) return sentences(text, ...others);
+  return sentences(
+    'Commits hang now: none with the present settings returned during the run.',
+    'Repair the replicas that they wait for, or choose a setting without them, which gives up their copies.',
+  );
 }
 
 /** A run with a single row has no answer. */
 function withoutChoice({ topology }: DatabaseResult, { results: [row] }: BenchResult, found: Headline): Headline {
   const reasons = topology === undefined ? null : explainObstacle(topology);
   if (reasons === null || row?.avg_latency_ms == null) return found;
-  return sentences(`A write took ${ms(row.avg_latency_ms)} on average.`, ...reasons);
+  return sentences(`A write that waited for no replica took ${ms(row.avg_latency_ms)} on average.`, ...reasons);
 }
 
 function sentences(text: string, ...others: readonly (string | undefined)[]): Headline {

@@ -1,5 +1,6 @@
 /** Evaluates the settings that a database allows on a topology, and chooses one. docs/choose-a-quorum.md documents the rule. */
 import type { MeasuredDescriptor } from '../descriptor.ts';
+import { isSameSetting, lossesOf, receiversOf } from './compare.ts';
 import { type EvaluationInput, evaluate, isPromotable, type Latency, LOCAL_LEVELS } from './evaluate.ts';
 import type { Advice, Evaluation, Setting, Topology, TopologyReplica } from './topology.ts';
 
@@ -17,20 +18,30 @@ export function advise({ traits, advice }: MeasuredDescriptor, topology: Topolog
   const { length: followers } = topology.replicas;
   const quorums = traits.onlyQuorum === null ? costs.quorums : [traits.onlyQuorum(followers)];
   const pools = traits.namesReplicas ? poolsOf(topology) : [topology.replicas.map(({ id }) => id)];
-  const candidates = quorums
-    .filter((quorum) => quorum <= (traits.mostQuorum ?? followers))
-    .flatMap((quorum) => (quorum === 0 ? [[]] : pools).map((replicas): Setting => ({ quorum, replicas, ...commonOf(topology) })))
-    .map((setting) => evaluate(subject, setting))
-    .filter(({ commits_hang: hangs }) => !hangs);
-  const chosen = choose(candidates, costs);
-  const needsChange = chosen !== null && (topology.present === undefined || !isSame(topology.present, chosen.setting));
-  return {
-    topology,
-    present: topology.present === undefined ? null : evaluate(subject, topology.present),
-    candidates,
-    chosen,
-    lines: needsChange ? advice.linesOf(chosen.setting, topology) : [],
-  };
+  const evaluated = (lists: readonly (readonly string[])[]): readonly Evaluation[] =>
+    quorums
+      .filter((quorum) => quorum <= (traits.mostQuorum ?? followers))
+      .flatMap((quorum) => (quorum === 0 ? [[]] : lists).map((replicas): Setting => ({ quorum, replicas, ...commonOf(topology) })))
+      .map((setting) => evaluate(subject, setting))
+      .filter(({ commits_hang: hangs }) => !hangs);
+  const usual = evaluated(pools);
+  const present = topology.present === undefined ? null : evaluate(subject, topology.present);
+  if (topology.manager?.owns_setting) return { topology, present, candidates: usual, chosen: null, lines: [] };
+
+  const receivers = present === null ? [] : receiversOf(present.setting, topology);
+  // Only a setting that waits for its whole list is sure to keep a receiver, so such a list gets only one more replica.
+  const lists = receivers.length === 0 ? [] : (pools[0] ?? []).map((id) => namesakesOf([...receivers, id], topology));
+  const withReceivers = evaluated(lists).toSorted((a, b) => (a.ms ?? 0) - (b.ms ?? 0));
+  const kept = present === null ? null : evaluate(subject, { ...present.setting, ...commonOf(topology) });
+  const isAllowed = ({ setting, commits_hang: hangs }: Evaluation): boolean =>
+    setting.quorum > 0 && !hangs && lossesOf(setting, topology).length === 0;
+  const best = choose([...usual, ...withReceivers].filter(isAllowed), costs);
+  const chosen = kept !== null && isAllowed(kept) && (best === null || byProtection(kept, best) <= 0) ? kept : best;
+  if (chosen === null) return { topology, present, candidates: usual, chosen, lines: [] };
+  const others = usual.filter(({ setting }) => !isSameSetting(setting, chosen.setting));
+  const candidates = usual.includes(chosen) ? usual : [chosen, ...others].toSorted((a, b) => a.setting.quorum - b.setting.quorum);
+  const isSet = present !== null && isSameSetting(present.setting, chosen.setting);
+  return { topology, present, candidates, chosen, lines: isSet ? [] : advice.linesOf(chosen.setting, topology) };
 }
 
 /** Returns the candidate with this quorum that protects best. */
@@ -50,27 +61,47 @@ function commonOf({ present, primary }: Topology): Pick<Setting, 'level' | 'enab
 
 /**
  * Returns the sets of replicas that a setting may name: all that can be promoted, and those of them in other zones than the primary.
- * A replica that is not connected stays in a setting that has it.
+ * A replica that is not connected stays in a setting that has it. If all have replication filters, these are taken as intended.
  */
-function poolsOf({ primary, replicas, present }: Topology): readonly string[][] {
+function poolsOf(topology: Topology): readonly (readonly string[])[] {
+  const { primary, replicas, present } = topology;
   const isKept = ({ id, condition }: TopologyReplica): boolean => condition !== 'not connected' || present?.replicas.includes(id) === true;
-  const fit = replicas.filter((replica) => isPromotable(replica) && isKept(replica));
+  const hasFullCopy = replicas.some(({ condition }) => condition === 'streaming');
+  const fit = replicas.filter(
+    (replica) => (isPromotable(replica) && isKept(replica)) || (!hasFullCopy && replica.condition === 'filtered'),
+  );
   const remote = fit.filter(({ zone }) => zone !== undefined && zone !== primary.zone);
-  // A name stands for every replica that has it.
-  const namedBy = (pool: readonly TopologyReplica[]): string[] =>
-    replicas.filter(({ name }) => pool.some((member) => member.name.toLowerCase() === name.toLowerCase())).map(({ id }) => id);
-  const pools = [fit, remote].filter((pool) => pool.length > 0).map(namedBy);
+  const pools = [fit, remote]
+    .filter((pool) => pool.length > 0)
+    .map((pool) =>
+      namesakesOf(
+        pool.map(({ id }) => id),
+        topology,
+      ),
+    );
   return [...new Map(pools.map((pool) => [`${pool}`, pool])).values()];
 }
 
+/** A name in a setting stands for every replica that has it. */
+function namesakesOf(ids: readonly string[], { replicas }: Topology): readonly string[] {
+  const names = replicas.filter(({ id }) => ids.includes(id)).map(({ name }) => name.toLowerCase());
+  return replicas.filter(({ name }) => names.includes(name.toLowerCase())).map(({ id }) => id);
+}
+
 function choose(candidates: readonly Evaluation[], { isAlike }: Costs): Evaluation | null {
-  const ranked = candidates.filter(({ setting }) => setting.quorum > 0).toSorted(byProtection);
+  const ranked = candidates.toSorted((a, b) => byProtection(a, b) || a.setting.quorum - b.setting.quorum);
   const [first, ...others] = ranked;
   if (first === undefined) return null;
   let chosen = first;
   for (const other of others) {
     const isMeasured = !other.is_estimated && !chosen.is_estimated;
-    if (isMeasured && byProtection(other, first) === 0 && isAlike(other.setting.quorum, chosen.setting.quorum)) chosen = other;
+    if (
+      isMeasured &&
+      other.setting.quorum > chosen.setting.quorum &&
+      byProtection(other, first) === 0 &&
+      isAlike(other.setting.quorum, chosen.setting.quorum)
+    )
+      chosen = other;
   }
   return chosen;
 }
@@ -85,10 +116,4 @@ function byProtection(a: Evaluation, b: Evaluation): number {
 function meritsOf({ zones, may_be_down: mayBeDown, safe_failover_after: failures }: Evaluation): readonly number[] {
   const zonesWith = (wanted: string): number => zones.filter(({ outcome }) => outcome === wanted).length;
   return [zonesWith('safe failover'), Math.min(1, failures), Math.min(mayBeDown, failures), zonesWith('writes go on')];
-}
-
-function isSame(present: Setting, other: Setting): boolean {
-  const hasOrder = present.is_ordered === true && present.quorum < present.replicas.length;
-  const hasSameReplicas = `${present.replicas.toSorted()}` === `${other.replicas.toSorted()}`;
-  return !hasOrder && hasSameReplicas && present.quorum === other.quorum && present.level === other.level;
 }

@@ -20,6 +20,8 @@ const replicaSchema = z.object({
   condition: z.enum(['streaming', 'delayed', 'not applying', 'filtered', 'no standby', 'not connected', 'cascading']),
   /** The variable that turns on semi-synchronous replication on this server; absent without that plugin. */
   semi_sync_variable: z.string().optional(),
+  /** True for a receiver that has not reported any stored write, and so acknowledges nothing now. */
+  is_silent: z.boolean().optional(),
 });
 
 const settingSchema = z.object({
@@ -29,6 +31,8 @@ const settingSchema = z.object({
   replicas: z.array(z.string()).readonly(),
   /** True if a commit waits for the first connected ones of `replicas`, and not for the fastest. */
   is_ordered: z.boolean().optional(),
+  /** True if the list has a `*`, so that receivers which connect later count, too. */
+  has_wildcard: z.boolean().optional(),
   /** PostgreSQL's `synchronous_commit`. */
   level: z.string().optional(),
   /** True if the setting also turns on the log of a primary that is not persistent. */
@@ -43,7 +47,17 @@ export const topologySchema = z.object({
     /** False if it restarts without its last writes, and its replicas copy that state. */
     is_persistent: z.boolean(),
     semi_sync_variable: z.string().optional(),
+    /** After this time, a semi-synchronous commit succeeds without its replicas. */
+    timeout_ms: z.number().optional(),
+    /** It refuses writes while fewer replicas are connected. */
+    min_replicas: count.optional(),
+    /** Its own name, if its list of standbys has that, so that all servers can have the same list. */
+    listed_name: z.string().optional(),
+    /** True if it was started without a configuration file. */
+    lacks_config_file: z.boolean().optional(),
   }),
+  /** A failover manager of which the server has a sign. `owns_setting`: it may override or contradict a changed setting. */
+  manager: z.object({ name: z.string(), sign: z.string(), owns_setting: z.boolean() }).optional(),
   replicas: z.array(replicaSchema).readonly(),
   /** What the server is set to; absent if each write has its own quorum, and in a given topology. */
   present: settingSchema.optional(),
@@ -63,9 +77,12 @@ const evaluationSchema = z.object({
   copies: count,
   /** How many more replicas can be down, whichever they are, while writes get their quorum. */
   may_be_down: count,
-  /** How many nodes can fail, including the primary, so that a replica with all acknowledged writes can be promoted. */
+  /**
+   * How many nodes can fail, including the primary, so that a replica with all acknowledged writes is left. A failover keeps these
+   * writes only under the conditions of docs/choose-a-quorum.md, which kvctl does not check. No text repeats this member.
+   */
   safe_failover_after: count,
-  /** What follows the failure of each zone, beginning with that of the primary; empty without zones. */
+  /** What follows the failure of each zone, beginning with that of the primary; empty without zones. `safe failover` is as conditional. */
   zones: z
     .array(z.object({ name: z.string(), outcome: z.enum(['safe failover', 'no safe failover', 'writes go on', 'writes stop']) }))
     .readonly(),
@@ -77,7 +94,7 @@ export const adviceSchema = z.object({
   present: evaluationSchema.nullable(),
   /** By ascending quorum; empty with an obstacle. */
   candidates: z.array(evaluationSchema).readonly(),
-  /** The recommended candidate; null with an obstacle, and if no write succeeded at a quorum above 0. */
+  /** The recommended candidate; null with an obstacle, if a manager owns the setting, and if all give something up (compare.ts). */
   chosen: evaluationSchema.nullable(),
   /** What to enter where, for the chosen candidate; empty if the server has that setting already. */
   lines: z.array(z.object({ place: z.string(), text: z.string() })).readonly(),

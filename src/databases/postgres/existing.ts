@@ -9,7 +9,6 @@ import type { Client } from 'pg';
 import { sleep, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Address } from '../address.ts';
-import type { TopologyReplica } from '../advice/topology.ts';
 import {
   ConnectFailure,
   type ExistingReplica,
@@ -25,8 +24,9 @@ import { type Arrival, LagWatch } from '../lag-watch.ts';
 import { SingleFlight } from '../single-flight.ts';
 import { APPLICATION_NAME, backendPidOf, connectPostgres, disconnect } from './client.ts';
 import { describeLeftovers, LEFTOVER_COLUMN, type LeftoverColumns } from './leftover.ts';
+import { MANAGER_COLUMN } from './manager.ts';
 import { outageOf, presentQuorum, waitsFor } from './outage.ts';
-import { type Configuration, hidesLevel, MANAGED_ROLES, postgresTopology } from './topology.ts';
+import { type Configuration, hidesLevel, MANAGED_ROLES, postgresTopology, type Receiver } from './topology.ts';
 import { isBroken, PostgresWriter, PREFIX } from './writer.ts';
 
 /** The levels of `synchronous_commit`, from the weakest to the strongest. */
@@ -60,6 +60,7 @@ interface CheckedSnapshot extends ServerSnapshot {
 
 const SNAPSHOT_QUERY = `
 select current_setting('server_version') as version, pg_is_in_recovery() as "isStandby", pg_backend_pid() as pid,
+  current_setting('cluster_name') as "ownName",
   current_setting('synchronous_standby_names') as names, current_setting('synchronous_commit') as level,
   pg_has_role('pg_read_all_stats', 'usage') as "maySeeStandbys", current_setting('transaction_read_only') = 'on' as "isReadOnly", current_user as user,
   array(select slot_name::text from pg_replication_slots where slot_type = 'logical' and database = current_database() order by 1) as "logicalSlots",
@@ -70,6 +71,7 @@ select current_setting('server_version') as version, pg_is_in_recovery() as "isS
   array(select concat_ws(' in ', 'user ' || r.rolname, 'database ' || d.datname)
     from pg_db_role_setting s left join pg_roles r on r.oid = s.setrole left join pg_database d on d.oid = s.setdatabase
     where exists (select from unnest(s.setconfig) entry where entry ~* '^synchronous_commit=(off|local|false|no|0)$') order by 1) as "asyncOverrides",
+  ${MANAGER_COLUMN},
   ${LEFTOVER_COLUMN}`;
 
 /** A row of `pg_stat_replication`. */
@@ -81,12 +83,14 @@ interface WalSender {
   readonly syncState: string;
   /** False for logical subscribers, WAL receivers and base backups: none of them can be promoted. */
   readonly isStandby: boolean;
+  /** True until it reports a stored write, which `pg_receivewal` without `--synchronous` rarely does. */
+  readonly isSilent: boolean;
 }
 
 /** A physical standby is recognised by two signs: it reports `replay_lsn`, and its WAL sender is connected to no database. */
 const SENDERS_QUERY = `
 select r.pid, r.application_name as name, coalesce(host(r.client_addr), 'this machine') as host, r.state, r.sync_state as "syncState",
-  r.replay_lsn is not null and a.datid is null as "isStandby"
+  r.replay_lsn is not null and a.datid is null as "isStandby", r.flush_lsn is null as "isSilent"
 from pg_stat_replication r join pg_stat_activity a using (pid) order by 2, 3, 1`;
 
 interface Standby extends ExistingReplica {
@@ -149,14 +153,10 @@ export class PostgresDatabase implements ExternalDatabase {
       topology: postgresTopology(snapshot, topologyReplicas(senders)),
       hidesReplicas: !snapshot.maySeeStandbys,
       settings: { synchronous_standby_names: `'${snapshot.names}'`, synchronous_commit: snapshot.level },
-      limits: [
-        ...describeServerCaveats(snapshot, isBehindPooler),
-        ...describeSenderCaveats(snapshot, senders),
-        ...describeLeftovers(snapshot),
-      ],
+      limits: [...describeServerCaveats(snapshot, isBehindPooler), ...describeSenderCaveats(senders), ...describeLeftovers(snapshot)],
       ...diagnoseBlockedCommits(snapshot, senders),
       waitsFor: hidesLevel(snapshot) && snapshot.names !== '' ? null : presentQuorum(snapshot, this.#standbys),
-      risk: null,
+      risk: overrideRisk(snapshot),
       makes: 'no table: each write is a message in the WAL',
       space: null,
     };
@@ -322,12 +322,13 @@ function isSynchronous({ state, syncState }: WalSender): boolean {
 }
 
 /** Begins with the measured standbys. A base backup is left out, because it acknowledges nothing. */
-function topologyReplicas(senders: readonly WalSender[]): readonly Pick<TopologyReplica, 'name' | 'condition'>[] {
+function topologyReplicas(senders: readonly WalSender[]): readonly Receiver[] {
   const others = senders.filter((sender) => !isStreamingStandby(sender) && sender.state !== 'backup');
-  return [
-    ...senders.filter(isStreamingStandby).map(({ name }) => ({ name, condition: 'streaming' as const })),
-    ...others.map(({ name, isStandby }) => ({ name, condition: isStandby ? ('not connected' as const) : ('no standby' as const) })),
-  ];
+  return [...senders.filter(isStreamingStandby), ...others].map((sender): Receiver => {
+    const common = { name: sender.name, isAwaited: sender.syncState === 'sync' };
+    if (sender.isStandby) return { ...common, condition: isStreamingStandby(sender) ? 'streaming' : 'not connected' };
+    return { ...common, condition: 'no standby', ...(sender.isSilent ? { is_silent: true } : {}) };
+  });
 }
 
 /** Returns `outage` if commits are known to block for lack of synchronous standbys, and `unverified` if they might. */
@@ -346,7 +347,7 @@ function diagnoseBlockedCommits(snapshot: CheckedSnapshot, senders: readonly Wal
 }
 
 function describeServerCaveats(
-  { maySeeStandbys, user, logicalSlots, commandLineSettings, asyncOverrides }: ServerSnapshot,
+  { maySeeStandbys, user, logicalSlots, commandLineSettings }: ServerSnapshot,
   isBehindPooler: boolean,
 ): string[] {
   return [
@@ -355,13 +356,17 @@ function describeServerCaveats(
         `\`grant pg_monitor to ${escapeIdentifier(user)}\` allows the others`,
     commandLineSettings.length > 0 &&
       `the command line of the server sets ${commandLineSettings.join(' and ')}, which overrides ALTER SYSTEM: remove it there`,
-    asyncOverrides.length > 0 &&
-      `synchronous_commit is off or local for ${asyncOverrides.map((whom) => whom || 'all users').join(', ')}, so no setting protects these commits`,
     isBehindPooler && 'a connection pooler adds its time to every value: use the URL of the server itself to leave it out',
     logicalSlots.length > 0 &&
       `consumers of the logical replication slots (${logicalSlots.join(', ')}) may receive the messages, ` +
         `which have the prefix ${PREFIX}; subscriptions of PostgreSQL ignore them`,
   ].filter((line) => line !== false);
+}
+
+function overrideRisk({ asyncOverrides }: ServerSnapshot): string | null {
+  if (asyncOverrides.length === 0) return null;
+  const whom = asyncOverrides.map((each) => each || 'all users').join(', ');
+  return `No list of standbys protects the commits of ${whom}, which have synchronous_commit = off or local.`;
 }
 
 function unverifiedCommitsMessage({ user }: ServerSnapshot): string {
@@ -370,16 +375,13 @@ function unverifiedCommitsMessage({ user }: ServerSnapshot): string {
 }
 
 /** Returns caveats about WAL senders that are not measured, and about standbys that share a name. */
-function describeSenderCaveats({ names }: ServerSnapshot, senders: readonly WalSender[]): string[] {
-  const counted = names.includes('*') ? '. PostgreSQL counts them, because synchronous_standby_names has a *' : '';
+function describeSenderCaveats(senders: readonly WalSender[]): string[] {
   const standbysByName = Map.groupBy(senders.filter(isStreamingStandby), ({ name }) => name);
   const repeated = [...standbysByName].filter(([, standbys]) => standbys.length > 1).map(([name]) => name);
   const others = [...new Set(senders.filter(({ isStandby }) => !isStandby).map(({ name }) => name))];
   const catchingUp = senders.filter((sender) => sender.isStandby && !isStreamingStandby(sender)).map(({ name }) => name);
   return [
-    others.length > 0 &&
-      'not counted as standbys, because they cannot be promoted (backup, ' +
-        `WAL archive or logical subscriber): ${others.join(', ')}${counted}`,
+    others.length > 0 && `not measured, because they are not standbys (backup, WAL archive or logical subscriber): ${others.join(', ')}`,
     repeated.length > 0 &&
       `several standbys are called ${repeated.join(', ')}: ` +
         'give each an application_name of its own, so that synchronous_standby_names can name it',

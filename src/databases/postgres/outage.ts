@@ -65,9 +65,9 @@ export function outageOf({ names: setting, level, hasWaited }: Commits, connecte
     const there = list(connected.map(({ name }) => name));
     const only = connected.length === 0 ? 'none is connected' : `only ${there} ${connected.length === 1 ? 'is' : 'are'} connected`;
     const missing = count(needed - connected.length, 'more standby', 'more standbys');
-    return `Commits hang now: the server waits for ${whom}, and ${only}. Start ${missing}, or let synchronous_standby_names ask for fewer and reload the configuration.`;
+    return `Commits hang now: the server waits for ${whom}, and ${only}. Start ${missing}, or let synchronous_standby_names ask for fewer, which gives up copies.`;
   }
   if (!hasWaited) return null;
   const what = `Commits hang now: one has been waiting for ${whom} for seconds, although enough standbys are connected`;
-  return `${what}. Check whether these still run and can write to their disks.`;
+  return `${what}. Check whether these still run and can write to their disks, or take them out of synchronous_standby_names, which gives up their copies.`;
 }

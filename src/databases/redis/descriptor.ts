@@ -1,5 +1,5 @@
 /** What is particular to Redis and Valkey. Source: the manual of Redis 8, "WAIT", "WAITAOF" and "Redis persistence". */
-import type { ConfigLine, Setting } from '../advice/topology.ts';
+import type { ConfigLine, Setting, Topology } from '../advice/topology.ts';
 import type { DatabaseDescriptor } from '../descriptor.ts';
 
 export const redis: DatabaseDescriptor = {
@@ -61,10 +61,13 @@ function waitCommand({ quorum }: Setting): string {
 }
 
 /** A restart with `appendonly yes` in the file alone would begin with an empty log, so the server gets commands. */
-function linesOf(setting: Setting): readonly ConfigLine[] {
-  const persisting = setting.enables_persistence ? ['CONFIG SET appendonly yes', 'CONFIG REWRITE'] : [];
+function linesOf(setting: Setting, { primary }: Topology): readonly ConfigLine[] {
+  const place = 'redis-cli on each server';
+  const lasting = primary.lacks_config_file
+    ? { place: 'then on the command line of each server, for its next start', text: '--appendonly yes' }
+    : { place, text: 'CONFIG REWRITE' };
   return [
-    ...persisting.map((text) => ({ place: 'redis-cli on each server', text })),
+    ...(setting.enables_persistence ? [{ place, text: 'CONFIG SET appendonly yes' }, lasting] : []),
     { place: 'after each write, on its connection; treat a lower result as a failure', text: waitCommand(setting) },
   ];
 }

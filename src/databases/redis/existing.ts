@@ -9,7 +9,6 @@ import { KvctlError } from '../../lib/errors.ts';
 import { list } from '../../lib/text.ts';
 import type { LoadClient, LoadResponse } from '../../store/client/load-client.ts';
 import type { Address } from '../address.ts';
-import type { Topology } from '../advice/topology.ts';
 import {
   CONNECT_MS,
   ConnectFailure,
@@ -18,7 +17,6 @@ import {
   type ExternalDatabase,
   type FoundDatabase,
   type Lags,
-  managedObstacle,
   NAME,
   openError,
   readNamed,
@@ -29,7 +27,8 @@ import {
 } from '../existing.ts';
 import { type Arrival, LagWatch } from '../lag-watch.ts';
 import { type Client, clientOf, infoOf, versionIn } from './client.ts';
-import { type Mode, requirePrimary } from './role.ts';
+import { requirePrimary } from './role.ts';
+import { countSentinels, describeOmittedChecks, fetchWriteGuard, outageOf, redisTopology, restartRisk } from './topology.ts';
 
 const DEFAULT_PORT = 6379;
 /** How long a response may take. `WAIT` may use all of `WRITE_MS`. */
@@ -81,9 +80,10 @@ export class RedisDatabase implements ExternalDatabase {
       const followers = replication?.followers.filter(({ isOnline }) => isOnline) ?? [];
       const prefix = await chooseKeyPrefix(control, mode === 'cluster');
       const memory = await fetchMemory(control);
-      const aofEnabled = (await infoOf(control, 'persistence'))?.get('aof_enabled');
-      const topology = topologyOf(followers, aofEnabled === '1', whyNoRecommendation(server, mode, aofEnabled));
-      const losesDataOnRestart = followers.length > 0 && aofEnabled === '0' && !isManaged(server);
+      const persistence = await infoOf(control, 'persistence');
+      const guard = await fetchWriteGuard(control);
+      const sentinels = followers.length === 0 ? 0 : await countSentinels(control);
+      const topology = redisTopology({ server, mode, persistence, guard, sentinels }, followers);
       return new RedisDatabase(address, control, prefix, {
         engine: 'redis',
         version: versionIn(server),
@@ -92,10 +92,10 @@ export class RedisDatabase implements ExternalDatabase {
         topology,
         hidesReplicas: server === null,
         settings: { 'after each write': 'WAIT k' },
-        limits: describeCaveats(address, server !== null, memory, followers),
-        outage: await diagnoseOutage(control),
+        limits: [...describeCaveats(address, server !== null, memory, followers), ...describeOmittedChecks(address, guard, sentinels)],
+        outage: outageOf(guard),
         waitsFor: null,
-        risk: losesDataOnRestart ? NO_AOF_WARNING : null,
+        risk: followers.length === 0 ? null : restartRisk(server, persistence),
         makes: `keys that begin with ${NAME}:, which are removed afterwards and expire after an hour in any case`,
         space: memory === null || memory.evicts ? null : { freeBytes: memory.freeBytes, keepsHistory: false },
       });
@@ -312,35 +312,6 @@ function describeCaveats(
   ].filter((line) => line !== false);
 }
 
-/** Snapshots do not prevent this: by default, the last one can be an hour old. */
-const NO_AOF_WARNING =
-  'A restart of the primary deletes acknowledged writes: appendonly is off, so it comes back empty or with its last snapshot, and the replicas copy that. ' +
-  '`CONFIG SET appendonly yes` and `CONFIG REWRITE` turn it on without a restart.';
-
-type Info = Awaited<ReturnType<typeof infoOf>>;
-
-/** `WAIT` counts every replica that is connected to the primary, and no other. */
-function topologyOf(followers: readonly Follower[], isPersistent: boolean, obstacle: string | null): Topology {
-  return {
-    source: 'observed',
-    primary: { is_persistent: isPersistent },
-    replicas: followers.map(({ id, name }) => ({ id, name, condition: 'streaming' })),
-    ...(obstacle === null ? {} : { obstacle }),
-  };
-}
-
-/** Returns why kvctl cannot recommend a quorum for this server; null if it can. */
-function whyNoRecommendation(server: Info, mode: Mode, aofEnabled: string | undefined): string | null {
-  if (mode === 'cluster') return 'the server belongs to a cluster, whose failover may promote a replica that lacks acknowledged writes';
-  if (server === null) return 'this user may not see the replicas';
-  if (isManaged(server)) return managedObstacle(`the operating system ${JSON.stringify(server.get('os'))}`);
-  return aofEnabled === undefined ? 'the server does not report whether appendonly is on' : null;
-}
-
-function isManaged(server: Info): boolean {
-  return /^Amazon (?:ElastiCache|MemoryDB)/.test(server?.get('os') ?? '');
-}
-
 async function fetchReplication(client: Client): Promise<Replication | null> {
   const info = await infoOf(client, 'replication');
   if (info === null) return null;
@@ -377,14 +348,4 @@ async function chooseKeyPrefix(client: Client, isCluster: boolean): Promise<stri
     if (isServedHere) return prefix;
   }
   throw new KvctlError('not_ready', 'this primary of the cluster takes no keys: name another one');
-}
-
-/** A primary may refuse all writes while it has too few replicas that answer in time. */
-async function diagnoseOutage(client: Client): Promise<string | null> {
-  const goodReplicas = (await infoOf(client, 'replication'))?.get('min_slaves_good_slaves');
-  if (goodReplicas === undefined) return null;
-  const [, needed = '0'] = await client.sendCommand<string[]>(['CONFIG', 'GET', 'min-replicas-to-write']).catch(() => []);
-  if (Number(goodReplicas) >= Number(needed)) return null;
-  const advice = 'Start the missing replicas, or lower min-replicas-to-write.';
-  return `The server refuses all writes now: min-replicas-to-write is ${needed}, and ${goodReplicas} of its replicas answer in time. ${advice}`;
 }

@@ -64,8 +64,8 @@ const CLAIMS: Readonly<Record<string, readonly [pattern: string, check: Check]>>
     },
   ],
   replicasDown: [
-    String.raw`Recommended: quorum (\d+),.*\nWith the recommended setting, writes (?:go on while (\d+) replicas? (?:is|are) down|miss their quorum if .* is down)(?:, (?:and|but) a failover loses no acknowledged write after the failure of the primary(?: and \d+ replicas?)?)?\.`,
-    ([k, down], { followers }) => Number(down ?? 0) === followers - Number(k),
+    String.raw`A write then waits until (?:(\d+) of )?n2.*\n(?:Writes go on while (\d+) of them|If (?:1 of them|that replica) is down).*`,
+    ([k, down], { followers }) => Number(down ?? 0) === followers - Number(k ?? followers),
   ],
   majority: [
     String.raw`Higher quorums keep more copies, but after (\d+) failures? no majority is left to choose a leader\.`,

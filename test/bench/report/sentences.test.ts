@@ -67,7 +67,7 @@ const DATABASE = {
   ...EXPERIMENT,
   /** `near:3` stores a write after 3 ms. */
   standbys: pairs(text, number).default([]),
-  are: pairs(text, z.enum(['not applying', 'not connected', 'delayed', 'filtered', 'cascading'])).default([]),
+  are: pairs(text, z.enum(['not applying', 'not connected', 'delayed', 'filtered', 'cascading', 'no standby'])).default([]),
   /** The present setting: its quorum, the replicas that it names, whether it is a FIRST list, and its synchronous_commit. */
   waits: maybe,
   among: list.optional(),
@@ -81,6 +81,12 @@ const DATABASE = {
   risk: text.optional(),
   outage: text.optional(),
   obstacle: text.optional(),
+  manager: text.optional(),
+  semiSyncMs: maybe,
+  minReplicas: maybe,
+  /** The list of standbys has this name of the primary. */
+  listed: text.optional(),
+  lacksFile: flag,
 };
 
 type Experiment = z.output<z.ZodObject<typeof EXPERIMENT>>;
@@ -162,7 +168,20 @@ function databaseRun(options: Database): RunResult {
   );
 }
 
-function topologyOf({ zones = [], plugins, standbys, are, waits, among, first, level, volatile, obstacle }: Database): Topology {
+function topologyOf({
+  zones = [],
+  plugins,
+  standbys,
+  are,
+  waits,
+  among,
+  first,
+  level,
+  volatile,
+  obstacle,
+  manager,
+  ...own
+}: Database): Topology {
   const conditions = new Map(are);
   const absent = [...conditions.keys()].filter((name) => conditions.get(name) === 'not connected');
   const nodeOf = (index: number) => ({
@@ -177,7 +196,15 @@ function topologyOf({ zones = [], plugins, standbys, are, waits, among, first, l
   }));
   return {
     source: 'observed',
-    primary: { ...nodeOf(0), is_persistent: !volatile },
+    primary: {
+      ...nodeOf(0),
+      is_persistent: !volatile,
+      timeout_ms: own.semiSyncMs,
+      min_replicas: own.minReplicas,
+      listed_name: own.listed,
+      lacks_config_file: own.lacksFile,
+    },
+    manager: manager === undefined ? undefined : { name: manager, sign: 'a connection', owns_setting: manager !== 'Sentinel' },
     replicas,
     present: waits === undefined ? undefined : { quorum: waits, replicas: among ?? replicas.map(({ id }) => id), is_ordered: first, level },
     obstacle,

@@ -1,107 +1,153 @@
-/** The advice for a database in words. Each sentence repeats members of an evaluation (databases/advice/evaluate.ts). */
-import { isConnected } from '../../../databases/advice/evaluate.ts';
-import type { Advice, Evaluation, Topology, TopologyReplica } from '../../../databases/advice/topology.ts';
+/**
+ * The advice for a database in words. The sentences state what a setting guarantees when a commit returns. None of them promises
+ * anything about a failover, which kvctl neither performs nor sees there.
+ */
+import { isSameSetting } from '../../../databases/advice/compare.ts';
+import { isConnected, leavesZone, membersOf } from '../../../databases/advice/evaluate.ts';
+import type { Evaluation, Topology, TopologyReplica } from '../../../databases/advice/topology.ts';
+import { descriptorOf, traitsOf } from '../../../databases/traits.ts';
 import { count, list } from '../../../lib/text.ts';
 import type { QuorumTradeoffs } from '../../measure/result-schema.ts';
 import { ms } from '../format.ts';
 
+const FAILOVER = 'Keeping these writes when the primary fails is the job of your failover procedure: see docs/choose-a-quorum.md#failover.';
+
 /**
  * Returns the first sentence and the others.
+ * @param chosen null if no setting is recommended
  * @param basis what an estimate leaves out
  * @param unreachable the number of followers that did not respond during the measurement
  */
-export function explainChoice(answer: QuorumTradeoffs, chosen: Evaluation, basis: string, unreachable: number): readonly string[] {
-  const { advice, source, quorums } = answer;
-  if (advice === undefined) return [];
-  const { quorum, replicas: ids } = chosen.setting;
-  const { replicas } = advice.topology;
-  const among = ids.length === replicas.length ? '' : ` of ${namesOf(replicas.filter(({ id }) => ids.includes(id)))}`;
-  const isExact = source !== 'model' && !chosen.is_estimated && !quorums.some((row) => row.quorum === quorum && row.is_doubted === true);
-  const cost = chosen.ms === null ? '' : `, at ${isExact ? '' : 'about '}${ms(chosen.ms)} per write${basis}`;
+export function explainChoice(answer: QuorumTradeoffs, chosen: Evaluation | null, basis: string, unreachable: number): readonly string[] {
+  if (answer.advice === undefined) return [];
+  const { present, topology } = answer.advice;
   // A given topology has all replicas as streaming, while an observed one has their conditions.
-  const isIncomplete = advice.topology.source === 'given' && unreachable > 0;
-  const condition = isIncomplete ? ' in a complete cluster' : '';
-  const absence = `In this run ${count(unreachable, 'replica')} ${unreachable === 1 ? 'was' : 'were'} unreachable, so fewer nodes may fail.`;
+  const isIncomplete = topology.source === 'given' && unreachable > 0;
   return [
-    `Recommended: quorum ${quorum}${among}${cost}.`,
-    toleranceText(chosen, condition),
-    ...zoneTexts(chosen, condition),
-    ...(isIncomplete ? [absence] : []),
-    ...assumptionTexts(chosen, replicas),
-    ...presentTexts(advice),
-    ...conditionTexts(advice.topology),
+    ...(present === null ? [] : presentTexts(answer, present, topology)),
+    ...(chosen === null ? [] : choiceTexts(answer, chosen, topology, basis)),
+    ...(isIncomplete ? [`In this run ${count(unreachable, 'replica')} ${unreachable === 1 ? 'was' : 'were'} unreachable already.`] : []),
+    ...((chosen === null ? explainObstacle(topology) : null) ?? [...managerTexts(topology), ...conditionTexts(topology)]),
+    ...(chosen !== null || (present !== null && present.copies > 1 && !present.commits_hang) ? [FAILOVER] : []),
   ];
 }
 
 /** Returns why there is no recommendation although writes succeeded; null if the reason is not in the topology. */
-export function explainObstacle({ obstacle, replicas }: Topology): readonly string[] | null {
-  if (obstacle !== undefined) return [`No setting is recommended, because ${obstacle}.`];
-  if (replicas.some(({ condition }) => condition === 'streaming')) return null;
-  const reason = replicas.some(isConnected) ? 'no connected replica applies writes' : 'no replica is connected';
-  return [`No setting is recommended, because ${reason}.`, ...conditionTexts({ replicas })];
-}
-
-function toleranceText({ may_be_down: mayBeDown, safe_failover_after: failures }: Evaluation, condition: string): string {
-  const writes =
-    mayBeDown === 0
-      ? `With the recommended setting${condition}, writes miss their quorum if one of the replicas that they wait for is down`
-      : `With the recommended setting${condition}, writes go on while ${count(mayBeDown, 'replica')} ${mayBeDown === 1 ? 'is' : 'are'} down`;
-  if (failures === 0) return `${writes}. It does not ensure a safe failover.`;
-  const failed = failures === 1 ? 'the primary' : `the primary and ${count(failures - 1, 'replica')}`;
-  return `${writes}, ${mayBeDown === 0 ? 'but' : 'and'} a failover loses no acknowledged write after the failure of ${failed}.`;
-}
-
-function zoneTexts({ zones }: Evaluation, condition: string): readonly string[] {
-  const clausesOf = (wanted: Evaluation['zones'][number]['outcome'], beginning: string): readonly string[] => {
-    const names = zones.filter(({ outcome }) => outcome === wanted).map(({ name }) => name);
-    return names.length === 0 ? [] : [`${beginning} the failure of zone ${names.join(' or ')}`];
-  };
-  const outcomes = [
-    ...clausesOf('safe failover', 'a failover is safe after'),
-    ...clausesOf('writes go on', 'writes go on after'),
-    ...clausesOf('writes stop', 'writes miss their quorum after'),
-  ];
-  return [
-    ...clausesOf('no safe failover', 'The recommended setting does not protect against').map((clause) => `${clause}.`),
-    ...(outcomes.length === 0 ? [] : [`With that setting${condition}, ${outcomes.join(', and ')}.`]),
-  ];
-}
-
-/** The evaluation takes a replica that is not connected for one that can be promoted, which kvctl has not seen. */
-function assumptionTexts({ setting, safe_failover_after: failures }: Evaluation, replicas: readonly TopologyReplica[]): readonly string[] {
-  const absent = replicas.filter(({ id, condition }) => condition === 'not connected' && setting.replicas.includes(id));
-  if (absent.length === 0 || failures === 0) return [];
-  return [`The failover is safe only if ${namesOf(absent)} can be promoted on return; kvctl could not check that.`];
-}
-
-function presentTexts({ present, lines }: Advice): readonly string[] {
-  if (present === null) return [];
-  if (lines.length === 0) return ['The server has this setting.'];
-  const { setting, copies, zones } = present;
-  if (present.commits_hang) return ['With the present setting, commits hang, because too few replicas can acknowledge them.'];
-  if (copies === 1) {
-    const cause = setting.quorum === 0 ? '' : `, because synchronous_commit is ${setting.level}`;
+export function explainObstacle(topology: Topology): readonly string[] | null {
+  const { obstacle, replicas, manager } = topology;
+  if (obstacle !== undefined) return [`No setting is recommended, because ${obstacle}.`, ...managerTexts(topology)];
+  if (manager?.owns_setting) {
+    const reason = `${manager.sign} is a sign that ${manager.name} manages this server`;
     return [
-      `Commits wait for no replica now${cause}. The failure of the primary can lose acknowledged writes, unless its storage is replicated.`,
+      `No setting is recommended, because ${reason}.`,
+      `Change the setting only as the manual of ${manager.name} describes.`,
+      ...conditionTexts(topology),
     ];
   }
-  const exposed = zones.find(({ outcome }) => outcome === 'no safe failover');
-  if (present.safe_failover_after === 0) return ['The present setting does not ensure a safe failover.'];
-  if (exposed !== undefined) return [`The present setting does not protect against the failure of zone ${exposed.name}.`];
+  if (replicas.some(({ condition }) => condition === 'streaming' || condition === 'filtered')) return null;
+  const reason = replicas.some(isConnected) ? 'no connected replica applies writes at once' : 'no replica is connected';
+  return [`No setting is recommended, because ${reason}.`, ...conditionTexts(topology)];
+}
+
+function presentTexts(answer: QuorumTradeoffs, present: Evaluation, topology: Topology): readonly string[] {
+  const { setting, copies } = present;
+  if (present.commits_hang)
+    return [
+      `Commits hang now, because a write waits until ${awaitedClause(answer, present, topology)}.`,
+      'Let these replicas catch up, or choose a setting that waits for fewer, which gives up copies.',
+    ];
+  const cost = present.ms === null ? '' : `takes ${latencyText(answer, present, present.ms)}, and `;
+  if (copies === 1)
+    return [`Now a write ${cost}waits for no replica${setting.quorum === 0 ? '' : `, because synchronous_commit is ${setting.level}`}.`];
+  return [`Now a write ${cost}waits until ${awaitedClause(answer, present, topology)}.`, ...consequenceTexts(answer, present, topology)];
+}
+
+function choiceTexts(answer: QuorumTradeoffs, chosen: Evaluation, topology: Topology, basis: string): readonly string[] {
+  const present = answer.advice?.present ?? null;
+  if (present !== null && isSameSetting(present.setting, chosen.setting)) return ['Recommended: keep this setting.'];
+  const cost = chosen.ms === null ? '' : `, at ${latencyText(answer, chosen, chosen.ms)} per write${basis}`;
   return [
-    present.may_be_down === 0 ? 'With the present setting, no replica that it waits for may be down.' : 'The server has another setting.',
+    `Recommended: quorum ${chosen.setting.quorum}${cost}.`,
+    `A write then waits until ${awaitedClause(answer, chosen, topology)}.`,
+    ...consequenceTexts(answer, chosen, topology),
+    ...(present !== null && present.copies > 1 && chosen.may_be_down < present.may_be_down
+      ? ['So fewer replicas may be down than now.']
+      : []),
+    ...(topology.source === 'observed' && present === null ? ['If your application waits for more replicas today, keep that.'] : []),
   ];
 }
 
-const CONDITIONS: Readonly<Record<Exclude<TopologyReplica['condition'], 'streaming' | 'no standby'>, string>> = {
-  delayed: 'Applying writes with a delay, so not counted for a failover',
-  'not applying': 'Not applying writes, or with a delay, so not counted for a failover',
-  filtered: 'Applying only some writes because of a replication filter, so not counted for a failover',
-  'not connected': 'Not streaming from the primary, so unable to acknowledge now',
-  cascading: 'Following another server, so unable to acknowledge',
+function latencyText({ source, quorums }: QuorumTradeoffs, { is_estimated: isEstimated, copies }: Evaluation, took: number): string {
+  // A forecast computes the higher quorums from the writes of quorum 0.
+  const isMeasured = source === 'measured' || (source === 'forecast' && copies === 1);
+  const isExact = isMeasured && !isEstimated && !quorums.some((row) => row.quorum === copies - 1 && row.is_doubted === true);
+  return `${isExact ? '' : 'about '}${ms(took)}`;
+}
+
+/** What a standby has done with a write when it acknowledges, by the level of `synchronous_commit`. */
+const STAGES: Readonly<Record<string, string>> = { remote_write: 'received', remote_apply: 'applied' };
+
+/** For example `1 of near (n2) and far (n3) has stored it`. */
+function awaitedClause({ store = 'sqlite' }: QuorumTradeoffs, { setting }: Evaluation, topology: Topology): string {
+  const { quorum, level = '', is_ordered: isOrdered } = setting;
+  const members = membersOf(setting, topology);
+  const { isDurable, withoutQuorum } = traitsOf(store);
+  const { timeout_ms: timeoutMs } = topology.primary;
+  const timeout = timeoutMs === undefined ? 'a timeout (10 s by default)' : `the timeout of ${timeoutMs / 1_000} s`;
+  const limit = withoutQuorum === 'waits for a time' ? `, or until ${timeout}` : '';
+  const stage = `${quorum === 1 ? 'has' : 'have'} ${STAGES[level] ?? (isDurable ? 'stored' : 'received')} it${limit}`;
+  if (quorum === members.length) return `${namesOf(members)} ${stage}`;
+  if (!isOrdered) return `${quorum} of ${namesOf(members)} ${stage}`;
+  return `the first ${quorum === 1 ? '' : `${quorum} `}connected of ${namesOf(members)} ${stage}`;
+}
+
+/** In which zones a write is, and what happens to it when replicas are down. */
+function consequenceTexts(answer: QuorumTradeoffs, evaluation: Evaluation, topology: Topology): readonly string[] {
+  const { setting, may_be_down: mayBeDown, zones } = evaluation;
+  const members = membersOf(setting, topology);
+  // An ordered list waits for a standby that has stopped responding until the server closes its connection.
+  const down = setting.is_ordered && mayBeDown > 0 ? 'disconnected' : 'down';
+  const some = (number: number): string =>
+    `${number} ${members.every(isConnected) ? '' : 'more '}of them ${number === 1 ? 'is' : 'are'} ${down}`;
+  const without = withoutQuorumClause(answer, topology);
+  const needed = zones.filter(({ outcome }) => outcome === 'writes stop').map(({ name }) => name);
+  const { zone } = topology.primary;
+  return [
+    ...(zone === undefined
+      ? []
+      : [
+          leavesZone(setting, topology)
+            ? `A write with this quorum has a copy outside zone ${zone}.`
+            : `All copies of a write can be in zone ${zone}.`,
+        ]),
+    mayBeDown === 0
+      ? `If ${members.length === 1 ? 'that replica is down' : some(1)}, ${without}.`
+      : `Writes go on while ${some(mayBeDown)}; with more, ${without}.`,
+    ...(needed.length === 0 ? [] : [`That also happens without zone ${needed.join(' or ')}.`]),
+    ...(setting.has_wildcard ? ['The * in the list lets any other receiver acknowledge, too, such as a WAL archive.'] : []),
+  ];
+}
+
+function withoutQuorumClause({ store = 'sqlite' }: QuorumTradeoffs, { primary }: Topology): string {
+  if (traitsOf(store).withoutQuorum === 'waits for a time') return 'commits run into the timeout, and from then on succeed unprotected';
+  const clause = descriptorOf(store)?.advice.withoutQuorum ?? 'writes fail';
+  return primary.min_replicas === undefined ? clause : `the server refuses writes (min-replicas-to-write), or ${clause}`;
+}
+
+function managerTexts({ manager }: Topology): readonly string[] {
+  return manager === undefined ? [] : [`${manager.name} seems to manage this server, which has ${manager.sign}.`];
+}
+
+const CONDITIONS: Readonly<Record<Exclude<TopologyReplica['condition'], 'streaming'>, string>> = {
+  delayed: 'Applying writes with a delay',
+  'not applying': 'Not applying writes, or with a delay',
+  filtered: 'Applying only some writes',
+  'no standby': 'Not a standby, but a WAL archive or a logical subscriber',
+  'not connected': 'Not streaming from the primary',
+  cascading: 'Following another server',
 };
 
-function conditionTexts({ replicas }: Pick<Topology, 'replicas'>): readonly string[] {
+function conditionTexts({ replicas }: Topology): readonly string[] {
   return Object.entries(CONDITIONS).flatMap(([condition, text]) => {
     const own = replicas.filter((replica) => replica.condition === condition);
     return own.length === 0 ? [] : [`${text}: ${namesOf(own)}.`];

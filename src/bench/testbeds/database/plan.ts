@@ -142,6 +142,7 @@ export function describeDatabase(
       'settings',
       Object.entries(settings).map(([name, value]) => `${name} = ${value}`),
     ),
+    ...labelled('manager', topology?.manager === undefined ? [] : [`${topology.manager.name}, judging by ${topology.manager.sign}`]),
     ...labelled('warm-up', describeUnmeasured(plan)),
     ...(first === undefined ? [] : [`load      per measured row ${describeLoad(first.load)}`]),
     `makes     ${makes}`,

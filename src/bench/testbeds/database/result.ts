@@ -42,12 +42,13 @@ interface Findings {
 
 export function databaseResult(
   plan: DatabasePlan,
-  { found, stages }: ExternalDatabase,
+  { found, stages, unreplicated }: ExternalDatabase,
   { noted, levels, notApplying }: Findings,
 ): DatabaseResult {
   const { address, version, replicas, limits, outage, risk, waitsFor } = found;
   const quorums = plan.steps.filter(({ method }) => method !== 'level').map(({ quorum }) => quorum);
   const held = quorums.filter((quorum) => quorum > 0).map((quorum) => ({ quorum, shares: heldAt(noted, quorum) }));
+  const obstacle = unreplicated === undefined ? {} : { obstacle: unreplicated };
   return {
     address,
     version,
@@ -65,7 +66,7 @@ export function databaseResult(
         held: held.flatMap(({ quorum, shares }) => (shares.has(id) ? [{ quorum, share: shares.get(id) ?? 0 }] : [])),
       };
     }),
-    ...(found.topology === undefined ? {} : { topology: completed(found.topology, plan, notApplying) }),
+    ...(found.topology === undefined ? {} : { topology: { ...completed(found.topology, plan, notApplying), ...obstacle } }),
     forecast: plan.steps.filter(({ method }) => method === 'forecast').map(({ quorum }) => quorum),
     // Runs of an older kvctl have it, which changed the setting of the server to compare.
     compared: [],

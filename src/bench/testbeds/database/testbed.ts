@@ -133,6 +133,8 @@ export class DatabaseTestbed implements Testbed {
       if (sample.phase === 'load' && !this.#signal.aborted) observed.push({ sample, lags });
       return true;
     });
+    // The writes until then are only those that happened to be fast enough.
+    if (this.#database.unreplicated !== undefined) this.#observedWrites = [];
     if (!this.#signal.aborted) this.#notApplying ??= (await this.#database.notApplying?.(this.#signal)) ?? [];
   }
 
@@ -304,12 +306,12 @@ export class DatabaseTestbed implements Testbed {
       return consecutiveFailures < MAX_CONSECUTIVE_FAILURES;
     });
     await run.keep({ row: step.step, samples });
-    this.#levels.push(levelOf(step.value, samples));
+    if (this.#database.unreplicated === undefined) this.#levels.push(levelOf(step.value, samples));
   }
 
   async #recordRow(step: DatabaseStep, run: PlanRun, { parity, load, ...found }: RowData): Promise<void> {
     const { samples, trace } = found;
-    if (this.#signal.aborted && !measured(samples, 'put').some(({ ok }) => ok)) {
+    if (this.#database.unreplicated !== undefined || (this.#signal.aborted && !measured(samples, 'put').some(({ ok }) => ok))) {
       await run.keep({ row: step.step, samples, trace });
       return;
     }

@@ -48,6 +48,7 @@ export class MariadbDatabase implements ExternalDatabase {
   readonly #writers = new Set<MariadbWriter>();
   #last: TimedCommit | null = null;
   #isPrepared = false;
+  #unreplicated: string | undefined;
 
   private constructor(login: Login, surveyed: Survey) {
     this.#login = login;
@@ -81,6 +82,10 @@ export class MariadbDatabase implements ExternalDatabase {
     });
     if (await this.#hasStoppedWaiting())
       throw new KvctlError('not_ready', 'the server has stopped waiting for replicas, so nothing was measured');
+  }
+
+  get unreplicated(): string | undefined {
+    return this.#unreplicated;
   }
 
   writer(): MariadbWriter {
@@ -144,7 +149,20 @@ export class MariadbDatabase implements ExternalDatabase {
 
   #writer(options: Pick<WriterOptions, 'wait' | 'onCommit'>): MariadbWriter {
     const { dialect } = this.#survey;
-    const writer = new MariadbWriter({ login: this.#login, dialect, table: this.#table, refusal: this.refusal, ...options });
+    const onUnreplicated = (evidence: string): void => {
+      // Without replicas, only quorum 0 is measured.
+      if (this.stages.size === 0) return;
+      this.#unreplicated ??= evidence;
+      this.refusal.end(`${evidence}, so the latency of a quorum cannot be measured`);
+    };
+    const writer = new MariadbWriter({
+      login: this.#login,
+      dialect,
+      table: this.#table,
+      refusal: this.refusal,
+      onUnreplicated,
+      ...options,
+    });
     this.#writers.add(writer);
     return writer;
   }

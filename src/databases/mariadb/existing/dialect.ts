@@ -13,6 +13,8 @@ export type SqlReplicaStatus = Readonly<Record<string, string | number | null>>;
 
 /** A commit of the primary. */
 export interface CommitPosition {
+  /** Changes when the binary log advances; empty if it has no commit. */
+  readonly id: string;
   readonly isReceived: (status: SqlReplicaStatus) => boolean;
   /** Returns when a replica has applied the commit, with true, or when the time is over. */
   readonly untilApplied: (replica: Connection, status: SqlReplicaStatus) => Promise<boolean>;
@@ -23,9 +25,10 @@ export interface SqlDialect {
   readonly listReplicas: string;
   readonly replicaStatus: string;
   readonly logStatus: string;
-  /** The privileges to list the replicas, and to see how far they are. */
+  /** The privileges to list the replicas, to see how far they are, and to see the state of the binary log. */
   readonly listing: string;
   readonly monitoring: string;
+  readonly logMonitoring: string;
   /** Returns the last commit of a connection; in MySQL, of the server. */
   readonly markOf: (writer: Connection) => Promise<CommitPosition>;
 }
@@ -43,6 +46,7 @@ export function dialectOf(variables: ReadonlyMap<string, string>): SqlDialect {
       logStatus: 'show master status',
       listing: 'REPLICATION MASTER ADMIN',
       monitoring: 'SLAVE MONITOR',
+      logMonitoring: 'BINLOG MONITOR',
       markOf: mariadbMark,
     };
   }
@@ -55,6 +59,7 @@ export function dialectOf(variables: ReadonlyMap<string, string>): SqlDialect {
     logStatus,
     listing: 'REPLICATION SLAVE',
     monitoring: 'REPLICATION CLIENT',
+    logMonitoring: 'REPLICATION CLIENT',
     markOf: (writer) => (variables.get('gtid_mode') === 'ON' ? mysqlMark(writer, uuid) : positionMark(writer, logStatus)),
   };
 }
@@ -92,6 +97,7 @@ async function mariadbMark(writer: Connection): Promise<CommitPosition> {
     return gtids.map((each) => each.trim().split('-'));
   };
   return {
+    id: gtid,
     isReceived: (status) => positionsOf(status).some(isLater),
     untilApplied: async (replica) => (await resultOf(replica, 'master_gtid_wait(?, ?)', [gtid, WAIT_S])) === 0,
   };
@@ -101,6 +107,7 @@ async function mysqlMark(writer: Connection, uuid: string): Promise<CommitPositi
   const lastIn = (set: unknown): number => Number(new RegExp(`${uuid}(?:[:-]\\d+)*[:-](\\d+)`).exec(`${set}`)?.[1] ?? 0);
   const number = lastIn(await resultOf(writer, '@@global.gtid_executed'));
   return {
+    id: number === 0 ? '' : `${number}`,
     isReceived: (status) => lastIn(status['retrieved_gtid_set']) >= number,
     untilApplied: async (replica) => (await resultOf(replica, 'wait_for_executed_gtid_set(?, ?)', [`${uuid}:${number}`, WAIT_S])) === 0,
   };
@@ -110,6 +117,7 @@ async function mysqlMark(writer: Connection, uuid: string): Promise<CommitPositi
 async function positionMark(writer: Connection, logStatus: string): Promise<CommitPosition> {
   const [{ File: file = '', Position: position = 0 } = {}] = await writer.query<{ File?: string; Position?: number }>(logStatus);
   return {
+    id: `${file}:${position}`,
     isReceived: (status) => hasRead(status, file, position),
     untilApplied: async (replica, status) => {
       const events = await resultOf(replica, 'source_pos_wait(?, ?, ?, ?)', [file, position, WAIT_S, `${status['channel_name']}`]);

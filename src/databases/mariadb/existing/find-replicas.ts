@@ -17,6 +17,10 @@ export interface FoundReplica extends ExistingReplica, ReplicaFacts {
   readonly replica: ReplicaPoller;
   /** True if a MariaDB follows by file and position, and so does not report the GTIDs that it has received. */
   readonly lacksGtids: boolean;
+  readonly serverId: string;
+  readonly isReadOnly: boolean;
+  /** Its replication filters, as in my.cnf. */
+  readonly filters: readonly string[];
 }
 
 export interface FoundReplicas {
@@ -42,6 +46,8 @@ const NO_LOGIN = [1130, 1698, ACCESS_DENIED];
 const NAME_THEM = '`?replicas=HOST:PORT,HOST:PORT` after the URL';
 /** The columns of the replica status that list what a replica applies or skips. */
 const FILTER = /^replicate_(?:wild_)?(?:do|ignore|rewrite)_(?:db|table|domain_ids)$/;
+/** No application keeps its data in these. */
+export const SYSTEM_SCHEMAS: readonly string[] = ['mysql', 'sys', 'information_schema', 'performance_schema'];
 const LOOPBACK = /^(?:localhost|127\..*|::1)$/;
 
 /** Parses the option `replicas` of the URL. Throws `usage`, which does not repeat the text. */
@@ -96,7 +102,7 @@ async function listedBy(primary: Primary): Promise<{ readonly places: readonly P
   return { places, remarks: places.length < listed.length ? [hidden] : [] };
 }
 
-type Visit = (Omit<FoundReplica, 'id'> & { readonly serverId: string }) | { readonly name: string; readonly problem: string };
+type Visit = Omit<FoundReplica, 'id'> | { readonly name: string; readonly problem: string };
 
 async function visit(primary: Primary, place: Place): Promise<Visit> {
   const name = nameOf(place);
@@ -111,7 +117,15 @@ async function visit(primary: Primary, place: Place): Promise<Visit> {
     const isSemiSync = (own?.['slave_io_running'] === 'Yes' ? await replica.acknowledges() : null) ?? value === 'ON';
     const state = `${isSemiSync ? 'semi-synchronous' : 'asynchronous'}${condition === 'streaming' ? '' : `, ${condition}`}`;
     const facts: ReplicaFacts = { name, condition, isSemiSync, ...(variable === undefined ? {} : { semi_sync_variable: variable }) };
-    return { ...facts, replica, state, lacksGtids: own?.['using_gtid'] === 'No', serverId: variables.get('server_id') ?? name };
+    return {
+      ...facts,
+      replica,
+      state,
+      lacksGtids: own?.['using_gtid'] === 'No',
+      serverId: variables.get('server_id') ?? name,
+      isReadOnly: (variables.get('read_only') ?? 'OFF') !== 'OFF',
+      filters: filtersOf(own ?? {}).map(([column, value]) => `${column} = ${value}`),
+    };
   } catch (error) {
     replica.close();
     return { name, problem: problemOf(error, primary) };
@@ -121,8 +135,26 @@ async function visit(primary: Primary, place: Place): Promise<Visit> {
 function conditionOf(channel: SqlReplicaStatus): ReplicaFacts['condition'] {
   if (channel['slave_io_running'] !== 'Yes') return 'not connected';
   if (channel['slave_sql_running'] === 'No') return 'not applying';
-  if (Object.entries(channel).some(([column, value]) => FILTER.test(column) && value)) return 'filtered';
-  return Number(channel['sql_delay'] ?? 0) > 0 ? 'delayed' : 'streaming';
+  if (Number(channel['sql_delay'] ?? 0) > 0) return 'delayed';
+  return filtersOf(channel).every(skipsOnlySystemSchemas) ? 'streaming' : 'filtered';
+}
+
+type Filter = readonly [column: string, value: string];
+
+function filtersOf(channel: SqlReplicaStatus): readonly Filter[] {
+  return Object.entries(channel).flatMap(([column, value]): Filter[] => (FILTER.test(column) && value ? [[column, `${value}`]] : []));
+}
+
+function skipsOnlySystemSchemas([column, value]: Filter): boolean {
+  return column.includes('_ignore_') && value.split(',').every((entry) => SYSTEM_SCHEMAS.includes(entry.split('.')[0] ?? ''));
+}
+
+/** Returns a remark for each filter, with the replicas that have it. */
+export function describeFilters(replicas: readonly FoundReplica[]): readonly string[] {
+  return [...new Set(replicas.flatMap(({ filters }) => filters))].map((filter) => {
+    const names = replicas.filter(({ filters }) => filters.includes(filter)).map(({ name }) => name);
+    return `a filter decides which of the received writes are applied on ${list(names)}: ${filter}`;
+  });
 }
 
 /** A replica that has not connected since its start does not report the id of its source. */

@@ -68,9 +68,9 @@ export class ReplicaPoller {
     return this.#status.ask();
   }
 
-  /** Returns the id of the server and its settings for semi-synchronous replication. Also opens the second connection. */
+  /** Returns the id of the server, `read_only` and its settings for semi-synchronous replication. Also opens the second connection. */
   variables(): Promise<ReadonlyMap<string, string>> {
-    const wanted = `variable_name = 'server_id' or variable_name like 'rpl_semi_sync%'`;
+    const wanted = `variable_name in ('server_id', 'read_only') or variable_name like 'rpl_semi_sync%'`;
     return this.#waiting.use((replica) => replica.show(`global variables where ${wanted}`));
   }
 

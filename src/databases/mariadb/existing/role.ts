@@ -6,27 +6,45 @@ import { KvctlError } from '../../../lib/errors.ts';
 import { list, visible } from '../../../lib/text.ts';
 import { hasErrno } from '../connection.ts';
 import { type SqlReplicaStatus, withOldNames } from './dialect.ts';
-import { NO_PRIVILEGE, type Primary } from './find-replicas.ts';
+import { type FoundReplicas, NO_PRIVILEGE, type Primary } from './find-replicas.ts';
 
 export const ROLE_VARIABLES = ['read_only', 'wsrep_on', 'group_replication_group_name'];
 
 /**
- * Throws `not_ready` if the server is not such a primary.
+ * Throws `not_ready` if the server is read-only or belongs to a group.
  *
  * @param shown the address of the server
- * @returns why the role is unknown; null if the server is a primary
+ * @returns one row for each source that it follows; null if this user may not see them
  */
-export async function requirePrimary(server: Primary, variables: ReadonlyMap<string, string>, shown: string): Promise<string | null> {
+export async function requireWritableServer(
+  server: Primary,
+  variables: ReadonlyMap<string, string>,
+  shown: string,
+): Promise<readonly SqlReplicaStatus[] | null> {
   const group = groupOf(variables);
   if (group !== null) throw new KvctlError('not_ready', `${shown} belongs to ${group}, which kvctl cannot measure`);
-  const channels = await server.connection.query<SqlReplicaStatus>(server.dialect.replicaStatus).catch((error: unknown) => {
+  const rows = await server.connection.query<SqlReplicaStatus>(server.dialect.replicaStatus).catch((error: unknown) => {
     if (hasErrno(error, NO_PRIVILEGE)) return null;
     throw error;
   });
-  if (channels !== null && channels.length > 0) throw replicaError(channels.map(withOldNames), shown);
-  if (variables.get('read_only') !== 'OFF') throw new KvctlError('not_ready', `${shown} is read-only: specify the primary`);
-  if (channels !== null) return null;
-  return `This user may not see whether the server is a replica. Run \`GRANT ${server.dialect.monitoring} ON *.* TO ${server.account}\`.`;
+  const channels = rows?.map(withOldNames) ?? null;
+  if (variables.get('read_only') === 'OFF') return channels;
+  throw channels?.length ? replicaError(channels, shown) : new KvctlError('not_ready', `${shown} is read-only: specify the primary`);
+}
+
+/** Returns null if the writable server is a primary: it follows no server, or only read-only ones that follow it in turn. */
+export function roleError(channels: readonly SqlReplicaStatus[], { replicas, remarks }: FoundReplicas, shown: string): KvctlError | null {
+  const partners = channels.flatMap((channel) => replicas.filter(({ serverId }) => serverId === `${channel['master_server_id']}`));
+  if (partners.length < channels.length)
+    return replicaError(channels, shown, remarks[0] === undefined ? '' : `. Whether the two follow each other is unknown (${remarks[0]})`);
+  const writable = partners.find(({ isReadOnly }) => !isReadOnly);
+  if (writable === undefined) return null;
+  const cause = `${shown} and ${visible(writable.name)} follow each other, and both take writes`;
+  return new KvctlError('not_ready', `${cause}: kvctl measures such a pair only if the other server has read_only = ON`);
+}
+
+export function unknownRoleText({ dialect, account }: Primary): string {
+  return `This user may not see whether the server is a replica. Run \`GRANT ${dialect.monitoring} ON *.* TO ${account}\`.`;
 }
 
 function groupOf(variables: ReadonlyMap<string, string>): string | null {
@@ -35,9 +53,9 @@ function groupOf(variables: ReadonlyMap<string, string>): string | null {
 }
 
 /** A stopped channel counts, because it can be started again. */
-function replicaError(channels: readonly SqlReplicaStatus[], shown: string): KvctlError {
+function replicaError(channels: readonly SqlReplicaStatus[], shown: string, doubt = ''): KvctlError {
   const sources = list(channels.map((channel) => visible(`${channel['master_host']}:${channel['master_port']}`)));
   const isStopped = channels.every((channel) => channel['slave_io_running'] === 'No' && channel['slave_sql_running'] === 'No');
-  const hint = isStopped ? '. Its replication is stopped. If it was promoted, `RESET REPLICA ALL` removes the configuration' : '';
+  const hint = isStopped ? '. Its replication is stopped. If it was promoted, `RESET REPLICA ALL` removes the configuration' : doubt;
   return new KvctlError('not_ready', `${shown} is a replica of ${sources}: specify the primary${hint}`);
 }

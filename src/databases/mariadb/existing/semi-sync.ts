@@ -98,7 +98,10 @@ export async function checkCommits(primary: Connection, semiSync: SemiSync, resp
   if (await until(isReturning, { withinMs: HANG_MS, everyMs: POLL_MS })) return RETURNING;
   if (now.waiting > 0) {
     const seen = `${count(now.waiting, 'session')} waiting, and no commit was acknowledged in ${HANG_MS / 1_000} s`;
-    return { ...RETURNING, outage: `${hang}: ${seen}. Check whether the replicas run and can reach the primary.` };
+    return {
+      ...RETURNING,
+      outage: `${hang}: ${seen}. Check whether the replicas run and can reach the primary, or wait for fewer, which gives up copies.`,
+    };
   }
   const needed = `the server waits for ${count(quorum, 'semi-synchronous replica')}, and kvctl reached ${responding}`;
   return { ...RETURNING, unverified: `It is unknown whether commits return: ${needed}.` };
@@ -118,7 +121,7 @@ export function riskOf(semiSync: SemiSync): string | null {
 function lackOf({ quorum, counters: { replicas }, prefix }: SemiSync): string {
   const setting = `rpl_semi_sync_${prefix.includes('source') ? 'replica' : 'slave'}_enabled = ON`;
   const connected = `${replicas === 0 ? 'none' : `only ${replicas}`} ${replicas > 1 ? 'are' : 'is'} connected`;
-  return `it needs ${count(quorum, 'semi-synchronous replica')}, and ${connected}. Start ${quorum - replicas} more with ${setting}.`;
+  return `it needs ${count(quorum, 'semi-synchronous replica')}, and ${connected}. Start ${quorum - replicas} more with ${setting}, or wait for fewer, which gives up copies.`;
 }
 
 export function remarksOn({ quorum, counters, prefix }: SemiSync): readonly string[] {

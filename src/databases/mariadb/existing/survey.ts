@@ -6,11 +6,13 @@ import type { Ms } from '../../../lib/units.ts';
 import type { Address } from '../../address.ts';
 import { type FoundDatabase, NAME } from '../../existing.ts';
 import { traitsOf } from '../../traits.ts';
-import { type Connection, hasErrno } from '../connection.ts';
-import { dialectOf, type SqlDialect, type SqlReplicaStatus, withPositions } from './dialect.ts';
-import { type FoundReplica, findReplicas, NO_PRIVILEGE, type Primary, parsePlaces } from './find-replicas.ts';
+import type { Connection } from '../connection.ts';
+import { dialectOf, type SqlDialect, withPositions } from './dialect.ts';
+import { describeFilters, type FoundReplica, findReplicas, type Primary, parsePlaces } from './find-replicas.ts';
+import { examineLog } from './log.ts';
 import type { Login } from './login.ts';
-import { ROLE_VARIABLES, requirePrimary } from './role.ts';
+import { findManager } from './manager.ts';
+import { ROLE_VARIABLES, requireWritableServer, roleError, unknownRoleText } from './role.ts';
 import { leftoversOn } from './scratch-table.ts';
 import { checkCommits, remarksOn, riskOf, semiSyncOf } from './semi-sync.ts';
 import { mariadbTopology, SERVICE_VARIABLES } from './topology.ts';
@@ -40,17 +42,25 @@ export async function survey(connection: Connection, login: Login, address: Addr
   const version = requireVersion(variables, dialect, address);
   const account = await accountOf(connection);
   const primary: Primary = { connection, login, dialect, account, serverId: Number(variables.get('server_id')) };
-  const unknownRole = await requirePrimary(primary, variables, address.shown);
+  const channels = await requireWritableServer(primary, variables, address.shown);
   const semiSync = await semiSyncOf(connection);
   const leftovers = await leftoversOn(connection);
   const distanceMs = await roundTripOf(connection);
-  const obstacle = await logObstacleOf(primary, variables);
-  const seen = obstacle === null ? await findReplicas(primary, named) : { replicas: [], disconnected: [], remarks: [obstacle] };
+  const log = await examineLog(primary, variables);
+  const seen =
+    log.obstacle === undefined ? await findReplicas(primary, named) : { replicas: [], disconnected: [], remarks: [log.obstacle] };
   const { replicas, remarks } = seen;
+  // Without a binary log, no server follows this one.
+  const refusal = roleError(channels ?? [], variables.get('log_bin') === 'ON' ? seen : { ...seen, remarks: [] }, address.shown);
+  if (refusal !== null) {
+    for (const { replica } of replicas) replica.close();
+    throw refusal;
+  }
+  const { manager, remark: unchecked } = replicas.length === 0 ? {} : await findManager(primary);
   const responding = replicas.filter(({ isSemiSync }) => isSemiSync).length;
   const commits = await checkCommits(connection, semiSync, responding);
   const reasons = remarks.map((remark) => ` ${capitalised(remark)}.`).join('');
-  const unverified = unknownRole ?? (commits.unverified === null ? null : `${commits.unverified}${reasons}`);
+  const unverified = channels === null ? unknownRoleText(primary) : commits.unverified && `${commits.unverified}${reasons}`;
   const far =
     `the primary is ${Math.round(distanceMs)} ms away, and the times of the replicas include their way to this machine: ` +
     'run kvctl near the primary to leave that out';
@@ -59,15 +69,22 @@ export async function survey(connection: Connection, login: Login, address: Addr
     version,
     address: address.shown,
     replicas: replicas.map(({ id, name, state }) => ({ id, name, state })),
-    topology: mariadbTopology(seen, semiSync, variables),
+    topology: { ...mariadbTopology(seen, semiSync, variables, log), ...(manager === undefined ? {} : { manager }) },
     hidesReplicas: remarks.length > 0,
     settings: semiSync.settings,
-    limits: [...remarks, ...remarksOn(semiSync), ...(distanceMs > FAR_MS && replicas.length > 0 ? [far] : []), ...leftovers],
+    limits: [
+      ...remarks,
+      ...(replicas.length === 0 ? [] : [log.remark, unchecked].filter((remark) => remark !== undefined)),
+      ...describeFilters(replicas),
+      ...remarksOn(semiSync),
+      ...(distanceMs > FAR_MS && replicas.length > 0 ? [far] : []),
+      ...leftovers,
+    ],
     outage: commits.outage,
     ...(unverified === null ? {} : { unverified }),
     waitsFor: semiSync.quorum,
     ...(semiSync.quorum > 0 ? { alwaysWaits: true } : {}),
-    risk: riskOf(semiSync),
+    risk: [riskOf(semiSync), replicas.length > 0 && log.risk].filter(Boolean).join(' ') || null,
     makes: `a table ${NAME}_…, which the server drops when the run ends or is killed`,
     space: null,
   };
@@ -98,25 +115,4 @@ async function roundTripOf(connection: Connection): Promise<Ms> {
     times.push(performance.now() - startMs);
   }
   return Math.min(...times);
-}
-
-/** Returns why the writes of a run cannot be followed through the binary log; null if they can, as far as this user sees. */
-async function logObstacleOf(
-  { connection, dialect, login, account }: Primary,
-  variables: ReadonlyMap<string, string>,
-): Promise<string | null> {
-  if (variables.get('log_bin') !== 'ON') return 'the server has no binary log (log_bin), which replicas need, so only quorum 0 is measured';
-  const rows = await connection.query<SqlReplicaStatus>(dialect.logStatus).catch((error: unknown) => {
-    if (hasErrno(error, NO_PRIVILEGE)) return null;
-    throw error;
-  });
-  if (rows === null) {
-    const needsPosition = dialect.name === 'mysql' && variables.get('gtid_mode') !== 'ON';
-    const grant = `GRANT ${dialect.monitoring} ON *.* TO ${account}`;
-    return needsPosition ? `this user may not see the position of the log, so only quorum 0 is measured: run \`${grant}\`` : null;
-  }
-  const namesIn = (column: string): string[] => `${rows[0]?.[column] ?? ''}`.split(',').filter((name) => name !== '');
-  const only = namesIn('Binlog_Do_DB');
-  const isLogged = only.length > 0 ? only.includes(login.database) : !namesIn('Binlog_Ignore_DB').includes(login.database);
-  return isLogged ? null : `writes to ${login.database} are not replicated, so only quorum 0 is measured: name another database in the URL`;
 }

@@ -26,6 +26,8 @@ export interface WriterOptions {
   readonly wait: 'included' | 'subtracted' | null;
   /** Gets each successful write just before its caller does; null if no replica is followed. */
   readonly onCommit: ((commit: TimedCommit) => void) | null;
+  /** Gets the evidence that a write was not replicated as the settings say, as a clause. */
+  readonly onUnreplicated: (evidence: string) => void;
 }
 
 /** Of the server, of this user, and of this user's account. */
@@ -36,6 +38,7 @@ const PASSING = [1146, 1213];
 export class MariadbWriter implements LoadClient {
   readonly #options: WriterOptions;
   readonly #line: ReconnectingClient;
+  #lastMarkId = '';
 
   constructor(options: WriterOptions) {
     this.#options = options;
@@ -53,7 +56,7 @@ export class MariadbWriter implements LoadClient {
 
   put(key: string, valueText: string): Promise<LoadResponse> {
     return this.#answer(async (primary, table) => {
-      const { dialect, wait, onCommit } = this.#options;
+      const { dialect, wait, onCommit, onUnreplicated, login } = this.#options;
       // A write that changed nothing would not be replicated.
       const text = `insert into ${table} values (?, ?, 1) on duplicate key update value = ?, writes = writes + 1`;
       const before = wait === null ? null : await countersOf(primary);
@@ -62,10 +65,16 @@ export class MariadbWriter implements LoadClient {
       const after = wait === null ? null : await countersOf(primary);
       const waitMs = before === null || after === null ? null : waitBetween(before, after);
       const ownWaitMs = waitMs === null ? null : Math.min(waitMs, answer.endMs - answer.startMs);
+      if (mark?.id === '' || mark?.id === this.#lastMarkId)
+        onUnreplicated(`a write to ${login.database} did not reach the binary log (see binlog_do_db and binlog_ignore_db)`);
+      this.#lastMarkId = mark?.id ?? '';
+      // After its timeout the server reports success without a replica.
+      const isUnprotected = before !== null && after !== null && (after.unprotected > before.unprotected || !after.isWaiting);
+      if (isUnprotected)
+        onUnreplicated('a commit succeeded without the acknowledgement of a replica (see the timeout of semi-synchronous replication)');
       if (mark !== null) onCommit?.({ mark, endMs: answer.endMs, waitMs: ownWaitMs });
       if (wait === 'subtracted') return { ...answer, endMs: answer.endMs - (ownWaitMs ?? 0) };
-      // After its timeout the server reports success without a replica.
-      return after?.isWaiting === false ? { ...answer, ok: false, status: 0, error: 'quorum_not_met' } : answer;
+      return isUnprotected ? { ...answer, ok: false, status: 0, error: 'quorum_not_met' } : answer;
     });
   }
 
