@@ -16,7 +16,7 @@ import type { LifecycleOptions } from '../lifecycle/up-down-restart.ts';
 import { nameOption } from '../spec/names.ts';
 import { type CutChange, cutsAt, type Pair, pairsOf, type Settings, withCuts } from '../spec/runtime-settings.ts';
 import { type ClusterPaths, clusterPaths } from '../state/paths.ts';
-import { type ClusterState, type ObservedNode, writeState } from '../state/state-file.ts';
+import { type ClusterState, lacksGateway, type ObservedNode, writeState } from '../state/state-file.ts';
 import { type FaultOutcome, onNodes, stoppedOf } from './process-faults.ts';
 
 export type NetworkConnection = 'connected' | 'disconnected';
@@ -108,7 +108,9 @@ async function setLinks(
   }
   const doing = change === 'open' ? 'kvctl heal' : 'kvctl partition';
   return onNodes(cluster.name, ids, { ...options, doing }, async ({ state, observed }) => {
-    const away = awayFrom(state, observed, groups.flat());
+    const absent = awayFrom(state, observed, groups.flat());
+    // The gateway of a database has the links of all nodes, also of those that are down.
+    const away = state.gateway !== undefined && !lacksGateway(state) ? [] : absent;
     await tell(state, without(affected, away), links, CALL_MS);
     noteCuts(clusterPaths(cluster.name, options.home), state, pairs, change);
     // A node that is started again is told which of its links are cut, but one that was paused still has its old ones.

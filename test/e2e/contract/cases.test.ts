@@ -138,6 +138,14 @@ describe.each(STORES)('%s', (store) => {
     await cluster.must('restart', second, '--purge', '--force', ...PATIENT);
   });
 
+  test('a partition that is healed while both of its nodes are down stays healed', async () => {
+    await writeWithoutSecond();
+    await cluster.kill(leader, second);
+    await cluster.must('heal');
+    await cluster.must('restart', ...PATIENT);
+    await cluster.must('parity', '--wait', '60s');
+  });
+
   test('a planned promotion under load loses no write at quorum 0', async () => {
     await cluster.reset(0);
     await cluster.must('network', '--delay', '100');
