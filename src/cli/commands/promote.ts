@@ -92,25 +92,36 @@ function describeAnswer(
   nodes: number,
   paint: Context['out']['paint'],
 ): string {
-  const { node, dry_run: isDryRun, responders, missing, recovered, write_quorum: quorum } = answer;
+  const { node, dry_run: isDryRun, missing, recovered, write_quorum: quorum } = answer;
   const isAgain = wasLeader && !answer.forced;
   const leads = `${node} leads ${isAgain ? 'already' : 'now'}, with write quorum ${quorum}`;
   const given = answer.gather === 'none' || missing.length === 0 ? `${node} lacks` : `only ${missing.join(', ')} had`;
   const fate = traitsOf(answer.store).hasGateway
     ? 'a node discards them without a record when it rejoins'
     : `${suggest('list --rolled-back --node NODE')} shows what a node kept of them`;
-  const answered = `${responders.join(', ')}${missing.length === 0 ? '' : `; not: ${missing.join(', ')}`}`;
   const lines = [
     paint('bold', isDryRun && !wasLeader ? `${node} could lead` : leads),
-    answer.gather === 'none'
-      ? `only the data of ${node} was used; ${responders.length} of ${nodes} nodes answered: ${answered}`
-      : `${responders.length} of ${nodes} nodes answered with their data: ${answered}`,
+    describeNodes(answer, nodes),
     ...(answer.forced ? [`by force: acknowledged writes that ${given} may be lost; ${fate}`] : describeKept(answer)),
   ];
   // A database does not count the writes of its other clients.
   const writes = answer.log === undefined ? count(recovered, 'write') : `${recovered} of kvctl's writes`;
   if (recovered > 0) lines.push(`${writes} that it lacked came from the others`);
   return lines.join('\n');
+}
+
+function describeNodes(answer: PromoteResponse & Pick<PromoteOptions, 'gather'>, nodes: number): string {
+  const { node, responders, missing, gather, log, dry_run: isDryRun } = answer;
+  const own = `only the data of ${node} was used`;
+  const absent = missing.length === 0 ? '' : `; not: ${missing.join(', ')}`;
+  // After the promotion of a database, `responders` are the nodes that follow. An old primary may have answered and been stopped.
+  if (log !== undefined && !isDryRun) {
+    const following = responders.filter((id) => id !== node);
+    return `${gather === 'none' ? `${own}; ` : ''}following it: ${following.join(', ') || 'none'}${absent}`;
+  }
+  const answered = `${responders.length} of ${nodes} nodes answered`;
+  const names = `${responders.join(', ')}${absent}`;
+  return gather === 'none' ? `${own}; ${answered}: ${names}` : `${answered} with their data: ${names}`;
 }
 
 /** Returns what was compared for a promotion that was not forced, and which writes it therefore keeps. */

@@ -105,10 +105,10 @@ export class Gate {
     const replicas = engine.control === null ? [] : [...ids.keys()].filter((node) => node !== engine.primary);
     const standings = await Promise.all(replicas.map((node) => this.standingOf(node)));
     const namesOf = (nodes: readonly number[]): string => list(nodes.map((node) => `${ids[node]}`));
-    if (this.isOutdated) throw new Error(`${ids[engine.primary]} lacks writes that are on ${namesOf(this.ahead)}`);
+    if (this.isOutdated) throw new Error(`it lacks writes that are on ${namesOf(this.ahead)}`);
     const starting = replicas.filter((node, index) => standings[index] === null && isRunning(pidIn(stateFile, node)));
     if (starting.length > 0 && performance.now() - seenAt < REPLICAS_MS)
-      throw new Error(`it waits to compare its log with ${namesOf(starting)}`);
+      throw new Error(`its log is compared with that of ${namesOf(starting)} first`);
     if (!isCurrent()) throw new Error('another node is promoted');
     await lead();
   }
@@ -143,7 +143,7 @@ export class Gate {
     const purge = suggest(`restart ${id} --purge`);
     if (standing === 'replaced')
       return `${id} has writes that the promotion of ${primary} gave up: ${purge} gives it a new copy of the data`;
-    if (!this.#diverged.has(node)) return `${id} has writes that ${primary} has lost: keep them with ${suggest(`promote ${id}`)}`;
+    if (!this.#diverged.has(node)) return `${id} has writes that ${primary} has lost`;
     const promote = suggest(`promote ${id} --force --gather none`);
     return `${id} has writes that ${primary} has lost: ${purge} discards them, and ${promote} discards the later writes of ${primary}`;
   }

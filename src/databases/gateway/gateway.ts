@@ -249,7 +249,7 @@ export class Gateway {
     const closedPhase = isOutdated ? 'looking' : 'installing';
     const phase = isOpening ? closedPhase : 'open';
     const opening = isOutdated ? this.gate.whyClosed : `${this.title} to take writes${detail}`;
-    const waitingFor = isPrimary ? null : await this.whyReplicaIsStuck(node, UNKNOWN_LAG);
+    const waitingFor = isPrimary || this.gate.isOutdated ? null : await this.whyReplicaIsStuck(node, UNKNOWN_LAG);
     return {
       node: this.idOf(node),
       role: this.roleOf(node),
@@ -340,7 +340,7 @@ export class Gateway {
 
   notOpenError(): KvctlError {
     const why = this.gate.isOutdated
-      ? `${this.gate.whyClosed}: ${suggest(`promote ${this.idOf(this.gate.ahead[0] ?? 0)}`)} keeps them`
+      ? `${this.gate.whyClosed}: ${suggest('status')} shows which promotion keeps them`
       : `${this.title} is changing it: ask again`;
     return new KvctlError('not_open', `expected a primary that takes writes, but ${why}`, this.gate.isOutdated ? { missing: [] } : {});
   }
