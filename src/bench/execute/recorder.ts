@@ -6,12 +6,14 @@
  * `quorum=3`; a row has the name of the step that measured it. The subject of an expectation is such a name, too.
  */
 
-import { type MarkKind, TRAITS } from '../../cluster/model/action.ts';
+import { type Action, type MarkKind, TRAITS } from '../../cluster/model/action.ts';
 import type { ParityRow } from '../../cluster/model/parity-schema.ts';
 import type { WriteTrace } from '../../cluster/model/write-trace.ts';
 import type { Pair } from '../../cluster/spec/runtime-settings.ts';
 import { formatDelays } from '../../lib/delay-plan.ts';
+import { formatDistribution } from '../../lib/distribution.ts';
 import type { Ms } from '../../lib/units.ts';
+import { reliabilityOf } from '../measure/caveats.ts';
 import { counterfactual } from '../measure/counterfactual.ts';
 import { type DurabilityTrial, durabilityOf, PROMOTION_MODES } from '../measure/durability.ts';
 import type {
@@ -29,7 +31,7 @@ import type {
   StepResult,
   Workload,
 } from '../measure/result-schema.ts';
-import { LOAD_WAS_INTERRUPTED, overlappingQuorums } from '../measure/row-reliability.ts';
+import { overlappingQuorums } from '../measure/row-reliability.ts';
 import { conclude, type Ending, INTERRUPTED, isAboutLatency } from '../measure/run-verdict.ts';
 import { judge, type Lookup, type Threshold } from '../measure/threshold.ts';
 import { parityMetrics, type RowEvidence, rowMetrics, staleMetrics } from '../measure/threshold-metrics.ts';
@@ -242,7 +244,7 @@ export class Recorder {
     const isComplete =
       row.requests >= (totalWrites(step.load) ?? Number.POSITIVE_INFINITY) ||
       row.ended_ms - row.began_ms >= (durationOf(step.load) ?? Number.POSITIVE_INFINITY);
-    return isComplete ? row : { ...row, verdict: 'inconclusive', reasons: [LOAD_WAS_INTERRUPTED, ...row.reasons] };
+    return isComplete ? row : { ...row, ...reliabilityOf([{ code: 'interrupted' }, ...row.caveats]) };
   }
 
   /** Judges the expectations of a subject. They are reported under `name`. */
@@ -290,11 +292,22 @@ interface MarkedAction {
   readonly text: string;
   readonly nodes: readonly string[];
   readonly pairs?: readonly Pair[];
+  /** Absent for a failover, which is no action of the run. */
+  readonly action?: Action;
+}
+
+/** What a report needs to know of an action besides its kind and its nodes. */
+type Operands = Pick<Mark, 'groups' | 'by'>;
+
+function operandsOf(action: Action | undefined): Operands {
+  if (action?.kind === 'partition') return { groups: action.groups };
+  return action?.kind === 'slow-disk' ? { by: formatDistribution(action.by) } : {};
 }
 
 interface Fault {
   readonly kind: MarkKind;
   readonly text: string;
+  readonly operands: Operands;
   readonly node: string;
   readonly atMs: Ms;
   /** The nodes from which a partition still separates this one; empty for other faults. */
@@ -319,12 +332,13 @@ export class Marks {
       this.#instantMarks.push({ kind, text, nodes: [...nodes], at_ms: atMs, until_ms: null });
       return;
     }
+    const operands = operandsOf(action.action);
     for (const node of nodes) {
       // A node that is down cannot go down again, but a partition can be extended by another one.
       const isDuplicate =
         !PARTITION_KINDS.includes(kind) &&
         this.#faults.some((fault) => fault.node === node && fault.kind === kind && fault.untilMs === null);
-      if (!isDuplicate) this.#faults.push({ kind, text, node, atMs, separatedFrom: peersIn(node, pairs), untilMs: null });
+      if (!isDuplicate) this.#faults.push({ kind, text, operands, node, atMs, separatedFrom: peersIn(node, pairs), untilMs: null });
     }
   }
 
@@ -339,10 +353,10 @@ export class Marks {
    */
   list(nowMs: Ms): Mark[] {
     const merged = new Map<string, Mark>();
-    for (const { kind, text, node, atMs, untilMs } of this.#faults) {
+    for (const { kind, text, operands, node, atMs, untilMs } of this.#faults) {
       const key = `${kind} ${text} ${atMs} ${untilMs}`;
       const nodes = [...(merged.get(key)?.nodes ?? []), node];
-      merged.set(key, { kind, text, nodes, at_ms: atMs, until_ms: untilMs ?? nowMs });
+      merged.set(key, { kind, text, nodes, ...operands, at_ms: atMs, until_ms: untilMs ?? nowMs });
     }
     return [...merged.values(), ...this.#instantMarks].sort((a, b) => a.at_ms - b.at_ms);
   }

@@ -2,8 +2,10 @@
  * Fits a curve to the rows of the user's own program, and finds the rows that are far from it. The curve comes first, because a leader
  * with a fault is far from the model of a correct one on any machine.
  */
+
 import { recordedDelays } from '../../lib/delay-plan.ts';
 import { expectedKth } from '../stats/order-statistic.ts';
+import { reliabilityOf } from './caveats.ts';
 import { type FanOut, type FanOutEvidence, inferFanOut, meanDelayOf, predictedLatencyMs } from './infer-fan-out.ts';
 import type { BenchResult, LabResult, QuorumResult } from './result-schema.ts';
 import { MANY_OTHERS } from './row-reliability.ts';
@@ -12,7 +14,6 @@ import { MANY_OTHERS } from './row-reliability.ts';
 export const MIN_WRITES = 20;
 /** A mean is far from a curve if its whole interval is further than this fraction of the curve's value, and of the mean delay. */
 const FAR = 0.2;
-const ABOVE_CURVE = 'the mean is far above the curve that fits, and this machine was busy: close other programs and run again';
 
 export interface LabCurve extends FanOutEvidence {
   /** The rows of `means`. */
@@ -25,8 +26,8 @@ type LabFindings = Pick<LabResult, 'has_known_delays' | 'single_writes'>;
 export function labCurveOf(lab: LabFindings, { results, cluster, workload }: BenchResult): LabCurve {
   const delay = lab.has_known_delays ? recordedDelays(cluster.delay).all : null;
   const rows = results.filter(
-    ({ quorum, successes, reasons }) =>
-      quorum <= cluster.followers && successes >= MIN_WRITES && reasons.every((reason) => reason === ABOVE_CURVE),
+    ({ quorum, successes, caveats }) =>
+      quorum <= cluster.followers && successes >= MIN_WRITES && caveats.every(({ code }) => code === 'above_curve'),
   );
   const evidence: FanOutEvidence = {
     means: rows.map((row) => ({ quorum: row.quorum, meanMs: row.avg_latency_ms ?? 0, isBusy: isBusy(row) })),
@@ -45,7 +46,7 @@ export function judgedByCurve(lab: LabFindings, sweep: BenchResult): QuorumResul
   return sweep.results.map((row) => {
     if (!rows.includes(row)) return row;
     const isUnreliable = sending !== null && isBusy(row) && sideOf(row, predictedLatencyMs(sending, curve, row.quorum), curve) === 'above';
-    return { ...row, verdict: isUnreliable ? 'inconclusive' : 'ok', reasons: isUnreliable ? [ABOVE_CURVE] : [] };
+    return { ...row, ...reliabilityOf(isUnreliable ? [{ code: 'above_curve' }] : []) };
   });
 }
 

@@ -42,13 +42,13 @@ export const runSchema = z.object({
   /** In the order in which they ran. */
   sweeps: z.array(sweepSchema),
   stale_reads: z.array(staleReadsSchema),
-  /** Null but for a durability run. */
+  /** Null unless it is a durability run. */
   durability: durabilitySchema.nullable(),
-  /** Null but for chaos. */
+  /** Null unless it is a run of chaos. */
   chaos: chaosSchema.nullable(),
-  /** Absent but for `bench --database`. */
+  /** Present only for `bench --database`. */
   database: databaseSchema.optional(),
-  /** Absent but for a benchmark of the user's own program. */
+  /** Present only for a benchmark of the user's own program. */
   lab: labSchema.optional(),
   /** Every step in order, those that a failure or Ctrl-C kept from running too. */
   steps: z.array(
@@ -71,6 +71,10 @@ export const runSchema = z.object({
       /** Short, for a label: `kill n6`, `quorum 3 → 5`. */
       text: z.string(),
       nodes: z.array(z.string()),
+      /** The selectors of the groups that a partition separates; a single one is separated from all other nodes. */
+      groups: z.array(z.string()).optional(),
+      /** How much longer a write takes on a slow disk, in ms, as in `--delay`. */
+      by: z.string().optional(),
       /** When it had taken effect. */
       at_ms: number,
       /** When it was undone (a kill by a restart, for example), or the end of the run; null for what has no duration. */

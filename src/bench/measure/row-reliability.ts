@@ -2,7 +2,9 @@
  * Decides which figures of a benchmark can be trusted. A mean that cannot makes its row `inconclusive`, with the reasons; a percentile of
  * too few values is marked in its cell; and neighbouring quorums whose means cannot be distinguished are listed.
  */
+
 import { percentileRank } from '../../lib/quantile.ts';
+import { type Caveat, type Reliability, reliabilityOf } from './caveats.ts';
 import type { QuorumResult, ReadResult } from './result-schema.ts';
 
 /**
@@ -18,14 +20,6 @@ export const MANY_OTHERS = 0.2;
 const STANDSTILL_MS = 1_000;
 /** Largest share of failed writes. The writes that wait longest fail first, so with more the mean of the others is too low. */
 const MAX_FAILED = 0.01;
-
-export const OTHERS_ARE_BUSY =
-  'other programs used more than 20 % of the processors, which may have slowed the writes: run it again on an idle machine';
-
-export const LOAD_WAS_INTERRUPTED = 'the load was interrupted, so its slowest writes may be missing';
-
-/** Also found where writes fail as planned, which says nothing about results other than latencies. */
-export const MEAN_LACKS_FAILED = 'more than one write in a hundred failed, and the time that they waited is not in the mean';
 
 type JudgedRow = Pick<
   QuorumResult,
@@ -43,13 +37,10 @@ type JudgedRow = Pick<
   | 'still_ms'
 >;
 
-/**
- * Returns `inconclusive` exactly if there are reasons. Each says what is wrong and what to change, without figures, so that rows
- * with the same fault have the same reason. `changes` are reasons from outside the row.
- */
-export function judgeRow(row: JudgedRow, changes: readonly string[] = []): Pick<QuorumResult, 'verdict' | 'reasons'> {
+/** `changes` are caveats from outside the row. */
+export function judgeRow(row: JudgedRow, changes: readonly Caveat[] = []): Reliability {
   // That every write fails is a clear result. Whether it should be so is a question of the scenario (run-verdict.ts).
-  if (row.requests > 0 && row.successes === 0) return { verdict: changes.length === 0 ? 'ok' : 'inconclusive', reasons: [...changes] };
+  if (row.requests > 0 && row.successes === 0) return reliabilityOf(changes);
   const { quorum, requests, successes, fails, dropped, model_ms, overhead_ms, row_locks_ms = 0, generator_busy, leader_busy } = row;
   // Waiting for a lock does not count as a cost of the machine: it grows with the delays. Quorum 0 waits for no follower.
   const costMs = overhead_ms === null || quorum === 0 ? 0 : overhead_ms.mean - row_locks_ms;
@@ -59,18 +50,17 @@ export function judgeRow(row: JudgedRow, changes: readonly string[] = []): Pick<
   // What slows everything explains the rest, and is what can be changed.
   const isDisturbed = (row.others_busy ?? 0) > MANY_OTHERS;
   const isOwn = !isStill && !isDisturbed;
-  const caveats: readonly (readonly [isFound: boolean, reason: string])[] = [
-    [requests === 0, 'no write was made, so write latency was not measured'],
-    [successes > 0 && fails > MAX_FAILED * requests, MEAN_LACKS_FAILED],
-    [dropped > 0, 'the cluster does not keep up with the rate: requests were never sent, because too many waited for their answers'],
-    [isStill, 'the load generator did not run for more than a second, as when the machine sleeps: run it again'],
-    [!isStill && isDisturbed && (isSlow || isGeneratorBusy || isLeaderBusy), OTHERS_ARE_BUSY],
-    [isOwn && isSlow, 'the overhead of a write is more than a fifth of the simulated wait for followers: use longer delays'],
-    [isOwn && isGeneratorBusy, 'the load generator was busy more than 80 % of the time, so it may have measured itself: reduce the load'],
-    [isOwn && isLeaderBusy, 'the leader was busy more than 80 % of the time, so writes may have queued: reduce the load'],
+  const caveats: readonly (readonly [isFound: boolean, Caveat])[] = [
+    [requests === 0, { code: 'no_writes' }],
+    [successes > 0 && fails > MAX_FAILED * requests, { code: 'failed_writes' }],
+    [dropped > 0, { code: 'dropped_requests' }],
+    [isStill, { code: 'generator_stalled' }],
+    [!isStill && isDisturbed && (isSlow || isGeneratorBusy || isLeaderBusy), { code: 'machine_busy' }],
+    [isOwn && isSlow, { code: 'short_delays' }],
+    [isOwn && isGeneratorBusy, { code: 'generator_busy' }],
+    [isOwn && isLeaderBusy, { code: 'leader_busy' }],
   ];
-  const reasons = [...changes, ...caveats.flatMap(([isFound, reason]) => (isFound ? [reason] : []))];
-  return { verdict: reasons.length === 0 ? 'ok' : 'inconclusive', reasons };
+  return reliabilityOf([...changes, ...caveats.flatMap(([isFound, caveat]) => (isFound ? [caveat] : []))]);
 }
 
 /** The percentiles of the latencies of writes and of reads, by their members in a row. */

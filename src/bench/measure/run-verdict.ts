@@ -4,10 +4,11 @@
  * The worst finding decides, in this order: acknowledged data that is lost or wrong; an interrupt, because its results are
  * incomplete; an error that ended the run; an expectation that is not met; a figure that is not reliable.
  */
+
 import { count } from '../../lib/text.ts';
+import { reasonsWhere } from './caveats.ts';
 import { METRICS } from './metrics.ts';
 import type { ExpectationResult, QuorumResult, RunResult } from './result-schema.ts';
-import { MEAN_LACKS_FAILED } from './row-reliability.ts';
 
 /** The `detail` of a step that Ctrl-C ended. */
 export const INTERRUPTED = 'interrupted';
@@ -58,11 +59,12 @@ export function isAboutLatency(threshold: string): boolean {
 }
 
 /** Failed writes during planned faults make the mean unreliable. This matters only if the scenario expects something of the latency. */
-function rowCaveats({ row, reasons, leaders, requests, successes }: QuorumResult, { expectations }: Findings): readonly string[] {
+function rowCaveats(result: QuorumResult, { expectations }: Findings): readonly string[] {
+  const { row, reasons, leaders, requests, successes } = result;
   const own = expectations.filter(({ step }) => step === row);
   if (requests > 0 && successes === 0 && own.length === 0) return ['no write succeeded, and the scenario does not expect that', ...reasons];
   const hasPlannedFaults = leaders !== undefined && own.length > 0 && !own.some(({ threshold }) => isAboutLatency(threshold));
-  return hasPlannedFaults ? reasons.filter((reason) => reason !== MEAN_LACKS_FAILED) : reasons;
+  return hasPlannedFaults ? reasonsWhere(result, ({ code }) => code !== 'failed_writes') : reasons;
 }
 
 /** Returns false if the run has nothing to draw. */

@@ -15,6 +15,7 @@ import { latencyOf, measured, type Sample } from '../../store/client/sample.ts';
 import { expectedKth } from '../stats/order-statistic.ts';
 import { lockWait } from '../stats/row-locks.ts';
 import { type LatencySummary, mean, summarise } from '../stats/statistics.ts';
+import type { Caveat } from './caveats.ts';
 import { toleratedOutagesIn } from './metrics.ts';
 import type { QuorumResult, ReadResult } from './result-schema.ts';
 import { judgeRow, LATENCY_PERCENTILES, thinFields } from './row-reliability.ts';
@@ -38,8 +39,8 @@ interface RowInput {
   readonly followersUp: readonly string[];
   /** False if quorum, network or followers were changed during the load, so that no single model fits the row. */
   readonly isSteady: boolean;
-  /** Each reason names a change by another user during the load, which makes the row unreliable. */
-  readonly changes?: readonly string[];
+  /** What else makes the row unreliable, such as a change by another user during the load. */
+  readonly changes?: readonly Caveat[];
   /** True if messages were lost or a disk was slowed: the model has one network delay per follower, and neither of these. */
   readonly isBeyondModel: boolean;
   readonly parityAtLastAck: ParityTotals;

@@ -1,8 +1,10 @@
 /** The tables of a run's document: their rows, what other quorums would have cost, and which quorum to choose. See result-schema.ts. */
+
 import { z } from 'zod';
 import { parityRowSchema, parityTotalsSchema } from '../../cluster/model/parity-schema.ts';
 import { adviceSchema } from '../../databases/advice/topology.ts';
 import { MEASURED_STORES } from '../../store/api/store.ts';
+import { caveatSchema } from './caveats.ts';
 
 const number = z.number();
 const count = z.int().min(0);
@@ -85,6 +87,8 @@ const row = reads.extend({
   /** `inconclusive`: the mean cannot be trusted, and `reasons` say why. */
   verdict: z.enum(['ok', 'inconclusive']),
   reasons: z.array(z.string()),
+  /** The same as codes with data, in the same order. */
+  caveats: z.array(caveatSchema).default([]),
   /** Members (`p99_latency_ms`, `replication_ms.p95`) that rest on so few values that they are hardly more than the maximum. */
   thin: z.array(z.string()),
   /** Share of the time that the event loop of the load generator, and of the leader, was busy; null if the leader could not be asked. */

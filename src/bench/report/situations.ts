@@ -5,6 +5,7 @@
 
 import { TRAITS } from '../../cluster/model/action.ts';
 import { capitalised, count, list } from '../../lib/text.ts';
+import { reasonsWhere } from '../measure/caveats.ts';
 import type { BenchResult, Mark, QuorumResult, RunResult } from '../measure/result-schema.ts';
 import { caveatLegend } from './bench-tables.ts';
 import { explainFailover, failedNodes } from './explain/failover.ts';
@@ -36,7 +37,7 @@ export function findingOf({ marks }: RunResult, sweep: BenchResult): Situation |
     const [text, ...reasons] = failover;
     return { kind: 'failover', text, reasons };
   }
-  const late = rows.flatMap(({ reasons }) => reasons).find((reason) => reason.startsWith('the load had ended '));
+  const [late] = rows.flatMap((row) => reasonsWhere(row, ({ code }) => code === 'late_fault'));
   if (late !== undefined) return { kind: 'late', text: `${capitalised(late)}.`, reasons: [] };
   const situation = situationOf(sweep, marks);
   const begin = situation === '' ? '' : `With ${situation}, `;
@@ -89,9 +90,7 @@ export function situationOf({ results, cluster }: BenchResult, marks: readonly M
   const down = faults.filter(({ kind }) => TRAITS[kind as keyof typeof TRAITS]?.isSilent).flatMap(({ nodes }) => nodes);
   const others = faults
     .filter(({ kind }) => !TRAITS[kind as keyof typeof TRAITS]?.isSilent)
-    .map(({ kind, text, nodes }) =>
-      kind === 'slow-disk' ? `the disk of ${named(nodes)} slower by ${text.split(' by ').at(-1)}` : `"${text}" in force`,
-    );
+    .map(({ text, nodes, by }) => (by === undefined ? `"${text}" in force` : `the disk of ${named(nodes)} slower by ${by} ms`));
   const ids = [...new Set(down)].sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
   const who = ids.includes(cluster.leader) ? named(ids) : `${ids.length} of ${count(cluster.followers, 'follower')} (${named(ids)})`;
   return list([...(ids.length === 0 ? [] : [`${who} down`]), ...others]);

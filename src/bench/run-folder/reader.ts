@@ -5,6 +5,7 @@
  * an `io` error that names the file and the place, and says what to do. A run that was killed can still be read; then `remarks` says what
  * is missing.
  */
+
 import { constants } from 'node:fs';
 import { open, readdir, realpath, stat } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -23,6 +24,7 @@ import { runSchema } from '../measure/result-schema.ts';
 import { withHeadline } from '../report/headline.ts';
 import type { ReportInput } from '../report/input.ts';
 import { RUN_FILES, RUN_FORMAT } from './layout.ts';
+import { withCodes } from './older-runs.ts';
 
 /** The saved results and raw data of a run. */
 export interface SavedRun extends Pick<ReportInput, 'environment' | 'startedAt' | 'command' | 'result'> {
@@ -79,7 +81,7 @@ export async function readRun(dir: string): Promise<SavedRun> {
   const checked = checkDocument(dir, RUN_FILES.summary, summary, runSchema);
   const samples = Map.groupBy(await readRecords(dir, RUN_FILES.samples, rowSampleSchema, remarks), ({ row }) => row);
   // A run of an older version, or one that was killed, has no stored tradeoffs and headline, so they are computed here.
-  const result = withHeadline(addTradeoffs(checked, samples));
+  const result = withHeadline(addTradeoffs(withCodes(checked), samples));
   const trials = await readRecords(dir, RUN_FILES.trials, trialSchema, remarks);
   if (result.sweeps.length > 0 && samples.size === 0) {
     remarks.push(`${RUN_FILES.samples} has no requests, so that nothing is known of single ones`);

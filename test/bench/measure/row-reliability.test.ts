@@ -48,7 +48,10 @@ test.each<[string, Partial<typeof HEALTHY>, readonly RegExp[]]>([
 
 test('a change by another user is a reason, even if no write succeeded', () => {
   for (const successes of [0, 100])
-    expect(judgeRow({ ...HEALTHY, successes }, ['n2 was killed'])).toEqual({ verdict: 'inconclusive', reasons: ['n2 was killed'] });
+    expect(judgeRow({ ...HEALTHY, successes }, [{ code: 'followers_left', nodes: ['n2'] }])).toMatchObject({
+      verdict: 'inconclusive',
+      reasons: ['n2 went away meanwhile'],
+    });
 });
 
 test('a percentile with less than one value above it is thin', () => {

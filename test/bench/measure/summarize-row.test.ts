@@ -93,6 +93,7 @@ test('a row of four writes, two of them failed, worked out by hand', () => {
     parity_at_last_ack: PARITY,
     settle_ms: 12,
     verdict: 'inconclusive',
+    caveats: [{ code: 'failed_writes' }],
     reasons: [expect.stringContaining('more than one write in a hundred failed')],
     thin: ['p95_latency_ms', 'p99_latency_ms', 'p999_latency_ms', 'overhead_ms.p99', 'replication_ms.p95', 'replication_ms.p99'],
     generator_busy: 0.1,

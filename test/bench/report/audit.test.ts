@@ -53,7 +53,12 @@ function drawBenchmark(lab: DrawnLab): Drawn {
 function drawScenario(lab: DrawnLab, prng: Prng): Drawn {
   const faults = [
     ...(lab.down ?? []).map((id) => ({ kind: 'kill', text: `kill ${id}`, nodes: [id] })),
-    ...Object.entries(lab.slowDisks ?? {}).map(([id, ms]) => ({ kind: 'slow-disk', text: `slow-disk ${id} by ${ms} ms`, nodes: [id] })),
+    ...Object.entries(lab.slowDisks ?? {}).map(([id, ms]) => ({
+      kind: 'slow-disk',
+      text: `slow-disk ${id} by ${ms} ms`,
+      nodes: [id],
+      by: `${ms}`,
+    })),
   ];
   const marks = faults.map((fault): Mark => ({ ...fault, at_ms: 0, until_ms: 1e9 }));
   const expectations = Array.from({ length: prng.int(4) }, (_, i) => ({

@@ -2,7 +2,9 @@
  * Every sentence that the report of a scenario can begin with, with data that make it true, and with data just beside them for which it begins otherwise.
  * golden/sentences/headlines.txt has those of benchmarks.
  */
+
 import { expect, test } from 'vitest';
+import { reliabilityOf } from '../../../src/bench/measure/caveats.ts';
 import { computeTradeoffs, type QuorumCost } from '../../../src/bench/measure/quorum-tradeoffs.ts';
 import type { RunResult } from '../../../src/bench/measure/result-schema.ts';
 import { documentOf } from '../../../src/bench/report/document.ts';
@@ -47,8 +49,8 @@ function changed(kind: string): RunResult {
 }
 
 function late(ms: number): RunResult {
-  const reasons = [`the load had ended ${ms} ms before "kill n4", so it does not show the effect: use a longer load`];
-  return run({ sweeps: [quorumSweep({ values: ['3'], override: () => ({ reasons, verdict: 'inconclusive' }) })] });
+  const reliability = reliabilityOf([{ code: 'late_fault', action: 'kill n4', late_ms: ms }]);
+  return run({ sweeps: [quorumSweep({ values: ['3'], override: () => reliability })] });
 }
 
 function violation(): RunResult {

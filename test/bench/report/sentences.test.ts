@@ -242,7 +242,7 @@ const FAULTS = z.enum(['kill', 'partition', 'slow-disk', 'latency']);
 function scenarioHeadline(kind: z.output<typeof FAULTS>, node: string, options: Experiment): string {
   const effects = { kill: { down: [node] }, partition: { down: [node] }, 'slow-disk': { slowDisks: { [node]: 300 } }, latency: {} };
   const title = kind === 'slow-disk' ? `${kind} ${node} by 300 ms` : `${kind} ${node}`;
-  const marks = [{ kind, text: title, nodes: [node], at_ms: 0, until_ms: 1e9 }];
+  const marks = [{ kind, text: title, nodes: [node], ...(kind === 'slow-disk' && { by: '300' }), at_ms: 0, until_ms: 1e9 }];
   const values = (options.quorums ?? [1, 2, 3, 4, 5]).map(String);
   const { result } = makeRun({ sweeps: [quorumSweep({ ...labOf(options), ...effects[kind], values })], marks, expectations: [] });
   return Object.values(headlineOf(result)).join('\n');

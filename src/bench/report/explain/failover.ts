@@ -102,11 +102,11 @@ function lossOf(row: SweptRow, followers: number, marks: readonly Mark[]): Loss[
 
 /**
  * Returns true if the nodes of the mark no longer count for the others: those that were cut off are fewer than the rest and, if
- * the leader is among them, too few for its quorum. A partition into several groups, whose text contains ` | `, is not explained.
+ * the leader is among them, too few for its quorum. A partition into several groups is not explained.
  */
-function isAway({ kind, text, nodes }: Mark, leader: string, quorum: number, followers: number): boolean {
+function isAway({ kind, groups = [], nodes }: Mark, leader: string, quorum: number, followers: number): boolean {
   if (SILENCING.includes(kind)) return true;
-  const isOneGroup = kind === 'partition' && !text.includes(' | ');
+  const isOneGroup = kind === 'partition' && groups.length < 2;
   return isOneGroup && 2 * nodes.length < followers + 1 && (!nodes.includes(leader) || nodes.length <= quorum);
 }
 

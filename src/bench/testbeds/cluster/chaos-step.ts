@@ -114,7 +114,7 @@ function nemesisOf(context: StepContext, step: ChaosStep, history: HistoryFile, 
     onAction: (action, { nodes, pairs }) => {
       const text = describeAction(action);
       history.mark(action.kind, text.slice(action.kind.length + 1));
-      recorder.marks.add({ kind: action.kind, text, nodes, pairs }, context.nowMs());
+      recorder.marks.add({ kind: action.kind, text, nodes, pairs, action }, context.nowMs());
       context.progress({ phase: 'acting', text });
     },
   });

@@ -2,10 +2,12 @@
  * Reports what else slowed a load on this machine: the processor time of other programs, and the CPU limit of a container. In a
  * container with a limit, the other programs belong to others and are left out.
  */
+
 import { cpus } from 'node:os';
 import { type CpuQuota, readCpuQuota } from '../../../io/cpu-quota.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { KvClient } from '../../../store/client/kv-client.ts';
+import type { Caveat } from '../../measure/caveats.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
 
 export interface MachineTimes {
@@ -54,12 +56,11 @@ export function othersBetween(before: MachineTimes | null, after: MachineTimes |
   return Math.min(1, Math.max(0, (after.busyMs - before.busyMs - ownMs) / (lookMs * cpus().length)));
 }
 
-/** Returns a reason if the container often used up its CPU limit, so that all processes in it had to wait. */
-export function throttlingBetween(before: MachineTimes | null, after: MachineTimes | null): string[] {
+/** Returns a caveat if the container often used up its CPU limit, so that all processes in it had to wait. */
+export function throttlingBetween(before: MachineTimes | null, after: MachineTimes | null): Caveat[] {
   if (!before?.quota || !after?.quota) return [];
   const periods = after.quota.periods - before.quota.periods;
   const fraction = (after.quota.throttled - before.quota.throttled) / periods;
   if (!(fraction > MANY_THROTTLED)) return [];
-  const limit = Number(after.quota.processors.toPrecision(2));
-  return [`this container may use ${limit} of a CPU core, and often had to wait for more: raise its CPU limit, or use longer delays`];
+  return [{ code: 'throttled', processors: Number(after.quota.processors.toPrecision(2)) }];
 }

@@ -14,9 +14,10 @@ import { toWriteTrace, type WriteTrace } from '../../../cluster/model/write-trac
 import type { NodeAddress } from '../../../cluster/state/state-file.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 import { pollFor } from '../../../io/wait.ts';
-import { formatMs, type Ms } from '../../../lib/units.ts';
+import type { Ms } from '../../../lib/units.ts';
 import type { NetworkResponse, NodeStatus } from '../../../store/api/api.ts';
 import { latencyOf, measured, type Sample } from '../../../store/client/sample.ts';
+import type { Caveat } from '../../measure/caveats.ts';
 import { LostWrites } from '../../measure/lost-writes.ts';
 import type { QuorumResult } from '../../measure/result-schema.ts';
 import { summarizeRow, withFloors } from '../../measure/summarize-row.ts';
@@ -57,10 +58,10 @@ interface StateBefore {
 }
 
 interface StateAfter {
-  /** What other clients or a failover have changed during the load, for people. */
-  readonly changes: readonly string[];
-  /** Remarks about a CPU quota that slowed the load. */
-  readonly throttling: readonly string[];
+  /** What other clients or a failover have changed during the load. */
+  readonly changes: readonly Caveat[];
+  /** Has an entry if a CPU quota slowed the load. */
+  readonly throttling: readonly Caveat[];
   readonly readings: { readonly first: ReplicaReading; readonly final: FinalReading };
   /** The fractions of the time in which the leader's event loop, and other programs of the machine, were busy. */
   readonly busy: { readonly leaderBusy: number | null; readonly othersBusy: number | null };
@@ -297,9 +298,9 @@ async function readStateAfter(
   { settings, leaders, before, load }: Pick<Observations, 'settings' | 'leaders' | 'load'> & { readonly before: StateBefore },
 ): Promise<StateAfter> {
   const { cluster } = context;
-  const unplannedChanges = async (): Promise<readonly string[]> => {
+  const unplannedChanges = async (): Promise<readonly Caveat[]> => {
     if (step.during.length > 0) return [];
-    if (leaders.length > 1) return [`another node took over meanwhile: ${leaders.slice(1).join(', ')}`];
+    if (leaders.length > 1) return [{ code: 'leader_changed', nodes: leaders.slice(1) }];
     return changesSince(cluster, settings, before.network).catch(() => []);
   };
   // The requests are concurrent, because any wait would give the followers time to catch up before the first comparison.
@@ -350,13 +351,10 @@ function plannedMs(fromMs: Ms, { during }: MeasureStep): Ms {
   return during.findLast(({ atMs, action }) => changesSettings(action) && atMs <= fromMs)?.atMs ?? 0;
 }
 
-/** Returns a reason for each fault that began after the last response: its row shows nothing of it. What ends a fault may come later. */
-export function lateFaults(during: readonly TimedAction[], elapsedMs: Ms): string[] {
+/** Returns a caveat for each fault that began after the last response: its row shows nothing of it. What ends a fault may come later. */
+export function lateFaults(during: readonly TimedAction[], elapsedMs: Ms): Caveat[] {
   const late = during.filter(({ atMs, action }) => atMs > elapsedMs && TRAITS[action.kind].endedBy.length > 0);
-  return late.map(({ atMs, action }) => {
-    const found = `the load had ended ${formatMs(atMs - elapsedMs)} before "${describeAction(action)}"`;
-    return `${found}, so it does not show the effect: use a longer load`;
-  });
+  return late.map(({ atMs, action }) => ({ code: 'late_fault', action: describeAction(action), late_ms: atMs - elapsedMs }));
 }
 
 /**

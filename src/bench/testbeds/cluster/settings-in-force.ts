@@ -1,4 +1,5 @@
 /** The settings that are in force while a row is measured, and what another user changes meanwhile. */
+
 import { isDeepStrictEqual } from 'node:util';
 import { decodeLinks } from '../../../cluster/spec/runtime-settings.ts';
 import { traitsOf } from '../../../databases/traits.ts';
@@ -6,6 +7,7 @@ import { formatDelayMap, formatDelays } from '../../../lib/delay-plan.ts';
 import type { Distribution } from '../../../lib/distribution.ts';
 import type { NetworkResponse } from '../../../store/api/api.ts';
 import type { ClusterFacts } from '../../execute/recorder.ts';
+import type { Caveat } from '../../measure/caveats.ts';
 import { type ExperimentCluster, withoutPartitions } from './open-cluster.ts';
 
 /** The settings in force, according to the leader. */
@@ -50,21 +52,21 @@ export async function readRowSettings(cluster: ExperimentCluster, down: Readonly
 }
 
 /** Returns what another user has changed since these settings were in force. */
-export async function changesSince(cluster: ExperimentCluster, { quorum, up }: RowSettings, network: NetworkResponse): Promise<string[]> {
+export async function changesSince(cluster: ExperimentCluster, { quorum, up }: RowSettings, network: NetworkResponse): Promise<Caveat[]> {
   const [{ quorum: now, up: upNow }, networkNow] = await Promise.all([
     readRowSettings(cluster),
     cluster.client.network(cluster.leader.url),
   ]);
   const returned = [...upNow.keys()].filter((id) => !up.has(id));
   const gone = [...up.keys()].filter((id) => !upNow.has(id));
-  return [
-    ...(now === quorum ? [] : [`the write quorum was changed meanwhile, from ${quorum} to ${now}`]),
-    ...(isDeepStrictEqual(withoutPartitions(networkNow), withoutPartitions(network))
-      ? []
-      : ['the simulated network was changed meanwhile']),
-    ...(returned.length === 0 ? [] : [`${returned.join(', ')} came back meanwhile`]),
-    ...(gone.length === 0 ? [] : [`${gone.join(', ')} went away meanwhile`]),
+  const isSameNetwork = isDeepStrictEqual(withoutPartitions(networkNow), withoutPartitions(network));
+  const caveats: readonly (Caveat | false)[] = [
+    now !== quorum && { code: 'quorum_changed', from: quorum, to: now },
+    !isSameNetwork && { code: 'network_changed' },
+    returned.length > 0 && { code: 'followers_returned', nodes: returned },
+    gone.length > 0 && { code: 'followers_left', nodes: gone },
   ];
+  return caveats.filter((caveat) => caveat !== false);
 }
 
 /** Returns the members of a row's result that say under which settings it was measured. */

@@ -45,6 +45,6 @@ export async function perform({ cluster, control, recorder, signal, nowMs }: Ste
   }
   const { detail, nodes, pairs } = performed;
   const text = action.kind === 'quorum' ? detail : describeAction(action);
-  recorder.marks.add({ kind: action.kind, text, nodes, pairs }, nowMs());
+  recorder.marks.add({ kind: action.kind, text, nodes, pairs, action }, nowMs());
   return detail;
 }

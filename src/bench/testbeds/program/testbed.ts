@@ -1,4 +1,5 @@
 /** Carries out the steps of a plan on the user's own program: sets each quorum, sends the load, and compares the replicas. */
+
 import { parityTotals } from '../../../cluster/model/replica-diff.ts';
 import { sleep } from '../../../io/wait.ts';
 import { describeMapping } from '../../../labs/api/recognise-api.ts';
@@ -8,6 +9,7 @@ import { KvctlError } from '../../../lib/errors.ts';
 import { latencyOf, measured } from '../../../store/client/sample.ts';
 import type { PlanRun, StepOutcome, Testbed } from '../../execute/execute-plan.ts';
 import type { ClusterFacts } from '../../execute/recorder.ts';
+import { reliabilityOf } from '../../measure/caveats.ts';
 import { MIN_ROWS, type SingleWrites } from '../../measure/infer-fan-out.ts';
 import { judgedByCurve } from '../../measure/program-curve.ts';
 import type { BenchResult, LabResult, QuorumResult, RunResult } from '../../measure/result-schema.ts';
@@ -178,7 +180,7 @@ export class LabTestbed implements Testbed {
       followersUp: followers.map(({ name }) => name),
       parityAtLastAck: parityTotals([]),
     });
-    const row: QuorumResult = { ...summary, verdict: 'ok', reasons: [], not_set: why };
+    const row: QuorumResult = { ...summary, ...reliabilityOf([]), not_set: why };
     const comparedAtMs = { atLastAck: run.nowMs(), settled: run.nowMs() };
     run.recorder.recordRow(step, { row, cluster: facts, trace: [], latencies: [], atLastAck: [], settled: [], comparedAtMs });
     return row;

@@ -6,9 +6,7 @@ import { whyRefused } from '../../../../src/bench/testbeds/cluster/step-context.
 const at = (atMs: number, kind: 'kill' | 'restart' | 'promote', nodes = 'n4'): TimedAction => ({ atMs, action: { kind, nodes } });
 
 test('a fault that begins after the last write makes its row inconclusive', () => {
-  expect(lateFaults([at(1_000, 'kill')], 140)).toEqual([
-    'the load had ended 860 ms before "kill n4", so it does not show the effect: use a longer load',
-  ]);
+  expect(lateFaults([at(1_000, 'kill')], 140)).toEqual([{ code: 'late_fault', action: 'kill n4', late_ms: 860 }]);
   expect(lateFaults([at(1_000, 'kill')], 1_001)).toEqual([]);
 });
 

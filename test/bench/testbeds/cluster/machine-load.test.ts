@@ -29,7 +29,7 @@ test('the CPU limit of a container is the reason if its processes often waited f
     ...look(atMs, atMs, { n1: 0 }),
     quota: { processors: 0.2, periods, throttled },
   });
-  expect(throttlingBetween(at(0, 100, 50), at(1_000, 110, 52))).toEqual([expect.stringContaining('0.2 of a CPU core')]);
+  expect(throttlingBetween(at(0, 100, 50), at(1_000, 110, 52))).toEqual([{ code: 'throttled', processors: 0.2 }]);
   expect(throttlingBetween(at(0, 100, 50), at(1_000, 200, 52))).toEqual([]);
   expect(throttlingBetween(at(0, 100, 50), at(1_000, 100, 50))).toEqual([]);
   expect(othersBetween(at(0, 100, 50), at(1_000, 110, 52))).toBeNull();

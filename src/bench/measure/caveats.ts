@@ -1,0 +1,95 @@
+/**
+ * Why the mean of a row is not reliable, as codes with data. Decisions read only the codes. The sentences are made here once, stored in
+ * `reasons` in the same order, and only shown.
+ */
+import { z } from 'zod';
+import type { Document } from '../../lib/document.ts';
+import { formatMs } from '../../lib/units.ts';
+
+const nodes = z.array(z.string());
+
+export const caveatSchema = z.discriminatedUnion('code', [
+  z.object({
+    code: z.enum([
+      'no_writes',
+      'failed_writes',
+      'dropped_requests',
+      'generator_stalled',
+      'machine_busy',
+      'short_delays',
+      'generator_busy',
+      'leader_busy',
+      'interrupted',
+      'above_curve',
+      'network_changed',
+    ]),
+  }),
+  z.object({ code: z.literal('quorum_changed'), from: z.number(), to: z.number() }),
+  z.object({ code: z.enum(['followers_returned', 'followers_left', 'leader_changed']), nodes }),
+  /** `processors` is the CPU limit of the container. */
+  z.object({ code: z.literal('throttled'), processors: z.number() }),
+  /** A fault began `late_ms` after the last response. */
+  z.object({ code: z.literal('late_fault'), action: z.string(), late_ms: z.number() }),
+  /** A reason that an older version stored without a code, and on which no decision depends. */
+  z.object({ code: z.literal('recorded'), text: z.string() }),
+]);
+
+export type Caveat = Document<z.infer<typeof caveatSchema>>;
+
+export interface Reliability {
+  readonly verdict: 'ok' | 'inconclusive';
+  readonly reasons: readonly string[];
+  readonly caveats: readonly Caveat[];
+}
+
+/** Returns the members of a row that has these caveats. */
+export function reliabilityOf(caveats: readonly Caveat[]): Reliability {
+  return { verdict: caveats.length === 0 ? 'ok' : 'inconclusive', reasons: caveats.map(describeCaveat), caveats };
+}
+
+/** Returns the stored sentences of the caveats that `isWanted` accepts. */
+export function reasonsWhere({ reasons, caveats }: Omit<Reliability, 'verdict'>, isWanted: (caveat: Caveat) => boolean): string[] {
+  return caveats.flatMap((caveat, index) => (isWanted(caveat) ? (reasons[index] ?? []) : []));
+}
+
+/** Says what is wrong and what to change. Rows with the same sentence share one note below a table. */
+function describeCaveat(caveat: Caveat): string {
+  switch (caveat.code) {
+    case 'no_writes':
+      return 'no write was made, so write latency was not measured';
+    case 'failed_writes':
+      return 'more than one write in a hundred failed, and the time that they waited is not in the mean';
+    case 'dropped_requests':
+      return 'the cluster does not keep up with the rate: requests were never sent, because too many waited for their answers';
+    case 'generator_stalled':
+      return 'the load generator did not run for more than a second, as when the machine sleeps: run it again';
+    case 'machine_busy':
+      return 'other programs used more than 20 % of the processors, which may have slowed the writes: run it again on an idle machine';
+    case 'short_delays':
+      return 'the overhead of a write is more than a fifth of the simulated wait for followers: use longer delays';
+    case 'generator_busy':
+      return 'the load generator was busy more than 80 % of the time, so it may have measured itself: reduce the load';
+    case 'leader_busy':
+      return 'the leader was busy more than 80 % of the time, so writes may have queued: reduce the load';
+    case 'interrupted':
+      return 'the load was interrupted, so its slowest writes may be missing';
+    case 'above_curve':
+      return 'the mean is far above the curve that fits, and this machine was busy: close other programs and run again';
+    case 'network_changed':
+      return 'the simulated network was changed meanwhile';
+    case 'quorum_changed':
+      return `the write quorum was changed meanwhile, from ${caveat.from} to ${caveat.to}`;
+    case 'followers_returned':
+      return `${caveat.nodes.join(', ')} came back meanwhile`;
+    case 'followers_left':
+      return `${caveat.nodes.join(', ')} went away meanwhile`;
+    case 'leader_changed':
+      return `another node took over meanwhile: ${caveat.nodes.join(', ')}`;
+    case 'throttled':
+      return `this container may use ${caveat.processors} of a CPU core, and often had to wait for more: raise its CPU limit, or use longer delays`;
+    case 'late_fault':
+      return `the load had ended ${formatMs(caveat.late_ms)} before "${caveat.action}", so it does not show the effect: use a longer load`;
+    case 'recorded':
+      return caveat.text;
+  }
+}
