@@ -199,6 +199,13 @@ export default {
       from: {},
       to: { path: '^src/commands[.]ts$' },
     },
+    {
+      name: 'formats-only-render',
+      comment: 'The terminal, Markdown and the web page lay out a document. What depends on the result of a run belongs to report/kinds',
+      severity,
+      from: { path: ['^src/bench/report/(?:formats/|document[.]ts$)', '^src/cli/views/document[.]ts$'] },
+      to: { path: ['^src/bench/measure/', '^src/bench/report/(?:kinds/|(?:classify|input|report)[.]ts$)'] },
+    },
     { name: 'no-cycles', comment: 'Cut the cycle: one of the two knows too much', severity, from: {}, to: { circular: true } },
     {
       name: 'pure-does-no-io',

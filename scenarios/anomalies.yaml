@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=scenario.schema.json
 name: anomalies
 why: >-
-  What does a client see that reads at a follower which lags behind? The scenario shows the three anomalies of asynchronous replication: a missing write of the
+  What do clients see at a follower that lags behind? The scenario shows the three anomalies of asynchronous replication: a missing write of the
   client itself (read your writes), a value that is older than the one before (monotonic reads), and a reply without its question (consistent prefix reads).
 shows: >-
   A client that reads at a slow follower misses its own write, reads an older value after a newer one, and sees a reply without its question.

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=scenario.schema.json
 name: failover
 why: >-
-  The leader crashes under load, and automatic failover promotes another node, unless an acknowledged write could be lost. The quorum limits how many more nodes may
+  The leader crashes under load; a follower takes over. Automatic failover promotes no node if an acknowledged write could be lost. The quorum limits how many more nodes may
   fail: with a low quorum a failover needs responses from more followers, and with a high quorum every write does.
 cluster:
   followers: 5

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=scenario.schema.json
 name: flaky-network
 why: >-
-  One record in five is lost and sent again 200 ms later. No write is lost, and every replica catches up. Only the latency increases, and a low quorum
+  One record in five is lost. The leader sends it again 200 ms later, so no write is lost, and every replica catches up. Only the latency increases, and a low quorum
   limits the increase: one of five records nearly always arrives at once.
 cluster:
   followers: 5

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=scenario.schema.json
 name: lab-1
 why: >-
-  Lab 1, a FastAPI service in memory: 100 writes, 10 in flight, delays of 0 to 1000 ms in whole milliseconds. The lab's example reports 234 ms at write quorum 3.
+  A FastAPI service in memory, with a race. It makes 100 writes, 10 in flight, delays of 0 to 1000 ms in whole milliseconds. The lab's example reports 234 ms at write quorum 3.
   Five independent delays need 500 ms, so this value is impossible. The lab's service also lets a late old write overwrite a newer one. Therefore this scenario
   compares the replicas at every quorum.
 cluster:

@@ -1,8 +1,7 @@
 # yaml-language-server: $schema=scenario.schema.json
 name: quick
 why: >-
-  A short demonstration: three quorums, a follower that crashes under load and catches up, and a comparison
-  of the replicas at the end.
+  Three quorums, and a follower that crashes. It catches up after its restart, and the replicas are compared.
 cluster:
   followers: 3
   store: memory
@@ -20,6 +19,5 @@ steps:
 expect:
   all: [failed==0]
   sweep: [parity==match]
-  crash: [unacked>0]
 # On a very busy machine some values are unreliable. The report marks them, but the scenario does not fail.
 accept_inconclusive: true

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=scenario.schema.json
 name: stale-reads
 why: >-
-  How often does a read at a follower miss a write that was acknowledged t milliseconds ago? The scenario measures this at quorum 1, 3 and 5, and compares it with a
+  How often does a read at a follower miss a write? The scenario measures this by the time since the acknowledgement at quorum 1, 3 and 5, and compares it with a
   prediction from the sampled delays. Immediately after the acknowledgement, (N - k)/N of the followers lack the write: 80 %, 40 %, none.
 cluster:
   followers: 5

@@ -3,7 +3,6 @@
  * the progress and prints the result.
  */
 
-import type { ClusterSpec } from '../cluster/spec/spec.ts';
 import { leftOverNames } from '../cluster/state/state-file.ts';
 import { nodeEntry } from '../io/installation.ts';
 import type { ProgressOutput } from '../io/progress.ts';
@@ -14,8 +13,8 @@ import { type ExecuteOptions, executePlan, type PlanOutcome, type StepData, type
 import { addTradeoffs } from './measure/add-tradeoffs.ts';
 import type { RunResult } from './measure/result-schema.ts';
 import { hasFindings } from './measure/run-verdict.ts';
-import type { ExperimentPlan, RebuildStep } from './plan/plan.ts';
-import { withHeadline } from './report/headline.ts';
+import { clusterAfter, type ExperimentPlan } from './plan/plan.ts';
+import { withHeadline } from './report/report.ts';
 import { RUN_FILES } from './run-folder/layout.ts';
 import { writeReport } from './run-folder/write-report.ts';
 import { keepNodeLogs, keepStep, openFolder, type RunFolder } from './run-folder/writer.ts';
@@ -140,11 +139,6 @@ async function openTemporaryCluster(plan: ExperimentPlan, options: OpenOptions):
   const { testbed } = plan;
   if (testbed.kind !== 'temporary') throw new Error(`a plan for a ${testbed.kind} testbed needs the option \`open\``);
   return ClusterTestbed.open(plan, (rebuild) =>
-    startTemporaryCluster(rebuild === null ? testbed.spec : rebuiltSpec(testbed.spec, rebuild), options),
+    startTemporaryCluster(rebuild === null ? testbed.spec : clusterAfter(testbed.spec, rebuild), options),
   );
-}
-
-function rebuiltSpec(spec: ClusterSpec, { followers, store, quorum, failoverMs }: RebuildStep): ClusterSpec {
-  const settings = failoverMs === undefined ? spec.settings : { ...spec.settings, FAILOVER_MS: `${failoverMs}` };
-  return { ...spec, followers, store, quorum, settings };
 }

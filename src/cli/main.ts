@@ -12,7 +12,7 @@ import type { Context } from './context.ts';
 import { describeFailure, stackOf } from './errors.ts';
 import { selectRemote } from './options/remote.ts';
 import { printText, sanitize } from './output/terminal.ts';
-import { commandOptions, createProgram, type GlobalOptions } from './program.ts';
+import { commandOptions, createProgram, type GlobalOptions, overview } from './program.ts';
 import { Interrupts } from './signals.ts';
 import { afterDashes } from './suggestions.ts';
 
@@ -45,6 +45,7 @@ export async function main(args: readonly string[], commands: CommandTable): Pro
 
   try {
     if (args[0] === '__complete') await printCandidates(args.slice(1), commands);
+    else if (args.length === 0) printText(process.stdout, overview(commands), { width: process.stdout.columns || 80 });
     else await program.parseAsync(withHelp(args), { from: 'user' });
   } catch (thrown) {
     const failure = describeFailure(thrown, command, context?.remote != null, context?.signal.aborted);
@@ -86,9 +87,8 @@ async function afterUpgrade(
   return attempt();
 }
 
-/** `kvctl` without a command, `kvctl help` and `kvctl help COMMAND` print help, too. */
+/** `kvctl help` and `kvctl help COMMAND` print help, too. */
 function withHelp(args: readonly string[]): string[] {
-  if (args.length === 0) return ['--help'];
   return args[0] === 'help' ? [...args.slice(1), '--help'] : [...args];
 }
 

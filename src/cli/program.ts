@@ -16,14 +16,26 @@ export interface GlobalOptions extends RemoteOptions {
   readonly wide?: boolean;
 }
 
-const introduction = (): string => `\
-kvctl runs a replicated key-value store on your own machine. You can change its write quorum at run time, and measure how much \
-latency each quorum adds and how many acknowledged writes it protects.
+const PURPOSE =
+  'kvctl runs a replicated key-value store on your own machine. You can change its write quorum at run time, and measure how much ' +
+  'latency each quorum adds and how many acknowledged writes it protects.';
 
-Start one leader and five followers, write a key, and measure every write quorum:
+const firstSteps = (): string => `\
+Start one leader and five followers, write a key, and measure every quorum:
   ${commandLine('up')}
   ${commandLine('put greeting hello')}
   ${commandLine('bench --quorums 1-5')}`;
+
+const introduction = (): string => `${PURPOSE}\n\n${firstSteps()}`;
+
+/** Returns what `kvctl` prints without arguments. It fits a screen of 80 × 24. */
+export function overview(commands: CommandTable): string {
+  const groups = [...Map.groupBy(Object.entries(commands), ([, { group }]) => group)];
+  const width = Math.max(...groups.map(([group]) => group.length));
+  const lines = groups.map(([group, members]) => `${group.padEnd(width)}  ${members.map(([name]) => name).join(', ')}`);
+  const help = `${suggest('--help')} describes the commands, and ${suggest('COMMAND --help')} their options.`;
+  return `${[PURPOSE, lines.join('\n'), help, firstSteps()].join('\n\n')}\n`;
+}
 
 /** Returns a program that throws its errors and does not print them. */
 export function createProgram(commands: CommandTable): Command {

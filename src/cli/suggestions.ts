@@ -20,6 +20,7 @@ const OTHER_NAMES = new Map(
     keys: 'list',
     scan: 'list',
     benchmark: 'bench',
+    sweep: 'bench --quorums 1-5',
     destroy: 'down --purge, which deletes the data',
     delay: 'network --delay',
     latency: 'network --delay',

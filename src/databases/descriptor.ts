@@ -87,8 +87,6 @@ interface SettingTexts {
   readonly settingOf: (setting: Setting, topology: Topology) => string;
   /** Returns all that an administrator enters for a quorum above 0, in order. */
   readonly linesOf: (setting: Setting, topology: Topology) => readonly ConfigLine[];
-  /** What else a reader has to know before relying on it; may be empty. */
-  readonly remark: string;
 }
 
 /** What reports say about the database. Only that of an existing one has more than the surprises. */

@@ -2,7 +2,7 @@
 import { parse } from 'yaml';
 import { z } from 'zod';
 import type { Vocabulary } from '../../src/bench/measure/threshold.ts';
-import { ACTION_KINDS, STEP_KINDS, STEPS, SWEEP_PARAMETERS, scenarioSchema } from '../../src/bench/scenario/schema.ts';
+import { ACTION_KINDS, promotionStep, STEP_KINDS, STEPS, SWEEP_PARAMETERS, scenarioSchema } from '../../src/bench/scenario/schema.ts';
 
 interface Schema {
   readonly description?: string;
@@ -83,6 +83,7 @@ export function scenarioTables(): Readonly<Record<string, readonly string[]>> {
     requests: requestTable(),
     'stale-reads': fieldTable(stepSchema('stale-reads')),
     actions: stepTable(ACTION_KINDS),
+    promote: fieldTable(jsonSchemaOf(promotionStep)),
     load: fieldTable(stepSchema('load')),
   };
 }

@@ -30,10 +30,14 @@ const VARYING: readonly RegExp[] = [
   /(?<=127\.0\.0\.1:|\bpid |: got |PostgreSQL |"lag_records":|"follower_acks":)\d[\d.]*/g,
   /(?<=\band )\d followers?(?= \()/g,
   /(?<![\d.])\d{1,9}\.\d{3,20}/g,
+  /(?<=Otherwise, | would have left |runs\/)\d[\d,TZ]*/g,
 ];
 
 /** A number with its sign and marks, or the state of a follower. */
 const TABLE_CELL = /(?<!\S)(?:[+−>]?\d[\d.]{0,20}[?*]{0,2}(?: m?s)?|✓|behind)(?!\S)/g;
+
+/** What a sweep concludes only from reliable means, which a busy machine does not give. */
+const OF_RELIABLE_MEANS = /^(?:The mean latency rises|Recommended:)/;
 
 /** Returns the words of a text on one line, with `#` for each measured value. */
 function masked(text: string): string {
@@ -53,5 +57,8 @@ export function firstMissing(lines: readonly string[], output: string): string |
     position = found + part.length;
     return found >= 0;
   };
-  return lines.find((line) => !masked(line).split(OMITTED).every(isNext));
+  const expected = /\binconclusive: \d+ means? (?:is|are) not reliable/.test(printed)
+    ? lines.filter((line) => !OF_RELIABLE_MEANS.test(line))
+    : lines;
+  return expected.find((line) => !masked(line).split(OMITTED).every(isNext));
 }

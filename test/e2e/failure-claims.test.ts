@@ -1,6 +1,6 @@
 /**
  * Checks the three numbers that a sweep prints for each quorum on real processes: the claim is true after this many failures in the worst
- * choice of nodes, and false after one more. The numbers come from the printed table, and nothing here computes them.
+ * choice of nodes, and false after one more. The numbers come from the printed tables, and nothing here computes them.
  */
 import { beforeAll, expect, test } from 'vitest';
 import { KvClient } from '../../src/store/client/kv-client.ts';
@@ -20,6 +20,13 @@ const home = sharedHome();
 const client = new KvClient({ token: TOKEN });
 const printed = new Map<number, Claims>();
 
+/** Returns the numbers of each quorum in the table with this title. */
+function rowsBelow(output: string, title: string): number[][] {
+  const [, table = ''] = output.split(new RegExp(`^${title}`, 'm'));
+  const rows = table.split('\n').filter((line) => /^ +\d /.test(line));
+  return rows.slice(0, QUORUMS.length).map((row) => row.trim().split(/ +/).map(Number.parseFloat));
+}
+
 beforeAll(async () => {
   const { exitCode, stdout, stderr } = await home.kvctl([
     'bench',
@@ -29,15 +36,15 @@ beforeAll(async () => {
     '10',
     '--delay',
     '0-20',
+    '--wide',
     '--port',
     `${await freePorts(6)}`,
   ]);
   expect(MEASURED, stderr).toContain(exitCode);
-  const [, table = ''] = stdout.split(/^Latency: /m);
-  const rows = table.split('\n').filter((line) => /^ *\d+\?? .*( +\d+){3}$/.test(line));
-  for (const row of rows.slice(0, QUORUMS.length)) {
-    const [copies, mayBeDown, safeFailoverAfter] = row.split(/ +/).slice(-3).map(Number) as [number, number, number];
-    printed.set(Number.parseInt(row, 10), { copies, mayBeDown, safeFailoverAfter });
+  const failover = rowsBelow(stdout, 'Safe failover');
+  for (const [index, cells] of rowsBelow(stdout, 'Latency in ms').entries()) {
+    const [copies, mayBeDown] = cells.slice(-2) as [number, number];
+    printed.set(cells[0] as number, { copies, mayBeDown, safeFailoverAfter: failover[index]?.[1] as number });
   }
   expect([...printed.keys()], stdout).toEqual(QUORUMS);
 });

@@ -52,6 +52,16 @@ steps:
   expect(rows).toMatchObject(['healed', 'promoted'].map((row) => ({ row, delay: '5-20', model_ms: expect.closeTo(10, 1) })));
 });
 
+test('a scenario can expect that a promotion succeeds, or that it is refused', async () => {
+  const promote = async (step: string) => {
+    const file = scenarioFile(`${SMALL}steps:\n  - ${step}\n  - kill: [n1, n2]\n  - promote: { node: n3, expect: refused }\n`);
+    const ran = await home.kvctl(['run', file, '-o', 'json', '--no-report']);
+    return [ran.exitCode, ...(JSON.parse(ran.stdout) as RunResult).expectations.map(({ got, is_met: isMet }) => `${got} ${isMet}`)];
+  };
+  expect(await promote('promote: { node: n2, expect: ok }')).toEqual([0, 'ok true', 'refused true']);
+  expect((await promote('promote: { node: n2, expect: refused }')).slice(0, 2)).toEqual([1, 'ok false']);
+});
+
 /**
  * Returns a node program that ends at once if `condition`, an expression over its environment, is true. Otherwise it runs the real node.
  * `isSecondStart` is about the same port, because a cluster that finds one of its ports taken starts all its nodes again on others.

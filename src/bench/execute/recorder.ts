@@ -297,10 +297,11 @@ interface MarkedAction {
 }
 
 /** What a report needs to know of an action besides its kind and its nodes. */
-type Operands = Pick<Mark, 'groups' | 'by'>;
+type Operands = Pick<Mark, 'groups' | 'by' | 'is_forced'>;
 
 function operandsOf(action: Action | undefined): Operands {
   if (action?.kind === 'partition') return { groups: action.groups };
+  if (action?.kind === 'promote' && action.isForced) return { is_forced: true };
   return action?.kind === 'slow-disk' ? { by: formatDistribution(action.by) } : {};
 }
 
@@ -326,13 +327,13 @@ export class Marks {
   /** Records when an action took effect. */
   add(action: MarkedAction, atMs: Ms): void {
     const { kind, text, nodes, pairs = [] } = action;
+    const operands = operandsOf(action.action);
     for (const fault of this.#faults) if (fault.untilMs === null && applyRecovery(fault, action)) fault.untilMs = atMs;
     // An action that nothing undoes, such as a promotion, marks an instant and not a period.
     if (TRAITS[kind].endedBy.length === 0) {
-      this.#instantMarks.push({ kind, text, nodes: [...nodes], at_ms: atMs, until_ms: null });
+      this.#instantMarks.push({ kind, text, nodes: [...nodes], ...operands, at_ms: atMs, until_ms: null });
       return;
     }
-    const operands = operandsOf(action.action);
     for (const node of nodes) {
       // A node that is down cannot go down again, but a partition can be extended by another one.
       const isDuplicate =

@@ -4,6 +4,7 @@ import { descriptorOf, traitsOf } from '../../databases/traits.ts';
 import { survivedFailures } from '../../lib/majority.ts';
 import { latencyOf, measured, type Sample, sequenceOf } from '../../store/client/sample.ts';
 import type { Placement } from './advice.ts';
+import { toleratedOutagesIn } from './metrics.ts';
 import { computeTradeoffs, type MeasuredCost, withRecommendation } from './quorum-tradeoffs.ts';
 import type { BenchResult, DatabaseResult, QuorumResult, QuorumTradeoffs, RunResult } from './result-schema.ts';
 import { followerIds, observedSlowFollower } from './slow-follower.ts';
@@ -30,7 +31,17 @@ export function addSweepTradeoffs(sweep: BenchResult, samples: Samples, database
   const { store, followers } = sweep.cluster;
   const source = database !== undefined && database.forecast.length > 0 ? 'forecast' : 'measured';
   const answer = computeTradeoffs({ source, store, followers, placement, costs });
-  return answer === null ? sweep : { ...sweep, answer };
+  if (answer === null) return sweep;
+  return { ...sweep, answer: database === undefined ? withObservedOutages(answer, sweep) : answer };
+}
+
+/** Subtracts the followers that were unreachable from those that may be down, as the rows do. */
+function withObservedOutages(answer: QuorumTradeoffs, { results }: BenchResult): QuorumTradeoffs {
+  const quorums = answer.quorums.map((each) => {
+    const row = results.find(({ quorum }) => quorum === each.quorum);
+    return row === undefined ? each : { ...each, may_be_away: Math.min(each.may_be_away, toleratedOutagesIn(row)) };
+  });
+  return { ...answer, quorums };
 }
 
 /** Adds what answers of older versions lack, as far as the rows have it. */

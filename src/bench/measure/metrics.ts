@@ -1,6 +1,6 @@
 /**
- * The metrics of a measured row: their names in CSV files and thresholds, and their columns on the screen. A new metric is added
- * here and to the schema in result-schema.ts.
+ * The metrics of a measured row: their names in CSV files and thresholds. A new metric is added here and to the schema in
+ * sweep-schema.ts. report/columns.ts has the columns of the printed tables.
  */
 
 import type { ParityTotals } from '../../cluster/model/parity-schema.ts';
@@ -18,84 +18,68 @@ export interface Metric {
   readonly needsWrites?: true;
   /** True if thresholds of it need a reliable latency. */
   readonly isLatency?: true;
-  /** Its column on the screen, with the rank of src/bench/report/table.ts. */
-  readonly column?: readonly [heading: string, unit: 'ms' | '/s' | '', rank: number];
-  readonly isBrief?: true;
-  /** The name in `thin` of a row, if it is not that in CSV files. */
-  readonly thin?: string;
   readonly value: (row: QuorumResult) => number | string | null;
 }
 
 export const METRICS: readonly Metric[] = [
   { csv: 'quorum', value: (row) => row.quorum },
   { csv: 'requests', names: ['n'], isOfReads: true, value: (row) => row.requests },
-  { csv: 'successes', names: ['ok'], isOfReads: true, needsWrites: true, column: ['ok', '', 4], value: (row) => row.successes },
-  { csv: 'fails', names: ['failed'], isOfReads: true, needsWrites: true, column: ['failed', '', 1], value: (row) => row.fails },
+  { csv: 'successes', names: ['ok'], isOfReads: true, needsWrites: true, value: (row) => row.successes },
+  { csv: 'fails', names: ['failed'], isOfReads: true, needsWrites: true, value: (row) => row.fails },
   { names: ['failed_share'], needsWrites: true, value: (row) => row.fails / row.requests },
   {
     csv: 'avg_latency_ms',
     names: ['mean', 'avg'],
     isLatency: true,
     isOfReads: true,
-    column: ['mean', 'ms', 0],
-    isBrief: true,
     value: (row) => row.avg_latency_ms,
   },
   { csv: 'ci95_low_ms', value: (row) => row.ci95_ms?.[0] ?? null },
   { csv: 'ci95_high_ms', value: (row) => row.ci95_ms?.[1] ?? null },
-  { column: ['±95 %', 'ms', 2], value: halfInterval },
   {
     csv: 'median_latency_ms',
     names: ['med'],
     isLatency: true,
     isOfReads: true,
-    column: ['p50', 'ms', 5],
     value: (row) => row.median_latency_ms,
   },
-  { csv: 'p95_latency_ms', isOfReads: true, column: ['p95', 'ms', 3], isBrief: true, value: (row) => row.p95_latency_ms },
-  { csv: 'p99_latency_ms', isOfReads: true, column: ['p99', 'ms', 4], value: (row) => row.p99_latency_ms },
-  { csv: 'p999_latency_ms', isOfReads: true, column: ['p99.9', 'ms', 6], value: (row) => row.p999_latency_ms ?? null },
-  { csv: 'max_latency_ms', names: ['max'], isLatency: true, column: ['max', 'ms', 9], value: (row) => row.max_latency_ms },
-  { csv: 'writes_per_s', names: ['rate'], needsWrites: true, column: ['writes', '/s', 3], value: (row) => row.writes_per_s },
-  { csv: 'model_ms', names: ['model'], isLatency: true, column: ['model', 'ms', 1], value: (row) => row.model_ms },
-  { csv: 'floor_ms', names: ['floor'], isLatency: true, column: ['floor', 'ms', 7], value: (row) => row.floor_ms },
+  { csv: 'p95_latency_ms', isOfReads: true, value: (row) => row.p95_latency_ms },
+  { csv: 'p99_latency_ms', isOfReads: true, value: (row) => row.p99_latency_ms },
+  { csv: 'p999_latency_ms', isOfReads: true, value: (row) => row.p999_latency_ms ?? null },
+  { csv: 'max_latency_ms', names: ['max'], isLatency: true, value: (row) => row.max_latency_ms },
+  { csv: 'writes_per_s', names: ['rate'], needsWrites: true, value: (row) => row.writes_per_s },
+  { csv: 'model_ms', names: ['model'], isLatency: true, value: (row) => row.model_ms },
+  { csv: 'floor_ms', names: ['floor'], isLatency: true, value: (row) => row.floor_ms },
   {
     csv: 'overhead_mean_ms',
     names: ['overhead'],
     isLatency: true,
-    column: ['overhead', 'ms', 4],
     value: (row) => row.overhead_ms?.mean ?? null,
   },
   {
     csv: 'overhead_p99_ms',
     names: ['overhead_p99'],
     isLatency: true,
-    column: ['overhead p99', 'ms', 10],
-    thin: 'overhead_ms.p99',
     value: (row) => row.overhead_ms?.p99 ?? null,
   },
   {
     csv: 'replication_mean_ms',
     names: ['replication'],
-    column: ['replication', 'ms', 6],
     value: (row) => row.replication_ms?.mean ?? null,
   },
   { csv: 'replication_median_ms', value: (row) => row.replication_ms?.median ?? null },
   {
     csv: 'replication_p95_ms',
     names: ['replication_p95'],
-    column: ['replication p95', 'ms', 11],
-    thin: 'replication_ms.p95',
     value: (row) => row.replication_ms?.p95 ?? null,
   },
   { csv: 'replication_p99_ms', value: (row) => row.replication_ms?.p99 ?? null },
   // Without a trace the number of missing acks is unknown, not 0.
   { names: ['unacked'], value: (row) => (row.replication_samples + row.replication_unacked === 0 ? null : row.replication_unacked) },
-  { column: ['in sync at last ack', '', 8], value: (row) => `${row.parity_at_last_ack.match} of ${followersOf(row)}` },
   { csv: 'replicas_match_at_last_ack', value: (row) => row.parity_at_last_ack.match },
   { csv: 'replicas_lag_at_last_ack', value: (row) => row.parity_at_last_ack.lag },
   { csv: 'replicas_mismatch_at_last_ack', value: (row) => row.parity_at_last_ack.mismatch },
-  { csv: 'settle_ms', names: ['settle'], column: ['settled after', 'ms', 8], value: (row) => row.settle_ms },
+  { csv: 'settle_ms', names: ['settle'], value: (row) => row.settle_ms },
   { csv: 'generator_busy', value: (row) => row.generator_busy },
   { csv: 'leader_busy', value: (row) => row.leader_busy },
   { csv: 'dropped', value: (row) => row.dropped },

@@ -2,7 +2,6 @@
  * Fits a curve to the rows of the user's own program, and finds the rows that are far from it. The curve comes first, because a leader
  * with a fault is far from the model of a correct one on any machine.
  */
-
 import { recordedDelays } from '../../lib/delay-plan.ts';
 import { expectedKth } from '../stats/order-statistic.ts';
 import { reliabilityOf } from './caveats.ts';

@@ -6,7 +6,7 @@
  * is the fastest. A higher one is chosen only if it costs nothing, because an unsafe promotion then loses less. If the zones are
  * known, a write must also be stored outside of the leader's zone.
  */
-import { majorityOf, survivedFailures } from '../../lib/majority.ts';
+import { majorityOf, survivedFailures, toleratedOutages } from '../../lib/majority.ts';
 import type { QuorumTradeoffs } from './result-schema.ts';
 
 type Quorum = QuorumTradeoffs['quorums'][number];
@@ -21,19 +21,23 @@ export interface Recommendation {
 const ALIKE = 0.05;
 
 /** Returns the lowest quorum at which every write is stored outside of the leader's zone; 0 if no quorum ensures that. */
-function quorumAgainstZone({ leader_zone: zone, followers, elects_by_majority: elects = true }: QuorumTradeoffs): number {
+export function quorumAgainstZone({ leader_zone: zone, followers, elects_by_majority: elects = true }: QuorumTradeoffs): number {
   if (zone === undefined) return 0;
   const canFailOver = !elects || followers - zone.followers >= majorityOf(followers + 1);
   return canFailOver ? zone.followers + 1 : 0;
 }
 
+/** Returns how many nodes of a complete cluster can fail, whichever they are, so that writes go on and no acknowledged write is lost. */
+export function toleratedFailures({ followers, elects_by_majority: elects = true }: QuorumTradeoffs, quorum: number): number {
+  return Math.min(toleratedOutages(quorum, followers), survivedFailures(quorum, followers, elects));
+}
+
 /** Returns null if no write succeeded at any quorum above 0. */
 export function recommend(answer: QuorumTradeoffs): Recommendation | null {
-  const { quorums, followers, elects_by_majority: elects = true } = answer;
-  const measured = quorums.flatMap((each) => (each.quorum === 0 || each.ms == null ? [] : [{ ...each, ms: each.ms }]));
+  const measured = answer.quorums.flatMap((each) => (each.quorum === 0 || each.ms == null ? [] : [{ ...each, ms: each.ms }]));
   const outside = measured.filter(({ quorum }) => quorum >= quorumAgainstZone(answer));
   const usable = outside.length === 0 ? measured : outside;
-  const toleratedBy = ({ quorum, may_be_away: away }: Quorum) => Math.min(away, survivedFailures(quorum, followers, elects));
+  const toleratedBy = ({ quorum }: Quorum): number => toleratedFailures(answer, quorum);
   const most = Math.max(...usable.map(toleratedBy));
   const best = usable.filter((each) => toleratedBy(each) === most);
   const [lowest, ...others] = best;

@@ -75,6 +75,8 @@ export const runSchema = z.object({
       groups: z.array(z.string()).optional(),
       /** How much longer a write takes on a slow disk, in ms, as in `--delay`. */
       by: z.string().optional(),
+      /** True for a promotion that was allowed to lose acknowledged writes. */
+      is_forced: z.boolean().optional(),
       /** When it had taken effect. */
       at_ms: number,
       /** When it was undone (a kill by a restart, for example), or the end of the run; null for what has no duration. */

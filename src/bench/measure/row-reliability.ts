@@ -2,7 +2,6 @@
  * Decides which figures of a benchmark can be trusted. A mean that cannot makes its row `inconclusive`, with the reasons; a percentile of
  * too few values is marked in its cell; and neighbouring quorums whose means cannot be distinguished are listed.
  */
-
 import { percentileRank } from '../../lib/quantile.ts';
 import { type Caveat, type Reliability, reliabilityOf } from './caveats.ts';
 import type { QuorumResult, ReadResult } from './result-schema.ts';

@@ -4,7 +4,6 @@
  * The worst finding decides, in this order: acknowledged data that is lost or wrong; an interrupt, because its results are
  * incomplete; an error that ended the run; an expectation that is not met; a figure that is not reliable.
  */
-
 import { count } from '../../lib/text.ts';
 import { reasonsWhere } from './caveats.ts';
 import { METRICS } from './metrics.ts';
@@ -59,12 +58,20 @@ export function isAboutLatency(threshold: string): boolean {
 }
 
 /** Failed writes during planned faults make the mean unreliable. This matters only if the scenario expects something of the latency. */
-function rowCaveats(result: QuorumResult, { expectations }: Findings): readonly string[] {
-  const { row, reasons, leaders, requests, successes } = result;
-  const own = expectations.filter(({ step }) => step === row);
-  if (requests > 0 && successes === 0 && own.length === 0) return ['no write succeeded, and the scenario does not expect that', ...reasons];
+function rowCaveats(result: QuorumResult, found: Findings): readonly string[] {
+  const { row, reasons, leaders } = result;
+  const own = found.expectations.filter(({ step }) => step === row);
+  if (hasUnexpectedFailure(result, found)) return ['no write succeeded, and the scenario does not expect that', ...reasons];
   const hasPlannedFaults = leaders !== undefined && own.length > 0 && !own.some(({ threshold }) => isAboutLatency(threshold));
   return hasPlannedFaults ? reasonsWhere(result, ({ code }) => code !== 'failed_writes') : reasons;
+}
+
+/** Returns true if every write of a row failed, and no expectation is about that row. */
+export function hasUnexpectedFailure(
+  { row, requests, successes }: QuorumResult,
+  { expectations }: Pick<RunResult, 'expectations'>,
+): boolean {
+  return requests > 0 && successes === 0 && !expectations.some(({ step }) => step === row);
 }
 
 /** Returns false if the run has nothing to draw. */
@@ -87,10 +94,15 @@ export function describeGot(got: ExpectationResult['got']): string {
   return typeof got === 'number' ? `${Number(got.toPrecision(6))}` : got;
 }
 
-function violationsOf({ parity, durability, chaos, sweeps }: Findings): string[] {
+function violationsOf({ parity, durability, chaos, sweeps, marks, steps }: Findings): string[] {
   const wrong = new Set(parity.flatMap(({ rows }) => rows.filter(({ status }) => status === 'mismatch').map(({ node }) => node)));
-  // With quorum 0 a write is acknowledged although no follower has it.
-  const rows = sweeps.flatMap(({ results }) => results).filter(({ quorum, lost = 0 }) => quorum > 0 && lost > 0);
+  // Quorum 0 and a forced promotion promise nothing. A step lasts until its last action, which can come after its load.
+  const forced = marks.filter((mark) => mark.is_forced).map(({ at_ms: at }) => at);
+  const wasForced = ({ began_ms: began }: QuorumResult): boolean => {
+    const ended = steps.find((step) => (step.ended_ms ?? 0) > began)?.ended_ms ?? Number.POSITIVE_INFINITY;
+    return forced.some((at) => began <= at && at <= ended);
+  };
+  const rows = sweeps.flatMap(({ results }) => results).filter((row) => row.quorum > 0 && (row.lost ?? 0) > 0 && !wasForced(row));
   return [
     ...rows.map(({ row, lost = 0 }) => `${row}: ${lost} acknowledged ${lost === 1 ? 'write is' : 'writes are'} lost`),
     ...(chaos?.judgement?.verdict === 'violation' ? [`${whatHappened(chaos.judgement)}${causeOf(chaos)}`] : []),

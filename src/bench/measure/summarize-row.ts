@@ -17,6 +17,7 @@ import { lockWait } from '../stats/row-locks.ts';
 import { type LatencySummary, mean, summarise } from '../stats/statistics.ts';
 import type { Caveat } from './caveats.ts';
 import { toleratedOutagesIn } from './metrics.ts';
+import { reorderingOf } from './reordering.ts';
 import type { QuorumResult, ReadResult } from './result-schema.ts';
 import { judgeRow, LATENCY_PERCENTILES, thinFields } from './row-reliability.ts';
 import { awaitedFollower } from './slow-follower.ts';
@@ -34,6 +35,8 @@ interface RowInput {
   readonly samples: readonly Sample[];
   /** Trace of all writes, including those of the warm-up, read when the followers had caught up: it has late acks as well. */
   readonly trace: readonly WriteTrace[];
+  /** True if the trace is that of kvctl's own store, whose messages can overtake each other. */
+  readonly hasOwnTrace?: boolean;
   /** Distribution of the delay of each follower that was up when the load began. */
   readonly distributions: readonly Distribution[];
   readonly followersUp: readonly string[];
@@ -78,6 +81,7 @@ export function summarizeRow(run: RowInput): QuorumResult {
   const replication = replicationTimes(withoutWarmUp(run.trace, run.samples));
   const replicated = summarise(replication.ackedMs);
   const gap = longestGap(writes);
+  const reordering = run.hasOwnTrace ? reorderingOf(run.samples, run.trace) : undefined;
   const failures = writes.filter((sample) => !sample.ok);
   const failuresByCode = Map.groupBy(failures, ({ error }) => error ?? 'unknown');
   const figures = {
@@ -111,6 +115,7 @@ export function summarizeRow(run: RowInput): QuorumResult {
     replication_ms:
       replicated === null ? null : { mean: replicated.mean, median: replicated.median, p95: replicated.p95, p99: replicated.p99 },
     ...(run.trace.length === 0 ? {} : { waited_for: awaitedFollower(withoutWarmUp(run.trace, run.samples), run.quorum) }),
+    ...(reordering && { reordering }),
     parity_at_last_ack: run.parityAtLastAck,
     ...(run.parityMethod === undefined ? {} : { parity_method: run.parityMethod }),
     // The number of followers that may be down while writes still succeed.

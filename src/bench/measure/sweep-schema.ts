@@ -1,5 +1,4 @@
 /** The tables of a run's document: their rows, what other quorums would have cost, and which quorum to choose. See result-schema.ts. */
-
 import { z } from 'zod';
 import { parityRowSchema, parityTotalsSchema } from '../../cluster/model/parity-schema.ts';
 import { adviceSchema } from '../../databases/advice/topology.ts';
@@ -64,6 +63,17 @@ const row = reads.extend({
   replication_ms: z.object({ mean: number, median: number, p95: number, p99: number }).nullable(),
   /** The follower whose acknowledgement completed the quorum of at least 90 % of the writes; null: none did; absent without a trace. */
   waited_for: z.string().nullable().optional(),
+  /** The order in which the followers got the writes (reordering.ts); present only with a complete trace of kvctl's own store. */
+  reordering: z
+    .object({
+      /** Pairs of a write and a follower, and those that arrived after a newer write of their key. */
+      messages: count,
+      out_of_order: count,
+      /** Pairs of a key and a follower, and those whose last message was not the newest. */
+      values: count,
+      wrong_values: count,
+    })
+    .optional(),
   parity_at_last_ack: parityTotalsSchema,
   /** How `parity_at_last_ack`, `settle_ms` and the comparisons of this row were obtained; absent in runs of older versions. */
   parity_method: z

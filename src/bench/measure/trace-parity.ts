@@ -37,7 +37,7 @@ interface TimedWrite {
 }
 
 /** The trace stores times relative to each write, so two sums for the same instant can differ by a rounding error. */
-const ROUNDING_MS = 1e-5;
+export const ROUNDING_MS = 1e-5;
 
 /** Returns null if no write was acknowledged, or if the trace lacks the newest write of a key or the last acknowledgement. */
 export function parityFromTrace(samples: readonly Sample[], trace: readonly WriteTrace[]): TraceParity | null {

@@ -31,6 +31,8 @@ export interface ClusterView {
   readonly delays: ReadonlyMap<string, Distribution>;
   /** The largest probability with which any link loses a message, from 0 to 1. */
   readonly loss: number;
+  /** The followers that the leader does not reach. */
+  readonly unreachable: readonly string[];
 }
 
 /** A cluster of kvctl. A temporary one is started for the run and removed afterwards. A running one gets its settings back. */
@@ -169,9 +171,11 @@ export interface StaleStep extends StepBase {
   readonly quorum: number | null;
 }
 
-interface ActStep extends StepBase {
+export interface ActStep extends StepBase {
   readonly kind: Action['kind'];
   readonly action: Action;
+  /** The expected outcome of a promotion. Without it, a refusal ends the run. */
+  readonly expected?: 'ok' | 'refused';
 }
 
 export interface ParityStep extends StepBase {
@@ -219,6 +223,15 @@ export interface RebuildStep extends StepBase {
   readonly quorum: number;
   /** The election timeout; absent to keep that of the plan. */
   readonly failoverMs?: Ms;
+}
+
+/** Returns the cluster that a step replaces this one with. */
+export function clusterAfter(
+  spec: ClusterSpec,
+  { followers, store, quorum, failoverMs }: Omit<RebuildStep, 'kind' | 'expectedMs'>,
+): ClusterSpec {
+  const settings = failoverMs === undefined ? spec.settings : { ...spec.settings, FAILOVER_MS: `${failoverMs}` };
+  return { ...spec, followers, store, quorum, settings };
 }
 
 /**

@@ -8,7 +8,7 @@
 import { type Action, describeAction, TRAITS } from '../../cluster/model/action.ts';
 import { applyAction, type Settings, settingsWith } from '../../cluster/spec/runtime-settings.ts';
 import { selectNodes } from '../../cluster/spec/selector.ts';
-import { nodeIds, specDelays } from '../../cluster/spec/spec.ts';
+import { nodeIds, specDelays, specFailoverMs } from '../../cluster/spec/spec.ts';
 import { quorumLimit, traitsOf } from '../../databases/traits.ts';
 import { checkDelays, type DelayPlan, delaysByNode, parseDelays } from '../../lib/delay-plan.ts';
 import { type Distribution, meanOf } from '../../lib/distribution.ts';
@@ -20,8 +20,10 @@ import type { Parameter } from '../measure/result-schema.ts';
 import { expectedKth, quantileKth } from '../stats/order-statistic.ts';
 import { durationOf, expectedLoadMs, type LoadOptions, totalWrites } from './load.ts';
 import {
+  type ActStep,
   type ClusterChoice,
   type ClusterExperiment,
+  clusterAfter,
   type MeasureStep,
   type RebuildStep,
   type Step,
@@ -54,7 +56,7 @@ interface Sweep {
 }
 
 export class Planner {
-  readonly #cluster: ClusterChoice;
+  #cluster: ClusterChoice;
   readonly #delay: DelayPlan | null;
   /** The delays with which each temporary cluster of the plan starts. */
   readonly #initialDelays: DelayPlan;
@@ -65,6 +67,10 @@ export class Planner {
   /** The settings after all steps so far. */
   #settings: Settings = settingsWith(0, new Map());
   #store: MeasuredStore;
+  /** The number of steps that only prepare the first cluster; null if that cluster must be started as it is. */
+  #setupSteps: number | null = null;
+  /** The election timeout of the plan, if the first cluster has another one. */
+  #plannedFailover: Pick<RebuildStep, 'failoverMs'> = {};
 
   /** The delays `delay` are set on a running cluster before the first step; null leaves its delays as they are. */
   constructor(cluster: ClusterChoice, delay: DelayPlan | null) {
@@ -141,22 +147,28 @@ export class Planner {
     return this.add({ kind: 'measure', ...identity, label, set, load, during, ...prediction, title, expectedMs });
   }
 
-  /** Adds a step with the name `step` that performs the action. */
-  act(step: string, action: Action): Result<Step> {
+  /** Adds a step with the name `step` that performs the action. `expected` is the outcome that a scenario expects of a promotion. */
+  act(step: string, action: Action, expected?: ActStep['expected']): Result<Step> {
     const checked = this.check(action);
     if (!checked.ok) return checked;
-    this.#apply(action);
+    if (expected !== 'refused') this.#apply(action);
     return this.add({
       kind: action.kind,
       step,
       action,
+      ...(expected && { expected }),
       title: describeAction(action),
       expectedMs: action.kind === 'restart' ? RESTART_MS : ACTION_MS,
     });
   }
 
+  /** Says that the steps so far only prepare the cluster. If the next one replaces it, the run begins with the replacement. */
+  endSetup(): void {
+    this.#setupSteps = this.#steps.length;
+  }
+
   /** Adds a step that replaces the cluster. The new one differs from the old one only in what is given. */
-  rebuild(replacement: Omit<RebuildStep, 'kind' | 'expectedMs'>): Result<Step> {
+  rebuild(replacement: Omit<RebuildStep, 'kind' | 'expectedMs'>): Result<unknown> {
     const { followers, store, quorum } = replacement;
     const ids = nodeIds(followers);
     const unknown = [...this.#initialDelays.perNode.keys()].find((id) => !ids.includes(id));
@@ -167,7 +179,16 @@ export class Planner {
     }
     this.#resetCluster(followers, quorum);
     this.#store = store;
-    return this.add({ kind: 'cluster', ...replacement, expectedMs: CLUSTER_SETUP_MS });
+    const first = this.#cluster;
+    const isUnused = this.#steps.length === this.#setupSteps;
+    this.#setupSteps = null;
+    // Later clusters inherit the settings of the first one, which a database cannot have.
+    if (!isUnused || first.kind !== 'temporary' || traitsOf(store).hasGateway || traitsOf(first.spec.store).hasGateway)
+      return this.add({ kind: 'cluster', ...this.#plannedFailover, ...replacement, expectedMs: CLUSTER_SETUP_MS });
+    if (replacement.failoverMs !== undefined) this.#plannedFailover = { failoverMs: specFailoverMs(first.spec) };
+    this.#cluster = { kind: 'temporary', spec: clusterAfter(first.spec, replacement) };
+    this.#steps.length = 0;
+    return ok(null);
   }
 
   add(step: Step): Result<Step> {

@@ -17,12 +17,12 @@ export interface WarmUpPlan {
 export const DEFAULT_WARM_UP_WRITES = { temporary: 1_500, withDelays: 2_000, existingDatabase: 5 } as const;
 
 /** Returns the warm-up of a cluster that kvctl has started. `store` is that of the plan's first cluster by default. */
-export function warmUpOf({ kind, testbed, initialWarmUp }: ClusterExperiment, store: MeasuredStore = storeOfCluster(testbed)): WarmUpPlan {
+export function warmUpOf({ testbed, steps, initialWarmUp }: ClusterExperiment, store: MeasuredStore = storeOfCluster(testbed)): WarmUpPlan {
   // A cluster that other clients use must keep its delays even if this process is killed.
   const keepsDelays = testbed.kind === 'running' || traitsOf(store).hasGateway;
-  const measuresLatency = kind !== 'durability' && kind !== 'chaos';
-  const writes = initialWarmUp ?? DEFAULT_WARM_UP_WRITES[keepsDelays ? 'withDelays' : 'temporary'];
-  return { writes: measuresLatency ? writes : 0, keepsDelays };
+  const measuresTime = steps.some(({ kind }) => kind === 'measure' || kind === 'stale-reads');
+  const byDefault = measuresTime ? DEFAULT_WARM_UP_WRITES[keepsDelays ? 'withDelays' : 'temporary'] : 0;
+  return { writes: initialWarmUp ?? byDefault, keepsDelays };
 }
 
 /** Returns the line of a printed plan. */

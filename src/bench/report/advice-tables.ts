@@ -6,7 +6,6 @@ import { traitsOf } from '../../databases/traits.ts';
 import { count } from '../../lib/text.ts';
 import type { QuorumTradeoffs } from '../measure/result-schema.ts';
 import { type ColumnDefinition, type Table, tableOf } from './table.ts';
-import { toleranceColumns } from './tolerance-columns.ts';
 
 /**
  * Returns true if the settings have a table of their own. Otherwise each quorum has one setting, which waits for any of the followers,
@@ -18,27 +17,10 @@ export function hasSettingsTable({ advice, source }: QuorumTradeoffs): boolean {
   );
 }
 
-/** The latency and the protection of a setting. `zone` is that of the primary. */
-export function evaluationColumns<Own>(of: (row: Own) => Evaluation, zone: string | undefined, rank = 0): readonly ColumnDefinition<Own>[] {
-  const afterZone: ColumnDefinition<Own> = {
-    heading: `safe failover after zone ${zone}`,
-    wrapAt: 13,
-    value: (row) => (of(row).zones[0]?.outcome === 'safe failover' ? 'yes' : 'no'),
-  };
-  return [
-    { heading: 'mean', unit: 'ms', wrapAt: 4, isNumber: true, rank: Math.min(1, rank), value: (row) => of(row).ms },
-    ...toleranceColumns((row: Own) => {
-      const { commits_hang: hangs, copies, may_be_down: mayBeDown, safe_failover_after: failures } = of(row);
-      return { copies: hangs ? null : copies, mayBeDown, safeFailoverAfter: hangs ? null : failures };
-    }, rank),
-    ...(zone === undefined ? [] : [afterZone]),
-  ];
-}
-
 /** A longer list would not let the table fit 80 columns. */
 const MOST_LISTED = 5;
 
-export function awaitedText({ setting: { quorum, replicas, is_ordered: isOrdered }, copies }: Evaluation): string {
+function awaitedText({ setting: { quorum, replicas, is_ordered: isOrdered }, copies }: Evaluation): string {
   if (copies === 1) return 'none';
   const isRange = replicas.length > MOST_LISTED && replicas.every((id, index) => id === `n${index + 2}`);
   const ids = isRange ? `n2…${replicas.at(-1)}` : replicas.join(',');
@@ -69,7 +51,7 @@ export function candidatesTable(answer: QuorumTradeoffs): Table | null {
     { heading: 'waits for', value: awaitedText },
     { heading: 'mean', unit: 'ms', wrapAt: 4, isNumber: true, value: ({ ms }) => ms },
     // The copies are the first to be left out, because they follow from the quorum.
-    { heading: 'copies', isNumber: true, rank: 1, value: ({ copies, commits_hang: hangs }) => (hangs ? null : `${copies}`) },
+    { heading: 'copies', isNumber: true, priority: 'high', value: ({ copies, commits_hang: hangs }) => (hangs ? null : `${copies}`) },
     { heading: 'may be down', wrapAt: 6, isNumber: true, value: ({ may_be_down: mayBeDown }) => `${mayBeDown}` },
     ...(zone === undefined ? [] : [outside]),
     { heading: 'setting', isBrief: true, value: labelOf },

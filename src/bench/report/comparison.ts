@@ -8,8 +8,8 @@ import { type ColumnDefinition, type Table, tableOf } from './table.ts';
 const COMPARISON_COLUMNS: readonly ColumnDefinition<Change>[] = [
   { heading: 'row', value: ({ row }) => row },
   { heading: 'figure', value: ({ figure, unit }) => `${nameOfFigure(figure)} ${unit === 'share' ? '%' : unit}` },
-  { heading: 'a', isNumber: true, rank: 1, value: (change) => valueText(change, change.a) },
-  { heading: 'b', isNumber: true, rank: 1, value: (change) => valueText(change, change.b) },
+  { heading: 'a', isNumber: true, priority: 'high', value: (change) => valueText(change, change.a) },
+  { heading: 'b', isNumber: true, priority: 'high', value: (change) => valueText(change, change.b) },
   {
     heading: 'change',
     isNumber: true,

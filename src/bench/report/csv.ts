@@ -34,7 +34,7 @@ export function runRecords(result: RunResult): readonly FlatRow[] {
     ...of('parity', parityRows(result)),
     ...of(
       'mark',
-      result.marks.map(({ groups, by, ...mark }) => ({ ...mark, nodes: mark.nodes.join(' ') })),
+      result.marks.map(({ groups, by, is_forced, ...mark }) => ({ ...mark, nodes: mark.nodes.join(' ') })),
     ),
     ...of('step', stepRows(result)),
   ];

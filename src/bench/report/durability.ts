@@ -14,18 +14,17 @@ import { ms, percent } from './format.ts';
 import { type ColumnDefinition, type Table, tableOf } from './table.ts';
 import { drawLines } from './terminal-chart.ts';
 
-/** A narrow table loses the columns with the highest `rank` first. A phone shows only the first column and those with `isBrief`. */
 const COLUMNS: readonly ColumnDefinition<DurabilityRow>[] = [
   { heading: 'quorum', isNumber: true, value: ({ quorum }) => `${quorum}` },
-  { heading: 'writes', isNumber: true, rank: 4, value: ({ writes }) => `${writes}` },
-  { heading: 'mean', unit: 'ms', isNumber: true, rank: 1, value: ({ avg_latency_ms: mean }) => mean },
-  { heading: 'model', unit: 'ms', isNumber: true, rank: 3, value: ({ model_ms: model }) => model },
-  { heading: 'held by', isNumber: true, rank: 5, value: ({ held_by: held }) => held?.toFixed(2) ?? null },
+  { heading: 'writes', isNumber: true, priority: 'lowest', value: ({ writes }) => `${writes}` },
+  { heading: 'mean', unit: 'ms', isNumber: true, priority: 'high', value: ({ avg_latency_ms: mean }) => mean },
+  { heading: 'model', unit: 'ms', isNumber: true, priority: 'low', value: ({ model_ms: model }) => model },
+  { heading: 'held by', isNumber: true, priority: 'wide', value: ({ held_by: held }) => held?.toFixed(2) ?? null },
   { heading: 'lost unsafely', isNumber: true, isBrief: true, value: ({ alone }) => lossText(alone) },
   { heading: 'expected', isNumber: true, value: ({ alone }) => expectedText(alone) },
   { heading: 'lost safely', isNumber: true, isBrief: true, value: ({ safe }) => safeText(safe) },
-  { heading: 'expected', isNumber: true, rank: 2, value: ({ safe }) => percent(safe.expected) },
-  { heading: 'verdict', rank: 1, isBrief: true, value: ({ verdict }) => verdict },
+  { heading: 'expected', isNumber: true, priority: 'medium', value: ({ safe }) => percent(safe.expected) },
+  { heading: 'verdict', priority: 'high', isBrief: true, value: ({ verdict }) => verdict, isBad: ({ verdict }) => verdict !== 'ok' },
 ];
 const OUTSIDE_MARK = '!';
 

@@ -2,8 +2,8 @@
 import { descriptorOf, levelNameOf, type MeasuredDescriptor, traitsOf } from '../../databases/traits.ts';
 import { capitalised, count } from '../../lib/text.ts';
 import type { BenchCluster, BenchResult, DatabaseResult, RunResult } from '../measure/result-schema.ts';
+import type { Headline } from './document.ts';
 import { explainChoice, explainObstacle } from './explain/advice.ts';
-import type { Headline } from './explain/recommendation.ts';
 import { ms, percent, quorums } from './format.ts';
 import { type ColumnDefinition, type Table, tableOf } from './table.ts';
 
@@ -14,24 +14,24 @@ type Compared = DatabaseResult['compared'][number];
 const REPLICA_COLUMNS: readonly ColumnDefinition<Replica>[] = [
   { heading: 'replica', value: ({ id }) => id },
   { heading: 'name', isBrief: true, value: ({ name }) => name },
-  { heading: 'state', rank: 3, value: ({ state }) => state },
+  { heading: 'state', priority: 'low', value: ({ state }) => state },
 ];
 /** Only some databases report it. */
 const LAG_COLUMNS: readonly ColumnDefinition<Replica>[] = [
   { heading: 'stored after', unit: 'ms', isNumber: true, isBrief: true, value: ({ lag_ms: lag }) => lag?.median ?? null },
-  { heading: 'p95', unit: 'ms', isNumber: true, rank: 2, value: ({ lag_ms: lag }) => lag?.p95 ?? null },
-  { heading: 'writes', isNumber: true, rank: 4, value: ({ noted }) => `${noted}` },
+  { heading: 'p95', unit: 'ms', isNumber: true, priority: 'medium', value: ({ lag_ms: lag }) => lag?.p95 ?? null },
+  { heading: 'writes', isNumber: true, priority: 'lowest', value: ({ noted }) => `${noted}` },
 ];
 /** Only some databases report these times. */
 const STAGE_COLUMNS: readonly ColumnDefinition<Replica>[] = [
-  { heading: 'received after', unit: 'ms', isNumber: true, rank: 1, value: ({ received_ms: received = null }) => received },
-  { heading: 'replayed after', unit: 'ms', isNumber: true, rank: 1, value: ({ replayed_ms: replayed = null }) => replayed },
+  { heading: 'received after', unit: 'ms', isNumber: true, priority: 'high', value: ({ received_ms: received = null }) => received },
+  { heading: 'replayed after', unit: 'ms', isNumber: true, priority: 'high', value: ({ replayed_ms: replayed = null }) => replayed },
 ];
 const LEVEL_COLUMNS: readonly ColumnDefinition<Level>[] = [
-  { heading: 'ok', isNumber: true, rank: 2, value: ({ successes }) => `${successes}` },
-  { heading: 'failed', isNumber: true, rank: 1, value: ({ requests, successes }) => `${requests - successes}` },
+  { heading: 'ok', isNumber: true, priority: 'medium', value: ({ successes }) => `${successes}` },
+  { heading: 'failed', isNumber: true, priority: 'high', value: ({ requests, successes }) => `${requests - successes}` },
   { heading: 'mean', unit: 'ms', isNumber: true, isBrief: true, value: (row) => row.avg_latency_ms },
-  { heading: 'p50', unit: 'ms', isNumber: true, rank: 2, value: (row) => row.median_latency_ms },
+  { heading: 'p50', unit: 'ms', isNumber: true, priority: 'medium', value: (row) => row.median_latency_ms },
   { heading: 'p95', unit: 'ms', isNumber: true, isBrief: true, value: (row) => row.p95_latency_ms },
 ];
 

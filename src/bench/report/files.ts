@@ -6,13 +6,12 @@
  *   const files = reportFiles(document, input, await render(chartsOf(document)), false);
  */
 import { toCsv } from '../../lib/csv.ts';
-import { codeSpan, markdownRows } from '../../lib/markdown.ts';
-import { markdownText } from '../../lib/text.ts';
 import { requestRows, runRows } from './csv.ts';
-import { type Block, chartsOf, type ReportDocument } from './document.ts';
-import { downloadLink, escapeHtml, figureElement, foldedSection, type Pictures, page, paragraph, table, titledFigure } from './html.ts';
+import { chartsOf, type ReportDocument } from './document.ts';
+import { reportMarkdown } from './formats/markdown.ts';
+import { reportPage } from './formats/page.ts';
+import { downloadLink, type Pictures } from './html.ts';
 import type { ReportInput } from './input.ts';
-import { headingOf, mainColumns, type Table } from './table.ts';
 
 export const REPORT_FILE = 'report.html';
 
@@ -46,122 +45,8 @@ function hasRequestsFile({ requests }: ReportInput): boolean {
 }
 
 export function reportHtml(document: ReportDocument, input: ReportInput, pictures: Pictures): string {
-  const { title, why, headline, opening, circumstances, sections } = document;
+  const { result, environment } = input;
   const requests = hasRequestsFile(input) ? 'Every request is in requests.csv of the run folder. ' : '';
-  return page(headline.text, [
-    '<header>',
-    paragraph(why === '' ? title : `${title}. ${why}`, 'about'),
-    `<h1>${escapeHtml(headline.text)}</h1>`,
-    headline.reason === '' ? '' : paragraph(headline.reason, 'finding'),
-    '</header>',
-    openingHtml(opening, pictures),
-    `<p class="small circumstances">${circumstances.map((part) => `<span>${escapeHtml(part)}</span>`).join(' · ')}</p>`,
-    ...sections.map(({ title: name, blocks, isOpen = false }) =>
-      foldedSection(name, isOpen, ...blocks.map((block) => blockHtml(block, pictures))),
-    ),
-    foldedSection(
-      'Data',
-      false,
-      downloadLink(
-        'kvctl-run.json',
-        { result: input.result, environment: input.environment },
-        `${requests}The pictures are in the directory charts of the run folder.`,
-      ),
-    ),
-  ]);
-}
-
-/** On a wide screen, the chart and the text are beside the titled tables, so that all are visible without scrolling. */
-function openingHtml(blocks: readonly Block[], pictures: Pictures): string {
-  const part = (kind: Block['kind']): string => {
-    const html = blocks.filter((block) => block.kind === kind).map((block) => blockHtml(block, pictures));
-    return html.length === 0 ? '' : `<div class="${kind}">${html.join('\n')}</div>\n`;
-  };
-  const hasChart = blocks.some(({ kind }) => kind === 'charts');
-  const isSplit = hasChart && blocks.every((block) => block.kind !== 'table' || block.isCaptionShown === true);
-  return `<main class="first${isSplit ? ' split' : ''}">${part('charts')}${part('table')}${part('text')}</main>`;
-}
-
-function blockHtml(block: Block, pictures: Pictures): string {
-  switch (block.kind) {
-    case 'text':
-      return paragraph(block.text);
-    case 'heading':
-      return `<h3>${escapeHtml(block.text)}</h3>`;
-    case 'table':
-      return (block.isCaptionShown ? `<h2>${escapeHtml(block.caption)}</h2>` : '') + table(mainColumns(block.table), block.caption);
-    case 'charts': {
-      const [{ name, alt, onPage, large }] = block.charts;
-      const svgOf = (picture: string) => pictures.get(picture) ?? null;
-      const wide = block.isMain && large !== undefined ? svgOf(large.name) : null;
-      const isForPhones = wide !== null && large !== undefined;
-      const small = (onPage ?? []).flatMap((picture) => {
-        const svg = svgOf(picture.name);
-        if (svg === null) return [];
-        return [isForPhones ? figureElement(svg, picture.name, alt) : titledFigure(svg, picture)];
-      });
-      if (small.length > 0) {
-        const figures = `<div class="figures${isForPhones ? ' phone' : ''}">${small.join('\n')}</div>`;
-        return isForPhones ? `<div class="large">${figureElement(wide, large.name, alt)}</div>${figures}` : figures;
-      }
-      const svg = svgOf(name);
-      return svg === null ? '' : figureElement(svg, name, alt);
-    }
-    case 'terms':
-      return `<dl>${Object.entries(block.terms)
-        .map(([term, text]) => `<div><dt>${escapeHtml(term)}</dt><dd>${escapeHtml(text)}</dd></div>`)
-        .join('')}</dl>`;
-    case 'command':
-      return `<p>${escapeHtml(block.label)}: <code>${escapeHtml(block.command)}</code></p>`;
-    case 'html':
-      return block.html;
-  }
-}
-
-/** Returns the report as GitHub's Markdown, to be stored beside the directory `charts/`. */
-export function reportMarkdown(document: ReportDocument, isWide: boolean): string {
-  const { title, why, headline, opening, circumstances, sections } = document;
-  const partsOf = (blocks: readonly Block[]) => blocks.flatMap((block) => blockParts(block, isWide));
-  return `${[
-    `# ${markdownText(headline.text)}`,
-    ...(headline.reason === '' ? [] : [markdownText(headline.reason)]),
-    markdownText(`${title}${why === '' ? '' : `. ${why}`}`),
-    markdownText(circumstances.join(' · ')),
-    ...partsOf(opening),
-    ...sections.flatMap(({ title: name, blocks }) => {
-      const parts = partsOf(blocks);
-      return parts.length === 0 ? [] : [`## ${markdownText(name)}`, ...parts];
-    }),
-  ].join('\n\n')}\n`;
-}
-
-function blockParts(block: Block, isWide: boolean): string[] {
-  switch (block.kind) {
-    case 'text':
-      return [markdownText(block.text)];
-    case 'heading':
-      return [`### ${markdownText(block.text)}`];
-    case 'table':
-      return [...(block.isCaptionShown ? [`## ${markdownText(block.caption)}`] : []), markdownTable(block.table, isWide)];
-    case 'charts':
-      return [`![${markdownText(block.charts[0].alt)}](charts/${block.charts[0].name}.svg)`];
-    case 'terms':
-      return [
-        Object.entries(block.terms)
-          .map(([term, text]) => `- **${markdownText(term)}**: ${markdownText(text)}`)
-          .join('\n'),
-      ];
-    case 'command':
-      return [`${markdownText(block.label)}: ${codeSpan(block.command)}`];
-    case 'html':
-      return [];
-  }
-}
-
-/** Returns the table with its notes below it. `isWide`: it has all its columns, not only the most important ones. */
-export function markdownTable(table: Table, isWide: boolean): string {
-  const { columns, rows, notes } = isWide ? table : mainColumns(table);
-  const headings = columns.map((column) => markdownText(headingOf(column)));
-  const cells = rows.map((row) => row.map(markdownText));
-  return [markdownRows(headings, cells, (column) => columns[column]?.isNumber === true), ...notes.map(markdownText)].join('\n\n');
+  const note = `${requests}The charts are PNG and SVG files in the directory charts of the run folder.`;
+  return reportPage(document, pictures, downloadLink('kvctl-run.json', { result, environment }, note));
 }

@@ -39,6 +39,11 @@ export function quorums(values: readonly number[]): string {
   return `${sorted.length === 1 ? 'quorum' : 'quorums'} ${list(texts)}`;
 }
 
+/** Formats a count with separators, like `2,500`. */
+export function whole(value: number): string {
+  return value.toLocaleString('en-US');
+}
+
 export function percent(share: number): string {
   const value = share * 100;
   return `${value >= 9.95 || Number.isInteger(value) ? value.toFixed(0) : value.toFixed(1)} %`;

@@ -4,7 +4,7 @@
  * All text from outside passes escapeHtml. The policy also forbids all scripts and requests, in case something was forgotten.
  */
 import type { Picture } from './charts/chart.ts';
-import type { Table } from './table.ts';
+import type { Table, TableColumn } from './table.ts';
 
 /** Forbids every request. `data:` is allowed for images because some browsers treat the download link as one. */
 const POLICY = "default-src 'none'; style-src 'unsafe-inline'; img-src data:; form-action 'none'; base-uri 'none'";
@@ -83,13 +83,13 @@ export function table({ columns, rows, notes, chosenRow }: Table, caption: strin
   const minor = columns.map(({ isBrief }, i) => (hasBrief && !isBrief && i > 0 ? ['minor'] : []));
   const head = columns.map(({ heading, unit, isNumber }, i) => {
     const classes = classAttribute([...(isNumber ? ['number'] : []), ...(minor[i] ?? [])]);
-    const unitText = unit === '' ? '' : ` <span class="unit">${unit}</span>`;
+    const unitText = unit === '' || unit.startsWith('/') ? unit : ` <span class="unit">${unit}</span>`;
     return `<th scope="col"${classes}>${escapeHtml(heading)}${unitText}</th>`;
   });
   const labels = columns.map(({ heading, unit }) => escapeHtml(unit === '' ? heading : `${heading}, ${unit}`));
   const body = rows.map((row, index) => {
     const cells = row.map((cell, i) => {
-      const classes = classAttribute([...classesOf(cell, columns[i]?.isNumber ?? false), ...(minor[i] ?? [])]);
+      const classes = classAttribute([...classesOf(cell, columns[i] as TableColumn, index), ...(minor[i] ?? [])]);
       return `<td data-label="${labels[i]}"${classes}>${escapeHtml(cell)}</td>`;
     });
     return `<tr${index === chosenRow ? ' class="chosen"' : ''}>${cells.join('')}</tr>`;
@@ -104,17 +104,13 @@ export function table({ columns, rows, notes, chosenRow }: Table, caption: strin
   );
 }
 
-/** Cells that are highlighted: a word, with or without details in brackets, and the state of a follower that did not catch up. */
-const ALARMING =
-  /^(?:inconclusive|mismatch|unreachable|failed|not met|worse|violation|unknown|never)(?: \(.+\))?$|→(?:\d+|unreachable|mismatch)$/;
-
 /** A longer text gets several lines. */
 const MAX_UNWRAPPED_LENGTH = 45;
 
-function classesOf(cell: string, isNumber: boolean): string[] {
+function classesOf(cell: string, { isNumber, badRows }: TableColumn, row: number): string[] {
   return [
     ...(isNumber ? ['number'] : []),
-    ...(ALARMING.test(cell) ? ['bad'] : []),
+    ...(badRows?.includes(row) ? ['bad'] : []),
     ...(cell.length > MAX_UNWRAPPED_LENGTH ? ['long'] : []),
   ];
 }
@@ -133,12 +129,12 @@ export function escapeHtml(text: string): string {
 }
 
 /**
- * Colours and typeface are those of the dashboard (src/pages/browser/style.css). Charts stay white in the dark mode. On a phone,
- * below 40 rem, nothing is wider than the screen.
+ * Colours and typeface are those of the dashboard (src/pages/browser/style.css). In the dark theme, charts have their
+ * lightness inverted and keep their hues. On a phone, below 40 rem, only a chart over time is wider than the screen.
  */
 const STYLE = `
-:root { color-scheme: light dark; --text: #1f1f1f; --quiet: #585855; --paper: #fff; --back: #fbfbf9; --rule: #cbcbc5; --accent: #0072b2; --chosen: #e3eef6; --bad: #b3261e; }
-@media (prefers-color-scheme: dark) { :root { --text: #f0f0ec; --quiet: #b8b8b2; --back: #161615; --rule: #4e4e4a; --accent: #56b4e9; --chosen: #22384a; --bad: #ff8a7a; } }
+:root { color-scheme: light dark; --text: #1f1f1f; --quiet: #585855; --paper: #fff; --back: #fbfbf9; --rule: #cbcbc5; --accent: #0072b2; --chosen: #e3eef6; --bad: #b3261e; --good: #00694d; --doubtful: #8a5a00; }
+@media screen and (prefers-color-scheme: dark) { figure svg { filter: invert(.88) hue-rotate(180deg); } :root { --paper: #1f1f1f; --good: #5fd0a5; --doubtful: #f0c060; --text: #f0f0ec; --quiet: #b8b8b2; --back: #161615; --rule: #4e4e4a; --accent: #56b4e9; --chosen: #22384a; --bad: #ff8a7a; } }
 * { box-sizing: border-box; }
 body { margin: 0 auto; max-width: 58rem; padding: 2rem 1.25rem 4rem; background: var(--back); color: var(--text); font: 1rem/1.5 Inter, system-ui, -apple-system, 'Segoe UI', 'DejaVu Sans', sans-serif; }
 h1 { font-size: 1.9rem; line-height: 1.2; margin: 0 0 .5rem; letter-spacing: -.01em; text-wrap: balance; }
@@ -157,12 +153,13 @@ details[open] { padding-bottom: 1.2rem; }
 .wide, .timeline { overflow-x: auto; }
 table { border-collapse: collapse; font-size: .88rem; font-variant-numeric: tabular-nums; }
 .first table { width: 100%; font-size: .95rem; }
-.first th { white-space: normal; }
+.first .table, .first .judgement { margin-top: 1rem; }
+.lines { margin: .4rem 0; padding: 0; list-style: none; overflow-wrap: anywhere; }
 .first h2 { margin: 1.4rem 0 .2rem; font-size: 1rem; }
 .circumstances { margin-bottom: 1rem; }
 .circumstances span { display: inline-block; }
 th, td { padding: .32rem .65rem; text-align: left; border-bottom: 1px solid var(--rule); white-space: nowrap; vertical-align: bottom; }
-th { font-weight: 600; color: var(--quiet); font-size: .84rem; }
+th { font-weight: 600; color: var(--quiet); font-size: .84rem; white-space: normal; }
 th .unit { display: block; font-weight: 400; }
 tbody th, td { vertical-align: top; }
 .chosen td { background: var(--chosen); font-weight: 700; }
@@ -171,8 +168,11 @@ tbody th, td { vertical-align: top; }
 .dense { font-size: .74rem; }
 .dense th, .dense td { padding: .25rem .38rem; }
 .dense th { white-space: normal; }
-.bad { color: var(--bad); font-weight: 600; }
-figure { margin: 1.2rem 0 1.8rem; background: var(--paper); border-radius: 6px; padding: .5rem; color: #222; }
+.bad { color: var(--bad); }
+td.bad, li.bad, p.bad { font-weight: 600; }
+.good { color: var(--good); }
+.doubtful { color: var(--doubtful); }
+figure { margin: 1.2rem 0 1.8rem; background: var(--paper); border-radius: 6px; padding: .5rem; }
 figure svg { display: block; max-width: 100%; height: auto; }
 .large svg { width: 100%; }
 .figures { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(100%, 24rem), 1fr)); gap: 1rem; margin: 1.2rem 0 1.8rem; }
@@ -180,7 +180,7 @@ figure svg { display: block; max-width: 100%; height: auto; }
 .figures svg { width: 100%; }
 .figures.phone { display: none; }
 figcaption { font-size: .95rem; font-weight: 600; line-height: 1.3; margin-bottom: .5rem; }
-figcaption span { display: block; font-size: .78rem; font-weight: 400; color: #5c5c5c; overflow-wrap: anywhere; }
+figcaption span { display: block; font-size: .78rem; font-weight: 400; color: var(--quiet); overflow-wrap: anywhere; }
 .more { display: none; }
 dt { font-weight: 600; margin-top: .7rem; }
 dd { margin: 0; }
@@ -188,10 +188,10 @@ code { font-size: .9em; overflow-wrap: anywhere; }
 @media screen and (min-width: 75rem) {
   body:has(.split) { max-width: 84rem; padding-top: 1.2rem; }
   body:has(.split) .finding { max-width: none; margin-bottom: .2rem; }
-  .split { display: grid; grid-template: 'charts table' auto 'text table' 1fr / minmax(0, 1fr) minmax(0, 1fr); column-gap: 2rem; }
-  .split .charts { grid-area: charts; }
-  .split .table { grid-area: table; }
-  .split .text { grid-area: text; }
+  .split { display: grid; grid-template-columns: minmax(0, 1fr) minmax(0, 1fr); grid-auto-flow: dense; column-gap: 2rem; }
+  .split > * { grid-column: 1 / -1; }
+  .split > .charts { grid-column: 1; }
+  .split > .table { grid-column: 2; margin-top: 0; }
   .split figure { margin: .8rem 0 0; }
   .split h2 { margin-top: .8rem; }
   .split th, .split td { padding: .15rem .45rem; }
@@ -202,7 +202,7 @@ code { font-size: .9em; overflow-wrap: anywhere; }
   h1, h2, p, dd { overflow-wrap: anywhere; }
   figure { margin-inline: -.4rem; padding: .2rem; overflow-x: auto; }
   figure svg { max-width: none; }
-  figure[role]::before { content: 'What is wider than the screen moves sideways.'; position: sticky; left: 0; font: .78rem system-ui, sans-serif; color: #5c5c5c; }
+  :is(.scrolls, .timeline) figure::after { content: 'Scroll sideways to see the whole chart.'; position: sticky; left: 0; font: .78rem system-ui, sans-serif; color: var(--quiet); }
   .timeline figure { margin-inline: 0; }
   .figures figure { margin-inline: -.4rem; padding: .6rem .4rem; }
   .large { display: none; }

@@ -1,6 +1,5 @@
 /**
- * What a report is made of. The caller supplies the distribution of the model as a function, because this room draws figures and does not
- * compute them.
+ * What a report is made of. The caller supplies the distribution of the model as a function, because reports do not compute the model.
  */
 
 import type { Sample } from '../../store/client/sample.ts';

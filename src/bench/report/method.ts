@@ -2,30 +2,26 @@
 import { traitsOf } from '../../databases/traits.ts';
 import { count } from '../../lib/text.ts';
 import type { BenchResult, RunResult } from '../measure/result-schema.ts';
-import { databaseMethod } from './existing-database.ts';
-import { labMethod } from './program.ts';
+import type { Terms } from './document.ts';
 
-/** Explanations by their terms. */
-export type Terms = Readonly<Record<string, string>>;
-
-export function methodOf(result: RunResult): Terms {
-  if (result.database !== undefined) return { ...databaseMethod(result.database, result.sweeps[0]?.cluster), ...warmUpTerms(result) };
-  if (result.lab !== undefined) return labMethod(result.lab);
+/** Returns the terms of loads on a cluster that kvctl has started. */
+export function clusterMethod(result: RunResult): Terms {
+  const { sweeps, expectations } = result;
   return {
-    ...(result.sweeps.length === 0 ? {} : MEASURED),
+    ...(sweeps.length === 0 ? {} : MEASURED),
     ...warmUpTerms(result),
-    ...engineTerms(result.sweeps),
-    ...(result.stale_reads.length === 0 ? {} : STALE),
-    ...(result.durability === null ? {} : DURABILITY),
-    ...(result.expectations.length === 0 ? {} : EXPECTATION),
-    ...(result.kind === 'run' && result.sweeps.length > 0 ? GAP : {}),
-    ...(result.kind === 'bench' ? {} : TIME),
+    ...engineTerms(sweeps),
+    ...(expectations.length === 0 ? {} : EXPECTATION),
   };
 }
 
+export function scenarioTerms({ sweeps, stale_reads: stale }: RunResult): Terms {
+  return { ...(stale.length === 0 ? {} : STALE), ...(sweeps.length === 0 ? {} : OUTAGE), ...TIME_TERMS };
+}
+
 /** Runs of older versions did not record their warm-up. */
-function warmUpTerms({ kind, initial_warmup_writes: writes, sweeps }: RunResult): Terms {
-  if (writes === undefined || kind === 'durability' || kind === 'chaos') return {};
+export function warmUpTerms({ initial_warmup_writes: writes, sweeps }: RunResult): Terms {
+  if (writes === undefined) return {};
   const further = Math.max(0, ...sweeps.map(({ workload }) => workload.warmup));
   const perLoad = further === 0 ? '' : `, and up to ${further} more before each load`;
   return { 'Warm-up': writes + further === 0 ? 'none.' : `${count(writes, 'unmeasured write')} before the measurement${perLoad}.` };
@@ -41,24 +37,26 @@ const MEASURED: Terms = {
   Model:
     'expected latency from the delays alone: the mean of the k-th smallest of N delays, one per follower. ' +
     'For uniform delays on [a, b] this is a + (b − a)·k/(N + 1). For other delays it is calculated numerically.',
-  Floor: 'minimum latency of one write: the k-th smallest of the delays that the leader sampled for it.',
+  Sampling: 'mean of the k-th smallest delays that the leader drew, minus the model. It depends on the seed, and shrinks with more writes.',
   Overhead:
-    'latency minus floor, for each write: the cost of the software and of this machine. ' +
-    'Not shown if messages were lost or a disk was slowed, because the floor does not include that time.',
+    'latency minus the k-th smallest delay, for each write: the cost of the software and of this machine. ' +
+    'So the mean is model + sampling + overhead. Not shown if messages were lost or a disk was slowed.',
   'Replication latency':
     'time from the leader’s receipt of a write to the ack of a follower, including the delay. The values of all followers are included.',
   'Same delays': 'the seed of the simulated network is reset before each quorum, so write i has the same delays at every quorum.',
-  Step: 'additional mean latency over the quorum in the row above. Its interval compares write i of both quorums.',
-  'Copies of a write': 'the leader and the followers of the quorum. A write exists as long as one of its copies does.',
+  Increase: 'additional mean latency over the next lower quorum. Its interval compares write i of both quorums.',
+  Copies: 'the leader and the followers of the quorum. A write exists as long as one of its copies does.',
   'Safe failover':
-    'number of nodes, including the leader, that can fail so that another node can become the leader with every acknowledged write. ' +
-    'Writes then go on only if enough followers are left for the quorum.',
+    'another node becomes the leader with every acknowledged write. Writes then go on only if enough followers are left for the quorum.',
+  'Out of order':
+    'a message that a follower acknowledged after a newer one for the same key, by the leader’s trace. Only loads without failed writes ' +
+    'are counted, and only followers that got every write as a message. A value is one key on one follower at the end of one load.',
   Parity:
     'the state at the last acknowledgement is computed from the leader’s trace: a follower lacks a key until it has acknowledged the ' +
     'newest acknowledged write of that key. Without a trace, the replicas are read after the load, and the table says how late. ' +
     'The final comparison always reads the keys, values and versions of the replicas, or their digests above 10,000 keys.',
-  Verdict:
-    '"inconclusive" marks a mean that is not reliable. The reason is printed below the table. ' +
+  Unreliable:
+    '"?" marks a mean that is not reliable. The reason is printed below the table. ' +
     'For example, writes failed, this machine was busy or suspended, another user changed the cluster, ' +
     'or the delays are too short: the expected wait for followers must be at least five times the cost of a request itself.',
 };
@@ -71,16 +69,16 @@ const STALE: Terms = {
 const EXPECTATION: Terms = {
   Expectation: 'a value and a limit from the scenario file. An expectation about a value that was not measured is not met.',
 };
-const GAP: Terms = {
-  Gap:
+const OUTAGE: Terms = {
+  'Longest outage':
     'longest time without a successful write, from the beginning of a load to its last response. ' +
-    'Times without a scheduled write do not count. It is in summary.csv, and in the tables of loads with faults.',
+    'Times without a scheduled write do not count. It is gap_ms in summary.csv, and gap in expectations.',
 };
-const TIME: Terms = {
+export const TIME_TERMS: Terms = {
   Time: 'counts from the beginning of the first step, on one monotonic clock. A mark shows when an action had taken effect.',
 };
 
-const DURABILITY: Terms = {
+export const DURABILITY_TERMS: Terms = {
   trial:
     'One write with the quorum. The leader kills itself (SIGKILL) immediately after it has passed its response to the socket, ' +
     'before it can send anything else. The leader of a real database is killed when the response has arrived. Then a random ' +

@@ -4,12 +4,12 @@
  */
 
 import type { ParityRow } from '../../cluster/model/parity-schema.ts';
-import { count } from '../../lib/text.ts';
 import { followersOf } from '../measure/metrics.ts';
 import type { BenchResult, ParityColumn, QuorumResult, RunResult } from '../measure/result-schema.ts';
 import { INTERRUPTED } from '../measure/run-verdict.ts';
 import { ms } from './format.ts';
-import { PARAMETERS, rowsInRunOrder } from './sweep.ts';
+import { raceOf, raceSentence } from './race.ts';
+import { rowsInRunOrder, sweptHeading } from './sweep.ts';
 import { type ColumnDefinition, type Table, type TitledTable, tableOf } from './table.ts';
 
 const IN_SYNC = '✓';
@@ -39,6 +39,7 @@ export function parityTable(result: RunResult): TitledTable | null {
   const followers = followerColumns<LoadParity>(
     loads.flatMap(({ atLastAck, final }) => [...atLastAck, ...final]),
     loadCell,
+    ({ final }) => final,
   );
   const columns: readonly ColumnDefinition<LoadParity>[] = [
     { ...(isSweep ? sweptHeading(sweep) : { heading: 'load' }), value: ({ name }) => name },
@@ -48,11 +49,7 @@ export function parityTable(result: RunResult): TitledTable | null {
     { heading: 'all in sync after', wrapAt: 11, isNumber: true, isBrief: true, value: inSyncAfterText },
   ];
   const table = tableOf(columns, loads);
-  const notes = [
-    ...legendNotes(table, isByPosition),
-    ...accuracyNotes(loads, isByPosition),
-    ...outcomeNotes(loads, isSweep ? sweep : null),
-  ];
+  const notes = [...legendNotes(table, isByPosition), ...accuracyNotes(loads, isByPosition), ...spreadNotes(loads), ...outcomeNotes(loads)];
   return { title: titleOf(loads, isByPosition), table: { ...table, notes } };
 }
 
@@ -65,6 +62,7 @@ export function parityStepsTable({ parity }: RunResult): TitledTable | null {
     ...followerColumns<ParityColumn>(
       steps.flatMap(({ rows }) => rows),
       ({ rows }, node) => stateText(rows.find((row) => row.node === node)),
+      ({ rows }) => rows,
     ),
     { heading: 'keys compared', isNumber: true, isBrief: true, value: ({ rows }) => comparedKeys(rows)[0]?.toString() ?? null },
   ];
@@ -107,17 +105,11 @@ export function mismatchTable({ parity }: RunResult): TitledTable | null {
     ...(['missing', 'stale', 'extra', 'corrupt'] as const).map(
       (kind): ColumnDefinition<ParityRow> => ({ heading: kind, isNumber: true, value: (row) => `${row[kind]}` }),
     ),
-    { heading: 'for example', rank: 1, value: ({ keys }) => keys.map((key) => JSON.stringify(key)).join(' ') || null },
+    { heading: 'for example', priority: 'high', value: ({ keys }) => keys.map((key) => JSON.stringify(key)).join(' ') || null },
   ];
   const altered = [...new Set(rows.flatMap((row) => row.altered))];
   const notes = altered.map((node) => `The rows of ${node} do not match the digest that it stores.`);
   return { title: 'Mismatch: keys that differ although the follower reports that it has them', table: tableOf(columns, rows, notes) };
-}
-
-/** Returns true if followers were behind at a last acknowledgement, and every one of them caught up. */
-export function wasLagTemporary({ parity }: RunResult): boolean {
-  const at = (moment: ParityColumn['moment']): ParityRow[] => parity.flatMap((each) => (each.moment === moment ? each.rows : []));
-  return at('last ack').some(({ status }) => status === 'lag') && at('settled').every(({ status }) => status === 'match');
 }
 
 function loadsOf({ parity, steps }: RunResult, sweep: BenchResult, isOnlySweep: boolean): LoadParity[] {
@@ -137,19 +129,19 @@ function loadsOf({ parity, steps }: RunResult, sweep: BenchResult, isOnlySweep: 
   });
 }
 
-function sweptHeading(sweep: BenchResult): Pick<ColumnDefinition<LoadParity>, 'heading' | 'unit' | 'isNumber'> {
-  const { parameter } = sweep.sweep;
-  const { noun, unit } = PARAMETERS[parameter];
-  return {
-    heading: parameter === 'quorum' ? 'quorum' : noun,
-    unit,
-    isNumber: rowsInRunOrder(sweep).every(({ x }) => typeof x === 'number'),
-  };
-}
-
-function followerColumns<Row>(compared: readonly ParityRow[], cell: (row: Row, node: string) => string | null): ColumnDefinition<Row>[] {
+/** A cell is highlighted if the `last` comparison of its row found no match. */
+function followerColumns<Row>(
+  compared: readonly ParityRow[],
+  cell: (row: Row, node: string) => string | null,
+  last: (row: Row) => readonly ParityRow[],
+): ColumnDefinition<Row>[] {
   const nodes = [...new Set(compared.map(({ node }) => node))].sort(new Intl.Collator('en', { numeric: true }).compare);
-  return nodes.map((node) => ({ heading: node, isNumber: true, value: (row) => cell(row, node) }));
+  return nodes.map((node) => ({
+    heading: node,
+    isNumber: true,
+    value: (row) => cell(row, node),
+    isBad: (row) => last(row).some((each) => each.node === node && each.status !== 'match'),
+  }));
 }
 
 function hasAck({ row }: LoadParity): boolean {
@@ -229,10 +221,11 @@ function areInSync(rows: readonly ParityRow[]): boolean {
 
 function titleOf(loads: readonly LoadParity[], isByPosition: boolean): string {
   if (isByPosition) return 'Parity: replicas that were in sync when the last write was acknowledged';
-  const what = 'Parity: keys that a follower lacked';
+  const what = 'Parity: keys that were out of date';
   const acknowledged = loads.filter(hasAck);
   if (acknowledged.length === 0) return `${what}; no write was acknowledged`;
-  if (acknowledged.some(isExact)) return `${what} when the last write was acknowledged`;
+  if (acknowledged.every(isExact)) return `${what} at the last acknowledgement (${IN_SYNC} = none)`;
+  if (acknowledged.some(isExact)) return `${what} at the last acknowledgement, or when they were read`;
   return `${what}, ${readDelayText(acknowledged)}`;
 }
 
@@ -246,7 +239,7 @@ function legendNotes({ rows }: Table, isByPosition: boolean): string[] {
   const cells = rows.flatMap((row) => row.slice(1));
   const unknown = isByPosition ? 'the server did not report the position of this replica' : 'the data of the node could not be read';
   return [
-    ...(cells.some((cell) => cell.includes('→')) ? ['→ what the follower still lacked when kvctl stopped waiting'] : []),
+    ...(cells.some((cell) => cell.includes('→')) ? ['→ the state when kvctl stopped waiting'] : []),
     ...(cells.some((cell) => cell.includes(UNKNOWN)) ? [`${UNKNOWN} ${unknown}`] : []),
   ];
 }
@@ -257,23 +250,31 @@ function accuracyNotes(loads: readonly LoadParity[], isByPosition: boolean): str
   return isLate ? ['A follower may have caught up before it was read.'] : [];
 }
 
-const FEW_FOLLOWERS: Readonly<Record<number, string>> = { 1: 'the follower', 2: 'both followers' };
+/** Explains why quorum k does not leave k followers in sync. A stream of a database has no gaps, so it has no such note. */
+function spreadNotes(loads: readonly LoadParity[]): string[] {
+  const hasLag = (load: LoadParity): boolean => hasAck(load) && isExact(load) && load.row.quorum > 0 && load.row.parity_at_last_ack.lag > 0;
+  return loads.some(hasLag) ? ['Each write can miss other followers, so fewer than k may be in sync.'] : [];
+}
 
-/** Says what the final comparisons found, if the data of all followers were read and matched every time. */
-function outcomeNotes(loads: readonly LoadParity[], sweep: BenchResult | null): string[] {
+/** Says what the final comparisons found, if the data of all followers that responded were read and matched every time. */
+function outcomeNotes(loads: readonly LoadParity[]): string[] {
   const measured = loads.filter(({ row }) => row.not_set === undefined);
-  const finals = measured.flatMap(({ final }) => final);
-  const isCompared = finals.every(({ compared_by: by }) => by !== 'position');
-  if (!isCompared || measured.length === 0 || !measured.every(({ final }) => areInSync(final))) return [];
-  const keys = comparedKeys(finals);
-  if (keys.length === 1 && keys[0] === 0) return ['The leader had no keys to compare.'];
-  const sizes = new Set(measured.map(({ final }) => final.length));
-  const [size = 0] = sizes;
-  const each = sweep?.sweep.parameter === 'quorum' && measured.length === loads.length ? 'each quorum' : 'each load';
-  const range = keys.length > 1 ? `${keys[0]} to ` : '';
-  const amount = keys.length === 0 ? '' : ` (${range}${count(keys.at(-1) ?? 0, 'key')} compared)`;
-  const who = sizes.size > 1 ? 'all followers' : (FEW_FOLLOWERS[size] ?? `all ${size} followers`);
-  return [`${loads.length === 1 ? 'Afterwards' : `After ${each}`}, ${who} matched the leader${amount}.`];
+  const reached = measured.map(({ final }) => final.filter(({ status }) => status !== 'unreachable'));
+  const finals = reached.flat();
+  if (measured.length === 0 || !reached.every(areInSync) || finals.some(({ compared_by: by }) => by === 'position')) return [];
+  if (`${comparedKeys(finals)}` === '0') return ['The leader had no keys to compare.'];
+  const isComplete = measured.every(({ final }) => areInSync(final));
+  const who = followersText(new Set(reached.map(({ length }) => length)), isComplete);
+  const race = raceOf(measured.map(({ row }) => row));
+  if (race === null) return [`In the end ${who} matched the leader.`];
+  return [`In the end ${who} matched the leader, because followers ignore older versions.`, raceSentence(race)];
+}
+
+function followersText(sizes: ReadonlySet<number>, isComplete: boolean): string {
+  const [size, other] = sizes;
+  if (!isComplete) return 'the reachable followers';
+  if (other !== undefined) return 'all followers';
+  return { 1: 'the follower', 2: 'both' }[size ?? 0] ?? `all ${size}`;
 }
 
 /** Returns the different numbers of compared keys in ascending order; none for runs of older versions. */

@@ -5,7 +5,7 @@
 import { capitalised, count, list, shellWord, visible } from '../../lib/text.ts';
 import { labCurveOf } from '../measure/program-curve.ts';
 import type { BenchResult, LabResult, RunResult } from '../measure/result-schema.ts';
-import type { Headline } from './explain/recommendation.ts';
+import type { Headline } from './document.ts';
 import { quorums } from './format.ts';
 import { explainDifferences } from './program-differences.ts';
 import { explainProgramLatency, latencySentence, leaderThatFits } from './program-latency.ts';
@@ -45,8 +45,7 @@ export function checkCommand({ check_args: args }: LabResult): string | null {
 }
 
 /** Returns how the program was set up, which other writes it got, and what else was observed. */
-export function explainLab({ lab, sweeps: [sweep] }: RunResult): readonly string[] {
-  if (lab === undefined) return [];
+export function explainLab(lab: LabResult, sweep: BenchResult | undefined): readonly string[] {
   if (sweep === undefined) return lab.remarks.map(visible);
   const setup = [...settingsText(lab, sweep), ...lab.remarks.map(visible), ...unmeasuredText(lab)];
   return [...(setup.length === 0 ? [] : [setup.join(' ')]), ...connectionsText(lab, sweep)];

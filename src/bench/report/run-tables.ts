@@ -20,7 +20,7 @@ export function expectationsTable({ expectations }: RunResult): Table {
     { heading: 'of', value: (row) => row.step },
     { heading: 'expected', value: (row) => row.threshold },
     { heading: 'got', isNumber: true, value: (row) => measuredText(row.got) },
-    { heading: 'verdict', value: (row) => (row.is_met ? 'met' : 'not met') },
+    { heading: 'verdict', value: (row) => (row.is_met ? 'met' : 'not met'), isBad: (row) => !row.is_met },
   ];
   return tableOf(columns, expectations);
 }
@@ -28,11 +28,11 @@ export function expectationsTable({ expectations }: RunResult): Table {
 export function stepsTable({ steps }: RunResult): Table {
   const columns: readonly ColumnDefinition<StepResult>[] = [
     { heading: 'step', value: (row) => row.step },
-    { heading: 'what', rank: 2, value: (row) => row.title },
-    { heading: 'began', unit: 's', isNumber: true, rank: 3, value: (row) => seconds(row.began_ms) },
-    { heading: 'took', unit: 's', isNumber: true, rank: 3, isBrief: true, value: (row) => tookSeconds(row) },
-    { heading: 'status', isBrief: true, value: (row) => row.status },
-    { heading: 'detail', rank: 1, value: (row) => row.detail || null },
+    { heading: 'what', priority: 'medium', value: (row) => row.title },
+    { heading: 'began', unit: 's', isNumber: true, priority: 'low', value: (row) => seconds(row.began_ms) },
+    { heading: 'took', unit: 's', isNumber: true, priority: 'low', isBrief: true, value: (row) => tookSeconds(row) },
+    { heading: 'status', isBrief: true, value: (row) => row.status, isBad: (row) => row.status === 'failed' },
+    { heading: 'detail', priority: 'high', value: (row) => row.detail || null },
   ];
   return tableOf(columns, steps);
 }
@@ -53,7 +53,7 @@ export function marksTable({ marks }: RunResult): Table {
     { heading: 'what', value: (row) => row.text },
     { heading: 'at', unit: 's', isNumber: true, value: (row) => seconds(row.at_ms) },
     { heading: 'until', unit: 's', isNumber: true, value: (row) => seconds(row.until_ms) },
-    { heading: 'nodes', rank: 1, value: (row) => row.nodes.join(' ') || null },
+    { heading: 'nodes', priority: 'high', value: (row) => row.nodes.join(' ') || null },
   ];
   return tableOf(columns, rows);
 }
@@ -69,8 +69,8 @@ export function staleMatrix(all: readonly StaleReads[]): Table {
         return value === null ? null : figure(value * 100);
       };
       return [
-        { heading: name, unit: '%', isNumber: true, rank: i, value: share('share') },
-        { heading: 'model', unit: '%', isNumber: true, rank: i, value: share('model') },
+        { heading: name, unit: '%', isNumber: true, priority: i === 0 ? 'essential' : 'high', value: share('share') },
+        { heading: 'model', unit: '%', isNumber: true, priority: i === 0 ? 'essential' : 'high', value: share('model') },
       ];
     }),
   ];
@@ -81,12 +81,12 @@ export function staleTable({ points }: StaleReads): Table {
   const share = (value: number | null | undefined) => (value === null || value === undefined ? null : figure(value * 100));
   const columns: readonly ColumnDefinition<StalePoint>[] = [
     { heading: 'after the ack', unit: 'ms', isNumber: true, value: (row) => `${Number(row.after_ms.toPrecision(6))}` },
-    { heading: 'sent', unit: 'ms', isNumber: true, rank: 3, value: (row) => row.sent_ms },
-    { heading: 'reads', isNumber: true, rank: 1, value: (row) => `${row.reads}` },
+    { heading: 'sent', unit: 'ms', isNumber: true, priority: 'low', value: (row) => row.sent_ms },
+    { heading: 'reads', isNumber: true, priority: 'high', value: (row) => `${row.reads}` },
     { heading: 'missed the write', isNumber: true, value: (row) => `${row.stale}` },
     { heading: 'share', unit: '%', isNumber: true, value: (row) => share(row.share) },
-    { heading: '95 % from', unit: '%', isNumber: true, rank: 2, value: (row) => share(row.ci95?.[0]) },
-    { heading: 'to', unit: '%', isNumber: true, rank: 2, value: (row) => share(row.ci95?.[1]) },
+    { heading: '95 % from', unit: '%', isNumber: true, priority: 'medium', value: (row) => share(row.ci95?.[0]) },
+    { heading: 'to', unit: '%', isNumber: true, priority: 'medium', value: (row) => share(row.ci95?.[1]) },
     { heading: 'model', unit: '%', isNumber: true, value: (row) => share(row.model) },
   ];
   return tableOf(columns, points);
@@ -118,7 +118,7 @@ export function faultsTable({ faults }: ChaosResult): Table {
     {
       heading: 'of the leader',
       isNumber: true,
-      rank: 1,
+      priority: 'high',
       value: ([, own]) =>
         own.every(({ nodes }) => nodes.length === 0) ? null : `${own.filter((fault) => fault.took_effect && fault.of_leader).length}`,
     },

@@ -7,8 +7,8 @@ import { TRAITS } from '../../cluster/model/action.ts';
 import { capitalised, count, list } from '../../lib/text.ts';
 import { reasonsWhere } from '../measure/caveats.ts';
 import type { BenchResult, Mark, QuorumResult, RunResult } from '../measure/result-schema.ts';
-import { caveatLegend } from './bench-tables.ts';
 import { explainFailover, failedNodes } from './explain/failover.ts';
+import { explainCaveatsOfSweeps } from './explain/load.ts';
 import { ms, msRange } from './format.ts';
 import { type Facts, factsOf, NEARLY_EQUAL } from './sweep-analysis.ts';
 import { CAVEAT_MARK, type ColumnDefinition, type Table, tableOf } from './table.ts';
@@ -149,6 +149,6 @@ export function situationsTable(result: RunResult, sweeps: readonly BenchResult[
     ...situations,
     ...reasons,
     // Failed writes make a mean unreliable, but this table has no means if it is about gaps.
-    ...(isGap ? [] : caveatLegend(sweeps.map(factsOf), `${CAVEAT_MARK} `)),
+    ...(isGap ? [] : explainCaveatsOfSweeps(sweeps.map(factsOf)).map((note) => `${CAVEAT_MARK} ${note}`)),
   ]);
 }

@@ -7,7 +7,6 @@
 import { followersOf, halfInterval } from '../measure/metrics.ts';
 import type { BenchResult, QuorumResult } from '../measure/result-schema.ts';
 import { followerIds, observedSlowFollower } from '../measure/slow-follower.ts';
-import { ms } from './format.ts';
 import { nameRows, rowsInAxisOrder, type SweptRow } from './sweep.ts';
 
 /** A row in which at least one write succeeded. */
@@ -75,6 +74,8 @@ export interface SweepStep {
 const MIN_SHARE_OF_EXPECTED = 0.1;
 /** Predicted means that differ by less than this share count as equal, as with constant delays. */
 const SAME_MODEL = 0.01;
+/** A smaller share of a mean is no exception to a trend. */
+const MIN_EXCEPTION = 0.02;
 /** Steps are alike if the ratio of their expected costs is at most this. */
 const ALIKE_STEPS = 1.5;
 /** Measured figures that differ by at most this share count as equal. */
@@ -140,8 +141,7 @@ function exceptionTo(trend: Trend, rows: readonly MeasuredRow[]): Facts['excepti
   const changeOf = ([from, to]: readonly [MeasuredRow, MeasuredRow]) => to.avg_latency_ms - from.avg_latency_ms;
   const pairs = rows.slice(1).map((to, i) => [rows[i] as MeasuredRow, to] as const);
   const against = pairs.filter((pair) => {
-    // Values that are printed as the same number are not reported as an exception.
-    if (ms(pair[0].avg_latency_ms) === ms(pair[1].avg_latency_ms)) return false;
+    if (Math.abs(changeOf(pair)) <= MIN_EXCEPTION * pair[0].avg_latency_ms) return false;
     if (trend === 'rising') return changeOf(pair) < 0;
     if (trend === 'falling') return changeOf(pair) > 0;
     return trend === 'flat' && Math.abs(changeOf(pair)) > Math.max(noiseOf(...pair), NEARLY_EQUAL * pair[0].avg_latency_ms);

@@ -7,6 +7,7 @@
 import { count, list } from '../../lib/text.ts';
 import type { BenchResult, Parameter, QuorumResult } from '../measure/result-schema.ts';
 import { quorums } from './format.ts';
+import type { TableColumn } from './table.ts';
 
 export type SweptRow = QuorumResult & {
   /** The value as it was written in the command or the scenario. */
@@ -53,6 +54,17 @@ export function rowsInRunOrder({ sweep, results }: BenchResult): readonly SweptR
   });
 }
 
+/** Returns the heading of the first column of a sweep's tables. */
+export function sweptHeading(sweep: BenchResult): Pick<TableColumn, 'heading' | 'unit' | 'isNumber'> {
+  const { parameter } = sweep.sweep;
+  const { noun, unit } = PARAMETERS[parameter];
+  return {
+    heading: parameter === 'quorum' ? 'quorum' : noun,
+    unit,
+    isNumber: rowsInRunOrder(sweep).every(({ x }) => typeof x === 'number'),
+  };
+}
+
 /** Returns the rows in the order of charts and sentences: ascending if all values are numbers, else as they ran. */
 export function rowsInAxisOrder(result: BenchResult): readonly SweptRow[] {
   const rows = rowsInRunOrder(result);
@@ -71,11 +83,6 @@ export function nameRows(parameter: Parameter, rows: readonly SweptRow[]): strin
 /** Returns the simulated probability that a replication message is lost, 0 to 1. */
 export function lossOf({ sweep, cluster }: BenchResult, row: SweptRow): number {
   return sweep.parameter === 'loss' ? Number(row.value) : cluster.loss;
-}
-
-/** Returns the number of requests in flight, for a closed loop. */
-export function concurrencyOf({ sweep, workload }: BenchResult, row: SweptRow): number {
-  return sweep.parameter === 'concurrency' ? Number(row.value) : workload.concurrency;
 }
 
 /** A row is named like `delay=0-100`. A row whose name has another form gets the value at its position in the list. */
@@ -98,6 +105,10 @@ function unique(values: readonly string[]): string[] {
 
 /** Returns workload and cluster in one line, for the small print of charts. What was swept is left out, because the axis shows it. */
 export function workloadText(sweep: BenchResult): string {
+  return workloadParts(sweep).join(' · ');
+}
+
+export function workloadParts(sweep: BenchResult): string[] {
   const { workload, cluster, results } = sweep;
   const { parameter } = sweep.sweep;
   const quorums = [...new Set(results.map((row) => row.quorum))];
@@ -112,7 +123,7 @@ export function workloadText(sweep: BenchResult): string {
     // A real database is named with its version.
     parameter !== 'store' && cluster.store !== 'lab' && (cluster.engine?.version ?? cluster.store),
   ];
-  return parts.filter((part) => part !== false).join(' · ');
+  return parts.filter((part) => part !== false);
 }
 
 /** Returns the size of each load, like `100 writes per quorum` or `30 s`. */

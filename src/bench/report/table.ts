@@ -27,25 +27,25 @@ export interface TableColumn {
   readonly unit: string;
   /** True if the cells are aligned to the right. */
   readonly isNumber: boolean;
-  /**
-   * Where a table must be narrower, the columns with the highest rank are removed first. Columns of rank 0 are never removed, those from
-   * rank 5 on are on no page.
-   */
-  readonly rank: number;
+  readonly priority: Priority;
   /** True if a phone shows the column beside the first one, where there is no room for all. */
   readonly isBrief: boolean;
-  /** A terminal breaks the heading and its unit into lines of at most this many characters; by default it has one line. */
+  /** If the table is too wide, a terminal breaks the heading and its unit into lines of at most this many characters. */
   readonly wrapAt?: number;
+  /** The indexes of the rows whose cell a page highlights as a bad result. */
+  readonly badRows?: readonly number[];
 }
 
 export const THIN_MARK = '*';
 /** Marks a mean that cannot be trusted, in tables without a column for the verdict. */
 export const CAVEAT_MARK = '?';
 const NO_VALUE = '-';
-/** Columns from this rank on are only for wide terminals. */
-export const DETAIL_RANK = 5;
 
-/** A column of a table whose rows are of type `Row`. Unit, alignment and rank have the defaults empty, left and 0. */
+/** A table that is too wide loses columns from the end of this list on. An `essential` one always stays, and a `wide` one is on no page. */
+const PRIORITIES = ['essential', 'high', 'medium', 'low', 'lowest', 'wide'] as const;
+type Priority = (typeof PRIORITIES)[number];
+
+/** A column of a table whose rows are of type `Row`. By default it has no unit, is aligned to the left, and is essential. */
 export interface ColumnDefinition<Row> extends Partial<TableColumn> {
   readonly heading: string;
   readonly value: (row: Row) => number | string | null;
@@ -53,11 +53,12 @@ export interface ColumnDefinition<Row> extends Partial<TableColumn> {
   readonly isThin?: (row: Row) => boolean;
   /** Returns true if the figure of this row cannot be trusted, so that its cell is marked. */
   readonly isUnreliable?: (row: Row) => boolean;
+  readonly isBad?: (row: Row) => boolean;
 }
 
 /** Returns a table with one row for each of `rows`. */
 export function tableOf<Row>(columns: readonly ColumnDefinition<Row>[], rows: readonly Row[], notes: readonly string[] = []): Table {
-  return { columns: columns.map((column) => columnOf(column)), rows: cellsOf(columns, rows), notes };
+  return { columns: columns.map((column) => columnOf(column, rows)), rows: cellsOf(columns, rows), notes };
 }
 
 /** Returns the heading with its unit, like `mean ms` or `writes/s`. */
@@ -78,21 +79,20 @@ export function headingLines(column: TableColumn): readonly string[] {
 }
 
 /**
- * Removes the least important columns until the table fits the width. Columns of rank 0 stay even if there is no room for them.
+ * Removes the least important columns until the table fits the width. Essential ones stay even if there is no room for them.
  * @param width in characters
  * @param gap characters between two columns
  */
 export function fitTable(table: Table, width: number, gap: number): Table {
+  if (fits(unwrapped(table), width, gap)) return selectColumns(unwrapped(table));
   const widths = widthsOf(table, gap);
   const kept = table.columns.map((_, i) => i);
   const total = () => kept.reduce((sum, i) => sum + (widths[i] as number), 0);
+  const rankOf = (i: number): number => PRIORITIES.indexOf((table.columns[i] as TableColumn).priority);
   while (total() > width) {
-    const rank = Math.max(...kept.map((i) => (table.columns[i] as TableColumn).rank));
-    if (rank === 0) break;
-    kept.splice(
-      kept.findLastIndex((i) => (table.columns[i] as TableColumn).rank === rank),
-      1,
-    );
+    const last = kept.reduce((least, i) => (rankOf(i) >= rankOf(least) ? i : least));
+    if (rankOf(last) === 0) break;
+    kept.splice(kept.indexOf(last), 1);
   }
   return selectColumns(table, kept);
 }
@@ -101,7 +101,7 @@ export function fitTable(table: Table, width: number, gap: number): Table {
 export function mainColumns(table: Table): Table {
   return selectColumns(
     table,
-    table.columns.flatMap(({ rank }, i) => (rank < DETAIL_RANK ? [i] : [])),
+    table.columns.flatMap(({ priority }, i) => (priority === 'wide' ? [] : [i])),
   );
 }
 
@@ -111,6 +111,7 @@ export function mainColumns(table: Table): Table {
  * @param gap characters between two columns
  */
 export function splitTable(table: Table, width: number, gap: number): readonly Table[] {
+  if (fits(unwrapped(table), width, gap)) return [selectColumns(unwrapped(table))];
   const widths = widthsOf(table, gap);
   const groups: number[][] = [];
   let used = Number.POSITIVE_INFINITY;
@@ -126,6 +127,14 @@ export function splitTable(table: Table, width: number, gap: number): readonly T
   return groups.map((kept, i) => ({ ...selectColumns(table, kept), notes: i === groups.length - 1 ? table.notes : [] }));
 }
 
+export function fits(table: Table, width: number, gap: number): boolean {
+  return widthsOf(table, gap).reduce((sum, each) => sum + each, 0) <= width;
+}
+
+function unwrapped(table: Table): Table {
+  return { ...table, columns: table.columns.map(({ wrapAt: _, ...column }) => column) };
+}
+
 function widthsOf({ columns, rows }: Table, gap: number): number[] {
   return columns.map(
     (column, i) => Math.max(...[...headingLines(column), ...rows.map((row) => row[i] as string)].map(({ length }) => length)) + gap,
@@ -133,7 +142,7 @@ function widthsOf({ columns, rows }: Table, gap: number): number[] {
 }
 
 /** The note that explains the mark is kept only if a marked cell is left. */
-function selectColumns(table: Table, kept: readonly number[]): Table {
+function selectColumns(table: Table, kept: readonly number[] = [...table.columns.keys()]): Table {
   const rows = table.rows.map((row) => kept.map((i) => row[i] as string));
   const isMarked = rows.some((row) => row.some((cell) => cell.endsWith(THIN_MARK)));
   return {
@@ -144,8 +153,10 @@ function selectColumns(table: Table, kept: readonly number[]): Table {
   };
 }
 
-function columnOf<Row>({ heading, unit = '', isNumber = false, rank = 0, isBrief = false, wrapAt }: ColumnDefinition<Row>): TableColumn {
-  return { heading, unit, isNumber, rank, isBrief, ...(wrapAt === undefined ? {} : { wrapAt }) };
+function columnOf<Row>(column: ColumnDefinition<Row>, rows: readonly Row[]): TableColumn {
+  const { heading, unit = '', isNumber = false, priority = 'essential', isBrief = false, wrapAt, isBad } = column;
+  const badRows = isBad && rows.flatMap((row, index) => (isBad(row) ? [index] : []));
+  return { heading, unit, isNumber, priority, isBrief, ...(wrapAt === undefined ? {} : { wrapAt }), ...(badRows && { badRows }) };
 }
 
 function cellsOf<Row>(columns: readonly ColumnDefinition<Row>[], rows: readonly Row[]): string[][] {

@@ -5,7 +5,6 @@
  * an `io` error that names the file and the place, and says what to do. A run that was killed can still be read; then `remarks` says what
  * is missing.
  */
-
 import { constants } from 'node:fs';
 import { open, readdir, realpath, stat } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -21,8 +20,8 @@ import { sampleSchema } from '../../store/client/sample.ts';
 import { addTradeoffs } from '../measure/add-tradeoffs.ts';
 import { type DurabilityTrial, trialSchema } from '../measure/durability.ts';
 import { runSchema } from '../measure/result-schema.ts';
-import { withHeadline } from '../report/headline.ts';
 import type { ReportInput } from '../report/input.ts';
+import { withHeadline } from '../report/report.ts';
 import { RUN_FILES, RUN_FORMAT } from './layout.ts';
 import { withCodes } from './older-runs.ts';
 

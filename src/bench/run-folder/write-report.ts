@@ -1,5 +1,5 @@
 /**
- * Draws the report of a run and writes it into the run folder, for a run that has just ended and for one that is read again. The room
+ * Draws the report of a run and writes it into the run folder, for a run that has just ended and for one that is read again.
  * report/ makes texts and chart specifications, render/ turns these into SVG and PNG.
  */
 import { join } from 'node:path';
@@ -9,11 +9,12 @@ import { followersOf } from '../measure/metrics.ts';
 import type { QuorumResult, RunResult } from '../measure/result-schema.ts';
 import type { Chart } from '../report/charts/chart.ts';
 import { chartPrefix, mainChartName } from '../report/charts/sweep.ts';
-import { chartsOf, documentOf } from '../report/document.ts';
+import { chartsOf } from '../report/document.ts';
 import { DURABILITY_CHART } from '../report/durability.ts';
 import { REPORT_FILE, reportFiles } from '../report/files.ts';
 import type { Pictures } from '../report/html.ts';
 import type { LatencyDistribution, RawRequest, ReportInput } from '../report/input.ts';
+import { documentOf } from '../report/report.ts';
 import { cdfKth } from '../stats/order-statistic.ts';
 import type { RunDirectory } from './layout.ts';
 

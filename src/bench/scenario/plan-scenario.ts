@@ -84,6 +84,7 @@ class ScenarioPlanner {
   plan(): ClusterExperiment {
     this.#checkNames();
     this.#setLoss(['cluster', 'network', 'loss']);
+    this.#planner.endSetup();
     this.#scenario.steps.forEach((step, index) => {
       this.#planStep(step, this.#stepNames[index] as string, ['steps', index]);
     });
@@ -124,7 +125,9 @@ class ScenarioPlanner {
     const kind = Object.keys(step).find((key) => key !== 'name') as Exclude<keyof typeof step, 'name'>;
     const memberPath: Path = [...path, kind];
     if (isActionKind(kind)) {
-      return this.#requireOk(memberPath, this.#planner.act(name, actionOf(step as Partial<Record<ActionKind, unknown>>, kind)));
+      const action = actionOf(step as Partial<Record<ActionKind, unknown>>, kind);
+      const expected = 'promote' in step && typeof step.promote === 'object' ? step.promote.expect : undefined;
+      return this.#requireOk(memberPath, this.#planner.act(name, action, expected));
     }
     if ('stale-reads' in step) this.#planStaleReads(step['stale-reads'], name, memberPath);
     else if ('parity' in step) this.#planParity(step.parity, name, memberPath);

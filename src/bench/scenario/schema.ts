@@ -130,6 +130,15 @@ const network = z
   })
   .refine((change) => change.delay !== undefined || change.loss !== undefined, 'expected delay or loss, got neither');
 
+const promotion = z.strictObject({
+  node: nodes.describe('The node that becomes the leader.'),
+  force: z.boolean().optional().describe('Promotes it even if acknowledged writes can be lost, as `promote --force` does.'),
+});
+export const promotionStep = promotion.extend({
+  expect: z.enum(['ok', 'refused']).optional().describe('Makes the outcome an expectation. Not in `during`.'),
+});
+export type ScenarioPromotion = string | z.infer<typeof promotionStep>;
+
 /** Actions that only `kvctl chaos` performs, and that scenarios cannot contain. */
 type ChaosOnlyAction = 'one-way' | 'disk' | 'clock';
 
@@ -140,7 +149,9 @@ const ACTIONS = {
   kill: nodes.describe('Kills nodes with SIGKILL. Their data stay.'),
   pause: nodes.describe('Pauses nodes with SIGSTOP. They keep their connections.'),
   resume: nodes.describe('Resumes paused nodes.'),
-  promote: nodes.describe('Makes a node the leader. Fails if an acknowledged write could be lost.'),
+  promote: z
+    .union([nodes, promotion])
+    .describe('Makes a node the leader. Fails if an acknowledged write could be lost, unless it is forced.'),
   restart: nodes.describe('Restarts nodes with their data, and waits until they have caught up.'),
   partition: groups.describe('Cuts one group off from the other nodes, or several groups from each other. Clients still reach all nodes.'),
   heal: groups.describe('Ends all partitions, or those between groups.'),
@@ -247,7 +258,7 @@ export const STEPS = {
   kill: step('kill', ACTIONS.kill),
   pause: step('pause', ACTIONS.pause),
   resume: step('resume', ACTIONS.resume),
-  promote: step('promote', ACTIONS.promote),
+  promote: step('promote', z.union([nodes, promotionStep]).describe(ACTIONS.promote.description ?? '')),
   restart: step('restart', ACTIONS.restart),
   partition: step('partition', ACTIONS.partition),
   heal: step('heal', ACTIONS.heal),

@@ -19,6 +19,7 @@ import { parseQuorums } from '../plan/command-plans.ts';
 import { checkLoad, executorOf, LAB_LOAD, type LoadOptions, totalWrites } from '../plan/load.ts';
 import type { DataExpectation, Expectation } from '../plan/plan.ts';
 import { storeNamed } from './normalize.ts';
+import type { ScenarioPromotion } from './schema.ts';
 import {
   ACTION_KINDS,
   type ActionKind,
@@ -162,6 +163,10 @@ export function actionOf(config: Partial<Record<ActionKind, unknown>>, kind: Act
     case 'slow-disk': {
       const { nodes, by } = config[kind] as ScenarioSlowDisk;
       return { kind, nodes, by: unwrap(parseDistribution(`${by}`)) };
+    }
+    case 'promote': {
+      const given = config[kind] as ScenarioPromotion;
+      return typeof given === 'string' ? { kind, nodes: given } : { kind, nodes: given.node, ...(given.force && { isForced: true }) };
     }
     default:
       return { kind, nodes: config[kind] as string };

@@ -35,25 +35,37 @@ interface ChosenCluster extends Pick<MeasureOptions, 'open'> {
  * one. Throws `usage`, `cluster_differs` and `not_ready`. Does not start anything, and changes only what a killed run has left.
  */
 export async function chooseCluster(context: Context, options: ClusterChoiceOptions, isForecast = false): Promise<ChosenCluster> {
-  // A forecast depends only on what was typed: on a running cluster if that is named.
+  const cluster = await runningCluster(context);
+  if (cluster === null) return temporaryCluster(context, options);
   const isNamed = context.remote !== null || context.clusterName !== DEFAULT_NAME;
-  const cluster = isForecast && !isNamed ? null : await runningCluster(context);
-  if (cluster !== null) {
-    requireFit(cluster, options);
-    if (cluster.target !== 'remote' && cluster.owner !== undefined && sameProcess(cluster.owner) !== null) {
-      context.out.warn(
-        `cluster "${cluster.name}" belongs to a command that still uses it, like \`kvctl dashboard\`: this disturbs the measurement`,
-      );
-    }
-    if (!isForecast) await restoreFirst(context, cluster);
-    const view = await viewRunningCluster(cluster);
-    return {
-      cluster: { kind: 'running', view },
-      seed: options.seed ?? view.seed,
-      delay: options.delay === undefined ? null : parseDelayOption(options.delay),
-      open: (plan) => ClusterTestbed.open(plan, () => openRunningCluster(cluster)),
-    };
+  try {
+    return await useRunning(context, cluster, options, isForecast);
+  } catch (error) {
+    // A forecast also answers questions about clusters that do not exist.
+    if (!isForecast || isNamed || !(error instanceof KvctlError)) throw error;
+    context.out.warn(`this is the forecast of a temporary cluster. Without --dry-run, the command fails: ${error.message}`);
+    return temporaryCluster(context, options);
   }
+}
+
+async function useRunning(context: Context, cluster: Cluster, options: ClusterChoiceOptions, isForecast: boolean): Promise<ChosenCluster> {
+  requireFit(cluster, options);
+  if (cluster.target !== 'remote' && cluster.owner !== undefined && sameProcess(cluster.owner) !== null) {
+    context.out.warn(
+      `cluster "${cluster.name}" belongs to a command that still uses it, like \`kvctl dashboard\`: this disturbs the measurement`,
+    );
+  }
+  if (!isForecast) await restoreFirst(context, cluster);
+  const view = await viewRunningCluster(cluster);
+  return {
+    cluster: { kind: 'running', view },
+    seed: options.seed ?? view.seed,
+    delay: options.delay === undefined ? null : parseDelayOption(options.delay),
+    open: (plan) => ClusterTestbed.open(plan, () => openRunningCluster(cluster)),
+  };
+}
+
+function temporaryCluster(context: Context, options: ClusterChoiceOptions): ChosenCluster {
   const name = context.clusterName;
   // In redis-benchmark and others -n is the number of requests.
   if (/^\d+$/.test(name) && readState(clusterPaths(name)) === null)

@@ -4,12 +4,14 @@
  */
 import { packageRoot } from '#entry';
 import { describePlan, planExperiment, planSizes } from '../../bench/plan/command-plans.ts';
-import { type ClusterChoice, type ClusterExperiment, followerCount, storeOfCluster } from '../../bench/plan/plan.ts';
+import { type ClusterChoice, type ClusterExperiment, followerCount, rowsOf, storeOfCluster } from '../../bench/plan/plan.ts';
+import { quorums as quorumsText } from '../../bench/report/format.ts';
 import { nodeIds, parseSpec } from '../../cluster/spec/spec.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import { hasComposeFile } from '../../labs/source-files.ts';
 import { EXIT } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
+import { list } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { runRepeatedly } from '../experiment/repeat-runs.ts';
 import { type ExperimentOptions, runExperiment } from '../experiment/run-experiment.ts';
@@ -55,12 +57,21 @@ async function prepare(context: Context, given: BenchOptions): Promise<ClusterRe
 
 async function run(context: Context, { runs, isForecast, ...experiment }: ClusterRequest): Promise<number> {
   const { plan } = experiment;
+  for (const warning of unreachableWarnings(plan)) context.out.warn(warning);
   if (isForecast) {
     context.out.result(showForecast(context.out, plan, [...describePlan(plan, runs), ...afterwards(experiment)], runs));
     return EXIT.ok;
   }
   if (runs === 1) return runExperiment(context, experiment);
   return runRepeatedly(context, experiment, runs, (seed) => describePlan({ ...plan, seed }));
+}
+
+function unreachableWarnings(plan: ClusterExperiment): string[] {
+  const { testbed } = plan;
+  if (testbed.kind !== 'running' || testbed.view.unreachable.length === 0) return [];
+  const { unreachable } = testbed.view;
+  const missed = rowsOf(plan).flatMap(({ quorum }) => (quorum > followerCount(testbed) - unreachable.length ? [quorum] : []));
+  return [`the leader does not reach ${list(unreachable)}${missed.length === 0 ? '' : `, so writes will miss ${quorumsText(missed)}`}`];
 }
 
 /** Returns the plan and, for a running cluster, how to open it. */

@@ -10,9 +10,9 @@ import {
   rowsOfSamples,
   rowsOfTrials,
 } from '../../bench/measure/compare-runs.ts';
+import { classify } from '../../bench/report/classify.ts';
 import { comparisonSentence, comparisonTable, parityComparisonSentence, parityComparisonTable } from '../../bench/report/comparison.ts';
-import { databasesOf } from '../../bench/report/explain/engine.ts';
-import { markdownTable } from '../../bench/report/files.ts';
+import { markdownTable } from '../../bench/report/formats/markdown.ts';
 import { programsText } from '../../bench/report/program.ts';
 import { findRun, readRun, type SavedRun } from '../../bench/run-folder/reader.ts';
 import { EXIT } from '../../lib/errors.ts';
@@ -114,7 +114,7 @@ const KIND_DESCRIPTIONS = {
 } as const;
 
 function describeKind({ result }: SavedRun): string {
-  return databasesOf(result).length > 0 ? 'a comparison of databases' : KIND_DESCRIPTIONS[result.kind];
+  return classify(result).kind === 'engines' ? 'a comparison of databases' : KIND_DESCRIPTIONS[result.kind];
 }
 
 function rowsOf(saved: SavedRun): ComparedRowData[] {

@@ -1,7 +1,6 @@
 /** `kvctl scenarios`: lists the scenarios that come with kvctl. */
 import { dirname } from 'node:path';
 import type { Command } from 'commander';
-import { formatEstimate } from '../../bench/plan/plan.ts';
 import { readScenario, SCENARIO_SCHEMA, scenarioNames } from '../../bench/scenario/files.ts';
 import { planScenario } from '../../bench/scenario/plan-scenario.ts';
 import { suggest } from '../../lib/suggested-command.ts';
@@ -9,13 +8,10 @@ import { oneLine } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { examples } from '../options/parsers.ts';
 
-const GROUPS = ['Begin with', 'Quorum sweeps of five lab assignments', 'Faults and anomalies'] as const;
-const ESTIMATE_WIDTH = '1 min 15 s'.length;
-/** Number of characters of a summary that even a narrow terminal shows. */
-const MIN_WIDTH = 20;
+const GROUPS = ['Begin with', 'Five solutions of the lab assignment', 'Faults and anomalies'] as const;
 
 export function describe(command: Command): void {
-  command.addHelpText('after', examples('kvctl scenarios', 'kvctl scenarios --wide', 'kvctl run lab-2', 'kvctl run lab-2 --dry-run'));
+  command.addHelpText('after', examples('kvctl scenarios', 'kvctl run lab-2', 'kvctl run lab-2 --dry-run'));
 }
 
 export async function run({ out }: Context): Promise<void> {
@@ -34,11 +30,11 @@ export async function run({ out }: Context): Promise<void> {
   });
   // The first sentence says what the scenario is, and `run --dry-run` shows the others.
   const lineOf = ({ name, why, expected_ms: ms }: (typeof rows)[number]) => {
-    const start = `${name.padEnd(nameWidth)}  ${(ms === null ? '' : formatEstimate(ms)).padEnd(ESTIMATE_WIDTH)}  `;
-    const summary = shortened(why.replace(/(?<=[.?]) .*/, ''), out.isWide ? Number.POSITIVE_INFINITY : out.width - start.length - 2);
-    return `  ${start}${summary}`;
+    const start = `${name.padEnd(nameWidth)}  ${estimateOf(ms).padEnd(estimateWidth)}  `;
+    return `  ${start}${why.replace(/(?<=[.?]) .*/, '')}`;
   };
   const nameWidth = Math.max(...rows.map(({ name }) => name.length));
+  const estimateWidth = Math.max(...rows.map(({ expected_ms: ms }) => estimateOf(ms).length));
   const groups = Map.groupBy(rows, ({ name }) => groupOf(name));
   const table = () => GROUPS.flatMap((group) => [out.paint('bold', `${group}:`), ...(groups.get(group) ?? []).map(lineOf)]).join('\n');
   out.result({ table, json: { schema: SCENARIO_SCHEMA, scenarios: rows }, rows });
@@ -47,12 +43,11 @@ export async function run({ out }: Context): Promise<void> {
   );
 }
 
-function groupOf(name: string): (typeof GROUPS)[number] {
-  if (name === 'quick') return 'Begin with';
-  return name.startsWith('lab-') ? 'Quorum sweeps of five lab assignments' : 'Faults and anomalies';
+function estimateOf(ms: number | null): string {
+  return ms === null ? '' : `${Math.ceil(ms / 1000)} s`;
 }
 
-/** Cuts the text at the end of a word. */
-function shortened(text: string, width: number): string {
-  return text.length <= width ? text : `${text.slice(0, Math.max(width, MIN_WIDTH) - 1).replace(/[\s,:]{1,9}\S{0,80}$/, '')} …`;
+function groupOf(name: string): (typeof GROUPS)[number] {
+  if (name === 'quick') return 'Begin with';
+  return name.startsWith('lab-') ? 'Five solutions of the lab assignment' : 'Faults and anomalies';
 }

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { type Spread, spreadOf } from '../../bench/measure/run-variance.ts';
 import { describeUnmet, unmetOf } from '../../bench/measure/run-verdict.ts';
 import type { MeasuredRun } from '../../bench/measure-run.ts';
-import { markdownTable } from '../../bench/report/files.ts';
+import { markdownTable } from '../../bench/report/formats/markdown.ts';
 import { repeatedParityTable } from '../../bench/report/parity-table.ts';
 import { type ColumnDefinition, type Table, tableOf } from '../../bench/report/table.ts';
 import { reportPath } from '../../bench/run-folder/write-report.ts';

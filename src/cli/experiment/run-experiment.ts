@@ -2,11 +2,14 @@
 
 import { describeUnmet, unmetOf } from '../../bench/measure/run-verdict.ts';
 import { type MeasuredRun, type MeasureOptions, measureRun } from '../../bench/measure-run.ts';
+import type { ExperimentPlan } from '../../bench/plan/plan.ts';
 import { reportPath } from '../../bench/run-folder/write-report.ts';
 import { withoutPassword } from '../../databases/address.ts';
+import { formatDelayMap } from '../../lib/delay-plan.ts';
 import { EXIT } from '../../lib/errors.ts';
 import { programName } from '../../lib/suggested-command.ts';
 import { shellWord } from '../../lib/text.ts';
+import { isEngine } from '../../store/api/store.ts';
 import type { Context } from '../context.ts';
 import { openPage } from '../open-page.ts';
 import { showRun } from '../views/run.ts';
@@ -25,11 +28,11 @@ export async function runExperiment(context: Context, options: ExperimentOptions
   // An empty line separates the result from the list of steps.
   if (out.format === 'table') out.note('');
   out.result(showRun(out, view));
-  // The result lists the expectations, so the warning is only for a result that is redirected or in another format.
+  // The result lists the expectations and the error that ended the run, so warnings are only for a result that is redirected or in another format.
   const isListed = out.format === 'table' && out.isTty;
   if (exitCode !== EXIT.interrupted && !isListed)
     for (const expectation of unmetOf(view.result)) out.warn(`threshold failed: ${describeUnmet(expectation)}`);
-  if (error !== null) out.failure(error);
+  if (error !== null && !(isListed && view.result.verdict === 'failed')) out.failure(error);
   if (options.openReport && view.hasReport) await openPage(context, reportPath(view.folder));
   return exitCode;
 }
@@ -39,19 +42,32 @@ export function measureVisibly({ out, signal }: Context, options: ExperimentOpti
   return measureRun(options, {
     out,
     show: (plan, start) => showExperiment(out, plan, start),
-    command: commandOf(options.args ?? process.argv.slice(2), options.plan.seed),
+    command: commandOf(options.args ?? process.argv.slice(2), options.plan),
     isWide: out.isWide,
     signal,
   });
 }
 
-function commandOf(args: readonly string[], seed: number): string {
+function commandOf(args: readonly string[], plan: ExperimentPlan): string {
   // The directory of --out has this run in it, and is refused the next time. Of several runs each has a seed of its own.
   const others = without(args, '--out', '--runs', '--seed', '--database');
   // An address may have a password.
   const database = lastValueOf(args, '--database');
   const address = database === undefined ? [] : ['--database', withoutPassword(database)];
-  return [programName(), ...[...others, ...address, '--seed', `${seed}`].map(shellWord)].join(' ');
+  return [programName(), ...[...others, ...address, ...settingsOfCluster(args, plan), '--seed', `${plan.seed}`].map(shellWord)].join(' ');
+}
+
+/** Returns the options that a running cluster made unnecessary, and that a reader without this cluster needs. */
+function settingsOfCluster(args: readonly string[], { testbed }: ExperimentPlan): string[] {
+  if (testbed.kind !== 'running') return [];
+  const { nodes, delays, store } = testbed.view;
+  const unless = (names: readonly string[], ...words: readonly string[]): readonly string[] =>
+    names.some((name) => lastValueOf(args, name) !== undefined) ? [] : words;
+  return [
+    ...unless(['--followers'], '--followers', `${nodes.length - 1}`),
+    ...(delays.size === 0 ? [] : unless(['--delay', '--ping'], '--delay', formatDelayMap(delays))),
+    ...(store === 'sqlite' ? [] : unless(['--store', '--engine'], isEngine(store) ? '--engine' : '--store', store)),
+  ];
 }
 
 /** Returns the last value that an option was given, which is the one that holds. */

@@ -5,7 +5,8 @@ import { type Paint, sanitize } from './terminal.ts';
 
 export interface ShownStep {
   readonly title: string;
-  readonly run: (progress: ProgressText) => Promise<void>;
+  /** Resolves to `'failed'` if the step is to be marked as failed, although the next ones run. */
+  readonly run: (progress: ProgressText) => Promise<unknown>;
 }
 
 export type ProgressMode = 'live' | 'plain' | 'silent';
@@ -31,17 +32,21 @@ async function runLive(steps: readonly ShownStep[], { paint, stderr }: ProgressS
   class StderrRenderer extends DefaultRenderer {
     static override nonTTY = true;
   }
+  const onlyMarked = new Set<ShownStep>();
   const tasks = steps.map(
     (step): ListrTask => ({
       title: sanitize(step.title),
-      task: (_context, task) => {
+      exitOnError: () => !onlyMarked.has(step),
+      task: async (_context, task) => {
         const detail = (text: string) => {
           task.output = sanitize(text);
         };
         const title = (text: string) => {
           task.title = sanitize(text);
         };
-        return step.run({ detail, title });
+        if ((await step.run({ detail, title })) !== 'failed') return;
+        onlyMarked.add(step);
+        throw new Error(step.title);
       },
     }),
   );

@@ -7,14 +7,16 @@ import { slowFollower } from '../../bench/measure/slow-follower.ts';
 import { isOpenLoop } from '../../bench/plan/load.ts';
 import { type ClusterExperiment, followerCount, rowsOf } from '../../bench/plan/plan.ts';
 import { hasSettingsTable } from '../../bench/report/advice-tables.ts';
+import { titledBlocks } from '../../bench/report/document.ts';
 import { explainRecommendation } from '../../bench/report/explain/recommendation.ts';
-import { tradeoffTable } from '../../bench/report/tradeoff-tables.ts';
+import { settingBlocks } from '../../bench/report/kinds/settings.ts';
+import { failoverTable, forecastTable } from '../../bench/report/load-tables.ts';
 import { nodeIds, specDelays } from '../../cluster/spec/spec.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import { type DelayPlan, formatDelays } from '../../lib/delay-plan.ts';
 import { formatMs } from '../../lib/units.ts';
 import type { CommandResult, Output } from '../output/output.ts';
-import { settingsText } from './run.ts';
+import { blockText } from './document.ts';
 
 export function showForecast(out: Output, plan: ClusterExperiment, description: readonly string[], runs = 1): CommandResult {
   const rows = rowsOf(plan).map(({ label, quorum, modelMs, load }) => ({
@@ -33,7 +35,7 @@ export function showForecast(out: Output, plan: ClusterExperiment, description: 
   return {
     table: () =>
       [
-        ...tables.flatMap((tradeoffs) => [...tradeoffLines(out, tradeoffs, placementOf(plan), tables.length > 1), '']),
+        ...tables.flatMap((tradeoffs) => [...tradeoffLines(out, tradeoffs, tables.length > 1), '']),
         ...description,
         '',
         out.table(['row', '>delays alone', '>writes/s at most'], cells),
@@ -75,14 +77,14 @@ function placementOf(plan: ClusterExperiment): Placement {
   };
 }
 
-function tradeoffLines(out: Output, tradeoffs: QuorumTradeoffs, placement: Placement, isNamed: boolean): readonly string[] {
+function tradeoffLines(out: Output, tradeoffs: QuorumTradeoffs, isNamed: boolean): readonly string[] {
   const { text, reason } = explainRecommendation(tradeoffs);
   const name = isNamed ? `${traitsOf(tradeoffs.store ?? 'sqlite').title}: ` : '';
-  const parts = [
-    ...(hasSettingsTable(tradeoffs) ? [] : [out.reportTable(tradeoffTable(tradeoffs, null, out.isWide))]),
-    ...settingsText(out, tradeoffs, placement, true),
-  ];
-  return [out.paint('bold', `${name}${text}`), reason, '', parts.join('\n\n')];
+  const headline = [out.paint('bold', `${name}${text}`), ...(reason === '' ? [] : [reason])].join('\n');
+  if (hasSettingsTable(tradeoffs)) return [[headline, ...settingBlocks(tradeoffs).map((block) => blockText(out, block))].join('\n\n')];
+  const forecast = { title: 'Forecast: the latency of the delays alone', table: forecastTable(tradeoffs) };
+  const tables = titledBlocks(forecast, out.isWide ? failoverTable(tradeoffs) : null);
+  return [[...tables.map((block) => blockText(out, block)), headline].join('\n\n')];
 }
 
 /** Returns the delays during the run, and the followers. */

@@ -28,7 +28,7 @@ export function showJudgement(out: Output, judgement: Judgement): CommandResult 
   };
 }
 
-function judgementText(out: Output, judgement: Judgement): string {
+export function judgementText(out: Output, judgement: Judgement): string {
   const { verdict, violations, undecided, orders } = judgement;
   const shown = violations.slice(0, SHOWN_VIOLATIONS).map((violation) => {
     const { title, why, hint, chart } = violationText(violation, out.width);

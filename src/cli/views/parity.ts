@@ -1,12 +1,11 @@
 /** Prints a parity table, which has a column for each follower and can therefore be wider than the terminal. */
-import { splitTable, type Table, type TitledTable } from '../../bench/report/table.ts';
+import { fits, type Table } from '../../bench/report/table.ts';
 import type { Output } from '../output/output.ts';
 
 const GAP = 2;
 
-export function parityText(out: Output, { title, table }: TitledTable): string {
-  const fits = splitTable(table, out.width + GAP, GAP).length === 1;
-  return `${out.paint('bold', title)}\n${out.wholeReportTable(fits ? table : withNumberedNames(table))}`;
+export function wholeTableText(out: Output, table: Table): string {
+  return out.wholeReportTable(fits(table, out.width + GAP, GAP) ? table : withNumberedNames(table));
 }
 
 /** Shortens the headings `follower1`, `follower2`, … to `…1`, `…2`, …, with a note. Returns the table itself for other names. */

@@ -7,6 +7,7 @@
 
 import type { ExperimentEvent, PlanOutcome, StepProgress } from '../../bench/execute/execute-plan.ts';
 import type { QuorumResult, RunResult } from '../../bench/measure/result-schema.ts';
+import { hasUnexpectedFailure } from '../../bench/measure/run-verdict.ts';
 import type { ExperimentHooks } from '../../bench/measure-run.ts';
 import { type ExperimentPlan, isOnCluster, type Step as PlannedStep } from '../../bench/plan/plan.ts';
 import { warmUpOf } from '../../bench/plan/warm-up.ts';
@@ -79,8 +80,13 @@ const OPENING = Symbol('opening');
 const WARM_UP = Symbol('warm-up');
 type Phase = string | typeof OPENING | typeof WARM_UP;
 
+interface Ending {
+  readonly title: string;
+  readonly status: 'done' | 'failed';
+}
+
 class ProgressBoard {
-  readonly #finished = new Map<Phase, PromiseWithResolvers<string | null>>();
+  readonly #finished = new Map<Phase, PromiseWithResolvers<Ending | null>>();
   #current: { name: Phase; progress: ProgressText } | null = null;
   #drawnMs = 0;
   readonly #out: Output;
@@ -97,14 +103,15 @@ class ProgressBoard {
   }
 
   /** Waits until the step has finished. Throws if the run ends before that. */
-  async follow(name: Phase, progress: ProgressText, outcome: Promise<PlanOutcome>): Promise<void> {
+  async follow(name: Phase, progress: ProgressText, outcome: Promise<PlanOutcome>): Promise<Ending['status']> {
     this.#current = { name, progress };
     const cut = outcome.then(() => {
       throw new Error('the experiment ended early');
     });
     // Both may have happened already. A finished step must win, so it comes first.
-    const title = await Promise.race([this.#ended(name).promise, cut]);
-    if (title !== null) progress.title(title);
+    const ending = await Promise.race([this.#ended(name).promise, cut]);
+    if (ending !== null) progress.title(ending.title);
+    return ending?.status ?? 'done';
   }
 
   #onEvent(event: ExperimentEvent): void {
@@ -127,8 +134,8 @@ class ProgressBoard {
     if (this.#current?.name === name) this.#current.progress.detail(text);
   }
 
-  #ended(name: Phase): PromiseWithResolvers<string | null> {
-    const known = this.#finished.get(name) ?? Promise.withResolvers<string | null>();
+  #ended(name: Phase): PromiseWithResolvers<Ending | null> {
+    const known = this.#finished.get(name) ?? Promise.withResolvers<Ending | null>();
     this.#finished.set(name, known);
     return known;
   }
@@ -140,16 +147,17 @@ function describeDoing(doing: StepProgress): string {
   return `${doing.done} requests done${doing.dropped ? `, ${doing.dropped} not sent: lower the rate` : ''}`;
 }
 
-function endingOf(step: PlannedStep, text: string, result: RunResult): string {
+function endingOf(step: PlannedStep, text: string, result: RunResult): Ending {
   const sweep = step.kind === 'measure' && step.sweep !== null ? result.sweeps[step.sweep] : undefined;
   const row = sweep?.results.find((each) => each.row === step.step);
-  if (step.kind === 'measure' && row !== undefined) return summaryOf(step.label, row);
-  return text === '' || text === step.title ? step.title : `${step.title}: ${text}`;
+  if (step.kind === 'measure' && row !== undefined)
+    return { title: summaryOf(step.label, row), status: hasUnexpectedFailure(row, result) ? 'failed' : 'done' };
+  const isFailed = result.steps.some((each) => each.step === step.step && each.status === 'failed');
+  return { title: text === '' || text === step.title ? step.title : `${step.title}: ${text}`, status: isFailed ? 'failed' : 'done' };
 }
 
 function summaryOf(label: string, row: QuorumResult): string {
   if (row.avg_latency_ms === null) return `${label}: no write succeeded`;
   const failed = row.fails === 0 ? '' : `, ${row.fails} failed`;
-  const model = row.model_ms === null ? '' : ` (model ${formatMs(row.model_ms)})`;
-  return `${label}: mean ${formatMs(row.avg_latency_ms)}${model}, ${row.writes_per_s.toFixed(1)} writes/s${failed}`;
+  return `${label}: mean ${formatMs(row.avg_latency_ms)}, ${row.writes_per_s.toFixed(1)} writes/s${failed}`;
 }

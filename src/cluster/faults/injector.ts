@@ -6,6 +6,7 @@
 import { traitsOf } from '../../databases/traits.ts';
 import { retryUntilSuccess, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { majorityOf } from '../../lib/majority.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { PromoteRequest } from '../../store/api/api.ts';
 import type { KvClient } from '../../store/client/kv-client.ts';
@@ -127,8 +128,7 @@ export class FaultInjector {
       }
       case 'promote': {
         const [node] = this.#addresses(nodes);
-        const isUnsafe = action.isAlone ?? false;
-        const sentence = node === undefined ? null : await this.#promote(node, isUnsafe);
+        const sentence = node === undefined ? null : await this.#promote(node, action);
         return result(sentence ?? `${action.nodes} was refused, or led already`, sentence !== null);
       }
       case 'disk': {
@@ -260,11 +260,14 @@ export class FaultInjector {
   }
 
   /** Returns a sentence that names the new leader; null if the leader is the same as before. */
-  async #promote(node: NodeAddress, isUnsafe: boolean): Promise<string | null> {
+  async #promote(node: NodeAddress, { isForced, isAlone }: Extract<Action, { kind: 'promote' }>): Promise<string | null> {
     const { nodes, store } = this.#cluster;
     const previous = this.#cluster.leader.id;
-    const timeout = { timeout_ms: PROMOTION_TIMEOUT_MS };
-    const request: PromoteRequest = isUnsafe ? { ...timeout, force: true, gather: 'none' } : timeout;
+    const request: PromoteRequest = {
+      timeout_ms: PROMOTION_TIMEOUT_MS,
+      ...(isForced && { force: true }),
+      ...(isAlone && { force: true, gather: 'none' }),
+    };
     // `copiesOldLeader`: the old primary can follow the new one only after a new base backup.
     const mayDiverge = traitsOf(store).copiesOldLeader && node.id !== previous;
     this.#leadership.expectPromotion(node.id);
@@ -278,6 +281,8 @@ export class FaultInjector {
       if (!(error instanceof KvctlError)) throw error;
       // The promotion was rejected before it changed anything.
       if (error.code === 'not_lossless') return null;
+      // No node can become the leader, so there is none to wait for.
+      if (traitsOf(store).successor !== 'any' && this.responsive(nodes).length < majorityOf(nodes.length)) return null;
       // The outcome is unknown. Nodes that have promised the new epoch reject the old leader, so the cluster needs a new one.
       const epoch = await this.#leadership.ensureLeader();
       await this.#settings.sendToLeader();

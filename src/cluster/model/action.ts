@@ -133,9 +133,10 @@ export function describeAction(action: Action): string {
     case 'pause':
     case 'resume':
     case 'restart':
-    case 'promote':
     case 'mend-disk':
       return `${action.kind} ${action.nodes}`;
+    case 'promote':
+      return `promote ${action.nodes}${action.isForced && !action.isAlone ? ' by force' : ''}`;
   }
 }
 

@@ -40,7 +40,6 @@ export const etcd: DatabaseDescriptor = {
     withoutQuorum: 'writes fail',
     settingOf: ({ quorum }, { replicas }) => `${quorum + 1} of ${replicas.length + 1} members, which is not a setting`,
     linesOf: () => [],
-    remark: '',
   },
   report: { writes: null, forecast: null, stages: null, level: null, surprises: [] },
 };

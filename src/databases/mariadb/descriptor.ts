@@ -43,7 +43,6 @@ export const mariadb: DatabaseDescriptor = {
     withoutQuorum: 'commits wait until a timeout (10 s by default), and then go on unprotected',
     settingOf: mariadbSetting,
     linesOf: mariadbLines,
-    remark: 'It waits for one replica at most, which needs rpl_semi_sync_slave_enabled = ON.',
   },
   report: {
     writes: 'rows of a table kvctl_bench_…, which the server drops when the run ends.',

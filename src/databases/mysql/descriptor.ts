@@ -30,7 +30,6 @@ export const mysql: MeasuredDescriptor = {
     withoutQuorum: 'commits wait until a timeout (10 s by default), and then go on unprotected',
     settingOf: mysqlSetting,
     linesOf: mysqlLines,
-    remark: 'This needs the semisynchronous plugin; its older generation has master and slave in its names.',
   },
   report: {
     writes: 'rows of a table kvctl_bench_…, which the server drops when the run ends.',

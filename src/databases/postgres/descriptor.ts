@@ -47,7 +47,6 @@ export const postgres: DatabaseDescriptor = {
     withoutQuorum: 'commits hang',
     settingOf: postgresSetting,
     linesOf: postgresLines,
-    remark: 'This needs synchronous_commit = on. PostgreSQL has no automatic failover: promote the standby that has received most.',
   },
   report: {
     writes:

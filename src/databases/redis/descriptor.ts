@@ -41,8 +41,6 @@ export const redis: DatabaseDescriptor = {
     withoutQuorum: 'WAIT returns a smaller number, and the write stays',
     settingOf: waitCommand,
     linesOf,
-    remark:
-      'Send it on the same connection, after each write. A primary that restarts without appendonly has an old state, and the replicas copy that.',
   },
   report: {
     writes: null,

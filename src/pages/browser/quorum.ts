@@ -46,8 +46,9 @@ function quorum({ cluster, costs, state, source }: ShownWithCluster, cost: Cost,
   const most = Math.max(1, ...costs.flatMap((each) => [each.measuredMs ?? 0, each.predictedMs ?? 0]));
   const shownMs = measuredMs ?? predictedMs;
   // Without what is measured: a screen reader says the name of the button in focus again whenever it changes.
-  const price = !isPossible || predictedMs === null ? 'every write fails' : `about ${ms(predictedMs)} ms`;
-  const expected = predictedMs === null ? 'too few followers' : `${ms(predictedMs)} ms expected from the delays`;
+  const withoutPrediction = isPossible ? 'latency unknown' : 'every write fails';
+  const price = predictedMs === null ? withoutPrediction : `about ${ms(predictedMs)} ms`;
+  const expected = predictedMs === null ? withoutPrediction : `${ms(predictedMs)} ms expected from the delays`;
   return button(
     {
       class: `quorum${isPossible ? '' : ' impossible'}`,
@@ -61,8 +62,12 @@ function quorum({ cluster, costs, state, source }: ShownWithCluster, cost: Cost,
     },
     el('b', {}, cost.quorum),
     el('i', { class: 'cost' }),
-    isPossible ? el('i', { class: 'expected', style: { '--part': ((predictedMs ?? 0) / most).toFixed(3) } }) : null,
-    el('span', { class: 'price' }, ...(!isPossible || shownMs === null ? ['fails'] : [ms(shownMs), el('span', { class: 'unit' }, ' ms')])),
+    predictedMs === null ? null : el('i', { class: 'expected', style: { '--part': (predictedMs / most).toFixed(3) } }),
+    el(
+      'span',
+      { class: 'price' },
+      ...(shownMs === null ? [isPossible ? '?' : 'fails'] : [ms(shownMs), el('span', { class: 'unit' }, ' ms')]),
+    ),
     ...FACTS.map(([fact]) => el('span', { class: 'fact' }, cost[fact])),
   );
 }

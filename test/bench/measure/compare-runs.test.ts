@@ -10,7 +10,7 @@ import {
   rowsOfTrials,
 } from '../../../src/bench/measure/compare-runs.ts';
 import { comparisonSentence, comparisonTable } from '../../../src/bench/report/comparison.ts';
-import { markdownTable } from '../../../src/bench/report/files.ts';
+import { markdownTable } from '../../../src/bench/report/formats/markdown.ts';
 import { command, text } from '../../support/datadriven/command.ts';
 import { goldenTests } from '../../support/datadriven/golden-tests.ts';
 import { membersOf } from '../../support/datadriven/values.ts';

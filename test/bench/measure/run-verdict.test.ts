@@ -66,6 +66,18 @@ test.each<[string, RunResult, Ending, string]>([
   expect(textOf(found, ending)).toBe(text);
 });
 
+test('writes that a forced promotion loses are not a violation, but those of another step are', () => {
+  const step = (name: string, began: number) => ({ ...right.steps[0]!, name, began_ms: began, ended_ms: began + 1_000 });
+  const promotedAt = (atMs: number, isForced: boolean): RunResult => ({
+    ...withRow({ lost: 2, began_ms: 1_100 }),
+    steps: [step('before', 0), step('load', 1_000), step('after', 2_000)],
+    marks: [{ kind: 'promote', text: 'promote n3', nodes: ['n3'], at_ms: atMs, until_ms: null, is_forced: isForced }],
+  });
+  expect(textOf(promotedAt(1_500, true))).toMatch(/^ok: /);
+  for (const run of [promotedAt(1_500, false), promotedAt(500, true), promotedAt(2_500, true)])
+    expect(textOf(run)).toBe('violation: quorum=3: 2 acknowledged writes are lost');
+});
+
 test('what the plan accepts is not a fault of the run, but saves no expectation', () => {
   expect([failing, doubtful].map((found) => textOf(found, DONE, ALL))).toEqual([
     'ok: the run has no expectations',

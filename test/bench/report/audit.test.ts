@@ -1,7 +1,10 @@
 /** Generates random runs, and holds every general sentence of their reports against their raw data. audit.ts has the checks. */
+
 import { expect, test } from 'vitest';
 import type { Mark, QuorumResult } from '../../../src/bench/measure/result-schema.ts';
-import { chartsOf, documentOf } from '../../../src/bench/report/document.ts';
+import { chartsOf } from '../../../src/bench/report/document.ts';
+import { explainRecommendation } from '../../../src/bench/report/explain/recommendation.ts';
+import { documentOf } from '../../../src/bench/report/report.ts';
 import { Prng } from '../../../src/lib/prng.ts';
 import { audit, CLAIM_NAMES, type Experiment, type SeenLoad } from './audit.ts';
 import type { Lab } from './bench-fixture.ts';
@@ -9,8 +12,6 @@ import { titleText } from './chart-checks.ts';
 import { type MadeRun, makeBenchRun, makeRun, quorumSweep } from './run-fixture.ts';
 
 const RUNS = 200;
-/** These sections define terms and quote the manuals of other databases. They say nothing about a run. */
-const DEFINITIONS = ['How it was measured', 'The same replicas in other databases'];
 
 type DrawnLab = Lab & { readonly followers: number; readonly quorums: readonly number[] };
 
@@ -90,27 +91,29 @@ function drawFailover({ followers, quorums, store }: DrawnLab, prng: Prng): Draw
   return { run: makeRun({ sweeps: [sweep], marks, expectations: [] }), failover: { killed, hasSuccessor } };
 }
 
-function experimentOf(lab: DrawnLab, { run: { samples, trace, result }, failover }: Drawn): Experiment {
+function experimentOf(lab: DrawnLab, { run: { samples, trace }, failover }: Drawn): Experiment {
   const loads = [...Map.groupBy(samples, ({ row }) => row)].map(([row, own]): SeenLoad => {
     const traced = trace.filter((write) => write.row === row);
     const writes = own.map(({ key, ok, intendedMs, endMs }, index) => {
       const acks = Object.entries(traced[index]!.followers).map(([id, { ackedMs }]) => [id, ackedMs] as const);
-      return { key, isOk: ok, tookMs: endMs - intendedMs, acks: Object.fromEntries(acks) };
+      return { key, startMs: intendedMs, isOk: ok, tookMs: endMs - intendedMs, acks: Object.fromEntries(acks) };
     });
     const inSync = Object.keys(writes[0]!.acks).filter((id) => writes.every(({ acks }) => acks[id] !== null)).length;
     return { quorum: own[0]!.quorum, writes, inSync };
   });
   const hasFault = lab.down !== undefined || lab.slowDisks !== undefined;
-  const expectations = result.expectations.map(({ is_met: isMet }) => isMet);
-  return { followers: lab.followers, needsMajority: lab.store === undefined, loads, hasFault, expectations, ...(failover && { failover }) };
+  return { followers: lab.followers, needsMajority: lab.store === undefined, loads, hasFault, ...(failover && { failover }) };
 }
 
-/** Returns the headline, the texts, the notes of the tables and the titles of the charts. */
+/** Returns the headline, the advice, the texts, the notes of the tables and the titles of the charts. */
 function paragraphsOf({ input }: MadeRun): string[] {
   const document = documentOf(input);
-  const blocks = [...document.opening, ...document.sections.flatMap(({ title, blocks: own }) => (DEFINITIONS.includes(title) ? [] : own))];
+  const blocks = [...document.summary, ...document.sections.flatMap(({ blocks: own }) => own)];
   return [
     `${document.headline.text} ${document.headline.reason}`.trim(),
+    ...document.advice,
+    // What a forecast or a run with zones says about a database.
+    ...input.result.sweeps.flatMap(({ answer }) => (answer?.advice === undefined ? [] : [explainRecommendation(answer).reason])),
     ...blocks.flatMap((block) => (block.kind === 'text' ? [block.text] : [])),
     ...blocks.flatMap((block) => (block.kind === 'table' ? block.table.notes : [])),
     ...chartsOf(document).map(titleText),
@@ -148,14 +151,15 @@ test('no sentence generalises the one expensive step of the delays 50, 50, 900, 
 
 test.each([
   'Each higher quorum adds 850 ms.',
-  'Recommended: quorum 2, at 3.46 ms per write.',
-  'Recommended: quorum 3, at 902 ms per write.',
-  'Recommended: quorum 2, at 51.7 ms per write. It tolerates the failure of any 3 nodes: writes can go on, and a failover loses no acknowledged write.',
-  'Higher quorums keep more copies, but after 2 failures no majority is left to choose a leader.',
+  'The mean latency rises from 3.46 ms at quorum 1 to 902 ms at quorum 5.',
+  'Recommended: quorum 3, the fastest that survives any 2 failed nodes.',
+  'Recommended: quorum 2, the fastest that survives any 3 failed nodes.',
+  'Recommended: quorum 3, as fast as quorum 2; both survive any 2 failed nodes.',
   'At quorum 2, a write usually waits for n6.',
   'With n4 down, writes succeed at quorums 1 and 2 and fail at quorum 3.',
   'With n4 down, a write takes 51.7 ms at every quorum.',
-  'After each quorum, all 5 followers matched the leader (11 keys compared).',
+  'In the end all 4 matched the leader.',
+  'In the end all 5 matched the leader, because followers ignore older versions.',
   'No write succeeded at any quorum.',
 ])('the audit rejects "%s" for these delays', (sentence) => {
   expect(audit([sentence], experimentOf(TWO_FAST_FOLLOWERS, drawBenchmark(TWO_FAST_FOLLOWERS))).wrong).toHaveLength(1);

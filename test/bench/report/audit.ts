@@ -9,6 +9,7 @@
 /** What happened to one write. */
 export interface SeenWrite {
   readonly key: string;
+  readonly startMs: number;
   readonly tookMs: number;
   readonly isOk: boolean;
   /** The time until each follower acknowledged it, by the follower's id; null if it did not. */
@@ -31,7 +32,6 @@ export interface Experiment {
   readonly failover?: { readonly killed: readonly string[]; readonly hasSuccessor: (quorum: number) => boolean };
   /** True if a node was down, or its disk slow, during all loads. */
   readonly hasFault: boolean;
-  readonly expectations: readonly boolean[];
 }
 
 type Check = (words: readonly string[], experiment: Experiment) => boolean;
@@ -44,33 +44,33 @@ const QUORUMS = String.raw`quorums? \d+(?:(?:, | to | and )\d+)*`;
 
 const CLAIMS: Readonly<Record<string, readonly [pattern: string, check: Check]>> = {
   recommendation: [
-    String.raw`Recommended: quorum (\d+), at (?:about )?(${TIME}) per write\.`,
-    ([k, time], experiment) => {
+    String.raw`(?:Recommended: quorum (\d+), (?:the (fastest|lowest) that survives|as fast as quorum (\d+); both survive)|(?:Also measure|With all followers up,) quorum (\d+),? (?:is )?the lowest that survives) any (one|\d+) failed nodes?\.`,
+    ([k, word, alike, unmeasured, failures], experiment) => {
+      const claimed = failures === 'one' ? 1 : Number(failures);
+      const lowest = Number(alike ?? k ?? unmeasured);
+      const all = range(1, experiment.followers);
+      const rivals = measured(experiment).filter(({ quorum }) => tolerated(experiment, quorum) === claimed);
       const own = loadAt(experiment, Number(k));
-      const best = Math.max(...measured(experiment).map(({ quorum }) => (quorum === 0 ? 0 : tolerated(experiment, quorum))));
-      const fasterAlike = measured(experiment).filter(
-        (load) => load.quorum > 0 && load.quorum < Number(k) && tolerated(experiment, load.quorum) === best && isClearlyFaster(load, own),
+      return (
+        all.every((quorum) => tolerated(experiment, quorum) <= claimed) &&
+        all.find((quorum) => tolerated(experiment, quorum) === claimed) === lowest &&
+        (k === undefined || (tolerated(experiment, Number(k)) === claimed && !isClearlyFaster(loadAt(experiment, lowest), own))) &&
+        (word !== 'fastest' || rivals.every((load) => meanOf(load) >= meanOf(own)))
       );
-      return isTime(time, meanOf(own)) && tolerated(experiment, Number(k)) === best && fasterAlike.length === 0;
     },
   ],
-  tolerance: [
-    String.raw`Recommended: quorum (\d+),.*\nIt (is the lowest quorum that |is the lowest of these quorums that |)tolerates the failure of any (one|\d+) nodes?: writes can go on, and a failover loses no acknowledged write\.`,
-    ([k, lowest = '', failures], experiment) => {
-      const claimed = failures === 'one' ? 1 : Number(failures);
-      const rivals = lowest.includes('these') ? experiment.loads.map(({ quorum }) => quorum) : range(0, experiment.followers);
-      const isBeaten = rivals.some((quorum) => quorum < Number(k) && tolerated(experiment, quorum) >= claimed);
-      return tolerated(experiment, Number(k)) === claimed && (lowest === '' || !isBeaten);
-    },
+  noRecommendation: [
+    String.raw`No quorum is recommended: surviving any one failed node takes 2 followers\.`,
+    (_, experiment) => range(0, experiment.followers).every((quorum) => tolerated(experiment, quorum) === 0),
+  ],
+  conclusion: [
+    String.raw`(?:Inconclusive: t|T)he mean latency (?:rises|falls) from (${TIME}) at quorum (\d+) to (${TIME}) at quorum (\d+)\.`,
+    ([from, low, to, high], experiment) =>
+      isTime(from, meanOf(loadAt(experiment, Number(low)))) && isTime(to, meanOf(loadAt(experiment, Number(high)))),
   ],
   replicasDown: [
     String.raw`A write then waits until (?:(\d+) of )?n2.*\n(?:Writes go on while (\d+) of them|If (?:1 of them|that replica) is down).*`,
     ([k, down], { followers }) => Number(down ?? 0) === followers - Number(k ?? followers),
-  ],
-  majority: [
-    String.raw`Higher quorums keep more copies, but after (\d+) failures? no majority is left to choose a leader\.`,
-    ([failures], { followers, needsMajority }) =>
-      needsMajority && !isMajority(followers + 1 - Number(failures), followers) && isMajority(followers + 2 - Number(failures), followers),
   ],
   slowFollower: [
     String.raw`(?:At quorum (\d+), a write usually waits for (n\d+)\.|Quorum (\d+) usually waits for (n\d+), .*)`,
@@ -81,10 +81,6 @@ const CLAIMS: Readonly<Record<string, readonly [pattern: string, check: Check]>>
     },
   ],
   noSuccess: [String.raw`No write succeeded at any quorum\.`, (_, experiment) => measured(experiment).length === 0],
-  onlyAsynchronous: [
-    String.raw`Writes succeeded only at quorum 0, which waits for no follower\.`,
-    (_, experiment) => `${measured(experiment).map(({ quorum }) => quorum)}` === '0',
-  ],
   limits: [
     String.raw`With .*, writes succeed at (${QUORUMS}) and fail at (${QUORUMS})\.`,
     ([passed, failed], experiment) =>
@@ -115,10 +111,23 @@ const CLAIMS: Readonly<Record<string, readonly [pattern: string, check: Check]>>
       ),
   ],
   caughtUp: [
-    String.raw`(?:After each (?:quorum|load)|Afterwards), (the follower|both followers|all \d+ followers) matched the leader \((\d+) keys? compared\)\.`,
-    ([who = '', keys], { followers, loads }) =>
-      (({ 'the follower': 1, 'both followers': 2 })[who] ?? Number(/\d+/.exec(who))) === followers &&
-      loads.every(({ inSync, writes }) => inSync === followers && new Set(writes.map(({ key }) => key)).size === Number(keys)),
+    String.raw`In the end (the follower|both|all \d+) matched the leader(, because followers ignore older versions)?\.`,
+    ([who = '', cause], { followers, loads }) =>
+      (({ 'the follower': 1, both: 2 })[who] ?? Number(/\d+/.exec(who))) === followers &&
+      loads.every(({ inSync }) => inSync === followers) &&
+      (cause === undefined || lateMessages(loads) > 0),
+  ],
+  reachableCaughtUp: [
+    String.raw`In the end the reachable followers matched the leader, because followers ignore older versions\.`,
+    (_, { followers, loads }) => loads.some(({ inSync }) => inSync < followers) && lateMessages(loads) > 0,
+  ],
+  race: [
+    String.raw`Each message has its own delay, so ([\d,]+) of [\d,]+ messages reached a follower after a newer one for their key\.`,
+    ([late = ''], { loads }) => Number(late.replaceAll(',', '')) === lateMessages(loads),
+  ],
+  lag: [
+    String.raw`Each write can miss other followers, so fewer than k may be in sync\.`,
+    (_, { loads }) => loads.some(({ writes }) => writes.some(({ tookMs, acks }) => Object.values(acks).some((ms) => (ms ?? 0) > tookMs))),
   ],
   sentAtOnce: [
     String.raw`The leader sends a write to all followers at once, and acknowledges it when k of them have stored it\.`,
@@ -126,25 +135,6 @@ const CLAIMS: Readonly<Record<string, readonly [pattern: string, check: Check]>>
       measured(experiment).every((load) =>
         successes(load).every(({ tookMs, acks }) => Object.values(acks).filter((ms) => ms !== null && ms <= tookMs).length >= load.quorum),
       ),
-  ],
-  counterfactual: [
-    String.raw`According to the trace of quorum (\d+), its writes would have taken (.*) ms at (${QUORUMS})\.`,
-    ([k, times = '', others], experiment) => {
-      const told = times.split(/, | and /);
-      return numbersIn(others).every((other, index) => {
-        const waits = loadAt(experiment, Number(k)).writes.flatMap(({ acks }) => sortedAcks(acks)[other - 1]?.[1] ?? []);
-        return isTime(`${told[index]} ms`, average(waits));
-      });
-    },
-  ],
-  // The times of a closed loop depend on the responses by definition. The fixture has no other loop in this audit.
-  approximate: [String.raw`This is approximate, because clients would have sent their next writes at other times\.`, () => true],
-  littlesLaw: [
-    String.raw`Clients wait for each response, so latency limits the throughput: (\d+) at a time and (${TIME}) per write allow ([\d.]+) writes/s at quorum (\d+) \(Little’s law\)\.`,
-    ([clients, time, rate, k], experiment) => {
-      const meanMs = meanOf(loadAt(experiment, Number(k)));
-      return isTime(time, meanMs) && isClose(Number(rate), (1000 * Number(clients)) / meanMs);
-    },
   ],
   allWrites: [
     String.raw`All (\d+) writes (succeeded|failed)`,
@@ -168,10 +158,6 @@ const CLAIMS: Readonly<Record<string, readonly [pattern: string, check: Check]>>
         .map(meanOf);
       return means.slice(1).some((mean, index) => mean < (means[index] as number) === (direction === 'rises'));
     },
-  ],
-  expectations: [
-    String.raw`All (\d+) expectations are met\.`,
-    ([all], { expectations }) => expectations.length === Number(all) && expectations.every((isMet) => isMet),
   ],
   tooFewResponses: [
     String.raw`Quorum (\d+): no write succeeded until .*, because an acknowledged write may be on .*, so a new leader must hear from (\d+) of (\d+), and (\d+) were left\.`,
@@ -239,6 +225,18 @@ function tolerated({ followers, needsMajority }: Experiment, quorum: number): nu
     return canWrite && hasCopy && canElect;
   };
   return range(0, followers).findLast(isHarmless) ?? 0;
+}
+
+/** Counts the messages of loads without a failure that a follower acknowledged after a later write of the same key. */
+function lateMessages(loads: readonly SeenLoad[]): number {
+  const isLate = (writes: readonly SeenWrite[], index: number, id: string): boolean => {
+    const at = ({ startMs, acks }: SeenWrite): number => startMs + (acks[id] ?? Number.NaN);
+    const own = writes[index] as SeenWrite;
+    return writes.slice(index + 1).some((later) => later.key === own.key && at(later) < at(own) - 1e-5);
+  };
+  return loads
+    .filter(({ writes }) => writes.every(({ isOk }) => isOk))
+    .flatMap(({ writes }) => writes.flatMap(({ acks }, index) => Object.keys(acks).filter((id) => isLate(writes, index, id)))).length;
 }
 
 function isMajority(nodes: number, followers: number): boolean {

@@ -1,4 +1,4 @@
-// Benchmarks for tests of the report. A small simulation of clients, delays and acks produces samples and traces, and the room measure/
+// Benchmarks for tests of the report. A small simulation of clients, delays and acks produces samples and traces, and measure/
 // summarises them as it does for real runs. `override` changes single figures for cases that are hard to simulate.
 
 import { addSweepTradeoffs } from '../../../src/bench/measure/add-tradeoffs.ts';
@@ -200,7 +200,7 @@ function simulate(lab: Lab, name: string, beganMs: number): Simulated {
       const ackedMs = ackAt(delayMs, f) + 0.7 * overhead;
       return [`n${f + 2}`, { delayMs, sentMs: delayMs, ackedMs: Number.isFinite(ackedMs) ? ackedMs : null }] as const;
     });
-    trace.push({ version, need: quorum, storedMs: 0.3 * overhead, followers: Object.fromEntries(acks) });
+    trace.push({ version, admittedAtMs: startMs, need: quorum, storedMs: 0.3 * overhead, followers: Object.fromEntries(acks) });
   }
   const elapsedMs = Math.max(...samples.map((sample) => sample.endMs));
   const stateAt = (ms: number): ParityRow[] =>
@@ -218,6 +218,7 @@ function simulate(lab: Lab, name: string, beganMs: number): Simulated {
     beganMs,
     samples,
     trace,
+    hasOwnTrace: lab.store === undefined || lab.store === 'sqlite',
     distributions,
     followersUp: distributions.map((_, f) => `n${f + 2}`),
     isSteady: true,

@@ -9,7 +9,7 @@ import {
   durabilityTable,
   durabilityTerminalChart,
 } from '../../../src/bench/report/durability.ts';
-import { markdownTable } from '../../../src/bench/report/files.ts';
+import { markdownTable } from '../../../src/bench/report/formats/markdown.ts';
 import { command, flag, number } from '../../support/datadriven/command.ts';
 import { goldenTests } from '../../support/datadriven/golden-tests.ts';
 import { defined, numbers } from '../../support/datadriven/values.ts';

@@ -3,9 +3,9 @@
 import { expect } from 'vitest';
 import { z } from 'zod';
 import type { Mark, QuorumResult } from '../../../src/bench/measure/result-schema.ts';
-import { benchTable } from '../../../src/bench/report/bench-tables.ts';
 import { explainFailover } from '../../../src/bench/report/explain/failover.ts';
-import { headlineOf } from '../../../src/bench/report/headline.ts';
+import { latencyTable } from '../../../src/bench/report/load-tables.ts';
+import { headlineOf } from '../../../src/bench/report/report.ts';
 import { factsOf } from '../../../src/bench/report/sweep-analysis.ts';
 import { command, list, text } from '../../support/datadriven/command.ts';
 import { goldenTests } from '../../support/datadriven/golden-tests.ts';
@@ -39,14 +39,14 @@ const failover = command({
     const sweep = result.sweeps[0]!;
     const marks = sweep.results.map(({ began_ms, quorum }): Mark => {
       const nodes = alone.includes(quorum) ? dead.slice(0, 1) : dead;
-      return { kind: how.split(' ')[0]!, text: how, nodes, at_ms: began_ms + 11, until_ms: began_ms + 1000 };
+      return { kind: how.split(' ')[0]!, text: how, nodes, groups: how.split(' | '), at_ms: began_ms + 11, until_ms: began_ms + 1000 };
     });
     const sentences = explainFailover(factsOf(sweep), marks) ?? [];
     if (sentences.length > 0) expect(headlineOf({ ...result, marks }).text).toBe(sentences[0]);
     if (next === undefined) expect(sentences.join(' '), 'no node took over').not.toMatch(/the new leader|had taken over/);
-    const { columns, rows } = benchTable(sweep, marks);
+    const { columns, rows } = latencyTable(sweep, { marks }).table;
     const cells = columns.flatMap(({ heading }, i) =>
-      /gap|took over|lost/.test(heading) ? `column "${heading}": ${rows.map((row) => row[i]).join(', ')}` : [],
+      /outage|took over|lost/.test(heading) ? `column "${heading}": ${rows.map((row) => row[i]).join(', ')}` : [],
     );
     return [...cells, ...sentences].join('\n');
   },

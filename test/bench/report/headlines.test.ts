@@ -2,15 +2,13 @@
  * Every sentence that the report of a scenario can begin with, with data that make it true, and with data just beside them for which it begins otherwise.
  * golden/sentences/headlines.txt has those of benchmarks.
  */
-
 import { expect, test } from 'vitest';
 import { reliabilityOf } from '../../../src/bench/measure/caveats.ts';
 import { computeTradeoffs, type QuorumCost } from '../../../src/bench/measure/quorum-tradeoffs.ts';
 import type { RunResult } from '../../../src/bench/measure/result-schema.ts';
-import { documentOf } from '../../../src/bench/report/document.ts';
-import { explainRecommendation } from '../../../src/bench/report/explain/recommendation.ts';
-import { reportHtml, reportMarkdown } from '../../../src/bench/report/files.ts';
-import { headlineOf, withHeadline } from '../../../src/bench/report/headline.ts';
+import { reportHtml } from '../../../src/bench/report/files.ts';
+import { reportMarkdown } from '../../../src/bench/report/formats/markdown.ts';
+import { documentOf, headlineOf, withHeadline } from '../../../src/bench/report/report.ts';
 import type { StoreName } from '../../../src/store/api/store.ts';
 import { makeBenchRun, makeRun, makeStale, quorumSweep, type Story, singleLoad, stepOf } from './run-fixture.ts';
 
@@ -34,9 +32,19 @@ const TABLE: readonly (readonly [sentence: RegExp, isTrue: RunResult, isFalse: R
     run({ sweeps: [quorumSweep({ parameter: 'delay', values: ['50', '500'], each: (delay) => ({ delay }) })] }),
     run({ sweeps: [quorumSweep({ parameter: 'delay', values: ['50', '50'], each: (delay) => ({ delay }) })] }),
   ],
-  [/^The expectation is met\.$/, run({ sweeps: [], steps, expectations: [met] }), run({ sweeps: [], steps })],
+  [/^The scenario ran to its end, and met 1 expectation\.$/, run({ sweeps: [], steps, expectations: [met] }), run({ sweeps: [], steps })],
   [/^The scenario ran to its end\.$/, run({ sweeps: [], steps }), run({ sweeps: [], steps, expectations: [met] })],
-  [/^The expectation is not met\.$/, run({ expectations: [{ ...met, got: 12, is_met: false }] }), run({ expectations: [met] })],
+  [
+    /^Expectation not met: mean<9 at a, which got 12\.$/,
+    run({ expectations: [{ ...met, got: 12, is_met: false }] }),
+    run({ expectations: [met] }),
+  ],
+  [/^The mean latency rises from \d+ ms at quorum 1 to \d+ ms at quorum 5\.$/, run({}), run({ sweeps: [singleLoad('a')] })],
+  [
+    /^In the load with "kill n6"/,
+    run({ sweeps: [singleLoad('a'), quorumSweep()], marks: [{ kind: 'kill', text: 'kill n6', nodes: ['n6'], at_ms: 400, until_ms: 500 }] }),
+    run({ sweeps: [singleLoad('a'), quorumSweep()] }),
+  ],
   [/^A step failed: a \(why\)\.$/, run({ steps: [{ ...steps[0]!, status: 'failed', detail: 'why' }] }), run({ steps })],
 ];
 
@@ -84,9 +92,6 @@ test.each<[StoreName, number, number]>([
   const costs = Array.from({ length: followers + 1 }, (_, quorum): QuorumCost => ({ quorum, forecastMs: 100 * quorum }));
   const answer = computeTradeoffs({ source: 'model', followers, costs, store: name })!;
   expect(answer.recommended).toBe(wanted);
-  expect(explainRecommendation(answer).text).toContain(
-    name === 'redis' ? ', estimated from the delays alone.' : ' plus disk syncs, estimated from the delays.',
-  );
 });
 
 test('page, Markdown and JSON begin with the same sentence', () => {

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { QuorumResult, RunResult } from '../../../src/bench/measure/result-schema.ts';
 import { mismatchTable, parityStepsTable, parityTable, repeatedParityTable } from '../../../src/bench/report/parity-table.ts';
 import { Output } from '../../../src/cli/output/output.ts';
-import { parityText } from '../../../src/cli/views/parity.ts';
+import { wholeTableText } from '../../../src/cli/views/parity.ts';
 import type { ParityRow } from '../../../src/cluster/model/parity-schema.ts';
 import { parityTotals } from '../../../src/cluster/model/replica-diff.ts';
 import { lookOf, makeBenchRun, stepOf } from './run-fixture.ts';
@@ -18,7 +18,13 @@ const READ = { source: 'read', read_after_ms: 48, waited_ms: 300 } as const;
 /** Returns a benchmark of one load with these comparisons. */
 function runWith(first: readonly State[], final: readonly State[], changes: Partial<QuorumResult> = {}): RunResult {
   const parity = [lookOf('quorum=1', 'last ack', 0, first), lookOf('quorum=1', 'settled', 1, final)];
-  const row = { parity_at_last_ack: parityTotals(parity[0]!.rows), parity_method: TRACE, settle_ms: 124, ...changes };
+  const row = {
+    parity_at_last_ack: parityTotals(parity[0]!.rows),
+    parity_method: TRACE,
+    settle_ms: 124,
+    reordering: undefined,
+    ...changes,
+  };
   return { ...makeBenchRun({ followers: first.length, quorums: [1], override: () => row }).result, parity };
 }
 
@@ -46,18 +52,19 @@ test.each<[string, RunResult, string]>([
 });
 
 test.each<[Partial<QuorumResult>, string]>([
-  [{}, 'Parity: keys that a follower lacked when the last write was acknowledged'],
-  [{ parity_method: READ }, 'Parity: keys that a follower lacked, read up to 48.0 ms after the last write'],
-  [{ parity_method: undefined }, 'Parity: keys that a follower lacked, read at an unknown time after the last write'],
+  [{}, 'Parity: keys that were out of date at the last acknowledgement (✓ = none)'],
+  [{ parity_method: READ }, 'Parity: keys that were out of date, read up to 48.0 ms after the last write'],
+  [{ parity_method: undefined }, 'Parity: keys that were out of date, read at an unknown time after the last write'],
 ])('the title says how exact the numbers are: %j', (changes, title) => {
   expect(parityTable(runWith([IN_SYNC], [IN_SYNC], changes))?.title).toBe(title);
 });
 
-test('the table says that the followers matched the leader only if every one of them did', () => {
+test('the table says that the followers matched the leader only if every reachable one did', () => {
   const notesOf = (final: readonly State[]): readonly string[] => parityTable(runWith([IN_SYNC, IN_SYNC], final))?.table.notes ?? [];
-  expect(notesOf([IN_SYNC, IN_SYNC])).toEqual(['Afterwards, both followers matched the leader (10 keys compared).']);
+  expect(notesOf([IN_SYNC, IN_SYNC])).toEqual(['In the end both matched the leader.']);
+  expect(notesOf([IN_SYNC, 'unreachable'])).toContain('In the end the reachable followers matched the leader.');
   expect(notesOf([{ compared_keys: 0 }, { compared_keys: 0 }])).toEqual(['The leader had no keys to compare.']);
-  for (const other of ['unreachable', 'unknown', lacks(1), { compared_by: 'position' }] satisfies State[])
+  for (const other of ['unknown', lacks(1), { compared_by: 'position' }] satisfies State[])
     expect(notesOf([IN_SYNC, other]).join('\n')).not.toContain('matched');
 });
 
@@ -81,7 +88,7 @@ test.each([5, 31])('a terminal of 80 columns shows the cells of %d followers wit
   const states = Array.from({ length: followers }, (_, i): State => ({ node: `follower${i + 1}`, status: 'lag', stale: 7 }));
   const terminal = { columns: 80 } as NodeJS.WriteStream & { fd: 1 } & { fd: 2 };
   const out = new Output({ format: 'table', color: 'never', isQuiet: false }, { stdout: terminal, stderr: terminal, env: {} });
-  const text = parityText(out, parityTable(runWith(states, states))!);
+  const text = wholeTableText(out, parityTable(runWith(states, states))!.table);
   expect(Math.max(...text.split('\n').map(({ length }) => length))).toBeLessThanOrEqual(80);
   expect(text.match(/7→7/g)).toHaveLength(followers);
   expect(text).toContain('…1 is follower1');

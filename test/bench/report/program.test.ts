@@ -3,11 +3,10 @@
 import { expect, test } from 'vitest';
 import { judgedByCurve } from '../../../src/bench/measure/program-curve.ts';
 import type { BenchResult, LabResult, QuorumResult, RunResult } from '../../../src/bench/measure/result-schema.ts';
-import { documentOf } from '../../../src/bench/report/document.ts';
-import { reportMarkdown } from '../../../src/bench/report/files.ts';
-import { headlineOf } from '../../../src/bench/report/headline.ts';
+import { reportMarkdown } from '../../../src/bench/report/formats/markdown.ts';
 import { checkCommand, programsText } from '../../../src/bench/report/program.ts';
 import { exampleOfDifference, explainDifferences } from '../../../src/bench/report/program-differences.ts';
+import { documentOf, headlineOf } from '../../../src/bench/report/report.ts';
 import { expectedKth } from '../../../src/bench/stats/order-statistic.ts';
 import type { Distribution } from '../../../src/lib/distribution.ts';
 import { expectSoundText } from '../../support/sound-text.ts';

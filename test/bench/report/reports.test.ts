@@ -10,10 +10,12 @@ import type { DatabaseResult } from '../../../src/bench/measure/result-schema.ts
 import { type Chart, UPRIGHT_TITLE } from '../../../src/bench/report/charts/chart.ts';
 import { timeChart } from '../../../src/bench/report/charts/time.ts';
 import { runRows } from '../../../src/bench/report/csv.ts';
-import { chartsOf, documentOf } from '../../../src/bench/report/document.ts';
-import { reportHtml, reportMarkdown } from '../../../src/bench/report/files.ts';
+import { chartsOf } from '../../../src/bench/report/document.ts';
+import { reportHtml } from '../../../src/bench/report/files.ts';
+import { reportMarkdown } from '../../../src/bench/report/formats/markdown.ts';
 import { judgementDetails } from '../../../src/bench/report/history/html.ts';
 import type { ReportInput } from '../../../src/bench/report/input.ts';
+import { documentOf } from '../../../src/bench/report/report.ts';
 import { readRun } from '../../../src/bench/run-folder/reader.ts';
 import { rawInput } from '../../../src/bench/run-folder/write-report.ts';
 import { judgeHistory } from '../../../src/history/judge.ts';

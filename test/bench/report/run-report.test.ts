@@ -1,11 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { requestRows, runRecords, runRows } from '../../../src/bench/report/csv.ts';
-import { chartsOf, documentOf } from '../../../src/bench/report/document.ts';
-import { concludeSweep, explainDetails, explainExpectations, explainStale, explainSteps } from '../../../src/bench/report/explain/run.ts';
-import { reportFiles, reportHtml, reportMarkdown } from '../../../src/bench/report/files.ts';
-import { headlineOf } from '../../../src/bench/report/headline.ts';
+import { chartsOf } from '../../../src/bench/report/document.ts';
+import { concludeSweep, explainDetails, explainStale, explainSteps } from '../../../src/bench/report/explain/run.ts';
+import { reportFiles, reportHtml } from '../../../src/bench/report/files.ts';
+import { reportMarkdown } from '../../../src/bench/report/formats/markdown.ts';
 import type { ReportInput } from '../../../src/bench/report/input.ts';
 import { parityStepsTable } from '../../../src/bench/report/parity-table.ts';
+import { documentOf, headlineOf } from '../../../src/bench/report/report.ts';
 import { splitTable } from '../../../src/bench/report/table.ts';
 import { toCsv } from '../../../src/lib/csv.ts';
 import { lookOf, makeBenchRun, makeRun, makeStale, markOf, quorumSweep, RUNS, type Story, singleLoad, stepOf } from './run-fixture.ts';
@@ -24,11 +25,11 @@ describe.each(Object.entries(RUNS))('%s', (_, story) => {
     expect(runRecords(result).filter(({ kind }) => kind === 'mark')).toHaveLength(result.marks.length);
     const sentences = [
       ...explainSteps(result),
-      ...result.sweeps.flatMap((sweep) => [...concludeSweep(result, sweep), ...explainDetails(result, sweep)]),
+      ...result.sweeps.flatMap((sweep) => [...concludeSweep(result, sweep), ...explainDetails(sweep)]),
       ...result.stale_reads.flatMap(explainStale),
     ];
     for (const text of sentences) expect(text).toMatch(/^\P{Ll}.*[.]$/u);
-    expect(Object.values(headlineOf(result)).join('\n')).not.toMatch(/^ | {2}| $/m);
+    expect(`${headlineOf(result).text}\n${headlineOf(result).reason}`).not.toMatch(/^ | {2}| $/m);
   });
 });
 
@@ -57,9 +58,9 @@ describe('the page', () => {
     expect(html).not.toMatch(/<img|<\/?script/);
   });
 
-  test('lists the settings of other databases once', () => {
-    const html = pageOf({ sweeps: [quorumSweep({ name: 'a' }), quorumSweep({ name: 'b' }), singleLoad('c')] });
-    expect(html.match(/The same replicas in other databases/g)).toHaveLength(1);
+  test('names no database that did not run', () => {
+    for (const { input } of [makeBenchRun(), makeRun()])
+      expect(markdownOf(input, true)).not.toMatch(/PostgreSQL|Redis|MariaDB|MySQL|etcd|MongoDB/);
   });
 
   test('marks what a reader must not miss, and not the threshold that only begins with the same word', () => {
@@ -95,16 +96,6 @@ describe('tables', () => {
 });
 
 describe('sentences', () => {
-  const expected = (...met: boolean[]) =>
-    makeRun({ expectations: met.map((is_met, i) => ({ step: `s${i}`, threshold: 'mean<1', got: 2, is_met })) }).result;
-
-  test('the expectations are counted', () => {
-    expect(explainExpectations(expected(true, true))).toBe('All 2 expectations are met.');
-    expect(explainExpectations(expected(true, false))).toBe('1 of 2 expectations is not met.');
-    expect(explainExpectations(expected(false, false, true))).toBe('2 of 3 expectations are not met.');
-    expect(explainExpectations(expected())).toBeNull();
-  });
-
   test('stale reads are explained by the quorum, and held against the model', () => {
     const say = (story: Parameters<typeof makeStale>[0]) => explainStale(makeStale(story).stale);
     expect(say({})[1]).toContain('at least 1 of 5 followers has it');
@@ -139,9 +130,9 @@ test('the bundle names every file of a report once', () => {
 
 test('the page and the Markdown begin with the tables of latency and parity, outside of any closed section', () => {
   const { input } = makeBenchRun();
-  const titles = /Latency: 100 writes per quorum.*Parity: keys that a follower lacked/s;
+  const titles = /Latency in ms: 100 writes per quorum.*Parity: keys that were out of date/s;
   expect(htmlOf(input).split('<details')[0]).toMatch(titles);
-  expect(markdownOf(input).split('## Distribution')[0]).toMatch(titles);
+  expect(markdownOf(input).split('## Model')[0]).toMatch(titles);
 });
 
 test('the download link holds the result', () => {

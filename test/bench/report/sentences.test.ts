@@ -5,20 +5,20 @@ import { z } from 'zod';
 import { addSweepTradeoffs, addTradeoffs } from '../../../src/bench/measure/add-tradeoffs.ts';
 import type { BenchResult, DatabaseResult, QuorumResult, RunResult } from '../../../src/bench/measure/result-schema.ts';
 import { candidatesTable, linesText } from '../../../src/bench/report/advice-tables.ts';
-import { benchTable } from '../../../src/bench/report/bench-tables.ts';
 import { sweepCharts } from '../../../src/bench/report/charts/sweep.ts';
 import { explainDatabase } from '../../../src/bench/report/existing-database.ts';
 import { explainRowLocks } from '../../../src/bench/report/explain/engine.ts';
 import { explainConclusion, explainQuorumZero, explainReplication, explainRise } from '../../../src/bench/report/explain/latency.ts';
-import { explainFailures, explainLittlesLaw } from '../../../src/bench/report/explain/load.ts';
-import { explainBelowFloor, explainCounterfactual, explainLoss, explainOverhead } from '../../../src/bench/report/explain/model.ts';
-import { markdownTable } from '../../../src/bench/report/files.ts';
-import { headlineOf } from '../../../src/bench/report/headline.ts';
+import { explainFailures } from '../../../src/bench/report/explain/load.ts';
+import { explainBelowFloor, explainLoss, explainOverhead } from '../../../src/bench/report/explain/model.ts';
+import { recommendationLines } from '../../../src/bench/report/explain/recommendation.ts';
+import { markdownTable } from '../../../src/bench/report/formats/markdown.ts';
+import { detailsTable, failoverTable, latencyTable, quorumLegend } from '../../../src/bench/report/load-tables.ts';
+import { headlineOf } from '../../../src/bench/report/report.ts';
 import { workloadText } from '../../../src/bench/report/sweep.ts';
 import { type Facts, factsOf } from '../../../src/bench/report/sweep-analysis.ts';
 import { mainColumns } from '../../../src/bench/report/table.ts';
 import { terminalChart } from '../../../src/bench/report/terminal-chart.ts';
-import { tradeoffTable } from '../../../src/bench/report/tradeoff-tables.ts';
 import type { Topology } from '../../../src/databases/advice/topology.ts';
 import type { StoreName } from '../../../src/store/api/store.ts';
 import { command, flag, list, number, text } from '../../support/datadriven/command.ts';
@@ -226,14 +226,14 @@ function settings(options: Database): string {
 function benchHeadline(options: Experiment): string {
   const { result } = sweepOf(options);
   const { text: finding, reason } = headlineOf({ ...NOTHING, kind: 'bench', sweeps: [result] });
-  const [, quorum] = /^Recommended: quorum (\d+)/.exec(finding) ?? [];
-  if (options.down !== undefined)
-    expect(reason, 'a follower is down already').not.toMatch(/tolerates the failure of any|recommended setting, writes/);
+  const advice = recommendationLines(result);
+  const [, quorum] = /^Recommended: quorum (\d+)/.exec(advice[0] ?? '') ?? [];
+  if (options.down !== undefined) expect(advice.join(' '), 'a follower is down already').not.toMatch(/^Recommended.*survive/);
   if (quorum !== undefined) {
     const row = result.results.find((each) => each.quorum === Number(quorum));
     expect(row?.successes, 'writes succeeded at the recommended quorum').toBeGreaterThan(0);
   }
-  return `${finding}\n${reason}`;
+  return [finding, reason, ...advice].filter((line) => line !== '').join('\n');
 }
 
 const FAULTS = z.enum(['kill', 'partition', 'slow-disk', 'latency']);
@@ -245,7 +245,8 @@ function scenarioHeadline(kind: z.output<typeof FAULTS>, node: string, options: 
   const marks = [{ kind, text: title, nodes: [node], ...(kind === 'slow-disk' && { by: '300' }), at_ms: 0, until_ms: 1e9 }];
   const values = (options.quorums ?? [1, 2, 3, 4, 5]).map(String);
   const { result } = makeRun({ sweeps: [quorumSweep({ ...labOf(options), ...effects[kind], values })], marks, expectations: [] });
-  return Object.values(headlineOf(result)).join('\n');
+  const { text: finding, reason } = headlineOf(result);
+  return `${finding}\n${reason}`;
 }
 
 function chartTitle(name: string, options: Experiment): string {
@@ -264,13 +265,13 @@ const TEXTS: Readonly<Record<string, (facts: Facts) => string | null>> = {
   overhead: explainOverhead,
   'below-floor': explainBelowFloor,
   loss: explainLoss,
-  counterfactual: explainCounterfactual,
   failures: explainFailures,
-  'littles-law': explainLittlesLaw,
   'row-locks': explainRowLocks,
-  doubts: ({ result }) => mainColumns(benchTable(result)).notes.join('\n') || null,
+  doubts: ({ result }) => mainColumns(latencyTable(result).table).notes.join('\n') || null,
   workload: ({ result }) => workloadText(result),
-  'quorum-table': ({ result }) => (result.answer === undefined ? null : markdownTable(tradeoffTable(result.answer, result, true), true)),
+  'quorum-table': ({ result }) => markdownTable(latencyTable(result, { legend: quorumLegend(result) }).table, true),
+  'details-table': ({ result }) => markdownTable(detailsTable(result), false),
+  'failover-table': ({ result }) => (result.answer === undefined ? null : markdownTable(failoverTable(result.answer).table, true)),
   terminal: (facts) => terminalChart(facts, 80),
 };
 

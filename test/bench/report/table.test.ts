@@ -1,26 +1,25 @@
 import { describe, expect, test } from 'vitest';
-import type { Mark } from '../../../src/bench/measure/result-schema.ts';
-import { benchTable } from '../../../src/bench/report/bench-tables.ts';
+import type { BenchResult, Mark } from '../../../src/bench/measure/result-schema.ts';
 import { sweepCharts } from '../../../src/bench/report/charts/sweep.ts';
+import { latencyTable } from '../../../src/bench/report/load-tables.ts';
 import { factsOf } from '../../../src/bench/report/sweep-analysis.ts';
-import { fitTable, headingOf, type Table } from '../../../src/bench/report/table.ts';
+import { fitTable, headingLines, type Table } from '../../../src/bench/report/table.ts';
 import { terminalChart } from '../../../src/bench/report/terminal-chart.ts';
 import { makeBench, makeSweep } from './bench-fixture.ts';
+
+const benchTable = (sweep: BenchResult, marks: readonly Mark[] = []): Table => latencyTable(sweep, { marks }).table;
 
 const cell = (table: Table, row: number, heading: string): string | undefined =>
   table.rows[row]?.[table.columns.findIndex((column) => column.heading === heading)];
 
-test('a table is narrowed from its least important column on, and keeps what it is about', () => {
+test('a table that is too wide first breaks its headings, then loses its least important columns, and keeps what it is about', () => {
   const table = benchTable(makeBench().result);
-  const width = (narrow: Table) =>
-    narrow.columns.reduce((sum, column, i) => sum + 2 + Math.max(headingOf(column).length, ...narrow.rows.map((row) => row[i]!.length)), 0);
-  const narrow = fitTable(table, 80, 2);
-  expect(width(narrow)).toBeLessThanOrEqual(80);
-  const doubtful = fitTable(benchTable(makeBench({ busy: { generator: 0.95 } }).result), 80 + 2, 2);
-  expect(doubtful.columns).toEqual(narrow.columns);
-  expect(narrow.columns.map(({ heading }) => heading).join(', ')).toBe('quorum, ok, failed, mean, ±95 %, p95, writes, model, verdict');
-  expect(fitTable(table, 1, 2).columns.map((column) => column.heading)).toEqual(['quorum', 'mean']);
-  expect(fitTable(table, 1000, 2)).toEqual(table);
+  const headingsAt = (width: number): string[] => fitTable(table, width, 2).columns.map((column) => headingLines(column).join('/'));
+  const measured = ['quorum', 'mean', 'median', 'p95', 'p99', 'writes/s'];
+  expect(headingsAt(82)).toEqual([...measured, 'copies', 'followers that may be down']);
+  expect(headingsAt(70)).toEqual([...measured, 'copies', 'followers that/may be down']);
+  expect(headingsAt(48)).toEqual(measured);
+  expect(headingsAt(1)).toEqual(['quorum', 'mean']);
 });
 
 test('how long no write succeeded is a column where something was broken meanwhile, and only there', () => {
@@ -31,12 +30,12 @@ test('how long no write succeeded is a column where something was broken meanwhi
   const [first, last] = result.results;
   const kill = (at_ms: number): Mark => ({ kind: 'kill', text: 'kill n1', nodes: ['n1'], at_ms, until_ms: at_ms + 10 });
   const during = benchTable(result, [kill(last!.began_ms + 1)]);
-  expect([cell(during, 0, 'gap'), cell(during, 1, 'gap')]).toEqual([first!.gap!.ms.toFixed(0), '>4980']);
-  expect(during.notes).toContain('gap: longest time without a successful write; with >, it lasted until the load ended');
-  expect(fitTable(during, 80, 2).columns.map(({ heading }) => heading)).toContain('gap');
+  expect([cell(during, 0, 'longest outage'), cell(during, 1, 'longest outage')]).toEqual([first!.gap!.ms.toFixed(0), '>4980']);
+  expect(during.notes).toContain('> no write succeeded from then until the load ended');
+  expect(fitTable(during, 80, 2).columns.map(({ heading }) => heading)).toContain('longest outage');
   for (const marks of [[], [kill(last!.ended_ms + 1)], [{ ...kill(last!.began_ms + 1), kind: 'quorum', until_ms: null }]]) {
     expect(benchTable(result, marks)).toEqual(benchTable(result));
-    expect(benchTable(result, marks).columns.map(({ heading }) => heading)).not.toContain('gap');
+    expect(benchTable(result, marks).columns.map(({ heading }) => heading)).not.toContain('longest outage');
   }
 });
 

@@ -2,7 +2,7 @@ import { appendFile, mkdir, mkdtemp, readdir, readFile, rm, symlink, truncate, w
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { withHeadline } from '../../../src/bench/report/headline.ts';
+import { withHeadline } from '../../../src/bench/report/report.ts';
 import { findRun, listRuns, readRun } from '../../../src/bench/run-folder/reader.ts';
 import { command, text } from '../../support/datadriven/command.ts';
 import { goldenTests } from '../../support/datadriven/golden-tests.ts';

@@ -5,6 +5,8 @@ import { parse } from 'yaml';
 import { z } from 'zod';
 import { packageRoot } from '#entry';
 import type { RunResult } from '../../../src/bench/measure/result-schema.ts';
+import { reportMarkdown } from '../../../src/bench/report/formats/markdown.ts';
+import { documentOf } from '../../../src/bench/report/report.ts';
 import { readRun } from '../../../src/bench/run-folder/reader.ts';
 import type { Format } from '../../../src/cli/options/parsers.ts';
 import { Output } from '../../../src/cli/output/output.ts';
@@ -86,16 +88,16 @@ test('a threshold that is met is listed once for all its rows, and one that is m
     'table',
     80,
   );
-  expect(text).toContain('Expectations\n✓ failed==0 (9 rows)\n✗ p(95)<900 (quorum=3): got 1010.2\n');
-  expect(text.match(/p\(95\)<900/g)).toHaveLength(1);
+  expect(text).toContain('Expectations\n✓ failed==0 (9 rows)\n✗ p(95)<900 (quorum=3: got 1010.2)\n');
+  expect(text).toContain('\nExpectation not met: p(95)<900 at quorum=3, which got 1010.2.\n');
   expect(text).toContain('threshold: 1 of 10 expectations is not met\n');
 });
 
-test('a benchmark fits 80 columns with both tables and the three facts, and gives the reason why it is inconclusive once', () => {
+test('a benchmark fits 80 columns with all columns of both tables, and gives the reason why it is inconclusive once', () => {
   const { result } = makeBenchRun({ delay: '0-10', overheadMs: 4 });
   const [why] = result.sweeps[0]!.results[0]!.reasons;
   const text = printed({ ...result, verdict: 'inconclusive', reason: `quorum=1: ${why}, and 4 more` }, 'table', 80);
-  expect(text).toMatch(/^ +5 +[\d.]+\? +[\d.]+ +[\d.]+ +\+[\d.]+\? +6 +0 +2$/m);
+  expect(text).toMatch(/^ +5 +[\d.]+\?( +[\d.]+){4} +6 +0$/m);
   expect(text).toMatch(/^ +5( +✓){5} +5 of 5 /m);
   expect(Math.max(...text.split('\n').map(({ length }) => length))).toBeLessThanOrEqual(80);
   expect(text.match(/the overhead of a write/g)).toHaveLength(1);
@@ -105,6 +107,34 @@ test('the Markdown of a benchmark shows how long no write succeeded during a tak
   const { result } = makeBenchRun({ quorums: [1], ...SMALL });
   const atMs = result.sweeps[0]!.results[0]!.began_ms + 1;
   const takeover = { kind: 'takeover', text: 'n2 took over', nodes: ['n2'], at_ms: atMs, until_ms: atMs + 10 } as const;
-  expect(printed(result, 'md')).not.toContain('| gap');
-  expect(printed({ ...result, marks: [takeover] }, 'md')).toContain('| gap');
+  expect(printed(result, 'md')).not.toContain('| longest outage');
+  expect(printed({ ...result, marks: [takeover] }, 'md')).toContain('| longest outage');
+});
+
+test('the whole result of a sweep of five quorums is in view at 80 × 24, above the next prompt', () => {
+  const lines = printed(makeBenchRun({ delay: '0-400' }).result, 'table', 80).split('\n');
+  expect(lines[0]).toMatch(/^Latency in ms/);
+  expect(lines.length).toBeLessThanOrEqual(24);
+  expect(lines.slice(-4, -2)).toEqual([
+    expect.stringMatching(/^The mean latency rises from [\d.]+ ms at quorum 1 to \d+ ms at quorum 5\.$/),
+    'Recommended: quorum 2, the fastest that survives any 2 failed nodes.',
+  ]);
+});
+
+test.each(Object.keys(RESULTS))('-o md has the tables of the terminal, and summary.md begins with them: %s', async (name) => {
+  const result = (await RESULTS[name]?.()) as RunResult;
+  const rowsOf = (markdown: string): string[] => markdown.split('\n').filter((line) => /^\| (?!---)/.test(line));
+  const wordsOf = (line: string): string => line.replace(/\\/g, '').replace(/[| ]+/g, ' ').trim();
+  const rows = rowsOf(printed(result, 'md'));
+  const input = { result, requests: [], distributions: new Map(), environment: {}, startedAt: '', command: '' };
+  expect(rowsOf(reportMarkdown(documentOf(input), false)).slice(0, rows.length)).toEqual(rows);
+  const terminal = printed(result, 'table', 400).split('\n').map(wordsOf);
+  // A terminal shows lines of configuration as text, and further columns if it has room.
+  const missing = rows
+    .map(wordsOf)
+    .filter(
+      (row) =>
+        !terminal.some((line) => line.split(' ').length >= row.split(' ').length && row.split(' ').every((word) => line.includes(word))),
+    );
+  if (name !== 'redis') expect(missing).toEqual([]);
 });

@@ -15,7 +15,7 @@ export function throughput(facts: Facts): Panel {
     title: throughputFinding(facts),
     subtitle: [workloadText(facts.result)],
     alt: altOf('Acknowledged writes per second', facts, (row) => figure(row.writes_per_s)),
-    draw: (width) => barsWithFigures(facts, width, bars, 'acknowledged writes per second'),
+    draw: (width) => barChart(facts, width, bars, 'acknowledged writes per second'),
   };
 }
 
@@ -35,7 +35,7 @@ export function gaps(facts: Facts): Panel {
     alt: altOf('Longest time without a successful write', facts, ({ gap }) =>
       gap == null ? 'no write succeeded' : `${gap.is_over ? '' : 'more than '}${ms(gap.ms)}`,
     ),
-    draw: (width) => barsWithFigures(facts, width, bars, 'longest time without a successful write, s'),
+    draw: (width) => barChart(facts, width, bars, 'longest time without a successful write, s'),
   };
 }
 
@@ -46,7 +46,8 @@ interface Bar {
   readonly color: string;
 }
 
-function barsWithFigures(facts: Facts, width: number, bars: readonly Bar[], title: string): ChartSpec {
+/** Draws one bar per row, with its text above it. */
+export function barChart(facts: Facts, width: number, bars: readonly Bar[], title: string): ChartSpec {
   const heights = bars.map(({ height }) => height);
   return {
     data: { values: bars },

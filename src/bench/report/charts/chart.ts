@@ -41,9 +41,11 @@ export const COLORS = {
   measured: '#0072B2',
   /** Measured values in the background. */
   measuredPale: '#8FBBD9',
+  /** The slowest requests. */
+  tail: '#B0578A',
   /** What the delays alone predict. */
   model: '#D55E00',
-  /** Promotions after which no write should be lost. */
+  /** The median, and promotions after which no write should be lost. */
   kept: '#009E73',
   bad: '#CC3311',
   lag: '#F5CF86',

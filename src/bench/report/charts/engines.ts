@@ -1,7 +1,7 @@
 /** The chart of a run that measured the same quorums on different databases: a line for each, and what the delays alone take. */
 import { list } from '../../../lib/text.ts';
-import type { RunResult } from '../../measure/result-schema.ts';
-import { comparedEngines, engineFinding } from '../explain/engine.ts';
+import type { BenchResult } from '../../measure/result-schema.ts';
+import { engineFinding } from '../explain/engine.ts';
 import { ms } from '../format.ts';
 import { workloadText } from '../sweep.ts';
 import { factsOf } from '../sweep-analysis.ts';
@@ -9,9 +9,8 @@ import { fromZero, sweptAxis } from './axes.ts';
 import { type Chart, COLORS, chart, LINE_COLORS } from './chart.ts';
 import { endLabels, lines, type Series } from './series.ts';
 
-/** Returns null unless the run compares databases. */
-export function enginesChart(result: RunResult): Chart | null {
-  const sweeps = comparedEngines(result);
+/** Returns null without sweeps. */
+export function enginesChart(sweeps: readonly BenchResult[]): Chart | null {
   const facts = sweeps.map(factsOf);
   const [first] = facts;
   if (first === undefined) return null;
@@ -27,7 +26,7 @@ export function enginesChart(result: RunResult): Chart | null {
   const versions = list(sweeps.map(({ name, cluster }) => cluster.engine?.version ?? name));
   const { cluster } = first.result;
   return chart('engines', {
-    title: engineFinding(result),
+    title: engineFinding(sweeps),
     subtitle: [workloadText({ ...first.result, cluster: { ...cluster, engine: { version: versions, settings: {} } } })],
     alt: `Mean write latency against the write quorum. ${alt}.`,
     draw: (width, height) => {

@@ -35,26 +35,7 @@ function drawLatency(facts: Facts, width: number, height: number): ChartSpec {
       intervalBars(intervals),
       pointLabels(means, COLORS.measured, y.top),
       ...endLabels(series, { top: y.top, height, places: facts.rows.map((row) => row.x) }),
-      recommendedMark(facts),
       failureMarks(facts),
-    ],
-  };
-}
-
-function recommendedMark({ measured, result: { answer } }: Facts): ChartSpec {
-  const values = measured
-    .filter(({ quorum }) => quorum === answer?.recommended && answer.advice?.chosen?.is_estimated !== true)
-    .map(({ x, avg_latency_ms: mean }) => ({ x, ms: mean, text: 'recommended' }));
-  // The labels of the lines are to the right of the last point.
-  const align = measured.at(-1)?.quorum === answer?.recommended ? 'right' : 'center';
-  return {
-    data: { values },
-    layer: [
-      { mark: { type: 'point', filled: true, opacity: 1, color: COLORS.text, size: 210 } },
-      {
-        mark: { type: 'text', align, baseline: 'bottom', dy: -14, color: COLORS.text, fontWeight: 'bold' },
-        encoding: TEXT,
-      },
     ],
   };
 }
@@ -67,7 +48,9 @@ function seriesOf(measured: readonly MeasuredRow[]): Series[] {
       return found === null ? [] : [{ x: row.x, ms: found }];
     });
   return [
-    { label: 'p95', color: COLORS.measuredPale, style: 'thin', points: of((row) => row.p95_latency_ms) },
+    { label: 'p99', color: COLORS.quiet, style: 'thin', points: of((row) => row.p99_latency_ms) },
+    { label: 'p95', color: COLORS.tail, style: 'thin', points: of((row) => row.p95_latency_ms) },
+    { label: 'median', color: COLORS.kept, style: 'thin', points: of((row) => row.median_latency_ms) },
     { label: 'mean', color: COLORS.measured, style: 'strong', points: of((row) => row.avg_latency_ms) },
     { label: 'model', color: COLORS.model, style: 'dashed', points: of((row) => row.model_ms) },
     {

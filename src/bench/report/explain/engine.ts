@@ -2,7 +2,6 @@
 
 import { descriptorOf, traitsOf } from '../../../databases/traits.ts';
 import { list } from '../../../lib/text.ts';
-import { STORES } from '../../../store/api/store.ts';
 import type { BenchResult, RunResult } from '../../measure/result-schema.ts';
 import { ms, msRange } from '../format.ts';
 import type { Facts } from '../sweep-analysis.ts';
@@ -24,25 +23,14 @@ export function explainSurprises({ result }: Facts): string | null {
   return surprises.length === 0 ? null : surprises.join(' ');
 }
 
-/** What `kvctl bench --engine` calls the databases that it measures one after the other. */
-const DATABASES: ReadonlySet<string> = new Set(STORES.map((store) => traitsOf(store).title));
-
-/** Returns the names of the databases that a run was to compare, whether it came to all of them or not; none if it did something else. */
-export function databasesOf({ kind, sweeps }: Pick<RunResult, 'kind' | 'sweeps'>): readonly string[] {
-  const names = sweeps.map(({ name }) => name);
-  return kind === 'run' && names.length > 1 && names.every((name) => DATABASES.has(name)) ? names : [];
-}
-
 /** Returns the sweeps of a comparison of databases in which a write succeeded; none with fewer than two of them. */
 export function comparedEngines(result: RunResult): readonly BenchResult[] {
-  if (databasesOf(result).length === 0) return [];
   const measured = result.sweeps.filter(({ results }) => results.some((row) => row.avg_latency_ms !== null));
   return measured.length > 1 ? measured : [];
 }
 
 /** Compares the latency of the highest quorum that all databases ran, and names the means that are not reliable. Without a full stop. */
-export function engineFinding(result: RunResult): string {
-  const sweeps = comparedEngines(result);
+export function engineFinding(sweeps: readonly BenchResult[]): string {
   const measured = sweeps.map(({ name, results }) => ({ name, rows: results.filter((row) => row.avg_latency_ms !== null) }));
   const common = measured
     .map(({ rows }) => new Set(rows.map(({ quorum }) => quorum)))

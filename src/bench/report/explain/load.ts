@@ -1,7 +1,5 @@
-/** Sentences about the load: why writes failed, which rows cannot be trusted, and what limits the throughput. */
-import { capitalised, count } from '../../../lib/text.ts';
-import { figure, ms } from '../format.ts';
-import { concurrencyOf } from '../sweep.ts';
+/** Sentences about the load: why writes failed, and which rows cannot be trusted. */
+import { capitalised, count, list } from '../../../lib/text.ts';
 import type { Facts } from '../sweep-analysis.ts';
 
 const WHY_WRITES_FAIL: Readonly<Record<string, string>> = {
@@ -40,27 +38,17 @@ export function explainCaveats({ rows, name }: Facts): string[] {
   return [...all].map((reason) => `${capitalised(name(rows.filter(({ reasons }) => reasons.includes(reason))))}: ${reason}.`);
 }
 
-/** Little's law is named as the reason for a throughput of at least this share of the limit that it sets. */
-const NEAR_LIMIT = 0.8;
-
-/** Applies Little's law to the slowest row. Rows with reads are left out, because reads are in flight too. */
-export function explainLittlesLaw({ measured, result, name }: Facts): string | null {
-  const { workload } = result;
-  const slowest = [...measured].sort((a, b) => b.avg_latency_ms - a.avg_latency_ms)[0];
-  if (
-    slowest === undefined ||
-    workload.loop !== 'closed' ||
-    workload.executor.startsWith('ramping') ||
-    slowest.reads !== null ||
-    slowest.fails > 0
-  )
-    return null;
-  const inFlight = concurrencyOf(result, slowest);
-  const limit = (inFlight / slowest.avg_latency_ms) * 1000;
-  // In a short run the last writes matter, when fewer are in flight. Then the law only gives an upper limit.
-  if (slowest.writes_per_s < NEAR_LIMIT * limit) return null;
-  return (
-    `Clients wait for each response, so latency limits the throughput: ${inFlight} at a time and ${ms(slowest.avg_latency_ms)} per write ` +
-    `allow ${figure(limit)} writes/s at ${name([slowest])} (Little’s law).`
-  );
+/** Explains the unreliable means of several sweeps, with each reason once and the rows that it concerns. */
+export function explainCaveatsOfSweeps(all: readonly Facts[]): string[] {
+  const reasons = new Set(all.flatMap(({ rows }) => rows.flatMap((row) => row.reasons)));
+  return [...reasons].map((reason) => {
+    const concerned = all.flatMap(({ rows, name, result }) => {
+      const own = rows.filter((row) => row.reasons.includes(reason));
+      return own.length === 0 ? [] : [{ sweep: result.name, where: name(own) }];
+    });
+    const places = [...Map.groupBy(concerned, ({ where }) => where)].map(
+      ([where, own]) => `${list(own.map(({ sweep }) => sweep))} at ${where}`,
+    );
+    return `${places.join('; ')}: ${reason}.`;
+  });
 }

@@ -1,18 +1,10 @@
 /** The recommendation of a quorum (recommendation.ts) in words. The table beside it has the values of all quorums. */
-import { traitsOf } from '../../../databases/traits.ts';
+import { quorumLimit, traitsOf } from '../../../databases/traits.ts';
 import { majorityOf } from '../../../lib/majority.ts';
-import { count } from '../../../lib/text.ts';
-import { isSlower, type Recommendation, recommend } from '../../measure/recommendation.ts';
-import type { QuorumResult, QuorumTradeoffs } from '../../measure/result-schema.ts';
-import { ms, quorums } from '../format.ts';
+import { isSlower, quorumAgainstZone, type Recommendation, recommend, toleratedFailures } from '../../measure/recommendation.ts';
+import type { BenchResult, QuorumResult, QuorumTradeoffs } from '../../measure/result-schema.ts';
+import type { Headline } from '../document.ts';
 import { explainChoice, explainObstacle } from './advice.ts';
-
-export interface Headline {
-  /** One sentence: the answer. */
-  readonly text: string;
-  /** Further sentences with the reason; may be empty. */
-  readonly reason: string;
-}
 
 type ExplainedQuorum = QuorumTradeoffs['quorums'][number];
 /** A quorum with what it costs more than the one before. */
@@ -39,18 +31,23 @@ export function explainRecommendation(answer: QuorumTradeoffs, rows: readonly Qu
     return { text, reason: '' };
   }
   const { chosen } = found;
-  const reasons = [
-    toleranceText(answer, chosen, unreachableAt(chosen.quorum)),
-    alikeText(answer, found),
-    higherText(answer, chosen),
-    slowFollowerText(answer),
-    zoneText(answer, chosen),
-  ];
-  const about = answer.source === 'model' || chosen.is_doubted === true ? 'about ' : '';
-  return {
-    text: `Recommended: quorum ${chosen.quorum}, at ${about}${ms(chosen.ms)} per write${basis}.`,
-    reason: reasons.filter((text) => text !== '').join(' '),
-  };
+  return { text: choiceText(answer, found, rows), reason: zoneText(answer, chosen) };
+}
+
+/**
+ * Returns the recommendation of a sweep; none if there is no choice, or if the mean of the chosen quorum is not reliable. It has more than
+ * one line only for zones, and for a database that should wait for only some of its replicas.
+ */
+export function recommendationLines({ answer, results }: BenchResult): string[] {
+  const found = answer === undefined ? null : recommend(answer);
+  if (answer === undefined || found === null) return [];
+  const setting = answer.advice?.chosen?.setting;
+  const isPlain =
+    answer.leader_zone === undefined && setting?.quorum === found.chosen.quorum && setting.replicas.length === answer.followers;
+  if (found.chosen.is_doubted === true && (isPlain || answer.advice === undefined)) return [];
+  if (isPlain) return [choiceText(answer, found, results)];
+  const { text, reason } = explainRecommendation(answer, results);
+  return reason === '' ? [text] : [text, reason];
 }
 
 /** The delays of an estimate leave out what the disks take. */
@@ -58,53 +55,35 @@ function basisOf({ store = 'sqlite' }: QuorumTradeoffs): string {
   return traitsOf(store).isDurable ? ' plus disk syncs, estimated from the delays' : ', estimated from the delays alone';
 }
 
-/** Returns the number of nodes that can fail, whichever they are, so that writes go on and no acknowledged write is lost. */
-function toleratedFailures({ may_be_away: mayBeDown, survives = 0 }: ExplainedQuorum): number {
-  return Math.min(mayBeDown, survives);
-}
-
-function toleranceText({ quorums: all }: QuorumTradeoffs, chosen: ExplainedQuorum, unreachable: number): string {
-  const tolerated = toleratedFailures(chosen);
-  if (tolerated === 0) {
-    return chosen.survives === 0 ? 'It allows no safe failover.' : 'It does not tolerate the failure of a follower.';
-  }
-  if (unreachable > 0) {
-    const down = `${count(unreachable, 'follower')} ${unreachable === 1 ? 'was' : 'were'} unreachable`;
-    const left = tolerated - unreachable;
-    const rest = left > 0 ? `only ${count(left, 'more node')} may fail` : 'one more failure can stop writes or prevent a safe failover';
-    return `It tolerates ${count(tolerated, 'failure')} in a complete cluster. In this run ${down}, so ${rest}.`;
-  }
-  const isLowest = !all.some((other) => other.quorum < chosen.quorum && toleratedFailures(other) >= tolerated);
-  const isWholeRange = all.filter(({ quorum }) => quorum > 0 && quorum < chosen.quorum).length === chosen.quorum - 1;
-  const lowest = `It is the lowest ${isWholeRange ? 'quorum' : 'of these quorums'} that tolerates`;
-  const failures = tolerated === 1 ? 'the failure of any one node' : `the failure of any ${tolerated} nodes`;
-  return `${isLowest ? lowest : 'It tolerates'} ${failures}: writes can go on, and a failover loses no acknowledged write.`;
-}
-
-function alikeText({ source }: QuorumTradeoffs, { alike }: Recommendation): string {
-  if (alike.length === 0) return '';
-  const same = source === 'model' ? 'takes about as long as' : 'took about as long as';
-  return `It ${same} ${quorums(alike.map(({ quorum }) => quorum))}, and keeps more copies.`;
-}
-
-/** Explains why the last column of the table stops growing. */
-function higherText(
-  { quorums: all, followers, elects_by_majority: elects = true }: QuorumTradeoffs,
-  { quorum, survives = 0 }: ExplainedQuorum,
-): string {
-  const isAtLimit = elects && survives === followers + 1 - majorityOf(followers + 1);
-  if (!isAtLimit || !all.some((other) => other.quorum > quorum && other.ms != null)) return '';
-  return `Higher quorums keep more copies, but after ${count(survives + 1, 'failure')} no majority is left to choose a leader.`;
+/** Gives the reason for the choice in one line. A quorum survives failures if writes can go on and no acknowledged write is lost. */
+function choiceText(answer: QuorumTradeoffs, { chosen, alike }: Recommendation, rows: readonly QuorumResult[]): string {
+  const { followers, leader_zone: zone } = answer;
+  const survived = (quorum: number): number => toleratedFailures(answer, quorum);
+  const all = Array.from({ length: quorumLimit(answer.store ?? 'sqlite', followers).most }, (_, index) => index + 1);
+  const best = all.reduce((lowest, quorum) => (survived(quorum) > survived(lowest) ? quorum : lowest), 1);
+  const failures = survived(best) === 1 ? 'any one failed node' : `any ${survived(best)} failed nodes`;
+  if (survived(best) === 0) return 'No quorum is recommended: surviving any one failed node takes 2 followers.';
+  if (rows.some(({ parity_at_last_ack: { unreachable } }) => unreachable > 0))
+    return `With all followers up, quorum ${best} is the lowest that survives ${failures}.`;
+  const first = alike[0] ?? chosen;
+  if (zone !== undefined && first.quorum > best && first.quorum >= quorumAgainstZone(answer) && quorumAgainstZone(answer) > best)
+    return `Recommended: quorum ${chosen.quorum}, which stores a write outside of zone ${zone.name}.`;
+  if (answer.quorums.some(({ quorum, ms: mean }) => quorum === best && mean == null))
+    return `No quorum is recommended: no write succeeded at quorum ${best}.`;
+  if (first.quorum !== best) return `Also measure quorum ${best}, the lowest that survives ${failures}.`;
+  if (alike.length > 0) return `Recommended: quorum ${chosen.quorum}, as fast as quorum ${best}; both survive ${failures}.`;
+  const isFastest = answer.quorums.every(({ quorum, ms: mean }) => survived(quorum) < survived(best) || mean == null || mean >= chosen.ms);
+  return `Recommended: quorum ${best}, the ${isFastest ? 'fastest' : 'lowest'} that survives ${failures}.`;
 }
 
 /** Names the follower that makes one step far more expensive than all others. */
-function slowFollowerText({ quorums: all, followers }: QuorumTradeoffs): string {
-  if (followers === 1) return '';
-  const steps = all.filter((quorum): quorum is QuorumStep => quorum.more !== null);
+export function explainSlowFollower(answer: QuorumTradeoffs | undefined): string[] {
+  if (answer === undefined || answer.followers === 1) return [];
+  const steps = answer.quorums.filter((quorum): quorum is QuorumStep => quorum.more !== null);
   const [first, second] = steps.toSorted((a, b) => b.more.ms - a.more.ms);
-  if (first === undefined || first.waits_for == null || !isSlower(first)) return '';
+  if (first === undefined || first.waits_for == null || !isSlower(first)) return [];
   const isOutstanding = second === undefined || first.more.ms > EXPENSIVE * second.more.ms;
-  return isOutstanding ? `At quorum ${first.quorum}, a write usually waits for ${first.waits_for}.` : '';
+  return isOutstanding ? [`At quorum ${first.quorum}, a write usually waits for ${first.waits_for}.`] : [];
 }
 
 /** A leader and all followers in its zone fail together. */

@@ -1,5 +1,5 @@
 /**
- * Explains a run in sentences: its expectations, failed steps, each sweep, and stale reads. The sentences about a sweep are in the other
+ * Explains a run in sentences: its failed steps, each sweep, and stale reads. The sentences about a sweep are in the other
  * files of this directory.
  */
 import { count, list } from '../../../lib/text.ts';
@@ -10,8 +10,7 @@ import { type Facts, factsOf } from '../sweep-analysis.ts';
 import { explainSurprises } from './engine.ts';
 import { explainFailover } from './failover.ts';
 import { explainConclusion, explainQuorumZero, explainReplication, explainRise } from './latency.ts';
-import { explainLittlesLaw } from './load.ts';
-import { explainBelowFloor, explainCounterfactual, explainLoss, explainOverhead } from './model.ts';
+import { explainBelowFloor, explainLoss, explainOverhead } from './model.ts';
 
 /** Longest list in a sentence. The tables have all entries. */
 const MAX_LISTED = 3;
@@ -19,15 +18,6 @@ const MAX_LISTED = 3;
 /** Returns the sentences about steps that failed or never began. */
 export function explainSteps(result: RunResult): readonly string[] {
   return [explainFailedSteps(result), explainSkippedSteps(result)].filter((sentence) => sentence !== null);
-}
-
-/** Says how many expectations are met; null if the run has none. A table or a list names them. */
-export function explainExpectations({ expectations }: RunResult): string | null {
-  const unmet = expectations.filter((each) => !each.is_met).length;
-  if (expectations.length === 0) return null;
-  if (expectations.length === 1) return `The expectation is ${unmet === 0 ? '' : 'not '}met.`;
-  if (unmet === 0) return `All ${expectations.length} expectations are met.`;
-  return `${unmet} of ${expectations.length} expectations ${unmet === 1 ? 'is' : 'are'} not met.`;
 }
 
 function explainFailedSteps({ steps }: RunResult): string | null {
@@ -86,14 +76,13 @@ export function concludeSweep({ marks }: RunResult, sweep: BenchResult): readonl
 }
 
 /** Returns why the latencies of a sweep are as they are. kvctl knows that only of the nodes that it has started. */
-export function explainLatency({ lab, database }: RunResult, sweep: BenchResult): readonly string[] {
-  return lab === undefined && database === undefined ? sentences(sweep, [explainRise, explainOverhead]) : [];
+export function explainLatency(sweep: BenchResult): readonly string[] {
+  return sentences(sweep, [explainRise, explainOverhead]);
 }
 
 /** Returns what the tables of a sweep do not show. */
-export function explainDetails({ lab }: RunResult, sweep: BenchResult): readonly string[] {
-  const ofReplication = [explainReplication, explainQuorumZero, explainBelowFloor, explainLoss, explainSurprises, explainCounterfactual];
-  return sentences(sweep, [...(lab === undefined ? ofReplication : []), explainLittlesLaw]);
+export function explainDetails(sweep: BenchResult): readonly string[] {
+  return sentences(sweep, [explainReplication, explainQuorumZero, explainBelowFloor, explainLoss, explainSurprises]);
 }
 
 function sentences(sweep: BenchResult, rules: readonly ((facts: Facts) => string | null)[]): string[] {

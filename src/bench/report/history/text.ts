@@ -68,10 +68,15 @@ export function conclusionText({ verdict, why, ops, keys }: Judgement): string {
 }
 
 export function judgesTable({ judges }: Judgement): Table {
-  const number = { isNumber: true, rank: 1 };
+  const number = { isNumber: true, priority: 'high' } as const;
   const columns: readonly ColumnDefinition<JudgeRow>[] = [
     { heading: 'check', value: ({ judge }) => judge.replaceAll('-', ' ') },
-    { heading: 'verdict', isBrief: true, value: ({ verdict }) => verdict.replace('_', ' ') },
+    {
+      heading: 'verdict',
+      isBrief: true,
+      value: ({ verdict }) => verdict.replace('_', ' '),
+      isBad: ({ verdict }) => verdict === 'violation' || verdict === 'unknown',
+    },
     { ...number, heading: 'keys ok', value: ({ keys }) => String(keys.ok) },
     { ...number, heading: 'violated', isBrief: true, value: ({ keys }) => String(keys.violation) },
     { ...number, heading: 'unknown', value: ({ keys }) => String(keys.unknown) },

@@ -2,7 +2,6 @@
  * Reports what else slowed a load on this machine: the processor time of other programs, and the CPU limit of a container. In a
  * container with a limit, the other programs belong to others and are left out.
  */
-
 import { cpus } from 'node:os';
 import { type CpuQuota, readCpuQuota } from '../../../io/cpu-quota.ts';
 import type { Ms } from '../../../lib/units.ts';

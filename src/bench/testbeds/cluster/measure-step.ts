@@ -173,6 +173,7 @@ class RowMeasurement {
       ...this.#commonInput(observed),
       ...this.#traceFacts(settings, after),
       ...settingsFor(settings),
+      hasOwnTrace: !traitsOf(this.#context.cluster.store).hasGateway,
       row: step.step,
       beganMs: load.beganMs,
       samples: this.#samples,

@@ -183,7 +183,7 @@ function withFollowers(parts: Omit<ExperimentCluster, 'followers'>): ExperimentC
 export async function viewRunningCluster(cluster: Cluster): Promise<ClusterView> {
   const client = new KvClient(accessTo(cluster));
   const leader = await requireOpenLeader(cluster);
-  const network = await client.network(leader.url);
+  const [network, { replicas }] = await Promise.all([client.network(leader.url), client.replicaStatus(leader.url)]);
   const nodes = cluster.nodes.map(({ id, url }) => ({ id, url }));
   const links = decodeLinks(network.nodes);
   const followers = nodes.filter(({ id }) => id !== leader.id).map(({ id }) => ({ id, link: links.get(id) }));
@@ -195,6 +195,7 @@ export async function viewRunningCluster(cluster: Cluster): Promise<ClusterView>
     leader: leader.id,
     delays: new Map(followers.map(({ id, link }) => [id, link?.delay ?? { kind: 'constant', value: 0 }])),
     loss: Math.max(0, ...followers.map(({ link }) => link?.loss ?? 0)),
+    unreachable: replicas.filter(({ is_up: isUp }) => !isUp).map(({ node }) => node),
   };
 }
 

@@ -6,6 +6,7 @@
  * always late, so the leader's trace replaces its counts where it covers the load.
  */
 
+import { type MarkKind, TRAITS } from '../../../cluster/model/action.ts';
 import type { ParityRow, ParityTotals } from '../../../cluster/model/parity-schema.ts';
 import { parityTotals } from '../../../cluster/model/replica-diff.ts';
 import { tryCompareReplicas, waitForParity } from '../../../cluster/parity/compare-replicas.ts';
@@ -69,11 +70,16 @@ interface Evidence {
   readonly traced: TraceParity | null;
 }
 
-export function rowParity({ cluster, writtenKeys }: StepContext, { load, first, final, traced }: Evidence): RowParity {
+export function rowParity({ cluster, writtenKeys, recorder, nowMs }: StepContext, { load, first, final, traced }: Evidence): RowParity {
   const acknowledged = load.samples.filter(({ op, ok }) => op === 'put' && ok);
   const lastResponseMs = load.beganMs + load.elapsedMs;
   const lastAckMs = acknowledged.length === 0 ? lastResponseMs : load.beganMs + (acknowledged.at(-1)?.endMs ?? 0);
-  const atLastAck = traced === null ? first.rows : first.rows.map((row) => tracedRow(row, traced, writtenKeys));
+  const silenced = recorder.marks.list(nowMs()).filter(({ kind }) => TRAITS[kind as MarkKind].isSilent);
+  const wentDownLater = (node: string): boolean => {
+    const own = silenced.filter(({ nodes, until_ms: until }) => nodes.includes(node) && (until ?? 0) > lastAckMs);
+    return own.length > 0 && own.every(({ at_ms: at }) => at > lastAckMs);
+  };
+  const atLastAck = first.rows.map((row) => (traced === null ? row : tracedRow(row, traced, writtenKeys, wentDownLater(row.node))));
   const totals = parityTotals(atLastAck);
   const observedMs = final.inSyncMs === null ? null : Math.max(0, final.inSyncMs - lastResponseMs);
   return {
@@ -92,10 +98,19 @@ export function rowParity({ cluster, writtenKeys }: StepContext, { load, first, 
   };
 }
 
-/** Returns the row with the counts of the trace. A reading that found more than lag stays as it is. */
-function tracedRow(read: ParityRow, { lacked, keys }: TraceParity, earlierKeys: ReadonlySet<string>): ParityRow {
+/**
+ * Returns the row with the counts of the trace. A reading that found wrong data stays as it is, and so does that of an unreachable
+ * follower, unless the follower is known to have been up at the last acknowledgement.
+ */
+function tracedRow(
+  { why, ...read }: ParityRow,
+  { lacked, keys }: TraceParity,
+  earlierKeys: ReadonlySet<string>,
+  wentDownLater: boolean,
+): ParityRow {
   const own = lacked.get(read.node);
-  if (own === undefined || (read.status !== 'match' && read.status !== 'lag')) return read;
+  const wasDown = read.status === 'unreachable' && own?.length !== 0 && !wentDownLater;
+  if (own === undefined || read.status === 'mismatch' || wasDown) return why === undefined ? read : { ...read, why };
   const isMissing = ({ key, followerVersion }: LackedKey): boolean => followerVersion === null && !earlierKeys.has(key);
   const missing = own.filter(isMissing).length;
   return {

@@ -1,5 +1,4 @@
 /** The settings that are in force while a row is measured, and what another user changes meanwhile. */
-
 import { isDeepStrictEqual } from 'node:util';
 import { decodeLinks } from '../../../cluster/spec/runtime-settings.ts';
 import { traitsOf } from '../../../databases/traits.ts';

@@ -9,7 +9,8 @@ import { KvctlError } from '../../../lib/errors.ts';
 import { promotionOf } from '../../../lib/majority.ts';
 import type { StoreName } from '../../../store/api/store.ts';
 import type { Sample } from '../../../store/client/sample.ts';
-import type { PlanRun } from '../../execute/execute-plan.ts';
+import type { PlanRun, StepOutcome } from '../../execute/execute-plan.ts';
+import type { ActStep } from '../../plan/plan.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
 
 export interface StepContext extends PlanRun {
@@ -35,16 +36,37 @@ export function whyRefused(nodes: number, store: StoreName, down: number, quorum
 }
 
 /** Carries out an action on the cluster, and records when it took effect. Returns a description of the effect for people. */
-export async function perform({ cluster, control, recorder, signal, nowMs }: StepContext, action: Action): Promise<string> {
-  // A node that has just come back may be refused at first.
+export async function perform(context: StepContext, action: Action): Promise<string> {
+  const detail = await attempt(context, action, PROMOTE_MS);
+  if (detail !== null) return detail;
+  const advice = 'Use `promote: { node: …, force: true }` to promote it anyway, or `expect: refused` there to expect this';
+  throw new KvctlError('not_ready', `${describeAction(action)} was refused for ${PROMOTE_MS / 1000} s: ${refusalOf(context)}. ${advice}`);
+}
+
+/** Carries out the action of a step. The outcome of a promotion is an expectation if the step has one. */
+export async function runActStep(context: StepContext, { step, action, expected }: ActStep): Promise<StepOutcome> {
+  if (expected === undefined) return { isMet: true, detail: await perform(context, action) };
+  const detail = await attempt(context, action, expected === 'refused' ? 0 : PROMOTE_MS);
+  const got = detail === null ? 'refused' : 'ok';
+  context.recorder.recordExpectation(step, `promotion==${expected}`, got, got === expected);
+  return { isMet: got === expected, detail: detail ?? `refused: ${refusalOf(context)}` };
+}
+
+/** Returns null if a promotion is still refused after `withinMs`. A node that has just come back may be refused at first. */
+async function attempt(
+  { cluster, control, recorder, signal, nowMs }: StepContext,
+  action: Action,
+  withinMs: number,
+): Promise<string | null> {
   const hasWorked = ({ nodes }: ActionResult) => action.kind !== 'promote' || nodes.includes(cluster.leader.id) || signal.aborted;
-  const performed = await pollFor(() => control.perform(action), hasWorked, { withinMs: PROMOTE_MS, everyMs: POLL_MS });
-  if (!hasWorked(performed)) {
-    const why = whyRefused(cluster.nodes.length, cluster.store, control.faults.unavailable.size, control.settings.quorum);
-    throw new KvctlError('not_ready', `expected ${describeAction(action)} to work, but it was refused for ${PROMOTE_MS / 1000} s: ${why}`);
-  }
+  const performed = await pollFor(() => control.perform(action), hasWorked, { withinMs, everyMs: POLL_MS });
+  if (!hasWorked(performed)) return null;
   const { detail, nodes, pairs } = performed;
   const text = action.kind === 'quorum' ? detail : describeAction(action);
   recorder.marks.add({ kind: action.kind, text, nodes, pairs, action }, nowMs());
   return detail;
+}
+
+function refusalOf({ cluster, control }: StepContext): string {
+  return whyRefused(cluster.nodes.length, cluster.store, control.faults.unavailable.size, control.settings.quorum);
 }

@@ -15,7 +15,7 @@ import { measureRow } from './measure-step.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
 import { readRowSettings } from './settings-in-force.ts';
 import { runStaleStep } from './stale-reads-step.ts';
-import { perform, type StepContext } from './step-context.ts';
+import { runActStep, type StepContext } from './step-context.ts';
 import { warmUpCluster } from './warm-up.ts';
 
 /** Opens the cluster of the plan, or for a step of the kind `cluster` the one that replaces it. */
@@ -87,7 +87,7 @@ export class ClusterTestbed implements Testbed {
         return runWaitStep(context, step);
       default:
         run.progress({ phase: 'acting', text: step.title });
-        return done(await perform(context, step.action));
+        return runActStep(context, step);
     }
   }
 

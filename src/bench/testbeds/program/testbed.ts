@@ -1,5 +1,4 @@
 /** Carries out the steps of a plan on the user's own program: sets each quorum, sends the load, and compares the replicas. */
-
 import { parityTotals } from '../../../cluster/model/replica-diff.ts';
 import { sleep } from '../../../io/wait.ts';
 import { describeMapping } from '../../../labs/api/recognise-api.ts';

@@ -7,12 +7,12 @@ import { pathToFileURL } from 'node:url';
 import { type Browser, chromium, type Page as Tab } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Chart } from '../../../../src/bench/report/charts/chart.ts';
-import { documentOf } from '../../../../src/bench/report/document.ts';
 import { reportHtml } from '../../../../src/bench/report/files.ts';
 import { historyHtml, judgementDetails } from '../../../../src/bench/report/history/html.ts';
 import { figureElement, type Pictures, page, table } from '../../../../src/bench/report/html.ts';
 import type { ReportInput } from '../../../../src/bench/report/input.ts';
 import { renderSvg } from '../../../../src/bench/report/render/chart.ts';
+import { documentOf } from '../../../../src/bench/report/report.ts';
 import { tableOf } from '../../../../src/bench/report/table.ts';
 import { judgeHistory } from '../../../../src/history/judge.ts';
 import { parseHistory } from '../../../../src/history/read.ts';
@@ -32,18 +32,18 @@ interface Page {
 
 const pageOf = (input: ReportInput, title: string): Page => {
   const document = documentOf(input);
-  const blocks = [...document.opening, ...document.sections.flatMap((section) => section.blocks)];
+  const blocks = [...document.summary, ...document.sections.flatMap((section) => section.blocks)];
   const charts = blocks.flatMap((block): Page['charts'] => {
     if (block.kind !== 'charts') return [];
     const [{ onPage, large, ...chart }] = block.charts;
-    return block.isMain && large !== undefined ? [large] : (onPage ?? [chart]);
+    return document.summary.includes(block) && large !== undefined ? [large] : (onPage ?? [chart]);
   });
-  const forPhones = blocks.flatMap((block) => (block.kind === 'charts' && block.isMain ? (block.charts[0].onPage ?? []) : []));
+  const forPhones = document.summary.flatMap((block) => (block.kind === 'charts' ? (block.charts[0].onPage ?? []) : []));
   return { charts, forPhones, html: (pictures) => reportHtml(document, input, pictures), title };
 };
 
 const PAGES: Readonly<Record<string, () => Page>> = {
-  'a benchmark': () => pageOf(makeBenchRun().input, 'Recommended: quorum 2'),
+  'a benchmark': () => pageOf(makeBenchRun().input, 'The mean latency rises'),
   'a durability run': () => pageOf(makeDurabilityDocument().input, 'Unsafe promotions lost'),
   'a run with faults, reads, sweeps and stale reads': () => {
     const { marks = [] } = RUNS['faults, reads and a sweep of delays'] ?? {};
@@ -94,15 +94,9 @@ test('on a phone a benchmark begins with a table that compares quorums, and its 
     await tab.setContent(html(await picturesOf([...charts, ...forPhones])));
     await tab.evaluate(OPEN_ALL);
     const headings = (table: number) => tab.locator('table').nth(table).locator('th').filter({ visible: true }).allTextContents();
-    expect(await headings(0)).toEqual([
-      'quorum',
-      'mean ms',
-      'copies of a write',
-      'followers that may be down',
-      'safe failover after … failures',
-    ]);
+    expect(await headings(0)).toEqual(['quorum', 'mean', 'median', 'p95', 'p99']);
     expect(await headings(1)).toEqual(['quorum', 'in sync', 'all in sync after']);
-    expect(await headings(2)).toEqual(['quorum', 'mean ms', 'p95 ms', 'verdict']);
+    expect(await headings(3)).toEqual(['quorum', 'mean ms', '±95 % ms', 'model ms']);
     const places = await tab
       .locator('figure')
       .filter({ visible: true })
@@ -112,14 +106,14 @@ test('on a phone a benchmark begins with a table that compares quorums, and its 
           return { left, top, bottom, width, hidden: (figure as unknown as Box).scrollWidth - (figure as unknown as Box).clientWidth };
         }),
       );
-    expect(places).toHaveLength(4);
+    expect(places).toHaveLength(5);
     for (const [i, { left, top, width, hidden }] of places.entries()) {
       expect([left, hidden]).toEqual([places[0]!.left, 0]);
       expect(width).toBeGreaterThan(350);
       expect(top).toBeGreaterThan(places[i - 1]?.bottom ?? 0);
     }
     await tab.getByLabel('All columns').nth(2).check();
-    expect(await tab.locator('td[data-label="model, ms"]').first().isVisible()).toBe(true);
+    expect(await tab.locator('td[data-label="sampling, ms"]').first().isVisible()).toBe(true);
   } finally {
     await context.close();
   }

@@ -38,12 +38,34 @@ layer:
   - data:
       values:
         - x: 1
+          ms: 187.589
+        - x: 3
+          ms: 348.032
+    mark:
+      type: line
+      color: "#666666"
+      strokeWidth: 1.25
+  - data:
+      values:
+        - x: 1
+          ms: 187.589
+        - x: 3
+          ms: 348.032
+    mark:
+      type: point
+      filled: true
+      opacity: 1
+      color: "#666666"
+      size: 22
+  - data:
+      values:
+        - x: 1
           ms: 171.852
         - x: 3
           ms: 323.766
     mark:
       type: line
-      color: "#8FBBD9"
+      color: "#B0578A"
       strokeWidth: 1.25
   - data:
       values:
@@ -55,7 +77,29 @@ layer:
       type: point
       filled: true
       opacity: 1
-      color: "#8FBBD9"
+      color: "#B0578A"
+      size: 22
+  - data:
+      values:
+        - x: 1
+          ms: 76.2238
+        - x: 3
+          ms: 209.401
+    mark:
+      type: line
+      color: "#009E73"
+      strokeWidth: 1.25
+  - data:
+      values:
+        - x: 1
+          ms: 76.2238
+        - x: 3
+          ms: 209.401
+    mark:
+      type: point
+      filled: true
+      opacity: 1
+      color: "#009E73"
       size: 22
   - data:
       values:
@@ -147,10 +191,10 @@ layer:
   - data:
       values:
         - x: 3
-          ms: 323.766
+          ms: 348.032
     mark:
       type: text
-      text: p95 324
+      text: p99 348
       align: left
       baseline: middle
       dx: 12
@@ -159,7 +203,31 @@ layer:
   - data:
       values:
         - x: 3
-          ms: 218.086
+          ms: 323.766
+    mark:
+      type: text
+      text: p95 324
+      align: left
+      baseline: middle
+      dx: 12
+      color: "#B0578A"
+      fontWeight: normal
+  - data:
+      values:
+        - x: 3
+          ms: 208.941
+    mark:
+      type: text
+      text: median 209
+      align: left
+      baseline: middle
+      dx: 12
+      color: "#009E73"
+      fontWeight: normal
+  - data:
+      values:
+        - x: 3
+          ms: 227.691
     mark:
       type: text
       text: mean 217
@@ -171,7 +239,7 @@ layer:
   - data:
       values:
         - x: 3
-          ms: 199.336
+          ms: 190.191
     mark:
       type: text
       text: model 200
@@ -180,29 +248,6 @@ layer:
       dx: 12
       color: "#D55E00"
       fontWeight: normal
-  - data:
-      values:
-        - x: 3
-          ms: 217.422
-          text: recommended
-    layer:
-      - mark:
-          type: point
-          filled: true
-          opacity: 1
-          color: "#222222"
-          size: 210
-      - mark:
-          type: text
-          align: right
-          baseline: bottom
-          dy: -14
-          color: "#222222"
-          fontWeight: bold
-        encoding:
-          text:
-            field: text
-            type: nominal
   - data:
       values: []
     mark:

@@ -1,0 +1,244 @@
+/** The one list of columns for the tables of loads. To add a column, add an entry that names the tables in which it appears. */
+import { halfInterval, toleratedOutagesIn } from '../measure/metrics.ts';
+import type { QuorumTradeoffs } from '../measure/result-schema.ts';
+import { percent, signed } from './format.ts';
+import type { SweptRow } from './sweep.ts';
+import type { ColumnDefinition } from './table.ts';
+
+/** A line of a table. A forecast has no measured `row`, and only a sweep of several quorums has a `tradeoff`. */
+export interface Load {
+  readonly row?: SweptRow | undefined;
+  readonly tradeoff?: QuorumTradeoffs['quorums'][number] | undefined;
+  /** True if the mean of this quorum or of the one before is not reliable. */
+  readonly isIncreaseUnreliable?: boolean;
+}
+
+/** `latency` is on the first screen, and `forecast` is what --dry-run prints in its place. */
+export type TableId = 'latency' | 'details' | 'failover' | 'reads' | 'forecast';
+
+/** What decides whether a table has a column. */
+export interface TableFacts {
+  readonly loads: readonly Load[];
+  /** False for a user's own program, whose rules and single delays kvctl does not know. */
+  readonly hasKnownRules: boolean;
+  /** True if the copies and the followers that may be down follow from the quorum of each row. */
+  readonly showsProtection: boolean;
+  /** True if a fault began, or the leader changed, during a load. */
+  readonly isDisturbed: boolean;
+}
+
+interface Column extends ColumnDefinition<Load> {
+  readonly tables: readonly TableId[];
+  readonly isShown?: (facts: TableFacts) => boolean;
+}
+
+/** Marks a time without writes that lasted until the load ended. */
+export const OPEN_MARK = '>';
+
+const COUNT = { isNumber: true } as const;
+const MS = { isNumber: true, unit: 'ms' } as const;
+
+const COLUMNS: readonly Column[] = [
+  { heading: 'ok', ...COUNT, tables: ['details', 'reads'], priority: 'lowest', value: of(({ successes }) => `${successes}`) },
+  {
+    heading: 'failed',
+    ...COUNT,
+    tables: ['latency', 'details', 'reads'],
+    isBrief: true,
+    isShown: ({ loads }) => loads.some(({ row }) => (row?.fails ?? 0) > 0),
+    value: of(({ fails }) => `${fails}`),
+  },
+  {
+    heading: 'longest outage',
+    ...MS,
+    wrapAt: 7,
+    tables: ['latency'],
+    priority: 'high',
+    isShown: ({ isDisturbed }) => isDisturbed,
+    value: of(outageOf),
+  },
+  {
+    heading: 'took over',
+    wrapAt: 4,
+    tables: ['latency'],
+    priority: 'high',
+    isShown: hasNewLeader,
+    value: of(({ leaders = [] }) => leaders.slice(1).join(' ') || null),
+  },
+  {
+    heading: 'lost',
+    ...COUNT,
+    tables: ['latency'],
+    priority: 'high',
+    isShown: hasNewLeader,
+    value: of(({ lost }) => lost?.toString() ?? null),
+  },
+  {
+    heading: 'mean',
+    ...MS,
+    tables: ['latency', 'details', 'reads', 'forecast'],
+    isBrief: true,
+    value: ({ row, tradeoff }) => (row === undefined ? (tradeoff?.ms ?? null) : row.avg_latency_ms),
+    isUnreliable: ({ row }) => row?.verdict === 'inconclusive',
+  },
+  { heading: '±95 %', ...MS, tables: ['details'], priority: 'medium', isBrief: true, value: of(halfInterval) },
+  { heading: 'median', ...MS, tables: ['latency', 'reads'], priority: 'high', isBrief: true, value: of((row) => row.median_latency_ms) },
+  { heading: 'p95', ...percentile('p95_latency_ms'), tables: ['latency', 'reads'], priority: 'high', isBrief: true },
+  { heading: 'p99', ...percentile('p99_latency_ms'), tables: ['latency', 'reads'], priority: 'medium', isBrief: true },
+  { heading: 'p99.9', ...percentile('p999_latency_ms'), tables: ['details', 'reads'], priority: 'wide' },
+  { heading: 'max', ...MS, tables: ['details'], priority: 'wide', value: of((row) => row.max_latency_ms) },
+  { heading: 'writes', ...COUNT, unit: '/s', tables: ['latency'], priority: 'medium', value: of((row) => row.writes_per_s) },
+  {
+    heading: 'increase',
+    ...MS,
+    tables: ['details', 'forecast'],
+    priority: 'high',
+    isShown: ({ loads }) => loads.some(({ tradeoff }) => tradeoff?.more != null),
+    value: ({ tradeoff }) => (tradeoff?.more == null ? null : signed(tradeoff.more.ms)),
+    isUnreliable: ({ isIncreaseUnreliable = false }) => isIncreaseUnreliable,
+  },
+  {
+    heading: '95 % interval of the increase',
+    ...MS,
+    wrapAt: 15,
+    tables: ['details'],
+    priority: 'lowest',
+    isShown: ({ loads }) => loads.some(({ tradeoff }) => tradeoff?.more?.ci95_ms != null),
+    value: increaseInterval,
+  },
+  {
+    heading: 'model',
+    ...MS,
+    tables: ['details'],
+    priority: 'high',
+    isBrief: true,
+    isShown: hasKnownRules,
+    value: of((row) => row.model_ms),
+  },
+  // A program is judged by its distance from the model.
+  {
+    heading: 'model',
+    ...MS,
+    tables: ['latency'],
+    priority: 'high',
+    isShown: (facts) => !hasKnownRules(facts),
+    value: of((row) => row.model_ms),
+  },
+  { heading: 'sampling', ...MS, tables: ['details'], priority: 'medium', isShown: hasKnownRules, value: of(samplingOf) },
+  {
+    heading: 'overhead',
+    ...MS,
+    tables: ['details'],
+    priority: 'medium',
+    isShown: hasKnownRules,
+    value: of((row) => row.overhead_ms?.mean ?? null),
+  },
+  {
+    heading: 'overhead p99',
+    ...MS,
+    tables: ['details'],
+    priority: 'wide',
+    isShown: hasKnownRules,
+    value: of((row) => row.overhead_ms?.p99 ?? null),
+    isThin: isThin('overhead_ms.p99'),
+  },
+  {
+    heading: 'replication',
+    ...MS,
+    tables: ['details'],
+    priority: 'lowest',
+    isShown: hasKnownRules,
+    value: of((row) => row.replication_ms?.mean ?? null),
+  },
+  {
+    heading: 'replication p95',
+    ...MS,
+    tables: ['details'],
+    priority: 'wide',
+    isShown: hasKnownRules,
+    value: of((row) => row.replication_ms?.p95 ?? null),
+    isThin: isThin('replication_ms.p95'),
+  },
+  { heading: 'copies', ...COUNT, tables: ['latency', 'forecast'], priority: 'low', isShown: showsProtection, value: copiesOf },
+  {
+    heading: 'followers that may be down',
+    ...COUNT,
+    wrapAt: 14,
+    tables: ['latency', 'forecast'],
+    priority: 'low',
+    isShown: showsProtection,
+    value: ({ row, tradeoff }) => (row === undefined ? tradeoff?.may_be_away : toleratedOutagesIn(row))?.toString() ?? null,
+  },
+  {
+    heading: 'nodes that may fail, with the leader',
+    ...COUNT,
+    wrapAt: 21,
+    tables: ['failover'],
+    value: ({ tradeoff }) => tradeoff?.survives?.toString() ?? null,
+  },
+  {
+    heading: 'followers that must respond',
+    ...COUNT,
+    wrapAt: 14,
+    tables: ['failover'],
+    value: ({ tradeoff }) => `${tradeoff?.takeover_needs ?? 'not safe'}`,
+  },
+  {
+    heading: 'lost by an unsafe promotion',
+    ...COUNT,
+    wrapAt: 16,
+    tables: ['failover'],
+    value: ({ tradeoff }) => (tradeoff === undefined ? null : percent(tradeoff.lost_alone)),
+  },
+];
+
+export function columnsOf(table: TableId, facts: TableFacts): readonly ColumnDefinition<Load>[] {
+  return COLUMNS.filter(({ tables, isShown }) => tables.includes(table) && (isShown?.(facts) ?? true));
+}
+
+function of<Value>(value: (row: SweptRow) => Value): (load: Load) => Value | null {
+  return ({ row }) => (row === undefined ? null : value(row));
+}
+
+function percentile(member: 'p95_latency_ms' | 'p99_latency_ms' | 'p999_latency_ms'): Omit<Column, 'heading' | 'tables'> {
+  return { ...MS, value: of((row) => row[member] ?? null), isThin: isThin(member) };
+}
+
+function isThin(member: string): (load: Load) => boolean {
+  return ({ row }) => row?.thin.includes(member) ?? false;
+}
+
+function hasKnownRules(facts: TableFacts): boolean {
+  return facts.hasKnownRules;
+}
+
+function showsProtection(facts: TableFacts): boolean {
+  return facts.showsProtection && !hasNewLeader(facts);
+}
+
+function hasNewLeader({ loads }: TableFacts): boolean {
+  return loads.some(({ row }) => (row?.leaders?.length ?? 0) > 1 || (row?.lost ?? 0) > 0);
+}
+
+function outageOf({ gap = null }: SweptRow): number | string | null {
+  return gap === null || gap.is_over ? (gap?.ms ?? null) : `${OPEN_MARK}${Math.floor(gap.ms)}`;
+}
+
+/** Without an acknowledged write there is no copy to count. */
+function copiesOf({ row, tradeoff }: Load): string | null {
+  const quorum = row?.quorum ?? tradeoff?.quorum;
+  return quorum === undefined || row?.successes === 0 ? null : `${quorum + 1}`;
+}
+
+/** Returns how far the delays that were drawn lie from their expected mean. */
+function samplingOf({ floor_ms: drawn, model_ms: model }: SweptRow): string | null {
+  return drawn === null || model === null ? null : signed(drawn - model);
+}
+
+/** Returns `39 to 72`, or both ends with their signs if one is negative. */
+function increaseInterval({ tradeoff }: Load): string | null {
+  if (tradeoff?.more?.ci95_ms == null) return null;
+  const [low, high] = tradeoff.more.ci95_ms;
+  const end = (value: number): string => (low < 0 ? signed(value) : signed(value).replace('+', ''));
+  return `${end(low)} to ${end(high)}`;
+}

@@ -1,0 +1,36 @@
+/** The table of `bench` with several engines: the mean latency of each store, with one row per quorum. */
+import type { BenchResult } from '../measure/result-schema.ts';
+import { explainRowLocks } from './explain/engine.ts';
+import { explainCaveatsOfSweeps, explainFailures } from './explain/load.ts';
+import { factsOf } from './sweep-analysis.ts';
+import { CAVEAT_MARK, type ColumnDefinition, type TitledTable, tableOf } from './table.ts';
+
+export function enginesTable(sweeps: readonly BenchResult[]): TitledTable {
+  const all = sweeps.map(factsOf);
+  const rows = all.flatMap((facts) => facts.rows);
+  const quorums = [...new Set(rows.map(({ quorum }) => quorum))].sort((a, b) => a - b);
+  const columns: readonly ColumnDefinition<number>[] = [
+    { heading: 'quorum', isNumber: true, value: (quorum) => `${quorum}` },
+    ...all.map(({ rows: own, result: { name } }): ColumnDefinition<number> => {
+      const rowOf = (quorum: number) => own.find((row) => row.quorum === quorum);
+      return {
+        heading: name,
+        isNumber: true,
+        value: (quorum) => rowOf(quorum)?.avg_latency_ms ?? null,
+        isUnreliable: (quorum) => rowOf(quorum)?.verdict === 'inconclusive',
+      };
+    }),
+    {
+      heading: 'delays alone',
+      isNumber: true,
+      priority: 'high',
+      value: (quorum) => rows.find((row) => row.quorum === quorum && row.model_ms !== null)?.model_ms ?? null,
+    },
+  ];
+  const notes = all.flatMap((facts) => {
+    const [locks, failures] = [explainRowLocks(facts), explainFailures(facts)];
+    return [...(locks === null ? [] : [locks]), ...(failures === null ? [] : [`${facts.result.name}: ${failures}`])];
+  });
+  const caveats = explainCaveatsOfSweeps(all).map((note) => `${CAVEAT_MARK} ${note}`);
+  return { title: 'Latency in ms: mean of each store', table: tableOf(columns, quorums, [...caveats, ...notes]) };
+}

@@ -1,0 +1,77 @@
+/** Lays out a report as GitHub's Markdown. With `isWide`, tables have all their columns, and not only the main ones. */
+import { codeSpan, markdownRows } from '../../../lib/markdown.ts';
+import { markdownText } from '../../../lib/text.ts';
+import type { Block, ReportDocument } from '../document.ts';
+import { judgesTable } from '../history/text.ts';
+import { headingOf, mainColumns, type Table } from '../table.ts';
+
+/** Returns summary.md, which is stored beside the directory `charts/`. */
+export function reportMarkdown(document: ReportDocument, isWide: boolean): string {
+  const { title, circumstances, summary, sections } = document;
+  return `${[
+    ...openingParts(document),
+    markdownText(title),
+    markdownText(circumstances.join(' · ')),
+    ...summary.flatMap((block) => blockParts(block, '##', isWide)),
+    ...closingParts(document),
+    ...sections.flatMap(({ title: name, blocks }) => [
+      `## ${markdownText(name)}`,
+      ...blocks.flatMap((block) => blockParts(block, '###', isWide)),
+    ]),
+  ].join('\n\n')}\n`;
+}
+
+/** Returns what a terminal shows, for `-o md`: the summary and, with `isWide`, the details. Charts are files, so they are left out. */
+export function screenMarkdown(document: ReportDocument, isWide: boolean): string {
+  const partsOf = (blocks: readonly Block[], level: string): string[] =>
+    blocks.flatMap((block) => (block.kind === 'charts' ? [] : blockParts(block, level, isWide)));
+  const details = document.sections.filter(({ level }) => isWide && level === 'detail');
+  return [
+    ...openingParts(document),
+    ...partsOf(document.summary, '##'),
+    ...closingParts(document),
+    ...details.flatMap(({ title, blocks }) => [`## ${markdownText(title)}`, ...partsOf(blocks, '###')]),
+  ].join('\n\n');
+}
+
+function openingParts({ headline: { text, reason } }: ReportDocument): string[] {
+  return [`# ${markdownText(text)}`, ...(reason === '' ? [] : [markdownText(reason)])];
+}
+
+function closingParts({ advice, verdict, headlineAt }: ReportDocument): string[] {
+  return [...advice, ...(verdict === null || headlineAt === 'verdict' ? [] : [verdict.text])].map(markdownText);
+}
+
+function blockParts(block: Block, level: string, isWide: boolean): string[] {
+  const heading = (title: string | undefined): string[] => (title === undefined ? [] : [`${level} ${markdownText(title)}`]);
+  switch (block.kind) {
+    case 'text':
+      return [markdownText(block.text)];
+    case 'list':
+      return [...heading(block.title), block.lines.map(({ text }) => `- ${markdownText(text)}`).join('\n')];
+    case 'table':
+      return [...heading(block.isTitleShown ? block.title : undefined), markdownTable(block.table, isWide)];
+    case 'configuration':
+      return [...heading(block.title), markdownTable(block.table, isWide)];
+    case 'charts':
+      return [`![${markdownText(block.charts[0].alt)}](charts/${block.charts[0].name}.svg)`];
+    case 'terms':
+      return [
+        Object.entries(block.terms)
+          .map(([term, text]) => `- **${markdownText(term)}**: ${markdownText(text)}`)
+          .join('\n'),
+      ];
+    case 'command':
+      return [`${markdownText(block.label)}: ${codeSpan(block.command)}`];
+    case 'judgement':
+      return [markdownTable(judgesTable(block.judgement), isWide)];
+  }
+}
+
+/** Returns the table with its notes below it. */
+export function markdownTable(table: Table, isWide: boolean): string {
+  const { columns, rows, notes } = isWide ? table : mainColumns(table);
+  const headings = columns.map((column) => markdownText(headingOf(column)));
+  const cells = rows.map((row) => row.map(markdownText));
+  return [markdownRows(headings, cells, (column) => columns[column]?.isNumber === true), ...notes.map(markdownText)].join('\n\n');
+}

@@ -1,0 +1,91 @@
+/** Lays out a report as one web page. */
+import type { Block, ChartBlock, Line, ReportDocument } from '../document.ts';
+import { judgementDetails } from '../history/html.ts';
+import { judgesTable } from '../history/text.ts';
+import { escapeHtml, figureElement, foldedSection, type Pictures, page, paragraph, table, titledFigure } from '../html.ts';
+import { fits, mainColumns } from '../table.ts';
+
+/** A table of at most this many characters fits beside a chart on a screen of 1,200 px. */
+const HALF_SCREEN = 72;
+const CELL_GAP = 2;
+
+/** `data` is the content of the last section, as HTML. */
+export function reportPage(document: ReportDocument, pictures: Pictures, data: string): string {
+  const { title, headline, headlineAt, summary, advice, verdict, circumstances, sections } = document;
+  const firstChart = summary.find(({ kind }) => kind === 'charts');
+  const blocks = summary.map((block) => {
+    const html = block.kind === 'charts' ? summaryChart(block, pictures, block === firstChart) : blockHtml(block, pictures, 'h2');
+    return `<div class="${block.kind}">${html}</div>`;
+  });
+  return page(headline.text, [
+    '<header>',
+    paragraph(title, 'about'),
+    `<h1${headline.isBad ? ' class="bad"' : ''}>${escapeHtml(headline.text)}</h1>`,
+    headline.reason === '' ? '' : paragraph(headline.reason, 'finding'),
+    verdict === null || headlineAt === 'verdict' ? '' : paragraph(verdict.text, verdict.tone),
+    '</header>',
+    `<main class="first${isSplit(summary) ? ' split' : ''}">${blocks.join('\n')}</main>`,
+    ...advice.map((text) => paragraph(text)),
+    `<p class="small circumstances">${circumstances.map((part) => `<span>${escapeHtml(part)}</span>`).join(' · ')}</p>`,
+    ...sections.map(({ title: name, blocks: own, isOpen = false }) =>
+      foldedSection(name, isOpen, ...own.map((block) => blockHtml(block, pictures, 'h3'))),
+    ),
+    foldedSection('Data', false, data),
+  ]);
+}
+
+/** On a wide screen, the charts are beside the tables if there are about as many of both, and if the tables are narrow. */
+function isSplit(summary: readonly Block[]): boolean {
+  const charts = summary.filter((block) => block.kind === 'charts' && block.charts[0].large !== undefined);
+  const tables = summary.flatMap((block) => ('table' in block ? [block.table] : []));
+  return charts.length > 0 && tables.length <= charts.length + 1 && tables.every((each) => fits(mainColumns(each), HALF_SCREEN, CELL_GAP));
+}
+
+function blockHtml(block: Block, pictures: Pictures, level: 'h2' | 'h3'): string {
+  const heading = (title: string | undefined): string => (title === undefined ? '' : `<${level}>${escapeHtml(title)}</${level}>`);
+  switch (block.kind) {
+    case 'text':
+      return paragraph(block.text);
+    case 'list':
+      return `${heading(block.title)}<ul class="lines">${block.lines.map(listItem).join('')}</ul>`;
+    case 'table':
+      return heading(block.isTitleShown ? block.title : undefined) + table(mainColumns(block.table), block.title);
+    case 'configuration':
+      return heading(block.title) + table(block.table, block.title);
+    case 'charts':
+      return sectionChart(block, pictures);
+    case 'terms':
+      return `<dl>${Object.entries(block.terms)
+        .map(([term, text]) => `<div><dt>${escapeHtml(term)}</dt><dd>${escapeHtml(text)}</dd></div>`)
+        .join('')}</dl>`;
+    case 'command':
+      return `<p>${escapeHtml(block.label)}: <code>${escapeHtml(block.command)}</code></p>`;
+    case 'judgement':
+      return table(judgesTable(block.judgement), 'One row per check') + judgementDetails(block.judgement);
+  }
+}
+
+function listItem({ text, tone }: Line): string {
+  return `<li${tone === undefined ? '' : ` class="${tone}"`}>${escapeHtml(text)}</li>`;
+}
+
+/** Returns the chart in one size for wide screens and one for phones. The headline is the title of the first chart. */
+function summaryChart(block: ChartBlock, pictures: Pictures, isFirst: boolean): string {
+  const [{ large, onPage: [small] = [] }] = block.charts;
+  const [wide, narrow] = [large, small].map((picture) => {
+    const svg = pictures.get(picture?.name ?? '');
+    if (picture === undefined || svg === undefined) return null;
+    return isFirst ? figureElement(svg, picture.name, picture.alt) : titledFigure(svg, { ...picture, subtitle: [] });
+  });
+  return wide && narrow ? `<div class="large">${wide}</div><div class="figures phone">${narrow}</div>` : sectionChart(block, pictures);
+}
+
+function sectionChart({ charts: [{ name, alt, onPage = [] }] }: ChartBlock, pictures: Pictures): string {
+  const small = onPage.flatMap((picture) => {
+    const svg = pictures.get(picture.name);
+    return svg === undefined ? [] : [titledFigure(svg, picture)];
+  });
+  if (small.length > 0) return `<div class="figures">${small.join('\n')}</div>`;
+  const svg = pictures.get(name);
+  return svg === undefined ? '' : `<div class="scrolls">${figureElement(svg, name, alt)}</div>`;
+}

@@ -1,0 +1,61 @@
+/** The report of `bench` on a cluster that kvctl has started. */
+import type { BenchResult, RunResult } from '../../measure/result-schema.ts';
+import { hasSettingsTable } from '../advice-tables.ts';
+import { chartBlocks, headlineFrom, type Section, tableBlock, titledBlocks } from '../document.ts';
+import { explainSlowFollower, recommendationLines } from '../explain/recommendation.ts';
+import { concludeSweep, explainDetails, explainLatency } from '../explain/run.ts';
+import type { ReportInput } from '../input.ts';
+import { failoverTable, latencyTable, quorumLegend } from '../load-tables.ts';
+import { clusterMethod } from '../method.ts';
+import { mismatchTable } from '../parity-table.ts';
+import { workloadParts } from '../sweep.ts';
+import { clusterCircumstances, clusterText, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
+import { loadVerdict, mainChart, measuredSweeps, parityBlocks, raceChartBlocks, raceSection, readsBlocks, sweepSection } from './loads.ts';
+import { settingBlocks } from './settings.ts';
+
+export function benchReport(result: RunResult): ReportKind {
+  const [sweep] = measuredSweeps(result);
+  const sentences = sweep === undefined ? [] : [...concludeSweep(result, sweep), ...explainSlowFollower(sweep.answer)];
+  return { headline: headlineFrom(sentences), body: (input) => ({ ...frameOf(result), ...(sweep && measurementsOf(input, sweep)) }) };
+}
+
+function frameOf(result: RunResult): ReportBody {
+  const [planned] = result.sweeps;
+  return {
+    title: `What a write quorum costs${planned === undefined ? '' : `: ${clusterText(planned.cluster)}`}`,
+    summary: [],
+    sections: [],
+    verdict: loadVerdict(result),
+    circumstances: [...(planned === undefined ? [] : workloadParts(planned)), ...clusterCircumstances(result)],
+    method: clusterMethod(result),
+  };
+}
+
+function measurementsOf(input: ReportInput, sweep: BenchResult): Pick<ReportBody, 'summary' | 'advice' | 'sections'> {
+  const { result } = input;
+  const { answer } = sweep;
+  const shown = mainChart(input, sweep);
+  const showsProtection = answer === undefined || !hasSettingsTable(answer);
+  const sentences = [...explainLatency(sweep), ...explainDetails(sweep)];
+  const failover = answer === undefined || !showsProtection ? [] : [failoverTable(answer)];
+  return {
+    summary: [
+      ...chartBlocks([shown]),
+      ...titledBlocks(latencyTable(sweep, { marks: result.marks, showsProtection, legend: quorumLegend(sweep) })),
+      ...readsBlocks(result),
+      ...parityBlocks(result),
+      ...raceChartBlocks(result, sweep),
+      ...titledBlocks(mismatchTable(result)),
+      ...expectationBlocks(result),
+      ...(showsProtection ? [] : settingBlocks(answer)),
+    ],
+    advice: recommendationLines(sweep),
+    sections: [
+      { title: 'Setting', level: 'detail', blocks: showsProtection ? settingBlocks(answer) : [], isOpen: true },
+      raceSection(result, sweep),
+      sweepSection(input, sweep, { title: 'Model, distribution and throughput', sentences, shown }),
+      ...failover.map(({ title, table }): Section => ({ title, level: 'detail', blocks: [tableBlock(table, title)] })),
+      expectationSection(result),
+    ],
+  };
+}

@@ -1,0 +1,53 @@
+/** The report of `chaos`. Its result is the verdict of the checkers. */
+import { capitalised, count } from '../../../lib/text.ts';
+import { formatMs } from '../../../lib/units.ts';
+import type { ChaosResult, RunResult } from '../../measure/result-schema.ts';
+import { timeChart } from '../charts/time.ts';
+import { type Block, chartBlocks, listBlocks, tableBlock, titledBlocks } from '../document.ts';
+import type { ReportInput } from '../input.ts';
+import { TIME_TERMS } from '../method.ts';
+import { mismatchTable } from '../parity-table.ts';
+import { everyFaultTable, faultsTable, localReadsText, marksTable, operationsTable } from '../run-tables.ts';
+import { clusterCircumstances, clusterText, type ReportBody, type ReportKind, verdictLine } from './kind.ts';
+
+export function chaosReport(result: RunResult, chaos: ChaosResult): ReportKind {
+  return { headline: { text: `${capitalised(result.verdict)}: ${result.reason}.`, reason: '' }, body: (input) => bodyOf(input, chaos) };
+}
+
+function bodyOf({ result, requests }: ReportInput, chaos: ChaosResult): ReportBody {
+  const { faults, judgement } = chaos;
+  const judged: Block[] = judgement === null ? [] : [{ kind: 'judgement', judgement }];
+  const actions =
+    result.marks.length === 0 ? [] : [tableBlock(marksTable(result), 'What was done to the cluster, numbered as on the chart')];
+  return {
+    title: `Chaos: ${count(faults.length, 'fault')} in ${chaos.for_ms / 1000} s, ${clusterText(chaos)}`,
+    headlineAt: 'verdict',
+    summary: [
+      ...chartBlocks([timeChart(result, requests)]),
+      tableBlock(operationsTable(chaos), 'One row per kind of request'),
+      tableBlock(faultsTable(chaos), 'One row per kind of fault'),
+      ...listBlocks(observationsOf(result, chaos)),
+      ...titledBlocks(mismatchTable(result)),
+      ...judged,
+    ],
+    verdict: verdictLine(result),
+    circumstances: clusterCircumstances(result),
+    sections: [
+      { title: 'What was done to the cluster', level: 'reference', blocks: actions, isOpen: true },
+      { title: 'Faults', level: 'detail', blocks: [tableBlock(everyFaultTable(chaos), 'Every fault, in the order of its time')] },
+    ],
+    method: TIME_TERMS,
+  };
+}
+
+function observationsOf({ marks, parity }: RunResult, { faults, local_reads: local, settle_ms: settleMs }: ChaosResult): string[] {
+  const successors = marks.filter(({ kind }) => kind === 'takeover').flatMap(({ nodes }) => nodes);
+  const replicas = parity.at(-1)?.rows.map(({ node, status }) => `${node} ${status}`) ?? [];
+  const settled = settleMs === null ? '' : ` (equal ${formatMs(settleMs)} after healing)`;
+  return [
+    ...faults.filter((fault) => !fault.took_effect).map(({ text, planned_ms: at, effect }) => `${formatMs(at)}: ${text}: ${effect}`),
+    ...(successors.length === 0 ? [] : [`took over by themselves: ${successors.join(', ')}`]),
+    ...(replicas.length === 0 ? [] : [`replicas: ${replicas.join(', ')}${settled}`]),
+    ...(local === null ? [] : [localReadsText(local)]),
+  ];
+}

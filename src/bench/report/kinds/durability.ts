@@ -1,0 +1,24 @@
+/** The report of `bench --durability`. A terminal begins with its headline, which introduces the chart. */
+import type { DurabilityResult, RunResult } from '../../measure/result-schema.ts';
+import { chartBlocks, tableBlock, textBlocks } from '../document.ts';
+import { durabilityChart, durabilitySentence, durabilityTable, durabilityTerminalChart } from '../durability.ts';
+import { DURABILITY_TERMS, TIME_TERMS } from '../method.ts';
+import { clusterCircumstances, clusterText, type ReportBody, type ReportKind, verdictLine } from './kind.ts';
+
+export function durabilityReport(result: RunResult, durability: DurabilityResult): ReportKind {
+  return { headline: { text: durabilitySentence(durability), reason: '' }, body: () => bodyOf(result, durability) };
+}
+
+function bodyOf(result: RunResult, durability: DurabilityResult): ReportBody {
+  const chart = chartBlocks([durabilityChart(durability)], (width) => durabilityTerminalChart(durability, width));
+  const table = tableBlock(durabilityTable(durability), 'One row per write quorum');
+  return {
+    title: `Lost writes by quorum: ${clusterText(durability.cluster)}`,
+    headlineAt: 'top',
+    summary: durability.results.length === 0 ? textBlocks('No trial was made.') : [...chart, table],
+    verdict: verdictLine(result),
+    circumstances: clusterCircumstances(result),
+    sections: [],
+    method: { ...DURABILITY_TERMS, ...TIME_TERMS },
+  };
+}

@@ -1,0 +1,45 @@
+/** The report of `bench` with several engines. */
+import { list } from '../../../lib/text.ts';
+import type { RunResult } from '../../measure/result-schema.ts';
+import { enginesChart } from '../charts/engines.ts';
+import { chartBlocks, headlineFrom, titledBlocks } from '../document.ts';
+import { enginesTable } from '../engines-table.ts';
+import { comparedEngines, engineFinding } from '../explain/engine.ts';
+import { explainDetails, explainSteps } from '../explain/run.ts';
+import type { ReportInput } from '../input.ts';
+import { latencyTable, loadsTable } from '../load-tables.ts';
+import { clusterMethod } from '../method.ts';
+import { mismatchTable } from '../parity-table.ts';
+import { clusterCircumstances, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
+import { loadVerdict, measuredSweeps, parityBlocks, raceSection, readsBlocks, sweepSection } from './loads.ts';
+
+export function enginesReport(result: RunResult, names: readonly string[]): ReportKind {
+  const headline = headlineFrom([`${engineFinding(comparedEngines(result))}.`, ...explainSteps(result)]);
+  return { headline, body: (input) => bodyOf(input, names) };
+}
+
+function bodyOf(input: ReportInput, names: readonly string[]): ReportBody {
+  const { result } = input;
+  const [measured, compared] = [measuredSweeps(result), comparedEngines(result)];
+  const latencies = compared.length > 0 ? [enginesTable(compared)] : measured.map((sweep) => latencyTable(sweep, { isNamed: true }));
+  return {
+    title: `What a write quorum costs on ${list(names)}`,
+    summary: [
+      ...chartBlocks([enginesChart(compared)]),
+      ...titledBlocks(...latencies),
+      ...readsBlocks(result),
+      ...parityBlocks(result),
+      ...titledBlocks(mismatchTable(result)),
+      ...expectationBlocks(result),
+    ],
+    verdict: loadVerdict(result),
+    circumstances: clusterCircumstances(result),
+    sections: [
+      { title: 'Percentiles and throughput', level: 'detail', blocks: compared.length > 0 ? titledBlocks(loadsTable(measured)) : [] },
+      ...measured.map((sweep) => sweepSection(input, sweep, { title: sweep.name, sentences: explainDetails(sweep), shown: null })),
+      raceSection(result),
+      expectationSection(result),
+    ],
+    method: clusterMethod(result),
+  };
+}

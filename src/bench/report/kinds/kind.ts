@@ -1,0 +1,68 @@
+/** What a kind of run contributes to its report, and the parts that all kinds share. */
+import { count } from '../../../lib/text.ts';
+import type { ExpectationResult, RunResult } from '../../measure/result-schema.ts';
+import { describeGot } from '../../measure/run-verdict.ts';
+import { type Block, type Headline, type Line, type ReportDocument, type Section, type Terms, tableBlock } from '../document.ts';
+import type { ReportInput } from '../input.ts';
+import { expectationsTable } from '../run-tables.ts';
+
+export interface ReportKind {
+  /** Stored with the result before anything is drawn, so it does not depend on the body. */
+  readonly headline: Headline;
+  readonly body: (input: ReportInput) => ReportBody;
+}
+
+export interface ReportBody
+  extends Pick<ReportDocument, 'title' | 'summary' | 'sections' | 'circumstances'>,
+    Partial<Pick<ReportDocument, 'headlineAt' | 'advice' | 'verdict'>> {
+  /** How the figures were measured. */
+  readonly method: Terms;
+}
+
+const TONES = { ok: 'good', violation: 'bad', failed: 'bad', threshold: 'bad', inconclusive: 'doubtful', interrupted: 'doubtful' } as const;
+
+export function verdictLine({ verdict, reason: stored }: RunResult, reason: string = stored): Line {
+  return { text: `${verdict}: ${reason}`, tone: TONES[verdict] };
+}
+
+const TARGETS: Readonly<Record<string, string>> = {
+  local: 'temporary cluster',
+  compose: 'temporary cluster in Compose',
+  running: 'running cluster',
+};
+
+/** Returns the seed and the place of a cluster of kvctl. */
+export function clusterCircumstances({ seed, target }: RunResult): string[] {
+  return [`seed ${seed}`, TARGETS[target] ?? target];
+}
+
+export function clusterText({ followers, delay }: { readonly followers: number; readonly delay: string }): string {
+  return `${count(followers, 'follower')}, delay ${delay} ms`;
+}
+
+/** Returns the expectations that are not met. After Ctrl-C, one without a value belongs to a step that did not run. */
+export function missedExpectations({ expectations, verdict }: RunResult): ExpectationResult[] {
+  return expectations.filter(({ is_met: isMet, got }) => !isMet && (got !== null || verdict !== 'interrupted'));
+}
+
+/** Returns one line for each threshold that is met, and one for each row that misses one. */
+export function expectationBlocks(result: RunResult): Block[] {
+  const missed = new Set(missedExpectations(result));
+  const lines = [...Map.groupBy(result.expectations, ({ threshold }) => threshold)].flatMap(([threshold, own]): Line[] => {
+    const met = own.filter(({ is_met: isMet }) => isMet);
+    const [only] = met;
+    const subject = met.length === 1 ? `${only?.step}: got ${describeGot(only?.got ?? null)}` : count(met.length, 'row');
+    return [
+      ...(met.length === 0 ? [] : [{ text: `✓ ${threshold} (${subject})`, tone: 'good' } as const]),
+      ...own
+        .filter((each) => missed.has(each))
+        .map(({ step, got }): Line => ({ text: `✗ ${threshold} (${step}: got ${describeGot(got)})`, tone: 'bad' })),
+    ];
+  });
+  return lines.length === 0 ? [] : [{ kind: 'list', title: 'Expectations', lines }];
+}
+
+export function expectationSection(result: RunResult): Section {
+  const blocks = result.expectations.length === 0 ? [] : [tableBlock(expectationsTable(result), 'One row per expectation')];
+  return { title: 'Expectations of each row', level: 'reference', blocks };
+}

@@ -1,0 +1,95 @@
+/** The parts of a report that every run with loads has: its charts, the parity table, the details of each sweep, and its verdict. */
+import { count } from '../../../lib/text.ts';
+import type { BenchResult, RunResult } from '../../measure/result-schema.ts';
+import { hasUnexpectedFailure, unmetOf } from '../../measure/run-verdict.ts';
+import type { Chart } from '../charts/chart.ts';
+import { chartPrefix, mainChartName, sweepCharts } from '../charts/sweep.ts';
+import { type Block, chartBlocks, type Line, type Section, tableBlock, textBlocks, titledBlocks } from '../document.ts';
+import type { ReportInput } from '../input.ts';
+import { detailsTable, readsTable } from '../load-tables.ts';
+import { parityStepsTable, parityTable } from '../parity-table.ts';
+import { explainRace, raceChart, raceOf, raceTable } from '../race.ts';
+import { factsOf } from '../sweep-analysis.ts';
+import { terminalChart } from '../terminal-chart.ts';
+import { verdictLine } from './kind.ts';
+
+export function measuredSweeps({ sweeps }: RunResult): readonly BenchResult[] {
+  return sweeps.filter(({ results }) => results.length > 0);
+}
+
+function chartsOfSweep({ result, distributions }: ReportInput, sweep: BenchResult): readonly Chart[] {
+  return sweepCharts(sweep, distributions.get(sweep.name) ?? [], chartPrefix(result, sweep));
+}
+
+/** Returns the chart of the sweep's main figure; for a single load, that of its distribution. */
+export function mainChart(input: ReportInput, sweep: BenchResult): Chart | null {
+  const all = chartsOfSweep(input, sweep);
+  return all.find(({ name }) => name === chartPrefix(input.result, sweep) + mainChartName(sweep)) ?? all[0] ?? null;
+}
+
+export function readsBlocks({ sweeps }: RunResult): Block[] {
+  return sweeps.flatMap((sweep) => {
+    const table = readsTable(sweep);
+    return table === null ? [] : titledBlocks({ title: sweeps.length === 1 ? 'Reads' : `Reads of ${sweep.name}`, table });
+  });
+}
+
+/** A parity table has a column for each follower, and none of them may be left out. */
+export function parityBlocks(result: RunResult): Block[] {
+  return titledBlocks(parityTable(result), parityStepsTable(result)).map((block) => ({ ...block, isWhole: true }));
+}
+
+export function raceChartBlocks(result: RunResult, sweep: BenchResult): Block[] {
+  return chartBlocks([raceChart(sweep, chartPrefix(result, sweep))]);
+}
+
+/** Explains the order of the messages with a table for each sweep. `charted` has its chart in the summary already. */
+export function raceSection(result: RunResult, charted?: BenchResult): Section {
+  const sweeps = result.sweeps.filter(({ results }) => raceOf(results) !== null);
+  const race = raceOf(result.sweeps.flatMap(({ results }) => results));
+  const blocks = sweeps.flatMap((sweep): Block[] => [
+    { kind: 'table', table: raceTable(sweep), title: `Messages of ${sweep.name}`, isTitleShown: result.sweeps.length > 1 },
+    ...(sweep === charted ? [] : raceChartBlocks(result, sweep)),
+  ]);
+  const explanation = textBlocks(race === null ? null : explainRace(race));
+  return {
+    title: 'Messages that arrived out of order',
+    level: 'detail',
+    blocks: [...explanation, ...blocks],
+    isOpen: charted !== undefined,
+  };
+}
+
+interface SweepDetails {
+  readonly title: string;
+  readonly sentences: readonly string[];
+  /** The chart that the summary has, and that is therefore left out. */
+  readonly shown: Chart | null;
+}
+
+export function sweepSection(input: ReportInput, sweep: BenchResult, { title, sentences, shown }: SweepDetails): Section {
+  const charts = chartsOfSweep(input, sweep)
+    .filter(({ name }) => name !== shown?.name)
+    .map((chart) => ({ ...chart, onPage: (chart.onPage ?? []).filter(({ name }) => name !== shown?.onPage?.[0]?.name) }));
+  const blocks = [
+    ...textBlocks(...sentences),
+    tableBlock(detailsTable(sweep), `Details of ${sweep.name}, one row per load`),
+    ...chartBlocks(charts, (width) => terminalChart(factsOf(sweep), width)),
+  ];
+  return { title, level: 'detail', blocks };
+}
+
+/** Returns null for a success. `showsCaveats` is false if no table has the reasons why means are not reliable. */
+export function loadVerdict(result: RunResult, showsCaveats = true): Line | null {
+  const { verdict, expectations } = result;
+  if (verdict === 'ok') return null;
+  if (verdict === 'threshold') {
+    const { length } = unmetOf(result);
+    return verdictLine(result, `${length} of ${count(expectations.length, 'expectation')} ${length === 1 ? 'is' : 'are'} not met`);
+  }
+  const rows = result.sweeps.flatMap(({ results }) => results);
+  const { length } = rows.filter(({ caveats }) => caveats.length > 0);
+  if (verdict !== 'inconclusive' || length === 0 || !showsCaveats || rows.some((row) => hasUnexpectedFailure(row, result)))
+    return verdictLine(result);
+  return verdictLine(result, `${count(length, 'mean')} ${length === 1 ? 'is' : 'are'} not reliable; the reason is below the latency table`);
+}

@@ -1,0 +1,43 @@
+/** The report of `bench` on a user's own program. */
+import type { LabResult, RunResult } from '../../measure/result-schema.ts';
+import { type Block, chartBlocks, headlineFrom, tableBlock, textBlocks, titledBlocks } from '../document.ts';
+import type { ReportInput } from '../input.ts';
+import { latencyTable } from '../load-tables.ts';
+import { checkCommand, explainLab, labHeadline, labMethod, labTitle } from '../program.ts';
+import { exampleOfDifference } from '../program-differences.ts';
+import { workloadParts } from '../sweep.ts';
+import { expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
+import { loadVerdict, mainChart, measuredSweeps, parityBlocks, readsBlocks, sweepSection } from './loads.ts';
+
+export function programReport(result: RunResult, lab: LabResult): ReportKind {
+  const [sweep] = measuredSweeps(result);
+  return { headline: sweep === undefined ? headlineFrom([]) : labHeadline(lab, sweep), body: (input) => bodyOf(input, lab) };
+}
+
+function bodyOf(input: ReportInput, lab: LabResult): ReportBody {
+  const { result } = input;
+  const [[planned], [sweep]] = [result.sweeps, measuredSweeps(result)];
+  const shown = sweep === undefined ? null : mainChart(input, sweep);
+  const [example, command] = [exampleOfDifference(lab), checkCommand(lab)];
+  const check: Block[] = command === null ? [] : [{ kind: 'command', label: 'To test whether the program is correct', command }];
+  return {
+    title: planned === undefined ? 'Write quorum and latency' : labTitle(lab, planned),
+    summary: [
+      ...chartBlocks([shown]),
+      ...(sweep === undefined ? [] : titledBlocks(latencyTable(sweep))),
+      ...readsBlocks(result),
+      ...parityBlocks(result),
+      ...expectationBlocks(result),
+      ...(example === null ? [] : [...textBlocks(example.sentence), tableBlock(example.table, 'The last writes of this key')]),
+      ...textBlocks(...explainLab(lab, planned)),
+      ...check,
+    ],
+    verdict: loadVerdict(result),
+    circumstances: [...result.sweeps.flatMap(workloadParts), `seed ${result.seed}`],
+    sections: [
+      ...(sweep === undefined ? [] : [sweepSection(input, sweep, { title: 'Distribution and throughput', sentences: [], shown })]),
+      expectationSection(result),
+    ],
+    method: labMethod(lab),
+  };
+}

@@ -1,0 +1,171 @@
+/** The tables with one row per load, and the notes below them. columns.ts has their columns. */
+import { traitsOf } from '../../databases/traits.ts';
+import { count } from '../../lib/text.ts';
+import { rowOfReads } from '../measure/metrics.ts';
+import type { BenchResult, Mark, QuorumResult, QuorumTradeoffs } from '../measure/result-schema.ts';
+import { columnsOf, type Load, OPEN_MARK, type TableFacts, type TableId } from './columns.ts';
+import { explainRowLocks } from './explain/engine.ts';
+import { explainCaveats, explainCaveatsOfSweeps, explainFailures } from './explain/load.ts';
+import { amountText, PARAMETERS, paceText, rowsInRunOrder, sweptHeading } from './sweep.ts';
+import { factsOf } from './sweep-analysis.ts';
+import { CAVEAT_MARK, type ColumnDefinition, type Table, THIN_MARK, type TitledTable, tableOf } from './table.ts';
+
+export interface LatencyOptions {
+  readonly marks?: readonly Mark[];
+  /** False if another table shows what each setting protects. */
+  readonly showsProtection?: boolean;
+  /** True if the run has other sweeps, so that the title names this one. */
+  readonly isNamed?: boolean;
+  /** Says what the quorum means; one table of a run has it. */
+  readonly legend?: string | null;
+}
+
+/** Returns the first table of a sweep, with its rows in the order in which they ran. */
+export function latencyTable(sweep: BenchResult, options: LatencyOptions = {}): TitledTable {
+  const facts = factsOf(sweep);
+  const notes = [
+    ...[explainRowLocks(facts), explainFailures(facts)].filter((note) => note !== null),
+    ...explainCaveats(facts).map((note) => `${CAVEAT_MARK} ${note}`),
+  ];
+  const title = `Latency${options.isNamed ? ` of ${sweep.name}` : ''} in ms: ${loadText(sweep)}`;
+  return { title, table: latencyRows([sweep], namingColumns(sweep), options, notes) };
+}
+
+/** Returns the loads of several sweeps in one table, in which each row has its whole name, like `one-down quorum=3`. */
+export function loadsTable(sweeps: readonly BenchResult[], options: LatencyOptions = {}): TitledTable {
+  const name: ColumnDefinition<Load> = { heading: 'load', value: ({ row }) => row?.row ?? null };
+  const notes = explainCaveatsOfSweeps(sweeps.map(factsOf)).map((note) => `${CAVEAT_MARK} ${note}`);
+  return { title: `Latency in ms: ${count(sweeps.length, 'load')}`, table: latencyRows(sweeps, [name], options, notes) };
+}
+
+function latencyRows(
+  sweeps: readonly BenchResult[],
+  naming: readonly ColumnDefinition<Load>[],
+  options: LatencyOptions,
+  remarks: readonly string[],
+): Table {
+  const facts = tableFacts(sweeps, options);
+  const rows = sweeps.flatMap(({ results }) => results);
+  const hasUnreachable = facts.showsProtection && rows.some(({ parity_at_last_ack: { unreachable } }) => unreachable > 0);
+  const hasOpenOutage = facts.isDisturbed && rows.some(({ gap }) => gap?.is_over === false);
+  const notes = [
+    ...(options.legend == null ? [] : [options.legend]),
+    ...(hasUnreachable ? ['Unreachable followers are already subtracted from those that may be down.'] : []),
+    ...(hasOpenOutage ? [`${OPEN_MARK} no write succeeded from then until the load ended`] : []),
+    ...remarks,
+    ...thinLegend(rows),
+  ];
+  return tableOf([...naming, ...columnsOf('latency', facts).map(withoutMs)], facts.loads, notes);
+}
+
+/** Says what a quorum waits for, and what happens to a write without it. Null for a program, whose rules are unknown. */
+export function quorumLegend({ cluster: { store } }: BenchResult): string | null {
+  const { hasKnownRules, withoutQuorum } = traitsOf(store);
+  return hasKnownRules ? QUORUM_LEGENDS[withoutQuorum] : null;
+}
+
+const QUORUM_LEGENDS = {
+  fails: 'Quorum k waits for the k fastest followers. With fewer up, new writes fail.',
+  waits: 'Quorum k waits for the k fastest followers. With fewer up, new commits hang.',
+  'waits for a time': 'Quorum k waits for the k fastest followers. With fewer up, commits go on unprotected after a timeout.',
+  'is kept':
+    'Quorum k waits for the k fastest followers, if the client sends WAIT k. With fewer up, WAIT returns less, and the write is kept.',
+} as const;
+
+/** Returns the intervals of the means, and the parts of their distance from the model. */
+export function detailsTable(sweep: BenchResult): Table {
+  const isByLoads = sweep.answer?.quorums.some(({ more }) => more?.basis === 'loads' && more.ci95_ms !== null) ?? false;
+  const notes = isByLoads ? ['The interval of an increase does not cover what changed between two loads.'] : [];
+  return sweepTable('details', sweep, loadsOf(sweep), [...notes, ...thinLegend(sweep.results)]);
+}
+
+/** Returns null if there were no reads. */
+export function readsTable(sweep: BenchResult): Table | null {
+  const rows = rowsInRunOrder(sweep).flatMap((row) => {
+    const reads = rowOfReads(row);
+    return reads === null ? [] : [{ ...row, ...reads, verdict: 'ok' as const }];
+  });
+  const loads = rows.map((row) => ({ row }));
+  return rows.length === 0 ? null : sweepTable('reads', sweep, loads, thinLegend(rows));
+}
+
+/** Returns what a failover needs at each quorum. It follows from the rules of the store, for a cluster whose followers are all up. */
+export function failoverTable(answer: QuorumTradeoffs): TitledTable {
+  return { title: 'Safe failover, by the rules of a complete cluster', table: tradeoffTable('failover', answer, []) };
+}
+
+export function forecastTable(answer: QuorumTradeoffs): Table {
+  return tradeoffTable('forecast', answer, [QUORUM_LEGENDS[traitsOf(answer.store ?? 'sqlite').withoutQuorum]]);
+}
+
+function tradeoffTable(id: TableId, { quorums }: QuorumTradeoffs, notes: readonly string[]): Table {
+  const loads = quorums.map((tradeoff) => ({ tradeoff }));
+  const columns = columnsOf(id, { loads, hasKnownRules: true, showsProtection: true, isDisturbed: false });
+  return tableOf([QUORUM, ...columns], loads, notes);
+}
+
+function sweepTable(id: TableId, sweep: BenchResult, loads: readonly Load[], notes: readonly string[]): Table {
+  return tableOf([...namingColumns(sweep), ...columnsOf(id, { ...tableFacts([sweep], {}), loads })], loads, notes);
+}
+
+function tableFacts(sweeps: readonly BenchResult[], { marks = [], showsProtection = true }: LatencyOptions): TableFacts {
+  const hasKnownRules = sweeps.every(({ cluster }) => traitsOf(cluster.store).hasKnownRules);
+  const disturbances = marks.filter(({ kind, until_ms: until }) => until !== null || kind === 'promote' || kind === 'takeover');
+  const isDisturbed = ({ gap, began_ms: began, ended_ms: ended }: QuorumResult): boolean =>
+    gap != null && disturbances.some(({ at_ms: at }) => began <= at && at <= ended);
+  return {
+    loads: sweeps.flatMap(loadsOf),
+    hasKnownRules,
+    showsProtection: showsProtection && hasKnownRules,
+    isDisturbed: sweeps.some(({ results }) => results.some(isDisturbed)),
+  };
+}
+
+function loadsOf(sweep: BenchResult): Load[] {
+  const tradeoffs = sweep.answer?.quorums ?? [];
+  return rowsInRunOrder(sweep).map((row) => {
+    const index = tradeoffs.findIndex(({ quorum }) => quorum === row.quorum);
+    const [before, tradeoff] = [tradeoffs[index - 1], tradeoffs[index]];
+    return { row, tradeoff, isIncreaseUnreliable: tradeoff?.is_doubted === true || before?.is_doubted === true };
+  });
+}
+
+const QUORUM: ColumnDefinition<Load> = { heading: 'quorum', isNumber: true, value: ({ row, tradeoff }) => `${(row ?? tradeoff)?.quorum}` };
+
+/** Returns the swept value, and the settings that differ between the rows besides it. */
+function namingColumns(sweep: BenchResult): ColumnDefinition<Load>[] {
+  const { parameter } = sweep.sweep;
+  const delay: ColumnDefinition<Load> = { heading: 'delay', unit: 'ms', priority: 'medium', value: ({ row }) => row?.delay ?? null };
+  return [
+    { ...sweptHeading(sweep), value: ({ row }) => row?.value ?? null },
+    ...(parameter === 'quorum' || commonQuorum(sweep) !== null ? [] : [QUORUM]),
+    ...(parameter === 'from' ? [delay] : []),
+  ];
+}
+
+function commonQuorum({ results }: BenchResult): number | null {
+  const [first, ...others] = new Set(results.map(({ quorum }) => quorum));
+  return others.length === 0 ? (first ?? null) : null;
+}
+
+/** The title of the table has the unit. */
+function withoutMs(column: ColumnDefinition<Load>): ColumnDefinition<Load> {
+  return column.unit === 'ms' ? { ...column, unit: '' } : column;
+}
+
+function loadText(sweep: BenchResult): string {
+  const { parameter } = sweep.sweep;
+  const quorum = parameter === 'quorum' ? null : commonQuorum(sweep);
+  return [
+    ...(parameter === 'writes' ? [] : [amountText(sweep)]),
+    ...(parameter === 'rate' || parameter === 'concurrency' ? [] : [paceText(sweep.workload)]),
+    ...(parameter === 'keys' ? [] : [`on ${count(sweep.workload.keys, 'key')}`]),
+    ...(quorum === null ? [] : [`${PARAMETERS.quorum.noun} ${quorum}`]),
+  ].join(', ');
+}
+
+/** A table keeps this note as long as one of its cells is marked. */
+function thinLegend(rows: readonly QuorumResult[]): string[] {
+  const isThin = rows.some(({ thin, successes }) => thin.length > 0 && successes > 0);
+  return isThin ? [`${THIN_MARK} too few requests for this percentile, so it is the slowest one`] : [];
+}

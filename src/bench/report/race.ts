@@ -1,0 +1,71 @@
+/** Shows the race between the messages of one key, which measure/reordering.ts has counted: as sentences, a table and a chart. */
+import type { BenchResult, QuorumResult } from '../measure/result-schema.ts';
+import { barChart } from './charts/bars.ts';
+import { type Chart, COLORS, chart } from './charts/chart.ts';
+import { whole } from './format.ts';
+import { rowsInRunOrder, type SweptRow, sweptHeading, workloadText } from './sweep.ts';
+import { factsOf } from './sweep-analysis.ts';
+import { type ColumnDefinition, type Table, tableOf } from './table.ts';
+
+type Reordering = NonNullable<QuorumResult['reordering']>;
+type RacedRow = SweptRow & { readonly reordering: Reordering };
+
+const CHART_HEIGHT = 200;
+
+/** Returns the sum of the loads that have a complete trace; null if none of their messages arrived out of order. */
+export function raceOf(rows: readonly QuorumResult[]): Reordering | null {
+  const sum = (member: keyof Reordering): number => rows.reduce((total, { reordering }) => total + (reordering?.[member] ?? 0), 0);
+  const race = { messages: sum('messages'), out_of_order: sum('out_of_order'), values: sum('values'), wrong_values: sum('wrong_values') };
+  return race.out_of_order === 0 ? null : race;
+}
+
+/** Follows the sentence that the followers matched because they ignore older versions. */
+export function raceSentence({ out_of_order: late, values, wrong_values: wrong }: Reordering): string {
+  const messages = `${whole(late)} out-of-order message${late === 1 ? '' : 's'}`;
+  return wrong === 0
+    ? `Otherwise, ${messages} would have set values back for a time.`
+    : `Otherwise, ${messages} would have left ${whole(wrong)} of ${whole(values)} values wrong.`;
+}
+
+export function explainRace({ messages, out_of_order: late }: Reordering): string {
+  return (
+    `Each message has its own delay, so ${whole(late)} of ${whole(messages)} messages reached a follower after a newer one for their key. ` +
+    'A follower keeps the higher version. Without versions, it would keep the value that arrived last.'
+  );
+}
+
+export function raceTable(sweep: BenchResult): Table {
+  const column = (heading: string, member: keyof Reordering): ColumnDefinition<RacedRow> => ({
+    heading,
+    isNumber: true,
+    value: ({ reordering }) => whole(reordering[member]),
+  });
+  const columns = [
+    { ...sweptHeading(sweep), value: ({ value }: RacedRow) => value },
+    column('messages', 'messages'),
+    column('out of order', 'out_of_order'),
+    column('values', 'values'),
+    column('wrong without versions', 'wrong_values'),
+  ];
+  return tableOf(columns, rowsInRunOrder(sweep).filter(isRaced));
+}
+
+/** Returns null unless messages arrived out of order in a sweep of several loads. */
+export function raceChart(sweep: BenchResult, prefix: string): Chart | null {
+  const facts = factsOf(sweep);
+  const [rows, race] = [facts.rows.filter(isRaced), raceOf(sweep.results)];
+  if (race === null || rows.length < 2) return null;
+  const shareText = ({ reordering: { wrong_values: wrong, values } }: RacedRow): string => `${wrong} of ${values}`;
+  const bars = rows.map((row) => ({ x: row.x, height: row.reordering.wrong_values, text: shareText(row), color: COLORS.model }));
+  const panel = {
+    title: `Without versions, ${whole(race.wrong_values)} of ${whole(race.values)} values would have ended wrong`,
+    subtitle: [workloadText(sweep)],
+    alt: `Values that would be wrong without versions. ${rows.map((row) => `${facts.name([row])}: ${shareText(row)}`).join('; ')}.`,
+    draw: (width: number) => barChart(facts, width, bars, 'values on followers that a late message would overwrite'),
+  };
+  return chart(`${prefix}reordering`, panel, CHART_HEIGHT);
+}
+
+function isRaced(row: SweptRow): row is RacedRow {
+  return row.reordering !== undefined;
+}

@@ -1,0 +1,80 @@
+/** Makes the document of a run: classifies it, lets its kind build the body, and adds what every report has. */
+import { capitalised } from '../../lib/text.ts';
+import type { RunResult } from '../measure/result-schema.ts';
+import { classify } from './classify.ts';
+import type { Headline, ReportDocument, Section } from './document.ts';
+import type { ReportInput } from './input.ts';
+import { benchReport } from './kinds/bench.ts';
+import { chaosReport } from './kinds/chaos.ts';
+import { databaseReport } from './kinds/database.ts';
+import { durabilityReport } from './kinds/durability.ts';
+import { enginesReport } from './kinds/engines.ts';
+import type { ReportKind } from './kinds/kind.ts';
+import { programReport } from './kinds/program.ts';
+import { scenarioReport } from './kinds/scenario.ts';
+
+export function documentOf(input: ReportInput): ReportDocument {
+  const { result, environment, startedAt, command } = input;
+  const { headline, body } = reportOf(result);
+  const { method, sections, circumstances, headlineAt = 'end', advice = [], verdict = null, ...others } = body(input);
+  const common: readonly Section[] = [
+    { title: 'How it was measured', level: 'reference', blocks: [{ kind: 'terms', terms: method }] },
+    {
+      title: 'Environment',
+      level: 'reference',
+      blocks: [
+        { kind: 'terms', terms: environment },
+        { kind: 'command', label: 'Repeat this run with the same delays', command },
+      ],
+    },
+  ];
+  return {
+    ...others,
+    headline,
+    headlineAt,
+    advice,
+    verdict,
+    circumstances: [...circumstances, startedAt.replace(/T(\d\d:\d\d):[\d.]+Z$/, ' $1 UTC')],
+    sections: [...sections.filter(({ blocks }) => blocks.length > 0), ...common],
+  };
+}
+
+export function headlineOf(result: RunResult): Headline {
+  return reportOf(result).headline;
+}
+
+/** Adds the headline, for programs that read the result. */
+export function withHeadline(result: RunResult): RunResult {
+  const { text: sentence, reason } = headlineOf(result);
+  return { ...result, answer: { sentence, reason } };
+}
+
+function reportOf(result: RunResult): ReportKind {
+  const run = classify(result);
+  switch (run.kind) {
+    case 'bench':
+      return violationFirst(result, benchReport(result));
+    case 'scenario':
+      return violationFirst(result, scenarioReport(result));
+    case 'engines':
+      return violationFirst(result, enginesReport(result, run.names));
+    case 'chaos':
+      return violationFirst(result, chaosReport(result, run.chaos));
+    case 'durability':
+      return violationFirst(result, durabilityReport(result, run.durability));
+    case 'database':
+      return violationFirst(result, databaseReport(result, run.database));
+    // Its headline already explains replicas that differ.
+    case 'program':
+      return programReport(result, run.lab);
+  }
+}
+
+/** Lost or wrong data displace every other result. */
+function violationFirst({ verdict, reason }: RunResult, report: ReportKind): ReportKind {
+  if (verdict !== 'violation') return report;
+  return {
+    headline: { text: `${capitalised(verdict)}: ${reason}.`, reason: '', isBad: true },
+    body: (input) => ({ ...report.body(input), headlineAt: 'verdict', advice: [] }),
+  };
+}

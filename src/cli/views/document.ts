@@ -1,0 +1,58 @@
+/** Lays out the document of a report for a terminal. */
+import type { Block, Headline, Line, ReportDocument } from '../../bench/report/document.ts';
+import type { Output } from '../output/output.ts';
+import { judgementText } from './history-check.ts';
+import { wholeTableText } from './parity.ts';
+
+const STYLES = { good: 'green', bad: 'red', doubtful: 'yellow' } as const;
+
+/** `files` are the last lines, which say where the results are. */
+export function documentText(out: Output, document: ReportDocument, files: readonly string[]): string {
+  const { headline, headlineAt, summary, sections, advice, verdict } = document;
+  const textsOf = (blocks: readonly Block[]): string[] => blocks.flatMap((block) => blockText(out, block) ?? []);
+  const details = sections
+    .filter(({ level }) => out.isWide && level === 'detail')
+    .map(({ title, blocks }) => `${out.paint('bold', title)}\n${textsOf(blocks).join('\n\n')}`);
+  const closing = [
+    ...(headlineAt === 'end' ? headlineLines(out, headline) : []),
+    ...advice,
+    ...(verdict === null ? [] : [lineText(out, verdict)]),
+    ...files,
+  ];
+  const opening = headlineAt === 'top' ? [headlineLines(out, headline).join('\n')] : [];
+  return [...opening, ...textsOf(summary), ...details, closing.join('\n')].join('\n\n');
+}
+
+function headlineLines(out: Output, { text, reason, isBad }: Headline): string[] {
+  const bold = out.paint('bold', text);
+  return [isBad ? out.paint('red', bold) : bold, ...(reason === '' ? [] : [reason])];
+}
+
+function lineText(out: Output, { text, tone }: Line): string {
+  return tone === undefined ? text : out.paint(STYLES[tone], text);
+}
+
+/** Returns null for a block that a terminal cannot show. */
+export function blockText(out: Output, block: Block): string | null {
+  const titled = (title: string | undefined, text: string): string => (title === undefined ? text : `${out.paint('bold', title)}\n${text}`);
+  switch (block.kind) {
+    case 'text':
+    case 'configuration':
+      return block.text;
+    case 'list':
+      return titled(block.title, block.lines.map((line) => lineText(out, line)).join('\n'));
+    case 'table':
+      return titled(
+        block.isTitleShown ? block.title : undefined,
+        block.isWhole ? wholeTableText(out, block.table) : out.reportTable(block.table),
+      );
+    case 'charts':
+      return block.draw?.(out.width) ?? null;
+    case 'terms':
+      return null;
+    case 'command':
+      return `${block.label}: \`${block.command}\``;
+    case 'judgement':
+      return judgementText(out, block.judgement);
+  }
+}
