@@ -1,15 +1,15 @@
 /** What differs between two runs of the same writes, delays and failures: latency, and which acknowledged writes are lost. */
-import type { ClusterLine, ShownCluster } from '../../cluster/model/dashboard-protocol.ts';
+import type { ClusterLine, ShownCluster, ShownWrite } from '../../cluster/model/dashboard-protocol.ts';
 import { isAvailable } from '../../cluster/model/diagnosis.ts';
 import type { Ms } from '../../lib/units.ts';
-import { costsOf } from './costs.ts';
+import { COUNTED_MS, mean } from './costs.ts';
 import { type Column, holdersAt } from './matrix.ts';
-import { type Feed, feedAt } from './state.ts';
+import type { Feed } from './state.ts';
 
 export interface ComparedRun {
   readonly cluster: ShownCluster;
   readonly quorum: number;
-  /** Mean time until a write was acknowledged, before anything failed; null if it is not known. */
+  /** Mean latency of the last writes before the loss that both runs acknowledged; null if there is none. */
   readonly latencyMs: Ms | null;
   readonly lost: number;
   /** The same writes in both runs. Null: this run has no such write, because no node accepted it. */
@@ -53,15 +53,12 @@ export function compare(first: Feed, other: Feed, quorum: number): Compared | nu
     const same = sameWrites.get(write.atMs);
     return same === undefined ? null : holders(same);
   });
-  const runOf = (feed: Feed, at: ShownCluster, waited: number, shown: ComparedRun['columns']): ComparedRun => ({
-    cluster: at,
-    quorum: waited,
-    latencyMs: latencyBefore(feed, failedMs, waited),
-    lost: lostSince(feed, sinceMs),
-    columns: shown,
-  });
+  const [latencyMs, otherMs] = latenciesBefore(lost.write, first.writes, sameWrites) ?? [null, null];
   return {
-    runs: [runOf(first, cluster, lost.write.need, columns), runOf(other, second, quorum, again)],
+    runs: [
+      { cluster, quorum: lost.write.need, latencyMs, lost: lostSince(first, sinceMs), columns },
+      { cluster: second, quorum, latencyMs: otherMs, lost: lostSince(other, sinceMs), columns: again },
+    ],
     failures: away.reduce((sum, { nodes }) => sum + nodes, 0),
     events: first.marks.filter(({ atMs }) => atMs >= (away[0]?.atMs ?? failedMs)).map(({ text }) => text),
   };
@@ -91,9 +88,16 @@ function lostSince({ clusters }: Feed, sinceMs: Ms): number {
   return [...lost.values()].reduce((sum, each) => sum + each, 0);
 }
 
-function latencyBefore(feed: Feed, atMs: Ms, quorum: number): Ms | null {
-  const before = feedAt(feed, atMs - 1);
-  const cluster = before.clusters.at(-1)?.cluster ?? null;
-  const cost = cluster === null ? undefined : costsOf(before, cluster)[quorum];
-  return cost?.measuredMs ?? cost?.predictedMs ?? null;
+/** Uses only the writes, because the times at which the state of the cluster was looked at differ between a live run and its replay. */
+function latenciesBefore(
+  lost: ShownWrite,
+  writes: readonly ShownWrite[],
+  again: ReadonlyMap<Ms, ShownWrite>,
+): [first: Ms, other: Ms] | null {
+  const earlier = writes.filter(({ atMs }) => atMs < lost.atMs && atMs >= lost.atMs - COUNTED_MS);
+  const pairs = earlier.slice(earlier.findLastIndex(({ need }) => need !== lost.need) + 1).flatMap((write) => {
+    const [first, other] = [write, again.get(write.atMs)].map((each) => (each?.ended === 'ok' ? each.endedMs : null));
+    return first == null || other == null ? [] : [{ first, other }];
+  });
+  return pairs.length === 0 ? null : [mean(pairs.map(({ first }) => first)), mean(pairs.map(({ other }) => other))];
 }

@@ -21,7 +21,7 @@ export interface Cost {
   readonly measuredMs: Ms | null;
   /** The part of it that the delays cause which were really drawn for these writes. */
   readonly drawnMs: Ms | null;
-  /** Mean time that the delays alone would take; null if it is not possible. */
+  /** Mean time that the delays alone would take; null if it is not possible, or if a delay is unknown. */
   readonly predictedMs: Ms | null;
   /** Number of nodes, with the leader, that have a write when it is acknowledged. */
   readonly copies: number;
@@ -32,7 +32,7 @@ export interface Cost {
 }
 
 /** Older writes do not count, so that the numbers follow what changes. */
-const COUNTED_MS: Ms = 12_000;
+export const COUNTED_MS: Ms = 12_000;
 /** Enough writes for a mean, and few enough to be counted in every frame. */
 const COUNTED_WRITES = 400;
 /** Time after the slowest delay in which an ack arrives and the stream tells of it. */
@@ -52,11 +52,12 @@ export function costsOf(feed: Feed, cluster: ShownCluster): readonly Cost[] {
     const isPossible = quorum <= there.length;
     const taken = writes.map((write) => responseTime(write, quorum)).filter(Number.isFinite);
     const isMeasured = isPossible && taken.length > 0 && taken.length >= writes.length * ENOUGH;
+    const drawn = writes.flatMap((write) => drawnDelay(write, ids, quorum) ?? []);
     return {
       quorum,
       isPossible,
       measuredMs: isMeasured ? mean(taken) : null,
-      drawnMs: isMeasured ? mean(writes.map((write) => drawnDelay(write, ids, quorum))) : null,
+      drawnMs: isMeasured && drawn.length > 0 ? mean(drawn) : null,
       predictedMs: predictedMs(cluster, quorum),
       copies: quorum + 1,
       mayBeDown: toleratedOutages(quorum, followers.length),
@@ -65,14 +66,16 @@ export function costsOf(feed: Feed, cluster: ShownCluster): readonly Cost[] {
   });
 }
 
-/** Returns what a write would take on average if there were only the delays; null if too few followers are there. */
+/** Returns what a write would take on average if there were only the delays; null if too few followers are there, or a delay is unknown. */
 export function predictedMs(cluster: ShownCluster, quorum = cluster.quorum): Ms | null {
   const delays = delaysOf(cluster);
-  return quorum > delays.length ? null : expectedKth(delays, quorum);
+  const known = delays.filter((delay) => delay !== null);
+  return quorum > delays.length || known.length < delays.length ? null : expectedKth(known, quorum);
 }
 
-export function delaysOf(cluster: ShownCluster): readonly Distribution[] {
-  return reachableFollowers(cluster).map(({ delay }) => delay ?? { kind: 'constant', value: 0 });
+/** Only a leader reports the delays, so without one they are null. */
+export function delaysOf(cluster: ShownCluster): readonly (Distribution | null)[] {
+  return reachableFollowers(cluster).map(({ delay }) => delay);
 }
 
 /** Returns a delay that hardly any write exceeds. */
@@ -111,12 +114,12 @@ export function networkOf(cluster: ShownCluster): string {
   return JSON.stringify(followers.map(({ id, condition, delay, loss }) => [id, condition, delay, loss]));
 }
 
-/** Returns the k-th smallest of the delays that were drawn for these followers. */
-function drawnDelay(write: ShownWrite, ids: readonly string[], quorum: number): Ms {
-  const delays = ids.map((id) => write.followers[id]?.delayMs ?? 0).sort((a, b) => a - b);
-  return delays[quorum - 1] ?? 0;
+/** Returns the k-th smallest of the delays that were drawn for these followers; null if the write has too few of them. */
+function drawnDelay(write: ShownWrite, ids: readonly string[], quorum: number): Ms | null {
+  const delays = ids.flatMap((id) => write.followers[id]?.delayMs ?? []).sort((a, b) => a - b);
+  return quorum === 0 ? 0 : (delays[quorum - 1] ?? null);
 }
 
-function mean(values: readonly number[]): number {
+export function mean(values: readonly number[]): number {
   return values.reduce((sum, value) => sum + value, 0) / values.length;
 }

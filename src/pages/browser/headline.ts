@@ -289,8 +289,8 @@ function slowFollower(cluster: ShownCluster, costs: readonly Cost[]): PageHeadli
   const cost = costs[cluster.quorum];
   const lowerCost = costs[cluster.quorum - 1];
   if (cluster.quorum < 2 || cluster.quorum !== available.length || !cost || !lowerCost) return null;
-  const predicted = cost.predictedMs ?? 0;
-  const without = lowerCost.predictedMs ?? 0;
+  const [predicted, without] = [cost.predictedMs, lowerCost.predictedMs];
+  if (predicted === null || without === null) return null;
   if (predicted < SLOW_FACTOR * without || predicted - without < NOTICEABLE_MS) return null;
   const meanDelay = ({ delay }: ShownNode): Ms => (delay === null ? 0 : meanOf(delay));
   const slowest = available.reduce((a, b) => (meanDelay(b) > meanDelay(a) ? b : a));
@@ -305,7 +305,7 @@ function normalOperation({ feed, cluster, costs, source }: FactsOfCluster): Page
   const { measuredMs = null, drawnMs = null, predictedMs: predicted = null } = costs[quorum] ?? {};
   const who = quorum === 0 ? 'no follower' : `${quorum} of ${count(followersOf(cluster).length, 'follower')}`;
   if (measuredMs === null || drawnMs === null) {
-    const finding = `A write waits for ${who}: about ${ms(predicted ?? 0)} ms expected.`;
+    const finding = `A write waits for ${who}${predicted === null ? '' : `: about ${ms(predicted)} ms expected`}.`;
     const isWriting = cluster.writesPerSecond > 0 || feed.writes.some(({ ended }) => ended === null);
     if (isWriting && feed.writes.length > 0) return calm(finding, 'The first writes are in transit.');
     return calm(finding, 'There are no writes now. Write once, or increase the writes per second.');

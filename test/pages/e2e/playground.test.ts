@@ -227,3 +227,44 @@ test("a lesson of one's own is put into the page, which begins with it; what sta
   await says(page, /No leader: every write fails/);
   expect(await page.title()).toMatch(/^Lose an acknowledged write/);
 });
+
+/** Replaces the clock of the page by one of 60 frames per second, which only `advance` moves. */
+const STEADY_CLOCK = `{
+  let [now, waiting] = [0, []];
+  performance.now = () => now;
+  window.requestAnimationFrame = (draw) => waiting.push(draw);
+  window.advance = async (ms) => {
+    for (const end = now + ms; now < end; ) {
+      now += 1000 / 60;
+      for (const draw of waiting.splice(0)) draw(now);
+      await scheduler.yield();
+    }
+  };
+}`;
+
+test.each([500, 1010, 1540, 2070, 2333, 2890])('the demonstration that starts after %i ms has the price of its link', async (startMs) => {
+  const page = await newPage();
+  await page.addInitScript(STEADY_CLOCK);
+  /** Moves the clock until the page has a text, and returns that text. */
+  const advanceTo = async (text: RegExp, stepMs: number): Promise<string | undefined> => {
+    const found = async () => text.exec(await page.evaluate<string>(`advance(${stepMs}).then(() => document.body.innerText)`))?.[0];
+    await expect.poll(found, { interval: 1 }).toBeDefined();
+    return found();
+  };
+  const click = (text: string) => page.locator('button', { hasText: text }).dispatchEvent('click');
+  await page.goto(FILE);
+  await advanceTo(/Show me/, 17);
+  await page.evaluate(`advance(${startMs})`);
+  await click('Show me');
+  await advanceTo(/Same failures/, 500);
+  await click('Same failures');
+  const price = await advanceTo(/The price.*/, 17);
+  const [safer = 0, first = 0] = price?.match(/\d+/g)?.map(Number) ?? [];
+  // The second fastest follower has a delay of at least 800 ms, and the fastest one of 20 ms.
+  expect([safer > 800, first]).toEqual([true, expect.closeTo(20, -1)]);
+
+  await page.evaluate('navigator.clipboard.writeText = async (text) => { window.copied = text; }');
+  await click('Copy link');
+  const linked = await open(/#.*/.exec(await page.evaluate<string>('window.copied'))?.[0]);
+  await expect.poll(async () => /The price.*/.exec(await linked.locator('body').innerText())?.[0]).toBe(price);
+});
