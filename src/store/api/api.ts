@@ -141,6 +141,8 @@ export const nodeStatus = z.object({
   /** `url` is where the nodes reach each other; `public_url` where clients do, if that address differs. */
   members: z.array(z.object({ id: z.string(), url: z.string(), public_url: z.optional(z.string()) })),
   leader: z.nullable(z.string()),
+  /** Time since the last request of the leader; null if the node leads, or has had none since its start. Optional like `failure`. */
+  leader_silent_ms: z.optional(z.nullable(z.number())),
   /** The newest version that the node knows of. */
   head: versionText,
   /** The version up to which the node has every write. */

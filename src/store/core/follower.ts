@@ -7,6 +7,7 @@
  * transaction with the position that describes them. A request gets its response when everything in it is durable.
  */
 import { assert } from '../../lib/assert.ts';
+import { ContactMeter } from './contact-meter.ts';
 import { LeaderInfo, type Promised } from './leader-info.ts';
 import type {
   Commit,
@@ -48,6 +49,7 @@ export class Follower {
   /** No row of the store is newer than this, those of the running commit included. */
   newest: Version;
   readonly leaderInfo = new LeaderInfo();
+  readonly contact = new ContactMeter();
   /** The progress of all nodes, as the leader last reported it, or as they reported it while this node led. */
   readonly #peers: Map<string, Progress>;
   /** An immutable copy of `#peers`, which is made on demand; null after a change. */
@@ -319,6 +321,7 @@ export class Follower {
       this.#requests.shift();
       requests.push(id);
       this.#firstHead ??= message.head;
+      this.contact.onRequest(message.head, before.watermark, this.#host.now());
       promised = this.leaderInfo.update(message, promised, before.watermark);
       for (const [node, progress] of message.peers ?? []) this.recordProgress(node, progress);
       if (message.history !== null) this.#watermark.hears(message.history);
@@ -382,6 +385,7 @@ export class Follower {
       if (isNewEpoch) {
         this.#watermark.enterEpoch(state.promisedEpoch);
         this.leaderInfo.enterEpoch();
+        this.contact.reset();
       }
       this.#respondToStored();
     });

@@ -244,6 +244,7 @@ export class Replica {
       lineage: hard?.lineage ?? null,
       members: this.members,
       leaderId: this.leaderId,
+      contact: this.leaderId === this.nodeId ? null : follower.contact.status(now),
       head: this.head,
       watermark: this.watermark,
       committedThrough: this.committedThrough,

@@ -1,5 +1,6 @@
 /** What a node tells of itself, and of its followers while it leads. The numbers and times are those of one moment. */
 import type { Ms } from '../../lib/units.ts';
+import type { ContactStatus } from './contact-meter.ts';
 import type { FailoverStatus } from './election-timer.ts';
 import type { Link } from './link.ts';
 import type { NodeId } from './message.ts';
@@ -27,6 +28,8 @@ export interface Status {
   readonly members: readonly Member[];
   /** The node that this one has promised to follow. */
   readonly leaderId: NodeId | null;
+  /** Null if this node leads, or if that leader has not reached it since its start. */
+  readonly contact: ContactStatus | null;
   readonly head: Version;
   readonly watermark: Version;
   readonly committedThrough: Version;

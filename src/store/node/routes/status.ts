@@ -4,6 +4,8 @@ import type Router from '@koa/router';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { DumpHeader, NodeStatus } from '../../api/api.ts';
 import { replicasOf } from '../../api/from-core.ts';
+import { wordParameter } from '../../api/query.ts';
+import { LEADER_SILENCE_MS } from '../../core/contact-meter.ts';
 import { DEFAULT_WRITE_QUORUM } from '../../core/quorum.ts';
 import { formatVersion } from '../../core/version.ts';
 import type { NodeContext } from '../context.ts';
@@ -20,7 +22,10 @@ export function statusRoutes(router: Router, node: NodeContext): void {
   });
 
   router.get('/ready', (context) => {
-    const reason = notReady(node);
+    // Other parameters are ignored, because released nodes ignore them, and probes may send some.
+    const purpose = new URLSearchParams(context.querystring).get('for');
+    if (purpose !== null) wordParameter('for', purpose, ['quorum']);
+    const reason = notReady(node) ?? (purpose === null ? null : notInQuorum(node));
     if (reason !== null) throw reason;
     context.body = { ...healthOf(runtime, nodeName()), status: 'ready' };
   });
@@ -98,6 +103,22 @@ function notReady({ runtime: { replica }, nodeName, isQuorumPending }: NodeConte
   return hasReachedEpoch ? null : new KvctlError('not_caught_up', `${node} has not caught up with a leader yet`, { phase });
 }
 
+/**
+ * Returns why a node that is ready does not count for the quorum; null if it does. A follower has its epoch from its disk, so only the
+ * requests of the leader show that the leader reaches it.
+ */
+function notInQuorum({ runtime: { replica }, nodeName, config }: NodeContext): KvctlError | null {
+  const node = nodeName();
+  if (replica.leader !== null)
+    return replica.leader.needsSuccessor ? new KvctlError('not_open', `${node} leads, but a majority does not respond to it`) : null;
+  const { contact, phase } = replica.status(performance.now());
+  if (contact === null || contact.silentMs >= LEADER_SILENCE_MS)
+    return new KvctlError('not_caught_up', `no leader reaches ${node}`, { phase });
+  // Its acknowledgements would come after the writes have failed.
+  const isBehind = contact.lagMs >= config.limits.quorumTimeoutMs;
+  return isBehind ? new KvctlError('not_caught_up', `${node} has not caught up with its leader yet`, { phase }) : null;
+}
+
 function statusOf({ runtime, config, nodeName, incarnation, notices }: NodeContext): NodeStatus {
   const { replica, store, clock } = runtime;
   const status = replica.status(performance.now());
@@ -120,6 +141,7 @@ function statusOf({ runtime, config, nodeName, incarnation, notices }: NodeConte
       return { id, url, ...(publicUrl !== undefined && { public_url: publicUrl }) };
     }),
     leader: status.leaderId,
+    leader_silent_ms: status.contact?.silentMs ?? null,
     head: formatVersion(status.head),
     watermark: formatVersion(status.watermark),
     committed_through: formatVersion(status.committedThrough),
