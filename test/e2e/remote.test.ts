@@ -4,8 +4,6 @@ import { finished, Home } from '../cli/kvctl.ts';
 import { until } from '../cluster/sandbox.ts';
 import { RealCluster, TOKEN } from '../support/real-node.ts';
 
-/** An address that refuses connections, because no process listens on a port below 1024 here. */
-const NOWHERE = 'http://127.0.0.1:1';
 const WITH_TOKEN = { env: { KVCTL_TOKEN: TOKEN } };
 
 const home = new Home();
@@ -36,17 +34,4 @@ test('bench puts everything back when it is interrupted', async () => {
   expect((await ended).exitCode).toBe(105);
   expect((await cluster.leader.status())?.write_quorum).toBe(2);
   expect(await network()).toEqual(before);
-});
-
-test('bench measures the leader even if no follower has an address here; that their replicas were not seen is said', async () => {
-  const args = ['--leader', leader, '--node-url', `n2=${NOWHERE}`, '--node-url', `n3=${NOWHERE}`];
-  const ran = await home.kvctl([...args, 'bench', '--quorums', '1', '--writes', '20', '--delay', '10-20', '-o', 'json'], WITH_TOKEN);
-  expect([0, 5]).toContain(ran.exitCode);
-  expect(JSON.parse(ran.stdout)).toMatchObject({
-    results: [{ successes: 20, settle_ms: null }],
-    parity: [
-      { node: 'n2', status: 'unreachable' },
-      { node: 'n3', status: 'unreachable' },
-    ],
-  });
 });

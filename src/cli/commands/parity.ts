@@ -6,6 +6,7 @@ import type { Command } from 'commander';
 import { adviceFor, type Cluster, optionOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
 import { clusterStatus, conditionOfRow } from '../../cluster/inspect/status.ts';
 import type { ParityReason, ParityRow } from '../../cluster/model/parity-schema.ts';
+import { hasCaughtUp, isUnread } from '../../cluster/model/replica-diff.ts';
 import { compareDigests, compareReplicas } from '../../cluster/parity/compare-replicas.ts';
 import { LOG_GRACE_MS, type LogParityRow, waitForLog, withLog } from '../../cluster/parity/log-parity.ts';
 import { DEFAULT_SEED } from '../../cluster/spec/spec.ts';
@@ -49,6 +50,7 @@ missing, stale, extra, corrupt: keys that a replica does not have, has in an old
 Reasons for a difference: lag, which is normal; lost-update (the replica claims to have it), corruption (another value of the same version), \
 phantom (a version that the leader never wrote).
 cut off: the replica lags, and cannot catch up while the leader does not reach it. In JSON and CSV its status is lag.
+not read: kvctl cannot reach the replica, which has acknowledged every write to the leader. In JSON and CSV its status is unknown.
 Each node keeps a digest of its data. If it shows that a replica is in sync, kvctl reads no rows of it, unless --full is given.
 log: whether the replica of a database has applied the leader's log. Data of other clients are compared only by this position.
 Your own program gets 200 writes of 10 keys first, because only keys that kvctl knows can be compared.
@@ -71,10 +73,9 @@ export async function run(context: Context, options: ParityOptions, directory?: 
           areInSync,
         );
   const cutOff = await findCutOffFollowers(target, rows);
-  const unreachable = rows.filter(({ status }) => status === 'unreachable').map(({ node }) => node);
-  if (target.cluster.target === 'remote' && unreachable.length > 0)
-    context.out.note(`${unreachable.join(', ')} cannot be reached from here: ${adviceFor(unreachable)}`);
-  for (const { node, why } of rows) {
+  const unread = rows.filter(isUnread).map(({ node }) => node);
+  if (unread.length > 0) context.out.note(`${unread.join(', ')} cannot be reached from here: ${adviceFor(unread)}`);
+  for (const { node, why } of rows.filter((row) => !isUnread(row))) {
     if (why !== undefined) context.out.warn(`${node} answers, but could not be compared: ${why}`);
   }
   for (const { log_error: error } of rows) {
@@ -115,7 +116,7 @@ async function runForProgram(context: Context, { wait, full, ...options }: Parit
 }
 
 function areInSync(rows: readonly ParityRow[]): boolean {
-  return rows.every(({ status }) => status === 'match');
+  return rows.every(hasCaughtUp);
 }
 
 /** Compares once. If a database's replica has the same keys, it gets a short time to apply the rest of the log, too. */
@@ -150,7 +151,7 @@ function isDatabase(cluster: Cluster): boolean {
 
 function compareOnce({ cluster, client, node: leader }: TargetNode, isFull: boolean): Promise<ParityRow[]> {
   const compare = isFull ? compareReplicas : compareDigests;
-  return compare(client, { leader, followers: cluster.nodes.filter(({ id }) => id !== leader.id) });
+  return compare(client, { leader, followers: cluster.nodes.filter(({ id }) => id !== leader.id), isRemote: cluster.target === 'remote' });
 }
 
 /** Returns the followers that lag and that the leader does not reach. Unlike other lag, theirs does not end by itself. */
@@ -164,7 +165,7 @@ async function findCutOffFollowers({ cluster }: TargetNode, rows: readonly Parit
 function exitCodeOf(rows: readonly ParityRow[], mustBeEqual: boolean): number {
   const has = (status: ParityRow['status']) => rows.some((row) => row.status === status);
   if (has('mismatch')) return EXIT.violation;
-  if (has('unreachable') || has('unknown')) return EXIT.error;
+  if (has('unreachable') || has('unknown') || rows.some(isUnread)) return EXIT.error;
   return mustBeEqual && has('lag') ? EXIT.violation : EXIT.ok;
 }
 
@@ -186,8 +187,11 @@ function renderParity(context: Context, rows: readonly LogParityRow[], cutOff: r
       ...(hasDifferences ? ['differing keys'] : []),
     ],
     rows.map((row) => {
-      const counts = row.compared_by === null ? [null, null, null, null] : [row.missing, row.stale, row.extra, row.corrupt];
-      const status = context.out.paint(style[row.status], cutOff.includes(row.node) ? 'cut off' : row.status);
+      const counts =
+        row.compared_by === null || isUnread(row) ? [null, null, null, null] : [row.missing, row.stale, row.extra, row.corrupt];
+      const word = cutOff.includes(row.node) ? 'cut off' : row.status;
+      const status =
+        isUnread(row) && hasCaughtUp(row) ? context.out.paint('yellow', 'not read') : context.out.paint(style[row.status], word);
       return [
         row.node,
         status,
@@ -205,6 +209,11 @@ function renderParity(context: Context, rows: readonly LogParityRow[], cutOff: r
 function formatConclusion(rows: readonly LogParityRow[]): string {
   if (rows.length === 0) return 'nothing was compared: the cluster has no followers';
   if (rows.every(({ compared_by }) => compared_by === null)) return 'nothing was compared: no follower could be read';
+  const unread = rows.filter(isUnread).map(({ node }) => node);
+  if (unread.length > 0) {
+    const caughtUp = `${rows.filter(hasCaughtUp).length} of ${count(rows.length, 'follower')}`;
+    return `${caughtUp} acknowledged every write; the data of ${unread.join(', ')} were not read`;
+  }
   const inSync = rows.filter(({ status }) => status === 'match').length;
   const finding = `${inSync} of ${count(rows.length, 'follower')} ${inSync === 1 || rows.length === 1 ? 'is' : 'are'} in sync with the leader`;
   // The leader may be read twice, so during writes the number of compared keys can differ by follower.

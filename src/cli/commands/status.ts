@@ -23,6 +23,7 @@ const STYLES: Readonly<Record<NodeRow['state'], Style>> = {
   unreachable: 'red',
   failed: 'red',
   elsewhere: 'yellow',
+  unknown: 'yellow',
 };
 
 /** The verb in "n2 has failed: REASON", by the node's state. The default is "waits". */
@@ -51,7 +52,7 @@ export function describe(command: Command): void {
       'after',
       `
 state    running; catching up: it receives missed writes; cut off: from the leader; paused; stopped; \
-unreachable: it runs but does not respond; \
+unreachable: it does not respond; unknown: kvctl reaches neither this node nor its leader; \
 failed: it runs but accepts nothing until it is restarted; taking over: a candidate that takes no writes yet; \
 no data: it is new or was purged, and no leader fills it yet; \
 outdated: it lost stored writes, and no leader fills it yet; \
@@ -92,8 +93,8 @@ async function fetchStatus(context: Context, isWide: boolean): Promise<CommandRe
   return {
     table: () => [renderStatus(context, status, diagnosis, isWide), ...rollbacks, ...leftoverLines].join('\n'),
     json: { ...status, trouble: diagnosis, left_by_run: leftovers },
-    // Only some nodes have `is_behind` and `damage`. They are left out, so that all rows have the same columns.
-    rows: status.nodes.map(({ is_behind, damage, ...row }) => row),
+    // Only some nodes have `is_behind`, `damage` and `reported_by`. They are left out, so that all rows have the same columns.
+    rows: status.nodes.map(({ is_behind, damage, reported_by, ...row }) => row),
   };
 }
 
@@ -189,10 +190,7 @@ function remarks(status: ClusterStatus, hasAdvice: boolean): string[] {
   const waiting = waitingReasons(status, hasAdvice);
   const cuts = new Set(nodes.flatMap(({ node, cut_from }) => cut_from?.map((other) => [node, other].sort().join('-')) ?? []));
   if (cuts.size > 0) waiting.push(`cut: ${[...cuts].join(', ')}; ${suggest('heal')} restores these links`);
-  if (target === 'remote') {
-    const unreachable = nodesInState('unreachable');
-    return unreachable.length === 0 ? waiting : [...waiting, `unreachable from here: ${unreachable.join(',')}; ${adviceFor(unreachable)}`];
-  }
+  if (target === 'remote') return [...waiting, ...unreachedLines(status)];
   const elsewhere = nodesInState('elsewhere').join(',');
   if (elsewhere !== '')
     return [`elsewhere: ${elsewhere} started on ${host}: run kvctl there; if they have ended, ${suggest('restart')} goes on here`];
@@ -210,6 +208,21 @@ function remarks(status: ClusterStatus, hasAdvice: boolean): string[] {
       const ids = nodesInState(condition);
       return ids.length === 0 ? [] : [`${condition}: ${suggest(`${command} ${ids.join(',')}`)}`];
     }),
+  ];
+}
+
+/** Returns the lines about the nodes of a remote cluster that kvctl cannot reach, which are not necessarily down. */
+function unreachedLines({ leader, nodes }: ClusterStatus): string[] {
+  const idsOf = (isMeant: (row: NodeRow) => boolean): string[] => nodes.filter(isMeant).map(({ node }) => node);
+  const lineOf = (ids: readonly string[], text: string): string[] => (ids.length === 0 ? [] : [`${ids.join(', ')}: ${text}`]);
+  const isLost = ({ state, link }: NodeRow): boolean => state === 'unreachable' && link !== null;
+  const reporter = nodes.find(({ reported_by }) => reported_by !== undefined)?.reported_by;
+  const reported = idsOf(({ reported_by }) => reported_by !== undefined);
+  const unreachable = idsOf((row) => row.state === 'unreachable' && !isLost(row));
+  return [
+    ...lineOf(idsOf(isLost), `neither kvctl nor the leader, ${leader}, gets a response`),
+    ...lineOf(reported, `running, as ${reporter} reports, but unreachable from here; ${adviceFor(reported)}`),
+    ...lineOf(unreachable, `down, or unreachable from here; ${adviceFor(unreachable)}`),
   ];
 }
 

@@ -3,7 +3,6 @@
  */
 import { KvClient } from '../../store/client/kv-client.ts';
 import {
-  type Candidacy,
   type CommandsFor,
   type DiagnosisText,
   diagnose,
@@ -14,7 +13,7 @@ import {
 } from '../model/diagnosis.ts';
 import type { ClusterState } from '../state/state-file.ts';
 import { accessTo, type Cluster, optionOf, storeOf } from './cluster-ref.ts';
-import { candidacyOf } from './node-reports.ts';
+import { type DryRun, dryRunAt } from './node-reports.ts';
 import { type ClusterStatus, clusterStatus, conditionOfRow, type NodeRow } from './status.ts';
 
 /** How long a node may ask the others before it says whether it could lead, in ms. Those that are silent until then count as missing. */
@@ -34,6 +33,8 @@ export async function diagnoseStatus(cluster: Cluster, status: ClusterStatus, qu
   const { nodes } = status;
   // `kvctl up`, or kvctl on another machine, helps here, and nothing else.
   if (nodes.some(({ state }) => state === 'elsewhere') || nodes.every(({ state }) => state === 'stopped')) return null;
+  // Only the leader could report whether enough followers respond.
+  if (nodes.some(({ node, reported_by }) => node === status.leader && reported_by !== undefined)) return null;
   const seen = await seenCluster(cluster, status);
   const asked = { ...seen, quorum: quorum ?? seen.quorum };
   const trouble = diagnose(asked);
@@ -74,12 +75,13 @@ async function seenCluster(cluster: Cluster, status: ClusterStatus, changed: rea
   const { leader, last_leader, epoch, write_quorum: quorum, k_min: kMin, failover, nodes } = status;
   const damages = await Promise.all(nodes.map((row) => damageOf(row, epoch ?? 0, changed.includes(row.node))));
   const leading = nodes.find(({ node, state, phase }) => node === leader && state !== 'failed' && phase === 'open') ?? null;
-  const candidacies = leading === null ? await askCandidates(cluster, nodes) : new Map<string, Candidacy>();
+  const dryRuns = leading === null ? await askCandidates(cluster, nodes) : new Map<string, DryRun>();
+  const responders = cluster.target === 'remote' ? [...dryRuns.values()].flatMap((dryRun) => dryRun.responders) : [];
   return {
     nodes: nodes.map((row, index) => ({
       id: row.node,
-      condition: conditionOfRow(row),
-      candidacy: candidacies.get(row.node) ?? null,
+      condition: row.state === 'unreachable' && responders.includes(row.node) ? 'running' : conditionOfRow(row),
+      candidacy: dryRuns.get(row.node)?.candidacy ?? null,
       isBlank: row.is_blank ?? false,
       isOutdated: row.is_outdated ?? false,
       ...(damages[index] && { damage: damages[index] }),
@@ -98,11 +100,11 @@ function isNotedLeader({ role }: ClusterState['nodes'][number]): boolean {
   return role === 'leader';
 }
 
-async function askCandidates(cluster: Cluster, nodes: readonly NodeRow[]): Promise<Map<string, Candidacy>> {
+async function askCandidates(cluster: Cluster, nodes: readonly NodeRow[]): Promise<Map<string, DryRun>> {
   const lookMs = nodes.some(mayStaySilent) ? SHORT_LOOK_MS : LOOK_MS;
   const client = new KvClient({ ...accessTo(cluster), timeoutMs: lookMs + GRACE_MS });
-  const running = nodes.filter(({ state }) => state === 'running');
-  return new Map(await Promise.all(running.map(async ({ node, url }) => [node, await candidacyOf(client, url, lookMs)] as const)));
+  const running = nodes.filter(({ state, reported_by }) => state === 'running' && reported_by === undefined);
+  return new Map(await Promise.all(running.map(async ({ node, url }) => [node, await dryRunAt(client, url, lookMs)] as const)));
 }
 
 /** Returns true if a request of another node may get neither a response nor an error. A stopped node and a cut link cause an error. */

@@ -3,7 +3,8 @@
  * requests to such nodes, but has no access to their processes, files and logs.
  *
  * The addresses that nodes use among themselves (names of containers or pods) may not work from here. So the node that
- * was named by the user keeps the address it was reached at. Another one is asked at the address that the user gave for it (`nodeUrls`),
+ * was named by the user keeps the address it was reached at, unless that name stands for several nodes.
+ * Another one is asked at the address that the user gave for it (`nodeUrls`),
  * else at the one that the nodes know for clients (PUBLIC_URLS), else at the one that they use. An error names any that cannot be reached.
  */
 
@@ -62,18 +63,31 @@ export async function discover({ url, token, nodeUrls }: RemoteAddress): Promise
   const unknownId = [...nodeUrls.keys()].find((id) => !ids.includes(id));
   if (unknownId !== undefined)
     throw new KvctlError('usage', `--node-url: expected nodes among ${ids.join(', ')}, got ${JSON.stringify(unknownId)}`);
-  const urlOf = (member: NodeStatus['members'][number]) =>
-    member.id === answer.node ? url : (nodeUrls.get(member.id) ?? member.public_url ?? member.url);
+  const urlOf = (member: NodeStatus['members'][number]) => nodeUrls.get(member.id) ?? member.public_url ?? member.url;
+  const entry = answer.members.find(({ id }) => id === answer.node);
+  const entryUrl = entry !== undefined && (await hasSeveralAddresses(url)) && (await isAt(urlOf(entry), answer)) ? urlOf(entry) : url;
   return {
     name: url,
     target: 'remote',
     token,
     store: answer.store,
-    nodes: answer.members.map((member) => ({ id: member.id, url: urlOf(member), log: null })),
+    nodes: answer.members.map((member) => ({ id: member.id, url: member === entry ? entryUrl : urlOf(member), log: null })),
     entry: answer.node,
     lineage: answer.lineage,
     failoverMs: answer.failover?.timeout_ms ?? 0,
   };
+}
+
+/** Returns true for a name like that of a headless service of Kubernetes, with which each connection may reach another node. */
+async function hasSeveralAddresses(url: string): Promise<boolean> {
+  const { lookup } = await import('node:dns/promises');
+  const addresses = await lookup(new URL(url).hostname, { all: true }).catch(() => []);
+  return addresses.length > new Set(addresses.map(({ family }) => family)).size;
+}
+
+async function isAt(url: string, { lineage, node }: NodeStatus): Promise<boolean> {
+  const answer = await ask(url).catch(() => null);
+  return answer !== null && isNodeOf(lineage, node, answer);
 }
 
 /** Returns the status of that node. Throws `unreachable`, and `usage` if another node answers at its address. */

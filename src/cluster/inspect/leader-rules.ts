@@ -9,8 +9,9 @@
 import { traitsOf } from '../../databases/traits.ts';
 import { majorityOf, promotionOf } from '../../lib/majority.ts';
 import type { Ms } from '../../lib/units.ts';
-import type { NodeStatus } from '../../store/api/api.ts';
+import type { NodeStatus, ReplicaStatus } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
+import { parseVersion } from '../../store/core/version.ts';
 import type { NodeAddress } from '../state/state-file.ts';
 
 export interface StatusQuery {
@@ -114,10 +115,41 @@ function hasMajoritySupport(
   // One process speaks for all nodes of a database.
   if (traitsOf(store).hasGateway) return true;
   const supporters = new Set(answers.filter((answer) => answer.epoch <= epoch && !answer.is_blank).map(({ node }) => node));
-  if (isRemote)
-    for (const { node, is_up, silent_ms } of replicas)
-      if (is_up && (silent_ms ?? RECENT_CONTACT_MS) < RECENT_CONTACT_MS) supporters.add(node);
+  if (isRemote) for (const { node } of replicas.filter(isResponding)) supporters.add(node);
   return supporters.size >= majorityOf(members.length);
+}
+
+/** Returns true if the follower has just responded to its leader. */
+export function isResponding({ is_up, silent_ms }: ReplicaStatus): boolean {
+  return is_up && (silent_ms ?? RECENT_CONTACT_MS) < RECENT_CONTACT_MS;
+}
+
+/** A leader that kvctl cannot reach, as one of its followers reports it. */
+export interface ReportedLeader {
+  readonly node: string;
+  readonly follower: NodeStatus;
+  /** The follower has had a request of the leader within this time. */
+  readonly silentMs: Ms;
+}
+
+/** Returns the leader of the newest epoch if it is not among the answers, but has just reached a follower that is; otherwise null. */
+export function reportedLeaderOf(answers: readonly NodeStatus[]): ReportedLeader | null {
+  const newestEpoch = newestOf(answers)?.epoch;
+  for (const follower of answers) {
+    const { leader: node, epoch, committed_through: committed } = follower;
+    const silentMs = recentSilenceOf(follower);
+    // A leader reports commits only after it has opened its epoch.
+    const isOpen = epoch === newestEpoch && parseVersion(committed)?.epoch === epoch;
+    if (node !== null && silentMs !== null && isOpen && !answers.some((answer) => answer.node === node))
+      return { node, follower, silentMs };
+  }
+  return null;
+}
+
+/** Returns null unless the node has just had a request of its leader. An older kvctl reports only whether its election timeout is over. */
+function recentSilenceOf({ leader_silent_ms: silentMs, failover }: NodeStatus): Ms | null {
+  if (silentMs === undefined) return failover?.missing_ms === null ? failover.timeout_ms : null;
+  return silentMs !== null && silentMs < RECENT_CONTACT_MS ? silentMs : null;
 }
 
 /**

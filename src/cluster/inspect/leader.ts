@@ -10,7 +10,7 @@ import { observeNodes } from '../drivers/select-driver.ts';
 import { nameOption } from '../spec/names.ts';
 import { type ClusterState, lacksGateway, type NodeAddress } from '../state/state-file.ts';
 import { adviceFor, type Cluster, failoverMsOf, optionOf, REMOTE_RESPONSE_TIMEOUT_MS, type RemoteCluster } from './cluster-ref.ts';
-import { certainLeader, explainMissingFailover, findLeaderAmong, type Leadership, newestOf } from './leader-rules.ts';
+import { certainLeader, explainMissingFailover, findLeaderAmong, type Leadership, newestOf, reportedLeaderOf } from './leader-rules.ts';
 
 /** Timeout for the status of a node of this machine. A node that hangs causes a delay only if it is the leader. */
 const STATUS_TIMEOUT_MS: Ms = 1_500;
@@ -36,7 +36,7 @@ export interface LeaderWait extends PollOptions {
   readonly during: 'failover' | 'start';
   /** Returns the cluster for each further attempt, because nodes may be restarted meanwhile. */
   readonly reload?: () => Cluster;
-  /** Called once, if the first attempt does not end the wait. */
+  /** Called once, after the first attempt that finds no leader and does not end the wait. */
   readonly onWait?: () => void;
 }
 
@@ -47,13 +47,23 @@ const MIN_ATTEMPT_MS: Ms = 200;
 export async function waitForLeader(cluster: Cluster, wait: LeaderWait): Promise<Leadership> {
   const deadlineMs = performance.now() + wait.withinMs;
   const leftMs = () => deadlineMs - performance.now();
+  let firstMissMs = Number.POSITIVE_INFINITY;
+  let onWait = wait.onWait;
   const attempt = async (current: Cluster) => {
+    const begunMs = performance.now();
     const found = await findLeader(current, wait.during === 'failover' ? Math.max(MIN_ATTEMPT_MS, leftMs()) : undefined);
-    return { found, isFinal: found.leader?.phase === 'open' || !(await isLeaderExpected(current, found, wait.during)) };
+    if (found.leader?.phase === 'open') return { found, isFinal: true };
+    firstMissMs = Math.min(firstMissMs, performance.now());
+    const reported = current.target === 'remote' ? reportedLeaderOf(found.answers) : null;
+    // That leader may have just ended. It runs if it has reached a follower after kvctl failed to reach it, and then no failover comes.
+    if (reported !== null) return { found, isFinal: begunMs - reported.silentMs > firstMissMs };
+    if (!(await isLeaderExpected(current, found, wait.during))) return { found, isFinal: true };
+    onWait?.();
+    onWait = undefined;
+    return { found, isFinal: false };
   };
   const first = await attempt(cluster);
   if (first.isFinal) return first.found;
-  wait.onWait?.();
   const retry = () => attempt(wait.reload?.() ?? cluster);
   return (await pollFor(retry, ({ isFinal }) => isFinal, { ...wait, withinMs: leftMs() })).found;
 }
@@ -117,8 +127,12 @@ export async function requireLeader(cluster: Cluster, { leader, answers }: Leade
   const silent = cluster.nodes.find(({ id }) => id === last && !answers.some(({ node }) => node === id));
   if (silent !== undefined) {
     if (silent.id === cluster.entry) await requireOneNode(cluster);
-    const why = `which the others take for their leader, but it does not answer: start it where it runs, or ${adviceFor([silent.id])}`;
-    throw new KvctlError('unreachable', `expected to reach ${silent.id} at ${silent.url}, ${why}`, { node: silent.id });
+    const reported = reportedLeaderOf(answers);
+    const message =
+      reported?.node === silent.id
+        ? `${silent.id} leads, as ${reported.follower.node} reports, but kvctl cannot reach it at ${silent.url}: ${adviceFor([silent.id])}`
+        : `the last leader, ${silent.id}, does not respond at ${silent.url}: start it if it is down, or ${adviceFor([silent.id])}`;
+    throw new KvctlError('unreachable', message, { node: silent.id });
   }
   const asked = cluster.nodes.flatMap(({ id }) => (answers.some(({ node }) => node === id) ? [id] : []));
   const what = `none of the nodes that answer (${asked.join(', ')}) leads: ${suggest('status', optionOf(cluster))} shows what each says`;

@@ -67,20 +67,33 @@ function failureIn(error: unknown): string | null {
 const AGAIN_MS: Ms = 50;
 const TIMEOUT_MS: Ms = 700;
 
+export interface DryRun {
+  readonly candidacy: Candidacy;
+  /** The nodes that have responded to the candidate, whether or not kvctl reaches them. */
+  readonly responders: readonly string[];
+}
+
 /** Lets a node find out whether it could lead, which changes nothing. Nodes that do not answer it within `timeoutMs` count as missing. */
-export async function candidacyOf(client: Pick<KvClient, 'promote'>, url: string, timeoutMs: Ms): Promise<Candidacy> {
+export async function dryRunAt(client: Pick<KvClient, 'promote'>, url: string, timeoutMs: Ms): Promise<DryRun> {
+  let responders: readonly string[] = [];
   const look = (isForced: boolean) => () =>
     client.promote(url, { dry_run: true, timeout_ms: timeoutMs, ...(isForced && { force: true }) }).then(
-      () => null,
-      (error: KvctlError) => error,
+      (response) => {
+        responders = response.responders;
+        return null;
+      },
+      (error: KvctlError) => {
+        if (Array.isArray(error.detail['responders'])) responders = error.detail['responders'];
+        return error;
+      },
     );
   // Another client's question ends this one before the others have answered. The pause is random, so that concurrent commands do
   // not keep interrupting each other.
   const hasLooked = (refusal: KvctlError | null) => refusal?.code !== 'not_open' || refusal.detail['missing'] !== undefined;
   const ask = (isForced: boolean) => pollFor(look(isForced), hasLooked, { withinMs: TIMEOUT_MS, everyMs: AGAIN_MS * (1 + Math.random()) });
   const refusal = await ask(false);
-  if (refusal === null) return { kind: 'safe' };
+  if (refusal === null) return { candidacy: { kind: 'safe' }, responders };
   // Force does not help a node that has not reached the newest epoch.
   const isForcible = refusal.code === 'not_lossless' && (await ask(true)) === null;
-  return { kind: isForcible ? 'unsafe' : 'impossible', why: refusal.message };
+  return { candidacy: { kind: isForcible ? 'unsafe' : 'impossible', why: refusal.message }, responders };
 }

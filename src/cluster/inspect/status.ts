@@ -13,7 +13,16 @@ import { conditionOf, type NodeCondition } from '../model/diagnosis.ts';
 import { clusterPaths, stateHome } from '../state/paths.ts';
 import { type ClusterState, listNames, type ObservedNode, type ProcessState, readableStates, readCopy } from '../state/state-file.ts';
 import { accessTo, type Cluster, failoverMsOf, REMOTE_RESPONSE_TIMEOUT_MS } from './cluster-ref.ts';
-import { askNodes, explainMissingFailover, isReplaced, leaderOf, newestOf } from './leader-rules.ts';
+import {
+  askNodes,
+  explainMissingFailover,
+  isReplaced,
+  isResponding,
+  leaderOf,
+  newestOf,
+  type ReportedLeader,
+  reportedLeaderOf,
+} from './leader-rules.ts';
 import { failuresOf, type InspectedNode, inspectNodes, refusalsOf } from './node-reports.ts';
 
 /** The document that `kvctl status` prints. Fields that only a node could tell are null if it does not respond. */
@@ -22,7 +31,7 @@ export interface ClusterStatus {
   readonly target: string;
   /** The machine that last started nodes; null for a cluster that kvctl did not start. */
   readonly host: string | null;
-  /** The node that answers as leader, and if several do, the one of the highest epoch. */
+  /** The node that answers as leader, and if several do, the one of the highest epoch. For a remote cluster, also one that a follower reports. */
   readonly leader: string | null;
   /** The leader, or the node that led last as far as those that answer know. */
   readonly last_leader: string | null;
@@ -43,9 +52,11 @@ export interface NodeRow extends Pick<InspectedNode, 'url' | 'pid' | 'data_dir' 
   readonly role: 'leader' | 'follower' | null;
   /**
    * unreachable: it runs but does not respond. failed: it runs and responds, but takes nothing more until it is started again. elsewhere: it
-   * was started by another machine that shares the state directory.
+   * was started by another machine that shares the state directory. unknown: kvctl reaches neither this node nor its leader.
    */
-  readonly state: ProcessState | 'unreachable' | 'failed';
+  readonly state: ProcessState | 'unreachable' | 'failed' | 'unknown';
+  /** Present if kvctl cannot reach a node of a remote cluster, and the row has what this other node reports about it. */
+  readonly reported_by?: string;
   /** How far a leader has come in opening its epoch: looking, fencing, installing or open. A follower is following or deposed. */
   readonly phase: NodeStatus['phase'] | null;
   /** True for a leader that has a successor and does not know it, because it was cut off. */
@@ -89,24 +100,45 @@ export async function clusterStatus(cluster: Cluster): Promise<ClusterStatus> {
   const statusOf = ({ id }: InspectedNode) => statuses.find(({ node }) => node === id) ?? null;
   const reports = await Promise.all(inspected.map(async (item) => ({ item, ...(await completeReport(client, item, statusOf(item))) })));
   const leader = leaderOf(statuses);
+  const isRemote = cluster.target === 'remote';
+  const reported = isRemote && leader === null ? reportedLeaderOf(statuses) : null;
   const newest = newestOf(statuses);
   const kMins = statuses.flatMap(({ k_min: kMin }) => kMin ?? []);
   return {
     name: cluster.name,
     target: cluster.target,
     host: cluster.target === 'remote' ? null : cluster.machine.host,
-    leader: leader?.node ?? null,
-    last_leader: leader?.node ?? newest?.leader ?? null,
+    leader: leader?.node ?? reported?.node ?? null,
+    last_leader: leader?.node ?? reported?.node ?? newest?.leader ?? null,
     epoch: newest?.epoch ?? null,
-    write_quorum: leader?.write_quorum ?? null,
+    write_quorum: (leader ?? reported?.follower)?.write_quorum ?? null,
     k_min: kMins.length === 0 ? null : Math.min(...kMins),
-    failover: failoverOf(cluster, leader, statuses, running),
+    failover: failoverOf(cluster, leader?.phase === 'open' || reported !== null, statuses, running),
     nodes: reports.map(({ item, status, failure, cutFrom }) => {
       const isOld = status !== null && isReplaced(status, statuses);
       const row = rowOf(item, { status, failure: refusals.get(item.id) ?? failure, cutFrom }, leader);
-      return { ...row, is_replaced: isOld, is_outdated: status?.is_outdated ?? null, unseen_rollbacks: status?.unseen_rollbacks ?? null };
+      const fromOthers = isRemote && status === null ? reportedByOthers(item.id, leader, reported) : {};
+      return {
+        ...row,
+        ...fromOthers,
+        is_replaced: isOld,
+        is_outdated: status?.is_outdated ?? null,
+        unseen_rollbacks: status?.unseen_rollbacks ?? null,
+      };
     }),
   };
+}
+
+/** Returns what the nodes that respond report about one that kvctl cannot reach. */
+function reportedByOthers(id: string, leader: NodeStatus | null, reported: ReportedLeader | null): Partial<NodeRow> {
+  if (reported !== null) {
+    if (id !== reported.node) return { state: 'unknown' };
+    const { node, epoch, head } = reported.follower;
+    return { state: 'running', reported_by: node, role: 'leader', phase: 'open', epoch, head, lag_records: 0, lag_ms: 0 };
+  }
+  const replica = leader?.replicas.find(({ node }) => node === id);
+  if (leader === null || replica === undefined || !isResponding(replica)) return {};
+  return { state: 'running', reported_by: leader.node, role: 'follower', watermark: replica.watermark, is_blank: replica.is_blank };
 }
 
 /** Returns the status of each node that responds. The others are retried with a longer timeout, unless they are known to be down. */
@@ -207,13 +239,13 @@ function unreadableRow(name: string, home: string): ClusterRow {
 /** With an open leader, `missing_ms` is null even if one follower does not hear from it: that follower's `link` already shows it. */
 function failoverOf(
   cluster: Cluster,
-  leader: NodeStatus | null,
+  hasOpenLeader: boolean,
   statuses: readonly NodeStatus[],
   running: readonly { readonly id: string }[],
 ): ClusterStatus['failover'] {
   const timeoutMs = failoverMsOf(cluster);
   if (timeoutMs === 0) return null;
-  if (leader?.phase === 'open') return { timeout_ms: timeoutMs, missing_ms: null, waiting_for: null };
+  if (hasOpenLeader) return { timeout_ms: timeoutMs, missing_ms: null, waiting_for: null };
   const missing = statuses.flatMap(({ failover }) => (failover?.missing_ms == null ? [] : [failover]));
   const longest = missing.reduce<number | null>((maxMs, { missing_ms }) => Math.max(maxMs ?? 0, missing_ms ?? 0), null);
   const seen = cluster.target === 'remote' ? null : running.map(({ id }) => id);

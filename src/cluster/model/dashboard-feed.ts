@@ -38,7 +38,10 @@ export interface LeaderSnapshot extends Pick<NodeStatus, 'node' | 'epoch' | 'for
 }
 
 export interface ClusterSnapshot
-  extends Pick<ShownCluster, 'name' | 'store' | 'isOwn' | 'hasProcesses' | 'failoverMs' | 'hasSuccessor' | 'rate' | 'lost'> {
+  extends Pick<
+    ShownCluster,
+    'name' | 'store' | 'isOwn' | 'hasProcesses' | 'reportedLeader' | 'failoverMs' | 'hasSuccessor' | 'rate' | 'lost'
+  > {
   /** The node that takes writes; null if none does. */
   readonly leader: LeaderSnapshot | null;
   /** The network of the leader, or of the last one that was seen; null before the first. */

@@ -50,6 +50,8 @@ export interface ShownCluster extends Required<Omit<SeenCluster, 'kMin'>> {
   readonly isOwn: boolean;
   /** False for a cluster that was named by `--leader`: its nodes can be asked, but not killed, paused, resumed or restarted. */
   readonly hasProcesses: boolean;
+  /** Present if `leader` is null only because kvctl cannot reach it: the leader that a follower reports. */
+  readonly reportedLeader?: string;
   /** The epoch of `lastLeader`; 0 before there was one. */
   readonly epoch: number;
   /** True if this epoch began with a forced promotion, although acknowledged writes could be lost. */

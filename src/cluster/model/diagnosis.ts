@@ -357,7 +357,9 @@ export function formatRemedy(step: Remedy, { option, hasProcesses }: CommandsFor
     default: {
       const [before, after] = { restart: ['start', ' again'], resume: ['resume', ''], heal: ['connect', ' again'] }[step.kind];
       const what = `${before} ${nodesOf(step)?.replaceAll(',', ', ')}${after}`;
-      return hasProcesses || step.kind === 'heal' ? `${what} with ${suggest(formatAction(step), option)}` : `${what} where it runs`;
+      if (hasProcesses || step.kind === 'heal') return `${what} with ${suggest(formatAction(step), option)}`;
+      // Without their processes, kvctl cannot tell nodes that are down from nodes that are cut off.
+      return `${what} if ${step.nodes.includes(',') ? 'they are' : 'it is'} down`;
     }
   }
 }

@@ -25,7 +25,7 @@ export const parityRowSchema = z.object({
   /**
    * - `lag`: behind the leader, but only by what the replica does not claim to have
    * - `mismatch`: replication got something wrong
-   * - `unknown`: the node answers, but its data could not be read, for example because that takes too long
+   * - `unknown`: the node answers kvctl or its leader, but its data could not be read, for example because that takes too long
    */
   status: z.enum(['match', 'lag', 'mismatch', 'unreachable', 'unknown']),
   /** Why the status is `unknown`; absent if it is not. */
@@ -45,9 +45,11 @@ export const parityRowSchema = z.object({
    * - `trace`: computed from the follower's acknowledgements, for the keys of one load. A key is `missing` if the run had not written
    *   it before, and the `replica` version of a reason is null if it is from before the load
    * - `position`: from the replication position that an existing database reports
+   * - `acks`: kvctl cannot reach the follower, so its data were not read. The status is `unknown` if it has acknowledged every
+   *   write to the leader, and otherwise `lag`. The numbers of keys are 0
    * - null: the node could not be asked
    */
-  compared_by: z.enum(['digest', 'rows', 'trace', 'position']).nullable(),
+  compared_by: z.enum(['digest', 'rows', 'trace', 'position', 'acks']).nullable(),
   /** Number of keys at the leader that were compared; absent if it is unknown, and in runs of older versions. */
   compared_keys: count.optional(),
   /** Nodes whose rows do not fit the digest that they keep of them: the rows were changed on disk. Only known from `rows`. */

@@ -127,6 +127,23 @@ export class ReplicaComparison {
   }
 }
 
+/** Returns the row of a follower that its leader reaches, but kvctl does not. */
+export function unreadRow(node: string, url: string, hasAcknowledgedAll: boolean): ParityRow {
+  const row = hasAcknowledgedAll
+    ? unknownRow(node, url, 'it is unreachable from here')
+    : { ...unreachableRow(node, url), status: 'lag' as const };
+  return { ...row, compared_by: 'acks' };
+}
+
+export function isUnread({ compared_by }: ParityRow): boolean {
+  return compared_by === 'acks';
+}
+
+/** Returns true if the follower is in sync, or, if kvctl cannot reach it, has acknowledged every write. */
+export function hasCaughtUp(row: ParityRow): boolean {
+  return row.status === 'match' || (row.status === 'unknown' && isUnread(row));
+}
+
 /** Returns the row of a node that did not respond. */
 export function unreachableRow(node: string, url: string): ParityRow {
   return { url, node, status: 'unreachable', ...NO_DIFFERENCES, compared_by: null };

@@ -15,13 +15,24 @@ import type { DumpHeader, ReplicaStatus } from '../../store/api/api.ts';
 import type { ReceivedDump } from '../../store/client/dump.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import type { ParityRow } from '../model/parity-schema.ts';
-import { type ComparedRow, haveSameContent, ReplicaComparison, sameRow, unknownRow, unreachableRow } from '../model/replica-diff.ts';
+import {
+  type ComparedRow,
+  hasCaughtUp,
+  haveSameContent,
+  ReplicaComparison,
+  sameRow,
+  unknownRow,
+  unreachableRow,
+  unreadRow,
+} from '../model/replica-diff.ts';
 import type { NodeAddress } from '../state/state-file.ts';
 import { Lockstep } from './lockstep-reader.ts';
 
 export interface Replicas {
   readonly leader: NodeAddress;
   readonly followers: readonly NodeAddress[];
+  /** True if followers may be unreachable from here although they run. The leader then reports on them. */
+  readonly isRemote?: boolean | undefined;
 }
 
 export interface SettleResult {
@@ -64,7 +75,8 @@ export async function compareReplicas(client: KvClient, replicas: Replicas, maxR
   };
   try {
     const dump = await readLeader(leader, () => openDump(leader));
-    return dump.count > maxRows ? await compareDigests(client, replicas) : await compareRows(dump, followers, openDump);
+    if (dump.count > maxRows) return await compareDigests(client, replicas);
+    return await withAcks(client, replicas, await compareRows(dump, followers, openDump));
   } finally {
     isOver = true;
     for (const { end } of dumps) end();
@@ -120,7 +132,8 @@ async function compareRows(
 }
 
 /** Does the same as compareReplicas, but reads all rows only of followers whose checksum differs from the leader's. */
-export async function compareDigests(client: KvClient, { leader, followers }: Replicas): Promise<ParityRow[]> {
+export async function compareDigests(client: KvClient, replicas: Replicas): Promise<ParityRow[]> {
+  const { leader, followers } = replicas;
   const leaderHeader = readLeader(leader, () => client.dumpHeader(leader.url));
   const [, ...found] = await Promise.all([
     leaderHeader,
@@ -134,7 +147,22 @@ export async function compareDigests(client: KvClient, { leader, followers }: Re
   // Null marks a follower whose digest proves nothing. Its place is filled from a full comparison, in the same order.
   const rest = followers.filter((_, i) => found[i] === null);
   const read = rest.length === 0 ? [] : await compareReplicas(client, { leader, followers: rest });
-  return found.map((row) => row ?? (read.shift() as ParityRow));
+  return withAcks(
+    client,
+    replicas,
+    found.map((row) => row ?? (read.shift() as ParityRow)),
+  );
+}
+
+/** Replaces the rows of followers that only kvctl cannot reach by what they have acknowledged to the leader. */
+async function withAcks(client: KvClient, { leader, isRemote }: Replicas, rows: ParityRow[]): Promise<ParityRow[]> {
+  if (!isRemote || !rows.some(({ status }) => status === 'unreachable')) return rows;
+  const response = await client.replicaStatus(leader.url).catch(() => null);
+  return rows.map((row) => {
+    const replica = response?.replicas.find(({ node }) => node === row.node);
+    if (row.status !== 'unreachable' || !replica?.is_up) return row;
+    return unreadRow(row.node, row.url, replica.lag_records === 0);
+  });
 }
 
 /** Compares the replicas for an experiment. Never throws: if the leader cannot be read, there is only its row, which says so. */
@@ -161,17 +189,17 @@ export async function waitForParity(
   const compareCaughtUp = async (): Promise<SettleResult | null> => {
     const elapsedMs = sinceStartMs();
     const rows = await tryCompareReplicas(client, replicas);
-    if (rows.every(isMatch)) return { settleMs: elapsedMs, rows };
+    if (rows.every(hasCaughtUp)) return { settleMs: elapsedMs, rows };
     if (rows.some(isMismatch)) return { settleMs: null, rows };
-    // If the only other rows are `unreachable`, the leader reaches those nodes but this process does not. Waiting will not help.
-    const isExplained = rows.every((row) => isMatch(row) || gone.has(row.node));
+    // Waiting does not help if the only other rows are `unreachable`.
+    const isExplained = rows.every((row) => hasCaughtUp(row) || gone.has(row.node));
     return !rows.some(mayConverge) && (isExplained || elapsedMs > GIVE_UP_MS) ? { settleMs: null, rows } : null;
   };
   let nextComparisonMs = GIVE_UP_MS;
   const compareWithLinkDown = async (): Promise<SettleResult | null> => {
     if (sinceStartMs() < nextComparisonMs) return null;
     const rows = await tryCompareReplicas(client, replicas);
-    if (rows.every(isMatch)) return { settleMs: sinceStartMs(), rows };
+    if (rows.every(hasCaughtUp)) return { settleMs: sinceStartMs(), rows };
     const awaited = rows.filter((row) => mayConverge(row) && !gone.has(row.node));
     if (rows.some(isMismatch) || (await areCutOff(client, replicas.leader, awaited))) return { settleMs: null, rows };
     nextComparisonMs = sinceStartMs() + LINK_DOWN_PAUSE_MS;
@@ -186,16 +214,12 @@ export async function waitForParity(
   return (await until(poll, { withinMs: timeoutMs, everyMs: POLL_MS })) ?? unsettled();
 }
 
-function isMatch({ status }: ParityRow): boolean {
-  return status === 'match';
-}
-
 function isMismatch({ status }: ParityRow): boolean {
   return status === 'mismatch';
 }
 
-function mayConverge({ status }: ParityRow): boolean {
-  return status === 'lag' || status === 'unknown';
+function mayConverge(row: ParityRow): boolean {
+  return row.status === 'lag' || (row.status === 'unknown' && !hasCaughtUp(row));
 }
 
 /** Returns true if the leader's simulated network drops all messages to or from each of these followers. */

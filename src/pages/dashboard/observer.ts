@@ -7,8 +7,8 @@
  */
 
 import { accessTo, type Cluster, failoverMsOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
-import { explainMissingFailover, leaderOf } from '../../cluster/inspect/leader-rules.ts';
-import { candidacyOf, failuresOf, type InspectedNode, inspectNodes } from '../../cluster/inspect/node-reports.ts';
+import { explainMissingFailover, leaderOf, reportedLeaderOf } from '../../cluster/inspect/leader-rules.ts';
+import { dryRunAt, failuresOf, type InspectedNode, inspectNodes } from '../../cluster/inspect/node-reports.ts';
 import type { ClusterSnapshot, DashboardFeed, NodeSnapshot } from '../../cluster/model/dashboard-feed.ts';
 import type { DashboardLine } from '../../cluster/model/dashboard-protocol.ts';
 import type { Candidacy } from '../../cluster/model/diagnosis.ts';
@@ -67,6 +67,8 @@ export class Observer {
   readonly #dumps = new Map<string, DumpHeader>();
   #network: NetworkResponse | null = null;
   #leader: ReceivedStatus | null = null;
+  /** The leader of a remote cluster if only its followers respond. */
+  #reportedLeader: string | null = null;
   #candidacies: Candidacies | null = null;
   /** Nodes that answer, but take nothing more until they are started again. */
   #failed: ReadonlySet<string> = new Set();
@@ -122,7 +124,7 @@ export class Observer {
     await this.#switchClientIfNeeded(cluster);
     // `elsewhere`: another machine has started the node, so it may run although it has no process here.
     const running = this.#processes.filter(({ process }) => process === 'running' || process === 'elsewhere');
-    if (isFullPollDue || this.#leaderWithOpenEpoch(running) === null) await this.#pollFully(running);
+    if (isFullPollDue || this.#leaderWithOpenEpoch(running) === null) await this.#pollFully(cluster, running);
     onLines(feed.observe(this.#snapshot(cluster), nowMs()));
     const leader = this.#leader;
     const leaderUrl = this.leaderUrl;
@@ -134,7 +136,7 @@ export class Observer {
     else onLines(feed.mergeTrace(trace, `${leader.node} ${leader.pid}`, nowMs()));
   }
 
-  async #pollFully(running: readonly InspectedNode[]): Promise<void> {
+  async #pollFully(cluster: Cluster, running: readonly InspectedNode[]): Promise<void> {
     this.#lastFullPollMs = nowMs();
     // Ask the last leader first, and then only the nodes that it does not reach.
     const previousLeader = this.#leader?.node;
@@ -143,10 +145,12 @@ export class Observer {
     // If it did not answer, it is asked once more with the others: perhaps this machine slept.
     await this.#fetchStatuses(reached.length === 0 ? running : running.filter(({ id }) => id !== previousLeader && !reached.includes(id)));
     this.#leader = this.#leaderWithOpenEpoch(running);
+    const mayBeUnreached = cluster.target === 'remote' && this.#leader === null;
+    this.#reportedLeader = (mayBeUnreached ? reportedLeaderOf(this.#recentStatuses)?.node : null) ?? null;
     const { leaderUrl } = this;
     if (leaderUrl !== null) this.#network = await this.#client.network(leaderUrl).catch(() => this.#network);
     await this.#fetchFailures(running);
-    if (leaderUrl === null) this.#fetchCandidacies(running);
+    if (leaderUrl === null && this.#reportedLeader === null) this.#fetchCandidacies(running);
     else this.#candidacies = null;
     await this.#fetchDigests(running);
   }
@@ -176,6 +180,7 @@ export class Observer {
       store: storeOf(cluster),
       isOwn,
       hasProcesses,
+      ...(this.#reportedLeader !== null && { reportedLeader: this.#reportedLeader }),
       failoverMs: failoverMsOf(cluster),
       hasSuccessor: this.#hasSuccessor,
       rate: this.#options.rate(),
@@ -186,10 +191,14 @@ export class Observer {
     };
   }
 
+  get #recentStatuses(): ReceivedStatus[] {
+    return [...this.#statuses.values()].filter(({ answeredMs }) => nowMs() - answeredMs < STATUS_TTL_MS);
+  }
+
   /** True if a node may still take over by itself. */
   get #hasSuccessor(): boolean {
     if (this.#leader !== null) return false;
-    const recent = [...this.#statuses.values()].filter(({ answeredMs }) => nowMs() - answeredMs < STATUS_TTL_MS);
+    const recent = this.#recentStatuses;
     return recent.some(({ failover }) => failover) && explainMissingFailover(recent) === null;
   }
 
@@ -262,7 +271,7 @@ export class Observer {
     const candidacies: Candidacies = { nodeIds, found: known?.found ?? new Map(), nextPollMs: Number.POSITIVE_INFINITY };
     this.#candidacies = candidacies;
     const ask = async ({ id, url }: InspectedNode): Promise<void> => {
-      candidacies.found.set(id, await candidacyOf(this.#client, url, CANDIDACY_TIMEOUT_MS));
+      candidacies.found.set(id, (await dryRunAt(this.#client, url, CANDIDACY_TIMEOUT_MS)).candidacy);
     };
     void Promise.all(running.map(ask)).then(() => {
       candidacies.nextPollMs = nowMs() + CANDIDACY_INTERVAL_MS;
