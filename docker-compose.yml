@@ -53,6 +53,8 @@ services:
     # Only one service builds the image that all use: builders that make six of one name at once can collide.
     build:
       context: .
+      # Without the command line, which takes longer to build.
+      target: node-only
       # The registry that npm asks during the build; unset, npm decides.
       args: [NPM_CONFIG_REGISTRY]
     environment: { <<: *environment, NODE_ID: n1, ROLE: leader }

@@ -7,15 +7,14 @@
 #   kubectl apply -f deploy/kubernetes.yaml
 #   kubectl rollout status statefulset/kvctl
 #
-# To use it:
-#   kubectl port-forward pod/kvctl-1 8000
-#   kvctl --leader http://127.0.0.1:8000 --token-file kvctl.token status
+# To use it (kubernetes-client.yaml has a pod for benchmarks):
+#   kubectl exec kvctl-1 -- kvctl status                            # on any pod, whichever node leads
 #
 # The nodes are fixed when the cluster first starts: choose their number before, and do not scale the StatefulSet afterwards.
 # A second cluster goes into a namespace of its own (kubectl -n NAMESPACE); nothing else has to be changed for it.
 ---
-# Gives each pod a name: kvctl-1.kvctl, kvctl-2.kvctl and so on. Pods have it before they are ready, because the first start needs every
-# node.
+# Gives each pod a name: kvctl-1.kvctl, kvctl-2.kvctl and so on. Pods have it before they are ready, because a pod is ready only
+# once the leader has reached it.
 apiVersion: v1
 kind: Service
 metadata:
@@ -61,6 +60,7 @@ spec:
   replicas: 6
   ordinals: { start: 1 }
   serviceName: kvctl
+  # No pod is ready without a majority, so the pods must not wait for each other to start.
   podManagementPolicy: Parallel
   selector: { matchLabels: { app: kvctl } }
   template:
@@ -116,14 +116,28 @@ spec:
             - { name: DATA_DIR, value: /data/node }
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: POD_NAMESPACE
+              valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+            # Change: the domain of your Kubernetes cluster.
+            - { name: CLUSTER_DOMAIN, value: cluster.local }
+            # The other names of the pod and of the service. A node rejects requests for unknown names.
+            - name: ALLOWED_HOSTS
+              value: >-
+                $(POD_NAME).kvctl.$(POD_NAMESPACE),
+                $(POD_NAME).kvctl.$(POD_NAMESPACE).svc,
+                $(POD_NAME).kvctl.$(POD_NAMESPACE).svc.$(CLUSTER_DOMAIN),
+                kvctl.$(POD_NAMESPACE),
+                kvctl.$(POD_NAMESPACE).svc,
+                kvctl.$(POD_NAMESPACE).svc.$(CLUSTER_DOMAIN)
             - { name: PUBLIC_URL, value: "http://$(POD_NAME).kvctl:8000" }
             - name: CLUSTER_TOKEN
               valueFrom: { secretKeyRef: { name: kvctl-token, key: token } }
           ports: [{ name: http, containerPort: 8000 }]
-          # /health says that the process answers. /ready says that the node leads, or follows and has caught up.
+          # /health says that the process responds. /ready?for=quorum says that the node leads, or that the leader reaches it and it has
+          # caught up. A rolling restart and a drain wait for that before they take the next pod.
           startupProbe: { httpGet: { path: /health, port: http }, periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 60 }
           livenessProbe: { httpGet: { path: /health, port: http }, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 }
-          readinessProbe: { httpGet: { path: /ready, port: http }, periodSeconds: 5, timeoutSeconds: 2, failureThreshold: 2 }
+          readinessProbe: { httpGet: { path: "/ready?for=quorum", port: http }, periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 3 }
           resources:
             requests: { cpu: 100m, memory: 256Mi }
             limits: { cpu: "2", memory: 1Gi }

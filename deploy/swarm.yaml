@@ -7,8 +7,8 @@
 #   docker node update --label-add kvctl-n1=true MACHINE            # for n1 to n6: the machine that keeps its data; several may share one
 #   docker stack deploy -c deploy/swarm.yaml kvctl
 #
-# To use it, with the port of n1 opened below:
-#   kvctl --leader http://ADDRESS-OF-MACHINE:8000 --token-file kvctl.token status
+# To use it, on the machine of any node, whichever node leads:
+#   docker exec "$(docker ps --quiet --filter name=kvctl_n1)" kvctl status
 #
 # A new image goes to one node after the other, the leader last, and not by `docker stack deploy`, which would stop them all at once:
 #   for n in 6 5 4 3 2 1; do docker service update --image kvctl-node:NEW "kvctl_n$n"; done

@@ -41,38 +41,14 @@ jobs:
 
   kind:
     runs-on: ubuntu-24.04
-    timeout-minutes: 20
+    timeout-minutes: 40
+    env:
+      KVCTL_TEST_IMAGE: kvctl-node:test
+      KVCTL_TEST_REQUIRE: pods
     steps:
       - uses: actions/checkout@v5
-      - name: Start deploy/kubernetes.yaml
-        run: |
-          image="kvctl-node:$(jq -r .version package.json)"
-          docker build --tag "$image" .
-          kind create cluster --wait 2m
-          kind load docker-image "$image"
-          kubectl create secret generic kvctl-token --from-literal="token=$(openssl rand -hex 24)"
-          kubectl apply -f deploy/kubernetes.yaml
-          kubectl rollout status statefulset/kvctl --timeout 5m
-      - name: Write, delete the pod of the leader, and read
-        # With pipefail.
-        shell: bash
-        run: |
-          request() { kubectl exec -i "kvctl-$1" -- node - "${@:2}" <test/deploy/request.cjs; }
-          leader() {
-            for _ in $(seq 30); do
-              for n in 1 2 3 4 5 6; do
-                if request "$n" GET /status | jq -e '.role == "leader"' >/dev/null; then echo "$n"; return; fi
-              done
-              sleep 1
-            done
-            return 1
-          }
-          old=$(leader)
-          request "$old" PUT /kv/greeting '{"value":"hello"}' | jq -e .quorum_met
-          kubectl delete pod "kvctl-$old"
-          kubectl wait --for=create "pod/kvctl-$old" --timeout 1m
-          kubectl wait --for=condition=Ready pod --selector app=kvctl --timeout 5m
-          request "$(leader)" GET '/kv/greeting?read=linearizable' | jq -e '.value == "hello"'
-          request "$old" GET '/kv/greeting?read=local' | jq -e '.value == "hello"'
-      - if: failure()
-        run: kubectl describe pods && kubectl logs --selector app=kvctl --prefix --tail 100
+      - run: npm ci
+      - run: docker build --tag "$KVCTL_TEST_IMAGE" .
+      - run: kind create cluster --wait 2m
+      - run: kind load docker-image "$KVCTL_TEST_IMAGE"
+      - run: npm run test:prerelease -- kubernetes

@@ -71,7 +71,8 @@ function pods(token: string): Container[] {
     for (const variable of container?.env ?? []) {
       const { fieldRef, secretKeyRef } = variable.valueFrom ?? {};
       const value = (variable.value ?? '').replace(/\$\((\w+)\)/g, (whole: string, above: string) => environment[above] ?? whole);
-      environment[variable.name] = secretKeyRef ? token : fieldRef?.fieldPath === 'metadata.name' ? name : value;
+      const fields: Environment = { 'metadata.name': name, 'metadata.namespace': 'shop' };
+      environment[variable.name] = secretKeyRef ? token : (fields[fieldRef?.fieldPath] ?? value);
     }
     return { address: `${name}.${statefulSet.spec?.serviceName}`, image: container?.image, environment, start: container?.args ?? [] };
   });
@@ -109,6 +110,7 @@ function comparable({
   publicUrl: _url,
   dataDir: _directory,
   managedCluster: _cluster,
+  allowedHosts: _hosts,
   members,
   ...rest
 }: NodeConfig): object {
@@ -146,6 +148,16 @@ describe.each([
 });
 
 describe('deploy/kubernetes.yaml', () => {
+  test('allows the names of the pod and of the service, with namespace and cluster domain', () => {
+    const names = ['kvctl-2.kvctl', 'kvctl'].flatMap((name) => ['', '.svc', '.svc.cluster.local'].map((end) => `${name}.shop${end}`));
+    expect(startOf(pods(TOKEN)[1] as Container).config?.allowedHosts).toEqual(names);
+  });
+
+  test('has a client with the same image and token', () => {
+    const [client] = parse(textOf('deploy/kubernetes-client.yaml')).spec.containers;
+    expect([client.image, client.env.at(-1).valueFrom]).toEqual([container.image, container.env.at(-1).valueFrom]);
+  });
+
   test('has names that belong to something: labels, ports, volumes, the Secret', () => {
     const labels = pod?.metadata?.labels;
     const service = objectOf('Service');

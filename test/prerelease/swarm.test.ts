@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, onTestFinished, test } from 'vitest';
 import { packageRoot } from '#entry';
-import { ensureImage } from '../../src/cluster/drivers/compose/image.ts';
 import { freePorts, until } from '../cluster/sandbox.ts';
 import { requireDocker, requireOrSkip } from '../support/require.ts';
 
@@ -39,19 +38,18 @@ async function containerOf(id: string): Promise<string> {
   return container;
 }
 
-/** Returns the JSON response of a node, or the error of `docker exec`. */
-async function request(id: string, ...args: string[]): Promise<Record<string, unknown>> {
-  const options = { inputFile: join(packageRoot, 'test', 'deploy', 'request.cjs'), reject: false };
-  const { failed, stdout, stderr } = await execa('docker', ['exec', '-i', await containerOf(id), 'node', '-', ...args], options);
-  return failed ? { error: stderr } : JSON.parse(stdout);
+/** Runs the command line in the container of a node. Returns its output, or the error. */
+async function kvctl(id: string, words: string): Promise<string> {
+  return (await execa('docker', ['exec', await containerOf(id), 'kvctl', ...words.split(' ')], { reject: false, all: true })).all;
 }
 
 test('an acknowledged write survives a kill of the leader, and Swarm starts the node again with its data', async (ctx) => {
   requireDocker(ctx);
   const [state] = await docker('info', '--format={{.Swarm.LocalNodeState}}');
   requireOrSkip(ctx, 'swarm', state === 'inactive', 'this Docker engine already belongs to a Swarm');
-  // Swarm would look for an image with a name in a registry.
-  const [image] = await docker('image', 'inspect', '--format={{.Id}}', await ensureImage({ signal: ctx.signal }));
+  const { stdout: registry } = await execa('npm', ['config', 'get', 'registry']);
+  // The id, because Swarm would look for an image with a name in a registry.
+  const [image] = await docker('build', '--quiet', `--build-arg=NPM_CONFIG_REGISTRY=${registry}`, packageRoot);
   const file = readFileSync(join(packageRoot, 'deploy', 'swarm.yaml'), 'utf8').replace(/image: kvctl-node:\S+/, `image: ${image}`);
 
   const machine = await createSwarm();
@@ -60,25 +58,20 @@ test('an acknowledged write survives a kill of the leader, and Swarm starts the 
   await execa('docker', ['stack', 'deploy', '--resolve-image=never', '--compose-file=-', STACK], { input: file });
   const tasks = () => docker('stack', 'ps', '--no-trunc', '--format={{.Name}} {{.CurrentState}} {{.Error}}', STACK);
   await expect.poll(tasks, POLL).toEqual(IDS.map((id) => expect.stringContaining(`${id}.1 Running`)));
-  for (const id of IDS) await expect.poll(() => request(id, 'GET', '/ready'), POLL).toMatchObject({ status: 'ready' });
+  const inSync = '5 of 5 followers are in sync';
+  await expect.poll(() => kvctl('n2', 'status'), POLL).toMatch(/: leader n\d/);
+  expect(await kvctl('n2', 'put greeting hello')).toContain('(3 needed)');
+  expect(await kvctl('n2', 'parity --wait 60s')).toContain(inSync);
+  // It needs the token.
+  expect(await kvctl('n2', 'quorum 2')).not.toContain('kvctl:');
 
-  /** A new leader is possible at any time on a busy machine. */
-  const findLeader = async (): Promise<{ id: string; epoch: number } | undefined> => {
-    for (const id of IDS) {
-      const { role, epoch } = await request(id, 'GET', '/status');
-      if (role === 'leader') return { id, epoch: Number(epoch) };
-    }
-    return undefined;
-  };
-  const { id: oldLeader = '', epoch = 0 } = (await findLeader()) ?? {};
-  expect(await request(oldLeader, 'PUT', '/kv/greeting', '{"value":"hello"}')).toMatchObject({ quorum_met: true, required: 3 });
-
+  // A new leader is possible at any time on a busy machine.
+  const [, oldLeader = ''] = /: leader (n\d)/.exec(await kvctl('n2', 'status')) ?? [];
+  const other = oldLeader === 'n2' ? 'n3' : 'n2';
   const killed = await containerOf(oldLeader);
   await docker('kill', killed);
-  await expect.poll(async () => (await findLeader())?.epoch ?? 0, POLL).toBeGreaterThan(epoch);
-  const read = async () => request((await findLeader())?.id ?? '', 'GET', '/kv/greeting?read=linearizable');
-  await expect.poll(read, POLL).toMatchObject({ value: 'hello' });
-  await expect.poll(() => request(oldLeader, 'GET', '/ready'), POLL).toMatchObject({ status: 'ready' });
+  await expect.poll(() => kvctl(other, 'get greeting --read linearizable'), POLL).toContain('hello');
+  await expect.poll(() => kvctl(oldLeader, 'parity'), POLL).toContain(inSync);
   expect(await containerOf(oldLeader)).not.toBe(killed);
-  expect(await request(oldLeader, 'GET', '/kv/greeting?read=local')).toMatchObject({ value: 'hello' });
+  expect(await kvctl(oldLeader, `get greeting --node ${oldLeader}`)).toContain('hello');
 });

@@ -17,6 +17,7 @@ type Requirement =
   | 'namespaces'
   | 'history'
   | 'kubernetes'
+  | 'pods'
   | 'swarm'
   | 'zsh'
   | 'flock'

@@ -1,4 +1,4 @@
-/** A real API server validates deploy/kubernetes.yaml. It has no kubelet, so no pod runs; the job `kind` of the workflow does that. */
+/** A real API server validates deploy/kubernetes.yaml. It has no kubelet, so no pod runs; test/prerelease/kubernetes.test.ts does that. */
 import { generateKeyPairSync, randomUUID } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { Agent } from 'node:https';

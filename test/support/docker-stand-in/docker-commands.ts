@@ -95,7 +95,7 @@ export const DOCKER_COMMANDS: Readonly<Record<string, Handler<Engine>>> = {
   // Compose is no separate program here, so it has no path.
   info: read({ format: VALUE }, (_, { format }) => (format?.includes('.ClientInfo.Plugins') ? '' : fill(format, INFO))),
   images: read({ quiet: FLAG }, ({ images }, _, [name = '']) => (images.has(name) ? '0123456789ab' : '')),
-  build: change({ tag: VALUES, 'build-arg': VALUES }, ({ images }, { tag = [] }) => {
+  build: change({ target: VALUE, tag: VALUES, 'build-arg': VALUES }, ({ images }, { tag = [] }) => {
     for (const name of tag) images.add(name);
   }),
   pull: change({}, ({ images }, _, [name = '']) => void images.add(name)),

@@ -1,7 +1,7 @@
 /**
  * Names and builds the image of a node.
  *
- * Invariant: images of equal names have equal contents. The name holds a hash of everything that the Dockerfile copies, so an image is
+ * Invariant: images of equal names have equal contents. The name holds a hash of everything that the stage `node-only` is made of, so an image is
  * built again only when the sources change, and a container never runs other code than the kvctl that started it.
  */
 
@@ -53,9 +53,9 @@ export async function ensureImage({ signal, onStep }: DriverOptions, root: strin
   const name = imageName(root);
   if ((await docker(['images', '--quiet', name], { timeoutMs: ASK_MS, signal })) !== '') return name;
   onStep?.(`building the image ${name}`);
-  // The image also gets shorter names, so that the user's own compose files and manifests find the newest one.
-  const tags = [name, name.replace(/-[0-9a-f]+$/, ''), IMAGE].flatMap((tag) => ['--tag', tag]);
-  const args = ['build', ...tags, ...(await registryArgument()), '-'];
+  // With the short name, the user's own Compose files find the newest image. The name with only the version belongs to the image for
+  // deploy/, which also has the command line.
+  const args = ['build', '--target', 'node-only', '--tag', name, '--tag', IMAGE, ...(await registryArgument()), '-'];
   const input = await archiveOf(root);
   await docker(args, { timeoutMs: BUILD_MS, signal, input, onLine: (line) => onStep?.(`building the image: ${line.trim()}`) });
   return name;

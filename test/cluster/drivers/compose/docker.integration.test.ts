@@ -137,7 +137,7 @@ test('Docker and Compose are told no path, because they may see other files than
   const { exitCode } = await runHere(home, ['up', '--target', 'compose', '--followers', '0', '--port', `${await freePorts(1)}`]);
   // The container has ended at once.
   expect(exitCode).toBe(4);
-  const tags = `--tag ${imageName()} --tag ${imageName().replace(/-\w+$/, '')} --tag kvctl-node`;
+  const tags = `--target node-only --tag ${imageName()} --tag kvctl-node`;
   expect(docker.calls.map((call) => call.command)).toContain(`build ${tags} --build-arg NPM_CONFIG_REGISTRY=https://registry.test/ -`);
   expect(docker.calls.flatMap(({ words }) => words).filter((word) => word.startsWith('/'))).toEqual([]);
   expect(docker.calls.find((call) => call.command.startsWith('compose up'))?.stdin).toContain('"image": "kvctl-node:');
