@@ -109,10 +109,15 @@ export async function becomePrimary(server: Connection, epoch: number, quorum: n
   await server.query('reset slave all');
   await setQuorum(server, 0);
   const first = (epoch - 1) * EPOCH_SIZE;
+  // Each primary sets its own sequence. In the log, this statement could deadlock the parallel threads of a replica.
+  await withoutLog(server, async () => {
+    await server.query('alter sequence kv_seq restart with ?', [first + ((await headOf(server)) % EPOCH_SIZE)]);
+    // The first number takes a commit of its own, for which no write should wait.
+    await server.query('do nextval(kv_seq)');
+  });
   await server.query('set gtid_seq_no = ?', [nextAfter((await roleOf(server)).position)]);
-  await server.query('alter sequence kv_seq restart with ?', [first + ((await headOf(server)) % EPOCH_SIZE)]);
-  // The first number takes a commit of its own, for which no write should wait.
-  await server.query('do nextval(kv_seq)');
+  // This changes nothing, but is logged with that number.
+  await server.query(`create database if not exists ${DATABASE}`);
   await setQuorum(server, quorum);
   await server.query('set global read_only = 0');
 }
@@ -174,14 +179,19 @@ export async function resumeReplication(server: Connection): Promise<void> {
 /** Deletes the data and the log of a replica, which then gets all transactions of its source again. */
 export async function discardData(server: Connection): Promise<void> {
   await server.query('stop slave');
+  await withoutLog(server, () => dropReplicated(server));
+  await server.query('reset master');
+  await server.query('reset slave all');
+}
+
+/** Runs statements that replicas do not get, and that no foreign key holds up. */
+async function withoutLog(server: Connection, work: () => Promise<void>): Promise<void> {
   await server.query('set sql_log_bin = 0, foreign_key_checks = 0');
   try {
-    await dropReplicated(server);
+    await work();
   } finally {
     await server.query('set sql_log_bin = 1, foreign_key_checks = 1');
   }
-  await server.query('reset master');
-  await server.query('reset slave all');
 }
 
 /** Leaves only what a new server has. Whatever other clients have created is in the log, too, and could not be created twice. */

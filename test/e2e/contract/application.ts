@@ -64,7 +64,7 @@ export class Application {
   }
 
   /** Writes on several connections, and opens another one after each error. */
-  startLoad(url: () => string = this.#url): Load {
+  startLoad(url: () => string = this.#url, retryMs = RETRY_MS): Load {
     const before = this.total;
     const sessions = new Set<Session>();
     let isRunning = true;
@@ -79,7 +79,7 @@ export class Application {
       }
     };
     const keepWriting = async (): Promise<void> => {
-      while (isRunning) await useSession().catch(() => pause(RETRY_MS));
+      while (isRunning) await useSession().catch(() => pause(retryMs));
     };
     const writers = Promise.all(Array.from({ length: WRITERS }, keepWriting));
     return {

@@ -54,14 +54,16 @@ describe.each(STORES)('%s', (store) => {
 
   test('a follower that has missed the deletion of all data does not count as the most advanced', async (context) => {
     skipFor(context, 'cannot be emptied');
+    // A promotion leaves the records of a later epoch in the database, which the deletion may remove, too.
+    await cluster.must('promote', first);
     await cluster.app.write(20);
-    await cluster.must('parity', '--wait', '60s');
+    await cluster.mend();
     await cluster.must('partition', second);
     await cluster.app.clear();
     await cluster.app.write(5);
-    await cluster.kill(leader);
+    await cluster.kill(first);
     await cluster.must('heal');
-    await cluster.must('promote', first);
+    await cluster.must('promote', leader);
     await cluster.expectAllWrites();
   });
 
@@ -197,21 +199,9 @@ describe.each(STORES)('%s', (store) => {
 
   test('a follower accepts no write at any moment of its start', async () => {
     await cluster.reset(0);
-    let [isRestarted, accepted] = [false, 0];
-    const keepTrying = async (): Promise<void> => {
-      for (; !isRestarted; await nextTurn())
-        accepted += await cluster.app
-          .use((session) => session.add('probe', 0), cluster.replicaUrl)
-          .then(
-            () => 1,
-            () => 0,
-          );
-    };
-    const trying = keepTrying();
-    await cluster.must('restart', first, ...PATIENT).finally(() => {
-      isRestarted = true;
-    });
-    await trying;
-    expect(accepted).toBe(0);
+    const load = cluster.app.startLoad(() => cluster.replicaUrl, 0);
+    onTestFinished(async () => void (await load.stop()));
+    for (let start = 0; start < 2; start += 1) await cluster.must('restart', first, ...PATIENT);
+    expect(await load.stop()).toBe(0);
   });
 });
