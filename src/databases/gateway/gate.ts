@@ -10,7 +10,7 @@ import { until } from '../../io/wait.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { list } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
-import { type Engine, type Standing, tryWithin, within } from '../engine.ts';
+import { type Engine, type PrimaryControl, type Standing, tryWithin, within } from '../engine.ts';
 import { pidIn } from './owners.ts';
 
 export interface GateOptions {
@@ -40,6 +40,8 @@ export class Gate {
   #primary: { readonly incarnation: string; readonly seenAt: Ms; isOpen: boolean; attempt: Promise<void> | null } | null = null;
   /** How the logs of the replicas relate to that of the primary. One that is ahead stays so while it does not respond. */
   readonly #standings = new Map<number, Standing>();
+  /** The comparisons with this incarnation of the primary that are under way. */
+  #comparisons = new Map<number, Promise<Standing | null>>();
   /** The replicas that were found ahead of a primary that was open. */
   readonly #diverged = new Set<number>();
   /** The replicas that have asked for the primary's log since its start, so they have read their own. */
@@ -79,6 +81,7 @@ export class Gate {
     if (this.#primary?.incarnation !== incarnation) {
       this.#primary = { incarnation, seenAt: performance.now(), isOpen: false, attempt: null };
       this.#asking.clear();
+      this.#comparisons = new Map();
       for (const [replica, standing] of this.#standings) if (standing !== 'ahead') this.#standings.delete(replica);
     }
     const primary = this.#primary;
@@ -119,14 +122,23 @@ export class Gate {
     const known = this.#standings.get(node);
     if (engine.control === null) return 'contained';
     if (known !== undefined && this.#mayFollow(known)) return known;
-    const primary = this.#primary;
+    // A comparison of long logs goes on after the timeout, and the next call gets its result.
+    const comparison = this.#comparisons.get(node) ?? this.#compare(node, engine.control);
+    this.#comparisons.set(node, comparison);
+    return within(COMPARE_MS, comparison);
+  }
+
+  async #compare(node: number, control: PrimaryControl): Promise<Standing | null> {
+    const { engine } = this.#options;
+    const comparisons = this.#comparisons;
     // A standby of PostgreSQL may reject queries until it has received more of the log.
     const needsLog = (error: unknown): Standing | null => (this.#asking.has(node) && engine.isServerError(error) ? 'unknown' : null);
-    const standing = await within(COMPARE_MS, engine.control.compareLog(node, engine.primary).catch(needsLog));
-    if (standing === null || primary !== this.#primary) return null;
+    const standing = await control.compareLog(node, engine.primary).catch(needsLog);
+    comparisons.delete(node);
+    if (standing === null || comparisons !== this.#comparisons) return null;
     this.#standings.set(node, standing);
     if (standing !== 'ahead') this.#diverged.delete(node);
-    else if (primary?.isOpen) this.#diverged.add(node);
+    else if (this.#primary?.isOpen) this.#diverged.add(node);
     return standing;
   }
 
@@ -184,6 +196,7 @@ export class Gate {
     this.whyClosed = null;
     this.#standings.clear();
     this.#diverged.clear();
+    this.#comparisons = new Map();
     if (engine.rollsBack) for (const node of ids.keys()) this.#standings.set(node, 'unknown');
   }
 

@@ -21,11 +21,8 @@ export interface Section {
 }
 
 /** A server adds these to its file by itself, so their numbers differ between servers. */
-const FRAMING = new Set(['SELECT', 'MULTI', 'EXEC']);
-const ASTERISK = 0x2a;
-const NEWLINE = 0x0a;
-/** The command and the key of a mark are shorter. */
-const MAX_WORD_BYTES = 40;
+const FRAMING = ['SELECT', 'MULTI', 'EXEC', 'select', 'multi', 'exec'];
+const [ASTERISK, RETURN, ZERO] = [0x2a, 0x0d, 0x30];
 
 export function markText({ epoch, serial }: Omit<Section, 'commands'>): string {
   return `${epoch} ${serial}`;
@@ -45,31 +42,41 @@ export async function readSections(dataDir: string): Promise<Section[]> {
   }
 }
 
-/** Ignores a command that is incomplete, as Redis does. */
+/** Ignores a command that is incomplete, as Redis does. It makes no strings, because a file can have a million commands. */
 export function addSections(sections: Section[], file: Buffer): void {
   let at = 0;
   /** Reads a line like `*3` or `$5`. */
   const readCount = (): number => {
-    const end = file.indexOf(NEWLINE, at);
-    const count = end === -1 ? Number.NaN : Number(file.toString('latin1', at + 1, end));
-    at = end === -1 ? file.length : end + 1;
+    let count = 0;
+    for (at += 1; at < file.length && file[at] !== RETURN; at += 1) count = 10 * count + (file[at] as number) - ZERO;
+    at += 2;
     return count;
   };
+  /** True if the word of this length at the present place is the text. */
+  const is = (text: string, length: number): boolean => {
+    if (length !== text.length) return false;
+    for (let index = 0; index < length; index += 1) if (file[at + index] !== text.charCodeAt(index)) return false;
+    return true;
+  };
   while (file[at] === ASTERISK) {
-    const words: string[] = [];
-    for (let left = readCount(); left > 0; left -= 1) {
+    let isFraming = false;
+    let isMark = false;
+    let mark: string | null = null;
+    const words = readCount();
+    for (let word = 0; word < words && at <= file.length; word += 1) {
       const length = readCount();
-      if (!(length >= 0 && at + length + 2 <= file.length)) return;
-      if (words.length < 3) words.push(file.toString('latin1', at, at + Math.min(length, MAX_WORD_BYTES)));
+      if (length < 0) return;
+      if (word === 0) [isFraming, isMark] = [FRAMING.some((name) => is(name, length)), is('SET', length)];
+      else if (word === 1) isMark &&= is(MARK_KEY, length);
+      else if (word === 2 && isMark) mark = file.toString('latin1', at, at + length);
       at += length + 2;
     }
-    const [command, key, value = ''] = words;
-    if (command === undefined) return;
+    if (at > file.length || words <= 0) return;
     const last = sections.at(-1);
-    if (command === 'SET' && key === MARK_KEY) {
-      const [epoch = 0, serial = 0] = value.split(' ').map(Number);
+    if (mark !== null) {
+      const [epoch = 0, serial = 0] = mark.split(' ').map(Number);
       sections.push({ epoch, serial, commands: 0 });
-    } else if (last !== undefined && !FRAMING.has(command.toUpperCase())) last.commands += 1;
+    } else if (last !== undefined && !isFraming) last.commands += 1;
   }
 }
 

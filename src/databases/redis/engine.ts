@@ -230,8 +230,9 @@ export class RedisEngine implements Engine {
   }
 
   async scan(node: number, onBatch: (rows: Iterable<EngineRow>) => Promise<void>, isOwnOnly?: boolean): Promise<ScanResult> {
-    // After FLUSHDB the numbers begin again, so only the position tells whether a replica has everything.
-    const isComplete = node === this.primary || (await tryWithin(CAUGHT_UP_CHECK_MS, this.#isCaughtUp(node))) === true;
+    // After FLUSHDB the numbers begin again, so the position tells whether a replica has everything. A primary that is busy
+    // with its own scan does not report it in time, and then the numbers have to do.
+    const isComplete = node === this.primary || (await tryWithin(CAUGHT_UP_CHECK_MS, this.#isCaughtUp(node))) !== false;
     const [head, ...cells] = await this.#connections.use(node, (client) =>
       client.sendCommand<(string | null)[]>(['EVAL_RO', scriptOf(DUMP, isOwnOnly), '0']),
     );
