@@ -28,8 +28,17 @@ export interface ApplicationAccess {
   readonly administrator: string;
   /** Returns the variables that the database's own programs read. */
   variablesOf(leader: Endpoint): Readonly<Record<string, string>>;
-  /** The variables that the database's own programs prefer to those, and that would lead them to another server. */
+  /** The variables that would lead the database's own programs to another server, or keep them from connecting. */
   readonly overriding: readonly string[];
+  /**
+   * Returns a warning for each setting that outranks the variables, and that kvctl cannot remove.
+   * @param command the user's command; empty if it is not known
+   */
+  warnings(command: readonly string[]): Promise<readonly string[]>;
+  /** Fills a directory with programs that take the place of the database's clients if it is first in PATH. */
+  wrapClients?(directory: string): Promise<void>;
+  /** What the administrator can do by accident. */
+  readonly administratorRisk?: string;
   /** The command that opens a session with these variables. */
   readonly client: string;
   /**

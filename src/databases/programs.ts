@@ -7,6 +7,7 @@ import { execaSync } from 'execa';
 import { KvctlError } from '../lib/errors.ts';
 import { isAtLeast } from '../lib/program-version.ts';
 import type { EngineName } from '../store/api/store.ts';
+import type { ExecCommand } from './exec.ts';
 import { DESCRIPTORS, traitsOf } from './traits.ts';
 
 /** It has PostgreSQL's programs for one kind of machine, and is used if the user has installed it. */
@@ -21,9 +22,17 @@ interface Found {
 /**
  * Returns the absolute path of the engine's server: the first one that is new enough. Throws `no_engine` with the versions that
  * were found and the package to install.
+ * @param major the only major version that can open existing data
  */
-export function findProgram(engine: EngineName): string {
-  return find(engine).file;
+export function findProgram(engine: EngineName, major?: string): string {
+  return find(engine, major).file;
+}
+
+/** Returns the user that root runs the server as, because PostgreSQL refuses to run as root; null for the present user. */
+export function serverUserOf(engine: EngineName): ExecCommand['user'] {
+  if (engine !== 'postgres' || process.getuid?.() !== 0 || !existsSync('/proc/self/fd')) return null;
+  const [, uid, gid] = /^postgres:[^:]*:(\d+):(\d+):/m.exec(readFileSync('/etc/passwd', 'utf8')) ?? [];
+  return uid === undefined || gid === undefined ? null : { uid: Number(uid), gid: Number(gid) };
 }
 
 /** Returns what the program says of its version, or throws what findProgram throws. */
@@ -32,23 +41,33 @@ export function versionOf(engine: EngineName): string {
   return `${traitsOf(engine).title} ${version ?? 'of an unknown version'} (${file})`;
 }
 
-function find(engine: EngineName): Found {
+function find(engine: EngineName, major?: string): Found {
   const { names, directories, packages, conda, least, isOther } = DESCRIPTORS[engine].program;
   const packaged = engine === 'postgres' ? findPackaged() : null;
   const places = [...(process.env['PATH'] ?? '').split(delimiter), ...directories.flatMap(versionsOf)];
-  const files = packaged === null ? names.flatMap((name) => places.map((place) => join(place, name))).filter(isExecutable) : [packaged];
-  const tooOld: string[] = [];
-  for (const file of new Set(files)) {
-    const text = askVersion(file);
-    if (text !== null && isOther?.test(text)) continue;
-    const version = versionIn(text ?? '');
-    if (version === null || isAtLeast(version, least)) return { file, version };
-    tooOld.push(`${version} (${file})`);
+  const installed = names.flatMap((name) => places.map((place) => join(place, name))).filter(isExecutable);
+  const unsuitable: string[] = [];
+  const unreachable: string[] = [];
+  for (const file of new Set(packaged === null ? installed : [packaged, ...installed])) {
+    const { text, isDenied } = askVersion(file, serverUserOf(engine));
+    if (isDenied) unreachable.push(file);
+    if (isDenied || isOther?.test(text)) continue;
+    const version = versionIn(text);
+    if (version === null || (major === undefined ? isAtLeast(version, least) : version.split('.')[0] === major)) return { file, version };
+    unsuitable.push(`${version} (${file})`);
   }
   const title = traitsOf(engine).title;
+  if (unreachable.length > 0) {
+    const why = `${title} does not run as root, and the user postgres may not run ${unreachable.join(', ')}`;
+    throw new KvctlError('no_engine', `${why}: install it in a directory that all users can read, or use another account`);
+  }
+  if (major !== undefined) {
+    const found = unsuitable.length === 0 ? 'none' : `only ${unsuitable.join(', ')}`;
+    throw new KvctlError('no_engine', `the data of this cluster need ${title} ${major}, found ${found}: install it, or add it to PATH`);
+  }
   const fromConda = conda === null ? [] : [`conda install -c conda-forge ${conda}`];
   const commands = [...packages, ...fromConda].map((command) => `\`${command}\``).join(', ');
-  if (tooOld.length === 0)
+  if (unsuitable.length === 0)
     throw new KvctlError(
       'no_engine',
       `expected ${title} on this machine, found no ${names.join(' or ')}; install it with one of ${commands}`,
@@ -56,19 +75,25 @@ function find(engine: EngineName): Found {
   // The packages of an old system may have none.
   const source = fromConda.map((command) => ` (\`${command}\` has one)`).join('');
   const advice = `install a newer one${source}, or use --target compose, which runs one in containers`;
-  throw new KvctlError('no_engine', `expected ${title} ${least} or newer on this machine, found ${tooOld.join(', ')}: ${advice}`);
+  throw new KvctlError('no_engine', `expected ${title} ${least} or newer on this machine, found ${unsuitable.join(', ')}: ${advice}`);
 }
 
-/** Returns what the program says of its version; null for nothing. A program is asked once, because each of a cluster's nodes looks for it. */
-const versions = new Map<string, string | null>();
+interface VersionOutput {
+  readonly text: string;
+  /** True if the server's user may not run the program. */
+  readonly isDenied: boolean;
+}
 
-function askVersion(file: string): string | null {
+/** A program is asked once, because each of a cluster's nodes looks for it. */
+const versions = new Map<string, VersionOutput>();
+
+function askVersion(file: string, user: ExecCommand['user']): VersionOutput {
   const known = versions.get(file);
   if (known !== undefined) return known;
-  const { stdout } = execaSync(file, ['--version'], { reject: false, timeout: 5_000 });
-  const text = stdout?.trim() || null;
-  versions.set(file, text);
-  return text;
+  const { stdout, code } = execaSync(file, ['--version'], { reject: false, timeout: 5_000, ...user });
+  const output = { text: stdout?.trim() ?? '', isDenied: user !== null && code === 'EACCES' };
+  versions.set(file, output);
+  return output;
 }
 
 /**
@@ -108,7 +133,7 @@ function versionsOf(pattern: string): string[] {
   }
 }
 
-function isExecutable(path: string): boolean {
+export function isExecutable(path: string): boolean {
   try {
     accessSync(path, constants.X_OK);
     return true;

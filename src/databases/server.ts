@@ -22,6 +22,8 @@ export interface Server {
   prepare(nodes: readonly ServerNode[], primary: ServerNode, isManagedServer: () => boolean): Promise<void>;
   /** @param isFirst whether the cluster has no data yet */
   commandOf(node: ServerNode, all: readonly ServerNode[], isFirst: boolean): ExecCommand;
+  /** Throws `no_engine` if no program on this machine can open the data of these nodes. Absent if their files do not show that. */
+  requireProgram?(nodes: readonly Pick<ServerNode, 'data_dir'>[]): void;
   /** Lets a node use data that were copied from a node with other ports, if that is not done at each start. */
   adoptCopiedData?(node: ServerNode): Promise<void>;
   /** Returns true if the data in this directory were written after a promotion. Absent if the files do not show that. */

@@ -1,11 +1,11 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { examine } from '../../src/cluster/doctor.ts';
 import { containerDriver } from '../../src/cluster/drivers/database/container-driver.ts';
 import { parseSpec } from '../../src/cluster/spec/spec.ts';
-import { findProgram, versionOf } from '../../src/databases/programs.ts';
+import { findProgram, serverUserOf, versionOf } from '../../src/databases/programs.ts';
 import { makeHome } from '../cluster/sandbox.ts';
 
 /** Makes a program that tells its version as a database does. */
@@ -49,6 +49,21 @@ test('a new enough database is taken, although an old one is found first', () =>
   setPath(old.directory, valkey.directory, etcd.directory);
   expect(versionOf('redis')).toBe(`Redis 8.1.1 (${valkey.file})`);
   expect(findProgram('etcd')).toBe(etcd.file);
+});
+
+test('existing data get the major version of PostgreSQL that created them, even if a newer one is found first', () => {
+  const [newer, older] = [install('postgres', 'postgres (PostgreSQL) 98.1'), install('postgres', 'postgres (PostgreSQL) 97.4')];
+  for (const { directory } of [newer, older]) chmodSync(directory, 0o755);
+  setPath(newer.directory, older.directory);
+  expect([findProgram('postgres'), findProgram('postgres', '97')]).toEqual([newer.file, older.file]);
+  expect(() => findProgram('postgres', '96')).toThrow(`need PostgreSQL 96, found only 98.1 (${newer.file}), 97.4`);
+});
+
+test.skipIf(serverUserOf('postgres') === null)('as root, a PostgreSQL that its user cannot reach is passed over, or named', () => {
+  const hidden = install('postgres', 'postgres (PostgreSQL) 95.1');
+  setPath(hidden.directory);
+  expect(() => findProgram('postgres', '95')).toThrow(`the user postgres may not run ${hidden.file}`);
+  expect(findProgram('postgres')).not.toBe(hidden.file);
 });
 
 test('a rootless Docker whose containers cannot have the network of this machine is refused for that', async () => {

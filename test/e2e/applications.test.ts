@@ -17,7 +17,7 @@ test.for(['postgres', 'mariadb', 'redis'] as const)('%s: stale reads, waiting, a
   expect(await start(engine, '--followers', '1', '--quorum', '0', '--delay', '0')).toContain('eval "$(kvctl env)" && ');
   const printed = await run('env', '-o', 'json');
   expect(printed).not.toContain(loadState('default', home.path).token);
-  expect((await run('env')).startsWith('unset PGHOSTADDR PGSERVICE\n')).toBe(engine === 'postgres');
+  expect((await run('env')).startsWith('unset PGHOSTADDR PGSERVICE ')).toBe(engine === 'postgres');
   const { DATABASE_URL, REPLICA_DATABASE_URL, KVCTL_URL } = JSON.parse(printed).variables;
   const [primary, replica] = [await CLIENTS[engine](DATABASE_URL), await CLIENTS[engine](REPLICA_DATABASE_URL)];
   await primary.migrate();

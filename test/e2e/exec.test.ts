@@ -50,6 +50,7 @@ test('bad input gets an error, and no cluster stays', async () => {
   const cases = [
     [['true'], 2, 'expected -- before the command'],
     [['-n', 'mine', '--', 'true'], 2, 'the cluster is temporary'],
+    [['--admin', '--', 'true'], 2, '--admin needs --engine'],
     [['--port', `${port}`, '--', 'true'], 125, `expected port ${port} to be free`],
     [['--followers', '0', '--', 'no-such-program'], 127, 'command not found'],
   ] as const;

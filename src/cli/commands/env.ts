@@ -37,9 +37,10 @@ export async function run(context: Context, { admin: isAdmin = false }: EnvOptio
     out.warn(`not every follower has the database yet: ${error.message}`);
   });
   if (isAdmin) {
-    const danger = state.spec.store === 'mariadb' ? '. It can write on a replica, which stops its replication' : '';
+    const danger = access?.administratorRisk === undefined ? '' : `. ${access.administratorRisk}`;
     out.warn(`the user is ${access?.administrator}, and its password is the cluster's token${danger}`);
   }
+  for (const warning of (await access?.warnings([])) ?? []) out.warn(warning);
   const unset = access?.overriding.length ? [`unset ${access.overriding.join(' ')}`] : [];
   const variables = connectionVariables(state, leader, { isAdmin });
   const entries = Object.entries(variables);

@@ -1,7 +1,7 @@
 /** `kvctl exec -- COMMAND`: runs a command against a temporary cluster. stdout belongs to the command. */
 import { randomBytes } from 'node:crypto';
 import type { Command } from 'commander';
-import { accessOf, connectionVariables, prepareApplication, replicaConnections } from '../../cluster/admin/application.ts';
+import { accessOf, connectionVariables, guardVariables, isReplicaUnused, prepareApplication } from '../../cluster/admin/application.ts';
 import { seldomUsedPort } from '../../cluster/drivers/ports.ts';
 import { DEFAULT_WAIT_MS, removeTemporary, up } from '../../cluster/lifecycle/up-down-restart.ts';
 import { watchCluster } from '../../cluster/lifecycle/watchdog.ts';
@@ -19,8 +19,13 @@ import { runUserCommand } from '../user-command.ts';
 const EXIT_OWN_FAILURE = 125;
 const DELAY = '200';
 
+interface ExecOptions extends ClusterOptions {
+  readonly admin?: boolean;
+}
+
 export function describe(command: Command): void {
   command.usage('[options] -- <command...>').argument('<command...>', 'the program and its arguments');
+  command.option('--admin', "connect as the database's administrator");
   addClusterOptions(command, { followers: '1; etcd: 2', quorum: '0; etcd: a majority', delay: DELAY, port: 'free ones' });
   command.hook('preAction', requirePlainCommand).addHelpText(
     'after',
@@ -39,21 +44,17 @@ function requirePlainCommand({ parent, args }: Command): void {
   if (parent?.getOptionValueSource('name') === 'cli') throw usage('--name: expected none, because the cluster is temporary');
 }
 
-export async function run(context: Context, options: ClusterOptions, command: readonly string[]): Promise<number> {
+export async function run(context: Context, options: ExecOptions, command: readonly string[]): Promise<number> {
   const spec = specFor(options);
   const { out } = context;
-  if (spec.quorum > 0 && spec.store !== 'etcd')
-    out.warn(`with quorum ${spec.quorum}, commits wait for followers, which hides most stale reads`);
-  if (spec.followers === 0) out.warn('without followers, REPLICA_DATABASE_URL leads to the leader');
+  for (const warning of await warningsFor(spec, options, command)) out.warn(warning);
   context.setCleanUpMessage('removing the cluster');
   const dismissWatchdog = watchCluster(spec.name);
   try {
     const state = await start(context, spec, options.waitTimeout ?? DEFAULT_WAIT_MS);
-    const removed = Object.fromEntries((accessOf(spec.store)?.overriding ?? []).map((name) => [name, undefined]));
-    const variables = { ...removed, ...connectionVariables(state, leaderOf(state)), KVCTL_HOME: stateHome() };
-    const exitCode = await runUserCommand(context, command, variables);
-    if (exitCode === 0 && (await replicaConnections(state)) === 0)
-      out.warn('nothing connected to REPLICA_DATABASE_URL, so no read from a replica was tested');
+    const connection = connectionVariables(state, leaderOf(state), { isAdmin: options.admin ?? false });
+    const exitCode = await runUserCommand(context, command, { ...(await guardVariables(state)), ...connection, KVCTL_HOME: stateHome() });
+    if (exitCode === 0 && (await isReplicaUnused(state))) out.warn('nothing connected to REPLICA_DATABASE_URL');
     return exitCode;
   } catch (error) {
     if (!(error instanceof KvctlError)) throw error;
@@ -66,12 +67,28 @@ export async function run(context: Context, options: ClusterOptions, command: re
 }
 
 /** Throws `usage`. */
-function specFor(options: ClusterOptions): ClusterSpec {
+function specFor(options: ExecOptions): ClusterSpec {
   const input = specInputOf(options);
   const isEtcd = input.store === 'etcd';
   const followers = followersNamed(parseDelayOption(input.delay)) ?? (isEtcd ? 2 : 1);
   const name = `exec-${process.pid}-${randomBytes(2).toString('hex')}`;
-  return parseSpec({ followers, delay: DELAY, ...(isEtcd ? {} : { quorum: 0 }), ...input, name });
+  const spec = parseSpec({ followers, delay: DELAY, ...(isEtcd ? {} : { quorum: 0 }), ...input, name });
+  if (options.admin && accessOf(spec.store) === null) throw usage('--admin needs --engine postgres, mariadb or redis');
+  return spec;
+}
+
+async function warningsFor({ store, quorum, followers }: ClusterSpec, options: ExecOptions, command: readonly string[]): Promise<string[]> {
+  const access = accessOf(store);
+  const warnings = [...((await access?.warnings(command)) ?? [])];
+  if (options.engine === undefined && options.store === undefined)
+    warnings.push("without --engine, DATABASE_URL is the http:// address of kvctl's own store");
+  if (quorum > 0 && store === 'redis')
+    warnings.push(`on Redis, a write of your application waits for quorum ${quorum} only if it sends WAIT`);
+  else if (quorum > 0 && store !== 'etcd') warnings.push(`with quorum ${quorum}, commits wait for followers, which hides most stale reads`);
+  if (followers === 0) warnings.push('without followers, REPLICA_DATABASE_URL leads to the leader');
+  if (options.admin && access?.administratorRisk !== undefined)
+    warnings.push(`the user is ${access.administrator}. ${access.administratorRisk}`);
+  return warnings;
 }
 
 function start({ out, signal }: Context, spec: ClusterSpec, waitTimeoutMs: number): Promise<ClusterState> {

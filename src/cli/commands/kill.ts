@@ -1,5 +1,6 @@
 /** `kvctl kill NODES`: ends processes at once, as a crash does. Their data stays. */
 import type { Command } from 'commander';
+import { fallbackNotice } from '../../cluster/admin/application.ts';
 import { KILL_SIGNALS, type KillSignal, kill } from '../../cluster/faults/process-faults.ts';
 import { successionWithout } from '../../cluster/inspect/failover-warnings.ts';
 import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
@@ -29,7 +30,8 @@ export async function run(context: Context, options: KillOptions, selectors: rea
   const next = await successionWithout(state, ids);
   const signal = options.signal ?? 'SIGKILL';
   const outcomes = await context.out.step(`killing ${ids.join(', ')} (${signal})`, () => kill(name, ids, signal));
-  context.out.result(faultResult(name, outcomes, next, `start again: ${suggest(`restart ${ids.join(',')}`, nameOption(name))}`));
+  const fallback = await fallbackNotice(state, ids);
+  context.out.result(faultResult(name, outcomes, next, fallback, `start again: ${suggest(`restart ${ids.join(',')}`, nameOption(name))}`));
 }
 
 /** Accepts `TERM`, `term` and `SIGTERM`. */

@@ -1,18 +1,24 @@
 /** The variables with which an application finds a running cluster. */
+import { delimiter, join } from 'node:path';
 import { APPLICATION, type ApplicationAccess, applicationPassword, type Endpoint } from '../../databases/application.ts';
 import { DATABASES } from '../../databases/databases.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
+import { list } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import { isEngine, type StoreName } from '../../store/api/store.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
+import { observeNodes } from '../drivers/select-driver.ts';
 import { accessTo } from '../inspect/cluster-ref.ts';
 import { nameOption } from '../spec/names.ts';
-import { HOST, rolePortsOf } from '../spec/node-plan.ts';
-import type { ClusterState, NodeAddress } from '../state/state-file.ts';
+import { databasePortOf, HOST, rolePortsOf } from '../spec/node-plan.ts';
+import { clusterPaths } from '../state/paths.ts';
+import type { ClusterState, NodeAddress, NodeState } from '../state/state-file.ts';
 
 export type ConnectionVariables = Readonly<Record<string, string>>;
+
+const RESPONSE_MS: Ms = 2_000;
 
 /** Returns null for kvctl's own store and etcd, which applications reach by HTTP. */
 export function accessOf(store: StoreName): ApplicationAccess | null {
@@ -22,10 +28,12 @@ export function accessOf(store: StoreName): ApplicationAccess | null {
 export function connectionVariables(state: ClusterState, leader: NodeAddress, { isAdmin = false } = {}): ConnectionVariables {
   const { name, spec, nodes, token } = state;
   const common = { KVCTL_NAME: name, KVCTL_URL: leader.url };
+  const nodeVariables = (urlOfNode: (node: NodeState) => string): ConnectionVariables =>
+    Object.fromEntries(nodes.map((node) => [nodeVariableOf(node.id), urlOfNode(node)]));
   const access = accessOf(spec.store);
   if (access === null) {
     const follower = nodes.find(({ id }) => id !== leader.id) ?? leader;
-    return { DATABASE_URL: leader.url, REPLICA_DATABASE_URL: follower.url, ...common };
+    return { DATABASE_URL: leader.url, REPLICA_DATABASE_URL: follower.url, ...common, ...nodeVariables(({ url }) => url) };
   }
   const account = isAdmin ? { user: access.administrator, password: token } : { user: APPLICATION, password: applicationPassword(token) };
   const ports = rolePortsOf(state);
@@ -36,7 +44,33 @@ export function connectionVariables(state: ClusterState, leader: NodeAddress, { 
     REPLICA_DATABASE_URL: urlOf(ports.replica),
     ...common,
     ...access.variablesOf(endpointOf(ports.leader)),
+    // The server's own port refuses connections while its node is down, which a port of the gateway could not.
+    ...nodeVariables(({ port }) => urlOf(databasePortOf(port, nodes.length))),
   };
+}
+
+function nodeVariableOf(id: string): string {
+  return `${id.toUpperCase()}_DATABASE_URL`;
+}
+
+/** Returns the changes to the environment of a command that keep the database's clients from other servers. Undefined removes a variable. */
+export async function guardVariables({ name, spec }: ClusterState): Promise<Readonly<Record<string, string | undefined>>> {
+  const access = accessOf(spec.store);
+  const removed = Object.fromEntries((access?.overriding ?? []).map((variable) => [variable, undefined]));
+  if (access?.wrapClients === undefined) return removed;
+  const directory = join(clusterPaths(name).directory, 'clients');
+  await access.wrapClients(directory);
+  return { ...removed, PATH: [directory, process.env['PATH'] ?? '/usr/bin:/bin'].join(delimiter) };
+}
+
+/** Call it after these nodes were stopped. Returns a sentence if the address of the replica now leads to the primary; otherwise null. */
+export async function fallbackNotice(state: ClusterState, stopped: readonly string[]): Promise<string | null> {
+  if (accessOf(state.spec.store) === null) return null;
+  const [left, ...others] = (await observeNodes(state)).filter((item) => item.state !== 'stopped' && !stopped.includes(item.node.id));
+  if (left === undefined || others.length > 0) return null;
+  const status = await new KvClient({ timeoutMs: RESPONSE_MS }).status(left.node.url).catch(() => null);
+  if (status?.role !== 'leader') return null;
+  return `REPLICA_DATABASE_URL now leads to the primary, too; ${list(stopped.map(nodeVariableOf))} ${stopped.length === 1 ? 'has' : 'have'} no such fallback`;
 }
 
 /**
@@ -60,10 +94,11 @@ export async function prepareApplication(state: ClusterState, leader: NodeAddres
   if (isCreated) await client.catchUp(leader.url, withinMs, signal);
 }
 
-/** Returns how many connections were made to `REPLICA_DATABASE_URL`; null if that is unknown. */
-export async function replicaConnections(state: ClusterState): Promise<number | null> {
+/** Returns true if it is known that a command has neither connected to `REPLICA_DATABASE_URL` nor promoted a replica. */
+export async function isReplicaUnused(state: ClusterState): Promise<boolean> {
   const [first, second] = state.nodes;
-  if (accessOf(state.spec.store) === null || first === undefined || second === undefined) return null;
-  const counts = await new KvClient({ ...accessTo(state), timeoutMs: 2_000 }).roleConnections(first.url).catch(() => null);
-  return counts?.replica ?? null;
+  if (accessOf(state.spec.store) === null || first === undefined || second === undefined) return false;
+  const client = new KvClient({ ...accessTo(state), timeoutMs: RESPONSE_MS });
+  const [counts, health] = (await Promise.all([client.roleConnections(first.url), client.health(first.url)]).catch(() => null)) ?? [];
+  return counts?.replica === 0 && health?.epoch === 1;
 }

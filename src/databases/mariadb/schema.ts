@@ -30,10 +30,13 @@ export function startStatements(token: string, applicationPassword: string): str
     // In a container, a shell would run what is between backticks.
     `set sql_log_bin = 0, sql_mode = 'ANSI_QUOTES'`,
     ...Object.values(USERS).map((user) => `create or replace user ${account(user)} identified by '${token}'`),
-    `grant all on *.* to ${account(USERS.admin)}`,
+    `grant all on *.* to ${account(USERS.admin)} with grant option`,
     `grant select, insert, update on ${DATABASE}.* to ${account(USERS.client)}`,
     `grant replication slave on *.* to ${account(USERS.replica)}`,
-    `create or replace user ${account(APPLICATION)} identified by '${applicationPassword}'`,
+    // It keeps the rights that an administrator has added.
+    `create user if not exists ${account(APPLICATION)}`,
+    `alter user ${account(APPLICATION)} identified by '${applicationPassword}'`,
+    `grant slave monitor on *.* to ${account(APPLICATION)}`,
     ...[APPLICATION, 'test'].map((prefix) => `grant all on "${prefix}%".* to ${account(APPLICATION)}`),
     `create database if not exists ${DATABASE}`,
     ...SCHEMA_STATEMENTS,

@@ -27,7 +27,6 @@ const SETTINGS = [
   '--bind-address=127.0.0.1',
   '--socket=',
   '--skip-name-resolve',
-  '--skip-ssl',
   '--local-infile=0',
   '--max-connections=300',
   '--read-only',

@@ -69,7 +69,9 @@ export async function connectPostgres(address: Address): Promise<Client> {
 /** Returns a connection to a server that kvctl started on this machine. It has yet to be opened. */
 export function managedClient(port: number, password: string | (() => Promise<string>), timeoutMs: Ms): Client {
   const server = { host: '127.0.0.1', port, user: 'postgres', database: 'postgres', password };
-  const client = new Client({ ...server, connectionTimeoutMillis: timeoutMs });
+  // The driver takes each of these from the user's environment if it is missing or empty.
+  const settings = { ssl: false, sslnegotiation: 'postgres', options: ' ', replication: 'false', client_encoding: 'utf8' } as const;
+  const client = new Client({ ...server, ...settings, connectionTimeoutMillis: timeoutMs });
   // The caller that waits for a response gets the error, too.
   client.on('error', () => undefined);
   return client;

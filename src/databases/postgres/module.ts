@@ -15,7 +15,12 @@ export const postgres: DatabaseModule = {
       PGPASSWORD: password,
       PGDATABASE: APPLICATION,
     }),
-    overriding: ['PGHOSTADDR', 'PGSERVICE'],
+    overriding: [
+      ...['PGHOSTADDR', 'PGSERVICE', 'PGTARGETSESSIONATTRS', 'PGREQUIREAUTH'],
+      // The servers have no encryption.
+      ...['PGSSLMODE', 'PGSSLNEGOTIATION', 'PGSSLROOTCERT', 'PGSSLCERTMODE', 'PGREQUIRESSL', 'PGCHANNELBINDING', 'PGGSSENCMODE'],
+    ],
+    warnings: async () => (await import('./psqlrc.ts')).psqlrcWarnings(),
     client: 'psql',
     create: async (port, token) => (await import('./application.ts')).createApplication(port, token),
   },

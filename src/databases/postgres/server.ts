@@ -8,7 +8,6 @@ import {
   existsSync,
   openSync,
   readdirSync,
-  readFileSync,
   realpathSync,
   renameSync,
   writeFileSync,
@@ -23,7 +22,7 @@ import { retryUntilSuccess } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { ExecCommand } from '../exec.ts';
-import { findProgram } from '../programs.ts';
+import { findProgram, serverUserOf } from '../programs.ts';
 import type { Server, ServerNode } from '../server.ts';
 import { isControlFileWhole, recoveryBeginOf } from './control-file.ts';
 import { removeSegment } from './shared-memory.ts';
@@ -79,8 +78,9 @@ export const postgresServer: Server = {
     // the directory is opened as stdin before the user changes (exec.ts), and the server reaches it through that descriptor.
     const dataDir = user === null ? dataDirOf(node) : '/proc/self/fd/0';
     const args = ['-D', dataDir, '-p', `${node.environment['PORT']}`];
-    return { file: findProgram('postgres'), args, user, stdin: user === null ? null : dataDirOf(node), environment: LOCALE };
+    return { file: programFor([node]), args, user, stdin: user === null ? null : dataDirOf(node), environment: LOCALE };
   },
+  requireProgram: (nodes) => void programFor(nodes),
   adoptCopiedData: async (node) => {
     const dataDir = dataDirOf(node);
     if (!existsSync(dataDir)) return;
@@ -308,10 +308,18 @@ async function runInitdb(directory: string, password: string, user: User | null)
 
 /** Returns the user that PostgreSQL runs as; null: the present one. Throws `no_engine` for root without such a user. */
 function postgresUser(): User | null {
-  if (process.getuid?.() !== 0) return null;
-  const [, uid, gid] = /^postgres:[^:]*:(\d+):(\d+):/m.exec(readFileSync('/etc/passwd', 'utf8')) ?? [];
-  if (uid !== undefined && gid !== undefined && existsSync('/proc/self/fd')) return { uid: Number(uid), gid: Number(gid) };
+  const user = serverUserOf('postgres');
+  if (user !== null || process.getuid?.() !== 0) return user;
   throw new KvctlError('no_engine', 'PostgreSQL refuses to run as root, and there is no user "postgres" to run as: use another account');
+}
+
+/** Only the major version that has created the data can open them. Throws `no_engine`. */
+function programFor(nodes: readonly Pick<ServerNode, 'data_dir'>[]): string {
+  const majors = nodes.map(({ data_dir }) => readText(join(data_dir as string, 'PG_VERSION')).trim());
+  return findProgram(
+    'postgres',
+    majors.find((major) => major !== ''),
+  );
 }
 
 function dataDirOf(node: ServerNode): string {

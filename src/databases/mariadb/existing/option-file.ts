@@ -17,20 +17,21 @@ const ESCAPES: Readonly<Record<string, string>> = { b: '\b', t: '\t', n: '\n', r
 /** The last value of an option counts, and a switch without a value has the empty text. Throws `io` and `usage`. */
 export function readOptionFile(): ReadonlyMap<string, string> {
   const file = join(homedir(), '.my.cnf');
-  return new Map(existsSync(file) ? optionsIn(file, 0) : []);
+  return new Map(existsSync(file) ? optionsIn(file, /^client$/) : []);
 }
 
-function optionsIn(file: string, depth: number): readonly Option[] {
+/** Returns the options of some groups, also from included files. Throws `io` and `usage`. */
+export function optionsIn(file: string, groups: RegExp, depth = 0): readonly Option[] {
   if (depth > MAX_DEPTH) throw new KvctlError('usage', `${file}: !include is nested more than ${MAX_DEPTH} times`);
   let group = '';
   return readNamed(file, file)
     .split(/\r?\n/)
     .flatMap((line): readonly Option[] => {
       const [, isDirectory, path] = INCLUDE.exec(line) ?? [];
-      if (path !== undefined) return (isDirectory ? filesIn(path) : [path]).flatMap((included) => optionsIn(included, depth + 1));
+      if (path !== undefined) return (isDirectory ? filesIn(path) : [path]).flatMap((included) => optionsIn(included, groups, depth + 1));
       group = /^\s*\[(.*?)\]/.exec(line)?.[1]?.trim().toLowerCase() ?? group;
       const [, name, , quoted, plain = ''] = OPTION.exec(line) ?? [];
-      if (group !== 'client' || name === undefined) return [];
+      if (!groups.test(group) || name === undefined) return [];
       const value = (quoted ?? plain.trim()).replaceAll(/\\(.)/g, (whole, letter: string) => ESCAPES[letter] ?? whole);
       return [[name.replaceAll('_', '-').replace(/^loose-/, ''), value]];
     });
