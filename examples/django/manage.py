@@ -1,4 +1,4 @@
-"""kvctl exec --engine postgres -- python3 manage.py test"""
+"""kvctl exec --engine postgres --hold -- python3 manage.py test"""
 import os
 import sys
 

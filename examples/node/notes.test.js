@@ -1,4 +1,4 @@
-// kvctl exec --engine postgres -- npm test
+// kvctl exec --engine postgres --hold -- npm test
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createNote, createNoteCorrected, find, migrate, primary, replica } from './notes.js';
 

@@ -146,6 +146,10 @@ export interface PrimaryControl {
   fence(): Promise<void>;
   /** Stops a primary that was fenced, in engines where it cannot become a replica. */
   retire?(): Promise<void>;
+  /** True if a replica can receive the log without applying it. Otherwise the gateway has to keep the log back. */
+  readonly pausesReplay: boolean;
+  /** Holds or releases a replica (gateway/hold.ts), or prepares it for a link that stays silent. It can be repeated. */
+  setHeld(node: number, isHeld: boolean): Promise<void>;
 }
 
 export interface Engine {

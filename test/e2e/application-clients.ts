@@ -9,9 +9,16 @@ export interface Notes {
   migrate(): Promise<unknown>;
   add(text: string): Promise<unknown>;
   has(text: string): Promise<boolean>;
+  /** Returns true if a replica reports that it lacks something, as a guard against lag would ask it. */
+  isLagging?(): Promise<boolean>;
   /** Returns the text in lower case, as the server computes it. */
   lower?(text: string): Promise<unknown>;
 }
+
+/** The usual query. It returns null on a standby that has replayed no commit since its start. */
+const POSTGRES_LAG = `
+select case when pg_last_wal_receive_lsn() = pg_last_wal_replay_lsn() then 0
+  else extract(epoch from now() - pg_last_xact_replay_timestamp()) end::float8 as seconds`;
 
 export const CLIENTS = {
   async postgres(url: string): Promise<Notes> {
@@ -22,6 +29,7 @@ export const CLIENTS = {
       migrate: () => client.query('create table notes (text text)'),
       add: (text) => client.query('insert into notes values ($1)', [text]),
       has: async (text) => (await client.query('select from notes where text = $1', [text])).rows.length > 0,
+      isLagging: async () => (await client.query(POSTGRES_LAG)).rows[0].seconds !== 0,
       lower: async (text) => (await client.query('select lower($1) as text', [text])).rows[0].text,
     };
   },
@@ -35,6 +43,7 @@ export const CLIENTS = {
       migrate: () => client.query('create table notes (text text)'),
       add: (text) => client.query('insert into notes values (?)', [text]),
       has: async (text) => (await rowsOf('select 1 from notes where text = ?', text)).length > 0,
+      isLagging: async () => (await rowsOf('show slave status', ''))[0]?.['Seconds_Behind_Master'] === null,
       lower: async (text) => (await rowsOf('select lower(?) as text', text))[0]?.['text'],
     };
   },

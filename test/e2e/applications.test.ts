@@ -1,4 +1,5 @@
 /** Applications connect with the variables of `kvctl env`. */
+import { createClient } from '@redis/client';
 import { expect, test } from 'vitest';
 import { loadState } from '../../src/cluster/state/state-file.ts';
 import { requireEngine } from '../support/require.ts';
@@ -8,8 +9,8 @@ import { homePerTest } from './home-per-test.ts';
 
 homePerTest(useHome);
 
-/** Long enough that a busy machine reads before the write has arrived. */
-const DELAY_MS = 2_000;
+/** Longer than `catchUp` may wait, so it succeeds only if it skips the delay. */
+const DELAY_MS = 100_000;
 const TEXTS = ['a', 'b', 'c', 'd', 'Ä🙂'];
 
 test.for(['postgres', 'mariadb', 'redis'] as const)('%s: stale reads, waiting, and a promotion', async (engine, ctx) => {
@@ -24,6 +25,7 @@ test.for(['postgres', 'mariadb', 'redis'] as const)('%s: stale reads, waiting, a
   expect((await catchUp(KVCTL_URL)).status).toBe(200);
   await expect(replica.add('x')).rejects.toThrow(READ_ONLY[engine]);
   expect((await primary.lower?.('Ä')) ?? 'ä').toBe('ä');
+  if (engine === 'redis') await expectRedisRights(DATABASE_URL, REPLICA_DATABASE_URL);
 
   await run('network', '--delay', `${DELAY_MS}`);
   for (const text of TEXTS) {
@@ -33,7 +35,7 @@ test.for(['postgres', 'mariadb', 'redis'] as const)('%s: stale reads, waiting, a
   expect((await catchUp(KVCTL_URL)).status).toBe(200);
   for (const text of TEXTS) expect(await replica.has(text)).toBe(true);
 
-  await run('network', '--delay', '1000');
+  await run('network', '--delay', '100');
   await run('partition', 'followers');
   await primary.add('held');
   expect(await (await catchUp(KVCTL_URL, 100)).json()).toMatchObject({ error: 'not_caught_up', detail: { nodes: ['n2'] } });
@@ -50,3 +52,20 @@ test.for(['postgres', 'mariadb', 'redis'] as const)('%s: stale reads, waiting, a
   // The connection that was made to the replica now has the primary.
   await replica.add('promoted');
 });
+
+async function expectRedisRights(...urls: readonly string[]): Promise<void> {
+  for (const url of urls) {
+    const client = await createClient({ url }).connect();
+    try {
+      const shown = JSON.stringify([await client.configGet('*'), await client.clientList(), await client.role()]);
+      expect(shown).toContain('maxmemory-policy');
+      expect(shown).not.toContain(loadState('default', home.path).token);
+      await expect(client.configSet('maxmemory', '1')).rejects.toThrow('NOPERM');
+      await client.set('session', 'of the application').catch(() => undefined);
+    } finally {
+      client.destroy();
+    }
+  }
+  // kvctl's commands send the token, without which they would not get this value.
+  expect(await run('get', 'session')).toBe('of the application\n');
+}

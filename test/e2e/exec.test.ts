@@ -51,6 +51,10 @@ test('bad input gets an error, and no cluster stays', async () => {
     [['true'], 2, 'expected -- before the command'],
     [['-n', 'mine', '--', 'true'], 2, 'the cluster is temporary'],
     [['--admin', '--', 'true'], 2, '--admin needs --engine'],
+    [['--hold', '--engine', 'etcd', '--', 'true'], 2, '--hold needs --engine'],
+    [['--hold', '--engine', 'redis', '--quorum', '1', '--', 'true'], 2, '--hold cannot be used with --quorum 1'],
+    [['--hold', '--engine', 'redis', '--followers', '0', '--', 'true'], 2, 'no replica to hold'],
+    [['--hold', '--engine', 'redis', '--delay', '5', '--', 'true'], 2, '--hold cannot be used with --delay'],
     [['--port', `${port}`, '--', 'true'], 125, `expected port ${port} to be free`],
     [['--followers', '0', '--', 'no-such-program'], 127, 'command not found'],
   ] as const;
@@ -88,8 +92,7 @@ test('the cluster is removed after Ctrl-C during its start, and after kvctl is k
   await expect.poll(() => [clusters(), pids.filter((pid) => findProcess(pid) !== null)]).toEqual([[], []]);
 });
 
-/** Long enough that a busy machine reads before the write has arrived. */
-const LAGGING = ['exec', '--engine', 'postgres', '--delay', '1500', ...PATIENT, '--'];
+const LAGGING = ['exec', '--engine', 'postgres', '--hold', ...PATIENT, '--'];
 
 test('in the example with vitest, only the test of the bug fails', async (ctx) => {
   requireEngine(ctx, 'postgres');

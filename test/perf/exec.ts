@@ -1,6 +1,6 @@
 /**
- * `npm run bench:exec` compares `kvctl exec --engine postgres -- true` with Debian's `pg_virtualenv true`, which starts one server
- * without a replica. The two take turns, and the median counts. It also times a wait for a replica that is up to date.
+ * `npm run bench:exec` compares `kvctl exec --engine postgres --hold -- true` with Debian's `pg_virtualenv true`, which starts one server
+ * without a replica. The two take turns, and the median counts. It also times a write with its `/catch-up` against the write alone.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,28 +10,40 @@ import { median } from './cluster.ts';
 import { kvctl } from './command.ts';
 
 const ROUNDS = 7;
-const WAITS = 200;
+const WRITES = 200;
+const WAYS_TO_LAG = [['--hold'], ['--delay', '200'], ['--delay', '60000']];
 
-/** Prints the times of /catch-up and of /health, which asks one server one question. */
-const WAITING = `
-const time = async (path, method) => {
-  const begun = performance.now();
-  const response = await fetch(process.env.KVCTL_URL + path, { method });
-  if (!response.ok) throw new Error(await response.text());
-  await response.text();
-  return performance.now() - begun;
+/** Prints the times of writes alone, and of writes with their /catch-up. */
+const WRITING = `
+const url = process.env.DATABASE_URL;
+const connect = {
+  postgres: async () => new (await import('pg')).Pool({ connectionString: url }),
+  mysql: async () => (await import('mysql2/promise')).createConnection(url),
+  redis: async () => (await import('@redis/client')).createClient({ url }).connect(),
 };
-const times = { catchUp: [], health: [] };
-for (let turn = 0; turn < ${WAITS}; turn++) {
-  times.catchUp.push(await time('/catch-up', 'POST'));
-  times.health.push(await time('/health', 'GET'));
+const client = await connect[url.split(':')[0]]();
+await client.query?.('create table notes (n int)');
+const write = () => (url.startsWith('redis') ? client.incr('notes') : client.query('insert into notes values (1)'));
+const catchUp = async () => {
+  const response = await fetch(process.env.KVCTL_URL + '/catch-up', { method: 'POST' });
+  const text = await response.text();
+  if (!response.ok) throw new Error(text);
+};
+const times = { alone: [], both: [] };
+for (let turn = 0; turn < ${WRITES}; turn++) {
+  const begun = performance.now();
+  await write();
+  times.alone.push(performance.now() - begun);
+  await catchUp();
+  times.both.push(performance.now() - begun);
 }
-console.log(JSON.stringify(times));`;
+console.log(JSON.stringify(times));
+process.exit(0);`;
 
 const home = mkdtempSync(join(tmpdir(), 'kvctl-exec-'));
 
-async function exec(...command: string[]): Promise<{ readonly ms: number; readonly stdout: string }> {
-  const outcome = await kvctl(['exec', '--quiet', '--engine', 'postgres', '--', ...command], { KVCTL_HOME: home });
+async function exec(options: readonly string[], ...command: string[]): Promise<{ readonly ms: number; readonly stdout: string }> {
+  const outcome = await kvctl(['exec', '--quiet', ...options, '--', ...command], { KVCTL_HOME: home });
   if (outcome.code !== 0) throw new Error(`kvctl exec ended with ${outcome.code}`);
   return outcome;
 }
@@ -39,15 +51,19 @@ async function exec(...command: string[]): Promise<{ readonly ms: number; readon
 try {
   const [own, debian]: [number[], number[]] = [[], []];
   for (let round = 0; round < ROUNDS; round++) {
-    own.push((await exec('true')).ms);
+    own.push((await exec(['--engine', 'postgres', '--hold'], 'true')).ms);
     debian.push((await execa('pg_virtualenv', ['true'])).durationMs);
   }
   const [ownMs, debianMs] = [median(own), median(debian)];
   console.log(`kvctl exec ${ownMs.toFixed(0)} ms, pg_virtualenv ${debianMs.toFixed(0)} ms: ratio ${(ownMs / debianMs).toFixed(2)}`);
-  const { stdout } = await exec(process.execPath, '--input-type=module', '--eval', WAITING);
-  const { catchUp, health } = JSON.parse(stdout) as Record<'catchUp' | 'health', number[]>;
-  const [waitMs, healthMs] = [median(catchUp), median(health)];
-  console.log(`/catch-up ${waitMs.toFixed(1)} ms, /health ${healthMs.toFixed(1)} ms: ratio ${(waitMs / healthMs).toFixed(1)}`);
+  for (const engine of ['postgres', 'mariadb', 'redis'])
+    for (const lag of WAYS_TO_LAG) {
+      const { stdout } = await exec(['--engine', engine, ...lag], process.execPath, '--input-type=module', '--eval', WRITING);
+      const { alone, both } = JSON.parse(stdout) as Record<'alone' | 'both', number[]>;
+      const [aloneMs, bothMs] = [median(alone), median(both)];
+      const times = `write and /catch-up ${bothMs.toFixed(1)} ms, write ${aloneMs.toFixed(1)} ms`;
+      console.log(`${engine} ${lag.join(' ')}: ${times}: ratio ${(bothMs / aloneMs).toFixed(1)}`);
+    }
 } finally {
   rmSync(home, { recursive: true, force: true });
 }

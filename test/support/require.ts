@@ -15,6 +15,8 @@ type Requirement =
   | 'docker-registry'
   | 'browser'
   | 'namespaces'
+  | 'newest'
+  | 'rails'
   | 'history'
   | 'kubernetes'
   | 'pods'

@@ -1,7 +1,14 @@
 /** `kvctl exec -- COMMAND`: runs a command against a temporary cluster. stdout belongs to the command. */
 import { randomBytes } from 'node:crypto';
 import type { Command } from 'commander';
-import { accessOf, connectionVariables, guardVariables, isReplicaUnused, prepareApplication } from '../../cluster/admin/application.ts';
+import {
+  accessOf,
+  connectionVariables,
+  guardVariables,
+  holdFollowers,
+  isReplicaUnused,
+  prepareApplication,
+} from '../../cluster/admin/application.ts';
 import { seldomUsedPort } from '../../cluster/drivers/ports.ts';
 import { DEFAULT_WAIT_MS, removeTemporary, up } from '../../cluster/lifecycle/up-down-restart.ts';
 import { watchCluster } from '../../cluster/lifecycle/watchdog.ts';
@@ -21,15 +28,18 @@ const DELAY = '200';
 
 interface ExecOptions extends ClusterOptions {
   readonly admin?: boolean;
+  readonly hold?: boolean;
 }
 
 export function describe(command: Command): void {
   command.usage('[options] -- <command...>').argument('<command...>', 'the program and its arguments');
-  command.option('--admin', "connect as the database's administrator");
+  command
+    .option('--hold', 'let the replicas apply nothing until POST /catch-up')
+    .option('--admin', "connect as the database's administrator");
   addClusterOptions(command, { followers: '1; etcd: 2', quorum: '0; etcd: a majority', delay: DELAY, port: 'free ones' });
   command.hook('preAction', requirePlainCommand).addHelpText(
     'after',
-    `${examples('kvctl exec --engine postgres -- npm test', 'kvctl exec --engine mariadb --delay 50 -- pytest')}
+    `${examples('kvctl exec --engine postgres --hold -- npm test', 'kvctl exec --engine mariadb --delay 50 -- pytest')}
 
 The command gets the variables of \`kvctl env\`, and kvctl returns its exit code. \
 Other codes: 125 the cluster did not start, 126 the command cannot be run, 127 it was not found. See docs/applications.md.`,
@@ -51,7 +61,7 @@ export async function run(context: Context, options: ExecOptions, command: reado
   context.setCleanUpMessage('removing the cluster');
   const dismissWatchdog = watchCluster(spec.name);
   try {
-    const state = await start(context, spec, options.waitTimeout ?? DEFAULT_WAIT_MS);
+    const state = await start(context, spec, options);
     const connection = connectionVariables(state, leaderOf(state), { isAdmin: options.admin ?? false });
     const exitCode = await runUserCommand(context, command, { ...(await guardVariables(state)), ...connection, KVCTL_HOME: stateHome() });
     if (exitCode === 0 && (await isReplicaUnused(state))) out.warn('nothing connected to REPLICA_DATABASE_URL');
@@ -72,9 +82,19 @@ function specFor(options: ExecOptions): ClusterSpec {
   const isEtcd = input.store === 'etcd';
   const followers = followersNamed(parseDelayOption(input.delay)) ?? (isEtcd ? 2 : 1);
   const name = `exec-${process.pid}-${randomBytes(2).toString('hex')}`;
-  const spec = parseSpec({ followers, delay: DELAY, ...(isEtcd ? {} : { quorum: 0 }), ...input, name });
+  const spec = parseSpec({ followers, delay: options.hold ? '0' : DELAY, ...(isEtcd ? {} : { quorum: 0 }), ...input, name });
   if (options.admin && accessOf(spec.store) === null) throw usage('--admin needs --engine postgres, mariadb or redis');
+  if (options.hold) requireHoldable(spec, options);
   return spec;
+}
+
+/** Throws `usage`. */
+function requireHoldable({ store, quorum, followers }: ClusterSpec, { delay }: ExecOptions): void {
+  if (accessOf(store) === null) throw usage('--hold needs --engine postgres, mariadb or redis');
+  if (quorum > 0)
+    throw usage(`--hold cannot be used with --quorum ${quorum}, because writes would wait for a replica that is held: omit --quorum`);
+  if (followers === 0) throw usage('--hold cannot be used with --followers 0, because there is no replica to hold');
+  if (delay !== undefined) throw usage('--hold cannot be used with --delay, because POST /catch-up skips every delay: omit one of them');
 }
 
 async function warningsFor({ store, quorum, followers }: ClusterSpec, options: ExecOptions, command: readonly string[]): Promise<string[]> {
@@ -91,10 +111,12 @@ async function warningsFor({ store, quorum, followers }: ClusterSpec, options: E
   return warnings;
 }
 
-function start({ out, signal }: Context, spec: ClusterSpec, waitTimeoutMs: number): Promise<ClusterState> {
+function start({ out, signal }: Context, spec: ClusterSpec, options: ExecOptions): Promise<ClusterState> {
+  const waitTimeoutMs = options.waitTimeout ?? DEFAULT_WAIT_MS;
   return out.step('starting a temporary cluster', async ({ detail }) => {
     const { state } = await up(spec, { isTemporary: true, firstPort: seldomUsedPort(), waitTimeoutMs, signal, onStep: detail });
     await prepareApplication(state, leaderOf(state), waitTimeoutMs, signal);
+    if (options.hold) await holdFollowers(state, leaderOf(state), waitTimeoutMs, signal);
     signal.throwIfAborted();
     return state;
   });

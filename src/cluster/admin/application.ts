@@ -7,6 +7,7 @@ import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { list } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
+import { MAX_LOG_WAIT_MS } from '../../store/api/api.ts';
 import { isEngine, type StoreName } from '../../store/api/store.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
@@ -91,7 +92,12 @@ export async function prepareApplication(state: ClusterState, leader: NodeAddres
     const message = `could not create the database ${APPLICATION} in ${traitsOf(state.spec.store).title}: ${cause.message}`;
     throw new KvctlError('node_failed', message, {}, cause);
   });
-  if (isCreated) await client.catchUp(leader.url, withinMs, signal);
+  if (isCreated) await client.catchUp(leader.url, Math.min(withinMs, MAX_LOG_WAIT_MS), signal);
+}
+
+/** Lets the followers catch up, and holds them from then on. Throws `not_caught_up`. */
+export function holdFollowers(state: ClusterState, leader: NodeAddress, withinMs: Ms, signal: AbortSignal): Promise<void> {
+  return new KvClient(accessTo(state)).hold(leader.url, Math.min(withinMs, MAX_LOG_WAIT_MS), signal);
 }
 
 /** Returns true if it is known that a command has neither connected to `REPLICA_DATABASE_URL` nor promoted a replica. */

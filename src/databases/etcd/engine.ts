@@ -309,7 +309,10 @@ export class EtcdEngine implements Engine {
     try {
       await this.#clients[node]?.signIn();
     } catch {
-      await this.#call(node, 'auth/user/add', { name: ROOT, password: this.#options.password });
+      await this.#call(node, 'auth/user/add', { name: ROOT, password: this.#options.password }).catch((error: Error) => {
+        // An earlier start was interrupted after this step.
+        if (!error.message.includes('user name already exists')) throw error;
+      });
       await this.#call(node, 'auth/user/grant', { user: ROOT, role: ROOT });
       await this.#call(node, 'auth/enable', {});
       await this.#clients[node]?.signIn();

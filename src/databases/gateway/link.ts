@@ -18,7 +18,7 @@ const MAX_QUEUED_BYTES = 64 * 1024 * 1024;
 
 interface Chunk {
   readonly data: Buffer;
-  readonly leaveAt: Ms;
+  leaveAt: Ms;
 }
 
 export class ProxyLink {
@@ -38,6 +38,7 @@ export class ProxyLink {
   readonly #acceptedOnPort = new Set<Connection>();
   #prng = new Prng(1);
   #isCut = false;
+  #isDelaySkipped = false;
   #blockedChunks = 0;
   /** The busy-wait time of connections that have ended. */
   #endedBusyWaitMs: Ms = 0;
@@ -90,6 +91,17 @@ export class ProxyLink {
   set isCut(isCut: boolean) {
     this.#isCut = isCut;
     for (const connection of this.#controlled) connection.setCut(isCut);
+  }
+
+  /** While this is true, chunks pass without their delay, also those that wait already. */
+  set isDelaySkipped(isSkipped: boolean) {
+    this.#isDelaySkipped = isSkipped;
+    if (isSkipped) for (const connection of this.#controlled) connection.endDelays();
+  }
+
+  /** Keeps back or releases what the primary sends. A later connection is not held, so that its handshake can pass. */
+  setHeld(isHeld: boolean): void {
+    for (const connection of this.#controlled) connection.setHeld(isHeld);
   }
 
   /** Breaks all connections, so that the replica connects again, to the present primary. */
@@ -146,6 +158,7 @@ export class ProxyLink {
   /** Called once for each chunk of the primary. Returns its delay, and counts it as blocked if the link is cut. */
   #admitChunk(): Ms {
     if (this.#isCut) this.#blockedChunks += 1;
+    if (this.#isDelaySkipped) return 0;
     let delayMs = this.delayMs;
     while (this.loss > 0 && this.#prng.next() < this.loss) delayMs += RETRANSMIT_MS;
     return delayMs;
@@ -160,6 +173,7 @@ class Connection {
   readonly #clock = new Clock(() => this.#forwardDueChunks());
   #queuedBytes = 0;
   #lastLeaveAt: Ms = 0;
+  #isHeld = false;
   #isCut = false;
 
   constructor(replica: Socket, port: number, drawDelay: () => Ms, isManagedServer: (port: number) => boolean) {
@@ -173,7 +187,8 @@ class Connection {
       this.#lastLeaveAt = Math.max(this.#lastLeaveAt, performance.now() + drawDelay());
       this.#queue.push({ data, leaveAt: this.#lastLeaveAt });
       this.#queuedBytes += data.length;
-      if (this.#queuedBytes > MAX_QUEUED_BYTES) this.#primary.pause();
+      // A primary whose data pile up closes the connection, which would end a hold.
+      if (this.#queuedBytes > MAX_QUEUED_BYTES && !this.#isHeld) this.#primary.pause();
       if (this.#queue.length === 1) this.#forwardDueChunks();
     });
     replica.on('data', (data) => {
@@ -203,6 +218,18 @@ class Connection {
     }
   }
 
+  setHeld(isHeld: boolean): void {
+    this.#isHeld = isHeld;
+    this.#forwardDueChunks();
+  }
+
+  endDelays(): void {
+    this.#lastLeaveAt = 0;
+    for (const chunk of this.#queue) chunk.leaveAt = 0;
+    this.#clock.disarm();
+    this.#forwardDueChunks();
+  }
+
   end(): void {
     this.#clock.disarm();
     this.#queue.length = 0;
@@ -212,7 +239,7 @@ class Connection {
 
   /** Passes on what is due. What the replica does not read stays in the queue, so that it counts for the limit. */
   #forwardDueChunks(): void {
-    while (!this.#isCut && !this.#replica.writableNeedDrain) {
+    while (!this.#isCut && !this.#isHeld && !this.#replica.writableNeedDrain) {
       const [next] = this.#queue;
       if (next === undefined) return;
       if (next.leaveAt > performance.now()) {

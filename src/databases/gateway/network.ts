@@ -35,6 +35,8 @@ export class GatewayNetwork {
   /** Followers that have caught up once. Before that their links have no delay, because an engine's handshakes would take seconds. */
   readonly #begun = new Set<number>();
   #seed: number;
+  /** How many calls of `withoutDelays` are under way. */
+  #undelayedCalls = 0;
 
   constructor(engine: Engine, links: readonly ProxyLink[], { ids, delay, seed }: NetworkOptions) {
     this.#engine = engine;
@@ -131,6 +133,23 @@ export class GatewayNetwork {
     if (this.#begun.has(node)) return;
     this.#begun.add(node);
     this.#setDelays();
+  }
+
+  /** Delivers what the links delay, and delays nothing until the work has ended. Cuts stay. */
+  async withoutDelays<T>(work: () => Promise<T>): Promise<T> {
+    this.#undelayedCalls += 1;
+    for (const link of this.#links) link.isDelaySkipped = true;
+    try {
+      return await work();
+    } finally {
+      this.#undelayedCalls -= 1;
+      if (this.#undelayedCalls === 0) for (const link of this.#links) link.isDelaySkipped = false;
+    }
+  }
+
+  /** See `ProxyLink.setHeld`. */
+  setHeld(node: number, isHeld: boolean): void {
+    this.#links[node]?.setHeld(isHeld);
   }
 
   /** Lets all nodes connect to the present source. */

@@ -34,6 +34,7 @@ import { ignoredMembers, parseWriteOptions } from '../../store/node/routes/write
 import { EPOCH_SIZE, formatSeq } from '../engine.ts';
 import { dumpText, itemText, listRows } from './dump.ts';
 import { type Gateway, NODE_STATUS_TIMEOUT_MS } from './gateway.ts';
+import { Hold } from './hold.ts';
 import { catchUp, logStatusOf } from './log-status.ts';
 import { promoteReplica } from './promotion.ts';
 
@@ -53,8 +54,9 @@ export function createServers(gateway: Gateway, token: string, log: Log, cluster
   const prover = new Prover(token);
   const authorize = authorizer(token, prover, cluster);
   const checkHost = hostChecker({ publicUrl: `http://${HOST}`, publicUrls: new Map(), members: [], allowedHosts: [] });
+  const hold = new Hold(gateway);
   return gateway.config.members.map((_, node) => {
-    const router = createRouter(gateway, node, prover, authorize);
+    const router = createRouter({ gateway, hold, node }, prover, authorize);
     const serve = createApiApp(router, { authorize, errorFor: (thrown) => logAndTranslate(thrown, gateway, node, log) }).callback();
     // Pipelined requests must not overlap: they would use different database connections, and could be reordered there.
     return createApiServer({ serve, checkHost, requestTimeoutMs: REQUEST_TIMEOUT_MS });
@@ -70,6 +72,7 @@ function logAndTranslate(thrown: unknown, gateway: Gateway, node: number, log: L
 interface RouteContext {
   readonly router: Router;
   readonly gateway: Gateway;
+  readonly hold: Hold;
   readonly node: number;
   readonly id: string;
   readonly bodies: Bodies;
@@ -77,10 +80,14 @@ interface RouteContext {
   readonly lacksToken: (context: Koa.Context) => boolean;
 }
 
-function createRouter(gateway: Gateway, node: number, prover: Prover, authorize: Authorize): Router {
+function createRouter(
+  { gateway, hold, node }: Pick<RouteContext, 'gateway' | 'hold' | 'node'>,
+  prover: Prover,
+  authorize: Authorize,
+): Router {
   const lacksToken = ({ req }: Koa.Context): boolean => !authorize.accepts(req);
   const router = new Router({ strict: true, sensitive: true });
-  const routed = { router, gateway, node, id: gateway.idOf(node), bodies: new Bodies(MAX_BODIES_BYTES), lacksToken };
+  const routed = { router, gateway, hold, node, id: gateway.idOf(node), bodies: new Bodies(MAX_BODIES_BYTES), lacksToken };
   addKeyRoutes(routed);
   addStatusRoutes(routed, prover);
   addAdminRoutes(routed);
@@ -138,7 +145,7 @@ function addKeyRoutes({ router, gateway, node, id, bodies, lacksToken }: RouteCo
   });
 }
 
-function addStatusRoutes({ router, gateway, node, id, lacksToken }: RouteContext, prover: Prover): void {
+function addStatusRoutes({ router, gateway, hold, node, id, lacksToken }: RouteContext, prover: Prover): void {
   router.get(PROOF_PATH, (context) => {
     context.type = 'application/json';
     context.body = proofFor(prover, context.querystring, () => id);
@@ -152,14 +159,10 @@ function addStatusRoutes({ router, gateway, node, id, lacksToken }: RouteContext
   });
 
   router.get('/status', async (context) => {
-    context.body = await gateway.status(node);
+    context.body = await hold.status(node);
   });
 
-  router.post('/catch-up', async (context) => {
-    const { timeout_ms: timeout = `${CATCH_UP_MS}` } = parseQuery(context.querystring, ['timeout_ms']);
-    const followers = await catchUp(gateway, integerParameter('timeout_ms', timeout, 0, MAX_LOG_WAIT_MS), abortOnDisconnect(context));
-    context.body = { followers } satisfies z.infer<typeof logStatusResponse>;
-  });
+  router.post('/catch-up', (context) => serveCatchUp(context, gateway, hold));
 
   router.get('/metrics', async (context) => {
     context.type = METRICS_TYPE;
@@ -186,7 +189,7 @@ function addStatusRoutes({ router, gateway, node, id, lacksToken }: RouteContext
   });
 }
 
-function addAdminRoutes({ router, gateway, node, id }: RouteContext): void {
+function addAdminRoutes({ router, gateway, hold, node, id }: RouteContext): void {
   router.get('/admin/quorum', (context) => {
     gateway.requireLeader(node);
     const { inForce } = gateway.quorum;
@@ -227,11 +230,17 @@ function addAdminRoutes({ router, gateway, node, id }: RouteContext): void {
   });
 
   const { rolePorts } = gateway;
-  if (rolePorts !== null)
+  if (rolePorts !== null) {
+    router.post('/admin/hold', (context) => {
+      hold.turnOn();
+      return serveCatchUp(context, gateway, hold);
+    });
+
     router.get('/admin/connections', (context) => {
       const { leader, replica } = rolePorts;
       context.body = { leader: leader.connections, replica: replica.connections } satisfies z.infer<typeof roleConnectionsResponse>;
     });
+  }
 
   /** The gateway's trace is too coarse for measurements. Only live views, which sample it with `stride`, get any items. */
   router.get('/admin/trace', (context) => {
@@ -241,8 +250,18 @@ function addAdminRoutes({ router, gateway, node, id }: RouteContext): void {
   });
 
   router.post('/admin/promote', async (context) => {
-    context.body = await promoteReplica(gateway, node, await parsePromoteBody(context.request.body));
+    const request = await parsePromoteBody(context.request.body);
+    const promote = () => promoteReplica(gateway, node, request);
+    context.body = await (request.dry_run ? promote() : hold.releaseForPromotion(promote));
   });
+}
+
+async function serveCatchUp(context: Koa.Context, gateway: Gateway, hold: Hold): Promise<void> {
+  const { timeout_ms: timeout = `${CATCH_UP_MS}` } = parseQuery(context.querystring, ['timeout_ms']);
+  const waitMs = integerParameter('timeout_ms', timeout, 0, MAX_LOG_WAIT_MS);
+  const signal = abortOnDisconnect(context);
+  const followers = await hold.release(() => gateway.network.withoutDelays(() => catchUp(gateway, waitMs, signal)));
+  context.body = { followers } satisfies z.infer<typeof logStatusResponse>;
 }
 
 /** Aborts when the client has gone. */

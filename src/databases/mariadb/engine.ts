@@ -30,7 +30,18 @@ import {
 import { Connections } from '../gateway/connections.ts';
 import { Connection, isRejected, ServerError } from './connection.ts';
 import { Gaps } from './gaps.ts';
-import { becomePrimary, becomeReplica, discardData, headOf, type Role, resumeReplication, roleOf, setQuorum, stepDown } from './roles.ts';
+import {
+  becomePrimary,
+  becomeReplica,
+  discardData,
+  headOf,
+  type Role,
+  resumeReplication,
+  roleOf,
+  setApplying,
+  setQuorum,
+  stepDown,
+} from './roles.ts';
 import { DATABASE, USERS } from './schema.ts';
 
 /** Below max_connections of the configuration that kvctl writes, so that the control connection can always be opened. */
@@ -71,6 +82,12 @@ export class MariadbEngine implements Engine {
   readonly control: PrimaryControl = {
     incarnationOf: (node) => this.#connections.incarnationOf(node),
     compareLog: (node, other) => this.#compareLog(node, other),
+    pausesReplay: true,
+    setHeld: (node, isHeld) =>
+      this.#connections.withControl(node, (server) => {
+        this.#held[isHeld ? 'add' : 'delete'](node);
+        return setApplying(server, !isHeld);
+      }),
     fence: () => {
       const node = this.primary;
       return this.#connections.withControl(node, (server) => this.#stepDown(node, server));
@@ -83,6 +100,8 @@ export class MariadbEngine implements Engine {
   readonly #options: EngineOptions;
   readonly #connections: Connections<Connection>;
   readonly #gaps: Gaps;
+  /** The replicas that must not apply their log. */
+  readonly #held = new Set<number>();
   /** By node: its log position at the last poll. */
   readonly #positions = new Map<number, number>();
   /** By node: the source's position when the node last began to connect to it. The node has caught up once it gets there. */
@@ -127,6 +146,10 @@ export class MariadbEngine implements Engine {
     });
   }
 
+  #roleOf(node: number): Promise<Role> {
+    return this.#connections.withControl(node, (server) => roleOf(server, this.#held.has(node)));
+  }
+
   async #stepDown(node: number, server: Connection): Promise<void> {
     const helper = await this.#connect(node, USERS.admin, POOL_CONNECT_MS);
     await stepDown(server, helper).finally(() => helper.close());
@@ -134,8 +157,8 @@ export class MariadbEngine implements Engine {
 
   async #compareLog(node: number, other: number): Promise<Standing> {
     // The node is asked first, because the other one may be a primary that writes.
-    const { received } = await this.#connections.withControl(node, roleOf);
-    const { received: end } = await this.#connections.withControl(other, roleOf);
+    const { received } = await this.#roleOf(node);
+    const { received: end } = await this.#roleOf(other);
     if (received <= end && !this.#gaps.has(received)) return 'contained';
     return epochOf(received) < epochOf(end) ? 'replaced' : 'ahead';
   }
@@ -214,7 +237,7 @@ export class MariadbEngine implements Engine {
   /** Also gives a replica its role, which it does not have after a start or a promotion. */
   status(node: number): Promise<EngineStatus> {
     return this.#connections.withControl(node, async (server) => {
-      let role = await roleOf(server);
+      let role = await roleOf(server, this.#held.has(node));
       const wasReconfigured = await this.#reconcileRole(node, server, role);
       if (wasReconfigured) role = await roleOf(server);
       const { position, received, link } = role;
@@ -233,7 +256,7 @@ export class MariadbEngine implements Engine {
 
   async whyReplicaIsStuck(node: number, behind: number): Promise<string | null> {
     if (behind <= 0) return null;
-    const { link } = await this.#connections.withControl(node, roleOf);
+    const { link } = await this.#roleOf(node);
     if (link?.state !== 'failed') return null;
     const id = `n${node + 1}`;
     return `${id} cannot apply the log (${link.error}): ${suggest(`restart ${id} --purge`)} gives it all data again`;

@@ -73,8 +73,11 @@ const CLIENTS = `
 select id from information_schema.processlist
 where id not in (connection_id(), ?) and user not in ('system user', 'event_scheduler', '${USERS.replica}')`;
 
-export async function roleOf(server: Connection): Promise<Role> {
-  const [status] = await server.query<SlaveStatus>('show slave status');
+/** @param isHeld true if kvctl has stopped the thread that applies the log. It then counts as running while the other one does */
+export async function roleOf(server: Connection, isHeld = false): Promise<Role> {
+  const [reported] = await server.query<SlaveStatus>('show slave status');
+  const isPaused = isHeld && reported?.Last_SQL_Error === '' && reported.Slave_IO_Running !== 'No';
+  const status = isPaused ? { ...reported, Slave_SQL_Running: 'Yes' } : reported;
   const text = 'select @@read_only as readOnly, @@gtid_binlog_pos as logged, @@gtid_slave_pos as applied';
   const [{ readOnly, logged, applied }] = (await server.query<Positions>(text)) as [Positions];
   const isReadOnly = !['0', 'OFF'].includes(`${readOnly}`);
@@ -167,6 +170,13 @@ export async function becomeReplica(server: Connection, port: number, password: 
   const source = `master_host = '127.0.0.1', master_port = ?, master_user = ?, master_password = ?, master_ssl = 0`;
   await server.query(`change master to ${source}, master_use_gtid = slave_pos, master_connect_retry = 1`, [port, USERS.replica, password]);
   await resumeReplication(server);
+}
+
+/** Stops or starts the thread that applies the log. A server that receives none is left to `resumeReplication`. */
+export async function setApplying(server: Connection, isApplying: boolean): Promise<void> {
+  const [status] = await server.query<SlaveStatus>('show slave status');
+  if (status === undefined || status.Slave_IO_Running === 'No' || status.Last_SQL_Error !== '') return;
+  if ((status.Slave_SQL_Running === 'Yes') !== isApplying) await server.query(`${isApplying ? 'start' : 'stop'} slave sql_thread`);
 }
 
 /** Starts the threads of a replica that do not run. */

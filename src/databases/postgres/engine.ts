@@ -100,6 +100,9 @@ export class PostgresEngine implements Engine {
     incarnationOf: (node) => this.#connections.incarnationOf(node),
     compareLog: (node, other) => this.#compareLog(node, other),
     fence: () => this.#fence(),
+    pausesReplay: true,
+    setHeld: async (node, isHeld) =>
+      void (await this.#query(node, `select pg_wal_replay_${isHeld ? 'pause' : 'resume'}() where pg_is_in_recovery()`)),
     // A server that does not respond in time is ended when it does.
     retire: async () => void (await tryWithin(CONTROL_CONNECT_MS, this.#query(this.primary, SHUT_DOWN))),
   };

@@ -31,6 +31,7 @@ import {
   within,
 } from '../engine.ts';
 import { Connections } from '../gateway/connections.ts';
+import { shareSettings } from './accounts.ts';
 import { compareSections, MARK, markText, readSections, type Section } from './append-only-file.ts';
 import { type Client, clientOf, infoOf, versionIn } from './client.ts';
 import { foreignValueFunctions, rethrowScriptError } from './foreign-values.ts';
@@ -97,6 +98,9 @@ for i = 1, #versions, 2 do
 end
 return rows`;
 
+/** By default, a replica connects again if its primary is silent for a minute. This is a year. */
+const NO_TIMEOUT = ['CONFIG', 'SET', 'repl-timeout', '31536000'];
+
 export class RedisEngine implements Engine {
   readonly hidesPending = false;
   readonly comparesVersions = false;
@@ -105,6 +109,9 @@ export class RedisEngine implements Engine {
     incarnationOf: (node) => this.#connections.incarnationOf(node),
     compareLog: (node, other) => this.#compareLog(node, other),
     fence: () => this.#connections.withControl(this.primary, async (client) => void (await client.sendCommand(FENCE))),
+    pausesReplay: false,
+    setHeld: async (node, isHeld) =>
+      void (isHeld && (await this.#connections.withControl(node, (client) => client.sendCommand(NO_TIMEOUT)))),
   };
   primary: number;
   source: number;
@@ -126,7 +133,7 @@ export class RedisEngine implements Engine {
     this.source = options.primary;
     this.#connections = new Connections(options.ports.length, MAX_CONNECTIONS, {
       openPooled: (node) => this.#connect(node),
-      openControl: (node) => this.#connect(node),
+      openControl: (node) => this.#connectControl(node),
       identify: async (client) => `${(await infoOf(client, 'server'))?.get('run_id')}`,
       close: (client) => client.destroy(),
     });
@@ -352,6 +359,15 @@ export class RedisEngine implements Engine {
   close(): void {
     clearInterval(this.#rewriteWatch);
     this.#connections.close();
+  }
+
+  async #connectControl(node: number): Promise<Client> {
+    const client = await this.#connect(node);
+    await shareSettings(client, this.#options.password).catch((error: unknown) => {
+      client.destroy();
+      throw error;
+    });
+    return client;
   }
 
   async #connect(node: number): Promise<Client> {

@@ -2,9 +2,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { makePrivateDirectory } from '../../io/private-files.ts';
-import { APPLICATION, applicationPassword } from '../application.ts';
+import { applicationPassword } from '../application.ts';
 import { findProgram } from '../programs.ts';
 import type { Server, ServerNode } from '../server.ts';
+import { accountSettings } from './accounts.ts';
 
 export const redisServer: Server = {
   prepare: async (nodes) => {
@@ -35,11 +36,9 @@ function redisConfiguration(node: ServerNode, password: string): string {
   return `${[
     'bind 127.0.0.1',
     `port ${PORT}`,
-    `requirepass ${CLUSTER_TOKEN}`,
-    `masterauth ${CLUSTER_TOKEN}`,
+    ...accountSettings(`${CLUSTER_TOKEN}`, password),
     // Every server starts as a replica, so that it takes no write before the gateway has made it the primary.
     `replicaof 127.0.0.1 ${LINK_PORT}`,
-    `user ${APPLICATION} on >${password} ~* &* +@all -@admin`,
     `dir ${JSON.stringify(dataDirOf(node))}`,
     'save ""',
     'appendonly yes',

@@ -246,6 +246,12 @@ export class KvClient {
     await this.#call({ method: 'POST', url, path, signal }, logStatusResponse, undefined, timeoutMs + this.#timeoutMs);
   }
 
+  /** Like `catchUp`, but from then on the followers apply nothing until the next `catchUp`. */
+  async hold(url: string, timeoutMs: number, signal: AbortSignal): Promise<void> {
+    const path = `/admin/hold${queryText({ timeout_ms: timeoutMs })}`;
+    await this.#call({ method: 'POST', url, path, signal }, logStatusResponse, '{}', timeoutMs + this.#timeoutMs);
+  }
+
   roleConnections(url: string): Promise<z.infer<typeof roleConnectionsResponse>> {
     return this.#call({ method: 'GET', url, path: '/admin/connections' }, roleConnectionsResponse);
   }

@@ -34,7 +34,10 @@ const LAST_LINES = 10;
 export function engineDriver(engine: EngineName): Driver {
   return {
     ...localDriver,
-    requireStartable: requireTerm,
+    requireStartable: (state, paths) => {
+      requireTerm(state, paths);
+      DATABASES[engine].server.requireProgram?.(state.nodes);
+    },
     requireRefill,
     start,
     stop: async (living, graceMs) => {
