@@ -346,7 +346,10 @@ export class Election {
     const sources = this.#gathers ? assessment.sources.flatMap((node) => complete.get(node) ?? []) : [];
     const completeTo = sources.reduce((newest, { watermark }) => maxVersion(newest, watermark), this.#ownPosition.watermark);
     const isForced = purpose.isForced && (!assessment.isLossless || !purpose.gathers || assessment.needsRefill || this.#hasOnlyLeftover);
-    return { kMin: assessment.kMin, completeTo, isForced, assessment };
+    // The rows that blank nodes had left may need a smaller quorum than the others know of.
+    const blankSources = [...complete.values()].filter((position) => position.isBlank && this.#isSource(position));
+    const kMins = [assessment, ...blankSources].flatMap(({ kMin }) => kMin ?? []);
+    return { kMin: kMins.length === 0 ? null : Math.min(...kMins), completeTo, isForced, assessment };
   }
 
   /** Promises the next epoch to this node itself. Only then are the others asked for their promises. */

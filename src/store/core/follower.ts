@@ -164,7 +164,8 @@ export class Follower {
   /** Returns the position of this node. Only durable data count, because a candidate will rely on them. */
   nodePosition(): NodePosition {
     const { hard, peers, leftoverEpoch } = this;
-    const { watermark, quorum, kMin, changes } = this.position;
+    const { watermark, quorum, changes } = this.position;
+    const { kMin } = this.#leftover ?? this.position;
     const { nodeId, incarnation, start } = this.#self;
     return {
       t: 'standing',
