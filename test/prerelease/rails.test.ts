@@ -11,7 +11,18 @@ import { requireEngine, requireOrSkip } from '../support/require.ts';
 homePerTest();
 
 /** Debian packages these parts separately. */
-const SKIPPED = ['bundle', 'git', 'spring', 'listen', 'bootsnap', 'puma', 'action-cable', 'active-storage', 'action-mailbox', 'action-text'];
+const SKIPPED = [
+  'bundle',
+  'git',
+  'spring',
+  'listen',
+  'bootsnap',
+  'puma',
+  'action-cable',
+  'active-storage',
+  'action-mailbox',
+  'action-text',
+];
 
 function requireRails(ctx: TestContext): void {
   requireEngine(ctx, 'postgres');
@@ -34,7 +45,8 @@ bin/rails generate scaffold post title:string
 bin/rails generate scaffold comment text:string post:references
 sed -i 's/^end/  has_many :comments, dependent: :destroy\\nend/' app/models/post.rb`;
   expect(await shell(generate, home.path)).toMatchObject({ exitCode: 0 });
-  const [command = 'false'] = /^.*kvctl exec .*bin\/rails test.*$/m.exec(readFileSync(join(packageRoot, 'docs', 'applications.md'), 'utf8')) ?? [];
+  const [command = 'false'] =
+    /^.*kvctl exec .*bin\/rails test.*$/m.exec(readFileSync(join(packageRoot, 'docs', 'applications.md'), 'utf8')) ?? [];
   expect(await shell(command, join(home.path, 'shop'))).toMatchObject({
     exitCode: 0,
     stdout: expect.stringMatching(/^\d\d runs, \d+ assertions, 0 failures, 0 errors, 0 skips$/m),
