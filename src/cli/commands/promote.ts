@@ -137,7 +137,7 @@ function describeKept(answer: PromoteResponse & { readonly store: StoreName }): 
     return [
       `no acknowledged write ${is} lost: ${node} ${has} the whole log of ${log.source}, whose writes ${isDryRun ? 'would be' : 'were'} stopped first`,
     ];
-  const compared = log.compared.length === 1 ? `the log of ${log.source}` : `the longest log of ${list(log.compared)}`;
+  const compared = log.compared.length === 1 ? 'the only complete log' : `the longest log of ${list(log.compared)}`;
   const caveat = quorumCaveat(store, quorum);
   return [
     `no write that waited for ${count(quorum, 'follower')} ${is} lost: ${node} ${has} ${compared}`,
