@@ -4,6 +4,7 @@
  */
 
 import type { ParityRow } from '../../cluster/model/parity-schema.ts';
+import { hasCaughtUp, isUnread } from '../../cluster/model/replica-diff.ts';
 import { followersOf } from '../measure/metrics.ts';
 import type { BenchResult, ParityColumn, QuorumResult, RunResult } from '../measure/result-schema.ts';
 import { INTERRUPTED } from '../measure/run-verdict.ts';
@@ -140,7 +141,7 @@ function followerColumns<Row>(
     heading: node,
     isNumber: true,
     value: (row) => cell(row, node),
-    isBad: (row) => last(row).some((each) => each.node === node && each.status !== 'match'),
+    isBad: (row) => last(row).some((each) => each.node === node && !hasCaughtUp(each)),
   }));
 }
 
@@ -159,10 +160,10 @@ function loadCell(load: LoadParity, node: string): string | null {
   const final = load.final.find((row) => row.node === node);
   const initialText = hasAck(load) || atLastAck?.status === 'unreachable' ? stateText(atLastAck) : null;
   const wasCatchingUp = load.isInterrupted && final?.status === 'lag';
-  if (final === undefined || final.status === 'match' || wasCatchingUp) return initialText;
+  if (final === undefined || hasCaughtUp(final) || wasCatchingUp) return initialText;
   const finalText = stateText(final);
-  const isUnread = final.status === 'unreachable' || final.status === 'unknown';
-  return isUnread && initialText === finalText ? initialText : `${initialText ?? '-'}→${finalText}`;
+  const isUnknown = final.status === 'unreachable' || final.status === 'unknown';
+  return isUnknown && initialText === finalText ? initialText : `${initialText ?? '-'}→${finalText}`;
 }
 
 /** Returns null for a node that was not compared, such as the leader. */
@@ -216,7 +217,7 @@ function inSyncAfterText(load: LoadParity): string | null {
 }
 
 function areInSync(rows: readonly ParityRow[]): boolean {
-  return rows.length > 0 && rows.every(({ status }) => status === 'match');
+  return rows.length > 0 && rows.every(hasCaughtUp);
 }
 
 function titleOf(loads: readonly LoadParity[], isByPosition: boolean): string {
@@ -256,11 +257,13 @@ function spreadNotes(loads: readonly LoadParity[]): string[] {
   return loads.some(hasLag) ? ['Each write can miss other followers, so fewer than k may be in sync.'] : [];
 }
 
-/** Says what the final comparisons found, if the data of all followers that responded were read and matched every time. */
+/** Says what the final comparisons found, if the data of all followers that responded were read and matched every time, or that some were not read. */
 function outcomeNotes(loads: readonly LoadParity[]): string[] {
   const measured = loads.filter(({ row }) => row.not_set === undefined);
   const reached = measured.map(({ final }) => final.filter(({ status }) => status !== 'unreachable'));
   const finals = reached.flat();
+  const unread = [...new Set(finals.filter(isUnread).map(({ node }) => node))];
+  if (unread.length > 0) return [`The data of ${unread.join(', ')} were not read, because only the leader reaches them.`];
   if (measured.length === 0 || !reached.every(areInSync) || finals.some(({ compared_by: by }) => by === 'position')) return [];
   if (`${comparedKeys(finals)}` === '0') return ['The leader had no keys to compare.'];
   const isComplete = measured.every(({ final }) => areInSync(final));

@@ -42,7 +42,8 @@ function clients({ cluster, source }: ShownWithCluster, controls: Controls): VNo
   const most = source === 'simulated' ? MAX_SIMULATED : Number.POSITIVE_INFINITY;
   const higher = RATES.find((each) => each > rate && each <= most) ?? rate;
   const lower = RATES.findLast((each) => each < rate) ?? rate;
-  const withoutLeader = rate === 0 ? 'no writes' : 'all fail';
+  const failing = rate === 0 ? 'no writes' : 'all fail';
+  const withoutLeader = cluster.reportedLeader === undefined ? failing : 'unknown';
   const now = leader === null ? withoutLeader : `${count(Math.round(writesPerSecond), 'write')}/s`;
   const rateButton = (next: number, sign: string, name: string): VNode =>
     button({ 'aria-label': name, title: name, 'aria-disabled': next === rate, onClick: () => act({ kind: 'rate', rate: next }) }, sign);

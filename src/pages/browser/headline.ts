@@ -52,6 +52,9 @@ export function headlineOf(facts: PageFacts): PageHeadline {
     return calm('The cluster is not running.', 'Start it with `kvctl up` and the same --name. This page will reconnect to it.');
   }
   const known = { ...facts, cluster };
+  const { reportedLeader: id } = cluster;
+  if (id !== undefined)
+    return calm(`${id} leads, but kvctl cannot reach it.`, `Start the dashboard again with its address: \`--node-url ${id}=URL\`.`);
   if (cluster.leader === null) return noLeader(known);
   // The first headline that applies is shown.
   return (

@@ -77,9 +77,11 @@ n3 not read acks - - - -
 exit 1`);
 });
 
-test('bench counts no follower as down', { timeout: 120_000 }, async () => {
+test('bench takes the parity from the trace, and counts no follower as down', { timeout: 120_000 }, async () => {
   const text = await kvctl(cluster.leader, 'bench --quorums 1-2 --writes 20 --delay 0-20 --initial-warmup 0');
-  expect(text).not.toContain('unreachable');
+  expect(text).toMatch(/^ ?2 ✓ ✓ 2 of 2 0 ms$/m);
+  expect(text).toContain('The data of n2, n3 were not read');
+  expect(text).not.toMatch(/unreachable|matched/);
 });
 
 test('a follower that the leader does not reach either is unreachable', async () => {
@@ -90,8 +92,11 @@ test('a follower that the leader does not reach either is unreachable', async ()
   expect(await kvctl(cluster.leader, 'parity --wait 1ms')).toMatch(/\nn2 .* acks .*\nn3 unreachable /);
 });
 
-test('a leader that has ended is no longer reported', async () => {
+test('after the end of the leader, the advice counts the nodes that respond to a follower', { timeout: 120_000 }, async () => {
+  cluster.follower(1).start();
+  await cluster.isReady();
   await cluster.leader.kill();
   expect(await kvctl(cluster.follower(), 'put a 1')).toContain('the last leader, n1, does not respond at URL: start it if it is down');
-  expect(await kvctl(cluster.follower(), 'status')).toContain('leader unknown');
+  const advice = 'start n1 again if it is down, or make another node lead with `kvctl promote --leader URL n2`';
+  await expect.poll(() => kvctl(cluster.follower(), 'status').then((text) => text.replace('npx ', '')), POLL).toContain(advice);
 });

@@ -21,7 +21,7 @@ interface Second {
   readonly connection?: 'ended' | 'refused';
 }
 
-const MEMBERS = ['candidacy', 'delay', 'writes', 'connection', 'away', ...Object.keys(makeCluster())] as (keyof Second)[];
+const MEMBERS = ['candidacy', 'delay', 'writes', 'connection', 'away', 'reportedLeader', ...Object.keys(makeCluster())] as (keyof Second)[];
 
 function eventsOf(text: string, index: number): PageEvent[] {
   const atMs = 1_000 * (index + 1);
