@@ -160,7 +160,7 @@ describe.each(STORES)('%s', (store) => {
 
   test('the leader takes writes again after a planned promotion has failed', async (context) => {
     skipFor(context, 'promotes without the old leader');
-    await cluster.must('network', '--node', second, '--delay', '60000');
+    await cluster.must('network', '--node', second, '--delay', '10000');
     const load = await startLoad();
     expect((await cluster.run('promote', second, '--wait-timeout', '1s')).exitCode).not.toBe(0);
     await load.advance(20);
