@@ -15,7 +15,7 @@ const FIRST_SEEDS: Readonly<Record<string, number>> = {
   "a birth's fence counts all nodes that respond": 97,
   'candidates are compared by seq alone, whatever epoch they reached': 48,
   'who promised an epoch to the one who lost refuses the one who won it': 101,
-  'a write after a forced lower quorum reports no risk': 38,
+  'a write after a forced lower quorum reports no risk': 16,
 };
 const OPTIONS = { events: DEFAULT_EVENTS, followers: null, faults: null };
 
