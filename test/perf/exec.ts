@@ -1,5 +1,5 @@
 /**
- * `npm run bench:exec` compares `kvctl exec --engine postgres --hold -- true` with Debian's `pg_virtualenv true`, which starts one server
+ * `npm run bench:exec` compares `kvctl exec --engine postgres -- true` with Debian's `pg_virtualenv true`, which starts one server
  * without a replica. The two take turns, and the median counts. It also times a write with its `/catch-up` against the write alone.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -51,7 +51,7 @@ async function exec(options: readonly string[], ...command: string[]): Promise<{
 try {
   const [own, debian]: [number[], number[]] = [[], []];
   for (let round = 0; round < ROUNDS; round++) {
-    own.push((await exec(['--engine', 'postgres', '--hold'], 'true')).ms);
+    own.push((await exec(['--engine', 'postgres'], 'true')).ms);
     debian.push((await execa('pg_virtualenv', ['true'])).durationMs);
   }
   const [ownMs, debianMs] = [median(own), median(debian)];
