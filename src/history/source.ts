@@ -1,6 +1,7 @@
-/** Finds the events in the lines of a file: JSON objects or EDN maps, one after the other or in a list. */
+/** Finds the events in the lines of a file: JSON objects or EDN maps, one after the other or in a list, or the rows of `history.txt`. */
 import { RecordSplitter, type RecordSyntax, type TextRecord } from '../lib/records.ts';
 import { fail, ok, type Result } from '../lib/result.ts';
+import { jsonStart } from '../lib/text.ts';
 
 export interface Source {
   readonly syntax: RecordSyntax;
@@ -10,22 +11,22 @@ export interface Source {
   readonly isRenumbered: boolean;
 }
 
-/** Formats that are recognised only to say what to do instead, by the beginning of their first line. */
-const OTHER_FORMATS: readonly (readonly [RegExp, string])[] = [
-  [/^:?\w+\s+:(?:invoke|ok|fail|info)\s/, "this is Jepsen's history.txt, which lacks the times: use history.edn of the same directory"],
-  [/^[\w" -]+(?:[,;\t][\w" -]*){2,}$/, 'expected events in JSON or EDN, got CSV: convert each row to a JSON object'],
-];
+const CSV_HEADER = /^[\w" -]+(?:[,;\t][\w" -]*){2,}$/;
+/** A row of Jepsen's `history.txt` begins with the process, the type and the operation. Tabs separate the value and the error. */
+const ROW_START = /^\s*(:?\w+)\s+(:(?:invoke|ok|fail|info))\s+(:[\w/-]+)\s+/;
 
 /** An error message names the line. */
 export function findRecords(input: Iterable<string>): Result<Source> {
   const lines = [...input];
+  if (ROW_START.test(lines.find((line) => /\S/.test(line)) ?? '')) return findRows(lines);
   const syntax = syntaxOf(lines);
   const splitter = new RecordSplitter(syntax);
   const records: TextRecord[] = [];
   for (const line of lines) {
     for (const record of splitter.read(line)) {
-      if (!record.ok) return fail((records.length === 0 ? otherFormat(line) : undefined) ?? record.message);
-      records.push(record.value);
+      if (record.ok) records.push(record.value);
+      else if (records.length > 0 || !CSV_HEADER.test(line.slice(0, 200).trim())) return record;
+      else return fail('expected events in JSON or EDN, got CSV: convert each row to a JSON object');
     }
   }
   const mistake = splitter.end();
@@ -43,9 +44,26 @@ function syntaxOf(lines: readonly string[]): RecordSyntax {
   return 'json';
 }
 
-function otherFormat(line: string): string | undefined {
-  const start = line.slice(0, 200).trim();
-  return OTHER_FORMATS.find(([form]) => form.test(start))?.[1];
+function findRows(lines: readonly string[]): Result<Source> {
+  const records: TextRecord[] = [];
+  for (const [index, line] of lines.entries()) {
+    if (!/\S/.test(line)) continue;
+    const text = mapOfRow(line.trimEnd());
+    if (text === null) return fail(`line ${index + 1}: expected process, type, operation and value, got ${jsonStart(line, 60)}`);
+    records.push({ text, line: index + 1 });
+  }
+  return ok({ syntax: 'edn', records, isRenumbered: false });
+}
+
+/** Returns a row of `history.txt` as an EDN map, or null if it is not a row. Its value is EDN, and its error is any text. */
+function mapOfRow(row: string): string | null {
+  const [start, process, type, f] = ROW_START.exec(row) ?? [];
+  if (start === undefined) return null;
+  const [value, ...rest] = row.slice(start.length).split('\t');
+  const error = rest.length === 0 ? '' : ` :error ${JSON.stringify(rest.join(' ').replace(/^:/, ''))}`;
+  const text = `{:process ${process} :type ${type} :f ${f} :value ${value}${error}}`;
+  const [record] = new RecordSplitter('edn').read(text);
+  return record?.ok && record.value.text === text ? text : null;
 }
 
 const LINE_FEED = 10;

@@ -3,6 +3,7 @@
  * may span lines, and a line may contain many. This file only matches brackets; a parser reads each record.
  *
  * Invariant: each character is read once, and text outside of a record is an error unless it is a separator or a comment.
+ * A map after EDN's `#_` is not a record.
  */
 import { fail, ok, type Result } from './result.ts';
 import { jsonStart } from './text.ts';
@@ -17,8 +18,8 @@ export interface TextRecord {
 
 const CLOSING: Readonly<Record<string, string>> = { '{': '}', '[': ']', '(': ')' };
 const SEPARATORS = ' \t\r,\ufeff';
-/** Clojure prints the type of a record before it, as in `#jepsen.history.Op{`. */
-const TAG = /#[a-z][\w./-]*/iy;
+/** What may precede a map in EDN: `#_`, or its type, as in `#jepsen.history.Op{`. */
+const PREFIX = /#_|#[a-z][\w./-]*/iy;
 /** Deeper values would overflow the stack of functions that compare or print them. */
 const MAX_DEPTH = 1_000;
 
@@ -29,6 +30,8 @@ export class RecordSplitter {
   /** The earlier lines of the current record. */
   #parts: string[] = [];
   #isInString = false;
+  /** How many of the next maps are discarded. */
+  #discards = 0;
   #line = 0;
   #firstLine = 0;
   /** The list around the records, until it is closed. */
@@ -52,7 +55,8 @@ export class RecordSplitter {
       if (!end.ok) return yield end;
       this.#parts.push(line.slice(start.value, end.value));
       if (this.#open.length > 0) return;
-      yield ok({ text: this.#parts.join('\n'), line: this.#firstLine });
+      if (this.#discards > 0) this.#discards -= 1;
+      else yield ok({ text: this.#parts.join('\n'), line: this.#firstLine });
       this.#parts = [];
       index = end.value;
     }
@@ -61,6 +65,7 @@ export class RecordSplitter {
   /** Returns an error message if the text must not end here. */
   end(): string | null {
     if (this.#open.length > 0) return `line ${this.#firstLine}: the { is never closed: ${jsonStart(this.#parts[0], 60)}`;
+    if (this.#discards > 0) return `line ${this.#line}: #_ has no map to discard`;
     return this.#list === null ? null : `line ${this.#list.line}: the list is never closed, so the end of the file may be missing`;
   }
 
@@ -72,14 +77,22 @@ export class RecordSplitter {
       if (character === '{') return ok(index);
       if (SEPARATORS.includes(character)) continue;
       if (isEdn && character === ';') break;
-      TAG.lastIndex = index;
-      if (isEdn && TAG.test(line)) index = TAG.lastIndex - 1;
-      else if (character === this.#list?.closing) this.#list = null;
-      else if (this.#list === null && (character === '[' || (isEdn && character === '(')))
-        this.#list = { closing: CLOSING[character] as string, line: this.#line };
-      else return this.#fail(`expected ${isEdn ? 'an EDN map' : 'a JSON object'}, got ${jsonStart(line.slice(index).trimEnd(), 60)}`);
+      PREFIX.lastIndex = index;
+      const prefix = isEdn ? PREFIX.exec(line)?.[0] : undefined;
+      if (prefix === '#_') this.#discards += 1;
+      if (prefix !== undefined) index += prefix.length - 1;
+      else if (this.#discards > 0 || !this.#matchListBracket(character))
+        return this.#fail(`expected ${isEdn ? 'an EDN map' : 'a JSON object'}, got ${jsonStart(line.slice(index).trimEnd(), 60)}`);
     }
     return ok(line.length);
+  }
+
+  /** Returns true if the character opens or closes the list around the records. */
+  #matchListBracket(character: string): boolean {
+    const isOpening = character === '[' || (this.#syntax === 'edn' && character === '(');
+    if (this.#list === null ? !isOpening : character !== this.#list.closing) return false;
+    this.#list = isOpening ? { closing: CLOSING[character] as string, line: this.#line } : null;
+    return true;
   }
 
   /** Returns the index after the end of the current record, or the length of the line. */

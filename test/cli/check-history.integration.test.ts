@@ -66,7 +66,7 @@ describe('check-history', () => {
       ! no "time": events happened in the order of the file
       ! no "key": all operations use one key, shown as "register"
       ! warning: ignored field: "attempt"
-      Client 1 read an old value of "register".
+      Client 1 read null from key "register" after that value was replaced.
 
       check            verdict    keys ok  violated  unknown  not applicable
       linearizability  violation        0         1        0               0

@@ -35,6 +35,26 @@ const READ = { process: 2, type: 'invoke', f: 'read', key: 'a' };
 const SEEN = { process: 2, type: 'ok', f: 'read', key: 'a', value: 5 };
 const CAS = { process: 3, type: 'invoke', f: 'cas', key: 'a', value: [5, 6] };
 
+test("Jepsen's history.txt and a file with discarded events give the history of their EDN", () => {
+  const edn = [
+    '{:process 0 :type :invoke :f :cas :value [1 2]}',
+    '{:process :nemesis :type :info :f :start :value "Cut off {:n1 #{:n2}}"}',
+    '{:process 0 :type :info :f :cas :value [1 2] :error "no \\"route\\" {"}',
+    '{:process 1 :type :invoke :f :read :value nil}',
+    '{:process 1 :type :ok :f :read :value 2}',
+  ];
+  const rows = [
+    '0\t:invoke\t:cas\t[1 2]',
+    ':nemesis\t:info\t:start\t"Cut off {:n1 #{:n2}}"',
+    '0\t:info\t:cas\t[1 2]\tno "route" {',
+    '1   :invoke :read   nil',
+    '1\t:ok\t:read\t2\r',
+  ];
+  expect(parse(...edn).operations).toHaveLength(2);
+  expect(parse(...rows, '')).toEqual(parse(...edn));
+  expect(parse(...edn.with(4, `#_ #_{:process 1 :type :fail} #a.Op{:b 1} ${edn[4]}`))).toEqual(parse(...edn));
+});
+
 describe('events become operations', () => {
   test('each invoke with its completion, in the order of their calls, and values as numbers', () => {
     const { operations, values, hasTimes } = parse(WRITE, READ, SEEN, { ...WRITTEN, version: '1.7', node: 'n1' });
@@ -71,7 +91,11 @@ const NO_KEY = { key: undefined };
 
 test.each<[string, ...Line[]]>([
   ['expected events in JSON or EDN, got CSV: convert each row to a JSON object', 'time,process,type,f', '1,2,invoke,read'],
-  ["this is Jepsen's history.txt, which lacks the times: use history.edn of the same directory", '0\t:invoke\t:read\tnil'],
+  ['line 2: expected process, type, operation and value, got "INFO done"', '0\t:invoke\t:read\tnil', 'INFO done'],
+  ['line 1: expected process, type, operation and value, got "0\\t:invoke\\t:cas\\t[1 2"', '0\t:invoke\t:cas\t[1 2'],
+  ['line 1: invalid EDN: #_ has no form to discard', '{:process 0 :value #_ #_ #_ #_ 1}'],
+  ['line 2: #_ has no map to discard', '{:process 0 :type :invoke :f :read}', '#_'],
+  ['line 1: invalid EDN: the keys of maps are nested more than 4 levels deep', `{:value ${'{'.repeat(29)}:a${' 1}'.repeat(29)}}`],
   ['line 2: the { is never closed: "{\\"index\\":"', WRITE, '{"index":'],
   ['line 2: a string is not closed at the end of the line', WRITE, '{"ind', WRITTEN],
   ['line 1: the list is never closed, so the end of the file may be missing', '[', WRITE],

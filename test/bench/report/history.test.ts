@@ -19,12 +19,12 @@ const first = ({ violations }: Judgement): ShownViolation => violations[0] as Sh
 const count = (text: string, part: string): number => text.split(part).length - 1;
 
 test.each([
-  ['stale-read-bad', 'Client 2 read an old value of &#34;x&#34;.', true],
-  ['late-write-bad', 'Client 2 read an old value of &#34;x&#34;.', true],
-  ['phantom-bad', 'Client 1 read a value of &#34;x&#34; that was never written.', true],
-  ['unfinished-bad', 'Client 2 read a value of &#34;x&#34; before it was written.', true],
+  ['stale-read-bad', 'Client 2 read 1 from key &#34;x&#34; after that value was replaced.', true],
+  ['late-write-bad', 'Client 2 read 1 from key &#34;x&#34; after that value was replaced.', true],
+  ['phantom-bad', 'Client 1 read 7 from key &#34;x&#34;, but no client wrote that value.', true],
+  ['unfinished-bad', 'Client 2 read 2 from key &#34;x&#34; before that value was written.', true],
   // Either read may be the wrong one.
-  ['split-brain-bad', 'No order of the operations on &#34;x&#34; explains all answers.', false],
+  ['split-brain-bad', 'No order of the operations on key &#34;x&#34; explains all answers.', false],
   ['stale-read-ok', 'Ok: every key is linearizable (4 operations on 1 key).', false],
 ])('the page of %s begins with the finding, and marks only an answer that is certainly wrong', (name, finding, marked) => {
   const html = historyHtml(testdata(name), name);

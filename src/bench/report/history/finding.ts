@@ -6,6 +6,9 @@ import type { Judgement, ShownOperation, ShownViolation } from '../../../history
 import { visible } from '../../../lib/text.ts';
 import { conclusionText, processText } from './text.ts';
 
+/** Characters of a value in the sentence. */
+const MAX_VALUE = 40;
+
 /** Returns the finding of the earliest violation, and the conclusion if there is none. */
 export function findingText(judgement: Judgement): string {
   const [first] = judgement.violations;
@@ -24,15 +27,14 @@ export function wrongRead({ operations }: ShownViolation): ShownOperation | null
 }
 
 function sentenceOf(wrong: ShownOperation, violation: ShownViolation): string {
-  const who = `client ${processText(wrong)}`;
-  if (violation.operations.length === 1) return `${who} read a value of ${keyOf(violation)} that was never written`;
-  return isEarly(wrong, violation.operations)
-    ? `${who} read a value of ${keyOf(violation)} before it was written`
-    : `${who} read an old value of ${keyOf(violation)}`;
+  const value = wrong.value.length > MAX_VALUE ? `${wrong.value.slice(0, MAX_VALUE)}…` : wrong.value;
+  const read = `client ${processText(wrong)} read ${visible(value)} from ${keyOf(violation)}`;
+  if (violation.operations.length === 1) return `${read}, but no client wrote that value`;
+  return isEarly(wrong, violation.operations) ? `${read} before that value was written` : `${read} after that value was replaced`;
 }
 
 function keyOf({ key }: ShownViolation): string {
-  return visible(JSON.stringify(key));
+  return `key ${visible(JSON.stringify(key))}`;
 }
 
 /** Returns true if a later write had certainly taken effect before the read began: it was acknowledged, or another client had read it. */
