@@ -26,6 +26,11 @@ export function parseExactly(text: string): unknown {
   return JSON.parse(text, keep);
 }
 
+/** A replacer for JSON.stringify that writes an inexact number as it was written. */
+export function asWritten(_name: string, value: unknown): unknown {
+  return value instanceof Inexact ? (JSON as JSON & { rawJSON(text: string): unknown }).rawJSON(value.source) : value;
+}
+
 /** Returns the digits of a number without the zeros at its ends, so that 1000 and 1e+3 have the same. */
 export function digitsOf(number: string): string {
   return number

@@ -1,4 +1,5 @@
 /** Formats text from outside, such as keys, values and log lines, so that it can be shown in a terminal. */
+import { asWritten } from './exact.ts';
 
 const SHORT_ESCAPES: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' };
 
@@ -103,7 +104,7 @@ export function parseJson(text: string): unknown {
 export function jsonStart(value: unknown, maxLength = 120): string {
   let text: string;
   try {
-    text = JSON.stringify(value) ?? 'nothing';
+    text = JSON.stringify(value, asWritten) ?? 'nothing';
   } catch {
     // JSON.parse accepts deeper nesting than JSON.stringify can write without a stack overflow.
     return 'something that is nested too deeply to be shown';

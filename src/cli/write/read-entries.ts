@@ -1,9 +1,10 @@
 /**
- * Reads the keys and values of `put --from`: JSON objects, one after the other or in an array, CSV with a header, and what `kvctl list` and
- * `GET /dump` return. The file is read as a stream. Only a single JSON object, such as the output of `list -o json`, has to fit in memory.
+ * Reads the keys and values of `put --from`: JSON objects, one after the other or in an array, CSV with a header, and what `kvctl list`,
+ * `GET /dump` and `etcdctl get -w json` return. The file is read as a stream. Only a single JSON object, such as the output of `list -o json`, has to fit in memory.
  *
  * Invariant: whatever the file contains besides keys and values is named in `remarks`.
  */
+import { isUtf8 } from 'node:buffer';
 import { KvctlError } from '../../lib/errors.ts';
 import { parseExactly } from '../../lib/exact.ts';
 import { LineSplitter } from '../../lib/line-splitter.ts';
@@ -30,7 +31,7 @@ const BASE64 = /^[\w+/-]*={0,2}$/;
 /** Fields that only the exports of other stores have. Their values are base64, but they do not say so. */
 const BASE64_EXPORTS: ReadonlyMap<string, string> = new Map([
   ['flags', 'if this is an export of Consul, its values are base64 and were stored undecoded: add "base64": true to each entry'],
-  ['mod_revision', 'if this is an export of etcd, its keys and values are base64 and were stored undecoded'],
+  ['mod_revision', 'if this is a part of an export of etcd, its keys are base64: give the whole output of `etcdctl get -w json`'],
 ]);
 
 export class EntryReader {
@@ -40,7 +41,10 @@ export class EntryReader {
   #tombstoneCount = 0;
   /** The number of values that the header of a dump announces; null if the file is not a dump. */
   #expectedEntries: number | null = null;
-  #isPartialList = false;
+  /** The field that says that the list has a further page; null if it is complete. */
+  #pageField: string | null = null;
+  /** Number of values that look like text in base64, and were stored as they are. */
+  #encodedValues = 0;
   /** Number of CSV cells that were parsed as JSON instead of being stored as strings. */
   #typedCells = 0;
   #emptyCells = 0;
@@ -55,11 +59,13 @@ export class EntryReader {
     const fields = [...this.#ignored].filter((name) => name !== 'version');
     const named = fields.slice(0, MAX_NAMED_FIELDS).map((name) => jsonStart(name, 40));
     const more = fields.length > named.length ? ` and ${fields.length - named.length} more` : '';
+    const isAllEncoded = this.#encodedValues > 0 && this.#encodedValues === this.#entryCount && !this.#ignored.has('flags');
     const candidates: readonly (readonly [boolean, string])[] = [
       [fields.length > 0, `ignored ${fields.length === 1 ? 'field' : 'fields'}: ${named.join(', ')}${more}`],
       ...[...BASE64_EXPORTS].map(([name, text]) => [this.#ignored.has(name), text] as const),
       [this.#tombstoneCount > 0, `ignored ${count(this.#tombstoneCount, 'deleted key')} of the dump`],
-      [this.#isPartialList, 'the list is not complete: its field "next" names a further page'],
+      [this.#pageField !== null, `the list is not complete: its field "${this.#pageField}" announces a further page`],
+      [isAllEncoded, 'all values look like base64, and were stored undecoded: to decode them, add "base64": true to each entry'],
       [
         this.#typedCells > 0,
         `CSV has no types: ${count(this.#typedCells, 'value')} looked like JSON (12, true, {…}) and got that type; --string stores strings`,
@@ -111,17 +117,32 @@ export class EntryReader {
       throw usage(`the dump has ${count(this.#entryCount, 'value')}, but its first line announces ${this.#expectedEntries}`);
   }
 
-  /** Handles one JSON object: a page of `kvctl list`, the header of a dump, a tombstone of a dump, or a single entry. */
+  /** Handles one JSON object: a page of `kvctl list` or of etcd, the header of a dump, a tombstone of a dump, or a single entry. */
   *#parseEntries(members: Members): Generator<Entry> {
     const { key, items, next = null, schema_version: _, ...others } = members;
     if (key === undefined && Array.isArray(items)) {
-      this.#isPartialList ||= next !== null;
+      if (next !== null) this.#pageField = 'next';
       this.#ignore(others);
       for (const item of items) yield this.#parseEntry(typeof item === 'object' && item !== null ? item : { item });
+    } else if (key === undefined && typeof members['header'] === 'object' && 'revision' in (members['header'] ?? {})) {
+      yield* this.#parseEtcdRange(members);
     } else if (key === undefined && 'digest' in members && typeof members['count'] === 'number') {
       this.#expectedEntries = (this.#expectedEntries ?? this.#entryCount) + members['count'];
     } else if (this.#expectedEntries !== null && key !== undefined && !('value' in members)) this.#tombstoneCount += 1;
     else yield this.#parseEntry(members);
+  }
+
+  /** Keys and values are base64. etcd omits whatever is empty: the list, a value, and `more`. */
+  *#parseEtcdRange({ header: _header, count: _count, kvs = [], more, ...others }: Members): Generator<Entry> {
+    if (!Array.isArray(kvs)) throw usage(`"kvs": expected a list, got ${jsonStart(kvs, 60)}`);
+    if (more === true) this.#pageField = 'more';
+    if (kvs.length > 0 && kvs.every((pair) => pair?.value === undefined))
+      throw usage('no key has a value: export them without `--keys-only`');
+    this.#ignore(others);
+    for (const pair of kvs) {
+      const { create_revision: _created, mod_revision: _changed, ...members } = { value: '', ...pair } as Members;
+      yield this.#parseEntry({ ...members, base64: true }, true);
+    }
   }
 
   async *#readCsv(lines: AsyncIterable<string>, firstLine: string): AsyncGenerator<Entry> {
@@ -140,7 +161,7 @@ export class EntryReader {
     try {
       for await (const cells of rows) {
         // Spreadsheets save empty rows as `,,`.
-        if (cells.every((cell) => cell === '')) continue;
+        if (cells.every((cell) => cell === '') || (cells.length === 1 && cells[0]?.trim() === '')) continue;
         if (columns === null) columns = parseHeader(cells);
         else yield this.#parseRow(columns, cells);
       }
@@ -171,17 +192,18 @@ export class EntryReader {
     return value;
   }
 
-  #parseEntry(members: Members): Entry {
+  #parseEntry(members: Members, isKeyEncoded = false): Entry {
     const number = this.#entryCount + 1;
     const { key, value, base64 = false, ...others } = members;
     try {
       if (key === undefined || value === undefined) throw usage(`expected the fields "key" and "value", got ${jsonStart(members, 60)}`);
       if (typeof key !== 'string') throw usage(`"key": expected a string, got ${jsonStart(key, 60)}`);
       if (typeof base64 !== 'boolean') throw usage(`"base64": expected true or false, got ${jsonStart(base64, 60)}`);
-      const valueText = storedText(base64 ? decodeBase64(value) : value, Number.POSITIVE_INFINITY);
+      const valueText = storedText(base64 ? decodeBase64('value', value) : value, Number.POSITIVE_INFINITY);
       this.#ignore(others);
+      if (!base64 && looksEncoded(value)) this.#encodedValues += 1;
       this.#entryCount = number;
-      return { number, key, valueText };
+      return { number, key: isKeyEncoded ? decodeBase64('key', key) : key, valueText };
     } catch (error) {
       throw new KvctlError('usage', `entry ${number}: ${(error as Error).message}`, {}, error);
     }
@@ -235,13 +257,18 @@ function parseHeader(header: readonly string[]): string[] {
   return columns;
 }
 
-/** Values are JSON, so only text can be stored. */
-function decodeBase64(value: unknown): string {
-  if (typeof value !== 'string' || !BASE64.test(value) || value.length % 4 === 1)
-    throw usage(`"value": expected base64, got ${jsonStart(value, 60)}`);
-  try {
-    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(Buffer.from(value, 'base64'));
-  } catch {
-    throw usage('the decoded value is not text in UTF-8: remove "base64" to store it encoded');
-  }
+/** Keys are text and values are JSON, so only text can be stored. */
+function decodeBase64(field: 'key' | 'value', encoded: unknown): string {
+  if (typeof encoded !== 'string' || !BASE64.test(encoded) || encoded.length % 4 === 1)
+    throw usage(`"${field}": expected base64, got ${jsonStart(encoded, 60)}`);
+  const bytes = Buffer.from(encoded, 'base64');
+  if (!isUtf8(bytes)) throw usage(`the decoded ${field} is not text in UTF-8, so it can only be stored encoded`);
+  return bytes.toString();
+}
+
+/** Short words can be base64 by chance, so a value needs padding or 12 characters, and must decode to printable text. */
+function looksEncoded(value: unknown): boolean {
+  if (typeof value !== 'string' || value.length % 4 !== 0 || (value.length < 12 && !value.endsWith('=')) || !BASE64.test(value))
+    return false;
+  return /^[^\p{Cc}\ufffd]+$/u.test(Buffer.from(value, 'base64').toString().replace(/\s/g, ' '));
 }

@@ -27,6 +27,8 @@ const TWO = [
   { key: 'b', value: 'é' },
 ];
 const LINES = TWO.map((entry) => `${JSON.stringify(entry)}\n`).join('');
+const ETCD_HEADER = '"header":{"cluster_id":12345678901234567890,"revision":3}';
+const ETCD_PAIR = '{"key":"YQ==","create_revision":2,"mod_revision":2,"version":1,"value":"eA=="}';
 const DUMP_HEADER = '{"node":"n1","lineage":"l","epoch":1,"head":"1.3","watermark":"1.3","count":2,"digest":"0"}\n';
 
 test.each<[string, string | Buffer]>([
@@ -39,6 +41,8 @@ test.each<[string, string | Buffer]>([
   ['CSV', 'key,value,version\na,x,1.1\nb,é,1.2\n'],
   ['CSV with a space after each comma', 'key, value\na, x\nb, "é"\n'],
   ['CSV of a spreadsheet', '\ufeff"Value";Key;\r\nx;a;\r\né;b;\r\n;;\r\n'],
+  ['CSV with a line of spaces', 'key,value\na,x\n  \nb,é\n'],
+  ['the output of etcdctl', `{${ETCD_HEADER},"kvs":[${ETCD_PAIR},{"key":"Yg==","mod_revision":3,"value":"w6k="}],"count":2}`],
   ['values in base64', '{"key":"a","value":"eA==","base64":true}\n{"key":"b","value":"é","base64":false}'],
 ])('%s gives its keys and values', async (_, content) => {
   expect(await read(content, { pieceBytes: 3 })).toEqual({ entries: TWO.map(({ key, value }) => [key, value]), remarks: [] });
@@ -47,6 +51,12 @@ test.each<[string, string | Buffer]>([
 test.each<[string, readonly unknown[], readonly (string | RegExp)[]]>([
   ['{"key":"t","value":"b25l","base64":true,"expiration_ttl":30}', ['one'], ['ignored field: "expiration_ttl"']],
   ['[{"key":"t","flags":0,"value":"Nw=="}]', ['Nw=='], ['ignored field: "flags"', /export of Consul, its values are base64/]],
+  ['[{"key":"t","value":"aGVsbG8="}]', ['aGVsbG8='], [/^all values look like base64/]],
+  ['key,value\na,aGVsbG8=\nb,John', ['aGVsbG8=', 'John'], []],
+  ['key,value\na,relationship', ['relationship'], []],
+  [`[${ETCD_PAIR}]`, ['eA=='], [/^ignored fields/, /give the whole output of `etcdctl/, /^all values look like base64/]],
+  [`{${ETCD_HEADER},"kvs":[${ETCD_PAIR},{"key":"Yg=="}],"more":true}`, ['x', ''], [/^the list is not complete: its field "more"/]],
+  [`{${ETCD_HEADER}}`, [], []],
   ['key,value,ttl\nt,x,5', ['x'], ['ignored field: "ttl"']],
   ['{"items":[{"key":"t","value":null}],"next":"t"}', [null], [/^the list is not complete/]],
   [`${DUMP_HEADER}${LINES}{"key":"c","version":"1.3"}`, ['x', 'é'], ['ignored 1 deleted key of the dump']],
@@ -69,9 +79,11 @@ test('--string keeps the cells of CSV as strings, and is refused for JSON', asyn
 test.each<[string, string | Buffer]>([
   ['the file is not valid UTF-8: save or convert it as UTF-8', Buffer.from([0x7b, 0xe9, 0x7d])],
   ['entry 1: expected the fields "key" and "value", got {"a":1}', '{"a":1}'],
+  ['entry 1: expected the fields "key" and "value", got {"id":12345678901234567890}', '{"id":12345678901234567890}'],
+  ['no key has a value: export them without `--keys-only`', `{${ETCD_HEADER},"kvs":[{"key":"YQ=="}]}`],
   ['entry 3: "key": expected a string, got 7', `${LINES}{"key":7,"value":1}`],
   ['entry 1: "value": expected base64, got "a b"', '{"key":"a","value":"a b","base64":true}'],
-  ['entry 1: the decoded value is not text in UTF-8: remove "base64" to store it encoded', '{"key":"a","value":"/w==","base64":true}'],
+  ['entry 1: the decoded value is not text in UTF-8, so it can only be stored encoded', '{"key":"a","value":"/w==","base64":true}'],
   ['line 1: the list is never closed, so the end of the file may be missing', `[${LINES}`],
   ['the dump has 1 value, but its first line announces 2', `${DUMP_HEADER}{"key":"a","value":1}`],
   ['expected JSON like {"key": "a", "value": 1}, or CSV with the columns key and value, got "a=1"', 'a=1'],
