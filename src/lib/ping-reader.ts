@@ -71,6 +71,8 @@ export class PingReader {
   readonly #hosts: PingedHost[] = [];
   /** The host that began or ended last. */
   #current: PingedHost | null = null;
+  /** A line like a footer that names no open host. It is one only if statistics follow, and otherwise a heading that a person wrote. */
+  #possibleFooter: { readonly name: string; readonly line: number; readonly text: string } | null = null;
   #lineNumber = 0;
   #ignored: PingOutput['ignored'] = null;
   #unattributedLossPercent = 0;
@@ -80,7 +82,8 @@ export class PingReader {
   }
 
   get output(): PingOutput {
-    return { hosts: this.#hosts, ignored: this.#ignored, unattributedLossPercent: this.#unattributedLossPercent };
+    const ignored = this.#possibleFooter === null ? this.#ignored : this.#ignoredWith(this.#possibleFooter);
+    return { hosts: this.#hosts, ignored, unattributedLossPercent: this.#unattributedLossPercent };
   }
 
   /** Takes the next line. Returns an error message, or null. */
@@ -91,14 +94,33 @@ export class PingReader {
       return `line ${this.#lineNumber} has ${line.length} characters, so this is not the output of ping`;
     if (UNKNOWN_HOST.test(line))
       return `line ${this.#lineNumber}: a host was not found: ${jsonStart(line)}. Remove the line, or ping the host again`;
-    const isParsed =
-      line === '' || this.#readFping(line) || this.#readHeaderOrFooter(line) || this.#readReply(line) || this.#readStatistics(line);
-    if (!isParsed) {
-      const first = this.#ignored ?? { line: this.#lineNumber, text: line, count: 0 };
-      this.#ignored = { ...first, count: first.count + 1 };
-    }
+    if (line === '') return null;
+    this.#settlePossibleFooter(line);
+    const isParsed = this.#readFping(line) || this.#readHeaderOrFooter(line) || this.#readReply(line) || this.#readStatistics(line);
+    if (!isParsed) this.#ignored = this.#ignoredWith({ line: this.#lineNumber, text: line });
     if (this.#hosts.length <= this.#maxHosts) return null;
     return `line ${this.#lineNumber} begins host ${this.#hosts.length}, but a cluster has at most ${this.#maxHosts} followers`;
+  }
+
+  #ignoredWith({ line, text }: { readonly line: number; readonly text: string }): PingOutput['ignored'] {
+    const first = this.#ignored ?? { line, text, count: 0 };
+    return { ...first, count: first.count + 1 };
+  }
+
+  #settlePossibleFooter(nextLine: string): void {
+    const footer = this.#possibleFooter;
+    if (footer === null) return;
+    this.#possibleFooter = null;
+    // If no host is open, the header and the replies were cut off, so the host is first seen here.
+    const isFooter = !FPING.test(nextLine) && (lossIn(nextLine) ?? summaryIn(nextLine)) !== null;
+    if (isFooter) this.#endRun(this.#openHosts().at(-1) ?? this.#beginRun(footer.name, null), footer.name);
+    else this.#ignored = this.#ignoredWith(footer);
+  }
+
+  #endRun(host: PingedHost, name: string): void {
+    this.#current = host;
+    host.name ??= name;
+    lastRun(host).hasEnded = true;
   }
 
   // Each of the next four methods returns true if the line is of its kind.
@@ -122,11 +144,9 @@ export class PingReader {
     }
     const ended = FOOTER.exec(line)?.[1];
     if (ended === undefined) return false;
-    // If no host is open, the header and the replies were cut off, so the host is first seen here.
-    const open = this.#openHosts();
-    this.#current = open.find((host) => host.name === ended || host.address === ended) ?? open.at(-1) ?? this.#beginRun(ended, null);
-    this.#current.name ??= ended;
-    lastRun(this.#current).hasEnded = true;
+    const host = this.#openHosts().find((open) => open.name === ended || open.address === ended);
+    if (host === undefined) this.#possibleFooter = { name: ended, line: this.#lineNumber, text: line };
+    else this.#endRun(host, ended);
     return true;
   }
 

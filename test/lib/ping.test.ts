@@ -201,6 +201,19 @@ test.each([
   expect(readPing(text)).toEqual({ ok: false, message });
 });
 
+test('a heading between dashes is not a host', () => {
+  const [near, far] = [linux('db2', '1/2/3/0'), linux('db3', '4/5/6/0')];
+  const heading = '--- standby in the other building ---';
+  for (const [text, line] of [
+    [`${heading}\n${near}${far}`, 1],
+    [`${near}${heading}\n\n${far}`, 7],
+    [`${near}${far}${heading}`, 13],
+  ] as const) {
+    expect(delaysOfPing(text)).toEqual(delaysOfPing(near + far));
+    expect(readPing(text)).toMatchObject({ value: { warnings: [`ignored 1 line, beginning with line ${line}: "${heading}"`] } });
+  }
+});
+
 test('a line that is not understood is never dropped without a warning', () => {
   const lines = english(...NEAR).split('\n');
   fc.assert(
