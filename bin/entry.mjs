@@ -13,6 +13,8 @@
 import { ownCache } from './bootstrap/cache-dir.cjs';
 import { PROGRAMS } from './programs.mjs';
 
+export { inheritedStdio } from './bootstrap/descriptors.cjs';
+
 // An `import` of these would read all their members, and so load much that most commands do not need.
 const { existsSync, readdirSync, readFileSync, statSync } = process.getBuiltinModule('node:fs');
 const { createRequire, registerHooks } = process.getBuiltinModule('node:module');

@@ -4,6 +4,7 @@
 const { closeSync, existsSync, fstatSync } = require('node:fs');
 const { dirname, join } = require('node:path');
 const { isatty } = require('node:tty');
+const { inheritedStdio } = require('./descriptors.cjs');
 const { isNewEnough, newerNode, tooOldMessage } = require('./find-node.cjs');
 
 const ROOT = dirname(dirname(__dirname));
@@ -46,7 +47,17 @@ function refuse(message) {
   process.exitCode = 1;
 }
 
+/** Node before 24.15 warns that its SQLite is experimental, which does not concern users of kvctl. */
+function hideSqliteWarning() {
+  const printers = process.listeners('warning');
+  process.removeAllListeners('warning');
+  process.on('warning', (warning) => {
+    if (warning.name !== 'ExperimentalWarning' || !warning.message.startsWith('SQLite')) for (const print of printers) print(warning);
+  });
+}
+
 async function run() {
+  hideSqliteWarning();
   const { compileCache, preferBuild, resolveEntry } = await import('../entry.mjs');
   const cache = compileCache(process.env);
   if (cache !== null) require('node:module').enableCompileCache(cache);
@@ -62,14 +73,16 @@ async function run() {
  */
 function runWith(node) {
   const args = [join(ROOT, 'bin', 'kvctl'), ...process.argv.slice(2)];
-  if (process.execve !== undefined) {
+  const stdio = inheritedStdio();
+  // execve closes all descriptors above 2.
+  if (process.execve !== undefined && stdio.length === 3) {
     // Node warns that this function is experimental, which does not concern users of kvctl.
     process.removeAllListeners('warning');
     process.execve(node, [node, ...args], process.env);
   }
   // By this variable kvctl knows that it has to end with this process (src/cli/signals.ts).
   const env = { ...process.env, KVCTL_WRAPPER: `${process.pid}` };
-  const child = require('node:child_process').spawn(node, args, { stdio: 'inherit', env });
+  const child = require('node:child_process').spawn(node, args, { stdio, env });
   // What a terminal sends arrives twice, as under npm; src/cli/signals.ts counts it once.
   for (const signal of /** @type {const} */ (['SIGINT', 'SIGHUP', 'SIGTERM'])) process.on(signal, () => child.kill(signal));
   child.on('error', (error) => refuseOldNode(new Error(`the newer one does not start (${error.message})`)));

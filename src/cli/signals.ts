@@ -28,6 +28,8 @@ export class Interrupts {
   readonly #controller = new AbortController();
   readonly #announce: (text: string) => void;
   #firstAtMs: number | null = null;
+  /** When `receiver` last got each signal. */
+  readonly #forwardedAtMs = new Map<NodeJS.Signals, number>();
 
   constructor(announce: (text: string) => void) {
     this.#announce = announce;
@@ -75,8 +77,12 @@ export class Interrupts {
 
   #onInterrupt(name: 'SIGINT' | 'SIGTERM' | 'SIGHUP'): void {
     if (name === 'SIGHUP' && isUnderNohup()) return;
-    if (this.receiver !== null) return this.receiver(name);
     const nowMs = performance.now();
+    if (this.receiver !== null) {
+      if (nowMs - (this.#forwardedAtMs.get(name) ?? Number.NEGATIVE_INFINITY) <= SAME_KEYSTROKE_MS) return;
+      this.#forwardedAtMs.set(name, nowMs);
+      return this.receiver(name);
+    }
     // The kernel and the shell both report a closed terminal, at different times. The second SIGHUP must not count as the user's wish to
     // end the command at once.
     const isForced = name !== 'SIGHUP' && this.#firstAtMs !== null && nowMs - this.#firstAtMs > SAME_KEYSTROKE_MS;
@@ -96,7 +102,7 @@ export class Interrupts {
  * Node resets that before any module is loaded. Another sign remains: nohup of Linux replaces a terminal as stdin with a file
  * that can only be written.
  */
-function isUnderNohup(): boolean {
+export function isUnderNohup(): boolean {
   try {
     const [, flags = ''] = /^flags:.*(\d)$/m.exec(readFileSync('/proc/self/fdinfo/0', 'utf8')) ?? [];
     return (Number(flags) & 3) === O_WRONLY;

@@ -1,25 +1,34 @@
 /** Runs a user's command in the foreground, as a shell would. */
 import { constants } from 'node:os';
 import { execa } from 'execa';
+import { inheritedStdio } from '#entry';
 import { KvctlError } from '../lib/errors.ts';
 import type { Context } from './context.ts';
+import { GroupWitness } from './group-witness.ts';
+import { isUnderNohup } from './signals.ts';
 
 const EXIT_CANNOT_RUN = 126;
 const EXIT_NOT_FOUND = 127;
 const EXIT_SIGNAL_BASE = 128;
 const REASONS: Readonly<Record<string, string>> = { ENOENT: 'command not found', EACCES: 'permission denied' };
 
-/** Returns its exit code. A variable that is undefined is removed. From now on, signals go to the command and do not interrupt kvctl. */
+/**
+ * Returns its exit code. A variable that is undefined is removed. From now on, signals do not interrupt kvctl, and the command gets each
+ * once, because many programs skip their cleanup at a second one.
+ */
 export async function runUserCommand(
   context: Context,
-  [file = '', ...args]: readonly string[],
+  command: readonly string[],
   variables: Readonly<Record<string, string | undefined>>,
 ): Promise<number> {
-  const child = execa(file, args, { stdio: 'inherit', env: variables, reject: false, forceKillAfterDelay: false });
-  // A terminal sends Ctrl-C to the command itself, and many programs skip their cleanup at a second one.
-  const hasTerminal = [process.stdin, process.stdout, process.stderr].some(({ isTTY }) => isTTY);
-  context.forwardSignals((signal) => {
-    if (signal !== 'SIGINT' || !hasTerminal) child.kill(signal);
+  // Node restores the default action of an ignored signal in the programs that it starts.
+  const prefix = isUnderNohup() && !process.stdout.isTTY ? ['nohup'] : [];
+  const [file = '', ...args] = [...prefix, ...command];
+  using witness = new GroupWitness(prefix);
+  const stdio = inheritedStdio() as ['inherit', 'inherit', 'inherit'];
+  const child = execa(file, args, { stdio, env: variables, reject: false, forceKillAfterDelay: false });
+  context.forwardSignals(async (signal) => {
+    if (!(await witness.hasReceived(signal))) child.kill(signal);
   });
   const { exitCode, signal, code, originalMessage } = await child;
   if (exitCode !== undefined) return exitCode;
