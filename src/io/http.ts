@@ -22,7 +22,7 @@ export interface HttpRequest {
   /** In ms: `request` until the end of the response, `socket` without any data. */
   readonly timeout?: Pick<Delays, 'request' | 'socket'>;
   readonly signal?: AbortSignal | undefined;
-  /** Accepts the small mistakes of hand-written servers, like a line feed without a carriage return. */
+  /** Accepts the small mistakes of hand-written servers, like a line feed without a carriage return, or surplus bytes. */
   readonly isLenient?: boolean;
   /** Returns headers that depend on the connection. The request is then not written before the agent has one. */
   readonly headersOn?: ((socket: Socket) => Headers) | undefined;
@@ -87,11 +87,22 @@ function open(url: URL, options: http.RequestOptions, request: HttpRequest): htt
     timeout: request.timeout?.socket,
     insecureHTTPParser: request.isLenient ?? false,
   });
+  if (request.isLenient) ignoreSurplusBytes(opened);
   const { headersOn } = request;
   if (headersOn === undefined) return opened;
   // got does not listen to a request that it has given up meanwhile.
   opened.on('error', () => undefined);
   return once(opened, 'socket').then(([socket]) => opened.setHeaders(new Map(Object.entries(headersOn(socket)))));
+}
+
+/** Node parses bytes after a complete response as another one, and reports an error. got would then discard the first. */
+function ignoreSurplusBytes(request: http.ClientRequest): void {
+  let response: http.IncomingMessage | undefined;
+  request.once('response', (begun) => {
+    response = begun;
+  });
+  const emit = request.emit.bind(request) as (event: string | symbol, ...args: unknown[]) => boolean;
+  request.emit = (event: string | symbol, ...args: unknown[]) => (event === 'error' && response?.complete) || emit(event, ...args);
 }
 
 function throwCause(error: unknown): never {

@@ -187,6 +187,15 @@ function readyLate(): Mistake {
   let count = 0;
   return (_, { starts }) => starts > 0 && ++count <= 2 && [503, 'not ready'];
 }
+/** As `readyLate`, and the followers ignore a write until the leader has counted as many writes as before the restart. */
+function countsAgainAndReadyLate(): Mistake {
+  const writes = { before: 0, after: 0 };
+  return (call, all) => {
+    writes[all.starts > 0 ? 'after' : 'before'] += 1;
+    if (all.starts === 0 || writes.after > writes.before) return false;
+    return writes.after <= 2 ? [503, 'not ready'] : changeAt(call, all, 0);
+  };
+}
 const endsF2: Mistake = ({ key }, { down, starts }) => /never/.test(key) && starts === 0 && down.add('f2') && false;
 const failing = (message: string) => () => Promise.reject(new KvctlError('node_failed', message));
 /** `kind` is that of the requests with the mistake; '' for all. */
@@ -239,6 +248,7 @@ const SERVERS: readonly Case[] = [
   ['is never ready after a restart', 'restart', 'write', (_, { starts }) => starts > 0 && [503]],
   ['loses its data in a restart', 'restart', 'read', (_, { starts }) => starts > 0 && [404]],
   ['counts from one again after a restart', 'restart', 'write', (call, all) => all.starts > 0 && changeAt(call, all, 0)],
+  ['counts from one again, and is not ready at once', 'restart', 'write', countsAgainAndReadyLate()],
   ['needs no quorum', 'quorum-enforced failed-write', 'write', (call, all) => all.down.size > 0 && changeAt(call, all, 0)],
   [
     'stores failed writes at its followers',

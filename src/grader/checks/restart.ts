@@ -1,9 +1,12 @@
-import { pollFor } from '../../io/wait.ts';
+import { sleep } from '../../io/wait.ts';
 import { NOT_READY } from '../../labs/api/client.ts';
 import type { LabExchange } from '../../labs/api/exchange.ts';
 import { type Check, doesNotApply, failed, pass, unknown } from '../harness/check.ts';
+import type { SystemUnderTest } from '../harness/system-under-test.ts';
 
 const KEYS = 8;
+/** The most writes that find out whether the leader is ready again. */
+const PROBES = 8;
 
 /** All nodes are stopped at once, so what they show afterwards can only come from their disks. */
 export const RESTART: Check = {
@@ -16,6 +19,8 @@ export const RESTART: Check = {
     const { api, leader, peers, followers, pace } = subject;
     if (!subject.target.isDurable) return doesNotApply('Not promised: no volume keeps the data, and --durable was not given.');
     await subject.useQuorum(followers.length);
+    // These raise the versions of the keys below, so that a leader that counts from one again cannot reach them through the probes.
+    await subject.writeAll(subject.newKeys('before-restart', PROBES + 1));
     const { written, replies } = await subject.writeAll(subject.newKeys('restart', KEYS));
     if (written.size === 0 || (await subject.pollForMismatches(written, followers, pace.settleMs)).length > 0)
       return unknown('Not tested: the keys did not reach every follower before the restart.');
@@ -43,16 +48,12 @@ export const RESTART: Check = {
         ],
       );
     }
-    // A leader that serves reads may not have reached all followers yet.
-    const again = await pollFor(
-      () => subject.writeAll([...written.keys()]),
-      (attempt) => attempt.replies.every(({ status }) => status !== NOT_READY),
-      subject.pollOptions(pace.catchUpMs),
-    );
+    await waitUntilWritable(subject);
+    const again = await subject.writeAll([...written.keys()]);
     const refused = again.replies.filter(({ outcome }) => outcome !== 'success');
     if (refused.length > 0) {
       return failed(
-        'old connections',
+        refused.every(({ status }) => status === NOT_READY) ? 'not ready' : 'refuses after restart',
         `The data are there after the restart, but ${refused.length} of ${again.replies.length} writes no longer succeed.`,
         refused,
       );
@@ -71,3 +72,12 @@ export const RESTART: Check = {
     );
   },
 };
+
+/** A leader that serves reads may not have reached all followers yet. The pauses double, and add up to the time for a catch-up. */
+async function waitUntilWritable(subject: SystemUnderTest): Promise<void> {
+  for (let left = PROBES - 1; ; left--) {
+    const { replies } = await subject.writeAll(subject.newKeys('after-restart', 1));
+    if (left === 0 || replies.every(({ status }) => status !== NOT_READY)) return;
+    await sleep(subject.pace.catchUpMs / 2 ** left, subject.signal);
+  }
+}

@@ -58,7 +58,8 @@ export const CAUSES = {
     'The follower keeps its data in memory, and the leader sends only what failed: send all data to a follower that starts.',
   'deletes not sent': 'The leader sends the keys that it has: keep a mark for each deleted key, and send it, too.',
   'no volume': 'The program stores its data in a directory without a volume, or does not read them when it starts.',
-  'old connections': 'The leader uses connections to its followers from before the restart, or does not wait until they listen.',
+  'not ready': 'The leader keeps responding with 503 after a restart: check that it connects to its followers again.',
+  'refuses after restart': 'The leader fails writes after a restart: its log and the responses may say why.',
   'number from one':
     'The leader numbers its writes from 1 again, and the followers have higher numbers from before: store the last number, too.',
   // What was handed in besides the servers.

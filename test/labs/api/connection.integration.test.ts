@@ -1,0 +1,19 @@
+// Tests what becomes of the responses of hand-written servers.
+import { once } from 'node:events';
+import { type AddressInfo, createServer } from 'node:net';
+import { expect, onTestFinished, test } from 'vitest';
+import { send } from '../../../src/labs/api/connection.ts';
+
+test.each([
+  ['a line end after the body', 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}\r\n', 200, '{}'],
+  ['a length that counts characters', 'HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\n["é"]', 200, '["é"'],
+  ['a body with the status 204', 'HTTP/1.1 204 No Content\r\nContent-Length: 2\r\n\r\n{}', 204, ''],
+  ['a body that ends early', 'HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\n{}', null, expect.any(String)],
+])('a response keeps its status if it is complete: %s', async (_name, response, status, answer) => {
+  const server = createServer((socket) => socket.on('error', () => {}).once('data', () => socket.end(response))).listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  const node = { name: 'leader', url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
+  const exchange = await send(node, { method: 'DELETE', target: '/a', body: null }, 60_000, new AbortController().signal);
+  expect(exchange).toMatchObject({ status, answer });
+});
