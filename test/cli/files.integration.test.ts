@@ -36,7 +36,7 @@ test('commands with --leader leave the state directory empty', async () => {
 test('scenarios lists those that come with kvctl, each in one line, with the one for beginners first', async () => {
   using home = new Home();
   const { stdout, stderr } = await runHere(home, ['scenarios']);
-  expect(stdout).toMatch(/^Begin with:\n {2}quick +\d+ s +A short demonstration: three quorums, .* …\n/);
+  expect(stdout).toMatch(/^Begin with:\n {2}quick +\d+ s +Three quorums, and a follower that crashes\.\n/);
   const lines = stdout.split('\n').filter((line) => line.startsWith(' '));
   expect(lines.map((line) => line.trim().split(' ')[0]).sort()).toEqual(scenarioNames());
   expect((await runHere(home, ['scenarios', '--wide'])).stdout).toMatch(/^ {2}quick .* at the end\.$/m);

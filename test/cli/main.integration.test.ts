@@ -11,9 +11,13 @@ import { finished, KVCTL, NODE } from './kvctl.ts';
 const home = sharedHome();
 
 describe('help', () => {
-  test('is what kvctl without a command shows', async () => {
-    const [none, option] = [await runHere(home, []), await runHere(home, ['--help'])];
-    expect(none).toMatchObject({ exitCode: 0, stdout: option.stdout });
+  test('without a command fits on one screen, and ends with the commands to begin with', async () => {
+    const { exitCode, stdout } = await runHere(home, []);
+    expect([exitCode, stdout.split('\n').length <= 24]).toEqual([0, true]);
+    expect(stdout).toMatch(/ {2}kvctl up\n {2}kvctl put greeting hello\n {2}kvctl bench --quorums 1-5\n$/);
+  });
+
+  test('of a command is also shown by `kvctl help`', async () => {
     expect((await runHere(home, ['help', 'put'])).stdout).toBe((await runHere(home, ['put', '--help'])).stdout);
   });
 

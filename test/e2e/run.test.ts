@@ -59,7 +59,7 @@ test('a scenario can expect that a promotion succeeds, or that it is refused', a
     return [ran.exitCode, ...(JSON.parse(ran.stdout) as RunResult).expectations.map(({ got, is_met: isMet }) => `${got} ${isMet}`)];
   };
   expect(await promote('promote: { node: n2, expect: ok }')).toEqual([0, 'ok true', 'refused true']);
-  expect((await promote('promote: { node: n2, expect: refused }')).slice(0, 2)).toEqual([1, 'ok false']);
+  expect((await promote('promote: { node: n2, expect: refused }')).slice(0, 2)).toEqual([99, 'ok false']);
 });
 
 /**
@@ -123,7 +123,7 @@ test('a second cluster that cannot start ends the sweep, and the rows of the fir
   expect(ran.exitCode, ran.stderr).toBe(4);
   const result = JSON.parse(ran.stdout) as RunResult;
   expect(result.sweeps.map(({ results }) => results.length)).toEqual([1]);
-  expect(result.steps.map(({ status }) => status)).toEqual(['done', 'done', 'failed', 'skipped']);
+  expect(result.steps.map(({ status }) => status)).toEqual(['done', 'failed', 'skipped']);
 });
 
 test('Ctrl-C ends a run with 105 although a node is frozen, keeps what was measured, and leaves no process', async () => {
