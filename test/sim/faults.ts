@@ -2,7 +2,7 @@
  * What each kind of fault does to a cluster, and how it ends. Every fault is undone at its end or at the healing, whichever comes first.
  *
  * Faults that the protocol cannot survive are not injected: the node that leads or led last keeps its store, and enough nodes stay not
- * blank for a blank one to learn what it had promised. See docs/protocol.md, "Followers that were down".
+ * blank for a blank one to learn what it had promised. See docs/protocol.md, "Nodes that lost their data".
  */
 
 import { majorityOf } from '../../src/lib/majority.ts';

@@ -40,7 +40,7 @@ export function describe(command: Command): void {
     .option('--wait <duration>', 'wait until all replicas are in sync, at most this long, for example 20s', duration)
     .option('--full', 'read every row, also to find changes on disk')
     .option('--follower <url>', 'with --leader URL: followers of your own program, for example URL,name=URL', collectPeers)
-    .option('--mapping <file>', 'description of an HTTP API that is not detected (docs/check.md)', path)
+    .option('--mapping <file>', 'description of an HTTP API that is not detected (docs/check-command.md)', path)
     .option('--trust', 'run a Compose file without restrictions')
     .addHelpText(
       'after',

@@ -130,7 +130,7 @@ export function reachableFollowers<Node extends Pick<SeenNode, 'id' | 'condition
 
 /**
  * Returns true if nodes without data can be filled again. They must first recover the epochs that they promised, from a
- * majority of the other nodes that has data, or else from all other nodes. See docs/protocol.md, "Followers that were down".
+ * majority of the other nodes that has data, or else from all other nodes. See docs/protocol.md, "Nodes that lost their data".
  */
 function canRefillBlankNodes(nodes: readonly DataState[]): boolean {
   return nodes.every(isAvailable) || intactNodes(nodes).length >= majorityOf(nodes.length - 1);

@@ -313,6 +313,6 @@ function notRecognised({ url }: LabNode, attempts: readonly LabExchange[]): Kvct
     `expected a key-value store at ${url} that shows a value after it was written, found no such calls: ${closest}`,
     first?.status === 403
       ? '. It refuses writes, as a follower does: check that this is the address of the leader'
-      : '. Describe its API in a file and give that with --mapping (docs/check.md has an example)',
+      : '. Describe its API in a file and give that with --mapping (docs/check-command.md has an example)',
   );
 }

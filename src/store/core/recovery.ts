@@ -6,7 +6,7 @@
  *
  * If too few nodes are left that are not blank, the responses of all other nodes are enough, as long as the node that
  * contacted this one leads the newest epoch among them. A candidate promises its epoch to itself, so a newer leader would have
- * reported it, or has lost its data and leads no more. See docs/protocol.md, "Followers that were down".
+ * reported it, or has lost its data and leads no more. See docs/protocol.md, "Nodes that lost their data".
  */
 import { majorityOf } from '../../lib/majority.ts';
 import type { Ms } from '../../lib/units.ts';

@@ -4,7 +4,7 @@
  * A node that was away while the leader changed may hold such writes. It lists its "suspects" page by page: all rows above the last
  * version that both lineages certainly share. The leader responds with the rows that its lineage has for their keys. Where they
  * differ, the node keeps its own row in the rollback file and stores the leader's. MongoDB calls this "rollback via refetch".
- * See docs/protocol.md, "Followers that were down".
+ * See docs/protocol.md, "Rollbacks".
  */
 import type { InstallRequest, InstallResponse, Rows, StoredRows, Suspect } from './message.ts';
 import { type KvRecord, type OpenedEpoch, type OpenedEpochs, type Position, type Replacement, sizeOf } from './record.ts';

@@ -138,7 +138,7 @@ test('docs/index.html shows three runs, and leads to the playground if something
     await page.frameLocator('iframe').nth(index).getByRole('heading', { name: heading }).waitFor();
   }
   const links = await page.locator('a[href*=".md"]').evaluateAll((found) => found.map((link) => link.getAttribute('href')?.split('#')[0]));
-  expect(links).toEqual(['command-line.md', 'first-cluster.md']);
+  expect(links).toEqual(['installation.md', 'first-cluster.md']);
   for (const link of links) expect(existsSync(join(packageRoot, 'docs', `${link}`))).toBe(true);
   const picture = await page.locator('meta[property="og:image"]').getAttribute('content');
   expect(existsSync(join(packageRoot, 'docs', `${picture}`))).toBe(true);
