@@ -11,9 +11,8 @@
 // This file and programs.mjs keep their paths, because a released command that runs during an upgrade looks for them there.
 
 import { ownCache } from './bootstrap/cache-dir.cjs';
+import descriptors from './bootstrap/descriptors.cjs';
 import { PROGRAMS } from './programs.mjs';
-
-export { inheritedStdio } from './bootstrap/descriptors.cjs';
 
 // An `import` of these would read all their members, and so load much that most commands do not need.
 const { existsSync, readdirSync, readFileSync, statSync } = process.getBuiltinModule('node:fs');
@@ -23,6 +22,8 @@ const { fileURLToPath, pathToFileURL } = process.getBuiltinModule('node:url');
 
 /** The absolute path of the package's root directory, which holds package.json, Dockerfile and scenarios/. */
 export const packageRoot = dirname(dirname(fileURLToPath(import.meta.url)));
+
+export const { inheritedStdio } = descriptors;
 
 const isCheckout = existsSync(join(packageRoot, 'src', 'cli'));
 
