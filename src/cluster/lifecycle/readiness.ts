@@ -226,7 +226,8 @@ async function leaderlessError(
   const advice = absent.length === 0 ? help : `expected a leader, which must be among ${list}: ${help}`;
   // If all nodes are blank, the first one says why it does not start a new cluster.
   const why = absent.length === 0 && statuses.every(({ is_blank }) => is_blank) ? statuses[0]?.waiting_for : null;
-  const message = `${options.wanted.join(', ')} started, but ${why ?? 'all running nodes are followers'}: ${advice}`;
+  const finding = why ? `there is no leader, because ${why}` : 'all running nodes are followers';
+  const message = `${options.wanted.join(', ')} started, but ${finding}: ${advice}`;
   return new KvctlError('not_ready', message, { missing: options.wanted, is_leaderless: true });
 }
 
