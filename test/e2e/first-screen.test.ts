@@ -132,7 +132,7 @@ test(`with two dead followers, the table, the CSV and the JSON subtract them fro
   const { sweeps: stored }: RunResult = JSON.parse(readFileSync(join(folder, 'summary.json'), 'utf8'));
   expect(rows.map((row) => row[heading.indexOf('may_be_away')])).toEqual(['1', '0', '0']);
   expect(stored[0]?.answer?.quorums.map((each) => each.may_be_away)).toEqual([1, 0, 0]);
-  expect(stdout).toContain('In the end the reachable followers matched the leader, because followers ignore older versions.');
+  expect(stdout).toContain('In the end the reachable followers matched: followers get every write, and ignore older versions.');
 });
 
 test(`a follower that is killed during the load is unreachable at the last acknowledgement, and not in the race (seed ${seed})`, async () => {

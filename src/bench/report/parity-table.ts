@@ -254,7 +254,7 @@ function accuracyNotes(loads: readonly LoadParity[], isByPosition: boolean): str
 /** Explains why quorum k does not leave k followers in sync. A stream of a database has no gaps, so it has no such note. */
 function spreadNotes(loads: readonly LoadParity[]): string[] {
   const hasLag = (load: LoadParity): boolean => hasAck(load) && isExact(load) && load.row.quorum > 0 && load.row.parity_at_last_ack.lag > 0;
-  return loads.some(hasLag) ? ['The fastest k differ from write to write, so fewer than k may be in sync.'] : [];
+  return loads.some(hasLag) ? ['The fastest k differ from write to write, so even fewer than k can be in sync.'] : [];
 }
 
 /** Says what the final comparisons found, if the data of all followers that responded were read and matched every time, or that some were not read. */
@@ -270,7 +270,7 @@ function outcomeNotes(loads: readonly LoadParity[]): string[] {
   const who = followersText(new Set(reached.map(({ length }) => length)), isComplete);
   const race = raceOf(measured.map(({ row }) => row));
   if (race === null) return [`In the end ${who} matched the leader.`];
-  return [`In the end ${who} matched the leader, because followers ignore older versions.`, raceSentence(race)];
+  return [`In the end ${who} matched: followers get every write, and ignore older versions.`, raceSentence(race)];
 }
 
 function followersText(sizes: ReadonlySet<number>, isComplete: boolean): string {

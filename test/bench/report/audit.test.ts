@@ -159,7 +159,7 @@ test.each([
   'With n4 down, writes succeed at quorums 1 and 2 and fail at quorum 3.',
   'With n4 down, a write takes 51.7 ms at every quorum.',
   'In the end all 4 matched the leader.',
-  'In the end all 5 matched the leader, because followers ignore older versions.',
+  'In the end all 5 matched: followers get every write, and ignore older versions.',
   'No write succeeded at any quorum.',
 ])('the audit rejects "%s" for these delays', (sentence) => {
   expect(audit([sentence], experimentOf(TWO_FAST_FOLLOWERS, drawBenchmark(TWO_FAST_FOLLOWERS))).wrong).toHaveLength(1);

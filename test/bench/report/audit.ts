@@ -111,14 +111,14 @@ const CLAIMS: Readonly<Record<string, readonly [pattern: string, check: Check]>>
       ),
   ],
   caughtUp: [
-    String.raw`In the end (the follower|both|all \d+) matched the leader(, because followers ignore older versions)?\.`,
+    String.raw`In the end (the follower|both|all \d+) matched(?: the leader|(: followers get every write, and ignore older versions))\.`,
     ([who = '', cause], { followers, loads }) =>
       (({ 'the follower': 1, both: 2 })[who] ?? Number(/\d+/.exec(who))) === followers &&
       loads.every(({ inSync }) => inSync === followers) &&
       (cause === undefined || lateMessages(loads) > 0),
   ],
   reachableCaughtUp: [
-    String.raw`In the end the reachable followers matched the leader, because followers ignore older versions\.`,
+    String.raw`In the end the reachable followers matched: followers get every write, and ignore older versions\.`,
     (_, { followers, loads }) => loads.some(({ inSync }) => inSync < followers) && lateMessages(loads) > 0,
   ],
   race: [
@@ -126,7 +126,7 @@ const CLAIMS: Readonly<Record<string, readonly [pattern: string, check: Check]>>
     ([late = ''], { loads }) => Number(late.replaceAll(',', '')) === lateMessages(loads),
   ],
   lag: [
-    String.raw`Each write can miss other followers, so fewer than k may be in sync\.`,
+    String.raw`The fastest k differ from write to write, so even fewer than k can be in sync\.`,
     (_, { loads }) => loads.some(({ writes }) => writes.some(({ tookMs, acks }) => Object.values(acks).some((ms) => (ms ?? 0) > tookMs))),
   ],
   sentAtOnce: [
