@@ -49,8 +49,8 @@ const inherited = find().filter((descriptor) => descriptor > 2);
  * @returns {('inherit' | 'ignore' | number)[]}
  */
 function inheritedStdio() {
-  const length = Math.max(2, ...inherited) + 1;
-  return Array.from({ length }, (_, descriptor) => (descriptor < 3 ? 'inherit' : inherited.includes(descriptor) ? descriptor : 'ignore'));
+  const others = Array.from({ length: Math.max(2, ...inherited) - 2 }, (_, index) => index + 3);
+  return ['inherit', 'inherit', 'inherit', ...others.map((descriptor) => (inherited.includes(descriptor) ? descriptor : 'ignore'))];
 }
 
 module.exports = { inheritedStdio };

@@ -6,9 +6,10 @@ import { execa, type ResultPromise } from 'execa';
 
 type Witness = ResultPromise<{ reject: false }>;
 
-export class GroupWitness implements Disposable {
+export class GroupWitness {
   readonly #prefix: readonly string[];
   #cat: Witness;
+  #isStopped = false;
 
   /** @param prefix a command that starts the witness, such as `nohup` */
   constructor(prefix: readonly string[]) {
@@ -18,13 +19,15 @@ export class GroupWitness implements Disposable {
 
   /** Returns true if the group has received this signal since the last call. */
   async hasReceived(signal: NodeJS.Signals): Promise<boolean> {
+    if (this.#isStopped) return false;
     const cat = this.#cat;
     this.#cat = this.#start();
     cat.stdin.end();
     return (await cat).signal === signal;
   }
 
-  [Symbol.dispose](): void {
+  stop(): void {
+    this.#isStopped = true;
     this.#cat.kill('SIGKILL');
   }
 

@@ -24,13 +24,14 @@ export async function runUserCommand(
   // Node restores the default action of an ignored signal in the programs that it starts.
   const prefix = isUnderNohup() && !process.stdout.isTTY ? ['nohup'] : [];
   const [file = '', ...args] = [...prefix, ...command];
-  using witness = new GroupWitness(prefix);
+  const witness = new GroupWitness(prefix);
   const stdio = inheritedStdio() as ['inherit', 'inherit', 'inherit'];
   const child = execa(file, args, { stdio, env: variables, reject: false, forceKillAfterDelay: false });
   context.forwardSignals(async (signal) => {
     if (!(await witness.hasReceived(signal))) child.kill(signal);
   });
   const { exitCode, signal, code, originalMessage } = await child;
+  witness.stop();
   if (exitCode !== undefined) return exitCode;
   if (signal !== undefined) return EXIT_SIGNAL_BASE + constants.signals[signal];
   context.out.failure(new KvctlError('io', `cannot run ${JSON.stringify(file)}: ${REASONS[code ?? ''] ?? originalMessage}`));
