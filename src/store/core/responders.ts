@@ -146,7 +146,7 @@ function obstacleOfOutdated({ nodeId }: CandidateInfo, assessment: Assessment): 
 }
 
 /**
- * A blank node leads only by force, with the rows that it has left, and only if all nodes are blank. Only one of them may, because two
+ * A blank node leads only by force, with the rows that it has left, and only if no node has data that count. Only one of them may, because two
  * nodes without a hard state would start two clusters.
  * @param others the positions of the other nodes that responded
  */
@@ -155,7 +155,7 @@ export function obstacleOfBlank(
   own: NodePosition,
   others: readonly NodePosition[],
 ): Obstacle | null {
-  if (own.leftoverEpoch === undefined || others.some(({ isBlank }) => !isBlank))
+  if (own.leftoverEpoch === undefined || others.some(({ isBlank, watermark }) => !isBlank && watermark.epoch > 0))
     return notOpen(`${nodeId} is blank: it holds nothing that counts, so promote another node`);
   const why = own.lineage === null ? describeMissingHardState([nodeId]) : describeOutdated([nodeId]);
   const missing = members.map(({ id }) => id).filter((id) => id !== nodeId && !others.some(({ node }) => node === id));
