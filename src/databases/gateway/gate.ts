@@ -5,12 +5,14 @@
  * - A primary opens after each of its starts, and only if no replica that responds has records that it lacks.
  * - Such a replica never connects to the primary, which would overwrite its data or count its acknowledgements.
  */
+import * as z from 'zod/mini';
 import { findProcess } from '../../io/process.ts';
 import { until } from '../../io/wait.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { list } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import { type Engine, type PrimaryControl, type Standing, tryWithin, within } from '../engine.ts';
+import { RecordFile } from '../record-file.ts';
 import { pidIn } from './owners.ts';
 
 export interface GateOptions {
@@ -18,6 +20,8 @@ export interface GateOptions {
   /** The ids of all nodes, n1 first. */
   readonly ids: readonly string[];
   readonly stateFile: string;
+  /** The directory of the files that outlive the gateway. */
+  readonly dataRoot: string;
   /** Makes the primary take writes. */
   readonly lead: () => Promise<void>;
 }
@@ -43,12 +47,13 @@ export class Gate {
   /** The comparisons with this incarnation of the primary that are under way. */
   #comparisons = new Map<number, Promise<Standing | null>>();
   /** The replicas that were found ahead of a primary that was open. */
-  readonly #diverged = new Set<number>();
+  readonly #diverged: RecordFile<number[]>;
   /** The replicas that have asked for the primary's log since its start, so they have read their own. */
   readonly #asking = new Set<number>();
 
   constructor(options: GateOptions) {
     this.#options = options;
+    this.#diverged = new RecordFile(options.dataRoot, 'diverged.json', z.array(z.number()), []);
   }
 
   /** As of the last `check`. */
@@ -63,7 +68,7 @@ export class Gate {
 
   /** The same, if the primary has taken writes since, so that no log has all of them. */
   get diverged(): number[] {
-    return this.ahead.filter((node) => this.#diverged.has(node));
+    return this.ahead.filter((node) => this.#diverged.value.includes(node));
   }
 
   /** True if the primary stays closed because it has lost a part of its log. */
@@ -137,8 +142,10 @@ export class Gate {
     comparisons.delete(node);
     if (standing === null || comparisons !== this.#comparisons) return null;
     this.#standings.set(node, standing);
-    if (standing !== 'ahead') this.#diverged.delete(node);
-    else if (this.#primary?.isOpen) this.#diverged.add(node);
+    const diverged = this.#diverged.value;
+    if (diverged.includes(node)) {
+      if (standing !== 'ahead') this.#diverged.save(diverged.filter((other) => other !== node));
+    } else if (standing === 'ahead' && this.#primary?.isOpen) this.#diverged.save([...diverged, node]);
     return standing;
   }
 
@@ -155,7 +162,7 @@ export class Gate {
     const purge = suggest(`restart ${id} --purge`);
     if (standing === 'replaced')
       return `${id} has writes that the promotion of ${primary} gave up: ${purge} gives it a new copy of the data`;
-    if (!this.#diverged.has(node)) return `${id} has writes that ${primary} has lost`;
+    if (!this.#diverged.value.includes(node)) return `${id} has writes that ${primary} has lost`;
     const promote = suggest(`promote ${id} --force --gather none`);
     return `${id} has writes that ${primary} has lost: ${purge} discards them, and ${promote} discards the later writes of ${primary}`;
   }
@@ -195,7 +202,7 @@ export class Gate {
     this.#primary = { incarnation, seenAt: performance.now(), isOpen: true, attempt: null };
     this.whyClosed = null;
     this.#standings.clear();
-    this.#diverged.clear();
+    if (this.#diverged.value.length > 0) this.#diverged.save([]);
     this.#comparisons = new Map();
     if (engine.rollsBack) for (const node of ids.keys()) this.#standings.set(node, 'unknown');
   }

@@ -111,7 +111,8 @@ export class Gateway {
     this.quorum = new DatabaseQuorum(engine, config.quorum, join(dirname(config.termFile), 'quorums.json'));
     this.#refills = new RefillWatch(dirname(config.termFile));
     const ids = config.members.map(({ id }) => id);
-    this.gate = new Gate({ engine, ids, stateFile: config.stateFile, lead: () => this.lead(engine.primary, this.quorum.inForce) });
+    const lead = (): Promise<void> => this.lead(engine.primary, this.quorum.inForce);
+    this.gate = new Gate({ engine, ids, stateFile: config.stateFile, dataRoot: dirname(config.termFile), lead });
     network.guard((node) => this.gate.admitsReplica(node));
     this.epoch = config.epoch;
     this.#metrics = config.members.map(() => new CommonMetrics());

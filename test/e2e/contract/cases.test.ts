@@ -134,6 +134,9 @@ describe.each(STORES)('%s', (store) => {
     await cluster.startUnready(first);
     await expect.poll(async () => (await cluster.run('parity')).marked).toContain(`${first} has writes that ${leader} has lost`);
     expect((await cluster.run('parity')).exitCode).toBe(3);
+    await cluster.must('down');
+    await cluster.run('up', '--wait-timeout', '10s');
+    await expect.poll(async () => (await cluster.run('parity')).marked).toContain(`discards the later writes of ${leader}`);
     expect((await cluster.run('promote', second)).marked).toContain('have diverged');
     await cluster.must('promote', first, '--force', '--gather', 'none');
     await cluster.expectAllWrites();
