@@ -50,7 +50,12 @@ export function parityTable(result: RunResult): TitledTable | null {
     { heading: 'all in sync after', wrapAt: 11, isNumber: true, isBrief: true, value: inSyncAfterText },
   ];
   const table = tableOf(columns, loads);
-  const notes = [...legendNotes(table, isByPosition), ...accuracyNotes(loads, isByPosition), ...spreadNotes(loads), ...outcomeNotes(loads)];
+  const notes = [
+    ...legendNotes(table, isByPosition),
+    ...accuracyNotes(loads, isByPosition),
+    ...spreadNotes(loads, isByPosition),
+    ...outcomeNotes(loads),
+  ];
   return { title: titleOf(loads, isByPosition), table: { ...table, notes } };
 }
 
@@ -251,10 +256,12 @@ function accuracyNotes(loads: readonly LoadParity[], isByPosition: boolean): str
   return isLate ? ['A follower may have caught up before it was read.'] : [];
 }
 
-/** Explains why quorum k does not leave k followers in sync. A stream of a database has no gaps, so it has no such note. */
-function spreadNotes(loads: readonly LoadParity[]): string[] {
+/** Explains why quorum k does not leave k followers in sync. A stream of a database has no gaps, and constant delays have one order. */
+function spreadNotes(loads: readonly LoadParity[], isByPosition: boolean): string[] {
+  if (isByPosition) return [];
+  const varied = loads.filter(({ row }) => typeof row.waited_for !== 'string');
   const hasLag = (load: LoadParity): boolean => hasAck(load) && isExact(load) && load.row.quorum > 0 && load.row.parity_at_last_ack.lag > 0;
-  return loads.some(hasLag) ? ['The fastest k differ from write to write, so even fewer than k can be in sync.'] : [];
+  return varied.some(hasLag) ? ['The fastest k differ from write to write, so even fewer than k can be in sync.'] : [];
 }
 
 /** Says what the final comparisons found, if the data of all followers that responded were read and matched every time, or that some were not read. */
