@@ -17,7 +17,8 @@ function listed() {
   const open = readdirSync(OWN).flatMap(describe);
   /** @param {(typeof open)[number]} file */
   const isOfNode = ({ target, mode }) =>
-    target.startsWith('anon_inode:') || (target.startsWith('pipe:') && open.some((other) => other.target === target && other.mode !== mode));
+    target.startsWith('anon_inode:') ||
+    (target.startsWith('pipe:') && open.some((other) => other.target === target && other.mode !== mode));
   return open.filter((file) => !isOfNode(file)).map(({ descriptor }) => descriptor);
 }
 

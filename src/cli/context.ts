@@ -15,6 +15,6 @@ export interface Context {
   /** Says what a command with `cleansUp` does after Ctrl-C, if that is not to restore the previous state. */
   readonly setCleanUpMessage: (text: string) => void;
   /** Hands SIGINT, SIGTERM and SIGHUP to a command that runs another program. They then no longer abort `signal`. */
-  readonly forwardSignals: (receiver: (signal: NodeJS.Signals) => void) => void;
+  readonly forwardSignals: (receiver: (signal: NodeJS.Signals, isRepeat: boolean) => void) => void;
   readonly stdin: NodeJS.ReadStream;
 }

@@ -23,8 +23,8 @@ export class Interrupts {
   interruptMessage: string | null = null;
   /** Printed at the first interrupt of a command that ends by itself. */
   cleanUpMessage = 'restoring the previous state (press Ctrl-C again to skip this)';
-  /** Gets the signals instead, if it is set. */
-  receiver: ((signal: NodeJS.Signals) => void) | null = null;
+  /** Gets the signals instead, if it is set. A repeat is the same keystroke again. */
+  receiver: ((signal: NodeJS.Signals, isRepeat: boolean) => void) | null = null;
   readonly #controller = new AbortController();
   readonly #announce: (text: string) => void;
   #firstAtMs: number | null = null;
@@ -79,9 +79,9 @@ export class Interrupts {
     if (name === 'SIGHUP' && isUnderNohup()) return;
     const nowMs = performance.now();
     if (this.receiver !== null) {
-      if (nowMs - (this.#forwardedAtMs.get(name) ?? Number.NEGATIVE_INFINITY) <= SAME_KEYSTROKE_MS) return;
-      this.#forwardedAtMs.set(name, nowMs);
-      return this.receiver(name);
+      const isRepeat = nowMs - (this.#forwardedAtMs.get(name) ?? Number.NEGATIVE_INFINITY) <= SAME_KEYSTROKE_MS;
+      if (!isRepeat) this.#forwardedAtMs.set(name, nowMs);
+      return this.receiver(name, isRepeat);
     }
     // The kernel and the shell both report a closed terminal, at different times. The second SIGHUP must not count as the user's wish to
     // end the command at once.

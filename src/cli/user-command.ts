@@ -2,6 +2,7 @@
 import { constants } from 'node:os';
 import { execa } from 'execa';
 import { inheritedStdio } from '#entry';
+import { processGroupOf } from '../io/process.ts';
 import { KvctlError } from '../lib/errors.ts';
 import type { Context } from './context.ts';
 import { GroupWitness } from './group-witness.ts';
@@ -27,11 +28,13 @@ export async function runUserCommand(
   const witness = new GroupWitness(prefix);
   const stdio = inheritedStdio() as ['inherit', 'inherit', 'inherit'];
   const child = execa(file, args, { stdio, env: variables, reject: false, forceKillAfterDelay: false });
-  context.forwardSignals(async (signal) => {
-    if (!(await witness.hasReceived(signal))) child.kill(signal);
+  context.forwardSignals(async (signal, isRepeat) => {
+    // A command like `timeout` leaves kvctl's group.
+    const hasArrived = (await witness.hasReceived(signal)) && processGroupOf(child.pid ?? 0) === processGroupOf(process.pid);
+    if (!hasArrived && !isRepeat) child.kill(signal);
   });
   const { exitCode, signal, code, originalMessage } = await child;
-  witness.stop();
+  await witness.stop();
   if (exitCode !== undefined) return exitCode;
   if (signal !== undefined) return EXIT_SIGNAL_BASE + constants.signals[signal];
   context.out.failure(new KvctlError('io', `cannot run ${JSON.stringify(file)}: ${REASONS[code ?? ''] ?? originalMessage}`));

@@ -70,6 +70,13 @@ export function findProcess(pid: number): ProcessFound | null {
   return findProcesses([pid]).get(pid) ?? null;
 }
 
+/** Returns the id of the process group, or an empty text if the process is gone. */
+export function processGroupOf(pid: number): string {
+  if (process.platform !== 'linux') return (execaSync('ps', ['-o', 'pgid=', '-p', `${pid}`], { reject: false }).stdout ?? '').trim();
+  // The name of the program is in parentheses, and may contain anything.
+  return /^.*\) \S \d+ (\d+)/s.exec(readText(`/proc/${pid}/stat`))?.[1] ?? '';
+}
+
 /** Returns the process if it is still the one that was started, else null. */
 export function sameProcess(identity: ProcessIdentity): ProcessFound | null {
   const found = findProcess(identity.pid);

@@ -45,6 +45,14 @@ test.each([
   expect(printed).toBe('SIGINT\nSIGTERM\n');
 });
 
+test('a signal for the process group reaches a command that has left the group', async (ctx) => {
+  if (process.platform !== 'linux') return ctx.skip('only Linux has setsid');
+  const { child, pid } = await begin('exec "$@"', 'setsid', NODE, '-e', LISTENER);
+  const closed = once(child, 'close');
+  process.kill(-pid, 'SIGTERM');
+  expect(await closed).toEqual([0, null]);
+});
+
 test('under nohup, the command outlives its terminal', async (ctx) => {
   if (process.platform !== 'linux') return ctx.skip('only nohup of Linux leaves a trace');
   // nohup gives a program that has a terminal as stdin a file that can only be written.
