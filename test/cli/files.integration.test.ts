@@ -39,7 +39,7 @@ test('scenarios lists those that come with kvctl, each in one line, with the one
   expect(stdout).toMatch(/^Begin with:\n {2}quick +\d+ s +Three quorums, and a follower that crashes\.\n/);
   const lines = stdout.split('\n').filter((line) => line.startsWith(' '));
   expect(lines.map((line) => line.trim().split(' ')[0]).sort()).toEqual(scenarioNames());
-  expect((await runHere(home, ['scenarios', '--wide'])).stdout).toMatch(/^ {2}quick .* at the end\.$/m);
+  expect(lines.filter((line) => line.length > 80 || line.endsWith('…'))).toEqual([]);
   expect(stderr).toMatch(
     /^\n`kvctl run NAME` runs one, and with --dry-run only shows its plan; for one of your own copy a file of \/.*scenarios\n$/,
   );

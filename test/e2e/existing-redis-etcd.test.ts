@@ -33,6 +33,18 @@ describe('Redis', () => {
     expect(ran).toMatchObject({ exitCode: 4, stderr: expect.stringMatching(/a replica fell \d+ MiB behind: reduce the load with --rate/) });
   });
 
+  test('a replica that is listed as online but acknowledges nothing does not count among those that may be down', async () => {
+    const far = server.links[1] ?? expect.unreachable();
+    far.isCut = true;
+    const { stdout, stderr } = await bench('--quorums', '0', '--writes', '5', '-o', 'json');
+    far.isCut = false;
+    const { database } = JSON.parse(stdout);
+    expect(
+      database.topology.replicas.filter(({ is_silent: isSilent }: { is_silent?: true }) => isSilent),
+      stderr,
+    ).toHaveLength(1);
+  });
+
   test('a server that stops responding ends the run, and its keys are removed when it is back', async () => {
     const before = await state();
     // A single write without a response only counts as failed. So the pause begins while the run polls for a replica that is cut off.

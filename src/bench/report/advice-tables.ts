@@ -115,5 +115,12 @@ export function linesTable(answer: QuorumTradeoffs): Table | null {
 }
 
 function linesNotes({ store = 'sqlite' }: QuorumTradeoffs): readonly string[] {
-  return traitsOf(store).hasQuorumPerWrite ? [] : ['Settings are not replicated, so a promoted replica needs its own.'];
+  const { hasQuorumPerWrite, withoutQuorum } = traitsOf(store);
+  if (hasQuorumPerWrite) return [];
+  const reconnect =
+    'Then run STOP REPLICA; START REPLICA on each replica: commits are unprotected until it has reconnected to the primary.';
+  return [
+    ...(withoutQuorum === 'waits for a time' ? [reconnect] : []),
+    'Settings are not replicated, so a promoted replica needs its own.',
+  ];
 }

@@ -18,7 +18,7 @@ const REPLICA_COLUMNS: readonly ColumnDefinition<Replica>[] = [
 ];
 /** Only some databases report it. */
 const LAG_COLUMNS: readonly ColumnDefinition<Replica>[] = [
-  { heading: 'stored after', unit: 'ms', isNumber: true, isBrief: true, value: ({ lag_ms: lag }) => lag?.median ?? null },
+  { heading: 'acknowledged after', unit: 'ms', isNumber: true, isBrief: true, value: ({ lag_ms: lag }) => lag?.median ?? null },
   { heading: 'p95', unit: 'ms', isNumber: true, priority: 'medium', value: ({ lag_ms: lag }) => lag?.p95 ?? null },
   { heading: 'writes', isNumber: true, priority: 'lowest', value: ({ noted }) => `${noted}` },
 ];

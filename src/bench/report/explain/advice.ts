@@ -105,7 +105,6 @@ function awaitedClause({ store = 'sqlite' }: QuorumTradeoffs, { setting }: Evalu
 function consequenceTexts(answer: QuorumTradeoffs, evaluation: Evaluation, topology: Topology): readonly string[] {
   const { setting, may_be_down: mayBeDown, zones } = evaluation;
   const members = membersOf(setting, topology);
-  // An ordered list waits for a standby that has stopped responding until the server closes its connection.
   const down = setting.is_ordered && mayBeDown > 0 ? 'disconnected' : 'down';
   const some = (number: number): string =>
     `${number} ${members.every(isConnected) ? '' : 'more '}of them ${number === 1 ? 'is' : 'are'} ${down}`;
@@ -123,13 +122,14 @@ function consequenceTexts(answer: QuorumTradeoffs, evaluation: Evaluation, topol
     mayBeDown === 0
       ? `If ${members.length === 1 ? 'that replica is down' : some(1)}, ${without}.`
       : `Writes go on while ${some(mayBeDown)}; with more, ${without}.`,
+    ...(down === 'disconnected' ? ['A replica that stops responding blocks commits until the server disconnects it.'] : []),
     ...(needed.length === 0 ? [] : [`That also happens without zone ${needed.join(' or ')}.`]),
     ...(setting.has_wildcard ? ['The * in the list lets any other receiver acknowledge, too, such as a WAL archive.'] : []),
   ];
 }
 
 function withoutQuorumClause({ store = 'sqlite' }: QuorumTradeoffs, { primary }: Topology): string {
-  if (traitsOf(store).withoutQuorum === 'waits for a time') return 'commits run into the timeout, and from then on succeed unprotected';
+  if (traitsOf(store).withoutQuorum === 'waits for a time') return 'commits succeed unprotected, at the latest after the timeout';
   const clause = descriptorOf(store)?.advice.withoutQuorum ?? 'writes fail';
   return primary.min_replicas === undefined ? clause : `the server refuses writes (min-replicas-to-write), or ${clause}`;
 }

@@ -48,6 +48,10 @@ export function databaseResult(
   const { address, version, replicas, limits, outage, risk, waitsFor } = found;
   const quorums = plan.steps.filter(({ method }) => method !== 'level').map(({ quorum }) => quorum);
   const held = quorums.filter((quorum) => quorum > 0).map((quorum) => ({ quorum, shares: heldAt(noted, quorum) }));
+  // Redis lists a replica that has stopped responding as online for a minute.
+  const isSilent = (id: string): boolean =>
+    found.engine === 'redis' && noted.length > 0 && noted.every(({ lags }) => lags.get(id) === null);
+  const silent = replicas.map(({ id }) => id).filter(isSilent);
   const obstacle = unreplicated === undefined ? {} : { obstacle: unreplicated };
   return {
     address,
@@ -66,7 +70,7 @@ export function databaseResult(
         held: held.flatMap(({ quorum, shares }) => (shares.has(id) ? [{ quorum, share: shares.get(id) ?? 0 }] : [])),
       };
     }),
-    ...(found.topology === undefined ? {} : { topology: { ...completed(found.topology, plan, notApplying), ...obstacle } }),
+    ...(found.topology === undefined ? {} : { topology: { ...completed(found.topology, plan, notApplying, silent), ...obstacle } }),
     forecast: plan.steps.filter(({ method }) => method === 'forecast').map(({ quorum }) => quorum),
     // Runs of an older kvctl have it, which changed the setting of the server to compare.
     compared: [],
@@ -80,7 +84,12 @@ export function databaseResult(
 }
 
 /** Adds the zones that the user gave, and what only writes can show. */
-function completed({ primary, replicas, ...others }: Topology, { zones = {} }: DatabasePlan, notApplying: readonly string[]): Topology {
+function completed(
+  { primary, replicas, ...others }: Topology,
+  { zones = {} }: DatabasePlan,
+  notApplying: readonly string[],
+  silent: readonly string[],
+): Topology {
   const placed = (id: string): { readonly zone?: string } => (zones[id] === undefined ? {} : { zone: zones[id] });
   return {
     ...others,
@@ -89,6 +98,7 @@ function completed({ primary, replicas, ...others }: Topology, { zones = {} }: D
       ...replica,
       ...placed(replica.id),
       condition: notApplying.includes(replica.id) ? 'not applying' : replica.condition,
+      ...(silent.includes(replica.id) ? { is_silent: true } : {}),
     })),
   };
 }

@@ -34,7 +34,7 @@ export async function examineLog(
     return { obstacle: `writes to ${login.database} are not replicated, so only quorum 0 is measured: name another database in the URL` };
   if (only.length > 0) return { risk: `Only writes to ${list(only)} are replicated (binlog_do_db), so no setting protects the others.` };
   if (ignored.length === 0) return {};
-  const omitted = `to ${list(ignored)} are not replicated (binlog_ignore_db)`;
+  const omitted = `to ${list(ignored)} may not be replicated (binlog_ignore_db)`;
   return ignored.every((name) => SYSTEM_SCHEMAS.includes(name))
     ? { remark: `writes ${omitted}` }
     : { risk: `Writes ${omitted}, so no setting protects them.` };

@@ -125,7 +125,8 @@ test('a window of 1366 × 768 px shows the chart and both tables of a benchmark 
   const tab = await browser.newPage({ viewport: { width: 1366, height: 768 } });
   try {
     await tab.setContent(html(await picturesOf([...charts, ...forPhones])));
-    const boxes = await tab.locator('main .large figure, main .wide').evaluateAll((all) =>
+    const latencyChart = tab.locator('main .large figure').first();
+    const boxes = await latencyChart.or(tab.locator('main .wide')).evaluateAll((all) =>
       (all as unknown as Box[]).map((box) => ({
         isAbove: box.getBoundingClientRect().bottom <= 768,
         hidden: box.scrollWidth - box.clientWidth,
