@@ -3,7 +3,6 @@
  * opening rests. Counted from the answers that arrived, not from what the candidate makes of them.
  */
 import type { FenceRequest, NodeId, NodePosition, PeerRequest, PeerResponse, RowsRequest } from '../../src/store/core/message.ts';
-import { isOlderCopy } from '../../src/store/core/promise.ts';
 import { isNewer } from '../../src/store/core/version.ts';
 import type { EpochHistory } from './epoch-history.ts';
 import type { SimNode } from './sim-node.ts';
@@ -104,7 +103,7 @@ export class Candidacies {
     const counted = [...promised].filter(([id, { watermark }]) => complete.has(id) || watermark.epoch !== own.watermark.epoch);
     const isAsked = asked === epoch;
     const others = (isAsked ? counted : []).map(([, position]) => position);
-    const isOutdated = node.disk.isBehindMark || isOlderCopy(own, [own, ...others]);
+    const isOutdated = node.disk.isBehindMark || isRememberedAhead(own, [own, ...others]);
     return {
       responders: new Map(isAsked ? counted : []),
       answering: isAsked ? [...promised.keys()].filter((id) => !failed.has(id)) : [],
@@ -112,7 +111,7 @@ export class Candidacies {
       own,
       isOutdated,
       hasHeardBlank,
-      holders: (isOutdated ? 0 : 1) + others.filter((each) => !isOlderCopy(each, [own, ...others])).length,
+      holders: (isOutdated ? 0 : 1) + others.filter((each) => !isRememberedAhead(each, [own, ...others])).length,
     };
   }
 
@@ -128,6 +127,13 @@ export class Candidacies {
 export function needKeptBy({ base }: EpochHistory, { responders, own, isOutdated }: Support, nodes: number): number {
   if (base === null) return 0;
   const positions = [own, ...responders.values()];
-  const counted = positions.filter((each) => (each === own ? !isOutdated : !isOlderCopy(each, positions)));
+  const counted = positions.filter((each) => (each === own ? !isOutdated : !isRememberedAhead(each, positions)));
   return counted.some(({ node, ledEpoch }) => node === base.leader.id && ledEpoch === base.epoch) ? 0 : nodes - counted.length;
+}
+
+/** Returns true if some node remembers more commits than this one holds, on the same disk and from before its present start. */
+function isRememberedAhead(held: NodePosition, positions: readonly NodePosition[]): boolean {
+  const remembered = positions.flatMap(({ peers }) => peers.get(held.node) ?? []);
+  const earlier = remembered.filter(({ incarnation, start }) => incarnation === held.incarnation && start !== held.start);
+  return held.changes < Math.max(0, ...earlier.map(({ changes }) => changes));
 }

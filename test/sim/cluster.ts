@@ -213,7 +213,7 @@ export class SimCluster implements ClusterView {
 
   #turn(node: SimNode): void {
     node.drive.turn(this.now - node.startedAt);
-    const wake = onGrid(Math.min(node.replica.dueAt(), node.replica.wakeAt()) + node.startedAt);
+    const wake = onGrid(Math.min(node.replica.nextDelayDeadline(), node.replica.nextTimerDeadline()) + node.startedAt);
     must(wake > this.now, 'core', () => `${node.id} needs a turn at ${wake} although it had its turn at ${this.now}: it would spin`);
     if (wake === node.wakeAt) return;
     node.wakeAt = wake;

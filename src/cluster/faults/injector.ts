@@ -93,7 +93,7 @@ export class FaultInjector {
   }
 
   /** Returns true for a node in `unableToFollow`. */
-  isUnavailable(id: string): boolean {
+  cannotFollow(id: string): boolean {
     return this.unableToFollow.has(id);
   }
 

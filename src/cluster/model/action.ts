@@ -63,7 +63,7 @@ interface ActionTraits {
   /** The node without which chaos cannot begin it. */
   readonly needs?: 'leader' | 'its node';
   /** Nodes are told of it, and behave as if it were so: `clock` changes the time that a node sees, and not that of the machine. */
-  readonly isTold?: true;
+  readonly isSimulatedByNode?: true;
   /** Only its end shows whether it had an effect. */
   readonly isSeenLate?: true;
   /** Chaos has one of this kind at a time. */
@@ -85,16 +85,24 @@ const TABLE = {
     tint: '#8A6D00',
     chaos: 'setting',
     needs: 'its node',
-    isTold: true,
+    isSimulatedByNode: true,
     isSingle: true,
   },
-  clock: { endedBy: [], needsInjection: true, tint: '#332288', chaos: 'setting', needs: 'its node', isTold: true, isSingle: true },
+  clock: {
+    endedBy: [],
+    needsInjection: true,
+    tint: '#332288',
+    chaos: 'setting',
+    needs: 'its node',
+    isSimulatedByNode: true,
+    isSingle: true,
+  },
   promote: { endedBy: [], tint: '#117733', button: 'Promote', chaos: 'once', needs: 'its node' },
-  quorum: { endedBy: [], tint: '#0072B2', chaos: 'setting', needs: 'leader', isTold: true },
-  network: { endedBy: [], tint: '#009988', chaos: 'setting', needs: 'leader', isTold: true },
+  quorum: { endedBy: [], tint: '#0072B2', chaos: 'setting', needs: 'leader', isSimulatedByNode: true },
+  network: { endedBy: [], tint: '#009988', chaos: 'setting', needs: 'leader', isSimulatedByNode: true },
   resume: { endedBy: [], button: 'Resume' },
   heal: { endedBy: [], button: 'Heal' },
-  'mend-disk': { endedBy: [], needsInjection: true, isTold: true },
+  'mend-disk': { endedBy: [], needsInjection: true, isSimulatedByNode: true },
   takeover: { endedBy: [], tint: '#117733' },
 } as const satisfies Readonly<Record<MarkKind, ActionTraits>>;
 

@@ -142,7 +142,7 @@ export class CoreCluster {
     if (node.paused !== null) return void node.paused.push(...inputs);
     for (const input of inputs) node.drive.take(this.now, input);
     node.drive.turn(this.now);
-    node.wakeAt = Math.min(node.replica.dueAt(), node.replica.wakeAt());
+    node.wakeAt = Math.min(node.replica.nextDelayDeadline(), node.replica.nextTimerDeadline());
     assert(!(node.wakeAt <= this.now), `${node.id} needs a turn at ${node.wakeAt} although it had its turn at ${this.now}: it would spin`);
   }
 

@@ -9,10 +9,11 @@ import type { Ms } from '../../lib/units.ts';
 import { Election, type ElectionParts } from './election.ts';
 import type { Leader, LeaderSettings } from './leader.ts';
 import type { ElectionOptions, NodeId, PeerResponse, PromoteInput, PromoteResult, PromoteSuccess, WriteFailure } from './message.ts';
+import { explainObstacle } from './obstacle-text.ts';
 import { refuseQuorum } from './quorum.ts';
 import { electionOptionsFor } from './responders.ts';
 
-type CandidateParts = Omit<ElectionParts, 'purpose'>;
+type CandidateParts = Omit<ElectionParts, 'options'>;
 
 export type PromotionOptions = ElectionOptions & Pick<PromoteInput, 'isDryRun' | 'timeoutMs'>;
 
@@ -52,13 +53,21 @@ export class Candidate {
     return this.#request !== null && this.#election?.phase === 'looking' ? null : this.#election;
   }
 
+  /** Says why the `current` election does not proceed; null if there is none. */
+  get waitingFor(): string | null {
+    return this.current && describeWait(this.current);
+  }
+
   /** See `Election.promisedEpoch`. */
   get promisedEpoch(): number {
     return this.#election?.promisedEpoch ?? 0;
   }
 
-  wakeAt(now: Ms): Ms {
-    return Math.min(this.#election?.wakeAt(now) ?? Number.POSITIVE_INFINITY, this.#request?.deadlineAt ?? Number.POSITIVE_INFINITY);
+  nextTimerDeadline(now: Ms): Ms {
+    return Math.min(
+      this.#election?.nextTimerDeadline(now) ?? Number.POSITIVE_INFINITY,
+      this.#request?.deadlineAt ?? Number.POSITIVE_INFINITY,
+    );
   }
 
   /** Campaigns because this node was the leader when it stopped, or is the initial leader. */
@@ -141,7 +150,7 @@ export class Candidate {
     this.#election?.turn(now);
     // The check must not wait for the next turn, which may never come, because every node has responded already.
     if (!this.#election?.isOvertaken || !this.#parts.host.isStoreFree()) return null;
-    const why = this.#election.waitingFor;
+    const why = describeWait(this.#election);
     this.#parts.host.emit({ t: 'note', level: 'warn', event: 'overtaken', data: { why } });
     this.#election = null;
     return why;
@@ -174,7 +183,8 @@ export class Candidate {
   #respondIfDecided({ options }: PendingPromotion, election: Election, hasTimedOut: boolean): boolean {
     const preVote = election.preVoteResult(hasTimedOut);
     if (preVote.t === 'wait' || (preVote.t === 'go' && !options.isDryRun)) return false;
-    if (preVote.t === 'stuck') this.fail(preVote.obstacle.message, preVote.obstacle.code, detailOf(election));
+    if (preVote.t === 'stuck')
+      this.#respond({ ok: false, ...explainObstacle(preVote.obstacle, election.candidate), detail: detailOf(election) });
     else this.#respond({ ok: true, isDryRun: true, ...summaryOfElection(election) });
     this.#endElection(options);
     return true;
@@ -192,7 +202,7 @@ export class Candidate {
         : `epoch ${rival.epoch} of ${rival.node} came first, and is not open yet`;
     const continues = !isInPreVote || election.hasRequestedVotes;
     const outcome = continues ? 'the promotion goes on, and may still succeed' : 'nothing was changed';
-    const message = `not open after ${Math.round(options.timeoutMs)} ms: ${election?.waitingFor ?? fallbackReason}; ${outcome}`;
+    const message = `not open after ${Math.round(options.timeoutMs)} ms: ${election === null ? fallbackReason : describeWait(election)}; ${outcome}`;
     this.fail(message, 'not_open', { ...(election !== null && detailOf(election)), ...(continues && { goes_on: true }) });
     if (isInPreVote) this.#endElection(options);
   }
@@ -230,18 +240,18 @@ export class Candidate {
     if (options.reason !== 'failover' && hard?.promisedTo === nodeId) this.resumeAfterRestart();
   }
 
-  #campaignFor(node: NodeId, purpose: ElectionOptions): void {
+  #campaignFor(node: NodeId, options: ElectionOptions): void {
     this.#parts.host.emit({ t: 'note', level: 'info', event: 'asked to lead', data: { by: node } });
-    this.#election = this.#newElection(purpose);
+    this.#election = this.#newElection(options);
   }
 
-  #newElection(purpose: ElectionOptions): Election {
+  #newElection(options: ElectionOptions): Election {
     const onElectionWon = (settings: LeaderSettings) => {
       if (this.#request !== null) this.#request.won = summaryOfElection(election);
       this.#election = null;
       this.#parts.onWon(settings);
     };
-    const election: Election = new Election({ ...this.#parts, purpose, onWon: onElectionWon });
+    const election: Election = new Election({ ...this.#parts, options, onWon: onElectionWon });
     return election;
   }
 
@@ -278,4 +288,8 @@ function summaryOfElection({ epoch, quorum, won, recovered, assessment }: Electi
 function detailOf({ assessment }: Election): WriteFailure['detail'] {
   const { responders, missing, leader, losslessForQuorum, kMin } = assessment;
   return { responders, missing, leader, lossless_for_quorum: losslessForQuorum, k_min: kMin };
+}
+
+function describeWait({ obstacle, candidate }: Election): string {
+  return explainObstacle(obstacle, candidate).message;
 }

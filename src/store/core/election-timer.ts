@@ -118,7 +118,7 @@ export class ElectionTimer {
     this.#randomizedTimeoutMs = this.#elapsedMs + this.#drawTimeout();
   }
 
-  wakeAt(): Ms {
+  nextTimerDeadline(): Ms {
     const intervalMs = (this.timeoutMs * HEARTBEAT_FRACTION) / 2;
     return (this.#tickedAt ?? 0) + (this.#remainingMs > 0 ? Math.min(this.#remainingMs, intervalMs) : intervalMs);
   }

@@ -9,6 +9,8 @@
  *    instead. That is impossible here, because followers receive writes in any order, so that each may have writes that the others lack.
  * 4. Store the start of the epoch (phase `storing`). The node then leads, and the epoch is open once a majority has reached it.
  *
+ * The safety rules are in responders.ts. They are checked twice: with the pre-vote, to give up early, and with the votes, which decide.
+ *
  * Terms (see also docs/protocol.md, "Opening an epoch"):
  *
  * - An *epoch* is Raft's term, and a *promise* is Raft's vote. A node has *reached* an epoch when its data include the start of that epoch.
@@ -42,14 +44,12 @@ import {
   assess,
   type CandidateInfo,
   dataAtBootstrap,
-  findElectionObstacle,
-  findForeignNode,
-  foreignNodeObstacle,
+  findBrokenRule,
   isAhead,
   missingAtBootstrap,
-  notOpen,
   type Obstacle,
   obstacleOfBlank,
+  obstacleOfForeignNode,
   obstacleOfLeader,
   obstacleOfRival,
 } from './responders.ts';
@@ -76,7 +76,7 @@ export interface CandidateConfig extends RunningIdentity {
 
 export interface ElectionParts {
   readonly config: CandidateConfig;
-  readonly purpose: ElectionOptions;
+  readonly options: ElectionOptions;
   /** Holds the hard state and the position of this node. */
   readonly follower: Follower;
   readonly host: Host;
@@ -106,31 +106,41 @@ type PreVoteResult =
       readonly askAgain: readonly NodePosition[];
     };
 
+/** The outcome of the vote so far. */
+export type VoteResult = { readonly t: 'won'; readonly won: WonEpoch } | { readonly t: 'wait'; readonly obstacle: Obstacle };
+
 type ElectionRequest = PositionRequest | FenceRequest | RowsRequest;
 
 export class Election {
-  /** Pre-vote, vote with gathering, and storing the start of the epoch. */
+  readonly candidate: CandidateInfo;
+  /**
+   * `looking` → `fencing` → `storing`. The vote returns to `looking` if a voter has restarted or is in a newer epoch. Invariant: `storing`
+   * is final.
+   */
   phase: 'looking' | 'fencing' | 'storing' = 'looking';
-  /** Why the election does not proceed, for people. */
-  waitingFor = 'not every node has answered yet';
+  /** Why the last turn did not proceed. It is only reported, and decides nothing. */
+  obstacle: Obstacle = { t: 'awaits-pre-votes' };
   /** True if this node gives up: the pre-vote is stuck, and `#isSuperseded`. */
   isOvertaken = false;
-  /** The newest epoch that this node has promised to itself, or is about to; 0 if there is none. */
+  /**
+   * The newest epoch that this node has promised to itself; 0 before its first vote. Invariants: it only grows, and it is durable before
+   * another node is asked for its vote, so this node never campaigns for an epoch twice.
+   */
   promisedEpoch = 0;
-  /** Null until the epoch is won. */
+  /** Invariant: set exactly in the phase `storing`, and then the rows of all voters that count are durable here. */
   won: WonEpoch | null = null;
 
   readonly #parts: ElectionParts;
   readonly #host: Host;
-  readonly #candidate: CandidateInfo;
   readonly #others: readonly NodeId[];
-  /** Null until the vote if this node has no hard state. */
+  /** Null until the vote if this node has no hard state. Invariant: it never changes once it is set. */
   #ownLineage: string | null;
   readonly #isBootstrap: boolean;
   /** True if this node is blank, and campaigns with the rows that it has left. */
   readonly #hasOnlyLeftover: boolean;
-  /** The responses to the pre-vote. */
+  /** The responses to the pre-vote. Their senders may still accept writes of the old leader, so these positions prove nothing. */
   readonly #positions = new Map<NodeId, NodePosition>();
+  /** The votes and their rows. Invariant: all are for `promisedEpoch`, so no older leader can add a write to these positions. */
   readonly #gathering: Gathering;
   readonly #requests = new ElectionRequests<ElectionRequest['t']>();
   /**
@@ -138,23 +148,25 @@ export class Election {
    * reached a newer epoch. The voters then reject their old leader, so without a handover the cluster would stay without one.
    */
   #handoverTarget: NodeId | null = null;
+  /** The newest epoch that any node has reported as promised. Invariant: it only grows, and each vote is for a newer one. */
   #highestEpoch: number;
+  /** See `SKIPPED_EPOCHS`; 0 without force. */
   readonly #skippedEpochs: number;
   #isAbandoned = false;
 
   constructor(parts: ElectionParts) {
-    const { purpose, follower, host } = parts;
+    const { options, follower, host } = parts;
     const { hard, position } = follower;
     this.#parts = parts;
     this.#host = host;
     this.#gathering = new Gathering(follower, host);
-    this.#candidate = { nodeId: follower.nodeId, members: follower.members, purpose };
-    this.#others = this.#candidate.members.map((member) => member.id).filter((id) => id !== follower.nodeId);
-    this.#isBootstrap = position.watermark.epoch === 0 && purpose.reason === 'start';
+    this.candidate = { nodeId: follower.nodeId, members: follower.members, options };
+    this.#others = this.candidate.members.map((member) => member.id).filter((id) => id !== follower.nodeId);
+    this.#isBootstrap = position.watermark.epoch === 0 && options.reason === 'start';
     this.#hasOnlyLeftover = follower.leftoverEpoch > 0;
     this.#ownLineage = follower.storedHard?.lineage ?? null;
     this.#highestEpoch = hard?.promisedEpoch ?? 0;
-    this.#skippedEpochs = purpose.isForced ? Math.round(SKIPPED_EPOCHS * host.jitter()) : 0;
+    this.#skippedEpochs = options.isForced ? Math.round(SKIPPED_EPOCHS * host.jitter()) : 0;
   }
 
   /** Takes the next step. A step that writes to the store waits until the store is free. */
@@ -167,7 +179,7 @@ export class Election {
     const preVote = this.preVoteResult();
     if (preVote.t === 'go' && this.#host.isStoreFree()) return this.#voteForSelf();
     if (preVote.t !== 'go') {
-      this.waitingFor = preVote.obstacle.message;
+      this.obstacle = preVote.obstacle;
       this.isOvertaken = preVote.t === 'stuck' && this.#isSuperseded;
       this.#requests.askAgain(preVote.askAgain, now);
     }
@@ -181,9 +193,9 @@ export class Election {
     if (isVoterAhead) {
       this.#restartPreVote();
     } else {
-      const result = this.voteResult();
-      if (typeof result !== 'string') return this.#storeEpochStart(result);
-      this.waitingFor = result;
+      const vote = this.voteResult();
+      if (vote.t === 'won') return this.#storeEpochStart(vote.won);
+      this.obstacle = vote.obstacle;
     }
     this.#sendRequests(now);
   }
@@ -221,7 +233,7 @@ export class Election {
 
   #onVote(node: NodeId, position: NodePosition, now: Ms): void {
     // The node may have promised an earlier attempt instead, or it is blank and has promised nothing.
-    const isGranted = position.promisedEpoch === this.promisedEpoch && position.promisedTo === this.#candidate.nodeId;
+    const isGranted = position.promisedEpoch === this.promisedEpoch && position.promisedTo === this.candidate.nodeId;
     if (isGranted) this.#gathering.addPromise(node, position, this.#isSource(position) ? this.#ownPosition.watermark : null);
     else this.#requests.onFailure(node, now);
   }
@@ -244,7 +256,7 @@ export class Election {
     this.#chooseHandoverTarget(now);
   }
 
-  wakeAt(now: Ms): Ms {
+  nextTimerDeadline(now: Ms): Ms {
     let at = Number.POSITIVE_INFINITY;
     if (this.phase === 'storing') return at;
     for (const node of this.#others) {
@@ -264,11 +276,11 @@ export class Election {
 
   /** Returns the cluster's quorum for the epoch: the one that is in force, unless an operator asked for another one. */
   get quorum(): QuorumSetting {
-    const { config, purpose } = this.#parts;
+    const { config, options } = this.#parts;
     const { quorum: known, kMin } = this.assessment;
-    if (purpose.quorum === null && known !== null) return known;
+    if (options.quorum === null && known !== null) return known;
     // Data of an older kvctl have no stored quorum, so the configured one is still in force.
-    const quorum = purpose.quorum ?? config.quorum ?? kMin ?? DEFAULT_WRITE_QUORUM;
+    const quorum = options.quorum ?? config.quorum ?? kMin ?? DEFAULT_WRITE_QUORUM;
     return { quorum: Math.min(quorum, this.#others.length), setAt: { epoch: this.epoch, seq: 0 } };
   }
 
@@ -293,17 +305,14 @@ export class Election {
    */
   preVoteResult(hasTimedOut = false): PreVoteResult {
     if (this.#isBootstrap) return this.#bootstrapResult();
-    if (this.#handoverTarget !== null) {
-      const why = `${this.#handoverTarget} reached an epoch that this node did not, and is asked to lead`;
-      return { t: 'wait', obstacle: notOpen(why), askAgain: [] };
-    }
+    if (this.#handoverTarget !== null) return { t: 'wait', obstacle: { t: 'handover', node: this.#handoverTarget }, askAgain: [] };
     const positions = [...this.#positions.values()];
     const obstacle = this.#findObstacle(positions);
     const haveAllResponded = hasTimedOut || this.#haveRespondedOrFailed(this.#others, this.#positions);
     if (obstacle !== null) return this.#resultOfObstacle(obstacle, positions, haveAllResponded);
     // This node could win with the responses so far, but further ones can make the change of leader safer.
     const waitsForMore = !haveAllResponded && this.#waitsForAllNodes && !this.#needsOnlyMajority;
-    return waitsForMore ? { t: 'wait', obstacle: notOpen(this.waitingFor), askAgain: [] } : { t: 'go' };
+    return waitsForMore ? { t: 'wait', obstacle: this.obstacle, askAgain: [] } : { t: 'go' };
   }
 
   /** The first start of a cluster needs every node, and none of them may have other data. */
@@ -320,43 +329,42 @@ export class Election {
     // A response that is still missing may remove it.
     if (!haveAllResponded && !this.#isSuperseded) return { t: 'wait', obstacle, askAgain: [] };
     // The outcome depends on the rival's election, so poll all nodes again.
-    if (this.#isContested && this.#candidate.purpose.reason !== 'start') return { t: 'wait', obstacle, askAgain: positions };
+    if (this.#isContested && this.candidate.options.reason !== 'start') return { t: 'wait', obstacle, askAgain: positions };
     // Keep polling the nodes that may change: a blank node may still be filled by its last leader, and one of another cluster be
     // replaced.
     return { t: 'stuck', obstacle, askAgain: positions.filter(({ isBlank, lineage }) => isBlank || lineage !== this.#lineage) };
   }
 
-  /** Returns the outcome if the votes and the gathered rows are enough to win. Otherwise returns what is missing, for people. */
-  voteResult(): WonEpoch | string {
-    const { purpose } = this.#candidate;
+  /** Decides whether the votes and the gathered rows are enough to win. */
+  voteResult(): VoteResult {
+    const { options } = this.candidate;
     // A node counts only when all its rows are here.
     const complete = this.#gathering.completePositions();
     const assessment = this.#assess(complete);
-    const obstacle = this.#isBootstrap
-      ? missingAtBootstrap(this.#others, complete)
-      : findElectionObstacle(
-          this.#candidate,
-          this.#ownPosition,
-          assessment,
-          `promised epoch ${this.promisedEpoch} and handed over what they hold`,
-        );
-    if (obstacle !== null) return obstacle.message;
+    const obstacle = this.#isBootstrap ? missingAtBootstrap(this.#others, complete) : this.#checkRules(assessment, this.promisedEpoch);
+    if (obstacle !== null) return { t: 'wait', obstacle };
     const isWaitOver = this.#haveRespondedOrFailed(this.#awaitedNodes(assessment), complete);
-    if (!isWaitOver) return `missing: ${assessment.missing.join(', ')}`;
+    if (!isWaitOver) return { t: 'wait', obstacle: { t: 'awaits-votes', nodes: assessment.missing } };
     const sources = this.#gathers ? assessment.sources.flatMap((node) => complete.get(node) ?? []) : [];
     const completeTo = sources.reduce((newest, { watermark }) => maxVersion(newest, watermark), this.#ownPosition.watermark);
-    const isForced = purpose.isForced && (!assessment.isLossless || !purpose.gathers || assessment.needsRefill || this.#hasOnlyLeftover);
+    const isForced = options.isForced && (!assessment.isLossless || !options.gathers || assessment.needsRefill || this.#hasOnlyLeftover);
     // The rows that blank nodes had left may need a smaller quorum than the others know of.
     const blankSources = [...complete.values()].filter((position) => position.isBlank && this.#isSource(position));
     const kMins = [assessment, ...blankSources].flatMap(({ kMin }) => kMin ?? []);
-    return { kMin: kMins.length === 0 ? null : Math.min(...kMins), completeTo, isForced, assessment };
+    return { t: 'won', won: { kMin: kMins.length === 0 ? null : Math.min(...kMins), completeTo, isForced, assessment } };
+  }
+
+  #checkRules(assessment: Assessment, votedEpoch: number | null): Obstacle | null {
+    const own = this.#ownPosition;
+    const rule = findBrokenRule(this.candidate.options, own, assessment);
+    return rule === null ? null : { t: rule, own, assessment, votedEpoch };
   }
 
   /** Promises the next epoch to this node itself. Only then are the others asked for their promises. */
   #voteForSelf(): void {
     const { config, follower } = this.#parts;
-    const { nodeId, members } = this.#candidate;
-    if (this.#candidate.purpose.reason === 'failover' && !this.hasRequestedVotes) {
+    const { nodeId, members } = this.candidate;
+    if (this.candidate.options.reason === 'failover' && !this.hasRequestedVotes) {
       const data = { epoch: this.epoch, missing: this.assessment.missing };
       this.#host.emit({ t: 'note', level: 'warn', event: 'takes over by itself', data });
     }
@@ -375,7 +383,7 @@ export class Election {
   #storeEpochStart(won: WonEpoch): void {
     this.won = won;
     this.phase = 'storing';
-    this.waitingFor = 'the local store takes the opening of the epoch';
+    this.obstacle = { t: 'awaits-store' };
     const { follower, onWon } = this.#parts;
     const { nodeId } = follower;
     const { position, newest, peers } = follower;
@@ -384,7 +392,7 @@ export class Election {
     const head: Version = { epoch: this.promisedEpoch, seq: maxVersion(newest, position.watermark).seq };
     const { completeTo, isForced, assessment } = won;
     // Without gathering, no write is certain to survive. No quorum is as large as the number of members.
-    const certainForQuorum = this.#candidate.purpose.gathers ? assessment.certainForQuorum : this.#candidate.members.length;
+    const certainForQuorum = this.candidate.options.gathers ? assessment.certainForQuorum : this.candidate.members.length;
     const epochStart: OpenedEpoch = { epoch: head.epoch, leader: nodeId, seq: head.seq, completeTo, isForced, certainForQuorum };
     const newPosition: Position = {
       watermark: head,
@@ -411,9 +419,9 @@ export class Election {
         if (!this.#needsPosition(node)) continue;
         this.#send(node, {
           t: 'look',
-          from: this.#candidate.nodeId,
+          from: this.candidate.nodeId,
           isHandover: node === this.#handoverTarget,
-          ...(this.#candidate.purpose.reason === 'failover' && { isSuccessor: true }),
+          ...(this.candidate.options.reason === 'failover' && { isSuccessor: true }),
         });
       } else if (promised === undefined) this.#send(node, this.#voteRequestFor(node));
       else if (promised.cursor !== null) this.#send(node, this.#rowsRequestSince(promised.cursor, promised.position));
@@ -425,7 +433,7 @@ export class Election {
   }
 
   #voteRequestFor(node: NodeId): FenceRequest {
-    const { nodeId, members } = this.#candidate;
+    const { nodeId, members } = this.candidate;
     const known = this.#positions.get(node);
     return {
       t: 'fence',
@@ -445,7 +453,7 @@ export class Election {
     const { pageRows: limit, batchBytes: maxBytes } = this.#parts.config.limits;
     return {
       t: 'rows',
-      from: this.#candidate.nodeId,
+      from: this.candidate.nodeId,
       lineage: this.#lineage,
       epoch: this.promisedEpoch,
       incarnation,
@@ -468,7 +476,7 @@ export class Election {
     const own = this.#ownPosition;
     const ahead = [...this.#positions.values()].filter((each) => isAhead(each, own) && each.watermark.epoch < own.promisedEpoch);
     // The voters of this node reject their old leader, so a handover is needed if this node cannot lead.
-    const needsHandover = own.promisedTo === this.#candidate.nodeId && ahead.length > 0;
+    const needsHandover = own.promisedTo === this.candidate.nodeId && ahead.length > 0;
     const [best] = ahead.sort((a, b) => b.watermark.epoch - a.watermark.epoch || b.ledEpoch - a.ledEpoch);
     const target = needsHandover && best !== undefined ? best : null;
     // A new target is asked at once.
@@ -478,7 +486,7 @@ export class Election {
 
   /** True if the pre-vote waits for a response or a failure from every node, because each response makes the change of leader safer. */
   get #waitsForAllNodes(): boolean {
-    const { reason } = this.#candidate.purpose;
+    const { reason } = this.candidate.options;
     return reason === 'start' || reason === 'operator';
   }
 
@@ -494,7 +502,7 @@ export class Election {
   }
 
   #assess(positions: ReadonlyMap<NodeId, NodePosition>): Assessment {
-    return assess(this.#ownPosition, [...positions.values()], this.#candidate.members);
+    return assess(this.#ownPosition, [...positions.values()], this.candidate.members);
   }
 
   /** Returns the nodes to wait for even if the votes of the others are enough. The wait for a node ends when a request to it fails. */
@@ -522,7 +530,7 @@ export class Election {
   /** Returns true if the node's rows are gathered. Those that a blank node has left are gathered only by force. */
   #isSource(promised: NodePosition): boolean {
     const reached = this.#ownPosition.watermark.epoch;
-    if (this.#candidate.purpose.isForced && promised.leftoverEpoch === reached) return this.#gathers;
+    if (this.candidate.options.isForced && promised.leftoverEpoch === reached) return this.#gathers;
     // An outdated node of an older kvctl reports its epoch only in the pre-vote, because it is blank once it promises.
     const held = promised.isBlank ? this.#positions.get(promised.node) : promised;
     return this.#gathers && held?.isBlank === false && held.watermark.epoch === reached;
@@ -531,48 +539,48 @@ export class Election {
   /** True if this node bootstraps the cluster, or was the leader when it stopped. It has every write, so it waits for no optional node. */
   get #needsOnlyMajority(): boolean {
     const { ledEpoch, watermark } = this.#ownPosition;
-    return this.#isBootstrap || (this.#candidate.purpose.reason === 'start' && ledEpoch === watermark.epoch);
+    return this.#isBootstrap || (this.candidate.options.reason === 'start' && ledEpoch === watermark.epoch);
   }
 
   /** Returns true if an operator forces this node to lead, although a majority has lost its data. */
   get #refillsBlankNodes(): boolean {
-    return this.#candidate.purpose.isForced && this.#assess(this.#positions).needsRefill;
+    return this.candidate.options.isForced && this.#assess(this.#positions).needsRefill;
   }
 
   /** Returns true if other nodes may have rows that this one lacks. */
   get #gathers(): boolean {
-    return !this.#isBootstrap && this.#candidate.purpose.gathers;
+    return !this.#isBootstrap && this.candidate.options.gathers;
   }
 
   /** Returns why this node cannot win, according to the pre-vote; null if it can. */
   #findObstacle(positions: readonly NodePosition[]): Obstacle | null {
     const own = this.#ownPosition;
-    const foreignNode = findForeignNode(this.#lineage, positions);
-    if (foreignNode !== undefined) return foreignNodeObstacle(foreignNode, this.#lineage);
-    if (own.isBlank) return obstacleOfBlank(this.#candidate, own, positions);
-    const obstacle = findElectionObstacle(this.#candidate, own, this.assessment, 'answer');
-    if (obstacle !== null || this.#candidate.purpose.reason !== 'failover') return obstacle;
+    const foreignNode = obstacleOfForeignNode(this.#lineage, positions);
+    if (foreignNode !== null) return foreignNode;
+    if (own.isBlank) return obstacleOfBlank(this.candidate, own, positions);
+    const obstacle = this.#checkRules(this.assessment, null);
+    if (obstacle !== null || this.candidate.options.reason !== 'failover') return obstacle;
     // After the vote has begun, the voters reject their old leader, so only a rival candidate can stop this one.
     return this.hasRequestedVotes
-      ? obstacleOfRival(this.#candidate, positions, this.promisedEpoch)
-      : obstacleOfLeader(this.#candidate, positions);
+      ? obstacleOfRival(this.candidate, positions, this.promisedEpoch)
+      : obstacleOfLeader(this.candidate, positions);
   }
 
   /** Returns true if no operator waits for this node to lead, and another one has reached a newer epoch or wins the tie-break. */
   get #isSuperseded(): boolean {
-    const { reason } = this.#candidate.purpose;
+    const { reason } = this.candidate.options;
     const positions = [...this.#positions.values()];
     const own = this.#ownPosition;
-    if (reason === 'failover') return this.hasRequestedVotes && obstacleOfRival(this.#candidate, positions, this.promisedEpoch) !== null;
+    if (reason === 'failover') return this.hasRequestedVotes && obstacleOfRival(this.candidate, positions, this.promisedEpoch) !== null;
     return reason === 'start' && positions.some((each) => isAhead(each, own));
   }
 
   /** Returns true if another candidate is about to lead nodes that are ahead of this one, so that it is not known yet who leads. */
   get #isContested(): boolean {
-    const { reached } = this.assessment;
+    const { newestEpoch } = this.assessment;
     const isRival = ({ promisedEpoch, promisedTo }: NodePosition) =>
-      promisedEpoch > reached && promisedTo !== null && promisedTo !== this.#candidate.nodeId;
-    return reached > this.#ownPosition.watermark.epoch && [...this.#positions.values()].some(isRival);
+      promisedEpoch > newestEpoch && promisedTo !== null && promisedTo !== this.candidate.nodeId;
+    return newestEpoch > this.#ownPosition.watermark.epoch && [...this.#positions.values()].some(isRival);
   }
 
   /** Returns true if each of the nodes has responded, or its last request has failed. */

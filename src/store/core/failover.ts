@@ -41,8 +41,8 @@ export class Failover {
   }
 
   /** Returns when the election timer needs a tick, or when the leadership must be transferred; Infinity if never. */
-  wakeAt(leader: Leader | null): Ms {
-    if (leader === null) return this.#timer.wakeAt();
+  nextTimerDeadline(leader: Leader | null): Ms {
+    if (leader === null) return this.#timer.nextTimerDeadline();
     const isTransferPending = this.#isShuttingDown && leader.isOpen && !leader.hasSteppedDown;
     return isTransferPending ? this.#transferDeadline : Number.POSITIVE_INFINITY;
   }

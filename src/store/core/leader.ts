@@ -421,16 +421,16 @@ export class Leader implements LinkOwner {
   }
 
   /** Returns when the next record of a stream has to be sent. */
-  dueAt(): Ms {
+  nextDelayDeadline(): Ms {
     let at = Number.POSITIVE_INFINITY;
-    for (const link of this.links) at = Math.min(at, link.dueAt());
+    for (const link of this.links) at = Math.min(at, link.nextDelayDeadline());
     return at;
   }
 
   /** Returns when `turn` has something else to do. */
-  wakeAt(now: Ms): Ms {
+  nextTimerDeadline(now: Ms): Ms {
     let at = Math.min(this.#acks.nextAt, this.#confirmations.deadlineAt, this.#quorum.deadlineAt);
-    for (const link of this.links) at = Math.min(at, link.wakeAt(now));
+    for (const link of this.links) at = Math.min(at, link.nextTimerDeadline(now));
     return at;
   }
 

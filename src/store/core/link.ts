@@ -140,12 +140,12 @@ export class Link {
   }
 
   /** Returns when the next record of the stream has to be sent, or Infinity. This time must be kept exactly. */
-  dueAt(): Ms {
+  nextDelayDeadline(): Ms {
     return this.#queue.streamDueAt();
   }
 
   /** Returns when `pump` has something else to do, or Infinity. */
-  wakeAt(now: Ms): Ms {
+  nextTimerDeadline(now: Ms): Ms {
     if (this.#inFlight.size > 0) return Number.POSITIVE_INFINITY;
     if (this.state === 'stream') return this.#timer.heartbeatAt;
     if (this.state === 'probe') return this.#timer.retryAt;

@@ -76,7 +76,7 @@ export type Input =
   | { readonly t: 'read'; readonly id: number; readonly key: string; readonly isLinearizable?: boolean }
   /**
    * All inputs that arrived together have been passed in, so their effects may be stored and sent now. A `turn` must follow every
-   * other input soon, and is due at the time that `dueAt` and `wakeAt` return.
+   * other input soon, and is due at the time that `nextDelayDeadline` and `nextTimerDeadline` return.
    */
   | { readonly t: 'turn' }
   | { readonly t: 'persisted'; readonly token: number; readonly previous: ReadonlyMap<string, KvRecord | null> }

@@ -117,7 +117,7 @@ export class Recovery {
     if (node !== undefined) this.#blank.delete(node);
   }
 
-  wakeAt(): Ms {
+  nextTimerDeadline(): Ms {
     return this.#inFlight.size > 0 ? Number.POSITIVE_INFINITY : this.#retryAt;
   }
 

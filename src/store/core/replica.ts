@@ -34,11 +34,11 @@ import type {
   WriteFailure,
 } from './message.ts';
 import { type LinkSetting, Network } from './network.ts';
+import { describeMissingHardState } from './obstacle-text.ts';
 import { Operations, StoreReadError } from './operations.ts';
 import type { StoredState } from './promise.ts';
 import type { KvRecord, Member } from './record.ts';
 import { type NodeAddress, refusalOf, refusalWhileDraining } from './refusal.ts';
-import { describeMissingHardState } from './responders.ts';
 import { isOfNewerLeader, showsOpenEpoch } from './sender-role.ts';
 import type { Phase, Status } from './status.ts';
 import type { TraceRow } from './trace.ts';
@@ -136,17 +136,17 @@ export class Replica {
     return this.#operations.takeEffects();
   }
 
-  /** Returns the next precise deadline for a `turn`: the end of a simulated delay; Infinity if there is none. Compare `wakeAt`. */
-  dueAt(): Ms {
-    return this.leader?.dueAt() ?? Number.POSITIVE_INFINITY;
+  /** Returns the next precise deadline for a `turn`: the end of a simulated delay; Infinity if there is none. Compare `nextTimerDeadline`. */
+  nextDelayDeadline(): Ms {
+    return this.leader?.nextDelayDeadline() ?? Number.POSITIVE_INFINITY;
   }
 
-  /** Returns the next coarse deadline for a `turn`, such as a heartbeat or a timeout. Unlike at `dueAt`, the turn may be a little late. */
-  wakeAt(): Ms {
-    const leader = this.leader?.wakeAt(this.#now) ?? Number.POSITIVE_INFINITY;
-    const recovery = this.follower.recovery?.wakeAt() ?? Number.POSITIVE_INFINITY;
-    const failover = this.#failover?.wakeAt(this.leader) ?? Number.POSITIVE_INFINITY;
-    return Math.min(leader, this.#candidate.wakeAt(this.#now), recovery, failover);
+  /** Returns the next coarse deadline for a `turn`, such as a heartbeat or a timeout. Unlike at `nextDelayDeadline`, the turn may be a little late. */
+  nextTimerDeadline(): Ms {
+    const leader = this.leader?.nextTimerDeadline(this.#now) ?? Number.POSITIVE_INFINITY;
+    const recovery = this.follower.recovery?.nextTimerDeadline() ?? Number.POSITIVE_INFINITY;
+    const failover = this.#failover?.nextTimerDeadline(this.leader) ?? Number.POSITIVE_INFINITY;
+    return Math.min(leader, this.#candidate.nextTimerDeadline(this.#now), recovery, failover);
   }
 
   /** Returns the name by which the other nodes know this one. */
@@ -179,7 +179,7 @@ export class Replica {
     if (this.storageFailure !== null) return `the local store failed: ${this.storageFailure}`;
     if (this.leader !== null && !this.leader.isOpen) return this.leader.waitingFor;
     if (this.phase === 'deposed') return this.#whyDeposed;
-    return this.follower.recovery?.waitingFor ?? this.#candidate.current?.waitingFor ?? this.#whyNeverContacted;
+    return this.follower.recovery?.waitingFor ?? this.#candidate.waitingFor ?? this.#whyNeverContacted;
   }
 
   /** Returns why this node has no leader yet; null if it has one, is recovering, or bootstraps the cluster. */

@@ -217,7 +217,7 @@ export class Runtime {
     } catch (error) {
       return this.#parts.fatal(error);
     }
-    this.#parts.clock.arm(this.replica.dueAt(), this.replica.wakeAt());
+    this.#parts.clock.arm(this.replica.nextDelayDeadline(), this.replica.nextTimerDeadline());
     if (this.replica.storageFailure === null) this.waitingReads.check();
     else this.waitingReads.stop(new KvctlError('storage_failed', `${this.replica.waitingFor}`));
     this.#parts.afterTurn();

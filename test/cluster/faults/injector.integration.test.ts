@@ -65,7 +65,7 @@ goldenTests(import.meta, async () => {
   let control: ClusterControl;
 
   const nodeText = async ({ id, url }: (typeof nodes)[number]) => {
-    if (control.faults.isUnavailable(id)) return `${id} away`;
+    if (control.faults.cannotFollow(id)) return `${id} away`;
     const [faults, { cut_from: cut = [] }] = await Promise.all([client.faults(url), client.status(url)]);
     const hours = Math.round((faults.wall_clock_ms - Date.now()) / HOUR_MS);
     const found = [
@@ -115,7 +115,7 @@ goldenTests(import.meta, async () => {
       args: { id: text },
       run: ({ id }) => {
         const responds = control.faults.responsive(nodes).some((node) => node.id === id);
-        return `${control.faults.isUnavailable(id) ? 'unavailable' : 'available'}, ${responds ? 'responsive' : 'unresponsive'}`;
+        return `${control.faults.cannotFollow(id) ? 'unavailable' : 'available'}, ${responds ? 'responsive' : 'unresponsive'}`;
       },
     }),
     mend: command({ run: () => control.faults.recoverAll() }),

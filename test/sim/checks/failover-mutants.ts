@@ -11,7 +11,7 @@ import { type Mutant, mutant } from './mutants.ts';
 export const FAILOVER_MUTANTS: readonly Mutant[] = [
   mutant('a node takes over although the others hear the leader', Election.prototype, 'preVoteResult', (right, isLate) => {
     const outlook = right(isLate) as ReturnType<Election['preVoteResult']>;
-    return outlook.t !== 'go' && outlook.obstacle.message.includes('must miss their leader') ? { t: 'go' } : outlook;
+    return outlook.t !== 'go' && outlook.obstacle.t === 'leader-heard' ? { t: 'go' } : outlook;
   }),
   mutant('a node takes over with fewer nodes than the smallest quorum asks for', Candidate.prototype, 'promote', (right, wish, ...rest) =>
     right(wish.reason === 'failover' ? { ...wish, isForced: true } : wish, ...rest),

@@ -154,7 +154,7 @@ export const MUTANTS: readonly Mutant[] = [
     mutant('', Link.prototype, 'pump', function (right, ...args) {
       if (!isLost(this)) right(...args);
     }),
-    mutant('', Link.prototype, 'wakeAt', function (right, now) {
+    mutant('', Link.prototype, 'nextTimerDeadline', function (right, now) {
       return isLost(this) ? Number.POSITIVE_INFINITY : right(now);
     }),
   ),

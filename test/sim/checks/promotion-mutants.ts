@@ -1,6 +1,6 @@
 /** Cores that are broken in a change of leader, one mistake each (see mutants.ts). */
 
-import { Election, type WonEpoch } from '../../../src/store/core/election.ts';
+import { Election, type VoteResult, type WonEpoch } from '../../../src/store/core/election.ts';
 import { Follower } from '../../../src/store/core/follower.ts';
 import { Leader } from '../../../src/store/core/leader.ts';
 import type { Link } from '../../../src/store/core/link.ts';
@@ -15,8 +15,8 @@ import { effects, type Mutant, mutant, together } from './mutants.ts';
 /** Changes what an opening was won with. */
 function opened(name: string, change: (opened: WonEpoch) => WonEpoch): Mutant {
   return mutant(name, Election.prototype, 'voteResult', (right) => {
-    const won = right() as WonEpoch | string;
-    return typeof won === 'string' ? won : change(won);
+    const vote = right() as VoteResult;
+    return vote.t === 'won' ? { t: 'won', won: change(vote.won) } : vote;
   });
 }
 

@@ -30,7 +30,7 @@ class Restart {
     const self = { nodeId: 'n1', incarnation: 'n1-now', start: 1 };
     this.follower = new Follower(self, MEMBERS, { hard: HARD, position, head }, host);
     const config = { ...self, newLineage: 'other', quorum: 1, limits: LIMITS };
-    this.opening = new Election({ config, purpose: electionOptionsFor('start'), follower: this.follower, host, onWon: () => {} });
+    this.opening = new Election({ config, options: electionOptionsFor('start'), follower: this.follower, host, onWon: () => {} });
     this.opening.turn(0);
   }
 
@@ -65,10 +65,10 @@ test('a restarted leader needs the promise of a majority, and takes over the sma
   const restart = new Restart();
   restart.answers('n2', 1, 'n1');
   expect(restart.promise()).toBe(2);
-  expect(restart.opening.voteResult()).toMatch(/^1 of the 2 nodes of a majority promised/);
+  expect(restart.opening.voteResult()).toMatchObject({ t: 'wait', obstacle: { t: 'minority', assessment: { responders: ['n1'] } } });
   restart.answers('n2', 2, 'n1');
   restart.handsOver('n2');
-  expect(restart.opening.voteResult()).toMatchObject({ kMin: 2, completeTo: { epoch: 1, seq: 5 }, isForced: false });
+  expect(restart.opening.voteResult()).toMatchObject({ t: 'won', won: { kMin: 2, completeTo: { epoch: 1, seq: 5 }, isForced: false } });
 });
 
 test('a refusal that comes after the epoch was won changes nothing', () => {
@@ -107,13 +107,13 @@ test('a promise for an epoch that was given up does not count for the next one',
   expect(restart.promise()).toBe(6);
   // n2 answers the request for epoch 2 only now.
   restart.answers('n2', 2, 'n1', fenceOfN2);
-  expect(restart.opening.voteResult()).toMatch(/^1 of the 2 nodes of a majority promised/);
+  expect(restart.opening.voteResult()).toMatchObject({ t: 'wait', obstacle: { t: 'minority', assessment: { responders: ['n1'] } } });
   restart.now = 3000;
   restart.opening.turn(restart.now);
   expect(restart.sent.findLast(({ to }) => to === 'n2')).toMatchObject({ to: 'n2', message: { t: 'fence', epoch: 6 } });
   restart.answers('n2', 6, 'n1');
   restart.handsOver('n2');
-  expect(restart.opening.voteResult()).toMatchObject({ kMin: 2 });
+  expect(restart.opening.voteResult()).toMatchObject({ t: 'won', won: { kMin: 2 } });
 });
 
 test('a leader that lost its newest epoch to another does not lead again', () => {
@@ -122,7 +122,7 @@ test('a leader that lost its newest epoch to another does not lead again', () =>
   restart.opening.onResponse(restart.newest('n2'), newer, 0);
   restart.answers('n3', 1, 'n1');
   expect(restart.promise()).toBe(null);
-  expect(restart.opening.waitingFor).toBe('n2 leads epoch 4, which n1 has not reached yet');
+  expect(restart.opening.obstacle).toMatchObject({ t: 'behind', assessment: { leader: 'n2', newestEpoch: 4 } });
   // The leader of that epoch will call this node.
   expect(restart.opening.isOvertaken).toBe(true);
 });

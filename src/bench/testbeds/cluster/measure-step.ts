@@ -253,7 +253,7 @@ async function applySettings({ cluster, control }: StepContext, { set }: Measure
  */
 function readSettingsWhenConnected({ cluster, control: { faults, settings }, plan, signal }: StepContext): Promise<RowSettings> {
   const hasFault = (id: string) =>
-    faults.isUnavailable(id) || settings.isCut(cluster.leader.id, id) || settings.isCut(id, cluster.leader.id);
+    faults.cannotFollow(id) || settings.isCut(cluster.leader.id, id) || settings.isCut(id, cluster.leader.id);
   const isConnected = ({ up }: RowSettings) => signal.aborted || cluster.followers.every(({ id }) => up.has(id) || hasFault(id));
   const withinMs = plan.testbed.kind === 'temporary' ? RECONNECT_TIMEOUT_MS : 0;
   return pollFor(() => readRowSettings(cluster, faults.unavailable), isConnected, { withinMs, everyMs: POLL_MS });

@@ -116,7 +116,7 @@ export class Nemesis {
       onAction(action, performed);
       return performed;
     } catch (error) {
-      if (!TRAITS[action.kind].isTold || !(error instanceof KvctlError)) throw error;
+      if (!TRAITS[action.kind].isSimulatedByNode || !(error instanceof KvctlError)) throw error;
       return { detail: error.message, nodes: [], pairs: [], isObserved: false };
     }
   }
@@ -138,7 +138,7 @@ export class Nemesis {
     const { cluster, control, schedule } = this.#options;
     const { begin, victims } = fault;
     const { needs } = TRAITS[begin.kind];
-    const away = cluster.nodes.map(({ id }) => id).filter((id) => this.#held.has(id) || control.faults.isUnavailable(id));
+    const away = cluster.nodes.map(({ id }) => id).filter((id) => this.#held.has(id) || control.faults.cannotFollow(id));
     const busy = victims.find((id) => away.includes(id));
     if (busy !== undefined) return `left out: ${busy} was not back yet`;
     if (victims.length > 0 && away.length + victims.length > schedule.maxAway) return 'left out: a majority would not be left';
@@ -147,7 +147,7 @@ export class Nemesis {
     const taken = linksOf(fault).find((link) => this.#held.has(link));
     if (taken !== undefined) return `left out: the link between ${taken.replace(' ', ' and ')} was cut already`;
     if (this.#held.has(begin.kind)) return `left out: another fault of the kind ${begin.kind} was in force`;
-    return needs === 'leader' && control.faults.isUnavailable(cluster.leader.id) ? 'left out: the leader was away' : null;
+    return needs === 'leader' && control.faults.cannotFollow(cluster.leader.id) ? 'left out: the leader was away' : null;
   }
 
   async #sleepUntil(atMs: number): Promise<void> {

@@ -106,11 +106,13 @@ async function setPaused(living: readonly ObservedNode[], isPaused: boolean): Pr
 }
 
 async function becomes(identity: ProcessIdentity, isPaused: boolean): Promise<boolean> {
-  const look = () => {
+  const progress = (): 'reached' | 'pending' | 'gone' => {
     const found = findProcess(identity.pid);
-    return found?.start_time === identity.start_time ? found.isPaused === isPaused && 'so' : 'gone';
+    if (found?.start_time !== identity.start_time) return 'gone';
+    return found.isPaused === isPaused ? 'reached' : 'pending';
   };
-  return (await until(look, { withinMs: PAUSE_MS, everyMs: POLL_MS })) === 'so';
+  await until(() => progress() !== 'pending', { withinMs: PAUSE_MS, everyMs: POLL_MS });
+  return progress() === 'reached';
 }
 
 export function identitiesOf(observed: readonly ObservedNode[]): ProcessIdentity[] {
