@@ -1,18 +1,27 @@
 /** A connection that is opened when it is needed, and again after it broke or a call took too long. */
-import type { Ms } from '../../../lib/units.ts';
-import { within } from '../../engine.ts';
-import { WRITE_MS } from '../../existing.ts';
-import type { Connection } from '../connection.ts';
+import type { Ms } from '../lib/units.ts';
+import { within } from './engine.ts';
+import { WRITE_MS } from './existing.ts';
 
 export class LateError extends Error {}
 
-export class ReconnectingClient {
+interface Options<Connection> {
+  /** A connection that is open already. */
+  readonly first?: Connection;
+  /** Ends a connection, and rejects the calls that wait for the server. The default is its `close`. */
+  readonly end?: (connection: Connection) => void;
+}
+
+export class ReconnectingClient<Connection extends { readonly isOpen: boolean; close(): unknown }> {
   readonly #open: () => Promise<Connection>;
-  #connection: Promise<Connection> | null = null;
+  readonly #end: (connection: Connection) => void;
+  #connection: Promise<Connection> | null;
   #isClosed = false;
 
-  constructor(open: () => Promise<Connection>) {
+  constructor(open: () => Promise<Connection>, { first, end = (connection) => connection.close() }: Options<Connection> = {}) {
     this.#open = open;
+    this.#end = end;
+    this.#connection = first === undefined ? null : Promise.resolve(first);
   }
 
   /** Throws what opening and the work throw, and `LateError`. */
@@ -23,17 +32,14 @@ export class ReconnectingClient {
       work(connection).then((value) => ({ value })),
     );
     if (answer !== null) return answer.value;
-    connection.close();
+    this.#end(connection);
     throw new LateError(`no response within ${timeoutMs / 1_000} s`);
   }
 
   /** Calls that wait for the server are rejected. */
   close(): void {
     this.#isClosed = true;
-    this.#connection?.then(
-      (connection) => connection.close(),
-      () => undefined,
-    );
+    this.#connection?.then(this.#end, () => undefined);
   }
 
   async #connect(): Promise<Connection> {

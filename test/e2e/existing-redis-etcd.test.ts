@@ -55,7 +55,7 @@ describe('Redis', () => {
     await server.ask(['CLIENT', 'PAUSE', '9000', 'ALL']);
     far.isCut = false;
     const { exitCode, stderr } = await ended;
-    expect(stderr).toContain('no response in 6 s');
+    expect(stderr).toContain('no response within ');
     expect(exitCode).toBe(1);
     expect(await state()).toEqual(before);
   });

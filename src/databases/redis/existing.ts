@@ -26,6 +26,7 @@ import {
   WRITE_MS,
 } from '../existing.ts';
 import { type Arrival, LagWatch } from '../lag-watch.ts';
+import { ReconnectingClient } from '../reconnecting-client.ts';
 import { type Client, clientOf, infoOf, versionIn } from './client.ts';
 import { requirePrimary } from './role.ts';
 import { countSentinels, describeOmittedChecks, fetchWriteGuard, outageOf, redisTopology, restartRisk } from './topology.ts';
@@ -55,17 +56,17 @@ export class RedisDatabase implements ExternalDatabase {
   readonly #address: Address;
   readonly #prefix: string;
   /** For everything but the writes. */
-  readonly #control: ReconnectingClient;
+  readonly #control: ReconnectingClient<Client>;
   /** The keys that `close` has to remove. */
   readonly #keys = new Set<string>();
-  readonly #writers: ReconnectingClient[] = [];
+  readonly #writers: ReconnectingClient<Client>[] = [];
   readonly #lagWatch = new LagWatch();
   /** The connection for the probe writes of `lags`. */
   #probe: Client | null = null;
 
   private constructor(address: Address, control: Client, prefix: string, found: FoundDatabase) {
     this.#address = address;
-    this.#control = new ReconnectingClient(() => connect(address), control);
+    this.#control = new ReconnectingClient(() => connect(address), { first: control, end });
     this.#prefix = prefix;
     this.found = found;
   }
@@ -106,12 +107,12 @@ export class RedisDatabase implements ExternalDatabase {
   }
 
   writer(quorum: number): LoadClient {
-    const connection = new ReconnectingClient(() => connect(this.#address));
+    const connection = new ReconnectingClient(() => connect(this.#address), { end });
     this.#writers.push(connection);
     const timedRequest = (work: (client: Client) => Promise<Partial<LoadResponse>>) =>
       timed(async () => {
         try {
-          return await connection.run(work);
+          return await connection.use(work, RESPONSE_TIMEOUT_MS);
         } catch (error) {
           if (error instanceof ErrorReply) this.refusal.refuse(error);
           throw error;
@@ -122,7 +123,7 @@ export class RedisDatabase implements ExternalDatabase {
       open: async () => void (await command('PING')),
       put: (key, valueText) => timedRequest((client) => this.#put(client, `${this.#prefix}${key}`, valueText, quorum)),
       get: (key) => command('GET', `${this.#prefix}${key}`),
-      close: () => connection.close(),
+      close: async () => connection.close(),
     };
   }
 
@@ -145,7 +146,7 @@ export class RedisDatabase implements ExternalDatabase {
   async lags(signal: AbortSignal): Promise<Lags> {
     const { replicas } = this.found;
     this.#probe ??= await connect(this.#address);
-    const before = await this.#control.run(fetchReplication);
+    const before = await this.#control.use(fetchReplication);
     const key = `${this.#prefix}probe`;
     this.#keys.add(key);
     const stored = this.#probe.sendCommand(['SET', key, '', 'EX', `${EXPIRE_S}`]);
@@ -153,7 +154,7 @@ export class RedisDatabase implements ExternalDatabase {
     await withResponseTimeout(this.#probe, () => stored);
     let followers: readonly Follower[] = [];
     const poll = async () => {
-      followers = (await this.#control.run(fetchReplication))?.followers ?? [];
+      followers = (await this.#control.use(fetchReplication))?.followers ?? [];
     };
     const arrivalAt = (id: string): Arrival => {
       const name = replicas.find((replica) => replica.id === id)?.name;
@@ -174,67 +175,32 @@ export class RedisDatabase implements ExternalDatabase {
   }
 
   async status(): Promise<ServerStatus> {
-    const now = await this.#control.run(fetchReplication);
+    const now = await this.#control.use(fetchReplication);
     const online = now?.followers.filter(({ isOnline }) => isOnline) ?? [];
     if (now === null) return { connected: null, behindBytes: null };
-    const memory = await this.#control.run(fetchMemory);
+    const memory = await this.#control.use(fetchMemory);
     const behindBytes = Math.max(0, ...online.map(({ offset }) => now.offset - offset));
     return { connected: online.length, behindBytes, ...(memory === null ? {} : { freeBytes: memory.freeBytes }) };
   }
 
   async close(): Promise<readonly string[]> {
-    await Promise.all(this.#writers.map((writer) => writer.close()));
+    for (const writer of this.#writers) writer.close();
     this.#probe?.destroy();
-    const remove = () => this.#control.run((client) => client.sendCommand(['UNLINK', ...this.#keys]));
+    const remove = () => this.#control.use((client) => client.sendCommand(['UNLINK', ...this.#keys]));
     const failures = this.#keys.size === 0 ? [] : await removeKeys(this.#prefix, remove);
-    await this.#control.close();
+    this.#control.close();
     return failures;
   }
 }
 
-/** One connection. After it breaks, the next call of `run` opens another. */
-class ReconnectingClient {
-  readonly #connect: () => Promise<Client>;
-  #client: Promise<Client> | null;
-  #isClosed = false;
-
-  constructor(connect: () => Promise<Client>, client: Client | null = null) {
-    this.#connect = connect;
-    this.#client = client && Promise.resolve(client);
-  }
-
-  async run<T>(work: (client: Client) => Promise<T>): Promise<T> {
-    if (this.#isClosed) throw new Error('closed');
-    this.#client ??= this.#connect();
-    const pendingClient = this.#client;
-    try {
-      return await withResponseTimeout(await pendingClient, work);
-    } catch (error) {
-      if (!(error instanceof ErrorReply) && this.#client === pendingClient) this.#client = null;
-      throw error;
-    }
-  }
-
-  async close(): Promise<void> {
-    this.#isClosed = true;
-    (await this.#client?.catch(() => null))?.destroy();
-  }
+/** Ends the connection if the server does not respond in time, which rejects the pending commands. */
+function withResponseTimeout<T>(client: Client, work: () => Promise<T>): Promise<T> {
+  return new ReconnectingClient(async () => client, { end }).use(work, RESPONSE_TIMEOUT_MS);
 }
 
-/** Ends the connection if the server does not respond in time, which rejects the pending commands. */
-async function withResponseTimeout<T>(client: Client, work: (client: Client) => Promise<T>): Promise<T> {
-  let isLate = false;
-  const timer = setTimeout(() => {
-    isLate = true;
-    client.destroy();
-  }, RESPONSE_TIMEOUT_MS);
-  try {
-    return await work(client);
-  } catch (error) {
-    throw isLate ? new Error(`no response in ${RESPONSE_TIMEOUT_MS / 1_000} s`) : error;
-  } finally {
-    clearTimeout(timer);
-  }
+/** `close` of a client would wait for the pending commands. */
+function end(client: Client): void {
+  if (client.isOpen) client.destroy();
 }
 
 async function connect(address: Address): Promise<Client> {

@@ -3,11 +3,11 @@
  *
  * The file is separate from the hard state, because older versions refuse unknown fields there. Its loss endangers no write.
  */
-import { open, readFile, rename } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseJson } from '../../lib/text.ts';
 import { formatVersion, parseVersion, type Version } from '../core/version.ts';
-import { syncDirectory } from './store/directory.ts';
+import { replaceFile } from './store/directory.ts';
 
 const FILE = 'write-quorum.json';
 
@@ -34,15 +34,5 @@ export async function loadRememberedQuorum(dataDir: string): Promise<RememberedQ
 
 /** Resolves when the value is durable. After a crash, the file has either the old or the new one. */
 export async function saveRememberedQuorum(dataDir: string, { quorum, replaces }: RememberedQuorum): Promise<void> {
-  const file = join(dataDir, FILE);
-  const draft = `${file}.new`;
-  const handle = await open(draft, 'w', 0o600);
-  try {
-    await handle.writeFile(`${JSON.stringify({ write_quorum: quorum, replaces: replaces && formatVersion(replaces) })}\n`);
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
-  await rename(draft, file);
-  await syncDirectory(dataDir);
+  await replaceFile(join(dataDir, FILE), `${JSON.stringify({ write_quorum: quorum, replaces: replaces && formatVersion(replaces) })}\n`);
 }

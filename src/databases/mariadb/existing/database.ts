@@ -18,10 +18,10 @@ import {
   openError,
   type ServerStatus,
 } from '../../existing.ts';
+import { ReconnectingClient } from '../../reconnecting-client.ts';
 import { hasErrno } from '../connection.ts';
 import type { SqlReplicaStatus } from './dialect.ts';
 import { Login } from './login.ts';
-import { ReconnectingClient } from './reconnecting-client.ts';
 import type { CommitArrival } from './replica.ts';
 import { ScratchTable } from './scratch-table.ts';
 import { countersOf } from './semi-sync.ts';

@@ -7,10 +7,10 @@ import { sleep } from '../../../io/wait.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { within } from '../../engine.ts';
 import { WRITE_MS } from '../../existing.ts';
+import { ReconnectingClient } from '../../reconnecting-client.ts';
 import { SingleFlight } from '../../single-flight.ts';
 import type { Connection } from '../connection.ts';
 import { type CommitPosition, type SqlDialect, type SqlReplicaStatus, withOldNames } from './dialect.ts';
-import { ReconnectingClient } from './reconnecting-client.ts';
 
 export interface CommitArrival {
   /** By `performance.now()`. */
@@ -28,8 +28,8 @@ const RECENT = 10;
 const MAX_MISSED = 3;
 
 export class ReplicaPoller {
-  readonly #polling: ReconnectingClient;
-  readonly #waiting: ReconnectingClient;
+  readonly #polling: ReconnectingClient<Connection>;
+  readonly #waiting: ReconnectingClient<Connection>;
   readonly #replicaStatus: string;
   readonly #status: SingleFlight<SqlReplicaStatus | null>;
   #last: SqlReplicaStatus = {};

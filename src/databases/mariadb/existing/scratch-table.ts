@@ -7,10 +7,10 @@ import { randomBytes } from 'node:crypto';
 import { retryUntilSuccess } from '../../../io/wait.ts';
 import { within } from '../../engine.ts';
 import { NAME, WRITE_MS } from '../../existing.ts';
+import { ReconnectingClient } from '../../reconnecting-client.ts';
 import { type Connection, isRejected } from '../connection.ts';
 import type { SqlDialect } from './dialect.ts';
 import type { Login } from './login.ts';
-import { ReconnectingClient } from './reconnecting-client.ts';
 
 const OWN_NAME = new RegExp(`^${NAME}_[0-9a-f]{8}$`);
 /** Longer than any run, in s. */

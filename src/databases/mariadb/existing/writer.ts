@@ -2,10 +2,10 @@
 import type { Ms } from '../../../lib/units.ts';
 import type { LoadClient, LoadResponse } from '../../../store/client/load-client.ts';
 import { type ConnectFailure, timed } from '../../existing.ts';
+import { LateError, ReconnectingClient } from '../../reconnecting-client.ts';
 import { type Connection, hasErrno, isRejected } from '../connection.ts';
 import type { CommitPosition, SqlDialect } from './dialect.ts';
 import type { Login } from './login.ts';
-import { LateError, ReconnectingClient } from './reconnecting-client.ts';
 import type { ScratchTable } from './scratch-table.ts';
 import { countersOf, waitBetween } from './semi-sync.ts';
 
@@ -37,7 +37,7 @@ const PASSING = [1146, 1213];
 
 export class MariadbWriter implements LoadClient {
   readonly #options: WriterOptions;
-  readonly #line: ReconnectingClient;
+  readonly #line: ReconnectingClient<Connection>;
   #lastMarkId = '';
 
   constructor(options: WriterOptions) {

@@ -3,7 +3,7 @@
  *
  * The lock is on a separate small file, because a dump must be able to open the data file (sqlite-commits.ts).
  */
-import { mkdir, open } from 'node:fs/promises';
+import { mkdir, open, rename, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type FileLock, notedPid, takeLock } from '../../../io/file-lock.ts';
@@ -32,6 +32,17 @@ export async function lockDirectory(dataDir: string): Promise<FileLock> {
     `expected to be the only process on the data directory ${dataDir}, but process ${owner} holds ${LOCK_FILE}: ` +
       'stop that node, or give this one a DATA_DIR of its own',
   );
+}
+
+/**
+ * Resolves when the new file is durable. After a crash, the file has either the old or the new text. The draft has a fixed name, so that
+ * crashes leave only one; calls for the same file must therefore not overlap.
+ */
+export async function replaceFile(file: string, text: string): Promise<void> {
+  const draft = `${file}.new`;
+  await writeFile(draft, text, { mode: 0o600, flush: true });
+  await rename(draft, file);
+  await syncDirectory(dirname(file));
 }
 
 /** Makes changes of names in a directory durable. Without this, a new or renamed file may be lost in a power failure. */

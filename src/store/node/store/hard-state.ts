@@ -9,18 +9,17 @@
  * file has the last two. If they do not match, one of the files is a copy from another time.
  */
 import { randomUUID } from 'node:crypto';
-import { open, readFile, rename } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { HardState } from '../../core/record.ts';
 import { withText } from './checksum.ts';
-import { syncDirectory, untilFilesOpen } from './directory.ts';
+import { replaceFile, untilFilesOpen } from './directory.ts';
 import { damaged, nodeOf, storageError } from './file-errors.ts';
 import { reasonOf, StoreError } from './store-error.ts';
 
 const HARD_STATE_FILE = 'hard-state.json';
 
 /** The file that a save writes before it is renamed. After a crash it may remain; it is never read, and the next save overwrites it. */
-const HARD_STATE_DRAFT = 'hard-state.json.new';
 
 /** Must be raised whenever the fields change: other formats are refused. `ledEpoch` is an unused part of the format. */
 const FORMAT = 2;
@@ -104,23 +103,10 @@ export class HardStateFile {
 
   async #write(text: string): Promise<void> {
     try {
-      await untilFilesOpen(() => this.#replace(text));
+      await untilFilesOpen(() => replaceFile(this.#file, text));
     } catch (error) {
       throw storageError('write', this.#file, error);
     }
-  }
-
-  async #replace(text: string): Promise<void> {
-    const draft = join(this.#directory, HARD_STATE_DRAFT);
-    const handle = await open(draft, 'w', 0o600);
-    try {
-      await handle.writeFile(text);
-      await handle.sync();
-    } finally {
-      await handle.close();
-    }
-    await rename(draft, this.#file);
-    await syncDirectory(this.#directory);
   }
 
   #parse(text: string): HardState {

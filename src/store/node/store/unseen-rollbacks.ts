@@ -4,18 +4,16 @@
  *
  * Invariant: a version is durable here before its row is rolled back. A rollback that is repeated after a crash counts once.
  */
-import { appendFile, readFile, rename, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { appendFile, readFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import type { Replacement } from '../../core/record.ts';
 import { formatVersion, parseVersion } from '../../core/version.ts';
-import { syncDirectory, untilFilesOpen } from './directory.ts';
+import { replaceFile, syncDirectory, untilFilesOpen } from './directory.ts';
 import { storageError } from './file-errors.ts';
 
 const UNSEEN_FILE = 'rolled-back.unseen';
-const WRITE_OPTIONS = { mode: 0o600, flush: true } as const;
 
 export class UnseenRollbacks {
-  readonly #directory: string;
   readonly #file: string;
   #versions: Set<string>;
   #lastChange: Promise<void> = Promise.resolve();
@@ -33,7 +31,6 @@ export class UnseenRollbacks {
   }
 
   private constructor(dataDir: string, versions: Set<string>) {
-    this.#directory = dataDir;
     this.#file = join(dataDir, UNSEEN_FILE);
     this.#versions = versions;
   }
@@ -50,8 +47,9 @@ export class UnseenRollbacks {
     if (versions.length === 0) return;
     await this.#change(async () => {
       // This makes a line invalid that a crash has cut off.
-      await appendFile(this.#file, `-\n${linesOf(versions)}`, WRITE_OPTIONS);
+      await appendFile(this.#file, `-\n${linesOf(versions)}`, { mode: 0o600, flush: true });
       for (const version of versions) this.#versions.add(version);
+      await syncDirectory(dirname(this.#file));
     });
   }
 
@@ -59,8 +57,7 @@ export class UnseenRollbacks {
   markSeen(count: number): Promise<void> {
     return this.#change(async () => {
       const rest = [...this.#versions].slice(count);
-      await writeFile(`${this.#file}.new`, linesOf(rest), WRITE_OPTIONS);
-      await rename(`${this.#file}.new`, this.#file);
+      await replaceFile(this.#file, linesOf(rest));
       this.#versions = new Set(rest);
     });
   }
@@ -70,7 +67,6 @@ export class UnseenRollbacks {
     const changed = this.#lastChange.then(async () => {
       try {
         await untilFilesOpen(write);
-        await untilFilesOpen(() => syncDirectory(this.#directory));
       } catch (error) {
         throw storageError('write', this.#file, error);
       }
