@@ -20,3 +20,4 @@ expect:
   failover=4s: [gap>4000]
 # This scenario does not need reliable means.
 accept_inconclusive: true
+accept_slow_machine: true

@@ -40,3 +40,4 @@ expect:
   and-follower quorum=5: [gap>4000]
 # This scenario does not need reliable means.
 accept_inconclusive: true
+accept_slow_machine: true

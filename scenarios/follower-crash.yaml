@@ -29,3 +29,4 @@ expect:
   away: [failed==0, unacked==n]
 # This scenario does not need reliable means.
 accept_inconclusive: true
+accept_slow_machine: true

@@ -16,3 +16,4 @@ steps:
 expect:
   all: [failed==0, parity==match, abs(mean-model)<40+0.35*model]
   quorum=3: [med>0.6*model, p(95)<2.2*model+40]
+accept_slow_machine: true

@@ -16,3 +16,4 @@ steps:
 expect:
   all: [failed==0, parity==match, abs(mean-model)<40+0.35*model]
   quorum=5: [mean>0.8*model]
+accept_slow_machine: true

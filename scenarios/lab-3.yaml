@@ -21,3 +21,4 @@ expect:
   sweep quorum=1: [med<110]
 # On a busy laptop a request may cost more than a fifth of these delays. The report marks such rows.
 accept_inconclusive: true
+accept_slow_machine: true

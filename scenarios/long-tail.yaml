@@ -18,3 +18,4 @@ expect:
   # The median of the worst of five is above the 87th percentile of one delay: 30 e^1.13 = 93 ms.
   quorum=5: [med>60, floor>60, p(95)>1.5*med]
 accept_inconclusive: true
+accept_slow_machine: true

@@ -30,3 +30,4 @@ expect:
   leader: [min>=300]
 # The model contains the delays of the network, but not those of disks.
 accept_inconclusive: true
+accept_slow_machine: true

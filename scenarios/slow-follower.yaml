@@ -17,3 +17,4 @@ expect:
   quorum=4: [max<700]
   quorum=5: [min>=800]
 accept_inconclusive: true
+accept_slow_machine: true

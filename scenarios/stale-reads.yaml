@@ -23,3 +23,4 @@ expect:
   three-acks after=0ms: [share>0.2, share<0.6]
   # Every follower that acked has the write: with all five acks no read can be stale.
   all-acks: [stale==0]
+accept_slow_machine: true

@@ -6,9 +6,6 @@ import type { Ran } from '../cli/kvctl.ts';
 /** Set where a test has the machine for itself, as in `npm run test:timing`. */
 export const IS_TIMED = process.env['KVCTL_TEST_TIMING'] === '1';
 
-/** Upper limits of measured times, lower limits of rates, and the share of stale reads after a time. Any busy machine can miss them. */
-const DEPENDS_ON_SPEED = /^(abs\((mean|med)-\w+\)|mean|med|max|p\(\d+\)|failed_max|gap|distance)<|^rate>|^share[<>]0\.\d/;
-
 /** Every step is done, and every expectation is met. Those that depend on the machine only count if `IS_TIMED`, and are reported otherwise. */
 export async function expectPromisesKept({ exitCode, stdout, stderr }: Ran, { annotate }: TestContext): Promise<RunResult> {
   expect(stdout, stderr).not.toBe('');
@@ -20,11 +17,11 @@ export async function expectPromisesKept({ exitCode, stdout, stderr }: Ran, { an
   expect(result.expectations.length).toBeGreaterThan(0);
   const unmet = result.expectations.filter(({ is_met }) => !is_met);
   expect(
-    unmet.filter(({ threshold }) => IS_TIMED || !DEPENDS_ON_SPEED.test(threshold)),
+    unmet.filter(({ is_inconclusive }) => IS_TIMED || !is_inconclusive),
     stderr,
   ).toEqual([]);
-  // 5 means that the latencies are unreliable.
-  expect(unmet.length === 0 ? [0, 5] : [99], stderr).toContain(exitCode);
+  // 5 means inconclusive.
+  expect(unmet.length === 0 ? [0, 5] : [5], stderr).toContain(exitCode);
   for (const { step, threshold, got } of unmet) await annotate(`${step}: ${threshold} was missed with ${got}`, 'warning');
   return result;
 }

@@ -97,9 +97,22 @@ const BROKEN = CASES.flatMap(({ broken, ...each }) => (broken === undefined ? []
 
 test.for(BROKEN)('$scenario notices nodes of the kind "$entry"', async ({ entry, exitCode, ...each }, { expect }) => {
   const home = homeOfTest();
-  const broken = await runScenario(home, each, { KVCTL_NODE_ENTRY: join(packageRoot, 'test', 'support', 'broken', `${entry}.ts`) });
+  const strict = { ...each, shorter: [...each.shorter, 'accept_slow_machine=false'] };
+  const broken = await runScenario(home, strict, { KVCTL_NODE_ENTRY: join(packageRoot, 'test', 'support', 'broken', `${entry}.ts`) });
   expect(broken.exitCode, account(broken)).toBe(exitCode);
   if (exitCode === 99) expect(broken.stderr).toContain('threshold failed');
+});
+
+test('a time that a slow machine misses is inconclusive, and a time that is too short still fails', async ({ expect }) => {
+  const home = homeOfTest();
+  const run = (expectations: string) => {
+    const settings = ['steps.0.sweep.quorum=[1]', 'steps.0.load.writes=3', `expect={ all: [${expectations}] }`];
+    return runHere(home, ['run', 'slow-follower', ...settings.flatMap((setting) => ['--set', setting]), '--no-report']);
+  };
+  const slow = await run('failed==0, mean<0.001, rate>1e9');
+  expect(slow, slow.marked).toMatchObject({ exitCode: 5, stdout: expect.stringMatching(/^\? mean<0.001 \(.*\n\? rate>1e9 \(/m) });
+  expect(slow.marked).toContain('this machine may be too slow or too busy');
+  expect((await run('mean<0.001, mean>1e9')).exitCode).toBe(99);
 });
 
 test('every scenario that ships is among these', () => {

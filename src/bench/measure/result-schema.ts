@@ -102,6 +102,8 @@ export const runSchema = z.object({
       /** The figure or word that was compared; null: there was none, and the expectation is not met. */
       got: z.union([number, z.string(), z.null()]),
       is_met: z.boolean(),
+      /** Present if it is not met, and the scenario accepts that a slow machine misses it. */
+      is_inconclusive: z.literal(true).optional(),
     }),
   ),
 });

@@ -23,6 +23,8 @@ export interface Accepted {
   /** Failed writes: whether writes should fail is what the expectations of a scenario are for. */
   readonly failures: boolean;
   readonly inconclusive: boolean;
+  /** A missed threshold that depends on the speed of the machine is inconclusive. */
+  readonly slowMachine?: boolean;
 }
 
 export type Conclusion = Pick<RunResult, 'verdict' | 'reason'>;
@@ -42,7 +44,9 @@ export function conclude(found: Findings, { isInterrupted, error }: Ending, acce
   if (refusals.length > 0 && refusals.every((why) => why !== undefined)) return { verdict: 'failed', reason: refusals[0] ?? '' };
   const failed = rows.reduce((sum, row) => sum + row.fails + (row.reads?.fails ?? 0), 0);
   if (failed > 0 && !accepted.failures) return { verdict: 'failed', reason: `${count(failed, 'request')} failed` };
+  const tooSlow = found.expectations.filter(({ is_inconclusive: isInconclusive }) => isInconclusive);
   const caveats = [
+    ...tooSlow.map((each) => `this machine may be too slow or too busy: ${describeUnmet(each)}`),
     ...(accepted.inconclusive ? [] : rows.flatMap((row) => rowCaveats(row, found).map((why) => `${row.row}: ${why}`))),
     ...otherCaveats(found),
   ];
@@ -80,8 +84,9 @@ export function hasFindings({ steps, sweeps, durability, chaos }: RunResult): bo
   return isMeasured || steps.some(({ status, kind }) => status === 'done' && kind !== 'durability');
 }
 
+/** Returns the expectations that fail the run. */
 export function unmetOf({ expectations }: Pick<RunResult, 'expectations'>): readonly ExpectationResult[] {
-  return expectations.filter((expectation) => !expectation.is_met);
+  return expectations.filter((expectation) => !expectation.is_met && !expectation.is_inconclusive);
 }
 
 /** `lab-2 quorum=3: expected p(95)<900, got 1010.2`. */

@@ -8,7 +8,7 @@ import { parityTotals } from '../../cluster/model/replica-diff.ts';
 import { percentile } from '../../lib/quantile.ts';
 import { METRICS } from './metrics.ts';
 import type { QuorumResult, StalePoint } from './result-schema.ts';
-import type { AtLeast, Lookup, Vocabulary } from './threshold.ts';
+import { type AtLeast, figuresBySide, type Lookup, type Threshold, type Vocabulary } from './threshold.ts';
 
 const STATUSES = ['match', 'lag', 'mismatch', 'unreachable', 'unknown'] as const;
 
@@ -115,4 +115,17 @@ export type WaitMetrics = Readonly<Record<'lag_records' | 'lag_ms' | 'up' | 'str
 export function waitMetrics(figures: WaitMetrics): Lookup {
   const values: Readonly<Record<string, number | string | null>> = figures;
   return (name) => values[name] ?? null;
+}
+
+const HIGHER_WHEN_SLOW = [
+  ...['mean', 'avg', 'med', 'min', 'max', 'p', 'overhead', 'overhead_p99', 'replication', 'replication_p95'],
+  ...['settle', 'failed_max', 'gap', 'reads_mean', 'reads_p95', 'distance'],
+];
+/** A read that is sent late is less often stale. */
+const LOWER_WHEN_SLOW = ['rate', 'share'];
+
+/** Returns true if a correct cluster can miss the threshold on a slow machine. */
+export function dependsOnSpeed(threshold: Threshold): boolean {
+  const { smaller, larger } = figuresBySide(threshold);
+  return smaller.some((name) => HIGHER_WHEN_SLOW.includes(name)) || larger.some((name) => LOWER_WHEN_SLOW.includes(name));
 }

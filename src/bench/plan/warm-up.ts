@@ -1,6 +1,6 @@
 /**
  * Plans the initial warm-up: writes before the first step that are not measured. Without them, the first row is slower than the
- * others, because code is not yet compiled and pages of the store are not yet allocated (`npm run bench:warm-up`).
+ * others, because code is not yet compiled and pages of the store are not yet allocated (`npm run bench warm-up`).
  */
 
 import { traitsOf } from '../../databases/traits.ts';

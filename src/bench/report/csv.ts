@@ -29,7 +29,7 @@ export function runRecords(result: RunResult): readonly FlatRow[] {
     ...of('stale_reads', staleRows(result)),
     ...of(
       'expectation',
-      result.expectations.map((each) => ({ ...each, is_met: each.is_met ? 1 : 0 })),
+      result.expectations.map(({ step, threshold, got, is_met: isMet }) => ({ step, threshold, got, is_met: isMet ? 1 : 0 })),
     ),
     ...of('parity', parityRows(result)),
     ...of(

@@ -97,7 +97,11 @@ class ScenarioPlanner {
       why: this.#scenario.why.trim(),
       ...(this.#scenario.shows === undefined ? {} : { shows: this.#scenario.shows.trim() }),
       expectations: bound.expectations,
-      accepted: { failures: true, inconclusive: this.#scenario.accept_inconclusive },
+      accepted: {
+        failures: true,
+        inconclusive: this.#scenario.accept_inconclusive,
+        ...(this.#scenario.accept_slow_machine && { slowMachine: true }),
+      },
     };
   }
 

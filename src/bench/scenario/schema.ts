@@ -309,6 +309,12 @@ export const scenarioSchema = z
       .record(z.string(), z.array(z.string().describe('p(95)<900, failed==0, parity==match, abs(mean-model)<50')).min(1))
       .optional()
       .describe('Lists of thresholds, by the rows or the step that they apply to.'),
+    accept_slow_machine: z
+      .boolean()
+      .default(false)
+      .describe(
+        'True if a missed threshold that depends on the speed of the machine, such as `gap<4000` or `rate>40`, causes exit code 5 instead of 99.',
+      ),
     accept_inconclusive: z.boolean().default(false).describe('True if rows with an unreliable mean do not cause exit code 5.'),
   })
   .describe('A scenario of kvctl: a cluster, steps in order, and what they have to show.')

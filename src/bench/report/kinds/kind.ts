@@ -56,7 +56,10 @@ export function expectationBlocks(result: RunResult): Block[] {
       ...(met.length === 0 ? [] : [{ text: `✓ ${threshold} (${subject})`, tone: 'good' } as const]),
       ...own
         .filter((each) => missed.has(each))
-        .map(({ step, got }): Line => ({ text: `✗ ${threshold} (${step}: got ${describeGot(got)})`, tone: 'bad' })),
+        .map(({ step, got, is_inconclusive: isInconclusive }): Line => {
+          const text = `${threshold} (${step}: got ${describeGot(got)})`;
+          return isInconclusive ? { text: `? ${text}`, tone: 'doubtful' } : { text: `✗ ${text}`, tone: 'bad' };
+        }),
     ];
   });
   return lines.length === 0 ? [] : [{ kind: 'list', title: 'Expectations', lines }];

@@ -83,6 +83,7 @@ export function sweepSection(input: ReportInput, sweep: BenchResult, { title, se
 export function loadVerdict(result: RunResult, showsCaveats = true): Line | null {
   const { verdict, expectations } = result;
   if (verdict === 'ok') return null;
+  if (verdict !== 'threshold' && expectations.some((each) => each.is_inconclusive)) return verdictLine(result);
   if (verdict === 'threshold') {
     const { length } = unmetOf(result);
     return verdictLine(result, `${length} of ${count(expectations.length, 'expectation')} ${length === 1 ? 'is' : 'are'} not met`);

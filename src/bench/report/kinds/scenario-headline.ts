@@ -10,16 +10,22 @@ import { missedExpectations } from './kind.ts';
 export function scenarioHeadline(result: RunResult): Headline {
   const { shows, steps, expectations, verdict } = result;
   // An error leaves the expectations of later steps without values. Otherwise a step fails only by its own expectation.
-  const missed = verdict === 'failed' ? [] : missedExpectations(result).slice(0, 1);
+  const missed =
+    verdict === 'failed'
+      ? []
+      : missedExpectations(result)
+          .filter((each) => !each.is_inconclusive)
+          .slice(0, 1);
   const failures =
     missed.length === 0
       ? explainSteps(result)
       : missed.map(({ step, threshold, got }) => `Expectation not met: ${threshold} at ${step}, which got ${describeGot(got)}.`);
   if (failures.length > 0) return { ...headlineFrom([...failures, ...findingsOf(result)]), isBad: verdict !== 'interrupted' };
-  const found = shows === undefined ? findingsOf(result) : [shows];
+  const areAllMet = expectations.every((each) => !each.is_inconclusive);
+  const found = shows !== undefined && areAllMet ? [shows] : findingsOf(result);
   if (found.length > 0 || steps.length === 0) return headlineFrom(found);
   return headlineFrom([
-    `The scenario ran to its end${expectations.length === 0 ? '' : `, and met ${count(expectations.length, 'expectation')}`}.`,
+    `The scenario ran to its end${expectations.length === 0 || !areAllMet ? '' : `, and met ${count(expectations.length, 'expectation')}`}.`,
   ]);
 }
 
