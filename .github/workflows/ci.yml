@@ -15,6 +15,10 @@ concurrency:
 
 jobs:
   check:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [core, databases, containers, browser]
     # Later versions confine MariaDB with AppArmor, so that it cannot use the directories of the tests.
     runs-on: ubuntu-24.04
     timeout-minutes: 60
@@ -25,7 +29,8 @@ jobs:
           fetch-depth: 0
       # The tests of containers need the image that the nodes are built from.
       - run: docker pull node:24-slim
-      - run: .ci/run
+        if: matrix.part == 'containers'
+      - run: .ci/run ${{ matrix.part }}
 
   test:
     strategy:
