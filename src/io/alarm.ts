@@ -1,7 +1,7 @@
 /**
  * A thread that wakes this process at a precise time. Node's own timers have steps of 1 ms. To bridge the rest, the event loop
  * would have to turn without sleeping, which takes the processor from whatever is measured. With the thread, a precise wait takes
- * less than half as much processor time (`npm run bench:alarm`).
+ * less than half as much processor time (`npm run bench alarm`).
  *
  * The thread takes 20 MB, so a process gets it only when its event loop has turned for a while. All alarms of a process share it.
  */

@@ -1,5 +1,5 @@
 /**
- * `npm run bench:alarm`: what it costs to wake at a precise time, and how late that is, in one process: first as long as the event loop turns for the
+ * `npm run bench alarm`: what it costs to wake at a precise time, and how late that is, in one process: first as long as the event loop turns for the
  * rest of each wait, and then with the thread that sleeps instead (src/io/alarm.ts).
  */
 import { clearAlarm, noteSpinning, setAlarm } from '../../src/io/alarm.ts';

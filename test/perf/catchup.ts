@@ -1,5 +1,5 @@
 /**
- * `npm run bench:catchup` measures how fast a follower catches up: it is killed, 100,000 keys are rewritten without it, and it is
+ * `npm run bench catchup` measures how fast a follower catches up: it is killed, 100,000 keys are rewritten without it, and it is
  * restarted while writes go on. The benchmark also shows whether the leader's memory grows while the follower is away, compared with the
  * same writes while all followers are up.
  */

@@ -1,5 +1,5 @@
 /**
- * `npm run bench:check` measures what it costs a node to check its data file when it starts, with a million keys, as processor time. The goal is at most
+ * `npm run bench check` measures what it costs a node to check its data file when it starts, with a million keys, as processor time. The goal is at most
  * four times what reading the rows costs, which is measured in the same round. Each is the median of five rounds.
  *
  * The times of a whole start are for information only, because they depend on the machine.

@@ -1,5 +1,5 @@
 /**
- * `npm run bench:delay` measures how exact the simulated delays are. A message may be sent when its delay is over; the leader's trace shows
+ * `npm run bench delay` measures how exact the simulated delays are. A message may be sent when its delay is over; the leader's trace shows
  * how much later it was really sent. Writes are made one after the other, so that none waits for another. No message may be early, and on an
  * idle machine they should be at most 0.2 ms late on average.
  *

@@ -1,5 +1,5 @@
 /**
- * `npm run bench:exec` compares `kvctl exec --engine postgres -- true` with Debian's `pg_virtualenv true`, which starts one server
+ * `npm run bench exec` compares `kvctl exec --engine postgres -- true` with Debian's `pg_virtualenv true`, which starts one server
  * without a replica. The two take turns, and the median counts. It also times a write with its `/catch-up` against the write alone.
  */
 import { mkdtempSync, rmSync } from 'node:fs';

@@ -1,5 +1,5 @@
 /**
- * `npm run bench:failover`: how long writes fail when a leader dies or hangs, compared with etcd and the same timeout.
+ * `npm run bench failover`: how long writes fail when a leader dies or hangs, compared with etcd and the same timeout.
  *
  * Both are clusters of six nodes on this machine without simulated delays, which replace a leader that is silent for one second. Sixteen clients
  * write without a pause, and try the next node when one does not take a write. The leader is killed and frozen in turn, --rounds times (10); then every

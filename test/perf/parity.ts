@@ -1,5 +1,5 @@
 /**
- * `npm run bench:parity` compares the replicas of 100,000 keys on two followers, alternately by checksums (`kvctl parity`) and by all
+ * `npm run bench parity` compares the replicas of 100,000 keys on two followers, alternately by checksums (`kvctl parity`) and by all
  * rows (`--full`). The ratio of the medians shows how much time the checksums save.
  */
 import { performance } from 'node:perf_hooks';

@@ -1,5 +1,5 @@
 /**
- * `npm run bench:peers`: how many writes per second kvctl takes beside etcd, PostgreSQL and Redis: one primary, five replicas, a write waits for
+ * `npm run bench peers`: how many writes per second kvctl takes beside etcd, PostgreSQL and Redis: one primary, five replicas, a write waits for
  * three of them, ten keys, no delays. Each is written to by the fastest client that it has (writers.ts).
  *
  * All clusters run side by side and take turns, because only figures of one run can be compared. The clients share the machine with them.

@@ -1,5 +1,5 @@
 /**
- * `npm run bench:profile`: where the CPU time of a write goes, in the leader and in all followers, beside six minimal servers (bare-node.ts).
+ * `npm run bench profile`: where the CPU time of a write goes, in the leader and in all followers, beside six minimal servers (bare-node.ts).
  *
  * Linux's `perf` samples the threads that are on a processor, a thousand times per second of CPU time. So waiting for the disk or for a processor
  * does not count, and the work of the kernel does. Each sample belongs to the innermost function that a group of `GROUPS` names.

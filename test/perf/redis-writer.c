@@ -1,5 +1,5 @@
 /*
- * Writes to Redis as fast as many connections can, for `npm run bench:peers`. redis-benchmark cannot, because it sends the same command again
+ * Writes to Redis as fast as many connections can, for `npm run bench peers`. redis-benchmark cannot, because it sends the same command again
  * and again, and a write that waits for its replicas is two: SET, then WAIT. Each connection sends both together, and the next two when both
  * are answered.
  *

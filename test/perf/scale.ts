@@ -1,5 +1,5 @@
 /**
- * `npm run bench:scale` measures processor time and memory of commands that work on all data, with 1,000, 10,000 and 100,000 keys or operations. The
+ * `npm run bench scale` measures processor time and memory of commands that work on all data, with 1,000, 10,000 and 100,000 keys or operations. The
  * goal is met if none of them grows faster than its task: ten times the data take at most ten times the processor time.
  *
  * The commands run on a cluster of two followers. A command without any task takes about 0.2 s and 70 MB, which is in every value.

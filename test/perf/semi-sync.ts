@@ -1,5 +1,5 @@
 /**
- * `npm run bench:semi-sync [mysql]`: compares what `kvctl bench --database` computes with commits that really wait, in turns on one server with
+ * `npm run bench semi-sync [mysql]`: compares what `kvctl bench --database` computes with commits that really wait, in turns on one server with
  * replicas 60 and 150 ms away. Then it times ten writers at both wait points, with replicas 200 ms away.
  */
 import { setTimeout as pause } from 'node:timers/promises';

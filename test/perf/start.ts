@@ -1,5 +1,5 @@
 /**
- * `npm run bench:start` measures how long six nodes need until they are ready, how long `kvctl --help` takes, and how much memory an idle
+ * `npm run bench start` measures how long six nodes need until they are ready, how long `kvctl --help` takes, and how much memory an idle
  * node uses. Each is measured five times, and the median counts. `node --version` is timed as well, for comparing machines.
  *
  * Then it compares the processor time of the commands that people type one after the other with that of a Node that does nothing, each by the

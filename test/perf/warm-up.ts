@@ -1,5 +1,5 @@
 /**
- * `npm run bench:warm-up` measures whether the first row of `kvctl bench` is slower than the last one only because the programs are not warm yet.
+ * `npm run bench warm-up` measures whether the first row of `kvctl bench` is slower than the last one only because the programs are not warm yet.
  * Without delays, the latency of a write is all overhead. Half of the runs measure the quorums in falling order, so that the cost of a
  * higher quorum cancels out.
  */

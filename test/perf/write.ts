@@ -1,5 +1,5 @@
 /**
- * `npm run bench:write`: writes per second, and what a write costs the leader and each follower in CPU time and in calls of read and write,
+ * `npm run bench write`: writes per second, and what a write costs the leader and each follower in CPU time and in calls of read and write,
  * beside six bare servers that do only what no implementation can leave out (bare-node.ts). The costs say something on a busy machine, too.
  *
  * `--against DIRECTORY` adds the kvctl of another checkout, to find out what a change brought: `git worktree add ../before HEAD~1`, and install there.

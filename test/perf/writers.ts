@@ -1,5 +1,5 @@
 /**
- * For each system of `npm run bench:peers` the fastest client that Debian has, as a process of its own: the load generator of `kvctl bench` is
+ * For each system of `npm run bench peers` the fastest client that Debian has, as a process of its own: the load generator of `kvctl bench` is
  * slower than most of what is measured here.
  *
  * All do the same: values of 16 bytes, ten keys (one for etcd), and one write at a time on each connection. A measurement fails if any write

@@ -3,7 +3,7 @@
  * client parses them with these schemas. Times are in milliseconds, and versions are text of the form `epoch.seq`. An epoch is what Raft
  * calls a term.
  *
- * The schemas use zod/mini, because short commands such as `kvctl get` load them at each start (`npm run bench:start`).
+ * The schemas use zod/mini, because short commands such as `kvctl get` load them at each start (`npm run bench start`).
  */
 import * as z from 'zod/mini';
 import english from 'zod/v4/locales/en.js';

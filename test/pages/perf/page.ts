@@ -1,5 +1,5 @@
 /**
- * `npm run bench:page`: what watching costs. The leader's throughput while a client reads the dashboard's stream, as a ratio to its throughput while
+ * `npm run bench page`: what watching costs. The leader's throughput while a client reads the dashboard's stream, as a ratio to its throughput while
  * no client does.
  *
  * Closed loop of 64 connections, `PUT` on 10 keys, delay 0, quorum 3 of 5, store in memory: as many writes as this machine makes. The dashboard is a process of

@@ -1,5 +1,5 @@
 /**
- * `npm run bench:playground`: whether the page of `kvctl playground` is smooth, and stays so.
+ * `npm run bench playground`: whether the page of `kvctl playground` is smooth, and stays so.
  *
  * A browser without a graphics card draws the page with two loads; the pictures of five seconds are counted, and how much of that time the page computed.
  * Then an hour of the same cluster goes by in Node as fast as it can, with a look at it ten times a second, and the heap after ten minutes is held against that

@@ -24,7 +24,7 @@ import {
   WRITE_NODE,
 } from './sqlite-format.ts';
 
-/** Throws Damage if the file is not as it was written. It reads every row, which `npm run bench:check` measures. */
+/** Throws Damage if the file is not as it was written. It reads every row, which `npm run bench check` measures. */
 export function checkFile(database: DatabaseSync): void {
   const hasChecksums = areChecksumsValid(database);
   const node = readNode(database, hasChecksums);

@@ -1,0 +1,18 @@
+/** `npm run bench NAME [-- OPTIONS]` runs one of the benchmarks of README.md in this directory. */
+import { join } from 'node:path';
+import { execaNode } from 'execa';
+
+const OF_PAGES = ['page', 'playground'];
+const NAMES = [
+  ...'alarm catchup check delay exec failover parity peers profile scale semi-sync start warm-up write'.split(' '),
+  ...OF_PAGES,
+];
+
+const [name = '', ...options] = process.argv.slice(2);
+if (NAMES.includes(name)) {
+  const file = join(import.meta.dirname, OF_PAGES.includes(name) ? '../pages/perf' : '.', `${name}.ts`);
+  process.exitCode = (await execaNode(file, options, { stdio: 'inherit', ipc: false, reject: false })).exitCode ?? 1;
+} else {
+  console.error(`expected the name of a benchmark (${NAMES.toSorted().join(', ')}), got "${name}"`);
+  process.exitCode = 2;
+}
