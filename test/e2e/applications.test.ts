@@ -2,6 +2,7 @@
 import { createClient } from '@redis/client';
 import { expect, test } from 'vitest';
 import { loadState } from '../../src/cluster/state/state-file.ts';
+import { HELD } from '../support/gate.ts';
 import { requireEngine } from '../support/require.ts';
 import { CLIENTS, catchUp, READ_ONLY } from './application-clients.ts';
 import { home, run, start, useHome } from './engine-cluster.ts';
@@ -9,8 +10,6 @@ import { homePerTest } from './home-per-test.ts';
 
 homePerTest(useHome);
 
-/** Longer than `catchUp` may wait, so it succeeds only if it skips the delay. */
-const DELAY_MS = 100_000;
 const TEXTS = ['a', 'b', 'c', 'd', 'Ä🙂'];
 
 test.for(['postgres', 'mariadb', 'redis'] as const)('%s: stale reads, waiting, and a promotion', async (engine, ctx) => {
@@ -27,7 +26,7 @@ test.for(['postgres', 'mariadb', 'redis'] as const)('%s: stale reads, waiting, a
   expect((await primary.lower?.('Ä')) ?? 'ä').toBe('ä');
   if (engine === 'redis') await expectRedisRights(DATABASE_URL, REPLICA_DATABASE_URL);
 
-  await run('network', '--delay', `${DELAY_MS}`);
+  await run('network', '--delay', HELD);
   for (const text of TEXTS) {
     await primary.add(text);
     expect([await replica.has(text), await primary.has(text)]).toEqual([false, true]);

@@ -4,6 +4,7 @@
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { KvClient } from '../../src/store/client/kv-client.ts';
+import { HELD } from '../support/gate.ts';
 import { put } from '../support/raw-http.ts';
 import { RealCluster, type RealNode, TOKEN } from '../support/real-node.ts';
 import { allShow, valueAt } from './shown.ts';
@@ -32,7 +33,7 @@ test('a leader that is killed at any step of a write loses nothing that it store
   for (const FAILPOINT of ['before-commit', 'after-commit', 'before-reply', 'after-ack']) {
     const isUnsent = FAILPOINT === 'after-commit';
     // A leader sends while its disk is at work, unless the delay is longer than that.
-    leader.start({ FAILPOINT, ...(isUnsent ? { DELAY: '60000' } : {}) });
+    leader.start({ FAILPOINT, ...(isUnsent ? { DELAY: HELD } : {}) });
     await cluster.isReady();
     expect(await write(FAILPOINT)).toBe('nothing');
     await diesItself(leader);
@@ -48,7 +49,7 @@ test('a leader that is killed at any step of a write loses nothing that it store
   await allShow(cluster, 'after-ack', left);
 
   // The client was told, and what had not left for a follower by then never did.
-  await client.setNetwork(leader.url, { nodes: { n3: { delay: '5000' } } });
+  await client.setNetwork(leader.url, { nodes: { n3: { delay: HELD } } });
   expect(await write('after-reply', '?quorum=1')).toBe(200);
   await diesItself(leader);
   expect(await Promise.all(cluster.followers.map((node) => valueAt(node, 'after-reply')))).toEqual(['after-reply', null]);

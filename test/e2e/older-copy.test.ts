@@ -8,6 +8,7 @@ import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'v
 import { KvClient } from '../../src/store/client/kv-client.ts';
 import { freePorts } from '../cluster/sandbox.ts';
 import { failureOf } from '../support/failure-of.ts';
+import { HELD } from '../support/gate.ts';
 import { RealCluster, RealNode, TOKEN } from '../support/real-node.ts';
 import { allShow } from './shown.ts';
 
@@ -55,7 +56,7 @@ test('a follower over an older copy of its data counts for nothing until it is f
   const [second, third] = [cluster.follower(0), cluster.follower(1)];
   await copyStopped(second, 'older');
   // Only the second node acknowledges the write that the copy lacks.
-  await client.setNetwork(leader.url, { nodes: { n3: { delay: '60000' } } });
+  await client.setNetwork(leader.url, { nodes: { n3: { delay: HELD } } });
   await hasHeardOf(third, (await write('new', 1)).version);
   await Promise.all([leader.kill(), second.kill()]);
 

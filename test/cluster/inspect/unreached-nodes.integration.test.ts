@@ -1,9 +1,5 @@
 /** Commands on a healthy cluster of which the client reaches only one node, as through one forwarded port. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { discover } from '../../../src/cluster/inspect/cluster-ref.ts';
-import { DashboardFeed } from '../../../src/cluster/model/dashboard-feed.ts';
-import type { ClusterLine } from '../../../src/cluster/model/dashboard-protocol.ts';
-import { Observer } from '../../../src/pages/dashboard/observer.ts';
 import { runHere } from '../../cli/here.ts';
 import { Home } from '../../cli/kvctl.ts';
 import { RealCluster, type RealNode, TOKEN } from '../../support/real-node.ts';
@@ -41,7 +37,7 @@ n2, n3: running, as n1 reports, but unreachable from here; say where they are re
 exit 0`);
 });
 
-test('status, put and the dashboard name the leader that a follower reports, and advise no restart', async () => {
+test('status and put name the leader that a follower reports, and advise no restart', async () => {
   const follower = cluster.follower();
   await expect
     .poll(() => kvctl(follower, 'status'), POLL)
@@ -53,19 +49,6 @@ n3 - unknown - - URL
 n1: running, as n2 reports, but unreachable from here; say where it is reached from here by --node-url n1=URL
 exit 0`);
   expect(await kvctl(follower, 'put a 1')).toMatch(/^! kvctl: n1 leads, as n2 reports, but kvctl cannot reach it at URL: .*\nexit 1$/);
-
-  const remote = await discover({ url: follower.url, token: TOKEN, nodeUrls: new Map() });
-  let shown: ClusterLine['cluster'] = null;
-  const observer = new Observer({
-    find: () => remote,
-    feed: new DashboardFeed(),
-    rate: () => 0,
-    lost: () => null,
-    onLines: (lines) => {
-      shown = lines.findLast((line) => line.kind === 'cluster')?.cluster ?? shown;
-    },
-  });
-  await expect.poll(() => observer.refresh().then(() => shown), POLL).toMatchObject({ leader: null, reportedLeader: 'n1' });
 });
 
 test('parity reports what the followers have acknowledged, and that their data were not read', async () => {

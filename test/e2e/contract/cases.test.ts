@@ -1,6 +1,7 @@
 /** The safety contract of docs/leader-change.md, case by case. The cases of a store share a cluster with two followers. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { beforeEach, describe, expect, onTestFinished, type TestContext, test } from 'vitest';
+import { HELD } from '../../support/gate.ts';
 import type { Load } from './application.ts';
 import { type Cluster, PATIENT, sharedCluster } from './cluster.ts';
 import { type Exception, has, reasonFor, STORES } from './exceptions.ts';
@@ -163,12 +164,15 @@ describe.each(STORES)('%s', (store) => {
 
   test('the leader takes writes again after a planned promotion has failed', async (context) => {
     skipFor(context, 'promotes without the old leader');
-    await cluster.must('network', '--node', second, '--delay', '10000');
+    await cluster.must('network', '--node', second, '--delay', HELD);
     const load = await startLoad();
     expect((await cluster.run('promote', second, '--wait-timeout', '1s')).exitCode).not.toBe(0);
     await load.advance(20);
     await load.stop();
     expect(cluster.leader).toBe(leader);
+    // The held writes end with the connection.
+    await cluster.must('network', '--delay', '0');
+    await cluster.kill(second);
     await cluster.expectAllWrites();
   });
 

@@ -6,6 +6,8 @@ import { expect, type TestContext } from 'vitest';
 import { clusterPaths } from '../../../src/cluster/state/paths.ts';
 import { loadState } from '../../../src/cluster/state/state-file.ts';
 import { DATABASES } from '../../../src/databases/databases.ts';
+import { nodeStatus } from '../../../src/store/api/api.ts';
+import { DIALECT_HEADER, NATIVE } from '../../../src/store/api/dialect-header.ts';
 import { type RanHere, runHere } from '../../cli/here.ts';
 import type { Home } from '../../cli/kvctl.ts';
 import { freePorts, until } from '../../cluster/sandbox.ts';
@@ -106,6 +108,8 @@ export class Cluster {
     await this.must('network', '--delay', '0');
     await this.must('restart', ...PATIENT);
     await this.must('parity', '--wait', '60s');
+    // A replica of Redis that has just received a copy has no position in its files until it streams.
+    await until('all followers stream', () => this.#areAllStreaming());
   }
 
   async kill(...ids: string[]): Promise<void> {
@@ -142,6 +146,13 @@ export class Cluster {
 
   async expectAllWrites(): Promise<void> {
     await this.app.expectAllWrites(this.steps.join('\n'));
+  }
+
+  async #areAllStreaming(): Promise<boolean> {
+    const { replicas } = nodeStatus.parse(
+      await (await fetch(`${this.#urlOf(this.leader)}/status`, { headers: { [DIALECT_HEADER]: NATIVE } })).json(),
+    );
+    return replicas.every(({ link }) => link === 'stream');
   }
 
   get #nodes(): ReturnType<typeof loadState>['nodes'] {

@@ -2,11 +2,10 @@
 import { expect, test } from 'vitest';
 import { KvClient } from '../../../src/store/client/kv-client.ts';
 import { until } from '../../cluster/sandbox.ts';
+import { HELD } from '../../support/gate.ts';
 import { startHere } from '../../support/nodes-here.ts';
 import { type RealNode, TOKEN } from '../../support/real-node.ts';
 
-/** Longer than any test, so a response proves that the request did not wait for it. */
-const ENDLESS = '3600s';
 const TIMEOUT_MS = 60_000;
 
 const client = new KvClient({ token: TOKEN });
@@ -19,7 +18,7 @@ test.each(['sqlite', 'memory'] as const)(
     const { leader } = cluster;
     const slow = cluster.follower(1);
     const slowDown = (node: RealNode, delay: string | null) => client.setFaults(node.url, { disk_delay: delay });
-    expect(await slowDown(slow, ENDLESS)).toMatchObject({ node: 'n3', disk_delay: '3600000' });
+    expect(await slowDown(slow, HELD)).toMatchObject({ node: 'n3', disk_delay: '3600000' });
 
     const { follower_acks: acks } = await client.put(leader.url, 'key', '"hidden"');
     expect(acks).toBe(1);
@@ -43,7 +42,7 @@ test.each(['sqlite', 'memory'] as const)(
     expect(await timed(0)).toBeGreaterThanOrEqual(200);
 
     // At the end of the test, a node that is told to end must not wait for it.
-    await slowDown(slow, ENDLESS);
+    await slowDown(slow, HELD);
     await client.put(leader.url, 'late', '1', { quorum: 1 });
   },
 );
