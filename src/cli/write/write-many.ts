@@ -5,12 +5,13 @@
  * message names the entry. The same command can be repeated, because it writes the same values.
  */
 
-import { failoverMsOf } from '../../cluster/inspect/cluster-ref.ts';
+import { accessTo, type Cluster, failoverMsOf } from '../../cluster/inspect/cluster-ref.ts';
 import { openStream } from '../../io/incoming.ts';
 import { sleep } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { count } from '../../lib/text.ts';
 import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
+import { BulkWriter } from '../../store/client/bulk-writer.ts';
 import type { Context } from '../context.ts';
 import { failoverTimeoutMs, type TargetNode, targetNodeOf } from '../target.ts';
 import { type Entry, EntryReader } from './read-entries.ts';
@@ -21,7 +22,8 @@ const MAX_IN_FLIGHT = 500;
 /** The same limit for large values, in characters. */
 const MAX_CHARACTERS = 32 * 2 ** 20;
 
-const SHOWN = 100;
+/** The progress is shown again after this many entries. */
+const PROGRESS_ENTRIES = 100;
 
 /** Returns the number of written keys and the time that this took. Throws `usage` for an invalid line, and the errors of writes. */
 export async function putAll(
@@ -41,7 +43,8 @@ export async function putAll(
       for await (const entry of reader.read(input)) {
         await writer.write(entry);
         if (writer.hasFailed) break;
-        if (entry.number % SHOWN === 0) detail(count(writer.written, 'key'));
+        if (entry.number % PROGRESS_ENTRIES === 0)
+          detail(`${count(writer.written, 'key')}, ${Math.round((1_000 * writer.written) / (performance.now() - startMs))} per second`);
       }
     } catch (error) {
       if (!(error instanceof KvctlError)) throw error;
@@ -70,6 +73,11 @@ interface Source {
   readonly stop: () => void;
 }
 
+interface Leader {
+  readonly cluster: Cluster;
+  readonly client: BulkWriter;
+}
+
 class Writer {
   written = 0;
   readonly #context: Context;
@@ -79,7 +87,7 @@ class Writer {
   #characters = 0;
   /** Resolves when one of them ends. */
   #next = Promise.withResolvers<void>();
-  #leader: Promise<TargetNode>;
+  #leader: Promise<Leader>;
   #error: KvctlError | null = null;
   readonly #source: Source;
 
@@ -87,7 +95,12 @@ class Writer {
     this.#source = source;
     this.#context = context;
     this.#options = options;
-    this.#leader = Promise.resolve(leader);
+    this.#leader = Promise.resolve(this.#connectTo(leader));
+  }
+
+  #connectTo({ cluster, node }: TargetNode): Leader {
+    const { quorum, timeout } = this.#options;
+    return { cluster, client: new BulkWriter(node.url, accessTo(cluster), { quorum, timeoutMs: timeout }) };
   }
 
   get hasFailed(): boolean {
@@ -132,6 +145,7 @@ class Writer {
   /** Resolves when all writes have ended. Throws the first error. */
   async end(): Promise<void> {
     await Promise.all(this.#inFlight.values());
+    (await this.#leader.catch(() => null))?.client.close();
     if (this.#error === null) return;
     const { code, message, detail } = this.#error;
     throw new KvctlError(code, `${message}\n${this.#progress()}`, detail, this.#error);
@@ -145,19 +159,21 @@ class Writer {
 
   /** If another node becomes the leader, the write is made there, unless it may have happened already. */
   async #put({ key, valueText }: Entry): Promise<void> {
-    const { quorum, timeout } = this.#options;
+    const { timeout } = this.#options;
     const startMs = performance.now();
     for (;;) {
       const leader = this.#leader;
-      const { client, node, cluster } = await leader;
+      const { client, cluster } = await leader;
       try {
-        await client.put(node.url, key, valueText, { quorum, timeoutMs: timeout });
+        await client.put(key, valueText);
         return;
       } catch (error) {
         const isOver = performance.now() - startMs > (timeout ?? failoverTimeoutMs(cluster));
         if (failoverMsOf(cluster) === 0 || isOver || !isWithoutLeader(error)) throw error;
         await sleep(RETRY_MS, this.#context.signal);
-        if (this.#leader === leader) this.#leader = targetNodeOf(this.#context);
+        if (this.#leader !== leader) continue;
+        client.close();
+        this.#leader = targetNodeOf(this.#context).then((found) => this.#connectTo(found));
       }
     }
   }

@@ -4,6 +4,7 @@
  */
 /** Largest size in MiB. The largest value that a node can be configured to accept has 64 MiB (MAX_VALUE_BYTES). */
 const MAX_MIB = 68;
+export const MAX_RESPONSE_BYTES = MAX_MIB * 2 ** 20;
 
 /** Returns the whole text. Throws an Error if it is too long. */
 export async function textOf(pieces: AsyncIterable<Uint8Array>): Promise<string> {
@@ -19,5 +20,5 @@ export async function textOf(pieces: AsyncIterable<Uint8Array>): Promise<string>
 
 /** Throws an Error for a body, or a line, that is too long. */
 export function refuseMoreThan(bytes: number): void {
-  if (bytes > MAX_MIB * 2 ** 20) throw new Error(`more than ${MAX_MIB} MiB`);
+  if (bytes > MAX_RESPONSE_BYTES) throw new Error(`more than ${MAX_MIB} MiB`);
 }

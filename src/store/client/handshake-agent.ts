@@ -3,6 +3,7 @@ import http from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { type ExpectedNode, handshake } from '../handshake/handshake.ts';
+import type { Call } from './response.ts';
 
 /** A node that kvctl started. */
 export interface KnownNode {
@@ -27,7 +28,22 @@ export interface Access {
   readonly isGateway?: boolean | undefined;
 }
 
-/** Returns what `introduce` needs to know about the node at the URL. */
+/**
+ * Admin calls always need the handshake. A write needs it only in a cluster that kvctl started: a user who names a node by its URL has
+ * chosen the receiver, and may write without a token.
+ */
+export function needsHandshake(access: Access, call: Call): boolean {
+  const { token = null, nodes } = access;
+  const isWrite = call.method === 'PUT' || call.method === 'DELETE';
+  return token !== null && (sendsToken(access, call) || (isWrite && nodes !== undefined));
+}
+
+/** The gateway of a database shows the values of applications only to a client with the token. */
+export function sendsToken({ isGateway }: Access, { path }: Call): boolean {
+  return path.startsWith('/admin/') || (isGateway === true && /^\/(kv|dump)\b/.test(path));
+}
+
+/** Returns what `handshake` needs to know about the node at the URL. */
 export function expectedAt(url: string, token: string, { nodes = [], areContainers = false }: Access, timeoutMs: number): ExpectedNode {
   const node = nodes.find((each) => each.url === url);
   const isKnown = node !== undefined;

@@ -1,5 +1,5 @@
 /**
- * The HTTP client for single calls to nodes. Benchmarks use load-client.ts, which is faster.
+ * The HTTP client for single calls to nodes. Loads use load-client.ts and bulk-writer.ts, which are faster.
  *
  * Each call sends exactly one request: see io/http.ts. If the response to a write is lost, the call throws `unreachable`, which is
  * indefinite: the write may have happened. Responses are read as streams, so that their size can be limited (body.ts).
@@ -47,7 +47,7 @@ import { DIALECT_HEADER, NATIVE } from '../api/dialect-header.ts';
 import { keyPath } from '../api/key.ts';
 import { textOf } from './body.ts';
 import type { ReceivedDump } from './dump.ts';
-import { type Access, expectedAt, HandshakeAgent } from './handshake-agent.ts';
+import { type Access, expectedAt, HandshakeAgent, needsHandshake, sendsToken } from './handshake-agent.ts';
 import { type Call, errorOf, failureOf, parseResponse } from './response.ts';
 
 export interface KvClientOptions extends Access {
@@ -86,8 +86,9 @@ export interface ListOptions {
 
 /** Additional time for the response after the node's own deadline, in ms. */
 const RESPONSE_GRACE_MS = 2_000;
-/** An idle connection is kept for one second. */
-const AGENT_OPTIONS = { keepAlive: true, timeout: 1_000 };
+const DEFAULT_TIMEOUT_MS = 30_000;
+export const IDLE_CONNECTION_MS = 1_000;
+const AGENT_OPTIONS = { keepAlive: true, timeout: IDLE_CONNECTION_MS };
 /** Number of writes in one page of the trace. With five followers a page has about 100 KB of JSON. */
 const TRACE_PAGE_WRITES = 500;
 
@@ -106,18 +107,18 @@ export class KvClient {
   readonly #handshakeAgents = new Map<string, HandshakeAgent>();
 
   constructor(options: KvClientOptions = {}) {
-    this.#timeoutMs = options.timeoutMs ?? 30_000;
+    this.#timeoutMs = options.timeoutMs ?? DEFAULT_TIMEOUT_MS;
     this.#access = options;
   }
 
   /** `valueText` is the value as JSON text, which is sent as it is. */
   put(url: string, key: string, valueText: string, options: WriteOptions = {}): Promise<WriteResponse> {
-    const path = keyPath(key) + writeQuery(options);
+    const path = writePath(key, options);
     return this.#call({ method: 'PUT', url, path }, writeResponse, `{"value":${valueText}}`, options.timeoutMs);
   }
 
   del(url: string, key: string, options: WriteOptions = {}): Promise<WriteResponse> {
-    const path = keyPath(key) + writeQuery(options);
+    const path = writePath(key, options);
     return this.#call({ method: 'DELETE', url, path }, writeResponse, undefined, options.timeoutMs);
   }
 
@@ -281,7 +282,7 @@ export class KvClient {
 
   /** `body` is JSON text. `nodeTimeoutMs` is the time that the node was given for the call. */
   async #call<T>(call: Call, schema: z.ZodMiniType<T>, body?: string, nodeTimeoutMs?: number): Promise<T> {
-    const timeoutMs = nodeTimeoutMs === undefined ? this.#timeoutMs : Math.max(this.#timeoutMs, nodeTimeoutMs + RESPONSE_GRACE_MS);
+    const timeoutMs = callTimeoutMs(nodeTimeoutMs, this.#timeoutMs);
     // If the caller has aborted, its reason replaces the error of the request.
     const response = await this.#send(call, { request: timeoutMs }, body).finally(() => call.signal?.throwIfAborted());
     return parseResponse(call, response.statusCode, await textOf(response.body).catch(rethrowFor(call)), schema);
@@ -303,28 +304,13 @@ export class KvClient {
 
   /** Over HTTPS, the certificate identifies the node, so it gets the token. Over HTTP, the node must first prove that it knows it. */
   #withAuthentication(call: Call, request: HttpRequest): HttpRequest {
-    if (!this.#needsHandshake(call)) return request;
-    const adminHeaders = (authorization: string | null) => (this.#sendsToken(call) && authorization !== null ? { authorization } : {});
+    if (!needsHandshake(this.#access, call)) return request;
+    const adminHeaders = (authorization: string | null) =>
+      sendsToken(this.#access, call) && authorization !== null ? { authorization } : {};
     if (call.url.startsWith('https:'))
       return { ...request, headers: { ...request.headers, ...adminHeaders(`Bearer ${this.#access.token}`) } };
     const agent = this.#handshakeAgentFor(call.url);
     return { ...request, agent: { http: agent }, headersOn: (socket) => adminHeaders(agent.authorizationOn(socket)) };
-  }
-
-  /**
-   * Admin calls always need the handshake. A write needs it only in a cluster that kvctl started: a user who names a node by its URL has
-   * chosen the receiver, and may write without a token.
-   */
-  #needsHandshake(call: Call): boolean {
-    const { token = null, nodes } = this.#access;
-    const isWrite = call.method === 'PUT' || call.method === 'DELETE';
-    return token !== null && (this.#sendsToken(call) || (isWrite && nodes !== undefined));
-  }
-
-  /** The gateway of a database shows the values of applications only to a client with the token. */
-  #sendsToken({ path }: Call): boolean {
-    if (path.startsWith('/admin/')) return true;
-    return this.#access.isGateway === true && /^\/(kv|dump)\b/.test(path);
   }
 
   #handshakeAgentFor(url: string): HandshakeAgent {
@@ -342,8 +328,13 @@ function rethrowFor(call: Call): (error: unknown) => never {
   };
 }
 
-function writeQuery({ quorum, timeoutMs, ifVersion }: WriteOptions): string {
-  return queryText({ quorum, timeout_ms: timeoutMs, if_version: ifVersion });
+/** Returns the time limit of a call for which the node was given `nodeTimeoutMs`. */
+export function callTimeoutMs(nodeTimeoutMs: number | undefined, leastMs = DEFAULT_TIMEOUT_MS): number {
+  return nodeTimeoutMs === undefined ? leastMs : Math.max(leastMs, nodeTimeoutMs + RESPONSE_GRACE_MS);
+}
+
+export function writePath(key: string, { quorum, timeoutMs, ifVersion }: WriteOptions): string {
+  return keyPath(key) + queryText({ quorum, timeout_ms: timeoutMs, if_version: ifVersion });
 }
 
 /** Returns `?a=1&b=2` for the parameters that are defined, or an empty text if there are none. */
