@@ -28,6 +28,8 @@ interface Container {
 /** Time limit of a build, in ms, enough to download a base image and a few packages over a slow line. */
 const BUILD_TIMEOUT_MS = 15 * 60_000;
 const UP_TIMEOUT_MS = 5 * 60_000;
+/** After Ctrl-C, a command that creates containers may run this long, so that the cleanup finds all of them. */
+const CREATE_GRACE_MS = 10_000;
 const QUERY_TIMEOUT_MS = 60_000;
 /** How long removing is tried again, in ms. */
 const REMOVE_TIMEOUT_MS = 15_000;
@@ -123,7 +125,10 @@ export class Containers {
     const volume = await docker(['volume', 'create', ...label, `${this.#project}_${name}`], options);
     if (statSync(source, { throwIfNoEntry: false }) !== undefined) {
       // This container never runs: Docker copies into the volume through it. `/.` stands for what is in the directory.
-      const id = await docker(['create', ...label, '--volume', `${volume}:/files`, image, 'none'], options);
+      const id = await docker(['create', ...label, '--volume', `${volume}:/files`, image, 'none'], {
+        ...options,
+        graceMs: CREATE_GRACE_MS,
+      });
       const copying = docker(['cp', '--archive', isFile ? source : `${source}/.`, `${id}:/files`], options);
       await copying.finally(() => docker(['rm', '--volumes', id], { timeoutMs: QUERY_TIMEOUT_MS }));
     }
@@ -149,7 +154,11 @@ export class Containers {
   async start(optionsAndServices: readonly string[], beforeRetry: () => Promise<void>, onLine?: (line: string) => void): Promise<void> {
     for (let starts = 1; ; starts++) {
       try {
-        await this.#runCompose(['up', '--detach', '--no-build', ...optionsAndServices], { signal: this.#signal, onLine });
+        await this.#runCompose(['up', '--detach', '--no-build', ...optionsAndServices], {
+          signal: this.#signal,
+          graceMs: CREATE_GRACE_MS,
+          onLine,
+        });
         return;
       } catch (error) {
         if (starts === MAX_STARTS || !(error instanceof KvctlError && PORT_TAKEN.test(error.message))) throw error;
@@ -218,7 +227,11 @@ export class Containers {
       await this.copyFiles(image, copies);
       // Compose builds an image by itself only if there is none, and not after a change of the test.
       await this.#build([name]);
-      await this.#runCompose(['up', '--detach', '--no-deps', name], { timeoutMs: BUILD_TIMEOUT_MS, signal: this.#signal });
+      await this.#runCompose(['up', '--detach', '--no-deps', name], {
+        timeoutMs: BUILD_TIMEOUT_MS,
+        signal: this.#signal,
+        graceMs: CREATE_GRACE_MS,
+      });
       const startMs = performance.now();
       const hasEnded = async () => !RUNNING_STATES.includes((await this.find(name)).state);
       const polling = { withinMs, everyMs: POLL_MS, slowingToMs: 5 * POLL_MS, signal: this.#signal };
@@ -310,7 +323,7 @@ export class Containers {
     const attempt = async () => {
       if (!(await remove())) return false;
       if (!this.#signal.aborted) return true;
-      // After an interrupt the engine goes on for a while with what it was asked to start.
+      // A command may have been ended after its grace period, and the engine then goes on with what it was asked to start.
       await sleep(2 * POLL_MS);
       return remove();
     };

@@ -6,6 +6,7 @@
  * Otherwise half of a `compose up` would go on inside Docker.
  */
 
+import { addAbortListener } from 'node:events';
 import { existsSync } from 'node:fs';
 import { basename, delimiter, join } from 'node:path';
 import { execa } from 'execa';
@@ -16,6 +17,11 @@ export interface CommandOptions {
   readonly timeoutMs: number;
   /** Ends the command when it aborts, or when this process ends. Without a signal the command always runs to its end. */
   readonly signal?: AbortSignal | undefined;
+  /**
+   * How long the command may still run after the signal, in ms. The engine finishes the creation of a container even if its client has
+   * ended, and lists it only then.
+   */
+  readonly graceMs?: number | undefined;
   /** Variables that the command gets in addition to those of this process. */
   readonly environment?: Readonly<Record<string, string>> | undefined;
   /**
@@ -167,7 +173,10 @@ interface DockerOutcome {
 }
 
 async function execute([file = '', ...args]: readonly string[], options: CommandOptions): Promise<DockerOutcome> {
-  const { timeoutMs, signal, environment = {}, inherits = 'all', onLine, input, into } = options;
+  const { timeoutMs, signal, graceMs, environment = {}, inherits = 'all', onLine, input, into } = options;
+  const hasGrace = graceMs !== undefined && signal?.aborted === false;
+  const late = new AbortController();
+  using _grace = hasGrace ? addAbortListener(signal, () => void setTimeout(() => late.abort(), graceMs).unref()) : null;
   // execa's types accept only literal numbers as file descriptors.
   const output = into === undefined ? 'pipe' : (into as 3);
   const child = execa(file, args, {
@@ -177,18 +186,19 @@ async function execute([file = '', ...args]: readonly string[], options: Command
     all: true,
     reject: false,
     timeout: timeoutMs,
-    detached: signal === undefined,
+    // Otherwise the command gets the Ctrl-C of the terminal, too.
+    detached: signal === undefined || hasGrace,
     buffer: timeoutMs > 0,
     env: { ...inheritedVariables(process.env, inherits), ...environment },
     extendEnv: false,
-    ...(signal === undefined ? {} : { cancelSignal: signal }),
+    ...(signal === undefined ? {} : { cancelSignal: hasGrace ? late.signal : signal }),
   });
   if (onLine !== undefined) for await (const line of child.iterable({ from: 'all' })) onLine(`${line}`);
   const { exitCode, code, isCanceled, timedOut, stdout, all } = await child;
   return {
     exitCode: exitCode ?? null,
     isMissing: code === 'ENOENT',
-    isCanceled,
+    isCanceled: isCanceled || (hasGrace && signal.aborted),
     timedOut,
     stdout: `${stdout ?? ''}`,
     words: `${all ?? ''}`,

@@ -2,11 +2,11 @@
  * What kvctl asks Docker, and what it makes of the answers. The containers of the stand-in run nothing here. `says` and `fails` set its answer to the commands that
  * begin with some words, until `works`. `calls` lists the new calls that change something, in their order.
  */
-import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
-import { composeText, dockerError } from '../../../../src/cluster/drivers/compose/docker.ts';
+import { composeText, dockerError, docker as runDocker } from '../../../../src/cluster/drivers/compose/docker.ts';
 import { imageName } from '../../../../src/cluster/drivers/compose/image.ts';
 import { imageNameOf, removeProject } from '../../../../src/cluster/drivers/compose/submission-projects.ts';
 import { freeProject } from '../../../../src/cluster/lifecycle/prepare.ts';
@@ -161,6 +161,21 @@ test('the name of a submission’s images stays the same, and does not follow fr
   const names = [imageNameOf('/anna', home), imageNameOf('/boris', home), imageNameOf('/anna', another), imageNameOf('/anna', home)];
   expect(names.map((name) => names.indexOf(name))).toEqual([0, 1, 2, 0]);
   expect(names[0]).toMatch(/^kvctl-check-[0-9a-f]{8}$/);
+});
+
+test('a command with a grace period ends by itself after an interrupt', async () => {
+  const home = makeHome();
+  const [begun, released, done] = [join(home, 'begun'), join(home, 'released'), join(home, 'done')];
+  const script = `touch '${begun}'; until [ -e '${released}' ]; do sleep 0.01; done; touch '${done}'`;
+  vi.stubEnv('PATH', `${withProgram(home, 'docker', script)}:${process.env['PATH']}`);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const interrupt = new AbortController();
+  const creating = runDocker(['create'], { timeoutMs: 60_000, signal: interrupt.signal, graceMs: 60_000 });
+  await expect.poll(() => existsSync(begun)).toBe(true);
+  interrupt.abort();
+  writeFileSync(released, '');
+  await creating;
+  expect(existsSync(done)).toBe(true);
 });
 
 describe('the project', () => {
