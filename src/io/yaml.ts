@@ -57,6 +57,8 @@ export function formatPath(path: Path): string {
 }
 
 const MAX_ALIASES = 100;
+/** The parser may search the whole document for each alias. */
+const MAX_WRITTEN_ALIASES = 1_000;
 
 /**
  * Parses YAML, with the merge keys `<<` of YAML 1.1, which Compose files have. Warnings count as errors, because a value with an
@@ -68,7 +70,8 @@ export function parseYaml(text: string, lines = new LineCounter()): Result<Docum
     lineCounter: lines,
     prettyErrors: false,
     logLevel: 'error',
-    uniqueKeys: true,
+    // The parser's own check takes quadratic time.
+    uniqueKeys: false,
     strict: true,
     merge: true,
   });
@@ -83,6 +86,10 @@ export function parseYaml(text: string, lines = new LineCounter()): Result<Docum
     const hint = text.includes('\u00a0') ? '; the file has spaces that do not break (U+00A0), which are letters for YAML' : '';
     return failAt(position, `expected YAML, got: ${error.message}${hint}`);
   }
+  const repeated = repeatedKey(document);
+  if (repeated !== null) return failAt(repeated.range?.[0] ?? 0, 'expected YAML, got: Map keys must be unique');
+  const aliasMistake = findAliasMistake(document);
+  if (aliasMistake !== null) return fail(`expected YAML with few and known aliases, got: ${aliasMistake}`);
   const changed = changedNumber(document);
   if (changed !== null) {
     const { source, range } = changed;
@@ -94,6 +101,38 @@ export function parseYaml(text: string, lines = new LineCounter()): Result<Docum
   } catch (thrown) {
     return fail(`expected YAML with few and known aliases, got: ${thrown instanceof Error ? thrown.message : String(thrown)}`);
   }
+}
+
+/** Returns what is wrong with the aliases of a document, before they are expanded; null if nothing is. */
+export function findAliasMistake(document: Document): string | null {
+  const anchors = new Set<string | undefined>();
+  let aliases = 0;
+  let mistake: string | null = null;
+  visit(document, {
+    Value: (_key, { anchor }) => void anchors.add(anchor),
+    Alias: (_key, { source }) => {
+      if (!anchors.has(source)) mistake = `the alias *${source} without its anchor &${source}`;
+      else if (++aliases > MAX_WRITTEN_ALIASES) mistake = `more than ${MAX_WRITTEN_ALIASES} aliases`;
+      return mistake === null ? undefined : visit.BREAK;
+    },
+  });
+  return mistake;
+}
+
+/** Returns a key that its mapping has already. */
+function repeatedKey(document: Document): Scalar | null {
+  let found: Scalar | null = null;
+  visit(document, {
+    Map: (_key, { items }) => {
+      const seen = new Set<unknown>();
+      for (const { key } of items) {
+        if (!isScalar(key)) continue;
+        if (seen.has(key.value)) found ??= key;
+        seen.add(key.value);
+      }
+    },
+  });
+  return found;
 }
 
 /** Returns a whole number that has other digits than in the text. */

@@ -18,6 +18,7 @@ import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
 import { type Address, ONE_HOST } from '../address.ts';
 import { CONNECT_MS } from '../existing.ts';
+import { passwordIn } from './password-file.ts';
 
 /** The name by which the server's administrator recognises the connections. */
 export const APPLICATION_NAME = 'kvctl bench';
@@ -216,11 +217,5 @@ function lookUpPassword({ host = '', port, dbname, user, passfile }: Parameters)
   const file = passfile ?? join(homedir(), '.pgpass');
   const text = readIfThere(file);
   if (text === null || (statSync(file).mode & 0o077) !== 0) return '';
-  const wanted = [SOCKET_DIRECTORIES.includes(host) ? 'localhost' : host, port, dbname, user];
-  for (const line of text.split('\n')) {
-    // A backslash escapes a colon or backslash within a field.
-    const fields = [...line.matchAll(/((?:\\.?|[^:\\])*):?/g)].map(([, field = '']) => field.replace(/\\(.)/g, '$1'));
-    if (!line.startsWith('#') && wanted.every((own, i) => fields[i] === '*' || fields[i] === own)) return fields[4] ?? '';
-  }
-  return '';
+  return passwordIn(text, [SOCKET_DIRECTORIES.includes(host) ? 'localhost' : host, port, dbname, user]);
 }

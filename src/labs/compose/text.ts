@@ -5,7 +5,8 @@
  * Invariant: what an author wrote as text stays that text, whichever version of Compose reads it or prints it.
  */
 import { readFileSync, statSync } from 'node:fs';
-import { type Document, parse, parseDocument, type ScalarTag, visit } from 'yaml';
+import { type Document, parse, parseDocument, type ScalarTag } from 'yaml';
+import { findAliasMistake } from '../../io/yaml.ts';
 import { decodeText } from '../../lib/decode.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { advised } from '../grading-error.ts';
@@ -48,11 +49,8 @@ export function readComposeFile(file: string): Document {
   const document = parseDocument(text.value, { uniqueKeys: false });
   const [trouble] = [...document.errors, ...document.warnings].filter(({ message }) => !COMPOSE_TAG.test(message));
   if (trouble !== undefined) throw refuse(trouble.message.trim());
-  visit(document, {
-    Alias(_, alias) {
-      if (alias.resolve(document) === undefined) throw refuse(`the alias *${alias.source} without its anchor &${alias.source}`);
-    },
-  });
+  const aliasMistake = findAliasMistake(document);
+  if (aliasMistake !== null) throw refuse(aliasMistake);
   try {
     // An alias may contain itself, or so many others that the expanded file is too large.
     document.toJS({ maxAliasCount: MAX_ALIASES });

@@ -98,3 +98,8 @@ test('a damaged file ends with a plan or with a message', () => {
     }),
   );
 });
+
+test('a scenario with very many aliases is refused before they are expanded', () => {
+  const loaded = loadScenario(`a: &a []\nb: [${'*a,'.repeat(40_000)}]\n`);
+  expect(loaded).toMatchObject({ ok: false, message: expect.stringContaining('more than 1000 aliases') });
+});

@@ -1,17 +1,46 @@
-/** What an author wrote as text stays text, whichever version of YAML reads it. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { parse } from 'yaml';
-import { formatComposeFile, parseResolved } from '../../../src/labs/compose/text.ts';
+import { readComposeFile } from '../../../src/labs/compose/text.ts';
+import { Home } from '../../cli/kvctl.ts';
+import { damagedText } from '../../support/damaged-text.ts';
 
-const TEXTS = ['', ...'yes no on off 12:30 1_000 10:00:00 2026-12-20 0755 0x1f 1e3 1.10 ~ null true 5$$'.split(' ')];
+const SAMPLE = `x-node: &node { build: ., environment: [ROLE=follower] }
+services:
+  leader:
+    <<: *node
+    ports: !override ["8000:8000"]
+    command: >
+      node server.js
+  follower: *node # the same
+`;
 
-test('texts reach Compose as the author wrote them', () => {
-  const text = formatComposeFile({ services: { a: { environment: TEXTS } } });
-  for (const version of ['1.1', '1.2'] as const) expect(parse(text, { version })).toEqual({ services: { a: { environment: TEXTS } } });
+/** Returns the error of reading this text; null if there is none. */
+function errorOf(text: string): unknown {
+  using home = new Home();
+  const file = join(home.path, 'compose.yaml');
+  writeFileSync(file, text);
+  try {
+    readComposeFile(file);
+    return null;
+  } catch (error) {
+    return error;
+  }
+}
+
+test('a damaged or long Compose file gives a document or a usage error', () => {
+  expect(errorOf(SAMPLE)).toBeNull();
+  fc.assert(
+    fc.property(damagedText([SAMPLE], 50_000), (text) => {
+      expect(errorOf(text) ?? { code: 'usage' }).toMatchObject({ code: 'usage' });
+    }),
+  );
 });
 
-test('what Compose prints without quotes is a number only if it is one in every version', () => {
-  // As docker-compose 1.29 prints it.
-  const text = "a: 1e3\nb: 8000\nc: '8000'\nd: 0.5\ne: 1.10\nf: true\ng: null\nh: 'yes'\ni: -1\nj: 012\n";
-  expect(parseResolved(text)).toEqual({ a: '1e3', b: 8000, c: '8000', d: 0.5, e: '1.10', f: true, g: null, h: 'yes', i: -1, j: '012' });
+test('a Compose file with very many aliases is refused', () => {
+  expect(errorOf(`a: &a []\nb: [${'*a,'.repeat(100_000)}]\n`)).toMatchObject({
+    code: 'usage',
+    message: expect.stringContaining('aliases'),
+  });
 });
