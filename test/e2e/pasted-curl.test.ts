@@ -41,7 +41,7 @@ async function linesOfRefusal({ url, token }: Target, method: 'GET' | 'POST'): P
 /** Returns the lines of the help and the manual with this source of the token. Tests cannot use the default port. */
 async function documentedLines({ home, url }: Target, source: string): Promise<string[]> {
   const { stdout: help } = await runHere(home, ['quorum', '--help']);
-  const lines = [...`${help}\n${MANUAL}`.matchAll(/^ *echo .*(?:\n {4}.*)*/gm)]
+  const lines = [...`${help}\n${MANUAL.replaceAll('$(kvctl token)', () => source)}`.matchAll(/^ *echo .*(?:\n {4}.*)*/gm)]
     .map(([line]) => line)
     .filter((line) => line.includes(source));
   expect(lines).toHaveLength(2);
@@ -69,7 +69,7 @@ async function up(name: string, ...options: string[]): Promise<Target> {
 
 test('the lines work in a cluster of `kvctl up`', async () => {
   const target = await up('default');
-  await expectEachSetsQuorum([...(await linesOfRefusal(target, 'POST')), ...(await documentedLines(target, 'kvctl token'))], target);
+  await expectEachSetsQuorum([...(await linesOfRefusal(target, 'POST')), ...(await documentedLines(target, '$(kvctl token)'))], target);
 });
 
 test('the line of the 401 names another cluster than the default one, and only reads after a GET', async () => {
@@ -88,13 +88,13 @@ test('the lines work for nodes that have the token from their environment, as in
   await using cluster = await startHere({ followers: 2 });
   const { token, leader } = cluster;
   const target = { home: homeOfTest(), url: leader.url, token, variables: { CLUSTER_TOKEN: token } };
-  await expectEachSetsQuorum([...(await linesOfRefusal(target, 'POST')), ...(await documentedLines(target, 'CLUSTER_TOKEN'))], target);
+  await expectEachSetsQuorum([...(await linesOfRefusal(target, 'POST')), ...(await documentedLines(target, '$CLUSTER_TOKEN'))], target);
 });
 
 test('the documented line works for nodes without a token', async () => {
   await using cluster = await startHere({ followers: 2, environment: { CLUSTER_TOKEN: '' } });
   const target = { home: homeOfTest(), url: cluster.leader.url, token: cluster.token, variables: { CLUSTER_TOKEN: '' } };
-  const [line = ''] = await documentedLines(target, 'CLUSTER_TOKEN');
+  const [line = ''] = await documentedLines(target, '$CLUSTER_TOKEN');
   await paste('bash', line.replace('"write_quorum":2', '"write_quorum":1'), target);
   expect(await paste('bash', line, target)).toEqual({ write_quorum: 2, previous: 1 });
 });
