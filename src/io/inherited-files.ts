@@ -1,11 +1,11 @@
 /**
- * Closes the files that kvctl inherited in programs that outlive it.
+ * Finds the files that kvctl inherited, which programs that outlive it must close.
  *
  * Scripts lock a file to run once at a time: `( flock -n 200 || exit; kvctl up ) 200> job.lock`. The lock ends when the last
  * process closes the file, so nodes that kept it would block the script until `kvctl down`. kvctl itself keeps it, because after
  * `exec kvctl bench` only kvctl holds the lock.
  */
-import { closeSync, readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 
 /** The flag of a file that is closed when its process starts another program, as Linux shows it. */
 const O_CLOEXEC = 0o2000000;
@@ -28,9 +28,4 @@ function isPassedOn(descriptor: number): boolean {
     // The directory itself was read with a descriptor that is closed by now.
     return false;
   }
-}
-
-/** For a process that kvctl has started, and that outlives it. */
-export function closeInheritedFiles(): void {
-  for (const descriptor of inheritedFiles()) closeSync(descriptor);
 }

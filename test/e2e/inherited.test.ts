@@ -1,9 +1,10 @@
 /** Programs that outlive kvctl keep nothing of the script that started it, such as the lock with which it runs once at a time. */
 import { spawnSync } from 'node:child_process';
-import { existsSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, readlinkSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
-import { portCount } from '../../src/cluster/spec/spec.ts';
+import { up as upHere } from '../../src/cluster/lifecycle/up-down-restart.ts';
+import { parseSpec, portCount } from '../../src/cluster/spec/spec.ts';
 import { KVCTL, NODE, type Ran } from '../cli/kvctl.ts';
 import { freePorts } from '../cluster/sandbox.ts';
 import { requireEngine, requireOrSkip } from '../support/require.ts';
@@ -39,6 +40,15 @@ test('nodes', async () => {
   await expectUnlocked();
   expect(await runLocked(['restart', 'n2'])).toMatchObject({ exitCode: 0 });
   await expectUnlocked();
+});
+
+test('a node keeps the files that V8 has opened, so that V8 does not write into its data', async () => {
+  const spec = parseSpec({ followers: 1, delay: '0', port: await freePorts(2) });
+  const { state } = await upHere(spec, { home: home.path, environment: { n2: { NODE_OPTIONS: '--perf-prof' } } });
+  const files = `/proc/${state.nodes[1]?.pid}/fd`;
+  const targets = readdirSync(files).map((name) => readlinkSync(join(files, name)));
+  const dump = targets.find((target) => /jit-\d+\.dump$/.test(target));
+  rmSync(dump ?? expect.fail(targets.join('\n')));
 });
 
 test('the servers of a database, and their gateway', async (ctx) => {

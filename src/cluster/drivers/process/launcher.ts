@@ -1,16 +1,16 @@
 /**
- * The first module of every process of a local cluster, run as `node launcher.js PROGRAM` with a pipe from kvctl as file descriptor 3.
+ * The first module of every process of a local cluster, run as `node launcher.js PROGRAM [FILE...]` with a pipe from kvctl as file descriptor 3.
  *
  * Invariant: a node does nothing before it is in the state file. kvctl writes a byte to the pipe once it has recorded the process. If
  * kvctl was killed before that, the pipe just closes and this process ends; otherwise a node would run that no command knows of.
  */
 import { closeSync, readSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
-import { closeInheritedFiles } from '../../../io/inherited-files.ts';
 
 const PIPE = 3;
 
 const isNoted = readSync(PIPE, Buffer.alloc(1)) === 1;
 closeSync(PIPE);
-closeInheritedFiles();
+// kvctl names the files that it has passed on. Others belong to V8 or a library, which would write into the next file with their number.
+for (const descriptor of process.argv.splice(3).map(Number)) closeSync(descriptor);
 if (isNoted) await import(pathToFileURL(process.argv[2] as string).href);

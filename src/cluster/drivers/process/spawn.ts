@@ -12,6 +12,7 @@ import { closeSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
 import { execa } from 'execa';
 import { compileCache, resolveEntry } from '#entry';
+import { inheritedFiles } from '../../../io/inherited-files.ts';
 import { makePrivateDirectory, openForAppending } from '../../../io/private-files.ts';
 import { findProcess, findProcesses, type ProcessIdentity, signalProcess } from '../../../io/process.ts';
 import { until } from '../../../io/wait.ts';
@@ -42,7 +43,9 @@ export async function spawnNode(command: NodeCommand, note: (identity: ProcessId
   let end: NodeExit | null = null;
   try {
     const program = command.entry ?? resolveEntry('node/main');
-    const child = execa(process.execPath, [...NODE_FLAGS, resolveEntry('cluster/launcher'), program], {
+    // Descriptor 3 becomes the pipe.
+    const inherited = inheritedFiles().flatMap((descriptor) => (descriptor > 3 ? `${descriptor}` : []));
+    const child = execa(process.execPath, [...NODE_FLAGS, resolveEntry('cluster/launcher'), program, ...inherited], {
       detached: true,
       // execa takes any descriptor, although its types end at 9.
       stdio: ['ignore', log as 3, log as 3, 'pipe'],
