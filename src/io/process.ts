@@ -10,7 +10,15 @@
 
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { execaSync } from 'execa';
+
+/** Linux needs no program here, and short commands then start without execa. */
+const execa = process.platform === 'linux' ? null : await import('execa');
+
+/** Returns what a program of macOS prints; an empty text if it cannot run. */
+function outputOf(program: string, args: readonly string[]): string {
+  const env = { PATH: process.env['PATH'], LC_ALL: 'C', TZ: 'UTC0' };
+  return execa?.execaSync(program, args, { reject: false, env, extendEnv: false }).stdout ?? '';
+}
 
 export interface ProcessIdentity {
   readonly pid: number;
@@ -47,7 +55,7 @@ export function isThisMachine({ host, id }: Machine): boolean {
 let hardware: string | undefined;
 
 function hardwareId(): string {
-  hardware ??= parseHardware(execaSync('ioreg', ['-rd1', '-c', 'IOPlatformExpertDevice'], { reject: false }).stdout ?? '');
+  hardware ??= parseHardware(outputOf('ioreg', ['-rd1', '-c', 'IOPlatformExpertDevice']));
   return hardware;
 }
 
@@ -72,7 +80,7 @@ export function findProcess(pid: number): ProcessFound | null {
 
 /** Returns the id of the process group, or an empty text if the process is gone. */
 export function processGroupOf(pid: number): string {
-  if (process.platform !== 'linux') return (execaSync('ps', ['-o', 'pgid=', '-p', `${pid}`], { reject: false }).stdout ?? '').trim();
+  if (process.platform !== 'linux') return outputOf('ps', ['-o', 'pgid=', '-p', `${pid}`]).trim();
   // The name of the program is in parentheses, and may contain anything.
   return /^.*\) \S \d+ (\d+)/s.exec(readText(`/proc/${pid}/stat`))?.[1] ?? '';
 }
@@ -95,14 +103,20 @@ export function signalProcess(identity: ProcessIdentity, signal: NodeJS.Signals)
 }
 
 /** Returns the processes that a process has started. Elsewhere than on Linux they come from `ps`. */
-export function findChildren(parent: number, hasProc = process.platform === 'linux'): ProcessFound[] {
-  const pids = hasProc
-    ? readText(`/proc/${parent}/task/${parent}/children`).trim().split(' ').filter(Boolean).map(Number)
-    : (execaSync('ps', ['-A', '-o', 'pid=', '-o', 'ppid='], { reject: false }).stdout ?? '')
-        .split('\n')
-        .map((line) => line.trim().split(/\s+/).map(Number))
-        .flatMap(([pid, ppid]) => (pid !== undefined && ppid === parent ? pid : []));
+export function findChildren(parent: number): ProcessFound[] {
+  const pids =
+    process.platform === 'linux'
+      ? readText(`/proc/${parent}/task/${parent}/children`).trim().split(' ').filter(Boolean).map(Number)
+      : parseChildren(outputOf('ps', PS_PARENTS), parent);
   return [...findProcesses(pids).values()];
+}
+
+export const PS_PARENTS = ['-A', '-o', 'pid=', '-o', 'ppid='];
+
+/** Returns the children of a process from what `ps` prints with `PS_PARENTS`. */
+export function parseChildren(text: string, parent: number): number[] {
+  const pairs = text.split('\n').map((line) => line.trim().split(/\s+/).map(Number));
+  return pairs.flatMap(([pid, ppid]) => (pid !== undefined && ppid === parent ? pid : []));
 }
 
 let bootId: string | undefined;
@@ -138,12 +152,9 @@ function runPs(pids: readonly number[]): (ProcessFound | null)[] {
   if (pids.length === 0) return [];
   // Each column needs its own -o, because BSD's ps takes everything after a "=" as the column's title. Exit code 1 means that some pid
   // does not exist.
-  const { stdout } = execaSync('ps', ['-o', 'pid=', '-o', 'state=', '-o', 'lstart=', '-p', pids.join(',')], {
-    reject: false,
-    env: { PATH: process.env['PATH'], LC_ALL: 'C', TZ: 'UTC0' },
-    extendEnv: false,
-  });
-  return (stdout ?? '').split('\n').map(parsePsLine);
+  return outputOf('ps', ['-o', 'pid=', '-o', 'state=', '-o', 'lstart=', '-p', pids.join(',')])
+    .split('\n')
+    .map(parsePsLine);
 }
 
 /** Parses a line like `  412 S    Thu Nov 20 21:04:05 2025`. More letters may follow the first one of the state. */
