@@ -40,6 +40,7 @@ const START_TIMEOUT_MS = 20_000;
  * neither 4,000 pages nor a larger cache was faster.
  */
 export const CHECKPOINT_PAGES = 1_000;
+export const CACHE_KIB = 4_096;
 
 const SCHEMA = `
   CREATE TABLE kv (
@@ -273,7 +274,7 @@ export function openWriter(file: string): DatabaseSync {
     }
     database.exec(
       'PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; ' +
-        `PRAGMA fullfsync = ON; PRAGMA cache_size = -4096; PRAGMA wal_autocheckpoint = ${CHECKPOINT_PAGES}`,
+        `PRAGMA fullfsync = ON; PRAGMA cache_size = -${CACHE_KIB}; PRAGMA wal_autocheckpoint = ${CHECKPOINT_PAGES}`,
     );
     return database;
   } catch (error) {

@@ -16,6 +16,7 @@ import { type DiskFault, FaultyDisk } from './disk-fault.ts';
 import { isLockError, storageError } from './file-errors.ts';
 import { sha256 } from './sha256.ts';
 import {
+  CACHE_KIB,
   CHECKPOINT_PAGES,
   HISTORY_COLUMNS,
   type HistoryRow,
@@ -42,6 +43,8 @@ const INSERT_HISTORY = `INSERT INTO history (${HISTORY_COLUMNS}) VALUES (?, ?, ?
  * page. With the default limit, every commit would be followed by a checkpoint, which reads and writes each of these pages again.
  */
 const CATCH_UP_CHECKPOINT_PAGES = 16_000;
+/** For the same reason, each commit of a catch-up would read its pages from the file again. The cache only grows as far as it is used. */
+const CATCH_UP_CACHE_KIB = 65_536;
 
 /** A row that this file has or had, with its checksum. */
 interface CheckedRecord extends KvRecord {
@@ -134,6 +137,7 @@ export class SqliteWriter {
     if (isCatchUp === this.#isCatchingUp) return;
     this.#isCatchingUp = isCatchUp;
     this.database.exec(`PRAGMA wal_autocheckpoint = ${isCatchUp ? CATCH_UP_CHECKPOINT_PAGES : CHECKPOINT_PAGES}`);
+    this.database.exec(`PRAGMA cache_size = -${isCatchUp ? CATCH_UP_CACHE_KIB : CACHE_KIB}`);
     // Shrink the WAL file after a catch-up. If a reader prevents this, the next automatic checkpoint empties it, but it keeps its size.
     if (!isCatchUp) this.database.exec('PRAGMA wal_checkpoint(TRUNCATE)');
   }
