@@ -114,11 +114,11 @@ type ElectionRequest = PositionRequest | FenceRequest | RowsRequest;
 export class Election {
   readonly candidate: CandidateInfo;
   /**
-   * `looking` → `fencing` → `storing`. The vote returns to `looking` if a voter has restarted or is in a newer epoch. Invariant: `storing`
-   * is final.
+   * `looking` → `fencing` → `storing`. The vote returns to `looking` if a voter has restarted, or has promised or reached a newer epoch.
+   * Invariant: `storing` is final.
    */
   phase: 'looking' | 'fencing' | 'storing' = 'looking';
-  /** Why the last turn did not proceed. It is only reported, and decides nothing. */
+  /** The last obstacle that a turn has found. It is only reported, and decides nothing. */
   obstacle: Obstacle = { t: 'awaits-pre-votes' };
   /** True if this node gives up: the pre-vote is stuck, and `#isSuperseded`. */
   isOvertaken = false;
@@ -127,7 +127,7 @@ export class Election {
    * another node is asked for its vote, so this node never campaigns for an epoch twice.
    */
   promisedEpoch = 0;
-  /** Invariant: set exactly in the phase `storing`, and then the rows of all voters that count are durable here. */
+  /** Invariant: set exactly in the phase `storing`, and then all gathered rows are durable here. */
   won: WonEpoch | null = null;
 
   readonly #parts: ElectionParts;
@@ -138,14 +138,14 @@ export class Election {
   readonly #isBootstrap: boolean;
   /** True if this node is blank, and campaigns with the rows that it has left. */
   readonly #hasOnlyLeftover: boolean;
-  /** The responses to the pre-vote. Their senders may still accept writes of the old leader, so these positions prove nothing. */
+  /** The responses to the pre-vote. Their senders may still accept writes of the old leader, so their data may be newer than these positions. */
   readonly #positions = new Map<NodeId, NodePosition>();
   /** The votes and their rows. Invariant: all are for `promisedEpoch`, so no older leader can add a write to these positions. */
   readonly #gathering: Gathering;
   readonly #requests = new ElectionRequests<ElectionRequest['t']>();
   /**
    * The node that is asked to lead instead; null if this node may still lead. This node may learn only after the vote that another one has
-   * reached a newer epoch. The voters then reject their old leader, so without a handover the cluster would stay without one.
+   * reached a newer epoch. Its voters then reject their old leader, and it cannot win, so the node that is ahead must campaign.
    */
   #handoverTarget: NodeId | null = null;
   /** The newest epoch that any node has reported as promised. Invariant: it only grows, and each vote is for a newer one. */
@@ -294,7 +294,7 @@ export class Election {
     return this.promisedEpoch > 0;
   }
 
-  /** Returns what is known of the other nodes or, once the epoch is won, of those that promised it. */
+  /** Sums up this node and those that responded to the pre-vote or, once the epoch is won, those that promised it. */
   get assessment(): Assessment {
     return this.won?.assessment ?? this.#assess(this.#positions);
   }
@@ -391,7 +391,7 @@ export class Election {
     const kMin = won.kMin ?? quorum.quorum;
     const head: Version = { epoch: this.promisedEpoch, seq: maxVersion(newest, position.watermark).seq };
     const { completeTo, isForced, assessment } = won;
-    // Without gathering, no write is certain to survive. No quorum is as large as the number of members.
+    // Without gathering, no write is certain to survive, so the limit is one that no quorum reaches.
     const certainForQuorum = this.candidate.options.gathers ? assessment.certainForQuorum : this.candidate.members.length;
     const epochStart: OpenedEpoch = { epoch: head.epoch, leader: nodeId, seq: head.seq, completeTo, isForced, certainForQuorum };
     const newPosition: Position = {
@@ -510,9 +510,8 @@ export class Election {
     const promised = this.#gathering.positions().map(({ node }) => node);
     // The old leader is fenced, so the cluster accepts no writes now. Therefore, do not wait again for a node that missed the pre-vote.
     if (this.#waitsForAllNodes && !this.#needsOnlyMajority) return [...this.#positions.keys(), ...promised];
-    // Both are the smallest quorum whose writes the voters have: `losslessForQuorum` trusts every voter, and `certainForQuorum` only
-    // those that have caught up since their last start. If they differ, the result depends on a voter that may have lost the end of its
-    // log without detecting it, so the rows of all other voters are needed, too.
+    // If the two differ, the result depends on a voter that has not caught up since its start. It may have lost the end of its log
+    // without detecting it, so the rows of all other voters are needed, too.
     // A node whose disk hangs cannot vote, and so cannot delay the election here.
     return certainForQuorum > losslessForQuorum ? promised : [];
   }

@@ -1,11 +1,12 @@
 /**
- * The safety rules of an election. `assess` sums up the positions of the nodes that responded to a candidate, and each other function
- * returns the `Obstacle` that forbids the election, or null. obstacle-text.ts has the sentences.
+ * The safety rules of an election. `assess` sums up the positions of the nodes that responded to a candidate, and `findBrokenRule`
+ * judges that sum. The functions after them have the rules of special cases. obstacle-text.ts has the sentences.
  *
  * A candidate may lead if it has a majority, no responder has reached a newer epoch, and the responders have every acknowledged write.
- * The last rule is needed because the write quorum may be less than a majority. A write with quorum k is on at least k + 1 of the N + 1
- * nodes. With R responders, N + 1 - R nodes are missing, so the write is on a responder if R >= N - k + 1. The leader of the newest epoch
- * has all writes by itself. BookKeeper fences by the same rule, and Flexible Paxos explains it. See docs/protocol.md, "Opening an epoch".
+ * The last rule is needed because the write quorum may be less than a majority. With N followers, a write with quorum k is on at least
+ * k + 1 of the N + 1 nodes. With R responders, the candidate included, N + 1 - R nodes are missing, so the write is on a responder if
+ * R >= N - k + 1. The leader of the newest epoch has all writes by itself. BookKeeper fences by the same rule, and Flexible Paxos
+ * explains it. See docs/protocol.md, "Opening an epoch".
  */
 import { majorityOf } from '../../lib/majority.ts';
 import { keepsAllWrites, losslessQuorum } from './durability.ts';
@@ -23,7 +24,7 @@ export interface Assessment {
   readonly outdated: readonly NodeId[];
   /** These responded, but lost their data. */
   readonly blank: readonly NodeId[];
-  /** True if `responders` are a majority of all members. Any two majorities share a node, so an epoch has one leader at most. */
+  /** True if `responders` are a majority of all members. Two such majorities share a node, so they cannot win the same epoch. */
   readonly isMajority: boolean;
   /** True if only the outdated and blank nodes would complete a majority. Invariant: never together with `isMajority`. */
   readonly needsRefill: boolean;
@@ -94,8 +95,9 @@ export function findBrokenRule({ isForced, gathers }: ElectionOptions, own: Node
   // Force accepts a loss of data here.
   if (outdated.includes(own.node) && !isForced) return 'outdated';
   if (needsRefill && !isForced) return 'needs-refill';
-  // Force does not override these two: the first prevents two leaders, and the second a mix of rows from two epochs.
+  // Even force needs a majority of responses, against two leaders.
   if (!isMajority && !needsRefill) return 'minority';
+  // Even by force, gathering must not mix the rows of two epochs.
   if (gathers && newestEpoch > own.watermark.epoch) return 'behind';
   // Force accepts the loss of acknowledged writes.
   if (isForced) return null;
