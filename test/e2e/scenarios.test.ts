@@ -109,10 +109,10 @@ test('a time that a slow machine misses is inconclusive, and a time that is too 
     const settings = ['steps.0.sweep.quorum=[1]', 'steps.0.load.writes=3', `expect={ all: [${expectations}] }`];
     return runHere(home, ['run', 'slow-follower', ...settings.flatMap((setting) => ['--set', setting]), '--no-report']);
   };
-  const slow = await run('failed==0, mean<0.001, rate>1e9');
-  expect(slow, slow.marked).toMatchObject({ exitCode: 5, stdout: expect.stringMatching(/^\? mean<0.001 \(.*\n\? rate>1e9 \(/m) });
+  const slow = await run('failed==0, mean<0.001, rate>9e4');
+  expect(slow, slow.marked).toMatchObject({ exitCode: 5, stdout: expect.stringMatching(/^\? mean<0.001 \(.*\n\? rate>9e4 \(/m) });
   expect(slow.marked).toContain('this machine may be too slow or too busy');
-  expect((await run('mean<0.001, mean>1e9')).exitCode).toBe(99);
+  expect((await run('mean<0.001, abs(mean-9e4)<40')).exitCode).toBe(99);
 });
 
 test('every scenario that ships is among these', () => {

@@ -34,7 +34,7 @@ import type {
 import { overlappingQuorums } from '../measure/row-reliability.ts';
 import { conclude, type Ending, INTERRUPTED, isAboutLatency } from '../measure/run-verdict.ts';
 import { judge, type Lookup, type Threshold } from '../measure/threshold.ts';
-import { dependsOnSpeed, parityMetrics, type RowEvidence, rowMetrics, staleMetrics } from '../measure/threshold-metrics.ts';
+import { isMetWhenFaster, parityMetrics, type RowEvidence, rowMetrics, staleMetrics } from '../measure/threshold-metrics.ts';
 import { durationOf, isOpenLoop, type LoadOptions, totalWrites } from '../plan/load.ts';
 import { type DurabilityStep, type ExperimentPlan, type MeasureStep, rowsOf, type Step } from '../plan/plan.ts';
 
@@ -254,7 +254,7 @@ export class Recorder {
       if (expectation.subject !== subject || !isSelected(threshold)) continue;
       const { got, isMet } = judge(threshold, lookup);
       this.#judged.add(expectationKey(subject, threshold));
-      const isTooSlow = !isMet && got !== null && this.#plan.accepted.slowMachine === true && dependsOnSpeed(threshold);
+      const isTooSlow = !isMet && this.#plan.accepted.slowMachine === true && isMetWhenFaster(threshold, lookup);
       this.#expectations.push({ step: name, threshold: threshold.text, got, is_met: isMet, ...(isTooSlow && { is_inconclusive: true }) });
     }
   }

@@ -8,7 +8,7 @@ import { parityTotals } from '../../cluster/model/replica-diff.ts';
 import { percentile } from '../../lib/quantile.ts';
 import { METRICS } from './metrics.ts';
 import type { QuorumResult, StalePoint } from './result-schema.ts';
-import { type AtLeast, figuresBySide, type Lookup, type Threshold, type Vocabulary } from './threshold.ts';
+import { type AtLeast, judge, type Lookup, type Threshold, type Vocabulary } from './threshold.ts';
 
 const STATUSES = ['match', 'lag', 'mismatch', 'unreachable', 'unknown'] as const;
 
@@ -124,8 +124,18 @@ const HIGHER_WHEN_SLOW = [
 /** A read that is sent late is less often stale. */
 const LOWER_WHEN_SLOW = ['rate', 'share'];
 
-/** Returns true if a correct cluster can miss the threshold on a slow machine. */
-export function dependsOnSpeed(threshold: Threshold): boolean {
-  const { smaller, larger } = figuresBySide(threshold);
-  return smaller.some((name) => HIGHER_WHEN_SLOW.includes(name)) || larger.some((name) => LOWER_WHEN_SLOW.includes(name));
+/** What a slow machine may have added to a figure, from 0.001 to about a million in steps of 2 %. */
+const SLOWDOWNS = Array.from({ length: 1_050 }, (_, step) => 0.001 * 1.02 ** step);
+
+/** Returns true if a faster machine could have met the threshold. That does not hold for a time that is too short, or has no end. */
+export function isMetWhenFaster(threshold: Threshold, lookup: Lookup): boolean {
+  return SLOWDOWNS.some((slowdown) => {
+    const faster: Lookup = (name, argument) => {
+      const value = lookup(name, argument);
+      if (typeof value !== 'number') return value;
+      if (HIGHER_WHEN_SLOW.includes(name)) return Math.max(0, value - slowdown);
+      return LOWER_WHEN_SLOW.includes(name) ? value + slowdown : value;
+    };
+    return judge(threshold, faster).isMet;
+  });
 }

@@ -138,21 +138,6 @@ function rounded([least, most]: Range): Range {
   return [Number(least.toPrecision(14)), Number(most.toPrecision(14))];
 }
 
-/** Returns the names of the figures on the side that must be smaller, and on the other one. An equation has neither side. */
-export function figuresBySide({ comparison: { left, operator, right } }: Threshold): Record<'smaller' | 'larger', readonly string[]> {
-  if (operator.startsWith('<')) return { smaller: figuresIn(left), larger: figuresIn(right) };
-  return operator.startsWith('>') ? { smaller: figuresIn(right), larger: figuresIn(left) } : { smaller: [], larger: [] };
-}
-
-function figuresIn(expression: Expression): string[] {
-  if (expression.type === 'Identifier') return [expression.name];
-  if (expression.type === 'UnaryExpression') return figuresIn(expression.argument);
-  if (expression.type === 'BinaryExpression') return [expression.left, expression.right].flatMap(figuresIn);
-  if (expression.type !== 'CallExpression') return [];
-  const { name, argument } = callOf(expression);
-  return name === 'abs' && argument !== undefined ? figuresIn(argument) : [name];
-}
-
 /** Returns true if at least one end is a number. */
 function isKnown([least, most]: Range): boolean {
   return !Number.isNaN(least) && !Number.isNaN(most) && (Number.isFinite(least) || Number.isFinite(most));

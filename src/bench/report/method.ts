@@ -32,7 +32,7 @@ const MEASURED: Terms = {
     'time from the client’s request to its response, for successful writes only. With a fixed rate, ' +
     'it counts from the scheduled start of the request. Percentile p of n values is the ⌈p·n/100⌉-th smallest value.',
   '95 % interval':
-    '95 % confidence interval of the mean: in about 95 of 100 repetitions of this run, it would contain the true mean. ' +
+    '95 % confidence interval of the mean: in about 95 of 100 runs with other seeds, it would contain the true mean. ' +
     'It is calculated from the means of ten batches with Student’s t, because slow writes often follow each other.',
   Model:
     'expected latency from the delays alone: the mean of the k-th smallest of N delays, one per follower. ' +

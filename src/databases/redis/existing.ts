@@ -129,11 +129,13 @@ export class RedisDatabase implements ExternalDatabase {
 
   /** Pipelines SET and WAIT. */
   async #put(client: Client, key: string, valueText: string, quorum: number): Promise<Partial<LoadResponse>> {
+    // Without a response the key may exist.
+    const isNew = !this.#keys.has(key);
+    this.#keys.add(key);
     const stored = client.sendCommand(['SET', key, valueText, 'EX', `${EXPIRE_S}`]).then(
       () => this.#keys.add(key),
       (error: Error) => {
-        // Without a response the key may exist.
-        if (!(error instanceof ErrorReply)) this.#keys.add(key);
+        if (isNew && error instanceof ErrorReply) this.#keys.delete(key);
         throw error;
       },
     );

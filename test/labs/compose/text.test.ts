@@ -33,7 +33,8 @@ test('a damaged or long Compose file gives a document or a usage error', () => {
   expect(errorOf(SAMPLE)).toBeNull();
   fc.assert(
     fc.property(damagedText([SAMPLE], 50_000), (text) => {
-      expect(errorOf(text) ?? { code: 'usage' }).toMatchObject({ code: 'usage' });
+      const error = errorOf(text);
+      if (error !== null) expect<unknown>(error).toMatchObject({ code: 'usage' });
     }),
   );
 });

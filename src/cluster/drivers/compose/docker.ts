@@ -193,6 +193,12 @@ async function execute([file = '', ...args]: readonly string[], options: Command
     extendEnv: false,
     ...(signal === undefined ? {} : { cancelSignal: hasGrace ? late.signal : signal }),
   });
+  // execa does not end a detached command with this process.
+  const end = (): void => void child.kill();
+  if (hasGrace) {
+    process.once('exit', end);
+    void child.then(() => process.off('exit', end));
+  }
   if (onLine !== undefined) for await (const line of child.iterable({ from: 'all' })) onLine(`${line}`);
   const { exitCode, code, isCanceled, timedOut, stdout, all } = await child;
   return {
