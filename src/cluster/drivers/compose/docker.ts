@@ -6,7 +6,6 @@
  * Otherwise half of a `compose up` would go on inside Docker.
  */
 
-import { addAbortListener } from 'node:events';
 import { existsSync } from 'node:fs';
 import { basename, delimiter, join } from 'node:path';
 import { execa } from 'execa';
@@ -176,7 +175,6 @@ async function execute([file = '', ...args]: readonly string[], options: Command
   const { timeoutMs, signal, graceMs, environment = {}, inherits = 'all', onLine, input, into } = options;
   const hasGrace = graceMs !== undefined && signal?.aborted === false;
   const late = new AbortController();
-  using _grace = hasGrace ? addAbortListener(signal, () => void setTimeout(() => late.abort(), graceMs).unref()) : null;
   // execa's types accept only literal numbers as file descriptors.
   const output = into === undefined ? 'pipe' : (into as 3);
   const child = execa(file, args, {
@@ -193,11 +191,16 @@ async function execute([file = '', ...args]: readonly string[], options: Command
     extendEnv: false,
     ...(signal === undefined ? {} : { cancelSignal: hasGrace ? late.signal : signal }),
   });
-  // execa does not end a detached command with this process.
-  const end = (): void => void child.kill();
   if (hasGrace) {
+    const endLater = (): void => void setTimeout(() => late.abort(), graceMs).unref();
+    const end = (): void => void child.kill();
+    signal.addEventListener('abort', endLater);
+    // execa does not end a detached command with this process.
     process.once('exit', end);
-    void child.then(() => process.off('exit', end));
+    void child.then(() => {
+      signal.removeEventListener('abort', endLater);
+      process.off('exit', end);
+    });
   }
   if (onLine !== undefined) for await (const line of child.iterable({ from: 'all' })) onLine(`${line}`);
   const { exitCode, code, isCanceled, timedOut, stdout, all } = await child;
