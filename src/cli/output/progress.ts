@@ -61,11 +61,13 @@ async function runLive(steps: readonly ShownStep[], { paint, stderr }: ProgressS
     // signals.ts handles Ctrl-C. listr2 would exit with code 127.
     registerSignalListeners: false,
   });
-  process.once('exit', showCursor);
+  // If kvctl exits at once, listr2 would leave the cursor hidden, and drop what it has held back, such as the message of Ctrl-C.
+  const release = (): void => processOutput.release();
+  process.once('exit', release);
   try {
     await list.run();
   } finally {
-    process.removeListener('exit', showCursor);
+    process.removeListener('exit', release);
   }
 }
 
@@ -74,9 +76,4 @@ function levelPaint(level: string, paint: Paint): (text?: string) => string {
   const other = hasFailed ? 'red' : 'yellow';
   const style = level === 'COMPLETED' ? 'green' : other;
   return (text = '') => sanitize(paint(style, text));
-}
-
-/** listr2 hides the cursor, and cannot show it again if kvctl exits at once. */
-function showCursor(): void {
-  process.stderr.write('\u001b[?25h');
 }

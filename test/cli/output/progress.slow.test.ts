@@ -56,6 +56,22 @@ describe('steps', () => {
     expect(text.lastIndexOf('\u001b[?25h')).toBeGreaterThan(text.lastIndexOf('\u001b[?25l'));
   });
 
+  test('do not hold back a message or the cursor if the command exits during one', (ctx) => {
+    if (!hasTerminal) ctx.skip('needs script of util-linux for a terminal');
+    const exiting = join(home.path, 'exiting.mjs');
+    writeFileSync(
+      exiting,
+      `const { Output } = await import(${outputModule});
+      await new Output({ format: 'table', color: 'auto', isQuiet: false }, process).step('writing', async () => {
+        process.stderr.write('3 keys were written\\n');
+        process.exit();
+      });`,
+    );
+    const text = onTerminal(`"${NODE}" "${exiting}"`);
+    expect(text).toContain('3 keys were written');
+    expect(text.lastIndexOf('\u001b[?25h')).toBeGreaterThan(text.lastIndexOf('\u001b[?25l'));
+  });
+
   test('lose nothing but their colour with NO_COLOR', (ctx) => {
     if (!hasTerminal) ctx.skip('needs script of util-linux for a terminal');
     const text = onTerminal(`"${NODE}" "${program}"`, { NO_COLOR: '1' });
