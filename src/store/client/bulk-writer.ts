@@ -13,6 +13,9 @@ import { type Call, failureOf, parseResponse } from './response.ts';
 
 const HEADERS = [DIALECT_HEADER, NATIVE, 'content-type', 'application/json'];
 
+/** A busy node accepts one connection per turn of its event loop, so hundreds of new ones would run into their timeout. */
+const MAX_OPENING = 16;
+
 export class BulkWriter {
   readonly #url: string;
   readonly #options: WriteOptions;
@@ -39,7 +42,7 @@ export class BulkWriter {
       return verified === null ? `Bearer ${access.token}` : verified.authorization;
     };
     this.#clientOptions = {
-      connect: verified?.connect ?? connect,
+      connect: fewAtATime(verified?.connect ?? connect),
       headersTimeout: timeout,
       bodyTimeout: timeout,
       keepAliveTimeout: IDLE_CONNECTION_MS,
@@ -94,4 +97,21 @@ export class BulkWriter {
       );
     });
   }
+}
+
+function fewAtATime(connect: buildConnector.connector): buildConnector.connector {
+  const waiting: (() => void)[] = [];
+  let opening = 0;
+  return (options, callback) => {
+    const open = (): void => {
+      opening += 1;
+      connect(options, (...result) => {
+        opening -= 1;
+        waiting.shift()?.();
+        callback(...result);
+      });
+    };
+    if (opening < MAX_OPENING) open();
+    else waiting.push(open);
+  };
 }
