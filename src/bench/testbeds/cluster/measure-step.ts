@@ -384,6 +384,7 @@ async function countLost({ client, leader }: ExperimentCluster, samples: readonl
  */
 function busyBetween(before: { active_ms: number; idle_ms: number }, after: { active_ms: number; idle_ms: number }): number | null {
   const active = after.active_ms - before.active_ms;
-  const total = active + after.idle_ms - before.idle_ms;
+  // Without the parentheses, rounding gives a share above 1 for a loop that was never idle.
+  const total = active + (after.idle_ms - before.idle_ms);
   return total > 0 && active >= 0 ? active / total : null;
 }
