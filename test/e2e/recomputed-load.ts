@@ -97,8 +97,11 @@ export function latencyCells(load: Load): Cells {
   const percentile = (p: number): number | string => latencies[Math.ceil((p * latencies.length) / 100) - 1] ?? '-';
   const ends = [0, ...acknowledged.map(({ endMs }) => endMs).sort((a, b) => a - b)];
   const lastResponse = Math.max(...samples.map(({ endMs }) => endMs));
-  const outage = Math.max(...ends.map((end, index) => end - (ends[index - 1] ?? 0)));
-  const openOutage = lastResponse - Math.max(...ends);
+  // Time in which no client wants to write is not an outage. The first write is due a moment after the load has begun.
+  const wantedFrom = (at: number): number =>
+    Math.max(at, Math.min(...samples.filter(({ endMs }) => endMs > at).map(({ intendedMs }) => intendedMs)));
+  const outage = Math.max(0, ...ends.slice(1).map((end, index) => end - wantedFrom(ends[index] as number)));
+  const openOutage = lastResponse - wantedFrom(Math.max(...ends));
   return {
     quorum: `${quorum}`,
     failed: `${samples.length - acknowledged.length}`,
