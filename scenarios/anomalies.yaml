@@ -9,25 +9,29 @@ cluster:
   followers: 3
   quorum: 1
   store: memory
-  network: { delay: "5,n4=1500" }
+  network: { delay: 5 }
 steps:
   - name: first-version
     put: { key: status, value: draft, quorum: 3 }
+  # n4 lags behind until the partition ends.
+  - partition: n4
   - name: second-version
     put: { key: status, value: published }
   - name: read-your-writes
     get: { key: status, node: n4, read: local, expect: { value: draft } }
   - name: fast-follower
-    get: { key: status, node: n2, read: local, within: 500ms, expect: { value: published } }
+    get: { key: status, node: n2, read: local, within: 10s, expect: { value: published } }
   - name: monotonic-reads
     get: { key: status, node: n4, read: local, expect: { value: draft } }
+  # Eventually all replicas have the same data.
+  - heal: all
+  - parity: { within: 10s }
+  # The question is delayed by an hour, so the reply overtakes it.
+  - network: { delay: 3600000, nodes: n4 }
   - put: { key: question, value: Which quorum do you use? }
-  # The reply overtakes the question, which is still delayed.
-  - network: { delay: "5" }
+  - network: { delay: 5 }
   - put: { key: reply, value: Two of five. }
   - name: reply-arrived
-    get: { key: reply, node: n4, read: local, within: 1s, expect: { value: Two of five. } }
+    get: { key: reply, node: n4, read: local, within: 10s, expect: { value: Two of five. } }
   - name: consistent-prefix
     get: { key: question, node: n4, read: local, expect: { error: key_not_found } }
-  # Eventually all replicas have the same data.
-  - parity: { within: 10s }

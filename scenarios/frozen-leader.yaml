@@ -13,7 +13,8 @@ cluster:
 steps:
   - put: { key: balance, value: 100 }
   - pause: n1
-  - wait: 4s
+  - name: election
+    wait: { until: leader==open, within: 30s }
   - name: new-leader
     put: { key: balance, value: 50 }
   - resume: n1

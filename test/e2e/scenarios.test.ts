@@ -50,11 +50,10 @@ const CASES: readonly Case[] = [
   { scenario: 'slow-disk', shorter: ['steps.follower.load.writes=3', 'steps.leader.load.writes=3'] },
   { scenario: 'long-tail', shorter: ['steps.0.load.writes=60'] },
   { scenario: 'flaky-network', shorter: ['steps.0.load.writes=40'] },
-  // Up to four steps must end while a record is on its way to n4, also on a busy machine.
-  { scenario: 'anomalies', shorter: ['cluster.network.delay=5,n4=2500'] },
+  { scenario: 'anomalies', shorter: [] },
   { scenario: 'split-brain', shorter: [] },
   // On a busy machine, a short failover timeout also replaces a healthy leader.
-  { scenario: 'frozen-leader', shorter: IS_TIMED ? [] : ['cluster.failover=3s', 'steps.2.wait=9s'] },
+  { scenario: 'frozen-leader', shorter: IS_TIMED ? [] : ['cluster.failover=3s'] },
   {
     scenario: 'failover-timeout',
     shorter: IS_TIMED
