@@ -20,9 +20,14 @@ export function expectationsTable({ expectations }: RunResult): Table {
     { heading: 'of', value: (row) => row.step },
     { heading: 'expected', value: (row) => row.threshold },
     { heading: 'got', isNumber: true, value: (row) => measuredText(row.got) },
-    { heading: 'verdict', value: (row) => (row.is_met ? 'met' : 'not met'), isBad: (row) => !row.is_met },
+    { heading: 'verdict', value: verdictOf, isBad: (row) => verdictOf(row) === 'not met' },
   ];
   return tableOf(columns, expectations);
+}
+
+function verdictOf({ is_met: isMet, is_inconclusive: isInconclusive }: ExpectationResult): 'met' | 'not met' | 'inconclusive' {
+  if (isMet) return 'met';
+  return isInconclusive ? 'inconclusive' : 'not met';
 }
 
 export function stepsTable({ steps }: RunResult): Table {

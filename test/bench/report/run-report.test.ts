@@ -33,6 +33,14 @@ describe.each(Object.entries(RUNS))('%s', (_, story) => {
   });
 });
 
+test('the table of expectations tells one that a slow machine missed from one that is not met', () => {
+  const missed = { step: 'load', threshold: 'mean<5', got: 9, is_met: false };
+  const expectations = [{ ...missed, got: 4, is_met: true }, missed, { ...missed, is_inconclusive: true as const }];
+  const { input, result } = makeRun({});
+  const rows = markdownOf({ ...input, result: { ...result, expectations } }, true).matchAll(/mean\\?<5 +\| +\d \| (.*?) +\|/g);
+  expect([...rows].map(([, verdict]) => verdict)).toEqual(['met', 'not met', 'inconclusive']);
+});
+
 describe('the page', () => {
   test('forbids every request and every script, and makes none', () => {
     const html = pageOf({});
