@@ -10,6 +10,7 @@ import { loadState } from '../../src/cluster/state/state-file.ts';
 import { findSegments } from '../../src/databases/postgres/shared-memory.ts';
 import { findProgram } from '../../src/databases/programs.ts';
 import { until } from '../cluster/sandbox.ts';
+import { HELD } from '../support/gate.ts';
 import { RawConnection, requestText } from '../support/raw-http.ts';
 import { requireEngine } from '../support/require.ts';
 import { home, killNode, options, portsOf, processesOf, put, restartNodes, run, start, urlOf, useHome } from './engine-cluster.ts';
@@ -19,8 +20,8 @@ homePerTest(useHome);
 
 test('an acknowledged write is lost with its primary if a replica takes over that lacks it, and not if it asks the others first', async (ctx) => {
   requireEngine(ctx, 'postgres');
-  // With this seed, which also draws whom to promote, it is n3. Its delay lets a busy machine kill the primary in time.
-  const cluster = ['--engine', 'postgres', '--followers', '2', '--delay', 'n2=5,n3=1000', '--seed', '1', '--wait-timeout', '100s'];
+  // With this seed, which also draws whom to promote, it is n3.
+  const cluster = ['--engine', 'postgres', '--followers', '2', '--delay', `n2=5,n3=${HELD}`, '--seed', '1', '--wait-timeout', '100s'];
   const { results } = JSON.parse(
     await run('bench', '--durability', ...cluster, '--quorums', '1', '--trials', '1', '-o', 'json'),
   ) as DurabilityResult;
@@ -162,7 +163,7 @@ test('the gateway of a database closes requests that do not arrive whole', async
   connection.close();
 });
 
-test('a scenario finds that writes take as long, and reads at replicas are as stale, as the delays say', async (ctx) => {
+test('a scenario finds that writes wait for the delay of a replica, and that reads are stale only at one that lags', async (ctx) => {
   requireEngine(ctx, 'postgres');
   const file = join(home.path, 'mine.yaml');
   const scenario = `name: mine
@@ -171,11 +172,13 @@ accept_inconclusive: true
 cluster: { followers: 2, quorum: 2, store: postgres, network: { delay: "n2=0,n3=800" } }
 steps:
   - load: { writes: 10, read_share: 0.5 }
-  - stale-reads: { writes: 8, quorum: 1, nodes: n3, after: [0ms] }
+  - { name: awaited, stale-reads: { writes: 8, quorum: 2, nodes: n3, after: [0ms] } }
+  - partition: n3
+  - { name: lagging, stale-reads: { writes: 8, quorum: 1, nodes: n3, after: [0ms] } }
 expect:
   load: [failed==0, min>=800]
-  # On a busy machine most reads come after the delay is over.
-  after=0ms: [share>=0.1, gap<=0.9]
+  awaited: [reads==8, share==0, model==0]
+  lagging: [reads==8, share==1]
 `;
   writeFileSync(file, scenario);
   expect(await run('run', file, '--no-report', '--wait-timeout', '100s')).toMatch(/^Expectations\n(✓ .*\n)+\n/m);

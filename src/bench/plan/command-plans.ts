@@ -17,7 +17,7 @@ import { quorumLimit, traitsOf } from '../../databases/traits.ts';
 import { type DelayPlan, delaysOf, formatDelays } from '../../lib/delay-plan.ts';
 import { Prng } from '../../lib/prng.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
-import { plainTyped } from '../../lib/text.ts';
+import { count, plainTyped } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import { isEngine, type StoreName } from '../../store/api/store.ts';
 import { expectedLoss, PROMOTION_MODES } from '../measure/durability.ts';
@@ -233,7 +233,7 @@ export function describeDurability({ testbed: cluster, steps, expectedMs }: Clus
   return [
     `cluster   temporary, removed after the run: 1 leader, ${followers} followers, ${store}, delay ${formatDelays(first.delay)} ms, seed ${seed}`,
     'trial     one write; its leader dies at the acknowledgement; a follower drawn at random is promoted; is the write there?',
-    `promoted  ${trials} times per quorum alone (force, own data only), ${trials} times safely (gathering from all that answer)`,
+    `promoted  ${count(trials, 'time')} per quorum alone (force, own data only), ${count(trials, 'time')} safely (gathering from all that answer)`,
     `quorums   ${expected.join('  ')}  (in brackets: the estimated latency, and the percentage lost in an unsafe promotion)`,
     `expected  about ${formatEstimate(expectedMs)}`,
   ];

@@ -4,6 +4,7 @@ import { planChaos } from '../../../src/bench/plan/command-plans.ts';
 import { orUsage } from '../../../src/cli/options/parsers.ts';
 import type { HistoryEvent } from '../../../src/history/event.ts';
 import { freePorts } from '../../cluster/sandbox.ts';
+import { HELD } from '../../support/gate.ts';
 import { Home } from '../kvctl.ts';
 import { benchWith, watch } from './watched.ts';
 
@@ -38,12 +39,20 @@ test('chaos tells which faults took effect, and judges what its clients saw', { 
   expect(textOf('logs/n3.log')).toContain('"msg":"listening"');
 });
 
-test('a follower that takes over alone loses a write that it lacks, and none if it asks the others first', async () => {
-  using home = new Home();
-  // With this seed the delays are 1,370 and 290 ms, so the leader dies in time even on a busy machine. The follower that is promoted is the slow one.
-  const words = `--durability --followers 2 --quorums 0,1 --trials 1 --delay 0-2000 --seed 84 --port ${await freePorts(3)}`;
-  const { exitCode, result, linesOf, progress } = await watch(home, benchWith(words.split(' ')));
-  const found = { exitCode, ...result.durability, steps: result.steps.map(({ detail }) => detail), trials: linesOf('trials.ndjson') };
-  await expect(`${progress.replaceAll(' | ', '\n  ')}\n`).toMatchFileSnapshot('golden/run-experiment/durability-progress.snap.txt');
-  await expect(steady(found)).toMatchFileSnapshot('golden/run-experiment/durability.json');
-}, 120_000);
+// With the seed 84, n2 is promoted.
+test.for([
+  { quorum: 0, delay: HELD, safely: 'is refused' },
+  { quorum: 1, delay: `n2=${HELD},n3=0`, safely: 'keeps it' },
+])(
+  'at quorum $quorum, a follower that takes over alone loses a write that it lacks, and a safe promotion $safely',
+  { timeout: 120_000 },
+  async ({ quorum, delay }) => {
+    using home = new Home();
+    const words = `--durability --followers 2 --quorums ${quorum} --trials 1 --delay ${delay} --seed 84 --port ${await freePorts(3)}`;
+    const { exitCode, result, linesOf, progress } = await watch(home, benchWith(words.split(' ')));
+    const found = { exitCode, ...result.durability, steps: result.steps.map(({ detail }) => detail), trials: linesOf('trials.ndjson') };
+    const golden = `golden/run-experiment/durability-${quorum}`;
+    await expect(`${progress.replaceAll(' | ', '\n  ')}\n`).toMatchFileSnapshot(`${golden}-progress.snap.txt`);
+    await expect(steady(found)).toMatchFileSnapshot(`${golden}.json`);
+  },
+);

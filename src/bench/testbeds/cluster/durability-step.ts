@@ -87,6 +87,7 @@ class Trial {
     await this.#prepare();
     const { response, latencyMs } = await this.#writeAndCrashLeader();
     const heldBy = await this.#findHolders();
+    await this.#removeDelays();
     this.#reportProgress(`promoting ${promoted} ${mode === 'safe' ? 'safely' : 'alone'}`);
     const beganMs = performance.now();
     const promotion = await this.#promote();
@@ -120,6 +121,12 @@ class Trial {
     const { missing } = await client.promote(this.#leader.url, { quorum: this.#step.quorum });
     if (missing.length > 0) await restart(name, missing, { signal: this.#context.signal, waitTimeoutMs });
     return null;
+  }
+
+  /** The delays of kvctl's own store end with the leader's process. Those of a database are in its gateway, which keeps running. */
+  async #removeDelays(): Promise<void> {
+    const { client, store } = this.#context.cluster;
+    if (traitsOf(store).hasGateway) await client.setNetwork(this.#leader.url, { nodes: { '*': { delay: '0' } } });
   }
 
   /** Waits until all nodes have the same data and know the quorum, and then sets the delays and the seed of this trial. */
