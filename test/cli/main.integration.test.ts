@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import { chmodSync, mkdirSync, readdirSync, statSync } from 'node:fs';
+import { chmodSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { packageRoot } from '#entry';
@@ -31,6 +31,15 @@ test('in a directory that was removed it says so, and names no bug', async () =>
   const prefix = ['sh', '-c', 'mkdir gone && cd gone && rmdir ../gone && exec "$@"', 'sh'];
   const ran = await home.kvctl(['bench', '--quorums', '1'], { prefix });
   expect(ran).toMatchObject({ exitCode: 1, stderr: 'kvctl: expected a current directory, but it was removed: change to another one\n' });
+});
+
+test('the warning of Node before 24.15 that SQLite is experimental is hidden, and other warnings are not', async () => {
+  const script = join(home.path, 'warn.cjs');
+  const warnings = ['SQLite is an experimental feature', 'Glob is an experimental feature'];
+  const calls = warnings.map((text) => `process.emitWarning('${text}', 'ExperimentalWarning');`);
+  writeFileSync(script, `setImmediate(() => { ${calls.join(' ')} });`);
+  const { stderr } = await home.kvctl(['--version'], { env: { NODE_OPTIONS: `--require ${script}` } });
+  expect(warnings.filter((text) => stderr.includes(text))).toEqual(['Glob is an experimental feature']);
 });
 
 test('`kvctl check` in the directory of kvctl says what it grades', async () => {

@@ -1,6 +1,6 @@
 /**
- * Reports what else slowed a load on this machine: the processor time of other programs, and the CPU limit of a container. In a
- * container with a limit, the other programs belong to others and are left out.
+ * Reports what else slowed a load on this machine: a busy leader, the processor time of other programs, and the CPU limit of a container.
+ * In a container with a limit, the other programs belong to others and are left out.
  */
 import { cpus } from 'node:os';
 import { type CpuQuota, readCpuQuota } from '../../../io/cpu-quota.ts';
@@ -62,4 +62,15 @@ export function throttlingBetween(before: MachineTimes | null, after: MachineTim
   const fraction = (after.quota.throttled - before.quota.throttled) / periods;
   if (!(fraction > MANY_THROTTLED)) return [];
   return [{ code: 'throttled', processors: Number(after.quota.processors.toPrecision(2)) }];
+}
+
+/**
+ * Returns the share of the time, from 0 to 1, in which the event loop of a node was busy between two status reports. Null if the node was
+ * restarted between them.
+ */
+export function busyBetween(before: { active_ms: number; idle_ms: number }, after: { active_ms: number; idle_ms: number }): number | null {
+  const active = after.active_ms - before.active_ms;
+  // Without the parentheses, rounding gives a share above 1 for a loop that was never idle.
+  const total = active + (after.idle_ms - before.idle_ms);
+  return total > 0 && active >= 0 ? active / total : null;
 }

@@ -27,7 +27,7 @@ import { isOpenLoop } from '../../plan/load.ts';
 import { changesSettings, type MeasureStep, partName, type TimedAction } from '../../plan/plan.ts';
 import { type Connect, connectorOf, MovingTarget } from '../../workload/connect.ts';
 import { type LoadSegment, segmentsOf } from './load-segments.ts';
-import { othersBetween, readMachineTimes, throttlingBetween } from './machine-load.ts';
+import { busyBetween, othersBetween, readMachineTimes, throttlingBetween } from './machine-load.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
 import { type FinalReading, type ReplicaReading, type RowParity, readReplicas, readWhenInSync, rowParity } from './row-parity.ts';
 import { changesSince, type RowSettings, readRowSettings, settingsFor } from './settings-in-force.ts';
@@ -376,15 +376,4 @@ async function countLost({ client, leader }: ExperimentCluster, samples: readonl
   } catch {
     return undefined;
   }
-}
-
-/**
- * Returns the share of the time, from 0 to 1, in which the event loop of a node was busy between two status reports. Null if the node was
- * restarted between them.
- */
-function busyBetween(before: { active_ms: number; idle_ms: number }, after: { active_ms: number; idle_ms: number }): number | null {
-  const active = after.active_ms - before.active_ms;
-  // Without the parentheses, rounding gives a share above 1 for a loop that was never idle.
-  const total = active + (after.idle_ms - before.idle_ms);
-  return total > 0 && active >= 0 ? active / total : null;
 }

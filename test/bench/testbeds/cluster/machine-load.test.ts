@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { othersBetween, throttlingBetween } from '../../../../src/bench/testbeds/cluster/machine-load.ts';
+import { busyBetween, othersBetween, throttlingBetween } from '../../../../src/bench/testbeds/cluster/machine-load.ts';
 
 const look = (atMs: number, busyMs: number, own: Readonly<Record<string, number>>) => ({
   atMs,
@@ -33,4 +33,9 @@ test('the CPU limit of a container is the reason if its processes often waited f
   expect(throttlingBetween(at(0, 100, 50), at(1_000, 200, 52))).toEqual([]);
   expect(throttlingBetween(at(0, 100, 50), at(1_000, 100, 50))).toEqual([]);
   expect(othersBetween(at(0, 100, 50), at(1_000, 110, 52))).toBeNull();
+});
+
+test('a leader that was never idle was busy for exactly the whole time', () => {
+  expect(busyBetween({ active_ms: 0, idle_ms: 1_000.3 }, { active_ms: 10.3, idle_ms: 1_000.3 })).toBe(1);
+  expect(busyBetween({ active_ms: 10, idle_ms: 100 }, { active_ms: 20, idle_ms: 130 })).toBe(0.25);
 });
