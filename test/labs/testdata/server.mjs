@@ -23,7 +23,7 @@ function end(why) {
 
 const rows = new Map();
 /** What a follower has is still there when its container is started again, so that nobody has to wait for it. */
-const LOG = `/tmp/rows-${PORT}`;
+const LOG = `${process.env.TMPDIR ?? '/tmp'}/rows-${PORT}`;
 for (const line of existsSync(LOG) ? readFileSync(LOG, 'utf8').split('\n').filter(Boolean) : []) store(JSON.parse(line));
 let version = 0;
 

@@ -6,6 +6,7 @@ import { fileCommand } from '../../cli/fixture.ts';
 import { homeOfTest } from '../../e2e/home-per-test.ts';
 import { command, type Output, text } from '../datadriven/command.ts';
 import type { Fixture } from '../datadriven/run.ts';
+import { claimPorts } from '../port-claims.ts';
 import { PROJECT_LABEL, SERVICE_LABEL } from './engine.ts';
 
 /** @param compose the command of Compose */
@@ -13,7 +14,7 @@ export function contractFixture(path: string, compose: readonly string[]): Fixtu
   const home = homeOfTest();
   const project = `kvctl-contract-${randomBytes(4).toString('hex')}`;
   const ours = `label=${PROJECT_LABEL}=${project}`;
-  const names: Record<string, string> = { $HOME: home.path, $PROJECT: project, $OURS: ours };
+  const names: Record<string, string> = { $HOME: home.path, $PROJECT: project, $OURS: ours, $PORT: `${claimPorts(1)}` };
   let file = '';
   const run = async ([program = '', ...words]: readonly string[], input = ''): Promise<Output> => {
     const { exitCode, stdout } = await execa(program, words, { env: { PATH: path }, input, reject: false });
