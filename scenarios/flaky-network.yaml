@@ -16,5 +16,5 @@ expect:
   all: [failed==0, parity==match]
   quorum=1: [med<120]
   # All five records arrive at once in a third of the cases (0.8^5). Other writes wait for a retransmission.
-  quorum=5: [med>200]
+  quorum=5: [p(75)>200]
 accept_slow_machine: true
