@@ -45,6 +45,8 @@ async function configure(server: OwnPostgres, names: string): Promise<void> {
   await server.query('select pg_reload_conf()');
   const read = `select from pg_settings where name = 'synchronous_standby_names' and setting = '${names}'`;
   await until('the setting is read', async () => (await server.query(read)).length === 1);
+  // Commits begin to wait only when the checkpointer has read the setting.
+  if (names !== '') await server.query('checkpoint');
 }
 
 async function postgresLab(): Promise<Lab> {
@@ -182,6 +184,8 @@ test(
         await (dead === null ? server.kill(victim) : server.revive(victim));
         dead = dead === null ? victim : null;
         if (dead === null) victim = pick([0, 1, 2, 3]);
+        const streaming = "select from pg_stat_replication where state = 'streaming'";
+        await expect.poll(() => server.query(streaming)).toHaveLength(dead === null ? names.length : names.length - 1);
       }
       const listed = [...names, 'absent'].filter(() => prng.next() < 0.5).map((name) => `"${name}"`);
       const setting =

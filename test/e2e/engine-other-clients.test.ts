@@ -34,7 +34,7 @@ describe.each(['postgres', 'redis', 'mariadb'] as const)('%s', (engine) => {
     await sendTo(engine, 'n1', write);
     expect(await parity('--wait', '2s')).toMatchObject({ exitCode: 3, statuses: [expect.any(String), 'lag'] });
     expect(await parity()).toMatchObject({ exitCode: 0, statuses: [expect.any(String), 'lag'] });
-    expect(await run('status')).toMatch(/^n3 .* behind /m);
+    await expect.poll(() => run('status')).toMatch(/^n3 .* behind /m);
     await healAll();
 
     await run('network', '--delay', '300');

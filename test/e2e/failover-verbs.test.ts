@@ -44,8 +44,12 @@ test('a leader that is cut off or killed is replaced, and put finds its successo
 test('put --if-version whose answer is lost with the leader is told as unknown, and not made again at the next one, which would refuse it (failure 175)', async () => {
   const settings = { FAILOVER_MS: '1000' };
   const spec = parseSpec({ name: 'default', followers: 2, quorum: 1, delay: '0', settings, port: await freePorts(3) });
-  await up(spec, { home: home.path, environment: { n1: { FAILPOINT: 'before-reply' } } });
+  // On a busy machine, another node than n1 may lead by the time of the write.
+  const crash = { FAILPOINT: 'before-reply' };
+  await up(spec, { home: home.path, environment: { n1: crash, n2: crash, n3: crash } });
   const lost = await runHere(home, ['put', 'greeting', 'hello', '--if-version', 'none', '--timeout', '30s']);
   expect(lost).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('the write may or may not happen, so read the key') });
   expect(await run('get', 'greeting', '--timeout', '30s')).toBe('hello\n');
+  const { nodes } = JSON.parse(await run('status', '-o', 'json')) as ClusterStatus;
+  expect(nodes.filter(({ state }) => state === 'stopped')).toHaveLength(1);
 });

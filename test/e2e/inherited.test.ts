@@ -1,6 +1,7 @@
 /** Programs that outlive kvctl keep nothing of the script that started it, such as the lock with which it runs once at a time. */
 import { spawnSync } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync, readlinkSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { readlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { up as upHere } from '../../src/cluster/lifecycle/up-down-restart.ts';
@@ -46,7 +47,9 @@ test('a node keeps the files that V8 has opened, so that V8 does not write into 
   const spec = parseSpec({ followers: 1, delay: '0', port: await freePorts(2) });
   const { state } = await upHere(spec, { home: home.path, environment: { n2: { NODE_OPTIONS: '--perf-prof' } } });
   const files = `/proc/${state.nodes[1]?.pid}/fd`;
-  const targets = readdirSync(files).map((name) => readlinkSync(join(files, name)));
+  // The node may close a connection while its files are listed.
+  const links = await Promise.allSettled(readdirSync(files).map((name) => readlink(join(files, name))));
+  const targets = links.flatMap((link) => (link.status === 'fulfilled' ? [link.value] : []));
   const dump = targets.find((target) => /jit-\d+\.dump$/.test(target));
   rmSync(dump ?? expect.fail(targets.join('\n')));
 });
@@ -77,7 +80,7 @@ test('a browser, which does not keep the working directory either', async () => 
   const env = { PATH: `${home.path}:${process.env['PATH']}`, KVCTL_WARM_UP_WRITES: '10' };
   const bench = ['bench', '--followers', '1', '--delay', '0', '--quorums', '1', '--writes', '10', '--out', 'run', '--open'];
   const ran = await runLocked(bench, env);
-  expect(existsSync(ready), ran.stderr).toBe(true);
+  await expect.poll(() => existsSync(ready), { message: ran.stderr }).toBe(true);
   expect(readFileSync(ready, 'utf8')).toBe(`/\n${join(realpathSync(home.path), 'run', 'report.html')}\n`);
   await expectUnlocked();
 });

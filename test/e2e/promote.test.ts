@@ -12,6 +12,7 @@ import { KvClient } from '../../src/store/client/kv-client.ts';
 import { until } from '../cluster/sandbox.ts';
 import { allOf } from '../support/all-of.ts';
 import { failureOf } from '../support/failure-of.ts';
+import { HELD } from '../support/gate.ts';
 import { RealCluster, type RealNode, TOKEN } from '../support/real-node.ts';
 import { areEqual } from './shown.ts';
 
@@ -47,6 +48,14 @@ const cut = (node: RealNode, is_partitioned: boolean, others: readonly RealNode[
   client.setNetwork(node.url, {
     nodes: others.length === 0 ? { '*': { is_partitioned } } : Object.fromEntries(others.map(({ id }) => [id, { is_partitioned }])),
   });
+
+/** Makes writes that reach no follower, and then cuts the leader off. A leader that is cut off first refuses quorum 0 after 2 s. */
+async function cutAfter<T>(leader: RealNode, write: () => Promise<T>): Promise<T> {
+  await client.setNetwork(leader.url, { nodes: { '*': { delay: HELD } } });
+  const written = await write();
+  await client.setNetwork(leader.url, { nodes: { '*': { delay: '0', is_partitioned: true } } });
+  return written;
+}
 
 const idsOf = (...nodes: readonly RealNode[]) => nodes.map(({ id }) => id).sort();
 
@@ -90,10 +99,8 @@ test('an old leader that was cut off gets no success; what only it holds is roll
   const there = await client.put(leader.url, 'there', '"before"');
   const deleted = await client.put(leader.url, 'deleted', '"before"');
   await areEqual(cluster.nodes);
-  await cut(leader, true);
-  // With quorum 0 replication is asynchronous: the write succeeds, and its loss is reported later. It comes first, because
-  // the leader refuses it 2 s after the last response of a majority.
-  const lost = await client.put(leader.url, 'new', '"on the old side"', { quorum: 0 });
+  // With quorum 0 replication is asynchronous: the write succeeds, and its loss is reported later.
+  const lost = await cutAfter(leader, () => client.put(leader.url, 'new', '"on the old side"', { quorum: 0 }));
   // No follower acknowledges, so these writes do not succeed.
   const late = await failureOf(client.put(leader.url, 'there', '"on the old side"', { timeoutMs: 300 }));
   expect(late).toMatchObject({ code: 'quorum_not_met', definite: false });
@@ -173,8 +180,9 @@ test('a node that dies before and after its rollback finishes it when it is back
   const [leader, a] = await roles();
   const { version } = await client.put(leader.url, 'a', '1');
   await areEqual(cluster.nodes);
-  await cut(leader, true);
-  for (const key of ['a', 'only here']) await client.put(leader.url, key, '"lost"', { quorum: 0 });
+  await cutAfter(leader, async () => {
+    for (const key of ['a', 'only here']) await client.put(leader.url, key, '"lost"', { quorum: 0 });
+  });
   await leader.kill();
   await client.promote(a.url, {});
   for (const FAILPOINT of ['before-rollback', 'after-rollback']) {

@@ -71,7 +71,7 @@ test('a node that takes over without asking what the others have loses writes, a
   const { exitCode, result } = await run(
     `steps:
   - name: dies
-    load: { executor: constant-arrival-rate, rate: 100, duration: 2s, keys: 50 }
+    load: { executor: constant-arrival-rate, rate: 100, duration: 2s, keys: 50, warmup: 5 }
     during:
       - { at: 1s, kill: n1 }
       - { at: 1050ms, promote: n3 }
