@@ -23,10 +23,10 @@ steps:
     get: { key: status, node: n2, read: local, within: 10s, expect: { value: published } }
   - name: monotonic-reads
     get: { key: status, node: n4, read: local, expect: { value: draft } }
-  # Eventually all replicas have the same data.
+  # After the partition, all replicas have the same data again.
   - heal: all
   - parity: { within: 10s }
-  # The question is delayed by an hour, so the reply overtakes it.
+  # The question is delayed by an hour, so the reply overtakes it. It does not reach n4 before the run ends.
   - network: { delay: 3600000, nodes: n4 }
   - put: { key: question, value: Which quorum do you use? }
   - network: { delay: 5 }

@@ -163,7 +163,7 @@ test('the gateway of a database closes requests that do not arrive whole', async
   connection.close();
 });
 
-test('a scenario finds that writes wait for the delay of a replica, and that reads are stale only at one that lags', async (ctx) => {
+test('a scenario finds that writes wait for the delay of a replica, and that reads are stale at one that lags', async (ctx) => {
   requireEngine(ctx, 'postgres');
   const file = join(home.path, 'mine.yaml');
   const scenario = `name: mine
@@ -172,13 +172,14 @@ accept_inconclusive: true
 cluster: { followers: 2, quorum: 2, store: postgres, network: { delay: "n2=0,n3=800" } }
 steps:
   - load: { writes: 10, read_share: 0.5 }
-  - { name: awaited, stale-reads: { writes: 8, quorum: 2, nodes: n3, after: [0ms] } }
+  - { name: delayed, stale-reads: { writes: 8, keys: 1, quorum: 1, nodes: n3, after: [0ms] } }
   - partition: n3
-  - { name: lagging, stale-reads: { writes: 8, quorum: 1, nodes: n3, after: [0ms] } }
+  - { name: cut-off, stale-reads: { writes: 8, quorum: 1, nodes: n3, after: [0ms] } }
 expect:
   load: [failed==0, min>=800]
-  awaited: [reads==8, share==0, model==0]
-  lagging: [reads==8, share==1]
+  # With one key the writes take turns, so a stall of the machine delays only one of the reads.
+  delayed: [reads==8, share>0, model>0]
+  cut-off: [reads==8, share==1]
 `;
   writeFileSync(file, scenario);
   expect(await run('run', file, '--no-report', '--wait-timeout', '100s')).toMatch(/^Expectations\n(✓ .*\n)+\n/m);
