@@ -34,6 +34,7 @@ const POLL_MS = 5;
 export async function runDurabilityStep(context: StepContext, step: DurabilityStep): Promise<string | null> {
   const { recorder, signal } = context;
   const lost = { alone: 0, safe: 0 };
+  let refused = 0;
   if (!traitsOf(context.cluster.store).hasGateway) await restartWithFailpoint(context, []);
   for (const [i, planned] of step.trials.entries()) {
     if (signal.aborted) return null;
@@ -43,12 +44,13 @@ export async function runDurabilityStep(context: StepContext, step: DurabilitySt
     ).run();
     if (signal.aborted) return null;
     if (trial.fate === 'lost') lost[trial.way] += 1;
+    if (trial.fate === 'refused') refused += 1;
     recorder.recordTrial(trial);
     await context.keep({ row: step.step, trials: [trial] });
   }
   // Half of the trials promote unsafely (`alone`), and half safely.
   const perMode = step.trials.length / 2;
-  return `lost unsafely ${lost.alone} of ${perMode}, safely ${lost.safe} of ${perMode}`;
+  return `lost unsafely ${lost.alone} of ${perMode}, safely ${lost.safe} of ${perMode - refused}${refused === 0 ? '' : ` (${refused} refused)`}`;
 }
 
 /** Restarts n1 with its failpoint. Also restarts `others`, the nodes of a database that need a new copy of the data. */
