@@ -205,7 +205,7 @@ export interface Engine {
    * @param behind how far its position is behind that of the primary; Infinity if that is not known
    */
   whyReplicaIsStuck(node: number, behind: number): Promise<string | null>;
-  /** True if a read at the primary shows only writes that have met their quorum. */
+  /** True if a read at the primary always shows only writes that have met their quorum. */
   readonly hidesPending: boolean;
   /** True if a write can ask for `ifSeq`. */
   readonly comparesVersions: boolean;

@@ -365,6 +365,21 @@ export class Gateway {
     return (this.#metrics[node] as CommonMetrics).textOf({ epoch: this.epoch, quorum: isPrimary ? this.quorum.inForce : null, replicas });
   }
 
+  /**
+   * Throws `not_leader` or `not_open` unless the node is an open primary. A closed one may lack acknowledged writes, or show
+   * writes that a promotion is giving up.
+   */
+  async requireOpenLeader(node: number, timeoutMs: Ms): Promise<void> {
+    await this.#noticeRestart(timeoutMs);
+    this.requireLeader(node);
+    if (!this.gate.isOpen) throw this.notOpenError();
+  }
+
+  /** Closes a primary that has started again, until its log was compared. */
+  async #noticeRestart(timeoutMs: Ms): Promise<void> {
+    if (this.gate.isOpen) await this.awaitResponse(this.engine.primary, timeoutMs, this.gate.check());
+  }
+
   /** Throws `quorum_not_met`, which says what the engine answered, and `storage_failed` if nothing was written. */
   async write(key: string, value: string | null, options: GatewayWrite): Promise<AcceptedWrite> {
     const node = this.engine.primary;
@@ -406,8 +421,7 @@ export class Gateway {
       throw new KvctlError('bad_request', message);
     }
     const timeoutMs = clientMs ?? this.config.quorumTimeoutMs;
-    // A primary that has started again must not take this write before its log was compared.
-    if (this.gate.isOpen) await this.awaitResponse(this.engine.primary, timeoutMs, this.gate.check());
+    await this.#noticeRestart(timeoutMs);
     if (!this.gate.isOpen) throw this.notOpenError();
     const epoch = this.epoch;
     this.pendingWrites += 1;

@@ -124,6 +124,8 @@ function addKeyRoutes({ router, gateway, node, id, bodies, lacksToken }: RouteCo
     if (read === 'committed') gateway.requireLeader(node);
     const key = keyInUrl(context.req.url);
     const row = await gateway.awaitResponse(node, timeoutMs, gateway.engine.read(node, key, lacksToken(context)));
+    // After the read, because the primary may have been fenced while it was under way.
+    if (read === 'committed') await gateway.requireOpenLeader(node, timeoutMs);
     if (row === null) throw new KvctlError('key_not_found', `${JSON.stringify(key)} has no value on ${id}`, { key });
     context.type = 'application/json';
     const itemWithoutClosingBrace = itemText(row).slice(0, -1);

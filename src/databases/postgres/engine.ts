@@ -92,7 +92,8 @@ const FENCED = { default_transaction_read_only: 'on', synchronous_standby_names:
 const POSITIONS_PER_EPOCH = 2 ** 40;
 
 export class PostgresEngine implements Engine {
-  readonly hidesPending = true;
+  /** A commit that no standby has becomes visible when its wait is canceled, its session ends or the server restarts. */
+  readonly hidesPending = false;
   readonly comparesVersions = false;
   readonly rollsBack = false;
   readonly appliesLogOnPromotion = true;

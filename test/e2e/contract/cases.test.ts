@@ -100,6 +100,7 @@ describe.each(STORES)('%s', (store) => {
     await restore();
     if (await opensAfter('restart', leader)) return;
     await expect(cluster.app.write(1)).rejects.toThrow();
+    expect(await cluster.readCommitted('a')).toMatchObject({ error: 'not_open' });
     expect((await cluster.run('parity')).exitCode).not.toBe(0);
     const { trouble } = JSON.parse((await cluster.run('status', '-o', 'json')).stdout);
     const [, successor = ''] = /^make another node lead with `kvctl promote (n\d)`$/.exec(trouble.advice) ?? expect.fail(trouble.advice);

@@ -144,6 +144,11 @@ export class Cluster {
     };
   }
 
+  /** Returns the body of the leader's response. */
+  async readCommitted(key: string): Promise<unknown> {
+    return (await fetch(`${this.#urlOf(this.leader)}/kv/${key}?read=committed`, { headers: { [DIALECT_HEADER]: NATIVE } })).json();
+  }
+
   async expectAllWrites(): Promise<void> {
     await this.app.expectAllWrites(this.steps.join('\n'));
   }
