@@ -8,7 +8,7 @@ import { retryUntilSuccess, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { majorityOf } from '../../lib/majority.ts';
 import type { Ms } from '../../lib/units.ts';
-import type { PromoteRequest } from '../../store/api/api.ts';
+import { MAX_PROMOTION_MS, type PromoteRequest } from '../../store/api/api.ts';
 import type { KvClient } from '../../store/client/kv-client.ts';
 import type { ControlledCluster } from '../admin/controlled-cluster.ts';
 import type { DesiredSettings } from '../admin/desired-settings.ts';
@@ -261,10 +261,12 @@ export class FaultInjector {
 
   /** Returns a sentence that names the new leader; null if the leader is the same as before. */
   async #promote(node: NodeAddress, { isForced, isAlone }: Extract<Action, { kind: 'promote' }>): Promise<string | null> {
-    const { nodes, store } = this.#cluster;
+    const { nodes, store, waitTimeoutMs } = this.#cluster;
     const previous = this.#cluster.leader.id;
+    // A promotion that needs a majority would use up a long timeout whenever the faults leave none.
+    const longerMs = traitsOf(store).successor === 'any' ? Math.min(waitTimeoutMs ?? 0, MAX_PROMOTION_MS) : 0;
     const request: PromoteRequest = {
-      timeout_ms: PROMOTION_TIMEOUT_MS,
+      timeout_ms: Math.max(PROMOTION_TIMEOUT_MS, longerMs),
       ...(isForced && { force: true }),
       ...(isAlone && { force: true, gather: 'none' }),
     };

@@ -15,6 +15,7 @@ z.config(english());
 
 /** Largest shift of a node's clock: 100 days, in ms. */
 const MAX_OFFSET_MS = 100 * 24 * 3_600_000;
+export const MAX_PROMOTION_MS = 600_000;
 
 const versionText = z.string().check(z.regex(/^\d+\.\d+$/));
 
@@ -204,7 +205,7 @@ export const promoteRequest = z.strictObject({
   /** `all` copies missing writes from the other nodes first. `none` uses only this node's data, and needs `force`. */
   gather: z.optional(z.enum(['all', 'none'])),
   /** How long to wait until the new epoch is open. After that time, a promotion that has changed something goes on. */
-  timeout_ms: z.optional(z.int().check(z.gte(1), z.lte(600_000))),
+  timeout_ms: z.optional(z.int().check(z.gte(1), z.lte(MAX_PROMOTION_MS))),
 });
 export type PromoteRequest = z.infer<typeof promoteRequest>;
 export const promoteResponse = z.object({
