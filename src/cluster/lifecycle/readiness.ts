@@ -255,7 +255,8 @@ async function fetchWaitingFor({ nodes }: ClusterState, id: string): Promise<str
 }
 
 async function isCutOff(state: ClusterState, id: string, leader: NodeStatus | null): Promise<boolean> {
-  const url = state.nodes.find((node) => node.id === leader?.node)?.url;
+  // A busy leader may have missed the last poll.
+  const url = state.nodes.find((node) => (leader === null ? node.role === 'leader' : node.id === leader.node))?.url;
   if (url === undefined) return false;
   // The first administrative call loads code, which takes a busy machine a while.
   const network = await new KvClient({ ...accessTo(state), timeoutMs: 5 * STATUS_TIMEOUT_MS }).network(url).catch(() => null);
