@@ -69,7 +69,7 @@ describe.each(['postgres', 'redis', 'mariadb'] as const)('%s', (engine) => {
     await goOn(most);
     await put('a', '0');
     if (most === 1) await killNode('n2');
-    // Redis reports how many replicas have acknowledged in this time, so it must be enough for n2 on a busy machine.
+    // Redis must get the command in this time, or it cannot report the result of WAIT.
     const timeoutMs = engine === 'redis' ? 1_500 : 500;
     const faults = [
       [() => pause('default', ['n3'], options()), () => resume('default', ['n3'], options())],
@@ -80,7 +80,7 @@ describe.each(['postgres', 'redis', 'mariadb'] as const)('%s', (engine) => {
       const value = index + 1;
       await hurt();
       const message = expect.stringMatching(
-        engine === 'redis' ? /WAIT 2 returned 1/ : /waits for (its standbys|a replica)|without waiting/,
+        engine === 'redis' ? /WAIT 2 returned [01]/ : /waits for (its standbys|a replica)|without waiting/,
       );
       await expect(put('a', `${value}`, timeoutMs)).rejects.toMatchObject({ code: 'quorum_not_met', message });
       // PostgreSQL hides the write on the primary and shows it on the standbys; the others show it everywhere.

@@ -28,7 +28,7 @@ type Roles = readonly [leader: RealNode, a: RealNode, b: RealNode, c: RealNode, 
 
 /** Starts nodes that are dead, waits until all follow one leader with the same content, and returns the leader and the others. */
 async function roles(): Promise<Roles> {
-  for (const node of cluster.nodes) if ((await node.status()) === null) node.start();
+  for (const node of cluster.nodes) if (!node.isRunning) node.start();
   let leader: RealNode | undefined;
   await until('a leader is open and streams to all', async () => {
     const all = await Promise.all(cluster.nodes.map(async (node) => ({ node, status: await node.status() })));

@@ -62,6 +62,10 @@ export class RealNode {
     return pid;
   }
 
+  get isRunning(): boolean {
+    return this.#child?.exitCode === null && this.#child.signalCode === null;
+  }
+
   /** Resolves when the present process ends. */
   get ended(): Promise<Ended> {
     return this.#ended;
