@@ -199,6 +199,8 @@ export class Gateway {
     const status = await engine.status(node);
     const seen = { incarnation: await engine.control.incarnationOf(node), received: status.received, hasDiscarded: false };
     if (node === engine.primary) {
+      // A primary that was still starting at the first check has not been noticed yet.
+      if (gate.isOpen) await within(POLL_TIMEOUT_MS / 2, this.#checkPrimary());
       const isOpen = wasOpen && gate.isOpen;
       if (isOpen) this.#refills.observePrimary(node, seen);
       return { ...status, mayHaveLostWrites: !isOpen };
@@ -233,13 +235,14 @@ export class Gateway {
   }
 
   async status(node: number): Promise<NodeStatus> {
-    const isPrimary = node === this.engine.primary;
     // A primary that is still starting gets a status that says what it waits for. If its port is closed, it is down: the error
     // is passed on, so that another node can be promoted.
     const status = await this.engineStatus(node, NODE_STATUS_TIMEOUT_MS).catch((error) => {
-      if (isPrimary && !this.gate.isOpen && this.#whyClosed !== null && !isRefused(error.cause)) return null;
+      if (node === this.engine.primary && !this.gate.isOpen && this.#whyClosed !== null && !isRefused(error.cause)) return null;
       throw error;
     });
+    // A promotion may have ended meanwhile.
+    const isPrimary = node === this.engine.primary;
     const isOpening = isPrimary && !this.gate.isOpen;
     const isOutdated = isPrimary && this.gate.isOutdated;
     const { active, idle } = performance.eventLoopUtilization();
