@@ -72,7 +72,11 @@ export function describe(command: Command): void {
     .option('--dry-run', 'print the schedule and do nothing')
     .addOption(CHECK_TIMEOUT)
     .addOption(formerName('--judge-timeout <duration>', CHECK_TIMEOUT))
-    .option('--wait-timeout <duration>', 'timeout for the nodes to become ready (default: 30s)', duration)
+    .option(
+      '--wait-timeout <duration>',
+      'timeout for the nodes to become ready (default: 30s), and for a promotion of a database (3s)',
+      duration,
+    )
     .option('--out <dir>', 'directory of the run (default: runs/<time>-chaos)', path)
     .addHelpText(
       'after',

@@ -41,7 +41,11 @@ export function describe(command: Command): void {
     .option('--seed <n>', 'seed of keys and delays, instead of the file’s', integer(0))
     .addOption(initialWarmUpOption())
     .option('--dry-run', 'print the plan and do nothing')
-    .option('--wait-timeout <duration>', 'timeout for the nodes to become ready (default: 30s)', duration)
+    .option(
+      '--wait-timeout <duration>',
+      'timeout for the nodes to become ready (default: 30s), and for a promotion of a database (3s)',
+      duration,
+    )
     .option('--out <dir>', 'directory of the run (default: runs/<time>-<scenario>)', path)
     .option('--no-report', 'save the data only; `kvctl report` creates charts and report later')
     .option('--open', 'open the report in the browser')
