@@ -4,6 +4,11 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { packageRoot } from '#entry';
 import type { RunResult } from '../../src/bench/measure/result-schema.ts';
+import { planChaos } from '../../src/bench/plan/command-plans.ts';
+import { type ExperimentCluster, type OpenOptions, startTemporaryCluster } from '../../src/bench/testbeds/cluster/open-cluster.ts';
+import { ClusterTestbed } from '../../src/bench/testbeds/cluster/testbed.ts';
+import { orUsage } from '../../src/cli/options/parsers.ts';
+import { watch } from '../cli/experiment/watched.ts';
 import { runHere } from '../cli/here.ts';
 import { home, homePerTest } from './home-per-test.ts';
 
@@ -27,7 +32,7 @@ test('the leader dies, another freezes: writes go on at the next one each time, 
     during:
       - { at: 50ms, kill: n1 }
       - { at: 60ms, promote: n3 }
-      - { at: 70ms, restart: n1 }
+  - restart: n1
   - name: freezes
     load: { writes: 400, concurrency: 4, keys: 50 }
     during:
@@ -65,6 +70,23 @@ expect: { load: [failed==0] }
   );
   expect(exitCode, `${stderr}${JSON.stringify(result.expectations)}`).toBe(0);
   expect(result.sweeps[0]?.cluster.leader).not.toBe('n1');
+});
+
+test('n1 leads again if a failover has replaced it before the first step', async () => {
+  const cluster = { name: 'chaos', followers: 2, quorum: 1, delay: '0', seed: 1, settings: { FAILOVER_MS: '600000' } };
+  const clients = { clients: 1, keys: 1, rate: 20, judgeTimeoutMs: 60_000 };
+  const plan = orUsage(planChaos({ cluster, forMs: 1_000, faults: ['clock'], promotesAlone: false, ...clients }));
+  const { spec } = plan.testbed.kind === 'temporary' ? plan.testbed : expect.fail('expected a temporary cluster');
+  let started: ExperimentCluster | undefined;
+  const startAndReplace = async (options: OpenOptions) => {
+    started = await startTemporaryCluster(spec, options);
+    await started.client.promote(`${started.followers[0]?.url}`, {});
+    return started;
+  };
+  const open = (_: unknown, options: OpenOptions) => ClusterTestbed.open(plan, () => startAndReplace(options));
+  const { result } = await watch(home, async () => ({ plan, description: [], open }));
+  expect(result.steps, result.reason).toMatchObject([{ status: 'done' }]);
+  expect(started?.leader.id).toBe('n1');
 });
 
 test('a node that takes over without asking what the others have loses writes, and the run says so (failure 151)', async () => {

@@ -9,7 +9,6 @@ import { describeAction } from '../../../cluster/model/action.ts';
 import { type SettleResult, waitForParity } from '../../../cluster/parity/compare-replicas.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 import { judgeLocalReads } from '../../../history/local-reads.ts';
-import { pollFor } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { Sample } from '../../../store/client/sample.ts';
@@ -17,14 +16,13 @@ import { judgeInThread } from '../../checker/judge-thread.ts';
 import type { ChaosResult } from '../../measure/result-schema.ts';
 import type { ChaosStep } from '../../plan/plan.ts';
 import { RUN_FILES } from '../../run-folder/layout.ts';
-import { NOT_LEADING_ERRORS } from '../../workload/load-generator.ts';
 import { Clients, HistoryFile, OPERATIONS, type OperationName, type RequestOutcome, startClock } from './chaos-clients.ts';
+import { retryUntilLeading } from './leader-change.ts';
 import { Nemesis } from './nemesis.ts';
 import type { StepContext } from './step-context.ts';
 
 /** How long the replicas may take to become equal after the last fault was undone. */
 const SETTLE_MS = 20_000;
-const POLL_MS = 50;
 
 /** Returns a sentence about the results, or null if the run was interrupted. Results are recorded also if an error ends the step. */
 export async function runChaosStep(context: StepContext, step: ChaosStep): Promise<string | null> {
@@ -108,7 +106,7 @@ function nemesisOf(context: StepContext, step: ChaosStep, history: HistoryFile, 
     cluster,
     control,
     schedule: step.schedule,
-    plannedLeader: step.hasFailover ? cluster.leader.id : null,
+    plannedLeader: step.hasFailover ? (cluster.nodes[0]?.id ?? null) : null,
     nowMs,
     signal,
     onAction: (action, { nodes, pairs }) => {
@@ -135,26 +133,12 @@ async function disturb(context: StepContext, step: ChaosStep, clients: Clients, 
   }
   if (signal.aborted) return null;
   context.progress({ phase: 'acting', text: 'mending everything' });
-  await recoverAll(context);
+  // A failover may replace the leader meanwhile, and then the next one gets the settings.
+  await retryUntilLeading(() => context.control.faults.recoverAll(), signal);
   context.progress({ phase: 'settling', text: 'comparing the replicas' });
   const settling = await waitForParity(cluster, SETTLE_MS, signal);
   recorder.recordParity(step.step, context.nowMs(), settling.rows);
   return settling;
-}
-
-/** Undoes all faults. A failover may replace the leader meanwhile, and then the next one gets the settings. */
-async function recoverAll({ control, signal }: StepContext): Promise<void> {
-  const attempt = async (): Promise<KvctlError | null> => {
-    try {
-      await control.faults.recoverAll();
-      return null;
-    } catch (error) {
-      if (error instanceof KvctlError && NOT_LEADING_ERRORS.has(error.code)) return error;
-      throw error;
-    }
-  };
-  const refusal = await pollFor(attempt, (error) => error === null, { withinMs: SETTLE_MS, everyMs: POLL_MS, signal });
-  if (refusal !== null) throw refusal;
 }
 
 interface Files {

@@ -11,6 +11,7 @@ import { type ExperimentPlan, type RebuildStep, rowsOf, type Step } from '../../
 import { runChaosStep } from './chaos-step.ts';
 import { runDataStep, runParityStep, runWaitStep } from './data-steps.ts';
 import { runDurabilityStep } from './durability-step.ts';
+import { retryUntilLeading } from './leader-change.ts';
 import { measureRow } from './measure-step.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
 import { readRowSettings } from './settings-in-force.ts';
@@ -47,13 +48,15 @@ export class ClusterTestbed implements Testbed {
     this.#run = run;
     const { plan, signal, recorder } = run;
     const cluster = this.#cluster as ExperimentCluster;
-    this.#control = await ClusterControl.open(cluster, signal);
-    if (plan.delay !== null) await this.#control.settings.setNetwork({ nodes: 'followers', delay: plan.delay, loss: null });
-    this.#network = { ...(await cluster.client.network(cluster.leader.url)), seed: plan.seed };
-    recorder.cluster = (await readRowSettings(cluster)).facts;
-    const { quorum } = this.#control.settings;
-    if (rowsOf(plan).some(({ set }) => set.quorum !== null && set.quorum !== quorum)) await cluster.requireRestorable();
-    await this.#warmUp(cluster, run);
+    await this.#withFirstLeader(cluster, signal, async () => {
+      this.#control ??= await ClusterControl.open(cluster, signal);
+      if (plan.delay !== null) await this.#control.settings.setNetwork({ nodes: 'followers', delay: plan.delay, loss: null });
+      this.#network = { ...(await cluster.client.network(cluster.leader.url)), seed: plan.seed };
+      recorder.cluster = (await readRowSettings(cluster)).facts;
+      const { quorum } = this.#control.settings;
+      if (rowsOf(plan).some(({ set }) => set.quorum !== null && set.quorum !== quorum)) await cluster.requireRestorable();
+      await this.#warmUp(cluster, run);
+    });
   }
 
   async execute(step: Step, run: PlanRun): Promise<StepOutcome | null> {
@@ -111,12 +114,27 @@ export class ClusterTestbed implements Testbed {
     run.recorder.marks.endAll(run.nowMs());
     const cluster = await this.#openCluster(step);
     this.#cluster = cluster;
-    this.#control = await ClusterControl.open(cluster, run.signal);
-    await this.#warmUp(cluster, run);
+    await this.#withFirstLeader(cluster, run.signal, async () => {
+      this.#control ??= await ClusterControl.open(cluster, run.signal);
+      await this.#warmUp(cluster, run);
+    });
     return { isMet: true, detail: step.title };
   }
 
+  /** On a busy machine, a failover can replace n1 before the first step. It is promoted again, because the plan begins with it. */
+  #withFirstLeader(cluster: ExperimentCluster, signal: AbortSignal, prepare: () => Promise<void>): Promise<void> {
+    if (!this.isDisposable || !cluster.mayChangeLeader) return prepare();
+    return retryUntilLeading(async (isRetry) => {
+      // If it fails because an election is under way, so does `prepare`.
+      if (isRetry) await cluster.client.promote(cluster.leader.url, {}).catch(() => undefined);
+      await prepare();
+    }, signal);
+  }
+
   async #warmUp(cluster: ExperimentCluster, run: PlanRun): Promise<void> {
+    // A node loads code at its first change of the network. An empty change lets a later partition begin at all nodes together.
+    if (cluster.hasLocalNodes && run.plan.steps.some(({ kind }) => kind === 'partition'))
+      await Promise.allSettled(cluster.nodes.map(({ url }) => cluster.client.setNetwork(url, { nodes: {} })));
     const samples = await warmUpCluster(cluster, run);
     run.recorder.recordWarmUp(samples.length);
     this.#writtenKeys.clear();
