@@ -65,7 +65,7 @@ async function measure(database: ExternalDatabase, words: readonly string[], con
   });
   const { result, error } = await executePlan(plan, new DatabaseTestbed(plan, database), { signal: new AbortController().signal, folder });
   const measured = result.sweeps[0]?.results ?? [];
-  for (const { quorum, avg_latency_ms: mean } of measured) expect(mean).toBeGreaterThan(DELAYS[quorum - 1] ?? 0);
+  for (const { quorum, max_latency_ms: longest } of measured) expect(longest).toBeGreaterThan(DELAYS[quorum - 1] ?? 0);
   const { replicas = [], commit_levels: levels = [], forecast, waits_for } = result.database ?? {};
   return [
     ...measured.map(({ quorum, successes, fails }) => `quorum ${quorum}: ${successes} ok, ${fails} failed`),

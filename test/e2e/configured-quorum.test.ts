@@ -95,7 +95,7 @@ test('a change that does not reach a majority in time is repeated', async () => 
   await restart(followers, { FAULT_INJECTION: 'on' });
   for (const node of followers) await node.reaches('answers', () => true);
   await cluster.isReady();
-  await setDisks('400');
+  await setDisks('1000');
   await restart([leader], { WRITE_QUORUM: '1', QUORUM_TIMEOUT_MS: '200' });
   await until('an attempt has failed', () => leader.output.includes('WRITE_QUORUM is not in force yet'));
   expect(await leader.status()).toMatchObject({ phase: 'open', write_quorum: 2 });

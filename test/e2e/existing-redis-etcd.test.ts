@@ -85,7 +85,7 @@ describe('Redis', () => {
 
 test('a run that could use up the space of etcd does not start, and a longer one ends in time and leaves no key', async (ctx) => {
   requireEngine(ctx, 'etcd');
-  const server = await startEtcd(['--quota-backend-bytes=16000000']);
+  const server = await startEtcd(['--quota-backend-bytes=64000000']);
   onTestFinished(() => server.stop());
   const bench = (...more: string[]) =>
     home.kvctl(['bench', '--database', `http://127.0.0.1:${server.ports[0]}`, '--value-bytes', '100000', ...more]);

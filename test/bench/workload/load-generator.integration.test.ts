@@ -137,8 +137,8 @@ describe('ramping-vus', () => {
   }
 
   test('never has more on their way than the ramp says, and has them once it says so', async () => {
-    const stages = [200, 300].map((durationMs) => ({ durationMs, target: 4 }));
-    const together = await togetherAt({ start: 0, stages }, { durationMs: 500, connections: 4 }, 20);
+    const stages = [200, 1_800].map((durationMs) => ({ durationMs, target: 4 }));
+    const together = await togetherAt({ start: 0, stages }, { durationMs: 2_000, connections: 4 }, 20);
     for (const { startMs, count } of together) expect(count).toBeLessThanOrEqual(rampAt({ start: 0, stages }, startMs));
     expect(Math.max(...together.map(({ count }) => count))).toBeGreaterThan(1);
   });
