@@ -65,7 +65,9 @@ async function measure(database: ExternalDatabase, words: readonly string[], con
   });
   const { result, error } = await executePlan(plan, new DatabaseTestbed(plan, database), { signal: new AbortController().signal, folder });
   const measured = result.sweeps[0]?.results ?? [];
-  for (const { quorum, max_latency_ms: longest } of measured) expect(longest).toBeGreaterThan(DELAYS[quorum - 1] ?? 0);
+  // A stall can make one estimate of a lag too short, which lowers the mean but not the median.
+  for (const { quorum, avg_latency_ms: mean, median_latency_ms: median } of measured)
+    expect(Math.max(mean ?? 0, median ?? 0)).toBeGreaterThan(DELAYS[quorum - 1] ?? 0);
   const { replicas = [], commit_levels: levels = [], forecast, waits_for } = result.database ?? {};
   return [
     ...measured.map(({ quorum, successes, fails }) => `quorum ${quorum}: ${successes} ok, ${fails} failed`),
