@@ -1,9 +1,11 @@
 /** `kvctl bench --database` on a MariaDB and a MySQL that kvctl did not start, with two replicas at different distances. */
 import { rmSync } from 'node:fs';
-import { afterAll, beforeEach, describe, expect, test } from 'vitest';
+import { afterAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
+import { ProxyLink } from '../../src/databases/gateway/link.ts';
 import { MariadbEngine } from '../../src/databases/mariadb/engine.ts';
 import { runHere } from '../cli/here.ts';
 import { MEASURED } from '../cli/kvctl.ts';
+import { freePorts } from '../cluster/sandbox.ts';
 import { hasMysql, type OwnMariadb, startMariadb } from '../databases/existing-mariadb.ts';
 import { PASSWORD } from '../databases/existing-redis.ts';
 import { interrupt, SEEDS, type Subject } from '../databases/interruptions.ts';
@@ -53,15 +55,33 @@ describe.each(['mariadb', 'mysql'] as const)('%s', (kind) => {
     expectNoSecret(ran, PASSWORD, 's3cret');
   });
 
-  test('a run that is interrupted at a random moment changes nothing on the server', { timeout: 60_000 * (1 + SEEDS.length) }, async () => {
-    const setWaiting = (isWaiting: boolean) => server.set('enabled', Number(isWaiting));
-    // Its commits wait, so that a failover cannot lose the one that drops the table.
-    const startOther = () => startMariadb(kind, [0]).then((other) => other.set('enabled', 1).then(() => other));
-    const subject: Subject = { server, startOther, urlOf, env, setWaiting, state };
-    for (const seed of SEEDS) {
+  test.each(SEEDS)(
+    'a run that is interrupted at a random moment changes nothing on the server (seed %d)',
+    { timeout: 300_000 },
+    async (seed) => {
+      const setWaiting = (isWaiting: boolean) => server.set('enabled', Number(isWaiting));
+      // Its commits wait, so that a failover cannot lose the one that drops the table.
+      const startOther = () => startMariadb(kind, [0]).then((other) => other.set('enabled', 1).then(() => other));
+      const subject: Subject = { server, startOther, urlOf, env, setWaiting, state };
       const { text, before, after, output } = await interrupt(subject, home, seed);
       expect(after, `${text}\n${output}`).toEqual(before);
+    },
+  );
+
+  test('a run ends if the connection to the primary breaks while kvctl logs in to a replica', async () => {
+    const port = await freePorts(2);
+    const toPrimary = new ProxyLink(port, () => server.port);
+    const toReplica = new ProxyLink(port + 1, () => server.standbyPorts[0] as number);
+    toReplica.admits = async () => {
+      toPrimary.reset();
+      return true;
+    };
+    for (const link of [toPrimary, toReplica]) {
+      await link.open();
+      onTestFinished(() => link.close());
     }
+    const ran = await home.kvctl(['bench', '--database', `${urlOf(port)}?replicas=127.0.0.1:${toReplica.port}`], { env });
+    expect(ran).toMatchObject({ exitCode: 4, stderr: expect.stringContaining(`127.0.0.1:${port}`) });
   });
 
   test.runIf(kind === 'mysql')(

@@ -50,15 +50,17 @@ export async function survey(connection: Connection, login: Login, address: Addr
   const seen =
     log.obstacle === undefined ? await findReplicas(primary, named) : { replicas: [], disconnected: [], remarks: [log.obstacle] };
   const { replicas, remarks } = seen;
+  // An open connection would keep the process running after an error.
+  const closeAndThrow = (error: unknown): never => {
+    for (const { replica } of replicas) replica.close();
+    throw error;
+  };
   // Without a binary log, no server follows this one.
   const refusal = roleError(channels ?? [], variables.get('log_bin') === 'ON' ? seen : { ...seen, remarks: [] }, address.shown);
-  if (refusal !== null) {
-    for (const { replica } of replicas) replica.close();
-    throw refusal;
-  }
-  const { manager, remark: unchecked } = replicas.length === 0 ? {} : await findManager(primary);
+  if (refusal !== null) closeAndThrow(refusal);
+  const { manager, remark: unchecked } = replicas.length === 0 ? {} : await findManager(primary).catch(closeAndThrow);
   const responding = replicas.filter(({ isSemiSync }) => isSemiSync).length;
-  const commits = await checkCommits(connection, semiSync, responding);
+  const commits = await checkCommits(connection, semiSync, responding).catch(closeAndThrow);
   const reasons = remarks.map((remark) => ` ${capitalised(remark)}.`).join('');
   const unverified = channels === null ? unknownRoleText(primary) : commits.unverified && `${commits.unverified}${reasons}`;
   const far =
