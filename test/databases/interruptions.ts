@@ -2,6 +2,7 @@
  * Interrupts runs of `kvctl bench --database` at random moments, and compares the server with its state before: settings, their entries, tables, and when it
  * last read its configuration. The seed selects what happens when.
  */
+import { expect } from 'vitest';
 import { ProxyLink } from '../../src/databases/gateway/link.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import { finished, type Home } from '../cli/kvctl.ts';
@@ -11,6 +12,7 @@ import type { OwnPostgres } from './existing-postgres.ts';
 const KINDS = ['Ctrl-C', 'dead standby', 'broken connection', 'killed', 'changed setting', 'failover'] as const;
 /** Runs last longer than this, so that most are hit while they write. */
 const LONGEST_MS = 4_000;
+const HANG_MS = 150_000;
 
 // KVCTL_ROUNDS=50 runs more of them, and KVCTL_SEED begins with another seed.
 export const SEEDS = Array.from({ length: Number(process.env.KVCTL_ROUNDS ?? 6) }, (_, i) => Number(process.env.KVCTL_SEED ?? 1) + i);
@@ -62,11 +64,15 @@ export async function interrupt({ server, startOther, urlOf, env, setWaiting, st
       await target.failOver(0);
       link.reset();
     }
-    const { stdout, stderr } = await ended;
+    const limit = setTimeout(() => child.kill('SIGKILL'), HANG_MS);
+    const { stdout, stderr, signal } = await ended.finally(() => clearTimeout(limit));
+    const text = `seed ${seed}: ${kind} after ${afterMs} ms, ${args.slice(5).join(' ')}`;
+    if (kind !== 'killed') expect(signal, `${text}: the run hangs\n${stderr}`).not.toBe('SIGKILL');
+    expect(stderr, text).not.toMatch(/^\s+at .*:\d+:\d+\)?$/m);
     if (kind === 'dead standby') await target.revive(standby);
     const after = await state(port, true);
     if (kind === 'changed setting') await setWaiting(false);
-    return { text: `seed ${seed}: ${kind} after ${afterMs} ms, ${args.slice(5).join(' ')}`, before, after, output: stdout + stderr };
+    return { text, before, after, output: stdout + stderr };
   } finally {
     link.close();
     if (target !== server) await target.stop();

@@ -166,9 +166,9 @@ export class PostgresDatabase implements ExternalDatabase {
   static async open(address: Address): Promise<PostgresDatabase> {
     const control = await connectPostgres(address);
     try {
-      const [snapshot] = (await control.query<ServerSnapshot>(SNAPSHOT_QUERY)).rows as [ServerSnapshot];
+      const [snapshot] = (await control.query<ServerSnapshot>(limited(SNAPSHOT_QUERY))).rows as [ServerSnapshot];
       requireWritablePrimary(snapshot, address);
-      const senders = snapshot.maySeeStandbys ? (await control.query<WalSender>(SENDERS_QUERY)).rows : [];
+      const senders = snapshot.maySeeStandbys ? (await control.query<WalSender>(limited(SENDERS_QUERY))).rows : [];
       const hasWaited = await isWaitingStill(control, snapshot.waitingXids);
       return new PostgresDatabase(address, control, { ...snapshot, hasWaited }, senders);
     } catch (error) {
@@ -279,9 +279,7 @@ export class PostgresDatabase implements ExternalDatabase {
    */
   async #query<T extends object>(text: string): Promise<T[]> {
     const idleClient = this.#control ?? connectPostgres(this.#address);
-    // A variable, because the driver's types lack `query_timeout` for a single query.
-    const query = { text, query_timeout: WRITE_MS };
-    const result = idleClient.then((client) => client.query<T>(query));
+    const result = idleClient.then((client) => client.query<T>(limited(text)));
     const idleAgain = clientAfter(result, idleClient);
     this.#control = idleAgain;
     idleAgain.catch(() => {
@@ -304,12 +302,17 @@ async function clientAfter(query: Promise<unknown>, client: Promise<Client>): Pr
   return client;
 }
 
+/** Returns a query that fails if the server does not respond. The driver's types lack `query_timeout` for a single query. */
+function limited(text: string): { readonly text: string; readonly query_timeout: number } {
+  return { text, query_timeout: WRITE_MS };
+}
+
 /** Checks that the same transactions still wait after `HANG_MS`. One sample is not enough: a long statement may commit many times. */
 async function isWaitingStill(control: Client, transactions: readonly string[]): Promise<boolean> {
   if (transactions.length === 0) return false;
   await sleep(HANG_MS);
   const same = `select from pg_stat_activity where wait_event = 'SyncRep' and backend_xid::text = any($1)`;
-  return (await control.query(same, [transactions])).rows.length > 0;
+  return (await control.query(limited(same), [transactions])).rows.length > 0;
 }
 
 function isStreamingStandby({ isStandby, state }: WalSender): boolean {

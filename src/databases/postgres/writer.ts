@@ -88,6 +88,8 @@ export class PostgresWriter implements LoadClient {
         this.#refusal.refuse(error, '; open fewer connections with --concurrency or --rate');
       throw error;
     });
+    // A commit that is sent after `close` would not be canceled.
+    this.#closing.signal.throwIfAborted();
     this.#isWaiting = true;
     let isLate = false;
     const end = async () => {

@@ -75,35 +75,39 @@ export class RedisDatabase implements ExternalDatabase {
   static async open(address: Address): Promise<RedisDatabase> {
     const control = await connect(address);
     try {
-      const server = await infoOf(control, 'server');
-      const mode = await requirePrimary(control, address.shown);
-      const replication = server === null ? null : await fetchReplication(control);
-      const followers = replication?.followers.filter(({ isOnline }) => isOnline) ?? [];
-      const prefix = await chooseKeyPrefix(control, mode === 'cluster');
-      const memory = await fetchMemory(control);
-      const persistence = await infoOf(control, 'persistence');
-      const guard = await fetchWriteGuard(control);
-      const sentinels = followers.length === 0 ? 0 : await countSentinels(control);
-      const topology = redisTopology({ server, mode, persistence, guard, sentinels }, followers);
-      return new RedisDatabase(address, control, prefix, {
-        engine: 'redis',
-        version: versionIn(server),
-        address: address.shown,
-        replicas: followers.map(({ id, name, state }) => ({ id, name, state })),
-        topology,
-        hidesReplicas: server === null,
-        settings: { 'after each write': 'WAIT k' },
-        limits: [...describeCaveats(address, server !== null, memory, followers), ...describeOmittedChecks(address, guard, sentinels)],
-        outage: outageOf(guard),
-        waitsFor: null,
-        risk: followers.length === 0 ? null : restartRisk(server, persistence),
-        makes: `keys that begin with ${NAME}:, which are removed afterwards and expire after an hour in any case`,
-        space: memory === null || memory.evicts ? null : { freeBytes: memory.freeBytes, keepsHistory: false },
-      });
+      return await withResponseTimeout(control, () => RedisDatabase.#examine(address, control));
     } catch (error) {
-      control.destroy();
+      end(control);
       throw openError(error, address);
     }
+  }
+
+  static async #examine(address: Address, control: Client): Promise<RedisDatabase> {
+    const server = await infoOf(control, 'server');
+    const mode = await requirePrimary(control, address.shown);
+    const replication = server === null ? null : await fetchReplication(control);
+    const followers = replication?.followers.filter(({ isOnline }) => isOnline) ?? [];
+    const prefix = await chooseKeyPrefix(control, mode === 'cluster');
+    const memory = await fetchMemory(control);
+    const persistence = await infoOf(control, 'persistence');
+    const guard = await fetchWriteGuard(control);
+    const sentinels = followers.length === 0 ? 0 : await countSentinels(control);
+    const topology = redisTopology({ server, mode, persistence, guard, sentinels }, followers);
+    return new RedisDatabase(address, control, prefix, {
+      engine: 'redis',
+      version: versionIn(server),
+      address: address.shown,
+      replicas: followers.map(({ id, name, state }) => ({ id, name, state })),
+      topology,
+      hidesReplicas: server === null,
+      settings: { 'after each write': 'WAIT k' },
+      limits: [...describeCaveats(address, server !== null, memory, followers), ...describeOmittedChecks(address, guard, sentinels)],
+      outage: outageOf(guard),
+      waitsFor: null,
+      risk: followers.length === 0 ? null : restartRisk(server, persistence),
+      makes: `keys that begin with ${NAME}:, which are removed afterwards and expire after an hour in any case`,
+      space: memory === null || memory.evicts ? null : { freeBytes: memory.freeBytes, keepsHistory: false },
+    });
   }
 
   writer(quorum: number): LoadClient {
@@ -167,7 +171,7 @@ export class RedisDatabase implements ExternalDatabase {
     const ids = replicas.map(({ id }) => id);
     const lags = await this.#lagWatch.follow(ids, arrivalAt, poll, signal);
     if (lags.values().every((ms) => ms !== null)) {
-      await waited;
+      await withResponseTimeout(this.#probe, () => waited);
     } else {
       // WAIT is still blocking this connection, and would delay the next probe.
       this.#probe.destroy();

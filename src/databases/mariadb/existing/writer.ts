@@ -45,7 +45,7 @@ export class MariadbWriter implements LoadClient {
     this.#line = new ReconnectingClient(async () => {
       const connection = await options.login.toPrimary();
       // The default of the server may be another, and then nothing would be committed.
-      await connection.query('set autocommit = 1');
+      await new ReconnectingClient(async () => connection).use(() => connection.query('set autocommit = 1'));
       return connection;
     });
   }
