@@ -34,6 +34,8 @@ import { countSentinels, describeOmittedChecks, fetchWriteGuard, outageOf, redis
 const DEFAULT_PORT = 6379;
 /** How long a response may take. `WAIT` may use all of `WRITE_MS`. */
 const RESPONSE_TIMEOUT_MS = WRITE_MS + 1_000;
+/** In a cluster with many shards, finding a key of this node takes many round trips. */
+const EXAMINE_MS = 4 * CONNECT_MS;
 /** How many hash tags are tried in a Redis Cluster to find one whose slot belongs to this primary. */
 const MAX_TAGS = 1_000;
 
@@ -75,7 +77,7 @@ export class RedisDatabase implements ExternalDatabase {
   static async open(address: Address): Promise<RedisDatabase> {
     const control = await connect(address);
     try {
-      return await withResponseTimeout(control, () => RedisDatabase.#examine(address, control));
+      return await withResponseTimeout(control, () => RedisDatabase.#examine(address, control), EXAMINE_MS);
     } catch (error) {
       end(control);
       throw openError(error, address);
@@ -200,8 +202,8 @@ export class RedisDatabase implements ExternalDatabase {
 }
 
 /** Ends the connection if the server does not respond in time, which rejects the pending commands. */
-function withResponseTimeout<T>(client: Client, work: () => Promise<T>): Promise<T> {
-  return new ReconnectingClient(async () => client, { end }).use(work, RESPONSE_TIMEOUT_MS);
+function withResponseTimeout<T>(client: Client, work: () => Promise<T>, timeoutMs = RESPONSE_TIMEOUT_MS): Promise<T> {
+  return new ReconnectingClient(async () => client, { end }).use(work, timeoutMs);
 }
 
 /** `close` of a client would wait for the pending commands. */
