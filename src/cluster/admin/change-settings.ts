@@ -21,7 +21,7 @@ import { decodeLinks, encodeLinks, type Settings, settingsWith, withLinks } from
 import { specDelays } from '../spec/spec.ts';
 import { type LockOptions, withLock } from '../state/lock.ts';
 import { clusterPaths } from '../state/paths.ts';
-import { type ClusterState, loadState, type NodeAddress, withLeader, writeState } from '../state/state-file.ts';
+import { type ClusterState, isRunAlive, loadState, type NodeAddress, withLeader, writeState } from '../state/state-file.ts';
 import { type SettingsPart, sendSettings } from './send-settings.ts';
 
 /** The cluster, the node that the change is made at, and a client for both. */
@@ -83,8 +83,11 @@ export async function promote(
   const failure = await changeState(cluster, { signal }, (state) =>
     withLeader({ ...state, spec: { ...state.spec, quorum: response.write_quorum } }, response.node),
   );
-  // The new leader has missed the changes that were made while it was paused or cut off.
-  if (!isDatabase(cluster.spec.store)) await sendRecorded(loadState(cluster.name), [node.id], ['links']);
+  // The new leader has missed the changes that were made while it was paused or cut off. A benchmark sends it its own links.
+  if (!isDatabase(cluster.spec.store)) {
+    const state = loadState(cluster.name);
+    if (!isRunAlive(state)) await sendRecorded(state, [node.id], ['links']);
+  }
   return { response, warning: warningOf('the new leader could not be recorded', failure) };
 }
 

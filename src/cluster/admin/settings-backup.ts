@@ -6,13 +6,13 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { isThisMachine, sameProcess, thisProcess } from '../../io/process.ts';
+import { thisProcess } from '../../io/process.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { accessTo, type Cluster, optionOf } from '../inspect/cluster-ref.ts';
 import { findLeader } from '../inspect/leader.ts';
 import { decodeLinks, encodeLinks, type Settings } from '../spec/runtime-settings.ts';
-import type { ClusterState, NodeAddress } from '../state/state-file.ts';
+import { type ClusterState, isRunAlive, type NodeAddress } from '../state/state-file.ts';
 import { changeState, settingsInForce } from './change-settings.ts';
 
 /** The settings of a cluster before a run. */
@@ -42,10 +42,6 @@ export async function dropSettingsBackup(cluster: Cluster): Promise<void> {
     const { run: _, ...others } = state;
     return isOther(state) ? state : others;
   });
-}
-
-function isRunAlive({ run, machine }: ClusterState): boolean {
-  return run !== undefined && (!isThisMachine(machine) || sameProcess(run) !== null);
 }
 
 /** Returns the settings before a run that was killed, or null if there was none. */

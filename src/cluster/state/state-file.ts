@@ -403,3 +403,8 @@ export function withProcess(state: ClusterState, id: string, identity: ProcessId
   const process = { pid: identity?.pid ?? null, start_time: identity?.start_time ?? null };
   return { ...state, nodes: state.nodes.map((node) => (node.id === id ? { ...node, ...process } : node)) };
 }
+
+/** Returns true if a benchmark is using the cluster. One on another machine cannot be checked, and counts as running. */
+export function isRunAlive({ run, machine }: ClusterState): boolean {
+  return run !== undefined && (!isThisMachine(machine) || sameProcess(run) !== null);
+}
