@@ -175,9 +175,7 @@ function cutsIn({ nodes }: NetworkResponse): string[] {
 /** Returns the ids of the nodes that run, but take nothing more until they are started again. */
 export async function crashedNodes(state: ClusterState, observed: readonly ObservedNode[]): Promise<string[]> {
   const running = observed.flatMap((item) => (item.state === 'running' ? item.node : []));
-  return traitsOf(state.spec.store).hasGateway
-    ? []
-    : [...(await failuresOf(new KvClient({ timeoutMs: QUICK_TIMEOUT_MS }), running)).keys()];
+  return traitsOf(state.spec.store).hasGateway ? [] : [...(await failuresOf(new KvClient({ timeoutMs: SLOW_TIMEOUT_MS }), running)).keys()];
 }
 
 /** One line of `kvctl ls`. */
