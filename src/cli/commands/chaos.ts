@@ -74,7 +74,7 @@ export function describe(command: Command): void {
     .addOption(formerName('--judge-timeout <duration>', CHECK_TIMEOUT))
     .option(
       '--wait-timeout <duration>',
-      'timeout for the nodes to become ready (default: 30s), and for a promotion of a database (3s)',
+      'timeout for the nodes to become ready (default: 30s); above 3s, also for promotions of PostgreSQL, MariaDB and Redis',
       duration,
     )
     .option('--out <dir>', 'directory of the run (default: runs/<time>-chaos)', path)
