@@ -20,6 +20,8 @@ export interface EngineOptions {
   readonly isManagedServer?: ((node: number) => boolean) | undefined;
   /** The directory with the data directories of the nodes. The engine keeps its records there. Without it, they last as long as it does. */
   readonly dataRoot?: string | undefined;
+  /** True if the cluster is removed after one run, so that data which are replaced need not be kept (replaced-data.ts). */
+  readonly isTemporary?: boolean | undefined;
 }
 
 /**
@@ -118,6 +120,8 @@ export interface EngineStatus {
   readonly isStreaming: boolean;
   /** True if it may lack writes that it has acknowledged, because it has not recovered or received them again. */
   readonly mayHaveLostWrites?: boolean;
+  /** True if it will never apply, or pass on, what it has received beyond `position`. It may still acknowledge writes. */
+  readonly hasReplayFailed?: boolean;
 }
 
 /** Returns true if a node has applied all that its source had. Positions that cannot be compared never count. */
@@ -130,6 +134,7 @@ export function hasApplied({ position, log }: EngineStatus, source: EngineStatus
  * - `contained`: the other one has all of it.
  * - `replaced`: it has records of an earlier epoch, which a promotion has given up.
  * - `ahead`: it has records that the other one lacks, and no promotion has given them up.
+ * - `unknown`: the logs have no part in common by which to tell. The node may follow, but its data are kept before they are replaced.
  */
 export type Standing = 'contained' | 'replaced' | 'ahead' | 'unknown';
 
@@ -144,6 +149,13 @@ export interface PrimaryControl {
    * includes every write that was acknowledged, and replicas can still read its log.
    */
   fence(): Promise<void>;
+  /**
+   * Must resolve before each connection of a replica to the source, in engines where that may replace the replica's data. Sets them
+   * aside, unless the source is known to contain them. If that fails, `whyReplicaIsStuck` says so.
+   */
+  keepData?(node: number, source: number): Promise<void>;
+  /** Returns which sessions block the replay of a replica, with the statement that ends them; null if none does. Only reads. */
+  whyReplayIsBlocked?(node: number): Promise<string | null>;
   /** Stops a primary that was fenced, in engines where it cannot become a replica. */
   retire?(): Promise<void>;
   /** True if a replica can receive the log without applying it. Otherwise the gateway has to keep the log back. */

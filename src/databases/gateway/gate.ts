@@ -50,6 +50,8 @@ export class Gate {
   readonly #diverged: RecordFile<number[]>;
   /** The replicas that have asked for the primary's log since its start, so they have read their own. */
   readonly #asking = new Set<number>();
+  /** `seenAt` of the last outdated primary that was fenced. */
+  #fencedAt: Ms | null = null;
 
   constructor(options: GateOptions) {
     this.#options = options;
@@ -113,7 +115,12 @@ export class Gate {
     const replicas = engine.control === null ? [] : [...ids.keys()].filter((node) => node !== engine.primary);
     const standings = await Promise.all(replicas.map((node) => this.standingOf(node)));
     const namesOf = (nodes: readonly number[]): string => list(nodes.map((node) => `${ids[node]}`));
-    if (this.isOutdated) throw new Error(`it lacks writes that are on ${namesOf(this.ahead)}`);
+    if (this.isOutdated) {
+      // Clients also reach it at its own address.
+      if (isCurrent() && this.#fencedAt !== seenAt) await engine.control?.fence();
+      this.#fencedAt = seenAt;
+      throw new Error(`it lacks writes that are on ${namesOf(this.ahead)}`);
+    }
     const starting = replicas.filter((node, index) => standings[index] === null && isRunning(pidIn(stateFile, node)));
     if (starting.length > 0 && performance.now() - seenAt < REPLICAS_MS)
       throw new Error(`its log is compared with that of ${namesOf(starting)} first`);
@@ -169,6 +176,18 @@ export class Gate {
 
   /** Decides about a connection of a replica to the source. */
   async admitsReplica(node: number): Promise<boolean> {
+    const { engine } = this.#options;
+    if (!(await this.#mayConnect(node))) return false;
+    const { source } = engine;
+    try {
+      await engine.control?.keepData?.(node, source);
+    } catch {
+      return false;
+    }
+    return engine.control === null || (source === engine.source && this.promotion !== 'detached');
+  }
+
+  async #mayConnect(node: number): Promise<boolean> {
     const { engine } = this.#options;
     if (engine.control === null) return true;
     if (node === engine.primary || node === engine.source) return false;

@@ -253,7 +253,8 @@ export class Gateway {
     const closedPhase = isOutdated ? 'looking' : 'installing';
     const phase = isOpening ? closedPhase : 'open';
     const opening = isOutdated ? this.gate.whyClosed : `${this.title} to take writes${detail}`;
-    const waitingFor = isPrimary || this.gate.isOutdated ? null : await this.whyReplicaIsStuck(node, UNKNOWN_LAG);
+    const blocked = status !== null && status.received > status.position ? await this.whyReplayIsBlocked(node) : null;
+    const waitingFor = blocked ?? (isPrimary || this.gate.isOutdated ? null : await this.whyReplicaIsStuck(node, UNKNOWN_LAG));
     return {
       node: this.idOf(node),
       role: this.roleOf(node),
@@ -264,6 +265,7 @@ export class Gateway {
       incarnation: this.idOf(node),
       is_blank: false,
       ...(isOutdated && { is_outdated: true }),
+      ...(blocked !== null && { is_blocked: true }),
       is_draining: false,
       members: [...this.config.members],
       leader: this.idOf(this.engine.primary),
@@ -312,7 +314,7 @@ export class Gateway {
     if (isCaughtUp) this.#caughtUpAt[node] = now;
     const heardAt = this.#heardAt[node] ?? null;
     // A stuck replica keeps reconnecting, so `isStreaming` alternates. It is reported steadily as up and catching up.
-    const isStuck = status !== null && (await this.whyReplicaIsStuck(node, primary.position - status.received)) !== null;
+    const isStuck = status !== null && (await this.whyReplicaIsStuck(node, primary.position - status.position)) !== null;
     const lag = status && (isCaughtUp ? 0 : lagOf(status, primary));
     return {
       node: id,
@@ -333,6 +335,11 @@ export class Gateway {
   /** See `Engine.whyReplicaIsStuck`. */
   async whyReplicaIsStuck(node: number, behind: number): Promise<string | null> {
     return this.gate.whyExcluded(node) ?? tryWithin(POLL_TIMEOUT_MS, this.engine.whyReplicaIsStuck(node, behind));
+  }
+
+  /** See `PrimaryControl.whyReplayIsBlocked`. */
+  async whyReplayIsBlocked(node: number): Promise<string | null> {
+    return tryWithin(POLL_TIMEOUT_MS, this.engine.control?.whyReplayIsBlocked?.(node) ?? Promise.resolve(null));
   }
 
   async setQuorum(quorum: number): Promise<void> {

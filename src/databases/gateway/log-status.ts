@@ -46,7 +46,11 @@ export async function logStatusOf(gateway: Gateway, { waitMs, waitsForStopped, s
   const pollOptions = { withinMs: waitMs, everyMs: POLL_MS, slowingToMs: SLOWEST_POLL_MS, signal };
   const isFinal = ({ state }: FollowerLog): boolean =>
     state === 'applied' || state === 'failed' || (state === 'stopped' && !waitsForStopped);
-  return Promise.all(followers.map((node) => pollFor(() => look(node), isFinal, pollOptions)));
+  const awaitFollower = async (node: number): Promise<FollowerLog> => {
+    const log = await pollFor(() => look(node), isFinal, pollOptions);
+    return log.state === 'behind' ? { ...log, error: await gateway.whyReplayIsBlocked(node) } : log;
+  };
+  return Promise.all(followers.map(awaitFollower));
 }
 
 /** Returns the goal, or the present status of its node if that has begun another log, as Redis does when its first replica connects. */
@@ -62,6 +66,6 @@ async function followerLogOf(gateway: Gateway, index: number, goal: EngineStatus
   // A position counts only in a log that the primary continues.
   const isCompared = (await gateway.gate.standingOf(index)) !== null;
   if (isCompared && gateway.gate.whyExcluded(index) === null && hasApplied(status, goal)) return { node, state: 'applied', error: null };
-  const error = await gateway.whyReplicaIsStuck(index, goal.position - status.received);
+  const error = await gateway.whyReplicaIsStuck(index, goal.position - status.position);
   return { node, state: error === null ? 'behind' : 'failed', error };
 }

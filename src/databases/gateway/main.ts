@@ -89,7 +89,8 @@ async function main(): Promise<void> {
   const stateFile = setting('STATE_FILE');
   const owns = ownersIn(stateFile);
   const isManagedServer = (node: number) => owns(node, ports[node] as number);
-  const options = { ports, linkPorts, password: token, primary: term.primary, isManagedServer, dataRoot: dirname(termFile) };
+  const isTemporary = process.env['IS_TEMPORARY'] === 'true';
+  const options = { ports, linkPorts, password: token, primary: term.primary, isManagedServer, dataRoot: dirname(termFile), isTemporary };
   const name = setting('ENGINE') as EngineName;
   const engine = new (await DATABASES[name].engine())(options);
   const links =

@@ -103,7 +103,7 @@ function requireNoPromotion({ gate }: Gateway): void {
 /** Polls these nodes. Throws `not_lossless` if acknowledged writes could be lost, unless that is forced. */
 async function assess(gateway: Gateway, order: Order, asked: readonly number[]): Promise<Assessment> {
   const { engine, gate } = gateway;
-  const statuses = await pollStatusesFrom(gateway, order, asked);
+  const statuses = (await pollStatusesFrom(gateway, order, asked)).map((status) => status && asEvidence(status));
   const all = [...statuses.keys()];
   // The candidate cannot recover an acknowledged write from these two kinds of nodes.
   const unreachable = all.filter((other) => statuses[other] === null);
@@ -120,9 +120,16 @@ async function assess(gateway: Gateway, order: Order, asked: readonly number[]):
   throw notLosslessError(order.gather, {
     unreachable: namesOf(unreachable),
     possiblyIncomplete: namesOf(possiblyIncomplete),
+    failed: namesOf(all.filter((other) => statuses[other]?.hasReplayFailed)),
     diverged: namesOf(diverged),
     earlierQuorum: kMin < gateway.quorum.inForce ? kMin : null,
   });
+}
+
+/** Returns a status with only what the node can pass on. It counts only if that is known to be all that it has acknowledged. */
+function asEvidence(status: EngineStatus): EngineStatus {
+  if (status.hasReplayFailed) return { ...status, received: status.position, mayHaveLostWrites: true };
+  return status.received === UNKNOWN_POSITION ? { ...status, mayHaveLostWrites: true } : status;
 }
 
 /** Returns the primary if it counts, else the replica with the longest log. */
@@ -170,6 +177,8 @@ interface LossRisk {
   readonly unreachable: readonly string[];
   /** Nodes that respond, but may have lost writes that they had acknowledged. */
   readonly possiblyIncomplete: readonly string[];
+  /** Those of them whose replay has failed. */
+  readonly failed: readonly string[];
   /** Replicas with writes that the primary had lost when it opened. */
   readonly diverged: readonly string[];
   /** An earlier, lower quorum, if the reachable nodes may lack writes that were acknowledged under it. */
@@ -183,9 +192,12 @@ function notLosslessError(gather: PromoteRequest['gather'], risk: LossRisk): Kvc
   return new KvctlError('not_lossless', message, { missing: risk.unreachable });
 }
 
-function describeRisk({ unreachable, possiblyIncomplete, diverged, earlierQuorum }: LossRisk): string {
+function describeRisk({ unreachable, possiblyIncomplete, failed, diverged, earlierQuorum }: LossRisk): string {
   if (diverged.length > 0) return `the logs of the primary and ${diverged.join(', ')} have diverged`;
-  const restarted = `${possiblyIncomplete.join(', ')} may have lost data and not caught up`;
+  const restarted =
+    failed.length > 0
+      ? `${failed.join(', ')} cannot apply the received log`
+      : `${possiblyIncomplete.join(', ')} may have lost data and not caught up`;
   const earlier = earlierQuorum === null ? '' : ` (the quorum was ${earlierQuorum} before it was raised)`;
   if (unreachable.length === 0) return `${restarted}${earlier}`;
   const because = possiblyIncomplete.length === 0 ? '' : `, because ${restarted}`;
@@ -237,7 +249,8 @@ async function replacePrimary(gateway: Gateway, order: Order, before: Assessment
   try {
     const assessment = await stopWrites(gateway, order, before, deadline);
     const { source, statuses } = assessment;
-    if (source !== node) await catchUp(gateway, node, source, deadline);
+    if (source !== node) await catchUp(gateway, node, assessment, deadline);
+    if (!statuses[node]?.hasReplayFailed) await awaitReplay(gateway, node, deadline);
     const status = await statusWithRetry(gateway, node, deadline);
     if (node !== oldPrimary) await engine.control?.retire?.();
     const others = [...statuses.keys()].filter((other) => statuses[other] !== null && other !== oldPrimary && other !== node);
@@ -291,11 +304,13 @@ async function stopWrites(gateway: Gateway, order: Order, before: Assessment, de
 }
 
 /** Returns once a node has applied all that the source has. Throws `not_open` at the deadline. */
-async function catchUp(gateway: Gateway, node: number, source: number, deadline: Ms): Promise<void> {
+async function catchUp(gateway: Gateway, node: number, { source, statuses }: Assessment, deadline: Ms): Promise<void> {
   const { engine, gate } = gateway;
   engine.follow(source);
   if (source !== engine.primary) gateway.network.reconnect();
   let goal = await statusWithRetry(gateway, source, deadline);
+  // A replay that fails after the assessment must not lower the goal.
+  if (statuses[source]?.hasReplayFailed) goal = { ...goal, received: goal.position };
   gate.promotion = 'attached';
   const isCaughtUp = async (): Promise<boolean> => {
     goal = await renewed(gateway, source, goal).catch(() => goal);
@@ -307,7 +322,28 @@ async function catchUp(gateway: Gateway, node: number, source: number, deadline:
   if (await until(isCaughtUp, pollUntil(deadline))) return;
   const id = gateway.idOf(node);
   const other = gateway.idOf(source);
-  throw new KvctlError('not_open', `expected ${id} to receive in time what only ${other} has: ask again, or promote ${other}`);
+  const advice = source === engine.primary ? 'ask again' : `ask again, or promote ${other}`;
+  const why = (await whyNotReplaying(gateway, node)) ?? (source === engine.primary ? null : await whyNotReplaying(gateway, source));
+  if (why !== null) throw new KvctlError('not_open', `${id} was not promoted, because ${why}`);
+  throw new KvctlError('not_open', `expected ${id} to receive in time what only ${other} has: ${advice}`);
+}
+
+/** Returns once the candidate has applied what it has received, because `lead` cannot be undone. Throws `not_open` at the deadline. */
+async function awaitReplay(gateway: Gateway, node: number, deadline: Ms): Promise<void> {
+  const { control, appliesLogOnPromotion } = gateway.engine;
+  if (control?.whyReplayIsBlocked === undefined) return;
+  const isReplayed = async (): Promise<boolean> => {
+    const { position, received } = await statusWithRetry(gateway, node, deadline);
+    // The received log can end within a record.
+    return position >= received || (appliesLogOnPromotion === true && (await gateway.whyReplayIsBlocked(node)) === null);
+  };
+  if (await until(isReplayed, pollUntil(deadline))) return;
+  const why = (await whyNotReplaying(gateway, node)) ?? 'it has not applied its log in time: ask again';
+  throw new KvctlError('not_open', `${gateway.idOf(node)} was not promoted, because ${why}`);
+}
+
+async function whyNotReplaying(gateway: Gateway, node: number): Promise<string | null> {
+  return (await gateway.whyReplayIsBlocked(node)) ?? gateway.whyReplicaIsStuck(node, Number.POSITIVE_INFINITY);
 }
 
 /**

@@ -8,7 +8,7 @@ import { replaceDurably } from '../../io/draft.ts';
 import { parseJson } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import { QuorumHistory } from '../../store/core/durability.ts';
-import { type Engine, within } from '../engine.ts';
+import { type Engine, UNKNOWN_POSITION, within } from '../engine.ts';
 
 const recordSchema = z.object({ recent: z.int(), earlier: z.array(z.object({ quorum: z.int(), through: z.number() })) });
 type QuorumRecord = z.infer<typeof recordSchema>;
@@ -92,6 +92,7 @@ export class DatabaseQuorum {
       await Promise.allSettled(this.#writes);
       const { primary } = this.#engine;
       const { position } = await this.#engine.status(primary);
+      if (position === UNKNOWN_POSITION) return;
       if (this.#begun !== changes || this.#engine.primary !== primary || this.#recent >= this.#inForce) return;
       this.#history.add(this.#recent, position);
       this.#recent = this.#inForce;

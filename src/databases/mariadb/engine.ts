@@ -7,6 +7,7 @@
 
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Ms } from '../../lib/units.ts';
+import { describeBlockedReplay } from '../blocked-replay.ts';
 import {
   asJson,
   CAUGHT_UP_CHECK_MS,
@@ -28,17 +29,20 @@ import {
   within,
 } from '../engine.ts';
 import { Connections } from '../gateway/connections.ts';
+import { ReplacedData } from '../replaced-data.ts';
+import { Applier } from './applier.ts';
 import { Connection, isRejected, ServerError } from './connection.ts';
 import { Gaps } from './gaps.ts';
+import { blockingSessions } from './locks.ts';
 import {
   becomePrimary,
   becomeReplica,
   discardData,
   headOf,
+  LOG_FILES,
   type Role,
   resumeReplication,
   roleOf,
-  setApplying,
   setQuorum,
   stepDown,
 } from './roles.ts';
@@ -83,11 +87,9 @@ export class MariadbEngine implements Engine {
     incarnationOf: (node) => this.#connections.incarnationOf(node),
     compareLog: (node, other) => this.#compareLog(node, other),
     pausesReplay: true,
-    setHeld: (node, isHeld) =>
-      this.#connections.withControl(node, (server) => {
-        this.#held[isHeld ? 'add' : 'delete'](node);
-        return setApplying(server, !isHeld);
-      }),
+    setHeld: (node, isHeld) => this.#connections.withControl(node, (server) => (this.#appliers[node] as Applier).setHeld(server, isHeld)),
+    whyReplayIsBlocked: async (node) =>
+      describeBlockedReplay(node, await this.#connections.withControl(node, blockingSessions), (id) => `kill ${id}`),
     fence: () => {
       const node = this.primary;
       return this.#connections.withControl(node, (server) => this.#stepDown(node, server));
@@ -100,8 +102,8 @@ export class MariadbEngine implements Engine {
   readonly #options: EngineOptions;
   readonly #connections: Connections<Connection>;
   readonly #gaps: Gaps;
-  /** The replicas that must not apply their log. */
-  readonly #held = new Set<number>();
+  readonly #replaced: ReplacedData;
+  readonly #appliers: readonly Applier[];
   /** By node: its log position at the last poll. */
   readonly #positions = new Map<number, number>();
   /** By node: the source's position when the node last began to connect to it. The node has caught up once it gets there. */
@@ -110,6 +112,8 @@ export class MariadbEngine implements Engine {
   constructor(options: EngineOptions) {
     this.#options = options;
     this.#gaps = new Gaps(options.dataRoot);
+    this.#replaced = new ReplacedData(options, LOG_FILES);
+    this.#appliers = options.ports.map((_, node) => new Applier(() => this.#connect(node, USERS.admin, POOL_CONNECT_MS)));
     this.primary = options.primary;
     this.source = options.primary;
     this.#connections = new Connections(options.ports.length, MAX_CONNECTIONS, {
@@ -136,7 +140,8 @@ export class MariadbEngine implements Engine {
       const requireChosen = (): void => {
         if (this.source !== node) throw new Error('another node leads');
       };
-      const { isReadOnly } = await roleOf(server);
+      const { isReadOnly, hasReplayFailed } = await roleOf(server);
+      if (hasReplayFailed) await this.#replaced.keep(node);
       requireChosen();
       if (isReadOnly) await becomePrimary(server, epoch, quorum, (last) => this.#gaps.nextAfter(last, epoch));
       else await setQuorum(server, quorum);
@@ -147,7 +152,7 @@ export class MariadbEngine implements Engine {
   }
 
   #roleOf(node: number): Promise<Role> {
-    return this.#connections.withControl(node, (server) => roleOf(server, this.#held.has(node)));
+    return this.#connections.withControl(node, (server) => roleOf(server, this.#appliers[node]?.isHeld));
   }
 
   async #stepDown(node: number, server: Connection): Promise<void> {
@@ -237,16 +242,19 @@ export class MariadbEngine implements Engine {
   /** Also gives a replica its role, which it does not have after a start or a promotion. */
   status(node: number): Promise<EngineStatus> {
     return this.#connections.withControl(node, async (server) => {
-      let role = await roleOf(server, this.#held.has(node));
+      let role = await roleOf(server, this.#appliers[node]?.isHeld);
+      // Starting its threads again discards what it has not applied.
+      const wasIncomplete = role.hasReplayFailed;
       const wasReconfigured = await this.#reconcileRole(node, server, role);
       if (wasReconfigured) role = await roleOf(server);
-      const { position, received, link } = role;
+      const { position, received, hasReplayFailed, link } = role;
       this.#positions.set(node, position);
       if (!this.#catchUpTargets.has(node)) this.#setCatchUpTarget(node);
       const hasCaughtUp = link?.state === 'streaming' && position >= (this.#catchUpTargets.get(node) ?? 0);
       // A connected replica counts as streaming only once it has caught up to where the source was when it connected.
       const isStreaming = node === this.primary || hasCaughtUp;
-      return { head: await headOf(server), position, received, isStreaming, mayHaveLostWrites: link?.hasConnected === false };
+      const mayHaveLostWrites = wasIncomplete || link?.hasConnected === false;
+      return { head: await headOf(server), position, received, isStreaming, mayHaveLostWrites, hasReplayFailed };
     });
   }
 
@@ -257,6 +265,7 @@ export class MariadbEngine implements Engine {
   async whyReplicaIsStuck(node: number, behind: number): Promise<string | null> {
     if (behind <= 0) return null;
     const { link } = await this.#roleOf(node);
+    if (link?.state === 'rejected') return this.#replaced.refusalOf(node);
     if (link?.state !== 'failed') return null;
     const id = `n${node + 1}`;
     return `${id} cannot apply the log (${link.error}): ${suggest(`restart ${id} --purge`)} gives it all data again`;
@@ -278,7 +287,7 @@ export class MariadbEngine implements Engine {
     const sourcePositionAtConnect = this.#catchUpTargets.get(node) ?? 0;
     const hasDiverged = link?.state === 'rejected' && epochOf(sourcePositionAtConnect) > epochOf(position);
     this.#setCatchUpTarget(node);
-    if (hasDiverged) await discardData(server);
+    if (hasDiverged && !(await discardData(server, () => this.#replaced.keep(node)))) return false;
     if (hasDiverged || !isConfigured) await becomeReplica(server, port, this.#options.password);
     else await resumeReplication(server);
     return true;

@@ -8,6 +8,7 @@ import { sleep } from '../../io/wait.ts';
 import { APPLICATION } from '../application.ts';
 import { EPOCH_SIZE, within } from '../engine.ts';
 import type { Connection } from './connection.ts';
+import { endLockHolders, endSession } from './locks.ts';
 import { DATABASE, SCHEMA_STATEMENTS, USERS } from './schema.ts';
 
 /** What a server reports about its replication. */
@@ -16,6 +17,8 @@ export interface Role {
   /** The number of the last transaction that it has committed, and of the last that it has received. */
   readonly position: number;
   readonly received: number;
+  /** True if it will not apply the rest: its applier has failed, or both threads have stopped, and discard it when they start. */
+  readonly hasReplayFailed: boolean;
   /** Null for a server that follows no other. */
   readonly link: ReplicaLink | null;
 }
@@ -61,6 +64,14 @@ const SYSTEM_DATABASES = ['mysql', 'information_schema', 'performance_schema', '
 const ACCOUNTS = `
 select user as user, host as host, is_role = 'Y' as isRole from mysql.user
 where user not in ('', 'PUBLIC', 'mariadb.sys', 'mysql', '${APPLICATION}', '${Object.values(USERS).join(`', '`)}')`;
+/**
+ * The first session that opens a MEMORY table after a start logs that it is empty. On a replica, that would take the number of the
+ * primary's next transaction, which then could not be applied.
+ */
+const OPEN_MEMORY_TABLES = `
+select table_rows from information_schema.tables where engine = 'MEMORY' and table_schema not in ('${SYSTEM_DATABASES.join(`', '`)}')`;
+/** The binary log, which has every transaction since the cluster was created, and the relay log. */
+export const LOG_FILES = /^(?:binlog|relay)\.\d+$/;
 /** How long a replica may take to apply what it has received, in s. */
 const APPLY_S = 20;
 /** How long the statements of clients may delay a step-down before they are ended, in ms. */
@@ -82,12 +93,12 @@ export async function roleOf(server: Connection, isHeld = false): Promise<Role> 
   const [{ readOnly, logged, applied }] = (await server.query<Positions>(text)) as [Positions];
   const isReadOnly = !['0', 'OFF'].includes(`${readOnly}`);
   const position = numberOf(status === undefined ? logged : applied);
-  if (status === undefined) return { isReadOnly, position, received: position, link: null };
-  // A replica discards what it has not applied when both of its threads start again.
-  const pending = status.Slave_SQL_Running === 'Yes' ? numberOf(status.Gtid_IO_Pos) : 0;
+  if (status === undefined) return { isReadOnly, position, received: position, hasReplayFailed: false, link: null };
+  const received = Math.max(position, numberOf(status.Gtid_IO_Pos));
+  const willApply = status.Slave_SQL_Running === 'Yes' || (status.Last_SQL_Error === '' && status.Slave_IO_Running !== 'No');
   const error = status.Last_SQL_Error || status.Last_IO_Error;
   const link = { port: status.Master_Port, state: stateOf(status), error, hasConnected: status.Master_Server_Id !== 0 };
-  return { isReadOnly, position, received: Math.max(position, pending), link };
+  return { isReadOnly, position, received, hasReplayFailed: received > position && !willApply, link };
 }
 
 function stateOf(status: SlaveStatus): ReplicaLink['state'] {
@@ -106,6 +117,7 @@ function numberOf(gtid: string): number {
  * @param nextAfter returns the number of its next transaction, given that of its last one
  */
 export async function becomePrimary(server: Connection, epoch: number, quorum: number, nextAfter: (last: number) => number): Promise<void> {
+  if ((await applierStateOf(server)) === 'stopped') await server.query('start slave sql_thread');
   await server.query('stop slave io_thread');
   await applyReceived(server);
   await server.query('stop slave');
@@ -126,8 +138,9 @@ export async function becomePrimary(server: Connection, epoch: number, quorum: n
 }
 
 async function applyReceived(server: Connection): Promise<void> {
-  const { position, received } = await roleOf(server);
-  if (position >= received) return;
+  const { position, received, hasReplayFailed } = await roleOf(server);
+  // Only a forced promotion chooses a server whose replay has failed.
+  if (position >= received || hasReplayFailed) return;
   const [row] = await server.query<{ result: number }>('select master_gtid_wait(?, ?) as result', [`0-0-${received}`, APPLY_S]);
   if (row?.result !== 0) throw new Error(`it has not applied its relay log within ${APPLY_S} s`);
 }
@@ -143,22 +156,23 @@ export async function setQuorum(server: Connection, quorum: number): Promise<voi
 }
 
 /**
- * Ends the writes of a primary. Idle connections stay open, except those of administrators, who could still write. Commits that wait
- * for a replica are ended without a response, because they would report success when the server stops waiting.
+ * Ends the writes of a primary. Idle connections stay open, except those of administrators, who could still write, and those with
+ * locks, which would block its replay. Commits that wait for a replica are ended without a response, because they would report success
+ * when the server stops waiting.
  * @param helper a second connection of the administrator
  */
 export async function stepDown(server: Connection, helper: Connection): Promise<void> {
   const [own] = await helper.query<{ id: number }>('select connection_id() as id');
   const endClients = async (condition: string): Promise<number> => {
     const clients = await server.query<{ id: number }>(`${CLIENTS} and ${condition}`, [own?.id ?? 0]);
-    // A client may have gone meanwhile.
-    for (const { id } of clients) await server.query('kill connection ?', [id]).catch(() => undefined);
+    for (const { id } of clients) await endSession(server, id);
     return clients.length;
   };
   const locked = helper.query(`set statement lock_wait_timeout = ${LOCK_WAIT_S} for set global read_only = 1`);
   while ((await within(STATEMENT_GRACE_MS, locked)) === null) await endClients(`command <> 'Sleep'`);
   const mayCommit = `(user = '${USERS.admin}' or state like '%semi-sync%' or state like 'commit%')`;
   while ((await endClients(mayCommit)) > 0) await sleep(POLL_MS);
+  await endLockHolders(server);
 }
 
 /** Lets a read-only server follow the one behind a port, from its own last transaction on. */
@@ -172,26 +186,39 @@ export async function becomeReplica(server: Connection, port: number, password: 
   await resumeReplication(server);
 }
 
-/** Stops or starts the thread that applies the log. A server that receives none is left to `resumeReplication`. */
-export async function setApplying(server: Connection, isApplying: boolean): Promise<void> {
+/** Returns the state of the thread that applies the log; null if it has failed, or if the server receives no log. */
+export async function applierStateOf(server: Connection): Promise<'running' | 'stopped' | null> {
   const [status] = await server.query<SlaveStatus>('show slave status');
-  if (status === undefined || status.Slave_IO_Running === 'No' || status.Last_SQL_Error !== '') return;
-  if ((status.Slave_SQL_Running === 'Yes') !== isApplying) await server.query(`${isApplying ? 'start' : 'stop'} slave sql_thread`);
+  if (status === undefined || status.Slave_IO_Running === 'No' || status.Last_SQL_Error !== '') return null;
+  return status.Slave_SQL_Running === 'Yes' ? 'running' : 'stopped';
 }
 
 /** Starts the threads of a replica that do not run. */
 export async function resumeReplication(server: Connection): Promise<void> {
+  if (!(await roleOf(server)).link?.hasConnected) await withoutLog(server, async () => void (await server.query(OPEN_MEMORY_TABLES)));
   // As an option of the server, this would make some versions cut the log of a primary that recovers from a crash.
   await server.query('set global rpl_semi_sync_slave_enabled = 1');
   await server.query('start slave');
 }
 
-/** Deletes the data and the log of a replica, which then gets all transactions of its source again. */
-export async function discardData(server: Connection): Promise<void> {
+/**
+ * Deletes the data and the log of a replica, which then gets all transactions of its source again. Returns false if `keep` rejects.
+ * @param keep copies the log
+ */
+export async function discardData(server: Connection, keep: () => Promise<void>): Promise<boolean> {
+  const [log] = await server.query<{ last: string }>('select @@gtid_binlog_pos as last');
+  try {
+    // After an interrupted call, the empty log must not replace the copy.
+    if (log?.last !== '') await keep();
+  } catch {
+    return false;
+  }
+  await endLockHolders(server);
   await server.query('stop slave');
   await withoutLog(server, () => dropReplicated(server));
   await server.query('reset master');
   await server.query('reset slave all');
+  return true;
 }
 
 /** Runs statements that replicas do not get, and that no foreign key holds up. */

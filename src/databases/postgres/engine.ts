@@ -11,6 +11,7 @@ import { sleep } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Ms } from '../../lib/units.ts';
+import { type BlockingSession, describeBlockedReplay } from '../blocked-replay.ts';
 import {
   asJson,
   CAUGHT_UP_CHECK_MS,
@@ -33,6 +34,8 @@ import {
 } from '../engine.ts';
 import { Connections } from '../gateway/connections.ts';
 import { managedClient } from './client.ts';
+import { FENCED } from './fence.ts';
+import { BLOCKING_SESSIONS } from './locks.ts';
 import { compareWal } from './wal.ts';
 
 interface Connection {
@@ -86,8 +89,6 @@ const SHUT_DOWN = `copy (select 1) to program 'kill -QUIT $(head -n 1 postmaster
 const END_SESSIONS = `
 select pg_terminate_backend(pid) from pg_stat_activity
 where backend_type = 'client backend' and pid <> pg_backend_pid() and backend_start <= $1::timestamptz`;
-/** A client can overrule either of these for its session, so both are set. No standby has this name. */
-const FENCED = { default_transaction_read_only: 'on', synchronous_standby_names: 'fenced' };
 /** Larger than any LSN here. A position is `epoch * this + LSN`, so that positions order by epoch first. */
 const POSITIONS_PER_EPOCH = 2 ** 40;
 
@@ -101,6 +102,12 @@ export class PostgresEngine implements Engine {
     incarnationOf: (node) => this.#connections.incarnationOf(node),
     compareLog: (node, other) => this.#compareLog(node, other),
     fence: () => this.#fence(),
+    whyReplayIsBlocked: async (node) =>
+      describeBlockedReplay(
+        node,
+        await this.#query<BlockingSession>(node, BLOCKING_SESSIONS),
+        (id) => `select pg_terminate_backend(${id})`,
+      ),
     pausesReplay: true,
     setHeld: async (node, isHeld) =>
       void (await this.#query(node, `select pg_wal_replay_${isHeld ? 'pause' : 'resume'}() where pg_is_in_recovery()`)),

@@ -2,9 +2,13 @@
  * Compares the logs of two servers by their append-only files, because Redis forgets its replication id and offset when it starts.
  *
  * Each server begins a new file when it gets a copy or rewrites its log, so the files have no common beginning. The gateway therefore
- * sends a mark through the log after each such event. A place in the log is a mark and the number of commands after it.
+ * sends a mark through the log after each such event. A place in the log is a mark and the number of writes after it.
+ *
+ * Invariant: no client of a replica can move its place. Only the commands count that the server classifies as writes, which a replica
+ * accepts from its primary alone. Its file also has others, such as a PFCOUNT that has updated a cache.
  */
-import { readFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Standing } from '../engine.ts';
 
@@ -12,38 +16,54 @@ const MARK_KEY = 'kvctl:mark';
 /** Writes its argument into the log, and leaves no key. */
 export const MARK = `redis.call('SET', '${MARK_KEY}', ARGV[1]) redis.call('DEL', '${MARK_KEY}')`;
 
-/** A mark, and the commands between it and the next one. */
+/** A mark, and the writes between it and the next one. */
 export interface Section {
   readonly epoch: number;
-  /** Later marks have higher numbers. */
+  /** When the mark was made, in ms since 1970. Later marks have higher numbers. */
   readonly serial: number;
-  commands: number;
+  writes: number;
 }
 
-/** A server adds these to its file by itself, so their numbers differ between servers. */
-const FRAMING = ['SELECT', 'MULTI', 'EXEC', 'select', 'multi', 'exec'];
+/** A snapshot, which has no marks, and the commands after it. */
+export interface AppendOnlyFile {
+  /** The snapshot is not newer than this, in ms since 1970; 0 for the empty one with which a server begins. */
+  readonly snapshotAt: number;
+  readonly sections: readonly Section[];
+  /** True if the server has never logged anything, or has lost all of it. */
+  readonly isBlank: boolean;
+}
+
+export const LOG_FILES = /^appendonlydir\/appendonly\./;
+/** How far the time of a file can be behind the clock. */
+const FILE_CLOCK_MS = 10;
 const [ASTERISK, RETURN, ZERO] = [0x2a, 0x0d, 0x30];
 
-export function markText({ epoch, serial }: Omit<Section, 'commands'>): string {
+export function markText({ epoch, serial }: Omit<Section, 'writes'>): string {
   return `${epoch} ${serial}`;
 }
 
-/** Returns the sections of a node's log; none if its files cannot be read from here, as in a container. */
-export async function readSections(dataDir: string): Promise<Section[]> {
+/**
+ * Returns null if the node's files cannot be seen from here, as in a container. Rejects if they cannot be read.
+ * @param writes the names of the commands that write, in lower case
+ */
+export async function readAppendOnlyFile(dataDir: string, writes: ReadonlySet<string>): Promise<AppendOnlyFile | null> {
+  if (!existsSync(dataDir)) return null;
   const directory = join(dataDir, 'appendonlydir');
-  try {
-    const manifest = await readFile(join(directory, 'appendonly.aof.manifest'), 'utf8');
-    const sections: Section[] = [];
-    for (const [, name = ''] of manifest.matchAll(/^file (\S+) seq \d+ type i/gm))
-      addSections(sections, await readFile(join(directory, name)));
-    return sections;
-  } catch {
-    return [];
+  const manifest = await readFile(join(directory, 'appendonly.aof.manifest'), 'utf8');
+  const sections: Section[] = [];
+  let bytes = 0;
+  for (const [, name = ''] of manifest.matchAll(/^file (\S+) seq \d+ type i/gm)) {
+    const file = await readFile(join(directory, name));
+    addSections(sections, file, writes);
+    bytes += file.length;
   }
+  const [, snapshot = '', number = '1'] = /^file (\S+) seq (\d+) type b/m.exec(manifest) ?? [];
+  const snapshotAt = number === '1' ? 0 : (await stat(join(directory, snapshot))).mtimeMs + FILE_CLOCK_MS;
+  return { snapshotAt, sections, isBlank: snapshotAt === 0 && bytes === 0 };
 }
 
-/** Ignores a command that is incomplete, as Redis does. It makes no strings, because a file can have a million commands. */
-export function addSections(sections: Section[], file: Buffer): void {
+/** Ignores a command that is incomplete, as Redis does. It makes few strings, because a file can have a million commands. */
+export function addSections(sections: Section[], file: Buffer, writes: ReadonlySet<string>): void {
   let at = 0;
   /** Reads a line like `*3` or `$5`. */
   const readCount = (): number => {
@@ -59,14 +79,14 @@ export function addSections(sections: Section[], file: Buffer): void {
     return true;
   };
   while (file[at] === ASTERISK) {
-    let isFraming = false;
+    let isWrite = false;
     let isMark = false;
     let mark: string | null = null;
     const words = readCount();
     for (let word = 0; word < words && at <= file.length; word += 1) {
       const length = readCount();
       if (length < 0) return;
-      if (word === 0) [isFraming, isMark] = [FRAMING.some((name) => is(name, length)), is('SET', length)];
+      if (word === 0) [isWrite, isMark] = [writes.has(file.toString('latin1', at, at + length).toLowerCase()), is('SET', length)];
       else if (word === 1) isMark &&= is(MARK_KEY, length);
       else if (word === 2 && isMark) mark = file.toString('latin1', at, at + length);
       at += length + 2;
@@ -75,18 +95,20 @@ export function addSections(sections: Section[], file: Buffer): void {
     const last = sections.at(-1);
     if (mark !== null) {
       const [epoch = 0, serial = 0] = mark.split(' ').map(Number);
-      sections.push({ epoch, serial, commands: 0 });
-    } else if (last !== undefined && !isFraming) last.commands += 1;
+      sections.push({ epoch, serial, writes: 0 });
+    } else if (last !== undefined && isWrite) last.writes += 1;
   }
 }
 
 /** See `PrimaryControl.compareLog`. */
-export function compareSections(ours: readonly Section[], theirs: readonly Section[]): Standing {
-  const [end, theirFirst, theirLast] = [ours.at(-1), theirs[0], theirs.at(-1)];
-  if (end === undefined || theirFirst === undefined || theirLast === undefined) return 'unknown';
-  const same = theirs.find(({ serial }) => serial === end.serial);
-  if (same !== undefined && same.commands >= end.commands) return 'contained';
-  if (end.epoch < theirLast.epoch) return 'replaced';
-  // The other one has rewritten that part of its log.
-  return end.serial < theirFirst.serial ? 'unknown' : 'ahead';
+export function compareFiles(ours: AppendOnlyFile, theirs: AppendOnlyFile): Standing {
+  if (ours.isBlank) return 'contained';
+  const [end, theirFirst, theirLast] = [ours.sections.at(-1), theirs.sections[0], theirs.sections.at(-1)];
+  if (end === undefined) return theirs.isBlank ? 'ahead' : 'unknown';
+  const same = theirs.sections.find(({ serial }) => serial === end.serial);
+  if (same !== undefined && same.writes >= end.writes) return 'contained';
+  if (theirLast !== undefined && end.epoch < theirLast.epoch) return 'replaced';
+  // Only a snapshot that was made after the mark can explain why the other one lacks it.
+  const mayBeRewritten = end.serial <= theirs.snapshotAt && (theirFirst === undefined || end.serial < theirFirst.serial);
+  return mayBeRewritten ? 'unknown' : 'ahead';
 }

@@ -21,6 +21,12 @@ export async function infoOf(client: Client, ...sections: readonly string[]): Pr
     : new Map([...text.matchAll(/^([^:#\r\n\u2028\u2029]+):(.*)/gm)].map(([, field = '', value = '']) => [field, value]));
 }
 
+/** Returns the names of the commands that a replica accepts only from its primary, in lower case and without their subcommands. */
+export async function writeCommandsOf(client: Client): Promise<ReadonlySet<string>> {
+  const names = await client.sendCommand<string[]>(['ACL', 'CAT', 'write']);
+  return new Set(names.map((name) => name.toLowerCase().split('|')[0] as string));
+}
+
 /** @param server the section `server` of INFO */
 export function versionIn(server: Awaited<ReturnType<typeof infoOf>>): string {
   const valkey = server?.get('valkey_version');

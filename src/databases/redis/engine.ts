@@ -31,9 +31,10 @@ import {
   within,
 } from '../engine.ts';
 import { Connections } from '../gateway/connections.ts';
+import { ReplacedData } from '../replaced-data.ts';
 import { shareSettings } from './accounts.ts';
-import { compareSections, MARK, markText, readSections, type Section } from './append-only-file.ts';
-import { type Client, clientOf, infoOf, versionIn } from './client.ts';
+import { type AppendOnlyFile, compareFiles, LOG_FILES, MARK, markText, readAppendOnlyFile } from './append-only-file.ts';
+import { type Client, clientOf, infoOf, versionIn, writeCommandsOf } from './client.ts';
 import { foreignValueFunctions, rethrowScriptError } from './foreign-values.ts';
 import { Logs } from './logs.ts';
 
@@ -57,9 +58,11 @@ interface Report {
   readonly isLinkUp: boolean;
   readonly log: string;
   readonly offset: number;
+  /** The log that this one continues, and the offset at which that ended. */
+  readonly previous: Pick<Report, 'log' | 'offset'>;
   /** Changes when the server starts, and when it joins another log. */
   readonly session: string;
-  /** Changes when the server begins a new append-only file. */
+  /** Changes when the server begins a new append-only file, and when its snapshot is complete. */
   readonly file: string;
   /** True while its files lack a part of what it has in memory, or the other way round. */
   readonly isWriting: boolean;
@@ -109,6 +112,7 @@ export class RedisEngine implements Engine {
     incarnationOf: (node) => this.#connections.incarnationOf(node),
     compareLog: (node, other) => this.#compareLog(node, other),
     fence: () => this.#connections.withControl(this.primary, async (client) => void (await client.sendCommand(FENCE))),
+    keepData: (node, source) => this.#keepData(node, source),
     pausesReplay: false,
     setHeld: async (node, isHeld) =>
       void (isHeld && (await this.#connections.withControl(node, (client) => client.sendCommand(NO_TIMEOUT)))),
@@ -118,6 +122,7 @@ export class RedisEngine implements Engine {
   readonly #options: EngineOptions;
   readonly #connections: Connections<Client>;
   readonly #logs: Logs;
+  readonly #replaced: ReplacedData;
   /** The source at its last poll. */
   #sourceReport: Report | null = null;
   #epoch = 1;
@@ -129,6 +134,7 @@ export class RedisEngine implements Engine {
   constructor(options: EngineOptions) {
     this.#options = options;
     this.#logs = new Logs(options.dataRoot);
+    this.#replaced = new ReplacedData(options, LOG_FILES);
     this.primary = options.primary;
     this.source = options.primary;
     this.#connections = new Connections(options.ports.length, MAX_CONNECTIONS, {
@@ -290,21 +296,31 @@ export class RedisEngine implements Engine {
     // The node is asked first, because the other one may be a primary that writes.
     const [ours, theirs] = [await this.#report(node), await this.#report(other)];
     if (ours.log === theirs.log) return ours.offset <= theirs.offset ? 'contained' : 'ahead';
+    if (ours.log === theirs.previous.log && ours.offset <= theirs.previous.offset) return 'contained';
     if (ours.isWriting) throw new Error('it still reads or writes its log');
-    const sections = await this.#sectionsOf(node);
-    if (sections.length > 0) return compareSections(sections, await this.#sectionsOf(other));
-    const isEmpty = async (): Promise<boolean> =>
-      (await this.#connections.withControl(node, (client) => infoOf(client, 'keyspace')))?.size === 0;
-    return this.#logs.positionOf(ours.log, ours.offset) === UNKNOWN_POSITION && (await isEmpty()) ? 'contained' : 'unknown';
+    const ourFile = await this.#fileOf(node);
+    if (!ourFile?.sections.length && this.#logs.positionOf(ours.log, ours.offset) === UNKNOWN_POSITION) {
+      const databases = await this.#connections.withControl(node, (client) => infoOf(client, 'keyspace'));
+      if (databases?.size === 0) return 'contained';
+    }
+    const theirFile = await this.#fileOf(other);
+    return ourFile === null || theirFile === null ? 'unknown' : compareFiles(ourFile, theirFile);
+  }
+
+  async #keepData(node: number, source: number): Promise<void> {
+    if (!this.#replaced.isKept(node)) return;
+    if ((await this.#compareLog(node, source)) === 'contained') this.#replaced.forgetRefusal(node);
+    else await this.#replaced.keep(node);
   }
 
   #report(node: number): Promise<Report> {
     return this.#connections.withControl(node, reportOf);
   }
 
-  async #sectionsOf(node: number): Promise<readonly Section[]> {
+  async #fileOf(node: number): Promise<AppendOnlyFile | null> {
     const { dataRoot } = this.#options;
-    return dataRoot === undefined ? [] : readSections(join(dataRoot, `n${node + 1}`));
+    if (dataRoot === undefined) return null;
+    return readAppendOnlyFile(join(dataRoot, `n${node + 1}`), await this.#connections.withControl(node, writeCommandsOf));
   }
 
   /** Sends a mark through the log if the node's append-only file has none (append-only-file.ts). */
@@ -351,9 +367,9 @@ export class RedisEngine implements Engine {
     return error instanceof ErrorReply;
   }
 
-  /** A replica is never stuck: if it lags too far, it does a full resynchronization. */
-  async whyReplicaIsStuck(): Promise<null> {
-    return null;
+  /** A replica that lags too far is not stuck, because it does a full resynchronization. */
+  async whyReplicaIsStuck(node: number): Promise<string | null> {
+    return this.#replaced.refusalOf(node);
   }
 
   close(): void {
@@ -391,8 +407,9 @@ async function reportOf(client: Client): Promise<Report> {
     isLinkUp: field('master_link_status') === 'up',
     log: field('master_replid'),
     offset: Number(field('master_repl_offset')),
+    previous: { log: field('master_replid2'), offset: Number(field('second_repl_offset')) - 1 },
     session: isMaster ? field('run_id') : `${field('run_id')} ${field('master_replid')}`,
-    file: field('aof_rewrites'),
+    file: `${field('aof_rewrites')} ${field('aof_rewrite_in_progress')}`,
     isWriting: ['loading', 'aof_rewrite_in_progress', 'aof_rewrite_scheduled', 'aof_buffer_length'].some((name) => Number(field(name)) > 0),
   };
 }

@@ -127,6 +127,8 @@ export const nodeStatus = z.object({
   phase: z.enum(['looking', 'fencing', 'installing', 'open', 'deposed', 'following']),
   /** Why a node neither follows nor accepts writes, and which nodes are missing; null if it does. */
   waiting_for: z.nullable(z.string()),
+  /** Present if a session on a database's replica blocks its replay. `waiting_for` names the session. */
+  is_blocked: z.optional(z.literal(true)),
   epoch: z.int(),
   /** The id of the cluster, which is chosen at its first start. */
   lineage: z.nullable(z.string()),

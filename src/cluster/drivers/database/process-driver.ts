@@ -140,6 +140,7 @@ export async function startGateway(
     LINEAGE: `${spec.store} ${created_at}`,
     CLUSTER_TOKEN: token,
     MANAGED_CLUSTER: spec.name,
+    IS_TEMPORARY: `${state.owner !== undefined}`,
     STATE_FILE: stateFile,
     TERM_FILE: termFileOf(paths),
   };
