@@ -1,11 +1,13 @@
 /**
  * The interface between the gateway and a database engine: a primary and N replicas that the cluster's driver started, each at a local
  * port. Nodes are identified by their index, 0 for n1. Benchmarks use this interface directly, without the gateway.
+ * An engine does not store which node is the primary: each call names it.
  *
  * A write that waits for its replicas keeps its connection busy, so each request has a separate one (connections.ts).
  */
 import { parseJson } from '../lib/text.ts';
 import type { Ms } from '../lib/units.ts';
+import { formatVersion, type Version } from '../store/core/version.ts';
 
 export interface EngineOptions {
   /** The port at which each node takes clients. */
@@ -14,8 +16,6 @@ export interface EngineOptions {
   readonly linkPorts: readonly number[];
   /** Password of the engine, where it has one: the cluster's token. */
   readonly password: string;
-  /** The node that is to take the writes. */
-  readonly primary: number;
   /** Returns false if an unrelated program listens on the node's port. Neither the password nor a value is then sent there. */
   readonly isManagedServer?: ((node: number) => boolean) | undefined;
   /** The directory with the data directories of the nodes. The engine keeps its records there. Without it, they last as long as it does. */
@@ -116,8 +116,10 @@ export interface EngineStatus {
   readonly received: number;
   /** Identifies the log, in engines where a node can have a position in an unrelated one. */
   readonly log?: string;
-  /** Whether it receives the log of the present primary; true for the primary itself. */
+  /** Whether it receives the log of a source. */
   readonly isStreaming: boolean;
+  /** True if the nodes have elected it as their primary. */
+  readonly isElected?: boolean;
   /** True if it may lack writes that it has acknowledged, because it has not recovered or received them again. */
   readonly mayHaveLostWrites?: boolean;
   /** True if it will never apply, or pass on, what it has received beyond `position`. It may still acknowledge writes. */
@@ -138,6 +140,32 @@ export function hasApplied({ position, log }: EngineStatus, source: EngineStatus
  */
 export type Standing = 'contained' | 'replaced' | 'ahead' | 'unknown';
 
+export interface Roles {
+  /** The node that takes the writes. */
+  readonly primary: number;
+  /** The node whose log all others receive: the primary, except while the candidate of a promotion catches up from a replica. */
+  readonly source: number;
+  readonly epoch: number;
+}
+
+export interface LeadOrder {
+  readonly epoch: number;
+  readonly quorum: number;
+  /** Throws if the node is to have another role by now. Call it after each wait, because a frozen server can resume at any time. */
+  readonly requireWanted: () => void;
+}
+
+export interface MaintenanceHooks extends Pick<LeadOrder, 'requireWanted'> {
+  /** Call it before the node discards records that it may have acknowledged. */
+  readonly onDiscard: () => void;
+}
+
+export interface ReadOptions {
+  readonly primary: number;
+  /** See `EngineWrite`. */
+  readonly isOwnOnly?: boolean;
+}
+
 /** What the gateway needs to choose and protect a primary. */
 export interface PrimaryControl {
   /** Returns a text that changes when the node's server starts again. It asks the server only if the connection to it was lost. */
@@ -148,7 +176,12 @@ export interface PrimaryControl {
    * Ends the writes of the primary, also on open connections, until the next `lead`. When it returns, the primary's position
    * includes every write that was acknowledged, and replicas can still read its log.
    */
-  fence(): Promise<void>;
+  fence(node: number): Promise<void>;
+  /**
+   * Makes a node other than the primary a connected replica, or the source, and stops one that cannot be either. It is called for all
+   * nodes about once a second, so it must be cheap if nothing has to change.
+   */
+  maintain(node: number, roles: Roles, hooks: MaintenanceHooks): Promise<void>;
   /**
    * Must resolve before each connection of a replica to the source, in engines where that may replace the replica's data. Sets them
    * aside, unless the source is known to contain them. If that fails, `whyReplicaIsStuck` says so.
@@ -157,7 +190,7 @@ export interface PrimaryControl {
   /** Returns which sessions block the replay of a replica, with the statement that ends them; null if none does. Only reads. */
   whyReplayIsBlocked?(node: number): Promise<string | null>;
   /** Stops a primary that was fenced, in engines where it cannot become a replica. */
-  retire?(): Promise<void>;
+  retire?(node: number): Promise<void>;
   /** True if a replica can receive the log without applying it. Otherwise the gateway has to keep the log back. */
   readonly pausesReplay: boolean;
   /** Holds or releases a replica (gateway/hold.ts), or prepares it for a link that stays silent. It can be repeated. */
@@ -165,50 +198,43 @@ export interface PrimaryControl {
 }
 
 export interface Engine {
-  /** The node that takes the writes. */
-  readonly primary: number;
-  /** The node whose log all others receive: the primary, except while the candidate of a promotion catches up from a replica. */
-  readonly source: number;
   /** True if a replica that is ahead of a new primary discards its extra writes by itself. Otherwise it must be reseeded. */
   readonly rollsBack: boolean;
   /** True if `lead` first applies every complete record that the node has received. */
   readonly appliesLogOnPromotion?: boolean;
-  /** Changes the source. It may be a replica. */
-  follow(node: number): void;
   /** Null if the nodes elect their primary. */
   readonly control: PrimaryControl | null;
   /** Makes a node the primary of an epoch, with the log that it has. The quorum is in force before its first write. Safe to repeat. */
-  lead(node: number, epoch: number, quorum: number): Promise<void>;
+  lead(node: number, order: LeadOrder): Promise<void>;
   /** Returns for example `PostgreSQL 15.18`. */
-  version(): Promise<string>;
+  version(node: number): Promise<string>;
   /** Returns the settings that a real cluster needs for this quorum, by name. */
-  settings(quorum: number): Readonly<Record<string, string>>;
+  settings(quorum: number, primary: number): Readonly<Record<string, string>>;
   /** Returns why a single write cannot use `quorum` while the cluster is set to `clusterQuorum`; null if it can. */
   whyQuorumUnsupported(quorum: number, clusterQuorum: number): string | null;
-  /** Sets the quorum of all writes, in engines where it is a server setting. Returns when it is in force. */
-  setQuorum(quorum: number): Promise<void>;
+  /** Throws `invalid_quorum`, in engines where the quorum of a cluster cannot be chosen. */
+  requireClusterQuorum?(quorum: number): void;
+  /** Sets the quorum of all writes, and returns when it is in force. Absent unless it is a setting of the server. */
+  setQuorum?(node: number, quorum: number): Promise<void>;
   /**
    * Rejects if the write certainly did not happen, with `bad_request` for a key that the engine cannot hold, and
    * `version_differs` because of `ifSeq`. If that is unknown, it reports the quorum as unmet. It always settles soon after
    * `timeoutMs`. All other calls wait for a frozen server without limit.
    */
-  write(write: EngineWrite): Promise<WriteOutcome>;
+  write(node: number, write: EngineWrite): Promise<WriteOutcome>;
   /** Returns null for a key without a value. Rejects with `bad_request` for one that the engine cannot hold. */
-  read(node: number, key: string, isOwnOnly?: boolean): Promise<EngineRow | null>;
+  read(node: number, key: string, options: ReadOptions): Promise<EngineRow | null>;
   /**
    * Reads all rows of a node as they are at one moment, with deleted keys if the engine keeps them. They come in batches, in no
-   * certain order, and each batch after `take` has resolved. If `take` rejects, so does this.
+   * certain order, and each batch after `onBatch` has resolved. If `onBatch` rejects, so does this.
    */
-  scan(node: number, onBatch: (rows: Iterable<EngineRow>) => Promise<void>, isOwnOnly?: boolean): Promise<ScanResult>;
+  scan(node: number, onBatch: (rows: Iterable<EngineRow>) => Promise<void>, options: ReadOptions): Promise<ScanResult>;
   /** Returns the next rows that have a value, in the order of the keys' UTF-8 bytes: none if there are no more, else at least one. */
   list(node: number, range: EngineRange): Promise<readonly EngineRow[]>;
-  /**
-   * Polls the replication progress of a node. This is also the step that reconciles roles, so it has side effects: it may
-   * reconfigure replication (MariaDB, Redis), stop a deposed primary (PostgreSQL) or update `primary` (etcd).
-   */
+  /** Returns the replication progress of a node, and changes nothing. */
   status(node: number): Promise<EngineStatus>;
   /** Returns when the primary's position includes all commits so far. Absent if it always does. */
-  flush?(): Promise<void>;
+  flush?(primary: number): Promise<void>;
   /** True if the error came from the server. False if there was no response, for example because the connection broke. */
   isServerError(error: unknown): boolean;
   /**
@@ -216,7 +242,7 @@ export interface Engine {
    *
    * @param behind how far its position is behind that of the primary; Infinity if that is not known
    */
-  whyReplicaIsStuck(node: number, behind: number): Promise<string | null>;
+  whyReplicaIsStuck(node: number, behind: number, primary: number): Promise<string | null>;
   /** True if a read at the primary always shows only writes that have met their quorum. */
   readonly hidesPending: boolean;
   /** True if a write can ask for `ifSeq`. */
@@ -224,8 +250,16 @@ export interface Engine {
   close(): void;
 }
 
+export function versionOf(seq: number): Version {
+  return { epoch: Math.floor(seq / EPOCH_SIZE) + 1, seq: seq % EPOCH_SIZE };
+}
+
+export function seqOf({ epoch, seq }: Version): number {
+  return (epoch - 1) * EPOCH_SIZE + seq;
+}
+
 export function formatSeq(seq: number): string {
-  return `${Math.floor(seq / EPOCH_SIZE) + 1}.${seq % EPOCH_SIZE}`;
+  return formatVersion(versionOf(seq));
 }
 
 /** How many rows are asked of an engine at once. As each may have 1 MiB, more would occupy the gateway for too long. */
@@ -236,25 +270,6 @@ export const CAUGHT_UP_CHECK_MS = 1_000;
 /** Returns the text if it is JSON, else a JSON string of it: other clients may have written to the engine directly. */
 export function asJson(text: string): string {
   return parseJson(text) === undefined ? JSON.stringify(text) : text;
-}
-
-/** Returns what `work` resolves to, or null if that takes longer. The work continues, and its error is then ignored. */
-export async function within<T>(timeoutMs: Ms, work: Promise<T>): Promise<T | null> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<null>((resolve) => {
-    timer = setTimeout(() => resolve(null), timeoutMs);
-  });
-  try {
-    return await Promise.race([work, late]);
-  } finally {
-    clearTimeout(timer);
-    work.catch(() => undefined);
-  }
-}
-
-/** Like `within`, but also returns null if the work fails. */
-export function tryWithin<T>(timeoutMs: Ms, work: Promise<T>): Promise<T | null> {
-  return within(timeoutMs, work).catch(() => null);
 }
 
 /** True if an error means that no process listens on the port, so the request was not executed. */

@@ -1,6 +1,7 @@
 /** A connection that is opened when it is needed, and again after it broke or a call took too long. */
+
+import { within } from '../io/wait.ts';
 import type { Ms } from '../lib/units.ts';
-import { within } from './engine.ts';
 import { WRITE_MS } from './existing.ts';
 
 export class LateError extends Error {}

@@ -6,7 +6,13 @@ import { replaceFile } from '../io/private-files.ts';
 import { readText } from '../io/process.ts';
 import { parseJson } from '../lib/text.ts';
 
-export class RecordFile<T> {
+export interface Stored<T> {
+  readonly value: T;
+  /** @param isDurable false if the value means nothing after a crash of the machine */
+  save(value: T, isDurable?: boolean): void;
+}
+
+export class RecordFile<T> implements Stored<T> {
   readonly #path: string | null;
   #value: T;
 
@@ -23,7 +29,6 @@ export class RecordFile<T> {
     return this.#value;
   }
 
-  /** @param isDurable false if the value means nothing after a crash of the machine */
   save(value: T, isDurable = true): void {
     if (this.#path !== null) (isDurable ? replaceDurably : replaceFile)(this.#path, JSON.stringify(value));
     this.#value = value;

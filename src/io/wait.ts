@@ -2,6 +2,24 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Ms } from '../lib/units.ts';
 
+/** A monotonic clock with its timers. A simulation has a virtual one. */
+export interface Time {
+  now(): Ms;
+  /** Returns the function that cancels the timer. */
+  after(ms: Ms, run: () => void): () => void;
+  /** Rejects with an AbortError if aborted. */
+  delay(ms: Ms, signal?: AbortSignal): Promise<void>;
+}
+
+export const SYSTEM_TIME: Time = {
+  now: () => performance.now(),
+  after: (ms, run) => {
+    const timer = setTimeout(run, Math.max(0, ms));
+    return () => clearTimeout(timer);
+  },
+  delay: (ms, signal) => delay(ms, undefined, { signal }),
+};
+
 export interface PollOptions {
   /** Counted from the call. What has begun before this time is over may end after it. */
   readonly withinMs: Ms;
@@ -9,6 +27,7 @@ export interface PollOptions {
   /** If given, each pause is twice as long as the one before, up to this. */
   readonly slowingToMs?: Ms;
   readonly signal?: AbortSignal | undefined;
+  readonly time?: Time;
 }
 
 /** Waits, and returns early if aborted. It does not throw: the caller checks the signal next. */
@@ -21,13 +40,13 @@ export async function sleep(ms: Ms, signal?: AbortSignal): Promise<void> {
  * AbortError if aborted.
  */
 export async function pollFor<T>(ask: () => T | Promise<T>, fits: (answer: T) => boolean, pollOptions: PollOptions): Promise<T> {
-  const { withinMs, everyMs, slowingToMs = everyMs, signal } = pollOptions;
-  const deadlineMs = performance.now() + withinMs;
+  const { withinMs, everyMs, slowingToMs = everyMs, signal, time = SYSTEM_TIME } = pollOptions;
+  const deadlineMs = time.now() + withinMs;
   for (let pauseMs = everyMs; ; pauseMs = Math.min(2 * pauseMs, slowingToMs)) {
     const answer = await ask();
-    const leftMs = deadlineMs - performance.now();
+    const leftMs = deadlineMs - time.now();
     if (leftMs <= 0 || fits(answer)) return answer;
-    await delay(Math.min(pauseMs, Math.ceil(leftMs)), undefined, { signal });
+    await time.delay(Math.min(pauseMs, Math.ceil(leftMs)), signal);
   }
 }
 
@@ -47,4 +66,17 @@ export async function retryUntilSuccess<T>(work: () => Promise<T>, pollOptions: 
   const last = await pollFor(attempt, (outcome) => outcome.ok, pollOptions);
   if (last.ok) return last.value;
   throw last.error;
+}
+
+/** Returns what `work` resolves to, or null if that takes longer. The work continues, and its error is then ignored. */
+export function within<T>(timeoutMs: Ms, work: Promise<T>, time = SYSTEM_TIME): Promise<T | null> {
+  return new Promise((resolve, reject) => {
+    const cancel = time.after(timeoutMs, () => resolve(null));
+    void work.then(resolve, reject).then(cancel);
+  });
+}
+
+/** Like `within`, but also returns null if the work fails. */
+export function tryWithin<T>(timeoutMs: Ms, work: Promise<T>, time = SYSTEM_TIME): Promise<T | null> {
+  return within(timeoutMs, work, time).catch(() => null);
 }

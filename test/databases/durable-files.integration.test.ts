@@ -13,13 +13,13 @@ test('each file is synced before its rename, and its directory afterwards', (con
   context.skip(!canTrace, 'needs strace, and the right to trace');
   const directory = realpathSync(mkdtempSync(join(tmpdir(), 'durable-')));
   const script = `
-    const { persistTerm } = await import(${moduleOf('term.ts')});
-    const { DatabaseQuorum } = await import(${moduleOf('quorum.ts')});
+    const { openRecords } = await import(${moduleOf('records.ts')});
+    const { EarlierQuorums } = await import(${moduleOf('quorum.ts')});
     const { Gaps } = await import(${moduleOf('../mariadb/gaps.ts')});
-    persistTerm('term.json', { primary: 1, epoch: 2 });
+    const records = openRecords('term.json', 2, 1);
+    records.term.save({ primary: 1, epoch: 2 });
     new Gaps('.').nextAfter(7, 1);
-    // The quorum is recorded before the engine is used, so none is needed.
-    await new DatabaseQuorum(null, 1, 'quorums.json').set(0).catch(() => {});`;
+    new EarlierQuorums(records.quorums, 1).willUse(0);`;
   const { stderr } = spawnSync(TRACER, [...TRACE, process.execPath, '--input-type=module', '-e', script], {
     cwd: directory,
     encoding: 'utf8',

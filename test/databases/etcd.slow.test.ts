@@ -24,7 +24,7 @@ async function withMember(port: number, more: readonly string[], work: (engine: 
   const member: ChildProcess = spawn('etcd', [...etcdOptions(node, [node], true), ...more], { stdio: 'ignore' });
   const ended = once(member, 'exit');
   try {
-    const engine = new EtcdEngine({ ports: [port], linkPorts: [port + 1], password: 'secret', primary: 0 });
+    const engine = new EtcdEngine({ ports: [port], linkPorts: [port + 1], password: 'secret' });
     const isLed = async () => {
       const response = await fetch(`http://127.0.0.1:${port}/v3/maintenance/status`, { method: 'POST', body: '{}' }).catch(() => null);
       return /"leader":"[1-9]/.test((await response?.text()) ?? '');
@@ -44,11 +44,11 @@ test('a write that etcd has no room for is refused for certain, and written afte
   const write = { key: 'a', value: VALUE, quorum: 0, timeoutMs: TIMEOUT_MS };
   await withMember(port, ['--quota-backend-bytes=4000000'], async (engine) => {
     const writeOften = async () => {
-      for (let round = 0; round < 20; round += 1) expect(await engine.write(write)).toMatchObject({ failureReason: null });
+      for (let round = 0; round < 20; round += 1) expect(await engine.write(0, write)).toMatchObject({ failureReason: null });
     };
     await expect(writeOften()).rejects.toThrow('database space exceeded');
   });
   await withMember(port, [], async (engine) => {
-    expect(await engine.write(write)).toMatchObject({ failureReason: null });
+    expect(await engine.write(0, write)).toMatchObject({ failureReason: null });
   });
 });

@@ -13,11 +13,13 @@ import { clusterPaths } from '../../src/cluster/state/paths.ts';
 import { DATABASES } from '../../src/databases/databases.ts';
 import { Gateway } from '../../src/databases/gateway/gateway.ts';
 import { ProxyLink } from '../../src/databases/gateway/link.ts';
-import { GatewayNetwork } from '../../src/databases/gateway/network.ts';
+import { processesIn } from '../../src/databases/gateway/owners.ts';
+import { openRecords } from '../../src/databases/gateway/records.ts';
 import { createServers } from '../../src/databases/gateway/routes.ts';
 import { findSegments } from '../../src/databases/postgres/shared-memory.ts';
 import { openLog } from '../../src/io/log.ts';
 import { findChildren, findProcess, readText, signalProcess } from '../../src/io/process.ts';
+import { SYSTEM_TIME } from '../../src/io/wait.ts';
 import type { EngineName } from '../../src/store/api/store.ts';
 import { freePorts, makeHome, stateOf, until } from '../cluster/sandbox.ts';
 import { httpCommands } from '../store/node/http-commands.ts';
@@ -79,17 +81,18 @@ async function start(name: EngineName) {
     expect(isKept()).toBe(false);
     rmSync(dataOf(id), { recursive: true, force: true });
   };
-  const engine = new (await DATABASES[name].engine())({ ports, linkPorts, password: TOKEN, primary: 0, dataRoot: paths.dataRoot });
+  const engine = new (await DATABASES[name].engine())({ ports, linkPorts, password: TOKEN, dataRoot: paths.dataRoot });
   const links = linkPorts.map(
-    (port, node) => new ProxyLink(port, () => (name === 'etcd' ? portsOf('PEER_PORT')[node] : ports[engine.source]) ?? 0),
+    (port, node) => new ProxyLink(port, () => (name === 'etcd' ? portsOf('PEER_PORT')[node] : ports[gateway.roles.source]) ?? 0),
   );
-  const files = { stateFile: paths.stateFile, termFile: termFileOf(paths) };
+  const records = openRecords(termFileOf(paths), IDS.length, 1);
   const members = nodes.map(({ id, url }) => ({ id, url }));
-  const config = { engine: name, members, quorum: 1, lineage: 'l', ...files, epoch: 1, quorumTimeoutMs: 20_000 };
-  const gateway = new Gateway(config, engine, new GatewayNetwork(engine, links, { ids: IDS, delay: '0', seed: 1 }));
+  const config = { engine: name, members, quorum: 1, lineage: 'l', delay: '0', seed: 1, quorumTimeoutMs: 20_000 };
+  const gateway: Gateway = new Gateway(config, { engine, links, records, time: SYSTEM_TIME, processes: processesIn(paths.stateFile) });
   const log = openLog(() => 'gateway', 'silent');
-  const servers = createServers(gateway, TOKEN, log);
+  const servers = createServers(gateway, { token: TOKEN, log });
   onTestFinished(async () => {
+    gateway.stop();
     for (const each of servers) each.close().closeAllConnections();
     for (const each of [...links, engine]) each.close();
     await Promise.all(IDS.map(wipe));
@@ -98,9 +101,10 @@ async function start(name: EngineName) {
   await Promise.all(servers.map((each, node) => once(each.listen(nodes[node]?.port, '127.0.0.1'), 'listening')));
   mkdirSync(paths.dataRoot, { recursive: true, mode: 0o700 });
   await run(`${IDS}`);
-  await gateway.open(log);
+  gateway.start();
+  await expect.poll(() => gateway.whyClosed).toBeNull();
   const areLevel = async () =>
-    (await gateway.replicas(await gateway.engineStatus(0))).every(({ is_up, link }) => is_up && link === 'stream');
+    (await gateway.replicas(await gateway.servers.observe(0))).every(({ is_up, link }) => is_up && link === 'stream');
   await expect.poll(areLevel).toBe(true);
   return {
     nodes,
@@ -110,7 +114,7 @@ async function start(name: EngineName) {
     purge: (ids: string) => requireRefill(state, paths, ids.split(',')).then(() => wipe(ids).then(() => run(ids))),
     send: (id: string, statement: string) => sendPast(name, ports[IDS.indexOf(id)] as number, TOKEN, statement),
     follows: async (leader: string, id: string) => {
-      const replicas = await gateway.replicas(await gateway.engineStatus(IDS.indexOf(leader)));
+      const replicas = await gateway.replicas(await gateway.servers.observe(IDS.indexOf(leader)));
       return replicas.some(({ node, is_up, link }) => node === id && is_up && link === 'stream');
     },
   };

@@ -96,7 +96,7 @@ test('a replica that comes before its primary is sent away, so that it tries aga
 });
 
 test('a connection between members of etcd has the cuts of the member that made it, as its first bytes tell', async () => {
-  const engine = new EtcdEngine({ ports: [], linkPorts: [7001, 7002], password: '', primary: 0 });
+  const engine = new EtcdEngine({ ports: [], linkPorts: [7001, 7002], password: '' });
   const { port } = primary.address() as AddressInfo;
   const ownerOf = (greeting: string) => (engine.peerOf(greeting) === 1 ? link : null);
   const other = new ProxyLink(await freePorts(1), () => port, ownerOf);

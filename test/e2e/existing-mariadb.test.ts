@@ -100,7 +100,7 @@ describe.each(['mariadb', 'mysql'] as const)('%s', (kind) => {
   );
 
   test('a server that kvctl did not start on the port of a node gets no login', async () => {
-    const engine = new MariadbEngine({ ports: [server.port], linkPorts: [], password: 'token', primary: 0, isManagedServer: () => false });
+    const engine = new MariadbEngine({ ports: [server.port], linkPorts: [], password: 'token', isManagedServer: () => false });
     await expect(engine.status(0)).rejects.toThrow('another program listens there');
   });
 });

@@ -61,7 +61,7 @@ export async function startDatabase(name: EngineName, { followers, quorum, direc
     await Promise.all(servers.map((server) => end(server, DATABASES[name].server.end.signal)));
   });
   const DatabaseEngine = await DATABASES[name].engine();
-  const engine = new DatabaseEngine({ ports, linkPorts, password, primary: 0 });
+  const engine = new DatabaseEngine({ ports, linkPorts, password });
   try {
     await untilReady(engine, count, quorum);
   } catch (cause) {
@@ -91,9 +91,11 @@ async function end(server: ChildProcess, signal: NodeJS.Signals): Promise<void> 
 /** Returns when all replicas receive the primary's log, and each write waits for `quorum` of them. */
 async function untilReady(engine: Engine, count: number, quorum: number): Promise<void> {
   const isReady = async () => {
-    await engine.lead(0, 1, 0);
-    const standings = await Promise.all(Array.from({ length: count }, (_, node) => engine.status(node)));
-    return engine.primary === 0 && standings.every(({ isStreaming }) => isStreaming);
+    const hooks = { requireWanted: () => undefined, onDiscard: () => undefined };
+    await engine.lead(0, { epoch: 1, quorum: 0, ...hooks });
+    const replicas = Array.from({ length: count - 1 }, (_, index) => index + 1);
+    for (const node of replicas) await engine.control?.maintain(node, { primary: 0, source: 0, epoch: 1 }, hooks);
+    return (await Promise.all(replicas.map((node) => engine.status(node)))).every(({ isStreaming }) => isStreaming);
   };
   const deadline = performance.now() + READY_MS;
   for (let error: unknown; ; await delay(POLL_MS)) {
@@ -104,5 +106,5 @@ async function untilReady(engine: Engine, count: number, quorum: number): Promis
     if (done) break;
     if (performance.now() > deadline) throw error ?? new Error('expected all replicas to follow the primary');
   }
-  await engine.setQuorum(quorum);
+  await engine.setQuorum?.(0, quorum);
 }

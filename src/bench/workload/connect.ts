@@ -45,7 +45,7 @@ export async function connectorOf(
   const owns = ownersIn(clusterPaths(name).stateFile);
   const isManagedServer = (node: number) => owns(node, ports[node] as number);
   return () =>
-    new DatabaseConnection(new DatabaseEngine({ ports, linkPorts: [], password: access.token ?? '', primary, isManagedServer }), settings);
+    new DatabaseConnection(new DatabaseEngine({ ports, linkPorts: [], password: access.token ?? '', isManagedServer }), primary, settings);
 }
 
 export function toNode(url: string): Connect {
@@ -95,10 +95,12 @@ const NOTHING = { version: null, acks: null, floorMs: null };
 
 class DatabaseConnection implements LoadClient {
   readonly #engine: Engine;
+  readonly #primary: number;
   readonly #settings: ConnectionSettings;
   #cutOff = (): void => undefined;
 
-  constructor(engine: Engine, settings: ConnectionSettings) {
+  constructor(engine: Engine, primary: number, settings: ConnectionSettings) {
+    this.#primary = primary;
     this.#engine = engine;
     this.#settings = settings;
   }
@@ -115,7 +117,7 @@ class DatabaseConnection implements LoadClient {
     const quorum = requested ?? this.#settings.quorum;
     const timeoutMs = NUMBER_SETTINGS.QUORUM_TIMEOUT_MS.default;
     return this.#time(async () => {
-      const { seq, acks, failureReason } = await this.#engine.write({ key, value, quorum, timeoutMs });
+      const { seq, acks, failureReason } = await this.#engine.write(this.#primary, { key, value, quorum, timeoutMs });
       return failureReason === null
         ? { error: null, version: formatSeq(seq), acks, floorMs: this.#floorMs(quorum) }
         : { error: 'quorum_not_met', ...NOTHING };
@@ -124,7 +126,7 @@ class DatabaseConnection implements LoadClient {
 
   get(key: string): Promise<LoadResponse> {
     return this.#time(async () => {
-      const row = await this.#engine.read(this.#engine.primary, key);
+      const row = await this.#engine.read(this.#primary, key, { primary: this.#primary });
       return { error: null, ...NOTHING, version: row === null ? null : formatSeq(row.seq) };
     });
   }

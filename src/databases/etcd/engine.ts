@@ -1,10 +1,11 @@
 /**
  * etcd (3.4 or newer) as an engine, by its JSON API. A write always waits for a majority of the members, so the quorum follows
  * from their number. The members elect their leader themselves. At its start, the gateway transfers leadership to the node that
- * led before; afterwards `status` tracks the elected leader.
+ * led before; afterwards it follows the elected leader.
  */
 import type { Socket } from 'node:net';
 import { buildConnector } from 'undici';
+import { tryWithin, within } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { compareKeys, successorOfPrefix } from '../../store/node/store/key-order.ts';
@@ -20,13 +21,12 @@ import {
   type EngineWrite,
   formatSeq,
   isRefused,
+  type ReadOptions,
   requireManagedServer,
   SCAN_ROWS,
   type ScanResult,
-  tryWithin,
   unknownOutcome,
   type WriteOutcome,
-  within,
 } from '../engine.ts';
 import { EtcdClient, EtcdError, encode } from './client.ts';
 
@@ -55,6 +55,8 @@ const FIRST_KEY = encode('\0');
 const SENTINEL_KEY = Buffer.from([0xff]).toString('base64');
 /** How long a member may take to begin its response to any request. A write that a majority lacks gets an error from etcd before that. */
 const RESPONSE_TIMEOUT_MS = 30_000;
+/** How long a handover waits for a member to report its id. */
+const MEMBER_MS = 2_000;
 
 /** The errors after which a write has certainly not happened. After any other error a majority may have the write anyway. */
 const DEFINITE_FAILURE = /space exceeded|request is too large|too many requests/;
@@ -65,14 +67,11 @@ export class EtcdEngine implements Engine {
   readonly rollsBack = true;
   readonly control = null;
   readonly #options: EngineOptions;
-  /** The id that etcd gave each node; empty until the members have found each other. */
-  #memberIds: readonly string[] = [];
-  primary: number;
+  #isPrepared = false;
   readonly #clients: readonly EtcdClient[];
 
   constructor(options: EngineOptions) {
     this.#options = options;
-    this.primary = options.primary;
     const open = buildConnector({});
     this.#clients = options.ports.map((port, node) => {
       const connect: buildConnector.connector = (to, callback) =>
@@ -96,27 +95,25 @@ export class EtcdEngine implements Engine {
     });
   }
 
-  get source(): number {
-    return this.primary;
-  }
-
-  follow(): void {}
-
   /** Throws `not_open` if there is no leader, because only a leader can hand over. */
   async lead(node: number): Promise<void> {
-    if (this.#memberIds.length === 0) this.#memberIds = await this.#findMembers(node);
-    const leader = this.#memberIds.indexOf((await this.#memberStatus(node)).leader ?? '');
+    if (!this.#isPrepared) {
+      await this.#enableAuth(node);
+      await this.#clearSpaceAlarms(node);
+      this.#isPrepared = true;
+    }
+    const { header, leader = '' } = await this.#memberStatus(node);
+    if (leader === header.member_id) return;
     try {
-      if (leader !== node) await this.#call(leader, 'maintenance/transfer-leadership', { targetID: this.#memberIds[node] });
+      await this.#call(await this.#nodeWithId(leader), 'maintenance/transfer-leadership', { targetID: header.member_id });
     } catch (cause) {
       const message = `expected the leader to hand over, but it does not: etcd elects the next leader by itself, and ${suggest('status')} shows it`;
       throw new KvctlError('not_open', message, {}, cause);
     }
-    this.primary = node;
   }
 
-  async version(): Promise<string> {
-    return `etcd ${(await this.#memberStatus(this.primary)).version}`;
+  async version(node: number): Promise<string> {
+    return `etcd ${(await this.#memberStatus(node)).version}`;
   }
 
   settings(): Readonly<Record<string, string>> {
@@ -128,7 +125,7 @@ export class EtcdEngine implements Engine {
   }
 
   /** Throws `invalid_quorum` for anything but a majority. */
-  async setQuorum(quorum: number): Promise<void> {
+  requireClusterQuorum(quorum: number): void {
     const { length } = this.#options.ports;
     if (quorum !== Math.floor(length / 2)) throw new KvctlError('invalid_quorum', majorityOnlyMessage(length), { got: quorum });
   }
@@ -164,9 +161,9 @@ export class EtcdEngine implements Engine {
     for (const node of nodes) await this.#call(viaNode, 'cluster/member/add', { peerURLs: [urlOf(node)] });
   }
 
-  async write({ key, value, quorum, timeoutMs, ifSeq }: EngineWrite): Promise<WriteOutcome> {
-    const write = () => (value === null ? this.#delete(encode(key)) : this.#put(encode(key), encode(value)));
-    const written = ifSeq === undefined ? write() : this.#writeIf(key, value, ifSeq);
+  async write(node: number, { key, value, quorum, timeoutMs, ifSeq }: EngineWrite): Promise<WriteOutcome> {
+    const write = () => (value === null ? this.#delete(node, encode(key)) : this.#put(node, encode(key), encode(value)));
+    const written = ifSeq === undefined ? write() : this.#writeIf(node, key, value, ifSeq);
     const response = await within(
       timeoutMs,
       written.catch((error: Error) => error),
@@ -187,14 +184,14 @@ export class EtcdEngine implements Engine {
     return { ...response, acks: quorum, failureReason: null };
   }
 
-  async #put(key: string, value: string): Promise<Pick<AcknowledgedWrite, 'seq' | 'existed'>> {
+  async #put(node: number, key: string, value: string): Promise<Pick<AcknowledgedWrite, 'seq' | 'existed'>> {
     type Answer = { header: { revision: string }; prev_kv?: KeyValue };
-    const { header, prev_kv } = await this.#call<Answer>(this.primary, 'kv/put', { key, value, prev_kv: true });
+    const { header, prev_kv } = await this.#call<Answer>(node, 'kv/put', { key, value, prev_kv: true });
     return { seq: Number(header.revision), existed: prev_kv !== undefined };
   }
 
-  async #delete(key: string): Promise<Pick<AcknowledgedWrite, 'seq' | 'existed'>> {
-    const { header, succeeded = false } = await this.#call<{ header: { revision: string }; succeeded?: boolean }>(this.primary, 'kv/txn', {
+  async #delete(node: number, key: string): Promise<Pick<AcknowledgedWrite, 'seq' | 'existed'>> {
+    const { header, succeeded = false } = await this.#call<{ header: { revision: string }; succeeded?: boolean }>(node, 'kv/txn', {
       compare: [{ key, target: 'CREATE', result: 'GREATER', create_revision: '0' }],
       success: [{ request_delete_range: { key } }],
       failure: [{ request_put: { key: SENTINEL_KEY } }],
@@ -203,12 +200,12 @@ export class EtcdEngine implements Engine {
   }
 
   /** Throws `version_differs`. */
-  async #writeIf(text: string, value: string | null, ifSeq: number): Promise<Pick<AcknowledgedWrite, 'seq' | 'existed'>> {
+  async #writeIf(node: number, text: string, value: string | null, ifSeq: number): Promise<Pick<AcknowledgedWrite, 'seq' | 'existed'>> {
     type Answer = { header: { revision: string }; succeeded?: boolean; responses?: { response_range?: { kvs?: KeyValue[] } }[] };
     const key = encode(text);
     const existed = ifSeq > 0;
     const remove = existed ? { request_delete_range: { key } } : { request_put: { key: SENTINEL_KEY } };
-    const { header, succeeded, responses } = await this.#call<Answer>(this.primary, 'kv/txn', {
+    const { header, succeeded, responses } = await this.#call<Answer>(node, 'kv/txn', {
       compare: [{ key, target: 'MOD', result: 'EQUAL', mod_revision: `${ifSeq}` }],
       success: [value === null ? remove : { request_put: { key, value: encode(value) } }],
       failure: [{ request_range: { key } }],
@@ -224,10 +221,10 @@ export class EtcdEngine implements Engine {
     throw new KvctlError('version_differs', message, { key: text, expected, version, is_pending: false });
   }
 
-  async read(node: number, key: string): Promise<EngineRow | null> {
+  async read(node: number, key: string, { primary }: ReadOptions): Promise<EngineRow | null> {
     const { kvs = [] } = await this.#call<{ kvs?: KeyValue[] }>(node, 'kv/range', {
       key: encode(key),
-      serializable: node !== this.primary,
+      serializable: node !== primary,
     });
     return kvs[0] === undefined ? null : rowOf(kvs[0]);
   }
@@ -244,8 +241,8 @@ export class EtcdEngine implements Engine {
     return kvs.map(rowOf);
   }
 
-  async scan(node: number, onBatch: (rows: Iterable<EngineRow>) => Promise<void>): Promise<ScanResult> {
-    const leaderStatus = await tryWithin(CAUGHT_UP_CHECK_MS, this.status(this.primary));
+  async scan(node: number, onBatch: (rows: Iterable<EngineRow>) => Promise<void>, { primary }: ReadOptions): Promise<ScanResult> {
+    const leaderStatus = await tryWithin(CAUGHT_UP_CHECK_MS, this.status(primary));
     type Answer = { header: { revision: string }; kvs?: KeyValue[]; more?: boolean };
     const options = { range_end: SENTINEL_KEY, limit: SCAN_ROWS, serializable: true };
     // Revision 0 means the latest.
@@ -265,12 +262,14 @@ export class EtcdEngine implements Engine {
 
   async status(node: number): Promise<EngineStatus> {
     const { header, leader } = await this.#memberStatus(node);
-    // A member that lost its data comes back with another id.
-    if (this.#memberIds.length > 0) this.#memberIds = this.#memberIds.with(node, header.member_id);
-    const leaderNode = this.#memberIds.indexOf(leader ?? '');
-    if (leaderNode !== -1) this.primary = leaderNode;
     const head = Number(header.revision ?? 0);
-    return { head, position: head, received: head, isStreaming: leader !== undefined && leader !== '0' };
+    return {
+      head,
+      position: head,
+      received: head,
+      isStreaming: leader !== undefined && leader !== '0',
+      isElected: leader === header.member_id,
+    };
   }
 
   isServerError(error: unknown): boolean {
@@ -286,13 +285,13 @@ export class EtcdEngine implements Engine {
     for (const client of this.#clients) void client.close();
   }
 
-  async #findMembers(node: number): Promise<readonly string[]> {
-    await this.#enableAuth(node);
-    const { members } = await this.#call<{ members: { ID: string; name?: string }[] }>(node, 'cluster/member/list', {});
-    const ids = this.#options.ports.flatMap((_, index) => members.find(({ name }) => name === `n${index + 1}`)?.ID ?? []);
-    if (ids.length < this.#options.ports.length) throw new Error('expected all members');
-    await this.#clearSpaceAlarms(node);
-    return ids;
+  /** Asks the members, because one that lost its data comes back with another id. */
+  async #nodeWithId(id: string): Promise<number> {
+    const ask = async (_: unknown, node: number): Promise<number> => {
+      if ((await within(MEMBER_MS, this.#memberStatus(node)))?.header.member_id !== id) throw new Error('it is another member');
+      return node;
+    };
+    return Promise.any(this.#clients.map(ask));
   }
 
   /** A NOSPACE alarm blocks writes until it is deactivated, even after a restart with a larger quota. */

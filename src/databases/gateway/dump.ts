@@ -7,9 +7,10 @@
  */
 import { hash } from 'node:crypto';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { within } from '../../io/wait.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { DumpHeader } from '../../store/api/api.ts';
-import { type EngineRange, type EngineRow, formatSeq, type ScanResult, within } from '../engine.ts';
+import { type EngineRange, type EngineRow, formatSeq, type ScanResult } from '../engine.ts';
 import type { Gateway } from './gateway.ts';
 
 /** How long rows are worked on before everything else that waits gets its turn. */
@@ -26,7 +27,7 @@ export type DumpedParts = 'none' | 'values' | 'values and tombstones';
 
 /** Yields the lines of a dump, after blank ones while the rows are being read. Throws what `scan` throws. */
 export async function* dumpText(gateway: Gateway, node: number, shown: DumpedParts, isOwnOnly: boolean): AsyncGenerator<string> {
-  const { epoch } = gateway;
+  const { epoch } = gateway.roles;
   const rows: EngineRow[] = [];
   let [seen, count, digest, isWanted] = [0, 0, 0n, true];
   const scanned = scan(gateway, node, isOwnOnly, (row) => {
@@ -46,7 +47,7 @@ export async function* dumpText(gateway: Gateway, node: number, shown: DumpedPar
     }
     const head = formatSeq(extent.head);
     const header: DumpHeader = {
-      node: gateway.idOf(node),
+      node: gateway.servers.idOf(node),
       lineage: gateway.config.lineage,
       epoch,
       head,
@@ -78,7 +79,7 @@ export async function listRows(
   for (;;) {
     const last = rows.at(-1)?.key ?? after;
     const range = { ...filter, after: last, limit: limit + 1 - rows.length };
-    const found = await gateway.awaitResponse(node, SILENCE_MS, gateway.engine.list(node, range));
+    const found = await gateway.servers.awaitResponse(node, SILENCE_MS, gateway.engine.list(node, range));
     if (found.length === 0) return { rows, next: null };
     for (const row of found) {
       bytes += Buffer.byteLength(row.value ?? '');
@@ -106,13 +107,13 @@ async function scan(gateway: Gateway, node: number, isOwnOnly: boolean, visit: (
         turnedAt = performance.now();
       }
     },
-    isOwnOnly,
+    { primary: gateway.roles.primary, isOwnOnly },
   );
   for (;;) {
     const extent = await within(BEAT_MS, scanned);
     if (extent !== null) return extent;
     if (performance.now() - heardAt > SILENCE_MS)
-      throw gateway.translateError(node, new Error(`no more rows came within ${SILENCE_MS / 1000} s`));
+      throw gateway.servers.translateError(node, new Error(`no more rows came within ${SILENCE_MS / 1000} s`));
   }
 }
 

@@ -21,6 +21,19 @@ interface Chunk {
   leaveAt: Ms;
 }
 
+interface Chance {
+  /** Called once for each chunk. */
+  readonly drawDelay: () => Ms;
+  /** Called for each attempt to deliver a chunk, so a lower loss also applies to the chunks that wait. */
+  readonly drawLoss: () => boolean;
+}
+
+/** What the gateway uses of a link. */
+export type Link = Pick<
+  ProxyLink,
+  'delayMs' | 'loss' | 'isCut' | 'isDelaySkipped' | 'admits' | 'blocked' | 'busyWaitMs' | 'seed' | 'setHeld' | 'reset'
+>;
+
 export class ProxyLink {
   readonly port: number;
   delayMs: Ms = 0;
@@ -136,7 +149,11 @@ export class ProxyLink {
       const owner = resolveOwner();
       return owner === null ? 0 : owner.#admitChunk();
     };
-    const connection = new Connection(replica, this.#upstream(), drawDelay, this.#isManagedServer);
+    const drawLoss = (): boolean => {
+      const owner = resolveOwner();
+      return owner === null ? false : owner.#drawLoss();
+    };
+    const connection = new Connection(replica, this.#upstream(), { drawDelay, drawLoss }, this.#isManagedServer);
     this.#addControlled(connection, replica);
     this.#acceptedOnPort.add(connection);
     replica.once('close', () => {
@@ -158,10 +175,11 @@ export class ProxyLink {
   /** Called once for each chunk of the primary. Returns its delay, and counts it as blocked if the link is cut. */
   #admitChunk(): Ms {
     if (this.#isCut) this.#blockedChunks += 1;
-    if (this.#isDelaySkipped) return 0;
-    let delayMs = this.delayMs;
-    while (this.loss > 0 && this.#prng.next() < this.loss) delayMs += RETRANSMIT_MS;
-    return delayMs;
+    return this.#isDelaySkipped ? 0 : this.delayMs;
+  }
+
+  #drawLoss(): boolean {
+    return !this.#isDelaySkipped && this.loss > 0 && this.#prng.next() < this.loss;
   }
 }
 
@@ -169,14 +187,15 @@ export class ProxyLink {
 class Connection {
   readonly #replica: Socket;
   readonly #primary: Socket;
+  readonly #drawLoss: Chance['drawLoss'];
   readonly #queue: Chunk[] = [];
   readonly #clock = new Clock(() => this.#forwardDueChunks());
   #queuedBytes = 0;
-  #lastLeaveAt: Ms = 0;
   #isHeld = false;
   #isCut = false;
 
-  constructor(replica: Socket, port: number, drawDelay: () => Ms, isManagedServer: (port: number) => boolean) {
+  constructor(replica: Socket, port: number, { drawDelay, drawLoss }: Chance, isManagedServer: (port: number) => boolean) {
+    this.#drawLoss = drawLoss;
     this.#replica = replica;
     this.#primary = connect({ host: HOST, port, noDelay: true });
     // Node emits `connect` before it flushes buffered writes, so an unrelated program receives nothing.
@@ -184,8 +203,7 @@ class Connection {
       if (!isManagedServer(port)) this.end();
     });
     this.#primary.on('data', (data) => {
-      this.#lastLeaveAt = Math.max(this.#lastLeaveAt, performance.now() + drawDelay());
-      this.#queue.push({ data, leaveAt: this.#lastLeaveAt });
+      this.#queue.push({ data, leaveAt: performance.now() + drawDelay() });
       this.#queuedBytes += data.length;
       // A primary whose data pile up closes the connection, which would end a hold.
       if (this.#queuedBytes > MAX_QUEUED_BYTES && !this.#isHeld) this.#primary.pause();
@@ -224,8 +242,7 @@ class Connection {
   }
 
   endDelays(): void {
-    this.#lastLeaveAt = 0;
-    for (const chunk of this.#queue) chunk.leaveAt = 0;
+    for (const chunk of this.#queue) chunk.leaveAt = Math.min(chunk.leaveAt, performance.now());
     this.#clock.disarm();
     this.#forwardDueChunks();
   }
@@ -245,6 +262,10 @@ class Connection {
       if (next.leaveAt > performance.now()) {
         this.#clock.arm(next.leaveAt, Number.POSITIVE_INFINITY);
         return;
+      }
+      if (this.#drawLoss()) {
+        next.leaveAt += RETRANSMIT_MS;
+        continue;
       }
       this.#queue.shift();
       this.#queuedBytes -= next.data.length;

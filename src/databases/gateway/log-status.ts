@@ -7,8 +7,10 @@ import { KvctlError } from '../../lib/errors.ts';
 import { list } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { FollowerLog } from '../../store/api/api.ts';
-import { type EngineStatus, hasApplied, isRefused } from '../engine.ts';
-import { type Gateway, NODE_STATUS_TIMEOUT_MS } from './gateway.ts';
+import { hasApplied, isRefused } from '../engine.ts';
+import type { Context } from './context.ts';
+import { whileReleased } from './release.ts';
+import { NODE_STATUS_TIMEOUT_MS, type Observation, type Servers } from './servers.ts';
 
 const POLL_MS: Ms = 2;
 const SLOWEST_POLL_MS: Ms = 20;
@@ -23,49 +25,49 @@ interface Waiting {
 }
 
 /** Returns when the followers have what was committed before the call. Stopped ones serve no reads. Throws `not_caught_up`. */
-export async function catchUp(gateway: Gateway, waitMs: Ms, signal: AbortSignal): Promise<FollowerLog[]> {
-  const followers = await logStatusOf(gateway, { waitMs, waitsForStopped: false, signal });
-  const late = followers.filter(({ state }) => state !== 'applied' && state !== 'stopped');
-  if (late.length === 0) return followers;
-  const nodes = late.map(({ node }) => node);
-  const errors = late.flatMap(({ error }) => error ?? []);
-  const message = errors.length > 0 ? errors.join('; ') : `${list(nodes)} did not apply the leader's log within ${waitMs} ms`;
-  throw new KvctlError('not_caught_up', message, { nodes });
+export function catchUp(context: Context, waitMs: Ms, signal: AbortSignal): Promise<FollowerLog[]> {
+  return whileReleased(context, 'catch-up', async () => {
+    const followers = await logStatusOf(context, { waitMs, waitsForStopped: false, signal });
+    const late = followers.filter(({ state }) => state !== 'applied' && state !== 'stopped');
+    if (late.length === 0) return followers;
+    const nodes = late.map(({ node }) => node);
+    const errors = late.flatMap(({ error }) => error ?? []);
+    const message = errors.length > 0 ? errors.join('; ') : `${list(nodes)} did not apply the leader's log within ${waitMs} ms`;
+    throw new KvctlError('not_caught_up', message, { nodes });
+  });
 }
 
-export async function logStatusOf(gateway: Gateway, { waitMs, waitsForStopped, signal }: Waiting): Promise<FollowerLog[]> {
-  const { engine } = gateway;
-  const { primary } = engine;
-  if (engine.flush !== undefined) await gateway.awaitResponse(primary, FLUSH_MS, engine.flush());
-  let goal = await gateway.engineStatus(primary, NODE_STATUS_TIMEOUT_MS);
+export async function logStatusOf(context: Context, { waitMs, waitsForStopped, signal }: Waiting): Promise<FollowerLog[]> {
+  const { engine, servers, leadership, time } = context;
+  const { primary } = leadership.roles;
+  if (engine.flush !== undefined) await servers.awaitResponse(primary, FLUSH_MS, engine.flush(primary));
+  let goal = await servers.observe(primary, NODE_STATUS_TIMEOUT_MS);
   const look = async (node: number): Promise<FollowerLog> => {
-    goal = await renewed(gateway, primary, goal);
-    return followerLogOf(gateway, node, goal);
+    goal = await renewed(servers, primary, goal);
+    return followerLogOf(context, node, goal);
   };
-  const followers = gateway.config.members.map((_, node) => node).filter((node) => node !== primary);
-  const pollOptions = { withinMs: waitMs, everyMs: POLL_MS, slowingToMs: SLOWEST_POLL_MS, signal };
+  const pollOptions = { withinMs: waitMs, everyMs: POLL_MS, slowingToMs: SLOWEST_POLL_MS, signal, time };
   const isFinal = ({ state }: FollowerLog): boolean =>
     state === 'applied' || state === 'failed' || (state === 'stopped' && !waitsForStopped);
   const awaitFollower = async (node: number): Promise<FollowerLog> => {
     const log = await pollFor(() => look(node), isFinal, pollOptions);
-    return log.state === 'behind' ? { ...log, error: await gateway.whyReplayIsBlocked(node) } : log;
+    return log.state === 'behind' ? { ...log, error: await servers.whyReplayIsBlocked(node) } : log;
   };
-  return Promise.all(followers.map(awaitFollower));
+  return Promise.all(servers.except(primary).map(awaitFollower));
 }
 
-/** Returns the goal, or the present status of its node if that has begun another log, as Redis does when its first replica connects. */
-export async function renewed(gateway: Gateway, node: number, goal: EngineStatus): Promise<EngineStatus> {
-  const now = goal.log === undefined ? goal : await gateway.engineStatus(node, NODE_STATUS_TIMEOUT_MS);
-  return now.log === goal.log ? goal : now;
+/** Returns the goal, or the present status of its server if that has begun another log, as Redis does when its first replica connects. */
+export async function renewed(servers: Servers, node: number, goal: Observation): Promise<Observation> {
+  const now = goal.log === undefined ? goal : await servers.observe(node, NODE_STATUS_TIMEOUT_MS);
+  return now.log === goal.log || now.incarnation !== goal.incarnation ? goal : now;
 }
 
-async function followerLogOf(gateway: Gateway, index: number, goal: EngineStatus): Promise<FollowerLog> {
-  const node = gateway.idOf(index);
-  const status = await gateway.engineStatus(index, NODE_STATUS_TIMEOUT_MS).catch((error: Error) => error);
-  if (status instanceof Error) return { node, state: isRefused(status.cause) ? 'stopped' : 'unknown', error: null };
+async function followerLogOf({ servers, replicas }: Context, index: number, goal: Observation): Promise<FollowerLog> {
+  const node = servers.idOf(index);
+  const seen = await servers.observe(index, NODE_STATUS_TIMEOUT_MS).catch((error: Error) => error);
+  if (seen instanceof Error) return { node, state: isRefused(seen.cause) ? 'stopped' : 'unknown', error: null };
   // A position counts only in a log that the primary continues.
-  const isCompared = (await gateway.gate.standingOf(index)) !== null;
-  if (isCompared && gateway.gate.whyExcluded(index) === null && hasApplied(status, goal)) return { node, state: 'applied', error: null };
-  const error = await gateway.whyReplicaIsStuck(index, goal.position - status.position);
+  if (replicas.mayFollow(index) && seen.isComplete && hasApplied(seen, goal)) return { node, state: 'applied', error: null };
+  const error = await servers.whyReplicaIsStuck(index, goal.position - seen.position);
   return { node, state: error === null ? 'behind' : 'failed', error };
 }

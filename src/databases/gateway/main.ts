@@ -4,28 +4,29 @@
  */
 
 import { dirname } from 'node:path';
-import { openLog } from '../../io/log.ts';
+import { type Log, openLog } from '../../io/log.ts';
+import { SYSTEM_TIME, sleep } from '../../io/wait.ts';
 import { NODE_EXIT_PORT_TAKEN } from '../../lib/errors.ts';
 import { setInvocation } from '../../lib/suggested-command.ts';
 import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import type { EngineName } from '../../store/api/store.ts';
 import { DATABASES } from '../databases.ts';
-import type { Engine, EngineOptions } from '../engine.ts';
+import type { EngineOptions, Roles } from '../engine.ts';
 import type { EtcdEngine } from '../etcd/engine.ts';
 import { Gateway } from './gateway.ts';
 import { ProxyLink } from './link.ts';
-import { GatewayNetwork } from './network.ts';
-import { type OwnsPort, ownersIn } from './owners.ts';
+import { type OwnsPort, ownersIn, processesIn } from './owners.ts';
+import { openRecords } from './records.ts';
 import { RolePort, type RolePorts } from './role-port.ts';
 import { createServers } from './routes.ts';
-import { markTerm, readTerm } from './term.ts';
 
 const HOST = '127.0.0.1';
+const LOG_POLL_MS = 50;
 
 /** A replica of PostgreSQL or Redis connects to one other node only, by a link of its own. */
-function linksToPrimary(engine: Engine, { ports, linkPorts }: EngineOptions, owns: OwnsPort): readonly ProxyLink[] {
+function linksToPrimary(roles: () => Roles, { ports, linkPorts }: EngineOptions, owns: OwnsPort): readonly ProxyLink[] {
   const isManagedServer = (port: number) => owns(ports.indexOf(port), port);
-  return linkPorts.map((port) => new ProxyLink(port, () => ports[engine.source] as number, null, isManagedServer));
+  return linkPorts.map((port) => new ProxyLink(port, () => ports[roles().source] as number, null, isManagedServer));
 }
 
 /**
@@ -33,7 +34,7 @@ function linksToPrimary(engine: Engine, { ports, linkPorts }: EngineOptions, own
  * followers have made to it, and these have the delays of the followers.
  */
 function linksOfPeers(
-  engine: EtcdEngine,
+  { engine, roles }: { readonly engine: EtcdEngine; readonly roles: () => Roles },
   { linkPorts }: EngineOptions,
   peerPorts: readonly number[],
   owns: OwnsPort,
@@ -43,7 +44,7 @@ function linksOfPeers(
       new ProxyLink(
         port,
         () => peerPorts[node] as number,
-        (greeting) => (node === engine.primary ? (links[engine.peerOf(greeting) ?? -1] ?? null) : null),
+        (greeting) => (node === roles().primary ? (links[engine.peerOf(greeting) ?? -1] ?? null) : null),
         (port) => owns(node, port),
       ),
   );
@@ -52,14 +53,14 @@ function linksOfPeers(
 
 /** The replica's port leads to the first follower that runs, or else to the primary. */
 function rolePortsOf(
-  engine: Engine,
+  roles: () => Roles,
   { ports }: EngineOptions,
   [leaderPort = 0, replicaPort = 0]: readonly number[],
   owns: OwnsPort,
 ): RolePorts {
   const isManagedServer = (port: number): boolean => owns(ports.indexOf(port), port);
-  const primary = (): number[] => ports.filter((_, node) => node === engine.primary);
-  const followers = (): number[] => ports.filter((_, node) => node !== engine.primary);
+  const primary = (): number[] => ports.filter((_, node) => node === roles().primary);
+  const followers = (): number[] => ports.filter((_, node) => node !== roles().primary);
   const leader = new RolePort(leaderPort, primary, isManagedServer);
   return {
     leader,
@@ -84,37 +85,37 @@ async function main(): Promise<void> {
   const linkPorts = portsOf('LINK_PORTS');
   const token = setting('CLUSTER_TOKEN');
   const termFile = setting('TERM_FILE');
-  const term = readTerm(termFile, members.length);
-  markTerm(termFile);
+  const quorum = Number(setting('WRITE_QUORUM'));
+  const records = openRecords(termFile, members.length, quorum);
   const stateFile = setting('STATE_FILE');
   const owns = ownersIn(stateFile);
   const isManagedServer = (node: number) => owns(node, ports[node] as number);
   const isTemporary = process.env['IS_TEMPORARY'] === 'true';
-  const options = { ports, linkPorts, password: token, primary: term.primary, isManagedServer, dataRoot: dirname(termFile), isTemporary };
+  const options = { ports, linkPorts, password: token, isManagedServer, dataRoot: dirname(termFile), isTemporary };
   const name = setting('ENGINE') as EngineName;
   const engine = new (await DATABASES[name].engine())(options);
+  const roles = (): Roles => gateway.roles;
   const links =
-    name === 'etcd' ? linksOfPeers(engine as EtcdEngine, options, portsOf('PEER_PORTS'), owns) : linksToPrimary(engine, options, owns);
-  const rolePorts = DATABASES[name].application === undefined ? null : rolePortsOf(engine, options, portsOf('ROLE_PORTS'), owns);
+    name === 'etcd'
+      ? linksOfPeers({ engine: engine as EtcdEngine, roles }, options, portsOf('PEER_PORTS'), owns)
+      : linksToPrimary(roles, options, owns);
+  const rolePorts = DATABASES[name].application === undefined ? null : rolePortsOf(roles, options, portsOf('ROLE_PORTS'), owns);
   const config = {
     engine: name,
     members,
-    quorum: Number(setting('WRITE_QUORUM')),
+    quorum,
     lineage: setting('LINEAGE'),
-    stateFile,
-    termFile,
-    epoch: term.epoch,
+    delay: setting('DELAY'),
+    seed: Number(setting('SEED')),
     quorumTimeoutMs: NUMBER_SETTINGS.QUORUM_TIMEOUT_MS.default,
   };
-  const ids = members.map(({ id }) => id);
-  const network = new GatewayNetwork(engine, links, { ids, delay: setting('DELAY'), seed: Number(setting('SEED')) });
-  const gateway = new Gateway(config, engine, network, rolePorts);
+  const gateway = new Gateway(config, { engine, links, records, time: SYSTEM_TIME, processes: processesIn(stateFile) });
   await Promise.all(links.map((link) => link.open()));
   for (const port of new Set(rolePorts === null ? [] : [rolePorts.leader, rolePorts.replica])) {
-    port.admits = (server) => gateway.gate.admitsClient(ports.indexOf(server));
+    port.admits = (server) => gateway.admitsClient(ports.indexOf(server));
     await port.open();
   }
-  const servers = createServers(gateway, token, log, process.env['MANAGED_CLUSTER'] ?? null);
+  const servers = createServers(gateway, { token, log, rolePorts, cluster: process.env['MANAGED_CLUSTER'] ?? null });
   await Promise.all(
     servers.map(
       (server, index) =>
@@ -125,7 +126,17 @@ async function main(): Promise<void> {
   );
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => process.exit(0));
   log.info({ engine: config.engine, url: members[0]?.url }, 'listening');
-  await gateway.open(log);
+  gateway.start();
+  await logOpening(gateway, log);
+}
+
+/** Logs each new reason why the primary is closed, until it opens for the first time. */
+async function logOpening(gateway: Gateway, log: Log): Promise<void> {
+  for (let logged: string | null = null; gateway.whyClosed !== null; await sleep(LOG_POLL_MS)) {
+    const reason = gateway.whyClosed;
+    if (reason !== logged) log.warn({ reason, node: gateway.servers.idOf(gateway.roles.primary) }, 'the primary takes no writes yet');
+    logged = reason;
+  }
   log.info('the primary takes writes');
 }
 

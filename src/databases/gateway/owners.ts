@@ -1,5 +1,6 @@
 /** Tells whether the ports of a database that kvctl started still belong to it. While a node is down, any program may take them. */
 import { readFileSync } from 'node:fs';
+import { findProcess } from '../../io/process.ts';
 import { isStillOpen, listeningSocketOf, type OpenSocket } from '../../store/handshake/socket-owner.ts';
 
 export type OwnsPort = (node: number, port: number) => boolean;
@@ -24,8 +25,25 @@ export function ownersIn(stateFile: string): OwnsPort {
   };
 }
 
+export interface Processes {
+  /** Null for a container. */
+  pidOf(node: number): number | null;
+  /** False also for a paused process, and for a container. */
+  isRunning(node: number): boolean;
+}
+
+export function processesIn(stateFile: string): Processes {
+  return {
+    pidOf: (node) => pidIn(stateFile, node),
+    isRunning: (node) => {
+      const pid = pidIn(stateFile, node);
+      return pid !== null && findProcess(pid)?.isPaused === false;
+    },
+  };
+}
+
 /** Returns the process of a node; null for a container, and if the file cannot be read. */
-export function pidIn(stateFile: string, node: number): number | null {
+function pidIn(stateFile: string, node: number): number | null {
   try {
     const state = JSON.parse(readFileSync(stateFile, 'utf8')) as { nodes: { pid: number | null }[] };
     return state.nodes[node]?.pid ?? null;

@@ -2,49 +2,44 @@
  * Finds the replicas that may lack writes which they have acknowledged. A server that starts may have an older copy of its data, or none,
  * and cannot detect that. So it counts only after it has received what the primary had after that start.
  */
-import * as z from 'zod/mini';
-import { RecordFile } from '../record-file.ts';
+import type { Records } from './records.ts';
 
-export interface Observation {
-  /** See `PrimaryControl.incarnationOf`. */
-  readonly incarnation: string;
-  /** The position up to which the node has received the primary's log. */
-  readonly received: number;
-  /** True if the node itself reports that it may have discarded a part of the log. */
-  readonly hasDiscarded: boolean;
-}
-
-/** `goal` is the position that the node must reach: null until the primary has been observed. */
-const entrySchema = z.object({ node: z.int(), incarnation: z.string(), goal: z.nullable(z.number()), isComplete: z.boolean() });
-type Entry = z.infer<typeof entrySchema>;
+type Entry = Records['refills']['value'][number];
 
 export class RefillWatch {
-  /** A file, because a replica can stay behind for longer than the gateway runs. */
-  readonly #file: RecordFile<Entry[]>;
+  readonly #file: Records['refills'];
 
-  constructor(dataRoot: string) {
-    this.#file = new RecordFile(dataRoot, 'refills.json', z.array(entrySchema), []);
+  constructor(file: Records['refills']) {
+    this.#file = file;
   }
 
-  /** Records the position of a primary that is open. */
-  observePrimary(node: number, { incarnation, received }: Observation): void {
-    const others = this.#file.value.filter((entry) => entry.node !== node);
-    this.#save([...others.map((entry) => ({ ...entry, goal: entry.goal ?? received })), { node, incarnation, goal: 0, isComplete: true }]);
+  /** Returns true if the node has all writes that it has ever acknowledged. */
+  isComplete(node: number, incarnation: string): boolean {
+    return this.#entryOf(node, incarnation)?.isComplete === true;
   }
 
-  /** Returns true if the replica has all writes that it has ever acknowledged. */
-  isComplete(node: number, { incarnation, received, hasDiscarded }: Observation): boolean {
-    const others = this.#file.value.filter((entry) => entry.node !== node);
-    // Its entry begins when it has stopped discarding.
-    if (hasDiscarded) {
-      this.#save(others);
-      return false;
-    }
-    const known = this.#file.value.find((entry) => entry.node === node && entry.incarnation === incarnation);
-    const goal = known?.goal ?? null;
-    const isComplete = goal !== null && (known?.isComplete === true || received >= goal);
-    this.#save([...others, { node, incarnation, goal, isComplete }]);
-    return isComplete;
+  /** Returns the position that the node must reach; null if the primary has not been observed for that. */
+  goalOf(node: number, incarnation: string): number | null {
+    return this.#entryOf(node, incarnation)?.goal ?? null;
+  }
+
+  record(entry: Entry): void {
+    this.#save([...this.#file.value.filter(({ node }) => node !== entry.node), entry]);
+  }
+
+  /** Records that the node discards a part of its log. */
+  forget(node: number): void {
+    this.#save(this.#file.value.filter((entry) => entry.node !== node));
+  }
+
+  /** The goals of the others end, because this primary may have a shorter log than the one before. */
+  primaryOpened(node: number, incarnation: string): void {
+    const others = this.#file.value.filter((entry) => entry.node !== node && entry.isComplete);
+    this.#save([...others, { node, incarnation, goal: 0, isComplete: true }]);
+  }
+
+  #entryOf(node: number, incarnation: string): Entry | undefined {
+    return this.#file.value.find((entry) => entry.node === node && entry.incarnation === incarnation);
   }
 
   #save(entries: Entry[]): void {

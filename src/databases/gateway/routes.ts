@@ -27,16 +27,15 @@ import { createApiApp } from '../../store/node/api-app.ts';
 import { createApiServer } from '../../store/node/api-server.ts';
 import { type Authorize, authorizer, hostChecker, proofFor } from '../../store/node/auth.ts';
 import { Bodies } from '../../store/node/body.ts';
-import { METRICS_TYPE } from '../../store/node/metrics.ts';
+import { CommonMetrics, METRICS_TYPE } from '../../store/node/metrics.ts';
 import { parseNetworkBody, parsePromoteBody, parseQuorumBody } from '../../store/node/routes/body.ts';
 import { ANY_KEY, parseDumpOptions, parseListOptions, parseReadOptions, parseTraceOptions } from '../../store/node/routes/parameters.ts';
-import { ignoredMembers, parseWriteOptions } from '../../store/node/routes/write.ts';
-import { EPOCH_SIZE, formatSeq } from '../engine.ts';
+import { parseWriteOptions, writeResponse } from '../../store/node/routes/write.ts';
+import { formatSeq, seqOf } from '../engine.ts';
 import { dumpText, itemText, listRows } from './dump.ts';
-import { type Gateway, NODE_STATUS_TIMEOUT_MS } from './gateway.ts';
-import { Hold } from './hold.ts';
-import { catchUp, logStatusOf } from './log-status.ts';
-import { promoteReplica } from './promotion.ts';
+import type { Gateway } from './gateway.ts';
+import type { RolePorts } from './role-port.ts';
+import { NODE_STATUS_TIMEOUT_MS } from './servers.ts';
 
 const MAX_VALUE_BYTES = NUMBER_SETTINGS.MAX_VALUE_BYTES.default;
 /** A request body may be larger than the stored value, because of JSON escapes and whitespace. */
@@ -49,14 +48,21 @@ const STALLED_DUMP_MS = 30_000;
 const REQUEST_TIMEOUT_MS = 1_000 * NUMBER_SETTINGS.REQUEST_TIMEOUT.default;
 const HOST = '127.0.0.1';
 
+interface ServerOptions {
+  readonly token: string;
+  readonly log: Log;
+  readonly cluster?: string | null;
+  /** Null if applications do not connect to the database itself. */
+  readonly rolePorts?: RolePorts | null;
+}
+
 /** Returns a server for each node, in their order; none of them listens yet. */
-export function createServers(gateway: Gateway, token: string, log: Log, cluster: string | null = null): Server[] {
+export function createServers(gateway: Gateway, { token, log, cluster = null, rolePorts = null }: ServerOptions): Server[] {
   const prover = new Prover(token);
   const authorize = authorizer(token, prover, cluster);
   const checkHost = hostChecker({ publicUrl: `http://${HOST}`, publicUrls: new Map(), members: [], allowedHosts: [] });
-  const hold = new Hold(gateway);
   return gateway.config.members.map((_, node) => {
-    const router = createRouter({ gateway, hold, node }, prover, authorize);
+    const router = createRouter({ gateway, rolePorts, node }, prover, authorize);
     const serve = createApiApp(router, { authorize, errorFor: (thrown) => logAndTranslate(thrown, gateway, node, log) }).callback();
     // Pipelined requests must not overlap: they would use different database connections, and could be reordered there.
     return createApiServer({ serve, checkHost, requestTimeoutMs: REQUEST_TIMEOUT_MS });
@@ -64,15 +70,17 @@ export function createServers(gateway: Gateway, token: string, log: Log, cluster
 }
 
 function logAndTranslate(thrown: unknown, gateway: Gateway, node: number, log: Log): KvctlError {
-  if (!(thrown instanceof KvctlError) || thrown.code === 'internal') log.warn({ err: thrown, node: gateway.idOf(node) }, 'request failed');
-  return gateway.translateError(node, thrown);
+  if (!(thrown instanceof KvctlError) || thrown.code === 'internal')
+    log.warn({ err: thrown, node: gateway.servers.idOf(node) }, 'request failed');
+  return gateway.servers.translateError(node, thrown);
 }
 
 /** What the routes of a node share. */
 interface RouteContext {
   readonly router: Router;
   readonly gateway: Gateway;
-  readonly hold: Hold;
+  readonly rolePorts: RolePorts | null;
+  readonly metrics: CommonMetrics;
   readonly node: number;
   readonly id: string;
   readonly bodies: Bodies;
@@ -81,55 +89,69 @@ interface RouteContext {
 }
 
 function createRouter(
-  { gateway, hold, node }: Pick<RouteContext, 'gateway' | 'hold' | 'node'>,
+  { gateway, rolePorts, node }: Pick<RouteContext, 'gateway' | 'rolePorts' | 'node'>,
   prover: Prover,
   authorize: Authorize,
 ): Router {
   const lacksToken = ({ req }: Koa.Context): boolean => !authorize.accepts(req);
   const router = new Router({ strict: true, sensitive: true });
-  const routed = { router, gateway, hold, node, id: gateway.idOf(node), bodies: new Bodies(MAX_BODIES_BYTES), lacksToken };
+  const routed = {
+    router,
+    gateway,
+    rolePorts,
+    metrics: new CommonMetrics(),
+    node,
+    id: gateway.servers.idOf(node),
+    bodies: new Bodies(MAX_BODIES_BYTES),
+    lacksToken,
+  };
   addKeyRoutes(routed);
   addStatusRoutes(routed, prover);
   addAdminRoutes(routed);
   return router;
 }
 
-function addKeyRoutes({ router, gateway, node, id, bodies, lacksToken }: RouteContext): void {
+function addKeyRoutes({ router, gateway, node, id, bodies, metrics, lacksToken }: RouteContext): void {
   /**
-   * The response is assembled as text, because `value` already is JSON text.
    * @param value null deletes the key
-   * @param otherMembers the members of the request body besides `value`; the response lists them as ignored
+   * @param others the members of the request body besides `value`
    */
-  async function write(context: Koa.Context, value: string | null, otherMembers: Readonly<Record<string, unknown>> | null): Promise<void> {
+  async function write(context: Koa.Context, value: string | null, others: Readonly<Record<string, unknown>> | null): Promise<void> {
     gateway.requireLeader(node);
     const key = keyInUrl(context.req.url);
     const beganMs = performance.now();
     const options = { ...parseWriteOptions(context.querystring), isOwnOnly: lacksToken(context) };
-    const { seq, acks, existed, required, floorMs } = await gateway.write(key, value, options);
-    const floor = floorMs === null ? '' : `, floor;dur=${floorMs.toFixed(3)}`;
-    context.set('server-timing', `quorum;dur=${(performance.now() - beganMs).toFixed(3)}${floor}`);
-    const what = value === null ? `"existed":${existed}` : `"value":${value}`;
-    const item = `"key":${JSON.stringify(key)},${what},"version":"${formatSeq(seq)}"`;
-    const quorum = `"follower_acks":${acks},"required":${required},"quorum_met":true`;
+    const accepted = await gateway.write(node, { key, value, ...options }).catch((error) => {
+      metrics.failed(gateway.servers.translateError(node, error).code);
+      throw error;
+    });
+    const [tookMs, { floorMs }] = [performance.now() - beganMs, accepted];
+    metrics.acknowledged(tookMs, floorMs);
+    context.set('server-timing', `quorum;dur=${tookMs.toFixed(3)}${floorMs === null ? '' : `, floor;dur=${floorMs.toFixed(3)}`}`);
     context.type = 'application/json';
-    context.body = `{${item},${quorum},"node":"${id}"${ignoredMembers(otherMembers)}}`;
+    context.body = writeResponse(id, { key, value, others }, accepted);
   }
 
   router.get(ANY_KEY, async (context) => {
     const { read, minVersion, timeoutMs } = parseReadOptions(context.querystring, 'local');
     if (minVersion !== null || read === 'linearizable') {
       const what = minVersion === null ? 'read=linearizable' : 'min_version';
-      throw new KvctlError('bad_request', `expected no ${what} with ${gateway.title}, which has no such read: ask the leader`);
+      throw new KvctlError('bad_request', `expected no ${what} with ${gateway.servers.title}, which has no such read: ask the leader`);
     }
     if (read === 'committed') gateway.requireLeader(node);
     const key = keyInUrl(context.req.url);
-    const row = await gateway.awaitResponse(node, timeoutMs, gateway.engine.read(node, key, lacksToken(context)));
+    const { primary } = gateway.roles;
+    const row = await gateway.servers.awaitResponse(
+      node,
+      timeoutMs,
+      gateway.engine.read(node, key, { primary, isOwnOnly: lacksToken(context) }),
+    );
     // After the read, because the primary may have been fenced while it was under way.
     if (read === 'committed') await gateway.requireOpenLeader(node, timeoutMs);
     if (row === null) throw new KvctlError('key_not_found', `${JSON.stringify(key)} has no value on ${id}`, { key });
     context.type = 'application/json';
     const itemWithoutClosingBrace = itemText(row).slice(0, -1);
-    context.body = `${itemWithoutClosingBrace},"committed":${gateway.isCommitted(node)},"node":"${id}"}`;
+    context.body = `${itemWithoutClosingBrace},"committed":${gateway.engine.hidesPending && node === primary ? true : null},"node":"${id}"}`;
   });
 
   router.delete(ANY_KEY, (context) => write(context, null, null));
@@ -147,7 +169,7 @@ function addKeyRoutes({ router, gateway, node, id, bodies, lacksToken }: RouteCo
   });
 }
 
-function addStatusRoutes({ router, gateway, hold, node, id, lacksToken }: RouteContext, prover: Prover): void {
+function addStatusRoutes({ router, gateway, metrics, node, id, lacksToken }: RouteContext, prover: Prover): void {
   router.get(PROOF_PATH, (context) => {
     context.type = 'application/json';
     context.body = proofFor(prover, context.querystring, () => id);
@@ -155,20 +177,23 @@ function addStatusRoutes({ router, gateway, hold, node, id, lacksToken }: RouteC
 
   router.get('/health', async (context) => {
     // Throws if the database does not respond.
-    await gateway.engineStatus(node, NODE_STATUS_TIMEOUT_MS);
-    const role = gateway.roleOf(node);
-    context.body = { status: 'ok', role, node_id: id, epoch: gateway.epoch } satisfies z.infer<typeof healthResponse>;
+    await gateway.servers.observe(node, NODE_STATUS_TIMEOUT_MS);
+    const role = node === gateway.roles.primary ? 'leader' : 'follower';
+    context.body = { status: 'ok', role, node_id: id, epoch: gateway.roles.epoch } satisfies z.infer<typeof healthResponse>;
   });
 
   router.get('/status', async (context) => {
-    context.body = await hold.status(node);
+    context.body = await gateway.status(node);
   });
 
-  router.post('/catch-up', (context) => serveCatchUp(context, gateway, hold));
+  router.post('/catch-up', (context) => serveCatchUp(context, gateway));
 
   router.get('/metrics', async (context) => {
+    const { primary, epoch } = gateway.roles;
+    const status = node === primary ? await gateway.servers.tryObserve(node) : null;
+    const replicas = status === null ? [] : await gateway.replicas(status);
     context.type = METRICS_TYPE;
-    context.body = await gateway.metricsOf(node);
+    context.body = await metrics.textOf({ epoch, quorum: node === primary ? gateway.quorum : null, replicas });
   });
 
   let openDumps = 0;
@@ -191,51 +216,49 @@ function addStatusRoutes({ router, gateway, hold, node, id, lacksToken }: RouteC
   });
 }
 
-function addAdminRoutes({ router, gateway, hold, node, id }: RouteContext): void {
+function addAdminRoutes({ router, gateway, rolePorts, node, id }: RouteContext): void {
   router.get('/admin/quorum', (context) => {
     gateway.requireLeader(node);
-    const { inForce } = gateway.quorum;
-    context.body = { write_quorum: inForce, previous: inForce } satisfies z.infer<typeof quorumResponse>;
+    const { quorum } = gateway;
+    context.body = { write_quorum: quorum, previous: quorum } satisfies z.infer<typeof quorumResponse>;
   });
 
   router.post('/admin/quorum', async (context) => {
     const { write_quorum: quorum } = await parseQuorumBody(context.request.body);
     gateway.requireLeader(node);
-    const previous = gateway.quorum.inForce;
-    await gateway.setQuorum(quorum);
+    const previous = await gateway.setQuorum(quorum);
     context.body = { write_quorum: quorum, previous } satisfies z.infer<typeof quorumResponse>;
   });
 
   router.get('/admin/network', (context) => {
-    context.body = gateway.network.answer(node);
+    context.body = gateway.networkOf(node);
   });
 
   router.post('/admin/network', async (context) => {
-    gateway.network.change(node, await parseNetworkBody(context.request.body));
-    context.body = gateway.network.answer(node);
+    gateway.changeNetwork(node, await parseNetworkBody(context.request.body));
+    context.body = gateway.networkOf(node);
   });
 
   router.get('/admin/replica-status', async (context) => {
     gateway.requireLeader(node);
-    const status = await gateway.engineStatus(node, NODE_STATUS_TIMEOUT_MS);
+    const status = await gateway.servers.observe(node, NODE_STATUS_TIMEOUT_MS);
     const replicas = await gateway.replicas(status);
     const head = formatSeq(status.head);
-    context.body = { node: id, epoch: gateway.epoch, head, replicas } satisfies z.infer<typeof replicaStatusResponse>;
+    context.body = { node: id, epoch: gateway.roles.epoch, head, replicas } satisfies z.infer<typeof replicaStatusResponse>;
   });
 
   router.get('/admin/log-status', async (context) => {
     gateway.requireLeader(node);
     const { wait_ms: wait = '0' } = parseQuery(context.querystring, ['wait_ms']);
     const waitMs = integerParameter('wait_ms', wait, 0, MAX_LOG_WAIT_MS);
-    const followers = await logStatusOf(gateway, { waitMs, signal: abortOnDisconnect(context), waitsForStopped: true });
+    const followers = await gateway.logStatus(waitMs, abortOnDisconnect(context));
     context.body = { followers } satisfies z.infer<typeof logStatusResponse>;
   });
 
-  const { rolePorts } = gateway;
   if (rolePorts !== null) {
     router.post('/admin/hold', (context) => {
-      hold.turnOn();
-      return serveCatchUp(context, gateway, hold);
+      gateway.turnHoldOn();
+      return serveCatchUp(context, gateway);
     });
 
     router.get('/admin/connections', (context) => {
@@ -247,22 +270,20 @@ function addAdminRoutes({ router, gateway, hold, node, id }: RouteContext): void
   /** The gateway's trace is too coarse for measurements. Only live views, which sample it with `stride`, get any items. */
   router.get('/admin/trace', (context) => {
     const { since, stride } = parseTraceOptions(context.querystring);
-    const items = stride === null ? [] : gateway.trace.sample((since.epoch - 1) * EPOCH_SIZE + since.seq, stride);
+    const items = stride === null ? [] : gateway.trace.sample(seqOf(since), stride);
     context.body = { now_ms: performance.now(), items, next: null } satisfies TraceResponse;
   });
 
   router.post('/admin/promote', async (context) => {
-    const request = await parsePromoteBody(context.request.body);
-    const promote = () => promoteReplica(gateway, node, request);
-    context.body = await (request.dry_run ? promote() : hold.releaseForPromotion(promote));
+    context.body = await gateway.promote(node, await parsePromoteBody(context.request.body));
   });
 }
 
-async function serveCatchUp(context: Koa.Context, gateway: Gateway, hold: Hold): Promise<void> {
+async function serveCatchUp(context: Koa.Context, gateway: Gateway): Promise<void> {
   const { timeout_ms: timeout = `${CATCH_UP_MS}` } = parseQuery(context.querystring, ['timeout_ms']);
   const waitMs = integerParameter('timeout_ms', timeout, 0, MAX_LOG_WAIT_MS);
   const signal = abortOnDisconnect(context);
-  const followers = await hold.release(() => gateway.network.withoutDelays(() => catchUp(gateway, waitMs, signal)));
+  const followers = await gateway.catchUp(waitMs, signal);
   context.body = { followers } satisfies z.infer<typeof logStatusResponse>;
 }
 

@@ -4,7 +4,7 @@
  * A database does not report that, so the followers are polled, and only while a dashboard asks for the trace. The times are
  * therefore late by up to `POLL_MS`. A write appears when it has ended, because its version is not known before.
  */
-import { sleep } from '../../io/wait.ts';
+import { SYSTEM_TIME, type Time } from '../../io/wait.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { TraceItem } from '../../store/api/api.ts';
 import { EPOCH_SIZE, formatSeq } from '../engine.ts';
@@ -36,7 +36,7 @@ interface Sighting {
 
 const POLL_MS = 20;
 /** The pause after a slow answer is this many times as long, so that polling takes little of a server's time. */
-const REST = 3;
+const PAUSE_PER_RESPONSE_TIME = 3;
 /** Writes are traced for this long after the last request for the trace, and kept for this long. */
 const KEPT_MS = 10_000;
 /** How long an acknowledged write is held back until the followers that acknowledged it have applied it. */
@@ -50,9 +50,14 @@ export class GatewayTrace {
   readonly #polled = new Set<string>();
   #askedMs = Number.NEGATIVE_INFINITY;
   #newest = 0;
+  readonly #time: Time;
+
+  constructor(time = SYSTEM_TIME) {
+    this.#time = time;
+  }
 
   begin(need: number, followersOf: () => readonly TracedFollower[]): EndOfWrite {
-    const atMs = performance.now();
+    const atMs = this.#time.now();
     if (atMs - this.#askedMs > KEPT_MS) return () => undefined;
     const open = { atMs };
     const followers = followersOf();
@@ -62,13 +67,13 @@ export class GatewayTrace {
       this.#open.delete(open);
       if (seq === null) return;
       this.#newest = Math.max(this.#newest, seq);
-      this.#writes.push({ seq, atMs, endMs: performance.now(), need, isAcknowledged, followers });
+      this.#writes.push({ seq, atMs, endMs: this.#time.now(), need, isAcknowledged, followers });
     };
   }
 
   /** Returns the writes after `since` whose number in their epoch is a multiple of `stride`, the oldest first. */
   sample(since: number, stride: number): TraceItem[] {
-    const nowMs = performance.now();
+    const nowMs = this.#time.now();
     this.#askedMs = nowMs;
     this.#writes = this.#writes.filter(({ endMs }) => nowMs - endMs < KEPT_MS);
     const wanted = this.#writes.filter(({ seq }) => seq > since && (seq % EPOCH_SIZE) % stride === 0).sort((a, b) => a.seq - b.seq);
@@ -79,7 +84,7 @@ export class GatewayTrace {
       const acks = write.followers.map(({ id }) => this.#ackOf(id, write));
       const lacksAcks = write.isAcknowledged && acks.filter(Number.isFinite).length < write.need && nowMs - write.endMs < APPLY_MS;
       if (lacksAcks || write.atMs > (oldest?.atMs ?? nowMs)) break;
-      items.push(itemOf(write, acks));
+      items.push(estimateTimes(write, acks));
     }
     return items;
   }
@@ -97,21 +102,24 @@ export class GatewayTrace {
     if (this.#polled.has(id)) return;
     this.#polled.add(id);
     let last = 0;
-    while ((this.#open.size > 0 || last < this.#newest) && performance.now() - this.#askedMs < KEPT_MS) {
-      const askedMs = performance.now();
+    while ((this.#open.size > 0 || last < this.#newest) && this.#time.now() - this.#askedMs < KEPT_MS) {
+      const askedMs = this.#time.now();
       const head = await headOf().catch(() => last);
-      const atMs = performance.now();
+      const atMs = this.#time.now();
       const kept = (this.#sightings.get(id) ?? []).filter((sighting) => atMs - sighting.atMs < 3 * KEPT_MS);
       if (head !== last) this.#sightings.set(id, [...kept, { head, atMs }]);
       last = head;
-      await sleep(Math.max(POLL_MS, REST * (atMs - askedMs)));
+      await this.#time.delay(Math.max(POLL_MS, PAUSE_PER_RESPONSE_TIME * (atMs - askedMs)));
     }
     this.#polled.delete(id);
   }
 }
 
-/** The followers that were seen first have acknowledged the write before it ended, and the leader had it one delay before them. */
-function itemOf({ seq, atMs, endMs, need, isAcknowledged, followers }: TracedWrite, acks: readonly Ms[]): TraceItem {
+/**
+ * Polls see an acknowledgement late, so two facts correct their times. The `need` fastest followers acknowledged before the write ended,
+ * and the leader stored the write at least one delay before any follower acknowledged it.
+ */
+function estimateTimes({ seq, atMs, endMs, need, isAcknowledged, followers }: TracedWrite, acks: readonly Ms[]): TraceItem {
   const endedMs = endMs - atMs;
   const lastNeededMs = isAcknowledged ? (acks.toSorted((a, b) => a - b)[need - 1] ?? 0) : 0;
   const times = followers.map(({ id, delayMs }, index) => {

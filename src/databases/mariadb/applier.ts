@@ -2,8 +2,9 @@
  * Holds and releases the thread that applies the log of a replica. `stop slave` waits for the transaction that is being applied, which
  * a client's lock can block for any time. So it runs on a connection of its own.
  */
+
+import { within } from '../../io/wait.ts';
 import type { Ms } from '../../lib/units.ts';
-import { within } from '../engine.ts';
 import type { Connection } from './connection.ts';
 import { blockingSessions } from './locks.ts';
 import { applierStateOf } from './roles.ts';

@@ -5,6 +5,7 @@
  * caught up. So a write counts as acknowledged only if the server is semi-synchronous after the commit.
  */
 
+import { tryWithin, within } from '../../io/wait.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Ms } from '../../lib/units.ts';
 import { describeBlockedReplay } from '../blocked-replay.ts';
@@ -18,15 +19,17 @@ import {
   type EngineStatus,
   type EngineWrite,
   EPOCH_SIZE,
+  type LeadOrder,
+  type MaintenanceHooks,
   type PrimaryControl,
+  type ReadOptions,
+  type Roles,
   requireManagedServer,
   SCAN_ROWS,
   type ScanResult,
   type Standing,
-  tryWithin,
   unknownOutcome,
   type WriteOutcome,
-  within,
 } from '../engine.ts';
 import { Connections } from '../gateway/connections.ts';
 import { ReplacedData } from '../replaced-data.ts';
@@ -54,6 +57,8 @@ const MAX_CONNECTIONS = 150;
 const CONTROL_CONNECT_MS = 1_000;
 /** The timeout for opening a pooled connection, of which many may be opened at once. It is below the quorum timeout. */
 const POOL_CONNECT_MS = 4_000;
+/** How long the maintenance of a replica waits for the position of its source. */
+const SOURCE_MS = 400;
 
 /** Keeps `seq` increasing for each key: a write that was overtaken while it waited for the row lock draws a new number. */
 const WRITE = `
@@ -81,7 +86,7 @@ export class MariadbEngine implements Engine {
   readonly hidesPending = false;
   /** Conditional writes (`ifSeq`) are not supported. */
   readonly comparesVersions = false;
-  /** A replica that is ahead of a new primary is emptied and refilled by `#reconcileRole`, so it needs no reseeding. */
+  /** A replica that is ahead of a new primary is emptied and refilled by `#maintain`, so it needs no reseeding. */
   readonly rollsBack = true;
   readonly control: PrimaryControl = {
     incarnationOf: (node) => this.#connections.incarnationOf(node),
@@ -90,22 +95,14 @@ export class MariadbEngine implements Engine {
     setHeld: (node, isHeld) => this.#connections.withControl(node, (server) => (this.#appliers[node] as Applier).setHeld(server, isHeld)),
     whyReplayIsBlocked: async (node) =>
       describeBlockedReplay(node, await this.#connections.withControl(node, blockingSessions), (id) => `kill ${id}`),
-    fence: () => {
-      const node = this.primary;
-      return this.#connections.withControl(node, (server) => this.#stepDown(node, server));
-    },
+    fence: (node) => this.#connections.withControl(node, (server) => this.#stepDown(node, server)),
+    maintain: (node, roles, hooks) => this.#maintain(node, roles, hooks),
   };
-  /** The node that takes the writes. */
-  primary: number;
-  /** The node that the others replicate from. It differs from `primary` only during a promotion. */
-  source: number;
   readonly #options: EngineOptions;
   readonly #connections: Connections<Connection>;
   readonly #gaps: Gaps;
   readonly #replaced: ReplacedData;
   readonly #appliers: readonly Applier[];
-  /** By node: its log position at the last poll. */
-  readonly #positions = new Map<number, number>();
   /** By node: the source's position when the node last began to connect to it. The node has caught up once it gets there. */
   readonly #catchUpTargets = new Map<number, number>();
 
@@ -114,8 +111,6 @@ export class MariadbEngine implements Engine {
     this.#gaps = new Gaps(options.dataRoot);
     this.#replaced = new ReplacedData(options, LOG_FILES);
     this.#appliers = options.ports.map((_, node) => new Applier(() => this.#connect(node, USERS.admin, POOL_CONNECT_MS)));
-    this.primary = options.primary;
-    this.source = options.primary;
     this.#connections = new Connections(options.ports.length, MAX_CONNECTIONS, {
       openPooled: (node) => this.#connectClient(node),
       openControl: (node) => this.#connect(node, USERS.admin, CONTROL_CONNECT_MS),
@@ -124,30 +119,13 @@ export class MariadbEngine implements Engine {
     });
   }
 
-  /**
-   * Makes `node` the source, which may be a replica (cascading replication). No server is reconfigured: the others keep their link port,
-   * whose proxy connects to the new source.
-   */
-  follow(node: number): void {
-    if (node !== this.source) this.#catchUpTargets.clear();
-    this.source = node;
-  }
-
-  async lead(node: number, epoch: number, quorum: number): Promise<void> {
-    this.follow(node);
+  async lead(node: number, { epoch, quorum, requireWanted }: LeadOrder): Promise<void> {
     await this.#connections.withControl(node, async (server) => {
-      // A frozen node may resume after another one has been promoted, so check again after each wait.
-      const requireChosen = (): void => {
-        if (this.source !== node) throw new Error('another node leads');
-      };
       const { isReadOnly, hasReplayFailed } = await roleOf(server);
       if (hasReplayFailed) await this.#replaced.keep(node);
-      requireChosen();
+      requireWanted();
       if (isReadOnly) await becomePrimary(server, epoch, quorum, (last) => this.#gaps.nextAfter(last, epoch));
       else await setQuorum(server, quorum);
-      this.#positions.set(node, (await roleOf(server)).position);
-      requireChosen();
-      this.primary = node;
     });
   }
 
@@ -168,10 +146,8 @@ export class MariadbEngine implements Engine {
     return epochOf(received) < epochOf(end) ? 'replaced' : 'ahead';
   }
 
-  async version(): Promise<string> {
-    const [row] = await this.#connections.withControl(this.primary, (server) =>
-      server.query<{ version: string }>('select @@version as version'),
-    );
+  async version(node: number): Promise<string> {
+    const [row] = await this.#connections.withControl(node, (server) => server.query<{ version: string }>('select @@version as version'));
     return `MariaDB ${row?.version.split('-')[0]}`;
   }
 
@@ -187,13 +163,13 @@ export class MariadbEngine implements Engine {
     );
   }
 
-  setQuorum(quorum: number): Promise<void> {
-    return this.#connections.withControl(this.primary, (server) => setQuorum(server, quorum));
+  setQuorum(node: number, quorum: number): Promise<void> {
+    return this.#connections.withControl(node, (server) => setQuorum(server, quorum));
   }
 
-  async write({ key, value, quorum, timeoutMs }: EngineWrite): Promise<WriteOutcome> {
+  async write(node: number, { key, value, quorum, timeoutMs }: EngineWrite): Promise<WriteOutcome> {
     const values = [Buffer.from(key), value === null ? null : Buffer.from(value)];
-    const written = this.#connections.use(this.primary, async (client): Promise<WriteOutcome> => {
+    const written = this.#connections.use(node, async (client): Promise<WriteOutcome> => {
       try {
         const [{ seq, existed }] = (await client.execute(WRITE, values)) as [{ seq: number; existed: number }];
         if (quorum > 0 && !(await isSemiSynchronous(client))) return { seq, acks: 0, failureReason: SEMI_SYNC_OFF_REASON };
@@ -220,8 +196,8 @@ export class MariadbEngine implements Engine {
   }
 
   /** Commits need not be in the order of their numbers, so only the position in the log tells whether a replica has everything. */
-  async scan(node: number, onBatch: (rows: Iterable<EngineRow>) => Promise<void>): Promise<ScanResult> {
-    const isComplete = node === this.primary || (await tryWithin(CAUGHT_UP_CHECK_MS, this.#isCaughtUp(node))) === true;
+  async scan(node: number, onBatch: (rows: Iterable<EngineRow>) => Promise<void>, { primary }: ReadOptions): Promise<ScanResult> {
+    const isComplete = node === primary || (await tryWithin(CAUGHT_UP_CHECK_MS, this.#isCaughtUp(node, primary))) === true;
     let head = 0;
     await this.#connections.use(node, async (client) => {
       await client.query('set transaction isolation level repeatable read');
@@ -239,21 +215,11 @@ export class MariadbEngine implements Engine {
     return { head, isComplete };
   }
 
-  /** Also gives a replica its role, which it does not have after a start or a promotion. */
   status(node: number): Promise<EngineStatus> {
     return this.#connections.withControl(node, async (server) => {
-      let role = await roleOf(server, this.#appliers[node]?.isHeld);
-      // Starting its threads again discards what it has not applied.
-      const wasIncomplete = role.hasReplayFailed;
-      const wasReconfigured = await this.#reconcileRole(node, server, role);
-      if (wasReconfigured) role = await roleOf(server);
-      const { position, received, hasReplayFailed, link } = role;
-      this.#positions.set(node, position);
-      if (!this.#catchUpTargets.has(node)) this.#setCatchUpTarget(node);
-      const hasCaughtUp = link?.state === 'streaming' && position >= (this.#catchUpTargets.get(node) ?? 0);
-      // A connected replica counts as streaming only once it has caught up to where the source was when it connected.
-      const isStreaming = node === this.primary || hasCaughtUp;
-      const mayHaveLostWrites = wasIncomplete || link?.hasConnected === false;
+      const { position, received, hasReplayFailed, link } = await roleOf(server, this.#appliers[node]?.isHeld);
+      const isStreaming = link?.state === 'streaming' && position >= (this.#catchUpTargets.get(node) ?? 0);
+      const mayHaveLostWrites = hasReplayFailed || link?.hasConnected === false;
       return { head: await headOf(server), position, received, isStreaming, mayHaveLostWrites, hasReplayFailed };
     });
   }
@@ -275,30 +241,33 @@ export class MariadbEngine implements Engine {
     this.#connections.close();
   }
 
-  /** Makes the server a connected replica if it should be one. Returns true if it changed anything. */
-  async #reconcileRole(node: number, server: Connection, { isReadOnly, position, link }: Role): Promise<boolean> {
-    if (node === this.primary || node === this.source) return false;
-    if (!isReadOnly) await this.#stepDown(node, server);
-    const port = this.#options.linkPorts[node] as number;
-    const isConfigured = link?.port === port;
-    if (isConfigured && link.state !== 'stopped' && link.state !== 'rejected') return false;
-    // A source rejects a replica if it lacks the replica's last transaction. A source that was behind may still receive it.
-    // If the source was in a later epoch and lacked it anyway, a promotion has given it up, and the replica must start over.
-    const sourcePositionAtConnect = this.#catchUpTargets.get(node) ?? 0;
-    const hasDiverged = link?.state === 'rejected' && epochOf(sourcePositionAtConnect) > epochOf(position);
-    this.#setCatchUpTarget(node);
-    if (hasDiverged && !(await discardData(server, () => this.#replaced.keep(node)))) return false;
-    if (hasDiverged || !isConfigured) await becomeReplica(server, port, this.#options.password);
-    else await resumeReplication(server);
-    return true;
+  /** A replica keeps its link port when the source changes, because the link leads to the present one. */
+  async #maintain(node: number, { primary, source }: Roles, { requireWanted, onDiscard }: MaintenanceHooks): Promise<void> {
+    if (node === primary || node === source) return;
+    const before = await this.#roleOf(node);
+    if (before.isReadOnly && before.link?.state === 'streaming') return;
+    const target = (await tryWithin(SOURCE_MS, this.#roleOf(source)))?.position ?? 0;
+    await this.#connections.withControl(node, async (server) => {
+      const { isReadOnly, position, hasReplayFailed, link } = await roleOf(server, this.#appliers[node]?.isHeld);
+      requireWanted();
+      // A source rejects a replica if it lacks the replica's last transaction. A source that was behind may still receive it.
+      // If the source was in a later epoch and lacked it anyway, a promotion has given it up, and the replica must start over.
+      const hasDiverged = link?.state === 'rejected' && epochOf(this.#catchUpTargets.get(node) ?? 0) > epochOf(position);
+      this.#catchUpTargets.set(node, target);
+      if (!isReadOnly) await this.#stepDown(node, server);
+      const port = this.#options.linkPorts[node] as number;
+      const isConfigured = link?.port === port;
+      if (isConfigured && link.state !== 'stopped' && link.state !== 'rejected') return;
+      // Starting both threads again discards what it has not applied.
+      if (hasDiverged || hasReplayFailed) onDiscard();
+      if (hasDiverged && !(await discardData(server, () => this.#replaced.keep(node)))) return;
+      if (hasDiverged || !isConfigured) await becomeReplica(server, port, this.#options.password);
+      else await resumeReplication(server);
+    });
   }
 
-  #setCatchUpTarget(node: number): void {
-    this.#catchUpTargets.set(node, this.#positions.get(this.source) ?? 0);
-  }
-
-  async #isCaughtUp(node: number): Promise<boolean> {
-    return (await this.status(this.primary)).position <= (await this.status(node)).position;
+  async #isCaughtUp(node: number, primary: number): Promise<boolean> {
+    return (await this.status(primary)).position <= (await this.status(node)).position;
   }
 
   /** Uses READ COMMITTED, because the gap locks of the server's default isolation level would make kvctl's writes block each other. */

@@ -4,9 +4,9 @@
  * The transactions of an epoch are numbered after all of earlier ones, so a GTID never means two transactions, and the number of
  * a server's last one is its position in the log.
  */
-import { sleep } from '../../io/wait.ts';
+import { sleep, within } from '../../io/wait.ts';
 import { APPLICATION } from '../application.ts';
-import { EPOCH_SIZE, within } from '../engine.ts';
+import { EPOCH_SIZE } from '../engine.ts';
 import type { Connection } from './connection.ts';
 import { endLockHolders, endSession } from './locks.ts';
 import { DATABASE, SCHEMA_STATEMENTS, USERS } from './schema.ts';

@@ -7,7 +7,7 @@
  * the quorum was not met: so warnings are read.
  */
 import { type Client, DatabaseError } from 'pg';
-import { sleep } from '../../io/wait.ts';
+import { sleep, tryWithin, within } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Ms } from '../../lib/units.ts';
@@ -22,15 +22,17 @@ import {
   type EngineStatus,
   type EngineWrite,
   EPOCH_SIZE,
+  type LeadOrder,
+  type MaintenanceHooks,
   type PrimaryControl,
+  type ReadOptions,
+  type Roles,
   requireManagedServer,
   SCAN_ROWS,
   type ScanResult,
   type Standing,
-  tryWithin,
   unknownOutcome,
   type WriteOutcome,
-  within,
 } from '../engine.ts';
 import { Connections } from '../gateway/connections.ts';
 import { managedClient } from './client.ts';
@@ -81,7 +83,7 @@ const MIN_KEPT_BYTES = 1024 * 1024;
 /** Forces a WAL flush with an empty commit. It is skipped if all is flushed, because the commit makes every follower lag briefly. */
 const FLUSH = `
 select set_config('synchronous_commit', 'local', true), pg_logical_emit_message(true, 'kvctl', '')
-where pg_current_wal_insert_lsn() > pg_current_wal_flush_lsn()`;
+where case when not pg_is_in_recovery() then pg_current_wal_insert_lsn() > pg_current_wal_flush_lsn() end`;
 
 /** An immediate shutdown by SQL. COPY runs the program in the data directory, where postmaster.pid is. */
 const SHUT_DOWN = `copy (select 1) to program 'kill -QUIT $(head -n 1 postmaster.pid)'`;
@@ -101,7 +103,8 @@ export class PostgresEngine implements Engine {
   readonly control: PrimaryControl = {
     incarnationOf: (node) => this.#connections.incarnationOf(node),
     compareLog: (node, other) => this.#compareLog(node, other),
-    fence: () => this.#fence(),
+    fence: (node) => this.#fence(node),
+    maintain: (node, roles, hooks) => this.#maintain(node, roles, hooks),
     whyReplayIsBlocked: async (node) =>
       describeBlockedReplay(
         node,
@@ -111,18 +114,13 @@ export class PostgresEngine implements Engine {
     pausesReplay: true,
     setHeld: async (node, isHeld) =>
       void (await this.#query(node, `select pg_wal_replay_${isHeld ? 'pause' : 'resume'}() where pg_is_in_recovery()`)),
-    // A server that does not respond in time is ended when it does.
-    retire: async () => void (await tryWithin(CONTROL_CONNECT_MS, this.#query(this.primary, SHUT_DOWN))),
+    retire: async (node) => void (await this.#query(node, SHUT_DOWN)),
   };
-  primary: number;
-  source: number;
   readonly #options: EngineOptions;
   readonly #connections: Connections<Connection>;
 
   constructor(options: EngineOptions) {
     this.#options = options;
-    this.primary = options.primary;
-    this.source = options.primary;
     this.#connections = new Connections(options.ports.length, MAX_CONNECTIONS, {
       openPooled: (node) => this.#connect(node, POOL_CONNECT_MS),
       openControl: (node) => this.#connect(node, CONTROL_CONNECT_MS, LOCAL_COMMITS),
@@ -131,30 +129,25 @@ export class PostgresEngine implements Engine {
     });
   }
 
-  /** The source may be a standby (cascading replication). The others keep their link port, whose proxy connects to the new source. */
-  follow(node: number): void {
-    this.source = node;
-  }
-
-  async lead(node: number, epoch: number, quorum: number): Promise<void> {
-    this.follow(node);
-    // A frozen node may resume after another one has been promoted, so check again after each wait.
-    const requireChosen = (): void => {
-      if (this.source !== node) throw new Error('another node leads');
-    };
+  async lead(node: number, { epoch, quorum, requireWanted }: LeadOrder): Promise<void> {
     await this.#configure(node, { default_transaction_read_only: 'off', synchronous_standby_names: this.#standbyNames(quorum, node) });
-    requireChosen();
+    requireWanted();
     await this.#query(node, 'select pg_promote() where pg_is_in_recovery()');
-    requireChosen();
-    this.primary = node;
+    requireWanted();
     await this.#query(node, TABLE);
     const first = (epoch - 1) * EPOCH_SIZE;
     await this.#query(node, `select setval('kv_seq', ${first} + last_value % ${EPOCH_SIZE}) from kv_seq where last_value < ${first}`);
   }
 
+  /** A standby connects by itself, through its link to the present source. A deposed primary that still runs is stopped. */
+  async #maintain(node: number, { primary, source }: Roles, { requireWanted }: MaintenanceHooks): Promise<void> {
+    if (node === primary || node === source || (await this.#query(node, 'select where pg_is_in_recovery()')).length > 0) return;
+    requireWanted();
+    await this.#query(node, SHUT_DOWN);
+  }
+
   /** Open sessions are ended, because a transaction that has begun stays writable. */
-  async #fence(): Promise<void> {
-    const node = this.primary;
+  async #fence(node: number): Promise<void> {
     await this.#configure(node, FENCED);
     const [now] = await this.#query<{ time: string }>(node, 'select now()::text as time');
     while ((await this.#query(node, END_SESSIONS, [now?.time])).length > 0) await sleep(POLL_MS);
@@ -168,13 +161,17 @@ export class PostgresEngine implements Engine {
     );
   }
 
-  async version(): Promise<string> {
-    const [row] = await this.#query<{ server_version: string }>(this.primary, 'show server_version');
+  async version(node: number): Promise<string> {
+    const [row] = await this.#query<{ server_version: string }>(node, 'show server_version');
     return `PostgreSQL ${row?.server_version.split(' ')[0]}`;
   }
 
-  settings(quorum: number): Readonly<Record<string, string>> {
-    return { synchronous_standby_names: `'${this.#standbyNames(quorum)}'`, synchronous_commit: 'on', wal_receiver_status_interval: '1s' };
+  settings(quorum: number, primary: number): Readonly<Record<string, string>> {
+    return {
+      synchronous_standby_names: `'${this.#standbyNames(quorum, primary)}'`,
+      synchronous_commit: 'on',
+      wal_receiver_status_interval: '1s',
+    };
   }
 
   whyQuorumUnsupported(quorum: number, clusterQuorum: number): string | null {
@@ -185,8 +182,8 @@ export class PostgresEngine implements Engine {
     );
   }
 
-  setQuorum(quorum: number): Promise<void> {
-    return this.#configure(this.primary, { synchronous_standby_names: this.#standbyNames(quorum) });
+  setQuorum(node: number, quorum: number): Promise<void> {
+    return this.#configure(node, { synchronous_standby_names: this.#standbyNames(quorum, node) });
   }
 
   /** Returns when the settings hold for the next statement of every session. */
@@ -203,9 +200,9 @@ export class PostgresEngine implements Engine {
     }
   }
 
-  async write({ key, value, quorum, timeoutMs }: EngineWrite): Promise<WriteOutcome> {
+  async write(node: number, { key, value, quorum, timeoutMs }: EngineWrite): Promise<WriteOutcome> {
     rejectNul(key);
-    const written = this.#connections.use(this.primary, async (connection): Promise<WriteOutcome> => {
+    const written = this.#connections.use(node, async (connection): Promise<WriteOutcome> => {
       const isSynchronous = quorum > 0;
       if (connection.isSynchronous !== isSynchronous) {
         await connection.client.query(`set synchronous_commit = ${isSynchronous ? 'on' : 'local'}`);
@@ -255,10 +252,10 @@ export class PostgresEngine implements Engine {
    * standby also shows writes that still wait, which the primary hides, so nothing is reported as complete as long as there are
    * any.
    */
-  async scan(node: number, onBatch: (rows: Iterable<EngineRow>) => Promise<void>): Promise<ScanResult> {
-    const isPrimary = node === this.primary;
+  async scan(node: number, onBatch: (rows: Iterable<EngineRow>) => Promise<void>, { primary }: ReadOptions): Promise<ScanResult> {
+    const isPrimary = node === primary;
     const isTrueInTime = async (check: Promise<boolean>) => (await tryWithin(CAUGHT_UP_CHECK_MS, check)) === true;
-    const isCaughtUp = isPrimary || (await isTrueInTime(this.#isCaughtUp(node)));
+    const isCaughtUp = isPrimary || (await isTrueInTime(this.#isCaughtUp(node, primary)));
     let head = 0;
     await this.#connections.use(node, async ({ client }) => {
       await client.query('begin transaction isolation level repeatable read read only');
@@ -271,7 +268,7 @@ export class PostgresEngine implements Engine {
       }
       await client.query('commit');
     });
-    return { head, isComplete: isPrimary || (isCaughtUp && (await isTrueInTime(this.#hasNoWaitingCommits()))) };
+    return { head, isComplete: isPrimary || (isCaughtUp && (await isTrueInTime(this.#hasNoWaitingCommits(primary)))) };
   }
 
   isServerError(error: unknown): boolean {
@@ -282,17 +279,16 @@ export class PostgresEngine implements Engine {
     this.#connections.close();
   }
 
-  async #isCaughtUp(node: number): Promise<boolean> {
-    return (await this.status(this.primary)).position <= (await this.status(node)).position;
+  async #isCaughtUp(node: number, primary: number): Promise<boolean> {
+    return (await this.status(primary)).position <= (await this.status(node)).position;
   }
 
-  async #hasNoWaitingCommits(): Promise<boolean> {
-    const [row] = await this.#query(this.primary, `select from pg_stat_activity where wait_event = 'SyncRep' limit 1`);
+  async #hasNoWaitingCommits(primary: number): Promise<boolean> {
+    const [row] = await this.#query(primary, `select from pg_stat_activity where wait_event = 'SyncRep' limit 1`);
     return row === undefined;
   }
 
   async status(node: number): Promise<EngineStatus> {
-    const isPrimary = node === this.primary;
     const shown = 'case when pg_is_in_recovery() then pg_last_wal_replay_lsn() else pg_current_wal_flush_lsn() end';
     const text = `
 select pg_is_in_recovery() as "isReplica", exists (select from pg_stat_wal_receiver where status = 'streaming') as "isStreaming",
@@ -308,41 +304,38 @@ select pg_is_in_recovery() as "isReplica", exists (select from pg_stat_wal_recei
     };
     const [row] = await this.#query<StatusRow>(node, text);
     if (row === undefined) throw new Error('expected a row');
-    // Fence a deposed primary that is still running.
-    if (!isPrimary && node !== this.source && !row.isReplica) await this.#query(node, SHUT_DOWN);
     const position = row.epoch * POSITIONS_PER_EPOCH + (row.shown ?? 0);
     const received = Math.max(position, row.epoch * POSITIONS_PER_EPOCH + (row.received ?? 0));
     // After a restart, the receive LSN is null until the standby has replayed its local WAL. Until then, `received` is too low.
     const mayHaveLostWrites = row.isReplica && row.received === null;
-    return { head: row.head, position, received, isStreaming: isPrimary || row.isStreaming, mayHaveLostWrites };
+    return { head: row.head, position, received, isStreaming: row.isStreaming, mayHaveLostWrites };
   }
 
   /** An asynchronous commit is visible before it is in the flushed log. A local commit flushes all that precedes it. */
-  async flush(): Promise<void> {
-    await this.#query(this.primary, FLUSH);
+  async flush(primary: number): Promise<void> {
+    await this.#query(primary, FLUSH);
   }
 
   /**
    * The primary removes log that a replica has not received, if that was away for long (wal_keep_size). The replica asks for it
    * forever.
    */
-  async whyReplicaIsStuck(node: number, behind: number): Promise<string | null> {
+  async whyReplicaIsStuck(node: number, behind: number, primary: number): Promise<string | null> {
     if (behind < MIN_KEPT_BYTES) return null;
     const received = `select pg_wal_lsn_diff(pg_last_wal_receive_lsn(), '0/0')::float8 as position`;
     // Null until it has read all the log that it has itself.
     const [replica] = await this.#query<{ position: number | null }>(node, received);
     if (replica === undefined || replica.position === null) return null;
-    const [oldest] = await this.#query<{ name: string; size: number }>(this.primary, OLDEST_LOG);
+    const [oldest] = await this.#query<{ name: string; size: number }>(primary, OLDEST_LOG);
     if (oldest === undefined) return null;
     const { name, size } = oldest;
     const oldestLsn = Number.parseInt(name.slice(0, 8), 16) * 2 ** 32 + Number.parseInt(name.slice(8), 16) * size;
     const id = `n${node + 1}`;
-    const primary = `n${this.primary + 1}`;
     if (replica.position >= oldestLsn) return null;
-    return `${primary} has removed the log that ${id} lacks: ${suggest(`restart ${id} --purge`)} gives it a new copy of the data`;
+    return `n${primary + 1} has removed the log that ${id} lacks: ${suggest(`restart ${id} --purge`)} gives it a new copy of the data`;
   }
 
-  #standbyNames(quorum: number, primary = this.primary): string {
+  #standbyNames(quorum: number, primary: number): string {
     const names = this.#options.ports.flatMap((_, node) => (node === primary ? [] : [`n${node + 1}`]));
     return quorum === 0 ? '' : `ANY ${quorum} (${names.join(', ')})`;
   }

@@ -3,9 +3,13 @@ import { createClient, type RedisClientOptions } from '@redis/client';
 
 export type Client = ReturnType<typeof createClient>;
 
+/** `createClient` builds a class with all commands whenever its options change, which takes longer than a connection does. */
+let template: Client | undefined;
+
 /** Returns a connection that is not open yet. If it breaks, it is not made again, and callers that wait for a response get the error. */
 export function clientOf(socket: object, options: RedisClientOptions): Client {
-  const client = createClient({ ...options, socket: { ...socket, reconnectStrategy: false }, RESP: 2 });
+  template ??= createClient({ RESP: 2 }) as unknown as Client;
+  const client = template.duplicate({ ...options, socket: { ...socket, reconnectStrategy: false }, RESP: 2 });
   client.on('error', () => undefined);
   return client as Client;
 }

@@ -7,6 +7,7 @@
  */
 import { join } from 'node:path';
 import { ErrorReply } from '@redis/client';
+import { tryWithin, within } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { compareKeys } from '../../store/node/store/key-order.ts';
 import {
@@ -20,15 +21,17 @@ import {
   type EngineWrite,
   EPOCH_SIZE,
   hasApplied,
+  type LeadOrder,
+  type MaintenanceHooks,
   type PrimaryControl,
+  type ReadOptions,
+  type Roles,
   requireManagedServer,
   type ScanResult,
   type Standing,
-  tryWithin,
   UNKNOWN_POSITION,
   unknownOutcome,
   type WriteOutcome,
-  within,
 } from '../engine.ts';
 import { Connections } from '../gateway/connections.ts';
 import { ReplacedData } from '../replaced-data.ts';
@@ -49,8 +52,6 @@ const WAIT_GRACE_MS = 1_000;
 /** A primary rejects every write while it has fewer replicas than this. Unlike CLIENT PAUSE, that does not end by itself. */
 const FENCE = ['CONFIG', 'SET', 'min-replicas-to-write', '1000000'];
 const UNFENCE = ['CONFIG', 'SET', 'min-replicas-to-write', '0'];
-/** How often the servers are asked whether they have begun a new append-only file. */
-const REWRITE_POLL_MS = 1_000;
 
 /** What a server reports of itself. */
 interface Report {
@@ -111,32 +112,27 @@ export class RedisEngine implements Engine {
   readonly control: PrimaryControl = {
     incarnationOf: (node) => this.#connections.incarnationOf(node),
     compareLog: (node, other) => this.#compareLog(node, other),
-    fence: () => this.#connections.withControl(this.primary, async (client) => void (await client.sendCommand(FENCE))),
+    maintain: (node, roles, hooks) => this.#maintain(node, roles, hooks),
+    fence: (node) => this.#connections.withControl(node, async (client) => void (await client.sendCommand(FENCE))),
     keepData: (node, source) => this.#keepData(node, source),
     pausesReplay: false,
     setHeld: async (node, isHeld) =>
       void (isHeld && (await this.#connections.withControl(node, (client) => client.sendCommand(NO_TIMEOUT)))),
   };
-  primary: number;
-  source: number;
   readonly #options: EngineOptions;
   readonly #connections: Connections<Client>;
   readonly #logs: Logs;
   readonly #replaced: ReplacedData;
-  /** The source at its last poll. */
-  #sourceReport: Report | null = null;
-  #epoch = 1;
+  /** By node: its last report as a master, by which a new id of its log is recognised. */
+  readonly #masters = new Map<number, Report>();
   #lastSerial = 0;
   /** By node: the file that has a mark, and the offset at which the node has the first mark of its session. */
   readonly #marked = new Map<number, Pick<Report, 'session' | 'file' | 'offset'>>();
-  #rewriteWatch: NodeJS.Timeout | undefined;
 
   constructor(options: EngineOptions) {
     this.#options = options;
     this.#logs = new Logs(options.dataRoot);
     this.#replaced = new ReplacedData(options, LOG_FILES);
-    this.primary = options.primary;
-    this.source = options.primary;
     this.#connections = new Connections(options.ports.length, MAX_CONNECTIONS, {
       openPooled: (node) => this.#connect(node),
       openControl: (node) => this.#connectControl(node),
@@ -145,33 +141,25 @@ export class RedisEngine implements Engine {
     });
   }
 
-  /** Each server gets its new role when it is next polled. */
-  follow(node: number): void {
-    this.source = node;
-  }
-
-  async lead(node: number, epoch: number): Promise<void> {
-    this.follow(node);
+  async lead(node: number, { epoch, requireWanted }: LeadOrder): Promise<void> {
     await this.#connections.withControl(node, async (client) => {
       const { isMaster } = await reportOf(client);
-      // A frozen node may resume after another one has been promoted.
-      if (this.source !== node) throw new Error('another node leads');
+      requireWanted();
       if (!isMaster) await becomeFencedMaster(client);
       const report = await reportOf(client);
       const { log } = report;
       if (this.#logs.find(log)?.epoch !== epoch) this.#logs.begin(log, epoch);
-      [this.primary, this.#epoch, this.#sourceReport] = [node, epoch, report];
+      this.#masters.set(node, report);
       const seq = Number((await client.sendCommand<string | null>(['GET', COUNTER])) ?? 0);
       const renumber = ['SET', COUNTER, `${(epoch - 1) * EPOCH_SIZE + (seq % EPOCH_SIZE)}`];
       // These are sent together, so that no write of a client comes between them.
-      await Promise.all([UNFENCE, this.#nextMark(), renumber].map((command) => client.sendCommand(command)));
+      await Promise.all([UNFENCE, this.#nextMark(epoch), renumber].map((command) => client.sendCommand(command)));
       this.#marked.set(node, report);
     });
-    this.#rewriteWatch ??= this.#watchRewrites();
   }
 
-  async version(): Promise<string> {
-    return versionIn(await this.#connections.withControl(this.primary, (client) => infoOf(client, 'server')));
+  async version(node: number): Promise<string> {
+    return versionIn(await this.#connections.withControl(node, (client) => infoOf(client, 'server')));
   }
 
   settings(quorum: number): Readonly<Record<string, string>> {
@@ -182,12 +170,10 @@ export class RedisEngine implements Engine {
     return null;
   }
 
-  async setQuorum(): Promise<void> {}
-
-  async write({ key, value, quorum, timeoutMs, isOwnOnly }: EngineWrite): Promise<WriteOutcome> {
+  async write(node: number, { key, value, quorum, timeoutMs, isOwnOnly }: EngineWrite): Promise<WriteOutcome> {
     rejectReservedKey(key);
     let hasEvalSettled = false;
-    const written = this.#connections.use(this.primary, async (client): Promise<WriteOutcome> => {
+    const written = this.#connections.use(node, async (client): Promise<WriteOutcome> => {
       // EVAL and WAIT are pipelined. The timeout is rounded up, because 0 would mean "forever".
       const isWaiting = quorum > 0;
       const stored = client.sendCommand<[number, number]>([
@@ -217,7 +203,7 @@ export class RedisEngine implements Engine {
     return late ?? unknownOutcome(`Redis has not answered after ${timeoutMs} ms`);
   }
 
-  async read(node: number, key: string, isOwnOnly?: boolean): Promise<EngineRow | null> {
+  async read(node: number, key: string, { isOwnOnly }: ReadOptions): Promise<EngineRow | null> {
     rejectReservedKey(key);
     return this.#connections.use(node, async (client) => {
       const [value, seq] = await client
@@ -242,10 +228,14 @@ export class RedisEngine implements Engine {
     });
   }
 
-  async scan(node: number, onBatch: (rows: Iterable<EngineRow>) => Promise<void>, isOwnOnly?: boolean): Promise<ScanResult> {
+  async scan(
+    node: number,
+    onBatch: (rows: Iterable<EngineRow>) => Promise<void>,
+    { primary, isOwnOnly }: ReadOptions,
+  ): Promise<ScanResult> {
     // After FLUSHDB the numbers begin again, so the position tells whether a replica has everything. A primary that is busy
     // with its own scan does not report it in time, and then the numbers have to do.
-    const isComplete = node === this.primary || (await tryWithin(CAUGHT_UP_CHECK_MS, this.#isCaughtUp(node))) !== false;
+    const isComplete = node === primary || (await tryWithin(CAUGHT_UP_CHECK_MS, this.#isCaughtUp(node, primary))) !== false;
     const [head, ...cells] = await this.#connections.use(node, (client) =>
       client.sendCommand<(string | null)[]>(['EVAL_RO', scriptOf(DUMP, isOwnOnly), '0']),
     );
@@ -253,43 +243,51 @@ export class RedisEngine implements Engine {
     return { head: Number(head ?? 0), isComplete };
   }
 
-  async #isCaughtUp(node: number): Promise<boolean> {
-    const goal = await this.status(this.primary);
+  async #isCaughtUp(node: number, primary: number): Promise<boolean> {
+    const goal = await this.status(primary);
     return hasApplied(await this.status(node), goal);
   }
 
   async status(node: number): Promise<EngineStatus> {
     const { report, head } = await this.#connections.withControl(node, async (client) => ({
-      report: await this.#reconcileRole(node, client),
+      report: await reportOf(client),
       head: Number((await client.sendCommand<string | null>(['GET', COUNTER])) ?? 0),
     }));
-    const { log, offset, isLinkUp } = report;
-    const position = this.#logs.positionOf(log, offset);
-    if (node === this.primary) return { head, position, received: position, log, isStreaming: true };
-    const isFollowing = isLinkUp && log === this.#sourceReport?.log;
-    if (isFollowing) await tryWithin(CONTROL_CONNECT_MS / 5, this.#markNewFile(node, report));
+    const { log, offset, isLinkUp, session } = report;
+    const position = this.#logs.positionOf(this.#knownLogOf(node, report), offset);
     const marked = this.#marked.get(node);
-    const isStreaming = isFollowing && marked?.session === report.session && offset >= marked.offset;
-    return { head, position, received: position, log, isStreaming };
+    return { head, position, received: position, log, isStreaming: isLinkUp && marked?.session === session && offset >= marked.offset };
   }
 
-  /** Only a master serves replicas without a link of its own, so the source of a promotion becomes one. */
-  async #reconcileRole(node: number, client: Client): Promise<Report> {
-    const before = await reportOf(client);
-    const isSource = node === this.source;
-    if (isSource && before.isMaster) {
-      if (this.#sourceReport?.session === before.session) this.#logs.rename(this.#sourceReport.log, before.log);
-      this.#sourceReport = before;
-    }
-    if (node === this.primary || isSource === before.isMaster) return before;
-    if (!isSource) await client.sendCommand(['REPLICAOF', '127.0.0.1', `${this.#options.linkPorts[node]}`]);
-    else await becomeFencedMaster(client);
-    const after = await reportOf(client);
-    if (isSource) {
-      this.#logs.rename(before.log, after.log);
-      this.#sourceReport = after;
-    }
-    return after;
+  /** A server also rewrites its file by itself, when that has grown or when it gets a copy, and then needs a new mark. */
+  async #maintain(node: number, roles: Roles, { requireWanted }: MaintenanceHooks): Promise<void> {
+    const report = await this.#connections.withControl(node, async (client) => {
+      const before = await this.#recordLog(node, client);
+      // Only a master serves replicas without a link of its own, so the source of a promotion becomes one.
+      if (node === roles.primary || (node === roles.source) === before.isMaster) return before;
+      requireWanted();
+      if (before.isMaster) await client.sendCommand(['REPLICAOF', '127.0.0.1', `${this.#options.linkPorts[node]}`]);
+      else await becomeFencedMaster(client);
+      this.#masters.delete(node);
+      const after = await this.#recordLog(node, client);
+      if (after.isMaster) this.#logs.rename(before.log, after.log);
+      return after;
+    });
+    if (report.isLinkUp || node === roles.primary) await tryWithin(CONTROL_CONNECT_MS / 5, this.#markNewFile(node, report, roles));
+  }
+
+  /** Returns a report, and records the id that a master gives its log when its first replica connects. */
+  async #recordLog(node: number, client: Client): Promise<Report> {
+    const report = await reportOf(client);
+    const known = this.#knownLogOf(node, report);
+    if (known !== report.log) this.#logs.rename(known, report.log);
+    if (report.isMaster) this.#masters.set(node, report);
+    return report;
+  }
+
+  #knownLogOf(node: number, { session, log }: Report): string {
+    const master = this.#masters.get(node);
+    return master?.session === session ? master.log : log;
   }
 
   async #compareLog(node: number, other: number): Promise<Standing> {
@@ -324,14 +322,13 @@ export class RedisEngine implements Engine {
   }
 
   /** Sends a mark through the log if the node's append-only file has none (append-only-file.ts). */
-  async #markNewFile(node: number, { session, file }: Report): Promise<void> {
-    if (this.source !== this.primary) return;
+  async #markNewFile(node: number, { session, file, log }: Report, { source, epoch }: Roles): Promise<void> {
     const isMarked = (): boolean => this.#marked.get(node)?.session === session && this.#marked.get(node)?.file === file;
     if (isMarked()) return;
-    await this.#connections.withControl(this.primary, async (client) => {
-      if (isMarked()) return;
-      // A primary that is fenced or closed rejects the mark. It writes one when it opens.
-      const written = await client.sendCommand(this.#nextMark()).catch((error: Error) => error);
+    await this.#connections.withControl(source, async (client) => {
+      if (isMarked() || (await this.#recordLog(source, client)).log !== log) return;
+      // A source that is fenced or closed rejects the mark. A primary writes one when it opens.
+      const written = await client.sendCommand(this.#nextMark(epoch)).catch((error: Error) => error);
       if (written instanceof Error) return;
       const before = this.#marked.get(node);
       this.#marked.set(node, { session, file, offset: before?.session === session ? before.offset : (await reportOf(client)).offset });
@@ -339,28 +336,9 @@ export class RedisEngine implements Engine {
   }
 
   /** The clock keeps the numbers rising when the gateway starts again. */
-  #nextMark(): string[] {
+  #nextMark(epoch: number): string[] {
     this.#lastSerial = Math.max(this.#lastSerial + 1, Date.now());
-    return ['EVAL', MARK, '0', markText({ epoch: this.#epoch, serial: this.#lastSerial })];
-  }
-
-  /** A server rewrites its log when that has grown, and a replica when it gets a copy. No command of kvctl is involved then. */
-  #watchRewrites(): NodeJS.Timeout {
-    const asked = new Set<number>();
-    const look = async (node: number): Promise<void> => {
-      const report = await this.#connections.withControl(node, (client) => this.#reconcileRole(node, client));
-      if (report.log === this.#sourceReport?.log && (report.isLinkUp || node === this.primary)) await this.#markNewFile(node, report);
-    };
-    const lookAtAll = (): void => {
-      for (const node of this.#options.ports.keys()) {
-        if (asked.has(node)) continue;
-        asked.add(node);
-        void look(node)
-          .catch(() => undefined)
-          .finally(() => asked.delete(node));
-      }
-    };
-    return setInterval(lookAtAll, REWRITE_POLL_MS).unref();
+    return ['EVAL', MARK, '0', markText({ epoch, serial: this.#lastSerial })];
   }
 
   isServerError(error: unknown): boolean {
@@ -373,7 +351,6 @@ export class RedisEngine implements Engine {
   }
 
   close(): void {
-    clearInterval(this.#rewriteWatch);
     this.#connections.close();
   }
 

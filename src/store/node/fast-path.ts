@@ -9,15 +9,13 @@ import { decodeReplicate, FROM_HEADER, INTERNAL_PATHS, MAX_ROWS_BYTES, STREAM_PR
 import { encodeStreamResponse } from '../api/internal-responses.ts';
 import { KEY_PREFIX, keyInUrl } from '../api/key.ts';
 import { parseWriteBody } from '../api/value.ts';
-import type { WriteSuccess } from '../core/message.ts';
 import type { Direction } from '../core/network.ts';
-import { formatVersion } from '../core/version.ts';
 import { withAddress } from './addressed.ts';
 import type { NodeConfig } from './config.ts';
 import { errorFor, fail, type NodeContext } from './context.ts';
 import { send, sendError } from './response.ts';
 import { respondToPeer } from './routes/internal.ts';
-import { ignoredMembers, parseWriteOptions, riskOf, serverTiming, writeError } from './routes/write.ts';
+import { parseWriteOptions, serverTiming, writeError, writeResponse } from './routes/write.ts';
 
 /** A body may be several times as long as its value, because its characters may be written as escapes. */
 const BODY_PER_VALUE_BYTE = 4;
@@ -54,7 +52,8 @@ export function fastPathRoutes({
         if (error !== null) throw error;
         const { value, others } = parseWriteBody(text, config.maxValueBytes);
         runtime.put({ key, value, ...options }, response, (result) => {
-          if (result.ok) sendPut(response, nodeName(), key, value, result, ignoredMembers(others));
+          if (result.ok)
+            send(response, 200, writeResponse(nodeName(), { key, value, others }, result), { 'server-timing': serverTiming(result) });
           else sendError(response, writeError(result));
         });
       } catch (thrown) {
@@ -139,12 +138,4 @@ export function streamReceiver({ runtime, authorize, checkReceiver, peerBodies, 
 /** Largest body accepted for a client's write, in bytes. */
 export function maxBodyBytes(config: NodeConfig): number {
   return config.maxValueBytes * BODY_PER_VALUE_BYTE + BODY_SLACK_BYTES;
-}
-
-/** `value` and `ignored` are inserted into the body as they are, because they are JSON text already. */
-function sendPut(response: ServerResponse, node: string, key: string, value: string, result: WriteSuccess, ignored: string): void {
-  const { version, acks, quorum } = result;
-  const { risk } = riskOf(result);
-  const body = `{"key":${JSON.stringify(key)},"value":${value},"version":"${formatVersion(version)}","follower_acks":${acks},"required":${quorum},"quorum_met":true,"node":"${node}"${risk === undefined ? '' : `,"risk":"${risk}"`}${ignored}}`;
-  send(response, 200, body, { 'server-timing': serverTiming(result) });
 }

@@ -135,7 +135,6 @@ async function findMajority(
     ports: portsOf('PORT'),
     linkPorts: portsOf('LINK_PORT'),
     password: state.token,
-    primary: 0,
     isManagedServer,
   });
   const majority = majorityOf(nodes.length);

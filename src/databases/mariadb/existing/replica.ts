@@ -3,9 +3,8 @@
  * Polling is as inexact as the way to the replica is long, so a second connection waits on the replica until it has applied the
  * commit. The earlier response counts. Both include the way back, as an acknowledgement does.
  */
-import { sleep } from '../../../io/wait.ts';
+import { sleep, within } from '../../../io/wait.ts';
 import type { Ms } from '../../../lib/units.ts';
-import { within } from '../../engine.ts';
 import { WRITE_MS } from '../../existing.ts';
 import { ReconnectingClient } from '../../reconnecting-client.ts';
 import { SingleFlight } from '../../single-flight.ts';

@@ -4,8 +4,7 @@
  * A table remains only if the primary fails first.
  */
 import { randomBytes } from 'node:crypto';
-import { retryUntilSuccess } from '../../../io/wait.ts';
-import { within } from '../../engine.ts';
+import { retryUntilSuccess, within } from '../../../io/wait.ts';
 import { NAME, WRITE_MS } from '../../existing.ts';
 import { ReconnectingClient } from '../../reconnecting-client.ts';
 import { type Connection, isRejected } from '../connection.ts';

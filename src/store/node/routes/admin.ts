@@ -2,17 +2,16 @@
 import { performance } from 'node:perf_hooks';
 import type Router from '@koa/router';
 import type * as z from 'zod/mini';
-import { type Distribution, formatDistribution, parseDistribution } from '../../../lib/distribution.ts';
+import { formatDistribution } from '../../../lib/distribution.ts';
 import { KvctlError } from '../../../lib/errors.ts';
-import type { FaultsRequest, FaultsResponse, NetworkRequest, quorumResponse, replicaStatusResponse, TraceResponse } from '../../api/api.ts';
+import type { FaultsRequest, FaultsResponse, quorumResponse, replicaStatusResponse, TraceResponse } from '../../api/api.ts';
 import { replicasOf, toNetworkResponse, toTraceItem } from '../../api/from-core.ts';
-import type { LinkChange, LinkSetting } from '../../core/network.ts';
 import type { Status } from '../../core/status.ts';
 import { formatVersion } from '../../core/version.ts';
 import type { NodeContext } from '../context.ts';
 import type { Runtime } from '../runtime.ts';
 import { offsetWallClock, wallClockOffset } from '../wall-clock.ts';
-import { parseBody, parseNetworkBody, parseQuorumBody, schemas } from './body.ts';
+import { delayOf, linkChangeOf, parseBody, parseNetworkBody, parseQuorumBody, schemas } from './body.ts';
 import { parseTraceOptions } from './parameters.ts';
 import { writeError } from './write.ts';
 
@@ -37,7 +36,7 @@ export function adminRoutes(router: Router, { runtime, nodeName }: NodeContext):
 
   router.post('/admin/network', async (context) => {
     const request = await parseNetworkBody(context.request.body);
-    runtime.drive({ t: 'setNetwork', change: changeOf(request, runtime) });
+    runtime.drive({ t: 'setNetwork', change: linkChangeOf(request, [...runtime.replica.network.settings.keys()]) });
     context.body = toNetworkResponse(runtime.replica.network);
   });
 
@@ -110,28 +109,4 @@ function mustLead(runtime: Runtime): NonNullable<Status['leading']> {
   const { leading } = runtime.replica.status(performance.now());
   if (leading === null) throw new KvctlError('not_open', 'expected an open leader');
   return leading;
-}
-
-function changeOf(request: NetworkRequest, runtime: Runtime): LinkChange {
-  const known = [...runtime.replica.network.settings.keys()];
-  const nodes = new Map<string, Partial<LinkSetting>>();
-  for (const [name, part] of Object.entries(request.nodes ?? {})) {
-    if (name !== '*' && !known.includes(name))
-      throw new KvctlError('bad_request', `expected nodes among ${known.join(', ') || 'none'}, or *, got ${JSON.stringify(name)}`);
-    const delay = part.delay === undefined ? null : delayOf(part.delay);
-    const change = {
-      ...(delay === null ? {} : { delay }),
-      ...(part.loss === undefined ? {} : { loss: part.loss }),
-      ...(part.is_partitioned === undefined ? {} : { cut: part.is_partitioned ? ('both' as const) : null }),
-      ...(part.one_way === undefined ? {} : { cut: part.one_way }),
-    };
-    for (const node of name === '*' ? known : [name]) nodes.set(node, { ...nodes.get(node), ...change });
-  }
-  return { nodes, ...(request.seed === undefined ? {} : { seed: request.seed }) };
-}
-
-function delayOf(text: string): Distribution {
-  const delay = parseDistribution(text);
-  if (delay.ok) return delay.value;
-  throw new KvctlError('bad_request', delay.message);
 }

@@ -15,7 +15,7 @@ import { takeRows } from '../store/page.ts';
 import type { ListRange } from '../store/store.ts';
 import type { WantedVersion } from '../waiting-reads.ts';
 import { ANY_KEY, parseListOptions, parseReadOptions } from './parameters.ts';
-import { parseWriteOptions, riskOf, serverTiming, writeError } from './write.ts';
+import { parseWriteOptions, serverTiming, writeError, writeResponse } from './write.ts';
 
 /**
  * Largest size of the keys and values in one page of a list, in bytes. A page has at least
@@ -45,7 +45,8 @@ export function kvRoutes(router: Router, node: NodeContext): void {
     const result = await new Promise<WriteSuccess | WriteFailure>((resolve) => runtime.put(write, context.res, resolve));
     if (!result.ok) throw writeError(result);
     context.set('server-timing', serverTiming(result));
-    context.body = deleteResponse(nodeName(), key, result);
+    context.type = 'application/json';
+    context.body = writeResponse(nodeName(), { key, value: null, others: null }, result);
   });
 
   router.get('/kv', async (context) => {
@@ -100,21 +101,6 @@ function mayBeRolledBack({ replica, store }: Runtime, version: Version): boolean
 function hasRow(store: Runtime['store'], version: Version): boolean {
   const { rows } = store.scan({ since: { epoch: version.epoch, seq: version.seq - 1 }, until: version, limit: 1, maxBytes: 1 });
   return rows.length > 0;
-}
-
-/** Returns the response to a delete. */
-function deleteResponse(node: string, key: string, result: WriteSuccess): object {
-  const { version, acks, quorum, existed } = result;
-  return {
-    key,
-    existed,
-    version: formatVersion(version),
-    follower_acks: acks,
-    required: quorum,
-    quorum_met: true,
-    node,
-    ...riskOf(result),
-  };
 }
 
 function isLeading(runtime: Runtime): boolean {

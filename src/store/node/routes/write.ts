@@ -1,10 +1,10 @@
-/** What `PUT` and `DELETE /kv/:key` have in common: options, errors and the header Server-Timing. */
+/** What `PUT` and `DELETE /kv/:key` have in common, on a node and on a gateway: options, responses and errors. */
 
 import { KvctlError } from '../../../lib/errors.ts';
 import { NO_VERSION } from '../../api/key.ts';
 import { integerParameter, parseQuery } from '../../api/query.ts';
 import type { WriteFailure, WriteSuccess } from '../../core/message.ts';
-import { parseVersion, type Version, ZERO } from '../../core/version.ts';
+import { formatVersion, parseVersion, type Version, ZERO } from '../../core/version.ts';
 
 export const MAX_TIMEOUT_MS = 600_000;
 
@@ -21,14 +21,6 @@ export function parseWriteOptions(query: string): RequestedWrite {
   if (query === '') return NO_OPTIONS;
   const { quorum, timeout_ms: timeout, if_version: version } = parseQuery(query, ['quorum', 'timeout_ms', 'if_version']);
   return optionsOf(quorum, timeout, version);
-}
-
-/**
- * Returns the part of an answer that names meaningless members of the body, such as a quorum that belongs into the query. They
- * are not refused, because programs may send whole documents.
- */
-export function ignoredMembers(members: Readonly<Record<string, unknown>> | null): string {
-  return members === null ? '' : `,"ignored":${JSON.stringify(Object.keys(members))}`;
 }
 
 function optionsOf(quorum: string | undefined, timeout: string | undefined, version: string | undefined): RequestedWrite {
@@ -67,11 +59,34 @@ export function writeError({ code, message, detail }: WriteFailure): KvctlError 
   return new KvctlError(code, message, code === 'quorum_not_met' ? { message, ...detail } : detail);
 }
 
-/** Returns the member `risk` of an answer. A write that asked for fewer acks than the cluster's quorum takes that risk for itself. */
-export function riskOf({ quorum, clusterQuorum }: WriteSuccess): { readonly risk?: string } {
-  if (quorum >= clusterQuorum) return {};
+/** A write as its client sent it. */
+interface SentWrite {
+  readonly key: string;
+  /** JSON text; null for a delete. */
+  readonly value: string | null;
+  /**
+   * The other members of the body, such as a quorum that belongs into the query. They are listed and not refused, because programs may
+   * send whole documents.
+   */
+  readonly others: Readonly<Record<string, unknown>> | null;
+}
+
+export type AcceptedWrite = Pick<WriteSuccess, 'version' | 'acks' | 'quorum' | 'clusterQuorum' | 'existed'>;
+
+/** Returns the body of the response to an acknowledged write. It is assembled as text, because the value is JSON text already. */
+export function writeResponse(node: string, { key, value, others }: SentWrite, result: AcceptedWrite): string {
+  const what = value === null ? `"existed":${result.existed}` : `"value":${value}`;
+  const item = `"key":${JSON.stringify(key)},${what},"version":"${formatVersion(result.version)}"`;
+  const quorum = `"follower_acks":${result.acks},"required":${result.quorum},"quorum_met":true`;
+  const ignored = others === null ? '' : `,"ignored":${JSON.stringify(Object.keys(others))}`;
+  return `{${item},${quorum},"node":"${node}"${riskMember(result)}${ignored}}`;
+}
+
+/** A write that asked for fewer acks than the cluster's quorum takes that risk for itself. */
+function riskMember({ quorum, clusterQuorum }: AcceptedWrite): string {
+  if (quorum >= clusterQuorum) return '';
   const asked = quorum === 0 ? 'no follower' : `only ${quorum} follower${quorum === 1 ? '' : 's'}`;
-  return { risk: `this write may be lost in a failover: it waited for ${asked}, and the cluster's quorum is ${clusterQuorum}` };
+  return `,"risk":"this write may be lost in a failover: it waited for ${asked}, and the cluster's quorum is ${clusterQuorum}"`;
 }
 
 /** Returns the header Server-Timing, with times in ms since the leader accepted the write. */

@@ -1,0 +1,45 @@
+/** What the parts of the gateway share. */
+import type { Time } from '../../io/wait.ts';
+import type { Ms } from '../../lib/units.ts';
+import type { EngineName } from '../../store/api/store.ts';
+import type { Engine } from '../engine.ts';
+import type { Link } from './link.ts';
+import type { Processes } from './owners.ts';
+import type { Reconciler } from './reconciler.ts';
+import type { Records } from './records.ts';
+import type { Servers } from './servers.ts';
+import type { GatewayState } from './state.ts';
+
+export interface Member {
+  readonly id: string;
+  readonly url: string;
+}
+
+export interface GatewayConfig {
+  readonly engine: EngineName;
+  /** All nodes of the cluster, n1 first. */
+  readonly members: readonly Member[];
+  /** Identifies the cluster, and stays the same when the gateway is started again. */
+  readonly lineage: string;
+  readonly quorumTimeoutMs: Ms;
+  /** The settings at the start. The delays are written as for the option `--delay`. */
+  readonly quorum: number;
+  readonly delay: string;
+  readonly seed: number;
+}
+
+/** All that the gateway uses of its machine. The simulation (test/sim/gateway) has a model of each part. */
+export interface Host {
+  readonly engine: Engine;
+  /** By node. That of the primary is not in use. */
+  readonly links: readonly Link[];
+  readonly time: Time;
+  readonly records: Records;
+  readonly processes: Processes;
+}
+
+export interface Context extends GatewayState, Omit<Host, 'records'> {
+  readonly config: GatewayConfig;
+  readonly servers: Servers;
+  readonly reconciler: Reconciler;
+}

@@ -1,0 +1,58 @@
+/** Derives what each server and link should do from the state of the gateway. reconciler.ts carries it out. */
+import type { Ms } from '../../lib/units.ts';
+import type { Roles } from '../engine.ts';
+import type { GatewayState } from './state.ts';
+
+export type ServerRole =
+  /** Only this incarnation may take writes, because another one may have older data. */
+  | { readonly name: 'primary'; readonly incarnation: string | null; readonly epoch: number; readonly quorum: number }
+  | { readonly name: 'fenced' | 'retired' }
+  /** `isHeld` is null in a cluster without a hold. */
+  | { readonly name: 'replica'; readonly roles: Roles; readonly isHeld: boolean | null };
+
+export interface LinkState {
+  readonly delayMs: Ms;
+  readonly loss: number;
+  readonly isCut: boolean;
+  readonly isDelaySkipped: boolean;
+}
+
+/** Returns null for a server that is left as it is. */
+export function desiredRole(state: GatewayState, node: number): ServerRole | null {
+  const { phase, roles, change } = state.leadership;
+  const quorum = change?.kind === 'quorum' ? change.quorum : state.leadership.quorum;
+  const primary = { name: 'primary', incarnation: phase.incarnation, epoch: roles.epoch, quorum } as const;
+  const step = phase.name === 'promoting' ? phase.step : null;
+  if (step?.name === 'handing over' && node === step.candidate) return { ...primary, incarnation: null, epoch: roles.epoch + 1 };
+  if (node !== roles.primary) return { name: 'replica', roles, isHeld: state.hold.isOn ? shouldBeHeld(state, node) : null };
+  switch (step?.name ?? phase.name) {
+    // A server starts without taking writes. One that has outlived a gateway keeps its clients.
+    case 'opening':
+    case 'handing over':
+      return null;
+    case 'installing':
+    case 'open':
+    case 'draining':
+      return primary;
+    case 'retiring':
+      return { name: 'retired' };
+    default:
+      return { name: 'fenced' };
+  }
+}
+
+/** A replica that has to connect is released, because a paused standby does not connect, and counts only once it has caught up. */
+export function shouldBeHeld({ hold, replicas, leadership }: GatewayState, node: number): boolean {
+  return hold.isOn && !hold.isReleased && node !== leadership.roles.primary && !replicas.isConnecting(node);
+}
+
+/** A link gets its delay when its replica streams, because the handshakes of a database would otherwise take seconds. */
+export function desiredLink({ leadership, network, replicas, hold }: GatewayState, node: number): LinkState {
+  const { primary, source } = leadership.roles;
+  return {
+    delayMs: replicas.hasStreamed(node, leadership.route) ? network.delayOf(node, primary) : 0,
+    loss: network.lossOf(node),
+    isCut: network.isCut(node, source),
+    isDelaySkipped: hold.skipsDelays,
+  };
+}

@@ -1,0 +1,182 @@
+/**
+ * The state machine of the gateway, and the only owner of the epoch, the primary, the quorum and the phase. It calls no server:
+ * desired.ts derives from it what each server and link should do.
+ *
+ *   transition        from                        to           when
+ *   primaryStarted    any but promoting           opening      the primary's server has a new incarnation
+ *   foundOutdated     opening                     outdated     a replica has records that the primary lacks
+ *   foundCurrent      opening, outdated           installing   no replica has
+ *   installed         installing                  open         the server takes writes with the quorum
+ *   advancePromotion  any                         promoting    a promotion takes a step
+ *   commitPromotion   promoting                   installing   the candidate has all writes; it is the primary of the next epoch
+ *   abortPromotion    promoting                   installing   it failed, and the primary was installing or open before
+ *                     promoting                   opening      it failed, and the primary was opening or outdated before
+ *   elected           open                        open         the members of etcd have chosen another primary
+ *
+ * The first phase is `opening`. Only `open` admits writes. `claim`, `release` and `commitQuorum` leave the phase as it is.
+ *
+ * Invariants:
+ * - At most one change is under way. It claims the leadership before it reads anything, and only it can release its claim.
+ * - A promotion takes place when its term is durable. Before that it has changed nothing here, and afterwards it is never undone.
+ * - A verdict counts only for the phase object in which its observation began.
+ */
+import { assert } from '../../lib/assert.ts';
+import type { Ms } from '../../lib/units.ts';
+import type { Roles } from '../engine.ts';
+import type { Stored } from '../record-file.ts';
+import type { Term } from './term.ts';
+
+/** `incarnation` is that of the primary's server (`PrimaryControl.incarnationOf`); null until it has responded. */
+export type Phase =
+  | { readonly name: 'opening'; readonly incarnation: string | null; readonly since: Ms }
+  | { readonly name: 'outdated' | 'installing' | 'open'; readonly incarnation: string }
+  /** Here it is null unless the primary was installing or open. */
+  | { readonly name: 'promoting'; readonly incarnation: string | null; readonly step: PromotionStep };
+
+/**
+ * With an open primary: draining, fencing, catching up, retiring. Without one: detaching, catching up, retiring. Only PostgreSQL
+ * retires. etcd: draining, handing over.
+ */
+export type PromotionStep =
+  /** The gateway admits no write, and waits for those that are under way. */
+  | { readonly name: 'draining' }
+  /** The primary's server ends the writes of all clients. */
+  | { readonly name: 'fencing' }
+  /** It may not respond to that, so it also loses its replicas, and with them its quorum. */
+  | { readonly name: 'detaching' }
+  /** The receivers get the log of the source. While retiring, the old primary stops. */
+  | ({ readonly name: 'catching up' | 'retiring' } & Transfer)
+  | { readonly name: 'handing over'; readonly candidate: number };
+
+export interface Transfer {
+  readonly source: number;
+  /** That of the source when its log was assessed. */
+  readonly incarnation: string;
+  readonly receivers: readonly number[];
+}
+
+export type Change = { readonly kind: 'promotion' } | { readonly kind: 'quorum'; readonly quorum: number };
+
+export class Leadership {
+  readonly #file: Stored<Term>;
+  readonly #onChange: () => void;
+  #term: Term;
+  #quorum: number;
+  #phase: Phase = { name: 'opening', incarnation: null, since: 0 };
+  #change: Change | null = null;
+  #route = 0;
+
+  constructor(file: Stored<Term>, quorum: number, onChange: () => void) {
+    this.#file = file;
+    this.#term = file.value;
+    this.#quorum = quorum;
+    this.#onChange = onChange;
+  }
+
+  get phase(): Phase {
+    return this.#phase;
+  }
+
+  get roles(): Roles {
+    const { primary, epoch } = this.#term;
+    return { primary, epoch, source: this.transfer?.source ?? primary };
+  }
+
+  get transfer(): Transfer | null {
+    return this.#phase.name === 'promoting' && 'source' in this.#phase.step ? this.#phase.step : null;
+  }
+
+  /** The acknowledged quorum. */
+  get quorum(): number {
+    return this.#quorum;
+  }
+
+  get change(): Change | null {
+    return this.#change;
+  }
+
+  /** Grows whenever the connections of all replicas have to end. */
+  get route(): number {
+    return this.#route;
+  }
+
+  /** Returns false if another change is under way. A promotion displaces a change of the quorum, which may wait for a dead primary. */
+  claim(change: Change): boolean {
+    if (this.#change !== null && !(this.#change.kind === 'quorum' && change.kind === 'promotion')) return false;
+    this.#change = change;
+    this.#onChange();
+    return true;
+  }
+
+  release(change: Change): void {
+    if (this.#change !== change) return;
+    this.#change = null;
+    this.#onChange();
+  }
+
+  /** Returns false if the change was displaced. */
+  commitQuorum(change: Extract<Change, { kind: 'quorum' }>): boolean {
+    if (this.#change !== change) return false;
+    this.#quorum = change.quorum;
+    return true;
+  }
+
+  primaryStarted(seen: Phase, incarnation: string, now: Ms): boolean {
+    if (seen !== this.#phase || seen.name === 'promoting' || seen.incarnation === incarnation) return false;
+    this.#enter({ name: 'opening', incarnation, since: now });
+    return true;
+  }
+
+  foundOutdated(seen: Phase): void {
+    this.#move(seen, ['opening'], 'outdated');
+  }
+
+  foundCurrent(seen: Phase): void {
+    this.#move(seen, ['opening', 'outdated'], 'installing');
+  }
+
+  installed(seen: Phase): void {
+    this.#move(seen, ['installing'], 'open');
+  }
+
+  /** The file keeps the node that was promoted last, which leads again after the next start. */
+  elected(seen: Phase, primary: number): void {
+    if (seen !== this.#phase || seen.name !== 'open' || primary === this.#term.primary) return;
+    this.#term = { ...this.#term, primary };
+    this.#enter({ ...seen });
+  }
+
+  advancePromotion(step: PromotionStep): void {
+    assert(this.#change?.kind === 'promotion', 'a promotion claims the leadership first');
+    const { name, incarnation } = this.#phase;
+    if (step.name === 'detaching' || ('source' in step && step.source !== this.roles.source)) this.#route += 1;
+    this.#enter({ name: 'promoting', step, incarnation: name === 'opening' || name === 'outdated' ? null : incarnation });
+  }
+
+  /** @param incarnation that of the candidate when it was seen with all writes */
+  commitPromotion(candidate: number, incarnation: string, quorum: number): void {
+    assert(this.#phase.name === 'promoting', 'only a promotion that has begun can commit');
+    const term = { primary: candidate, epoch: this.#term.epoch + 1 };
+    this.#file.save(term);
+    this.#term = term;
+    this.#quorum = quorum;
+    this.#route += 1;
+    this.#enter({ name: 'installing', incarnation });
+  }
+
+  abortPromotion(): void {
+    const { name, incarnation } = this.#phase;
+    if (name !== 'promoting') return;
+    if (this.roles.source !== this.#term.primary) this.#route += 1;
+    this.#enter(incarnation === null ? { name: 'opening', incarnation, since: 0 } : { name: 'installing', incarnation });
+  }
+
+  #move(seen: Phase, from: readonly Phase['name'][], name: 'outdated' | 'installing' | 'open'): void {
+    if (seen === this.#phase && from.includes(seen.name) && seen.incarnation !== null) this.#enter({ name, incarnation: seen.incarnation });
+  }
+
+  #enter(phase: Phase): void {
+    this.#phase = phase;
+    this.#onChange();
+  }
+}

@@ -1,0 +1,167 @@
+/**
+ * Watches each node in a loop of its own, so that a frozen one delays no other. It records what it observes in the gateway's state, and
+ * calls the reconciler. No progress depends on a request for the status.
+ *
+ * A node that has settled gets one cheap call a second, because polls would distort measurements.
+ */
+import type { Ms } from '../../lib/units.ts';
+import { UNKNOWN_POSITION } from '../engine.ts';
+import type { Context } from './context.ts';
+import type { Opening } from './opening.ts';
+import { forgetReplicatedQuorums, recordRaisedQuorum } from './quorum-change.ts';
+import { NODE_STATUS_TIMEOUT_MS, type Observation } from './servers.ts';
+
+/** How often a restart is looked for. That needs no call while the connection to the server is open. */
+const TICK_MS: Ms = 100;
+const SETTLED_MS: Ms = 1_000;
+const HELD_MS: Ms = 200;
+/** A node that has not settled is polled after this share of the time since the last event, and at least after the shortest pause. */
+const BACKOFF = 1 / 16;
+const SHORTEST_PAUSE_MS: Ms = 5;
+/** During this time after the gateway's start, servers that do not respond are tried more often, because `up` and `exec` wait for them. */
+const START_MS: Ms = 10_000;
+const STARTING_MS: Ms = 25;
+
+interface Watch {
+  incarnation: string | null;
+  /** When something last happened that the node has to follow. */
+  eventAt: Ms;
+  dueAt: Ms;
+  endPause: () => void;
+}
+
+export class Monitor {
+  readonly #context: Context;
+  readonly #opening: Opening;
+  readonly #watches: readonly Watch[];
+  readonly #startedAt: Ms;
+  #isStopped = false;
+
+  constructor(context: Context, opening: Opening) {
+    this.#context = context;
+    this.#opening = opening;
+    this.#startedAt = context.time.now();
+    this.#watches = context.servers.all.map(() => ({
+      incarnation: null,
+      eventAt: context.time.now(),
+      dueAt: 0,
+      endPause: () => undefined,
+    }));
+  }
+
+  start(): void {
+    for (const [node, watch] of this.#watches.entries()) void this.#run(node, watch);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.wake();
+  }
+
+  /** Has the nodes polled at once, and then often. */
+  wake(nodes = this.#context.servers.all): void {
+    for (const node of nodes) Object.assign(this.#watches[node] as Watch, { eventAt: this.#context.time.now(), dueAt: 0 }).endPause();
+  }
+
+  async #run(node: number, watch: Watch): Promise<void> {
+    const { time } = this.#context;
+    while (!this.#isStopped) {
+      if (!(await this.#contact(node, watch)))
+        watch.dueAt = time.now() + (watch.incarnation === null && time.now() < this.#startedAt + START_MS ? STARTING_MS : TICK_MS);
+      else if (watch.dueAt <= time.now()) {
+        watch.dueAt = Number.POSITIVE_INFINITY;
+        // A request that needs this server reports its error.
+        const isSettled = await this.#poll(node).catch(() => false);
+        watch.dueAt = Math.min(watch.dueAt, time.now() + this.#pauseMs(node, watch, isSettled));
+      }
+      await new Promise<void>((resolve) => {
+        watch.endPause = resolve;
+        time.after(Math.min(TICK_MS, watch.dueAt - time.now()), resolve);
+      });
+    }
+  }
+
+  #pauseMs(node: number, { eventAt }: Watch, isSettled: boolean): Ms {
+    const { time, hold, engine, leadership } = this.#context;
+    if (node === leadership.roles.primary && engine.control === null) return TICK_MS;
+    const longestMs = hold.isOn ? HELD_MS : SETTLED_MS;
+    return isSettled ? longestMs : Math.min(longestMs, Math.max(SHORTEST_PAUSE_MS, BACKOFF * (time.now() - eventAt)));
+  }
+
+  /** Detects a restart. Returns false if the server does not accept a connection. */
+  async #contact(node: number, watch: Watch): Promise<boolean> {
+    const { servers, replicas, leadership } = this.#context;
+    const incarnation = await servers.incarnationOf(node).catch((error: Error) => this.#opening.failed(node, error));
+    if (incarnation === undefined) return false;
+    if (incarnation === watch.incarnation) return true;
+    if (watch.incarnation !== null) {
+      replicas.needsComparison(node);
+      replicas.connects(node);
+    }
+    watch.incarnation = incarnation;
+    this.wake([node, leadership.roles.primary]);
+    return true;
+  }
+
+  /** Returns true if the node has settled. */
+  async #poll(node: number): Promise<boolean> {
+    const { leadership, reconciler, engine } = this.#context;
+    if (node === leadership.roles.primary) await this.#opening.advance();
+    await reconciler.maintain(node);
+    const { phase, roles } = leadership;
+    // The next phase wakes a replica. During a promotion it may have to connect to the source.
+    if (phase.name !== 'open') return phase.name !== 'promoting' && node !== roles.primary;
+    if (engine.control === null) return this.#pollMember(node);
+    if (node !== roles.primary) return this.#pollReplica(node);
+    await recordRaisedQuorum(this.#context);
+    return forgetReplicatedQuorums(this.#context);
+  }
+
+  /** Follows the elections of etcd. */
+  async #pollMember(node: number): Promise<boolean> {
+    const { leadership, servers, replicas, reconciler } = this.#context;
+    const { phase, roles, route } = leadership;
+    const seen = await servers.tryObserve(node);
+    if (seen?.isElected) leadership.elected(phase, node);
+    else if (node === roles.primary) this.wake(servers.except(node));
+    if (!seen?.isStreaming) return replicas.hasStreamed(node, route);
+    replicas.streams(node, route);
+    reconciler.reconcileLinks();
+    return true;
+  }
+
+  async #pollReplica(node: number): Promise<boolean> {
+    const { leadership, servers, replicas, refills, reconciler, hold, network } = this.#context;
+    const { phase, roles, route } = leadership;
+    await this.#opening.compare(node);
+    const isComplete = refills.isComplete(node, await servers.incarnationOf(node));
+    if (isComplete && replicas.mayFollow(node) && replicas.isStreaming(node, route) && !hold.isOn) return true;
+    const seen = await servers.observe(node, NODE_STATUS_TIMEOUT_MS);
+    const isStreaming = (await this.#recordRefill(node, seen)) && seen.isStreaming;
+    // A hold lasts while the replica could not connect anyway.
+    const primary = await servers.awaitResponse(roles.primary, NODE_STATUS_TIMEOUT_MS, servers.incarnationOf(roles.primary));
+    if (phase !== leadership.phase || primary !== phase.incarnation) return false;
+    if (isStreaming) replicas.streams(node, route);
+    else if (!network.isCut(node, roles.primary)) replicas.connects(node);
+    reconciler.reconcileLinks();
+    await reconciler.reconcile(node);
+    return isStreaming;
+  }
+
+  /** Returns true if the replica is complete (refill-watch.ts). */
+  async #recordRefill(node: number, { incarnation, received, mayHaveLostWrites }: Observation): Promise<boolean> {
+    const { leadership, servers, replicas, refills } = this.#context;
+    const { phase, roles } = leadership;
+    if (mayHaveLostWrites) refills.forget(node);
+    if (mayHaveLostWrites || !replicas.mayFollow(node) || incarnation !== this.#watches[node]?.incarnation) return false;
+    if (refills.isComplete(node, incarnation)) return true;
+    let goal = refills.goalOf(node, incarnation);
+    if (goal === null) {
+      const primary = await servers.observe(roles.primary, NODE_STATUS_TIMEOUT_MS);
+      if (phase !== leadership.phase || !primary.isComplete || primary.received === UNKNOWN_POSITION) return false;
+      goal = primary.received;
+    }
+    refills.record({ node, incarnation, goal, isComplete: received >= goal });
+    return received >= goal;
+  }
+}

@@ -1,0 +1,130 @@
+/**
+ * Takes the primary from `opening` to `open` (leadership.ts), and compares the logs of the replicas with its own.
+ *
+ * Invariant: a primary opens after each of its starts, and only if no replica that responds has records that it lacks.
+ */
+import { within } from '../../io/wait.ts';
+import { list } from '../../lib/text.ts';
+import type { Ms } from '../../lib/units.ts';
+import type { Standing } from '../engine.ts';
+import type { Context } from './context.ts';
+import type { Phase } from './leadership.ts';
+
+/** How long a caller waits for a comparison. One of long logs goes on, and a later call gets its result. */
+const COMPARE_MS: Ms = 2_000;
+/** How long a primary that has started waits for replicas that are starting, too. */
+const REPLICAS_MS: Ms = 20_000;
+
+export class Opening {
+  readonly #context: Context;
+  readonly #comparisons = new Map<number, { readonly phase: Phase; readonly done: Promise<void> }>();
+  /** The replicas that have asked for the primary's log since its start, so they have read their own. */
+  readonly #asking = new Set<number>();
+  #obstacle: string | null = null;
+  #version = '';
+
+  constructor(context: Context) {
+    this.#context = context;
+  }
+
+  /** Why the last attempt to open the primary failed; null if it did not. */
+  get obstacle(): string | null {
+    return this.#obstacle;
+  }
+
+  /** That of the primary's server when it opened. */
+  get version(): string {
+    return this.#version;
+  }
+
+  /** Takes the primary as far as it can go now. Rejects if its server fails, and waits for a frozen one without limit. */
+  async advance(): Promise<void> {
+    const { leadership } = this.#context;
+    const { primary } = leadership.roles;
+    try {
+      await this.detectStart();
+      const obstacle = await this.#examine(leadership.phase);
+      await this.#install(leadership.phase);
+      this.#obstacle = obstacle;
+    } catch (error) {
+      this.failed(primary, error as Error);
+      throw error;
+    }
+  }
+
+  /** Records the error of a server as the obstacle, if it is the primary. */
+  failed(node: number, { message }: Error): undefined {
+    if (node === this.#context.leadership.roles.primary) this.#obstacle = message;
+  }
+
+  /** Closes a primary that has started again. */
+  async detectStart(): Promise<void> {
+    const { leadership, servers, replicas, time } = this.#context;
+    const { phase, roles } = leadership;
+    if (phase.name === 'promoting' || !leadership.primaryStarted(phase, await servers.incarnationOf(roles.primary), time.now())) return;
+    this.#asking.clear();
+    for (const node of servers.all) replicas.needsComparison(node);
+  }
+
+  asksForLog(node: number): void {
+    this.#asking.add(node);
+  }
+
+  /** Compares a replica that is not known to fit the primary. One that was excluded may have got a new copy. */
+  async compare(node: number): Promise<void> {
+    const { leadership, replicas, time } = this.#context;
+    const { phase, roles } = leadership;
+    if (replicas.mayFollow(node) || node === roles.primary || phase.incarnation === null) return;
+    // A promoted node has no record of its epoch before it is installed, so the logs that it replaces would seem to be ahead.
+    if (phase.name === 'installing' || phase.name === 'promoting') return;
+    let comparison = this.#comparisons.get(node);
+    if (comparison?.phase !== phase) {
+      comparison = { phase, done: this.#compare(node, phase) };
+      this.#comparisons.set(node, comparison);
+    }
+    await within(COMPARE_MS, comparison.done, time);
+  }
+
+  async #compare(node: number, phase: Phase): Promise<void> {
+    const { engine, leadership, replicas, servers } = this.#context;
+    const { primary } = leadership.roles;
+    // A standby of PostgreSQL may reject queries until it has received more of the log.
+    const needsLog = (error: unknown): Standing | null => (this.#asking.has(node) && engine.isServerError(error) ? 'unknown' : null);
+    const standing = await (engine.control?.compareLog(node, primary).catch(needsLog) ?? 'contained');
+    const incarnation = await servers.incarnationOf(primary).catch(() => null);
+    if (phase !== leadership.phase) return;
+    this.#comparisons.delete(node);
+    if (standing !== null && incarnation === phase.incarnation) replicas.compared(node, standing, phase.name === 'open');
+  }
+
+  /** Returns what the primary waits for; null if it does not. */
+  async #examine(phase: Phase): Promise<string | null> {
+    if (phase.name !== 'opening' && phase.name !== 'outdated') return null;
+    const { leadership, replicas, servers, processes, time } = this.#context;
+    const others = servers.except(leadership.roles.primary);
+    await Promise.all(others.map((node) => this.compare(node)));
+    if (replicas.isPrimaryOutdated) {
+      leadership.foundOutdated(phase);
+      return whyOutdated(this.#context);
+    }
+    const starting = others.filter((node) => !replicas.isCompared(node) && processes.isRunning(node));
+    if (starting.length > 0 && phase.name === 'opening' && time.now() - phase.since < REPLICAS_MS)
+      return `its log is compared with that of ${list(servers.idsOf(starting))} first`;
+    leadership.foundCurrent(phase);
+    return null;
+  }
+
+  async #install(phase: Phase): Promise<void> {
+    if (phase.name !== 'installing') return;
+    const { leadership, reconciler, refills, engine } = this.#context;
+    const { primary } = leadership.roles;
+    this.#version = await engine.version(primary).catch(() => this.#version);
+    await reconciler.reconcile(primary);
+    if (phase === leadership.phase && engine.control !== null) refills.primaryOpened(primary, phase.incarnation);
+    leadership.installed(phase);
+  }
+}
+
+export function whyOutdated({ servers, replicas }: Context): string {
+  return `it lacks writes that are on ${list(servers.idsOf(replicas.ahead))}`;
+}

@@ -1,0 +1,140 @@
+/**
+ * Brings servers and links to their desired state (desired.ts). No other code of the gateway changes a role, a setting or a link.
+ *
+ * Invariant: a server gets one change at a time, however long it takes. So a call that takes effect after its caller has given up is
+ * followed by the one that corrects it.
+ */
+import { hash53 } from '../../lib/prng.ts';
+import type { Engine } from '../engine.ts';
+import { SingleFlight } from '../single-flight.ts';
+import { desiredLink, desiredRole, type ServerRole, shouldBeHeld } from './desired.ts';
+import type { Link } from './link.ts';
+import type { GatewayState } from './state.ts';
+
+interface Progress {
+  readonly passes: SingleFlight<void>;
+  /** The last role that this incarnation has taken completely; null after an attempt to give it another one. */
+  role: ServerRole | null;
+  incarnation: string;
+  /** True from an attempt to change the quorum or the hold of that role until one succeeds. */
+  isUncertain: boolean;
+  isMaintenanceDue: boolean;
+}
+
+export class Reconciler {
+  readonly #state: GatewayState;
+  readonly #engine: Engine;
+  readonly #links: readonly Link[];
+  readonly #servers: readonly Progress[];
+  #route: number;
+  #seeding: object | null = null;
+
+  constructor(state: GatewayState, engine: Engine, links: readonly Link[]) {
+    this.#state = state;
+    this.#engine = engine;
+    this.#links = links;
+    this.#route = state.leadership.route;
+    this.#servers = links.map((_, node) => {
+      const passes = new SingleFlight(() => this.#pass(node));
+      return { passes, role: null, incarnation: '', isUncertain: false, isMaintenanceDue: false };
+    });
+  }
+
+  /** Takes effect at once. */
+  reconcileLinks(): void {
+    const { route } = this.#state.leadership;
+    const { seeding } = this.#state.network;
+    for (const [node, link] of this.#links.entries()) {
+      // This comes first. Otherwise a link that is no longer cut would deliver what it has of the old source.
+      if (route !== this.#route) link.reset();
+      if (seeding !== this.#seeding) link.seed(hash53(seeding.seed, `${node}`));
+      const { delayMs, loss, isCut, isDelaySkipped } = desiredLink(this.#state, node);
+      Object.assign(link, { delayMs, loss, isDelaySkipped });
+      if (link.isCut !== isCut) link.isCut = isCut;
+      if (this.#engine.control?.pausesReplay === false) link.setHeld(shouldBeHeld(this.#state, node));
+    }
+    [this.#route, this.#seeding] = [route, seeding];
+  }
+
+  /** Returns when the server has a role that was desired after this call. Waits for a frozen server without limit. */
+  reconcile(node: number): Promise<void> {
+    return this.#progressOf(node).passes.ask();
+  }
+
+  /** Like `reconcile`, and also repairs what the server has changed by itself (`PrimaryControl.maintain`). */
+  maintain(node: number): Promise<void> {
+    this.#progressOf(node).isMaintenanceDue = true;
+    return this.reconcile(node);
+  }
+
+  /** Returns the role that the server is known to have; null while it changes. */
+  roleOf(node: number): ServerRole | null {
+    const { role, isUncertain } = this.#progressOf(node);
+    return isUncertain ? null : role;
+  }
+
+  async #pass(node: number): Promise<void> {
+    const server = this.#progressOf(node);
+    const incarnation = (await this.#engine.control?.incarnationOf(node)) ?? '';
+    if (incarnation !== server.incarnation) Object.assign(server, { incarnation, role: null });
+    const role = desiredRole(this.#state, node);
+    if (role === null) return;
+    const requireWanted = (): void => {
+      if (!isSameRole(desiredRole(this.#state, node), role)) throw new Error('its role has changed');
+    };
+    const isNew = !isSameRole(server.role, role);
+    const isMaintained = (isNew && role.name === 'replica') || server.isMaintenanceDue;
+    server.isMaintenanceDue = false;
+    if (isNew) {
+      server.role = null;
+      await this.#take(node, role, requireWanted);
+    }
+    if (isMaintained && role.name !== 'retired') {
+      requireWanted();
+      const onDiscard = (): void => this.#state.refills.forget(node);
+      await this.#engine.control?.maintain(node, this.#state.leadership.roles, { requireWanted, onDiscard });
+    }
+    if (!isNew && !server.isUncertain && settingOf(server.role) === settingOf(role)) {
+      // Repairing the replication may have started a replay.
+      if (isMaintained && role.name === 'replica') await this.#set(node, role);
+      return;
+    }
+    server.isUncertain = true;
+    // A new primary has its quorum already.
+    if (!isNew || role.name !== 'primary') await this.#set(node, role);
+    Object.assign(server, { role, isUncertain: false });
+  }
+
+  async #take(node: number, role: ServerRole, requireWanted: () => void): Promise<void> {
+    const { control } = this.#engine;
+    if (role.name === 'fenced') await control?.fence(node);
+    if (role.name === 'retired') await control?.retire?.(node);
+    // A member that the others have elected leads already.
+    if (role.name !== 'primary' || (control === null && this.#state.leadership.phase.name === 'open')) return;
+    if (control !== null && role.incarnation !== this.#progressOf(node).incarnation) throw new Error('it has started again');
+    this.#state.quorums.willUse(role.quorum);
+    await this.#engine.lead(node, { epoch: role.epoch, quorum: role.quorum, requireWanted });
+  }
+
+  async #set(node: number, role: ServerRole): Promise<void> {
+    if (role.name === 'primary') await this.#engine.setQuorum?.(node, role.quorum);
+    if (role.name === 'replica' && role.isHeld !== null) await this.#engine.control?.setHeld(node, role.isHeld);
+  }
+
+  #progressOf(node: number): Progress {
+    return this.#servers[node] as Progress;
+  }
+}
+
+/** Ignores the setting. */
+function isSameRole(a: ServerRole | null, b: ServerRole): boolean {
+  if (a?.name === 'primary' && b.name === 'primary') return a.epoch === b.epoch;
+  if (a?.name === 'replica' && b.name === 'replica') return a.roles.epoch === b.roles.epoch && a.roles.source === b.roles.source;
+  return a?.name === b.name;
+}
+
+/** Returns what can change while a server keeps its role. */
+function settingOf(role: ServerRole | null): number | boolean | null {
+  if (role?.name === 'primary') return role.quorum;
+  return role?.name === 'replica' ? role.isHeld : null;
+}

@@ -1,0 +1,47 @@
+/** The files in which the gateway keeps what must outlive it. */
+import { existsSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import * as z from 'zod/mini';
+import { RecordFile, type Stored } from '../record-file.ts';
+import { markTerm, persistTerm, readTerm, type Term } from './term.ts';
+
+const quorumsSchema = z.object({ recent: z.int(), earlier: z.array(z.object({ quorum: z.int(), through: z.number() })) });
+/** `goal` is the position that the node must reach. Earlier versions wrote null until they had observed the primary. */
+const refillsSchema = z.array(z.object({ node: z.int(), incarnation: z.string(), goal: z.nullable(z.number()), isComplete: z.boolean() }));
+
+export interface Records {
+  /** The driver reads it, too, because it copies the data of the primary. */
+  readonly term: Stored<Term>;
+  readonly quorums: Stored<z.infer<typeof quorumsSchema>>;
+  readonly refills: Stored<z.infer<typeof refillsSchema>>;
+  readonly diverged: Stored<number[]>;
+  readonly hold: Stored<boolean>;
+}
+
+/** Throws `io` if it is not known which node is the primary. */
+export function openRecords(termFile: string, nodes: number, quorum: number): Records {
+  const directory = dirname(termFile);
+  const term = readTerm(termFile, nodes);
+  markTerm(termFile);
+  // A new cluster and one of an earlier version have no file. If it is damaged, any quorum may have been in force.
+  const recent = existsSync(join(directory, 'quorums.json')) ? 0 : quorum;
+  const holdFile = join(directory, 'hold');
+  return {
+    term: storedBy(term, (next) => persistTerm(termFile, next)),
+    quorums: new RecordFile(directory, 'quorums.json', quorumsSchema, { recent, earlier: [] }),
+    refills: new RecordFile(directory, 'refills.json', refillsSchema, []),
+    diverged: new RecordFile(directory, 'diverged.json', z.array(z.number()), []),
+    hold: storedBy(existsSync(holdFile), () => writeFileSync(holdFile, '')),
+  };
+}
+
+function storedBy<T>(value: T, write: (value: T) => void): Stored<T> {
+  const stored = {
+    value,
+    save: (next: T): void => {
+      write(next);
+      stored.value = next;
+    },
+  };
+  return stored;
+}

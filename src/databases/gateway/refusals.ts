@@ -1,0 +1,30 @@
+/** The reasons for which several kinds of requests are refused before they change anything. */
+import { KvctlError } from '../../lib/errors.ts';
+import { suggest } from '../../lib/suggested-command.ts';
+import { quorumLimit } from '../traits.ts';
+import type { Context, Member } from './context.ts';
+import { whyOutdated } from './opening.ts';
+
+/** Throws `not_leader`, naming the leader. */
+export function requireLeader({ leadership, config, servers }: Context, node: number): void {
+  const { primary } = leadership.roles;
+  if (node === primary) return;
+  const { id, url } = config.members[primary] as Member;
+  const message = `expected a call to the leader ${id}, got one to ${servers.idOf(node)}`;
+  throw new KvctlError('not_leader', message, { leader: id, leader_url: url });
+}
+
+export function notOpenError(context: Context): KvctlError {
+  const isOutdated = context.leadership.phase.name === 'outdated';
+  const why = isOutdated
+    ? `${whyOutdated(context)}: ${suggest('status')} shows which promotion keeps them`
+    : `${context.servers.title} is changing it: ask again`;
+  return new KvctlError('not_open', `expected a primary that takes writes, but ${why}`, isOutdated ? { missing: [] } : {});
+}
+
+/** Throws `invalid_quorum`. */
+export function requireQuorumInRange({ config }: Context, quorum: number): void {
+  const { most, why } = quorumLimit(config.engine, config.members.length - 1);
+  if (quorum >= 0 && quorum <= most) return;
+  throw new KvctlError('invalid_quorum', `expected a quorum from 0 to ${most} ${why}, got ${quorum}`, { got: quorum });
+}

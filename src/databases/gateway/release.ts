@@ -1,0 +1,30 @@
+/** Releases the hold (hold.ts) for the time of a request. */
+import type { Ms } from '../../lib/units.ts';
+import { isRefused } from '../engine.ts';
+import type { Context } from './context.ts';
+import type { ReleaseReason } from './hold.ts';
+import { POLL_TIMEOUT_MS } from './servers.ts';
+
+/** How long a replica may take to stop applying. MariaDB first completes the transactions that it has begun. */
+const PAUSE_MS: Ms = 10_000;
+
+/** A catch-up throws `storage_failed` if a replica that runs could not be held again. A promotion has taken place even then. */
+export async function whileReleased<T>(context: Context, reason: ReleaseReason, work: () => Promise<T>): Promise<T> {
+  const endRelease = context.hold.release(reason);
+  await reconcileReplicas(context, POLL_TIMEOUT_MS);
+  const [result] = await Promise.allSettled([work()]);
+  endRelease();
+  const mustHold = reason === 'catch-up' && result.status === 'fulfilled';
+  const [failure] = await reconcileReplicas(context, mustHold ? PAUSE_MS : POLL_TIMEOUT_MS);
+  if (result.status === 'rejected') throw result.reason;
+  if (mustHold && failure !== undefined) throw failure;
+  return result.value;
+}
+
+/** Returns the errors of the replicas that run. */
+async function reconcileReplicas({ hold, reconciler, servers, leadership }: Context, timeoutMs: Ms): Promise<Error[]> {
+  reconciler.reconcileLinks();
+  const nodes = hold.isOn ? servers.except(leadership.roles.primary) : [];
+  const results = await Promise.allSettled(nodes.map((node) => servers.awaitResponse(node, timeoutMs, reconciler.reconcile(node))));
+  return results.flatMap((result) => (result.status === 'rejected' && !isRefused(result.reason.cause) ? result.reason : []));
+}

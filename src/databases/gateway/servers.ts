@@ -1,0 +1,119 @@
+/** Observes the servers of a cluster, with timeouts and with the errors of kvctl's API. It only reads. */
+import { type Time, tryWithin, within } from '../../io/wait.ts';
+import { KvctlError } from '../../lib/errors.ts';
+import { suggest } from '../../lib/suggested-command.ts';
+import type { Ms } from '../../lib/units.ts';
+import { asKvctlError } from '../../store/node/response.ts';
+import type { Engine, EngineStatus } from '../engine.ts';
+import type { GatewayState } from './state.ts';
+
+/** The timeout for polling one node among many. A frozen node never responds. */
+export const POLL_TIMEOUT_MS: Ms = 400;
+/** The timeout if a request is about this node alone. It is longer, so that a slow node is not reported as unreachable. */
+export const NODE_STATUS_TIMEOUT_MS: Ms = 2_000;
+
+export interface Observation extends EngineStatus {
+  readonly incarnation: string;
+  /** True if the node is known to have all writes that it has ever acknowledged. For the primary: if it is open. */
+  readonly isComplete: boolean;
+}
+
+interface ServersOptions {
+  readonly state: GatewayState;
+  readonly engine: Engine;
+  readonly time: Time;
+  /** The ids of all nodes, n1 first. */
+  readonly ids: readonly string[];
+  /** The name of the database. */
+  readonly title: string;
+}
+
+export class Servers {
+  readonly title: string;
+  /** The indexes of all nodes. */
+  readonly all: readonly number[];
+  readonly #options: ServersOptions;
+
+  constructor(options: ServersOptions) {
+    this.#options = options;
+    this.title = options.title;
+    this.all = [...options.ids.keys()];
+  }
+
+  idOf(node: number): string {
+    return this.#options.ids[node] ?? '';
+  }
+
+  idsOf(nodes: readonly number[]): string[] {
+    return nodes.map((node) => this.idOf(node));
+  }
+
+  except(node: number): number[] {
+    return this.all.filter((other) => other !== node);
+  }
+
+  /** See `PrimaryControl.incarnationOf`. Members that elect their primary protect their logs themselves, and need none. */
+  async incarnationOf(node: number): Promise<string> {
+    return (await this.#options.engine.control?.incarnationOf(node)) ?? '';
+  }
+
+  /** Throws `storage_failed` after a timeout or an error of the database. */
+  observe(node: number, timeoutMs = POLL_TIMEOUT_MS): Promise<Observation> {
+    return this.awaitResponse(node, timeoutMs, this.#observe(node));
+  }
+
+  tryObserve(node: number, timeoutMs = POLL_TIMEOUT_MS): Promise<Observation | null> {
+    return tryWithin(timeoutMs, this.#observe(node), this.#options.time);
+  }
+
+  async #observe(node: number): Promise<Observation> {
+    const { engine, state } = this.#options;
+    const incarnation = await this.incarnationOf(node);
+    const isComplete = (): boolean => {
+      const { phase, roles } = state.leadership;
+      return node === roles.primary
+        ? phase.name === 'open' && phase.incarnation === incarnation
+        : state.refills.isComplete(node, incarnation);
+    };
+    const wasComplete = isComplete();
+    const status = await engine.status(node);
+    if ((await this.incarnationOf(node)) !== incarnation) throw new Error('it has started again');
+    return { ...status, incarnation, isComplete: engine.control === null || (wasComplete && isComplete() && !status.mayHaveLostWrites) };
+  }
+
+  /** See `Engine.whyReplicaIsStuck`. */
+  async whyReplicaIsStuck(node: number, behind = Number.POSITIVE_INFINITY): Promise<string | null> {
+    const { engine, state, time } = this.#options;
+    const { primary } = state.leadership.roles;
+    return state.replicas.whyExcluded(node, primary) ?? tryWithin(POLL_TIMEOUT_MS, engine.whyReplicaIsStuck(node, behind, primary), time);
+  }
+
+  /** See `PrimaryControl.whyReplayIsBlocked`. */
+  async whyReplayIsBlocked(node: number): Promise<string | null> {
+    const { engine, time } = this.#options;
+    const asked = engine.control?.whyReplayIsBlocked?.(node);
+    return asked === undefined ? null : tryWithin(POLL_TIMEOUT_MS, asked, time);
+  }
+
+  /** Awaits a call to a node's database. Throws `storage_failed` if it fails or times out. */
+  async awaitResponse<T>(node: number, timeoutMs: Ms, work: Promise<T>): Promise<T> {
+    // Wrapped, so that a result of null differs from a timeout.
+    const wrapped = work.then((value) => ({ value }));
+    const response = await within(timeoutMs, wrapped, this.#options.time).catch((error) => {
+      throw this.translateError(node, error);
+    });
+    if (response === null) throw this.translateError(node, new Error(`nothing came within ${Math.max(0, Math.round(timeoutMs))} ms`));
+    return response.value;
+  }
+
+  /** Translates an error of the engine: the database did not respond, it returned an error, or this is a bug of kvctl. */
+  translateError(node: number, cause: unknown): KvctlError {
+    if (cause instanceof KvctlError || cause instanceof TypeError || cause instanceof RangeError) return asKvctlError(cause);
+    const id = this.idOf(node);
+    const why = (cause as Error).message;
+    const message = this.#options.engine.isServerError(cause)
+      ? `expected ${this.title} of ${id} to do this, but it answered: ${why}`
+      : `expected ${this.title} of ${id} to answer, but it does not (${why}): ${suggest('status')} shows whether it runs`;
+    return new KvctlError('storage_failed', message, { node: id }, cause);
+  }
+}

@@ -1,0 +1,16 @@
+/** The owners of the gateway's state. None of them waits, or calls a server. */
+import type { Hold } from './hold.ts';
+import type { Leadership } from './leadership.ts';
+import type { GatewayNetwork } from './network.ts';
+import type { EarlierQuorums } from './quorum.ts';
+import type { RefillWatch } from './refill-watch.ts';
+import type { Replicas } from './replicas.ts';
+
+export interface GatewayState {
+  readonly leadership: Leadership;
+  readonly replicas: Replicas;
+  readonly refills: RefillWatch;
+  readonly quorums: EarlierQuorums;
+  readonly network: GatewayNetwork;
+  readonly hold: Hold;
+}

@@ -1,0 +1,62 @@
+/** Collects the observations on which a promotion is assessed (assessment.ts). It only reads. */
+import { tryWithin } from '../../io/wait.ts';
+import type { Ms } from '../../lib/units.ts';
+import { type Standing, UNKNOWN_POSITION } from '../engine.ts';
+import { type Assessment, assess, type Candidacy, notLosslessError } from './assessment.ts';
+import type { Context } from './context.ts';
+import { NODE_STATUS_TIMEOUT_MS, type Observation } from './servers.ts';
+
+export interface SurveyOrder extends Candidacy {
+  readonly force: boolean;
+  /** How long another node may take to respond. After that it counts as missing. */
+  readonly statusMs: Ms;
+}
+
+/** Throws `not_lossless` if acknowledged writes could be lost, unless that is forced; `storage_failed` if the candidate does not respond. */
+export async function survey(context: Context, order: SurveyOrder, asked: readonly number[]): Promise<Assessment> {
+  const { servers, network, replicas, leadership } = context;
+  const { candidate, statusMs, force } = order;
+  const observe = (node: number): Promise<Observation | null> | null => {
+    if (node === candidate) return servers.observe(node, NODE_STATUS_TIMEOUT_MS);
+    return asked.includes(node) && !network.isCut(candidate, node) ? servers.tryObserve(node, statusMs) : null;
+  };
+  const seen = await Promise.all(servers.all.map(observe));
+  const first = assess(context, order, seen, replicas.diverged);
+  const assessment = assess(context, order, seen, [...first.diverged, ...(await findDiverged(context, order, first))]);
+  if (assessment.isLossless) return assessment;
+  if (force) return { ...assessment, source: await sourceOfForced(context, order, assessment) };
+  throw notLosslessError(order, assessment, leadership.quorum, (nodes) => servers.idsOf(nodes));
+}
+
+/**
+ * Returns the nodes whose logs differ from that of the source at the same positions. That happens if a primary lost the end of its log
+ * and went on while they were away, so it is possible only if one of the two is not known to fit the primary.
+ */
+async function findDiverged(context: Context, order: SurveyOrder, { observations, source, isLossless }: Assessment): Promise<number[]> {
+  const { servers, replicas, leadership } = context;
+  const { primary } = leadership.roles;
+  const fits = (node: number): boolean => node === primary || replicas.mayFollow(node);
+  const isKnown = (node: number): boolean => node !== primary && (observations[node]?.received ?? UNKNOWN_POSITION) !== UNKNOWN_POSITION;
+  const doubtful = servers.except(source).filter((node) => isLossless && isKnown(node) && !(fits(node) && fits(source)));
+  const standings = await Promise.all(doubtful.map((node) => compare(context, order, node, source)));
+  return doubtful.filter((_, index) => standings[index] === 'ahead');
+}
+
+/** A node without a position may still have the most, and a forced promotion should keep that. */
+async function sourceOfForced(context: Context, order: SurveyOrder, assessment: Assessment): Promise<number> {
+  const { observations, diverged } = assessment;
+  const { primary } = context.leadership.roles;
+  let { source } = assessment;
+  if (order.gather === 'none' || source === primary || diverged.includes(source)) return source;
+  for (const [node, seen] of observations.entries()) {
+    if (seen?.received !== UNKNOWN_POSITION || [source, primary, ...diverged].includes(node)) continue;
+    const standing = await compare(context, order, node, source);
+    const lead = seen.head - (observations[source]?.head ?? 0);
+    if (standing === 'ahead' || (standing === 'unknown' && (lead > 0 || (lead === 0 && node === order.candidate)))) source = node;
+  }
+  return source;
+}
+
+async function compare({ engine, time }: Context, { statusMs }: SurveyOrder, node: number, other: number): Promise<Standing> {
+  return (engine.control && (await tryWithin(statusMs, engine.control.compareLog(node, other), time))) ?? 'unknown';
+}

@@ -1,0 +1,187 @@
+/**
+ * Takes the steps of a promotion (leadership.ts) up to its commit. Each step changes only the leadership, and waits for the reconciler.
+ *
+ * Invariant: no write is acknowledged after the positions were read that the candidate has to reach.
+ */
+import { type PollOptions, retryUntilSuccess, tryWithin, until } from '../../io/wait.ts';
+import { KvctlError } from '../../lib/errors.ts';
+import type { Ms } from '../../lib/units.ts';
+import { type Assessment, nodeWithLongestLog, type Observations } from './assessment.ts';
+import type { Context } from './context.ts';
+import type { Transfer } from './leadership.ts';
+import { renewed } from './log-status.ts';
+import { type Observation, POLL_TIMEOUT_MS } from './servers.ts';
+import { type SurveyOrder, survey } from './survey.ts';
+
+/** How long a promotion waits at most for writes that are under way, and for a primary to stop. */
+const DRAIN_MS: Ms = 1_000;
+/** How long the candidate may take to receive the last records of a primary that has stopped. */
+const END_OF_LOG_MS: Ms = 3_000;
+const POLL_MS: Ms = 5;
+
+export interface TakeoverOrder extends SurveyOrder {
+  readonly quorum: number;
+  readonly deadline: Ms;
+}
+
+export interface Inheritance {
+  readonly assessment: Assessment;
+  /** The candidate with all that it has of the earlier epochs. */
+  readonly candidate: Observation;
+}
+
+export class Takeover {
+  readonly #context: Context;
+  readonly #order: TakeoverOrder;
+  readonly #oldPrimary: number;
+
+  constructor(context: Context, order: TakeoverOrder) {
+    this.#context = context;
+    this.#order = order;
+    this.#oldPrimary = context.leadership.roles.primary;
+  }
+
+  /** Returns when the promotion has committed. After an error it has not, and the caller aborts it. */
+  async run(before: Assessment): Promise<Inheritance> {
+    const { leadership, replicas, quorums, engine } = this.#context;
+    const { candidate, quorum } = this.#order;
+    const assessment = await this.#stopWrites(before);
+    const transfer = this.#transferOf(assessment);
+    if (engine.control !== null) leadership.advancePromotion({ name: 'catching up', ...transfer });
+    if (transfer.source !== candidate) await this.#catchUp(assessment);
+    await this.#awaitReplay(assessment);
+    if (engine.control === null) await this.#handOver();
+    if (engine.control?.retire !== undefined && candidate !== this.#oldPrimary) await this.#retire(transfer);
+    const seen = await this.#observeUnchanged(candidate, assessment);
+    quorums.willUse(quorum);
+    leadership.commitPromotion(candidate, seen.incarnation, quorum);
+    replicas.promoted(candidate);
+    return { assessment, candidate: seen };
+  }
+
+  /** Returns when the old primary can acknowledge no more writes, with an assessment that still holds then. */
+  async #stopWrites(before: Assessment): Promise<Assessment> {
+    const { leadership, quorums, engine, reconciler, servers, time } = this.#context;
+    const { candidate, gather, deadline } = this.#order;
+    const primary = this.#oldPrimary;
+    const isPlanned = before.source === primary && candidate !== primary;
+    if (isPlanned) {
+      leadership.advancePromotion({ name: 'draining' });
+      await until(() => quorums.pending.size === 0, this.#pollUntil(Math.min(deadline, time.now() + DRAIN_MS)));
+    }
+    if (engine.control === null) return before;
+    leadership.advancePromotion({ name: isPlanned ? 'fencing' : 'detaching' });
+    if (isPlanned) return this.#reconcile(primary).then(() => before);
+    await tryWithin(POLL_TIMEOUT_MS, reconciler.reconcile(primary), time);
+    const responders = servers.all.filter((node) => !before.unreachable.includes(node));
+    return gather === 'none' ? before : survey(this.#context, this.#order, responders);
+  }
+
+  /** Besides the candidate, only replicas that are known to have no more than the source may connect, because it may overwrite them. */
+  #transferOf({ source, observations }: Assessment): Transfer {
+    const { servers, replicas } = this.#context;
+    const { candidate, gather } = this.#order;
+    const isBehind = (node: number): boolean => gather === 'all' && observations[node]?.isComplete === true && replicas.mayFollow(node);
+    const receivers = servers.except(source).filter((node) => node === candidate || isBehind(node));
+    return { source, receivers, incarnation: (observations[source] as Observation).incarnation };
+  }
+
+  /** Returns once the candidate has applied all that the source has. */
+  async #catchUp(assessment: Assessment): Promise<void> {
+    const { servers, engine } = this.#context;
+    const { candidate } = this.#order;
+    const { source, observations } = assessment;
+    if (engine.control !== null) await this.#reconcile(source);
+    let goal = await this.#observeUnchanged(source, assessment);
+    // The assessment has counted only what such a source has applied.
+    if (observations[source]?.hasReplayFailed) goal = { ...goal, received: goal.position };
+    const isCaughtUp = async (): Promise<boolean> => {
+      goal = await renewed(servers, source, goal).catch(() => goal);
+      const seen = await servers.tryObserve(candidate);
+      // After a crash of the primary, the received log can end within a record, and that end is never applied.
+      const toApply = engine.appliesLogOnPromotion ? goal.position : goal.received;
+      return seen !== null && seen.log === goal.log && seen.received >= goal.received && seen.position >= toApply;
+    };
+    if (await until(isCaughtUp, this.#pollUntil())) return;
+    const isPlanned = source === this.#oldPrimary;
+    const why = (await this.#whyNotReplaying(candidate)) ?? (isPlanned ? null : await this.#whyNotReplaying(source));
+    if (why !== null) throw this.#notPromotedError(why);
+    const [id, other] = servers.idsOf([candidate, source]);
+    const advice = isPlanned ? 'ask again' : `ask again, or promote ${other}`;
+    throw new KvctlError('not_open', `expected ${id} to receive in time what only ${other} has: ${advice}`);
+  }
+
+  /** Returns once the candidate has applied what it has received, because the commit cannot be undone. */
+  async #awaitReplay(assessment: Assessment): Promise<void> {
+    const { servers, engine } = this.#context;
+    const { candidate } = this.#order;
+    if (assessment.observations[candidate]?.hasReplayFailed) return;
+    const isReplayed = async (): Promise<boolean> => {
+      const { position, received } = await this.#observeUnchanged(candidate, assessment);
+      return position >= received || (engine.appliesLogOnPromotion === true && (await servers.whyReplayIsBlocked(candidate)) === null);
+    };
+    if (await until(isReplayed, this.#pollUntil())) return;
+    throw this.#notPromotedError((await this.#whyNotReplaying(candidate)) ?? 'it has not applied its log in time: ask again');
+  }
+
+  async #handOver(): Promise<void> {
+    const { candidate } = this.#order;
+    this.#context.leadership.advancePromotion({ name: 'handing over', candidate });
+    await this.#reconcile(candidate);
+  }
+
+  /**
+   * Stops the old primary. The candidate then receives what other replicas got from it until it stopped, which are the server's own
+   * records: a replica that is ahead of the new primary could never follow it. If this takes too long, the promotion goes on without it.
+   */
+  async #retire(transfer: Transfer): Promise<void> {
+    const { leadership, reconciler, servers, time } = this.#context;
+    const { candidate } = this.#order;
+    leadership.advancePromotion({ name: 'retiring', ...transfer });
+    await tryWithin(DRAIN_MS, reconciler.reconcile(this.#oldPrimary), time);
+    if (transfer.source !== this.#oldPrimary || transfer.receivers.length === 1) return;
+    const limit = time.now() + END_OF_LOG_MS;
+    let seen: Observations = [];
+    const haveStoppedReceiving = async (): Promise<boolean> => {
+      seen = await Promise.all(servers.all.map((node) => (transfer.receivers.includes(node) ? servers.tryObserve(node) : null)));
+      return seen.every((each) => each?.isStreaming !== true);
+    };
+    await until(haveStoppedReceiving, this.#pollUntil(limit));
+    const source = nodeWithLongestLog(seen, candidate);
+    const goal = seen[source];
+    if (source === candidate || goal == null) return;
+    leadership.advancePromotion({ name: 'retiring', source, incarnation: goal.incarnation, receivers: [candidate] });
+    await until(async () => ((await servers.tryObserve(candidate))?.received ?? 0) >= goal.received, this.#pollUntil(limit));
+  }
+
+  /**
+   * Retries until the deadline, because a server that was just reconfigured may be slow. Throws `not_open` if the node may no longer have
+   * the log for which it was chosen.
+   */
+  async #observeUnchanged(node: number, { observations, source }: Assessment): Promise<Observation> {
+    const { servers } = this.#context;
+    const seen = await retryUntilSuccess(() => servers.observe(node), this.#pollUntil());
+    const { incarnation, received } = observations[node] as Observation;
+    if (seen.incarnation === incarnation && (node !== source || seen.received >= received)) return seen;
+    throw this.#notPromotedError(`${servers.idOf(node)} restarted or discarded a part of its log meanwhile: ask again`);
+  }
+
+  #reconcile(node: number): Promise<void> {
+    const { servers, reconciler, time } = this.#context;
+    return servers.awaitResponse(node, Math.max(POLL_TIMEOUT_MS, this.#order.deadline - time.now()), reconciler.reconcile(node));
+  }
+
+  async #whyNotReplaying(node: number): Promise<string | null> {
+    const { servers } = this.#context;
+    return (await servers.whyReplayIsBlocked(node)) ?? servers.whyReplicaIsStuck(node);
+  }
+
+  #notPromotedError(why: string): KvctlError {
+    return new KvctlError('not_open', `${this.#context.servers.idOf(this.#order.candidate)} was not promoted, because ${why}`);
+  }
+
+  #pollUntil(deadline = this.#order.deadline): PollOptions {
+    const { time } = this.#context;
+    return { withinMs: deadline - time.now(), everyMs: POLL_MS, slowingToMs: 4 * POLL_MS, time };
+  }
+}

@@ -1,0 +1,135 @@
+/** Sends a write of kvctl's HTTP API to the primary. */
+import { KvctlError } from '../../lib/errors.ts';
+import { count } from '../../lib/text.ts';
+import type { Ms } from '../../lib/units.ts';
+import type { Version } from '../../store/core/version.ts';
+import type { AcceptedWrite, RequestedWrite } from '../../store/node/routes/write.ts';
+import { type EngineWrite, formatSeq, seqOf, versionOf, type WriteOutcome } from '../engine.ts';
+import type { Context } from './context.ts';
+import type { Opening } from './opening.ts';
+import { notOpenError, requireLeader, requireQuorumInRange } from './refusals.ts';
+import { GatewayTrace, type TracedFollower } from './trace.ts';
+
+export type GatewayWrite = RequestedWrite & Pick<EngineWrite, 'key' | 'value' | 'isOwnOnly'>;
+
+export interface GatewayAcceptedWrite extends AcceptedWrite {
+  /** The smallest latency that the delays allow; null if too few replicas are reached. */
+  readonly floorMs: Ms | null;
+}
+
+export class Writer {
+  readonly trace: GatewayTrace;
+  readonly #context: Context;
+  readonly #opening: Opening;
+
+  constructor(context: Context, opening: Opening) {
+    this.#context = context;
+    this.#opening = opening;
+    this.trace = new GatewayTrace(context.time);
+  }
+
+  /**
+   * Runs the work in a moment in which the node is an open primary, and otherwise throws `not_leader` or `not_open`. A closed one may
+   * lack acknowledged writes, or show writes that a promotion is giving up.
+   */
+  async ifOpen<T>(node: number, timeoutMs: Ms, work: () => T): Promise<Awaited<T>> {
+    const { leadership, servers } = this.#context;
+    if (leadership.phase.name === 'open') await servers.awaitResponse(node, timeoutMs, this.#opening.detectStart());
+    requireLeader(this.#context, node);
+    if (leadership.phase.name !== 'open') throw notOpenError(this.#context);
+    return await work();
+  }
+
+  /** Throws `quorum_not_met`, which says what the engine answered, and another error if nothing was written. */
+  async write(node: number, write: GatewayWrite): Promise<GatewayAcceptedWrite> {
+    const { key, value, quorum, timeoutMs: clientMs, ifVersion, isOwnOnly = false, ...unhandledOptions } = write;
+    // Fails to compile when `RequestedWrite` gains an option, which must be implemented or rejected here instead of being ignored.
+    unhandledOptions satisfies Record<string, never>;
+    const { leadership, engine, config } = this.#context;
+    if (quorum !== null) {
+      requireQuorumInRange(this.#context, quorum);
+      const refusal = engine.whyQuorumUnsupported(quorum, leadership.quorum);
+      if (refusal !== null) throw new KvctlError('invalid_quorum', refusal, { got: quorum });
+    }
+    const timeoutMs = clientMs ?? config.quorumTimeoutMs;
+    const checked = { key, value, timeoutMs, isOwnOnly, ...(ifVersion !== null && { ifSeq: this.#expectedSeq(ifVersion) }) };
+    return this.ifOpen(node, timeoutMs, () => this.#send(node, { ...checked, quorum: quorum ?? leadership.quorum }));
+  }
+
+  async #send(node: number, write: EngineWrite): Promise<GatewayAcceptedWrite> {
+    const { leadership, engine, quorums, network, reconciler } = this.#context;
+    const { roles, quorum: clusterQuorum } = leadership;
+    const isSetting = engine.setQuorum !== undefined;
+    const role = reconciler.roleOf(node);
+    const onServer = role?.name === 'primary' && leadership.change?.kind !== 'quorum' ? role.quorum : quorums.recent;
+    const pending = { lowest: isSetting ? Math.min(onServer, clusterQuorum) : clusterQuorum };
+    const traceEnd = this.trace.begin(write.quorum, () => this.#tracedFollowers(node));
+    const isSameEpoch = (): boolean => roles.epoch === leadership.roles.epoch;
+    let outcome: WriteOutcome | undefined;
+    quorums.pending.add(pending);
+    try {
+      outcome = await engine.write(node, write);
+    } finally {
+      quorums.pending.delete(pending);
+      traceEnd(outcome?.seq ?? null, outcome?.failureReason === null && isSameEpoch());
+    }
+    network.countWrite();
+    // If the epoch changed meanwhile, the write is not acknowledged: the new primary may not be among the replicas that confirmed it.
+    if (outcome.failureReason !== null || !isSameEpoch()) throw quorumNotMetError(write.quorum, outcome, isSameEpoch());
+    // A server whose quorum is lowered also releases the commits that wait.
+    const quorum = isSetting ? Math.min(write.quorum, pending.lowest) : write.quorum;
+    const acks = isSetting ? quorum : outcome.acks;
+    // No write of etcd has fewer copies than the others, whatever it asks for.
+    const usual = engine.control === null ? quorum : clusterQuorum;
+    return {
+      version: versionOf(outcome.seq),
+      existed: outcome.existed,
+      acks,
+      quorum,
+      clusterQuorum: usual,
+      floorMs: this.#floorMs(quorum),
+    };
+  }
+
+  /** Throws `bad_request`. */
+  #expectedSeq(version: Version): number {
+    const { title } = this.#context.servers;
+    if (!this.#context.engine.comparesVersions) {
+      const why = `which kvctl cannot ask of ${title}: its own nodes and etcd compare versions`;
+      throw new KvctlError('bad_request', `expected a write without if_version (--if-version), ${why}`);
+    }
+    const seq = Math.max(0, seqOf(version));
+    if (Number.isSafeInteger(seq)) return seq;
+    const got = `got ${version.epoch}.${version.seq}: nothing was written`;
+    throw new KvctlError('bad_request', `expected if_version to be a version that ${title} gave to a write, ${got}`);
+  }
+
+  #floorMs(quorum: number): Ms | null {
+    const { leadership, servers, replicas, network } = this.#context;
+    const { primary } = leadership.roles;
+    const reached = servers.except(primary).filter((node) => replicas.hasStreamed(node, leadership.route) && !network.isCut(node, primary));
+    const delays = reached.map((node) => network.delayOf(node, primary)).sort((a, b) => a - b);
+    return quorum === 0 ? 0 : (delays[quorum - 1] ?? null);
+  }
+
+  #tracedFollowers(primary: number): readonly TracedFollower[] {
+    const { servers, network } = this.#context;
+    return servers.except(primary).map((node) => ({
+      id: servers.idOf(node),
+      delayMs: network.delayOf(node, primary),
+      head: async () => (await servers.observe(node)).head,
+    }));
+  }
+}
+
+function quorumNotMetError(required: number, { acks, seq, failureReason }: WriteOutcome, isSameEpoch: boolean): KvctlError {
+  const why = isSameEpoch ? failureReason : 'another node became the primary meanwhile';
+  const fate = seq !== null && isSameEpoch ? 'it is kept, and may still reach them' : 'it may still be committed';
+  const message = `expected ${count(required, 'follower')} to have the write, but ${why}; ${fate}`;
+  return new KvctlError('quorum_not_met', message, {
+    message,
+    follower_acks: acks,
+    required,
+    version: seq === null ? null : formatSeq(seq),
+  });
+}

@@ -1,0 +1,161 @@
+/** The interface of an engine, on model servers. It has no rows, because the checker reads the logs. */
+import {
+  type Engine,
+  type EngineStatus,
+  type EngineWrite,
+  EPOCH_SIZE,
+  isRefused,
+  type LeadOrder,
+  type MaintenanceHooks,
+  type PrimaryControl,
+  type Roles,
+  type Standing,
+  unknownOutcome,
+  type WriteOutcome,
+} from '../../../src/databases/engine.ts';
+import { type Time, within } from '../../../src/io/wait.ts';
+import type { ModelCluster } from './model-cluster.ts';
+import { type LogRecord, ModelError, type ModelServer } from './model-server.ts';
+
+/** The positions that MariaDB and Redis skip when a primary opens (gaps.ts, logs.ts). */
+const GAP = 10_000;
+
+export class ModelEngine implements Engine {
+  readonly hidesPending = false;
+  readonly comparesVersions = false;
+  readonly rollsBack: boolean;
+  readonly appliesLogOnPromotion: boolean;
+  readonly setQuorum?: (node: number, quorum: number) => Promise<void>;
+  readonly control: PrimaryControl;
+  readonly #cluster: ModelCluster;
+  readonly #time: Time;
+  /** By node: the start to which the control connection is open. */
+  readonly #connected = new Map<number, number>();
+  #isClosed = false;
+
+  constructor(cluster: ModelCluster, time: Time) {
+    this.#cluster = cluster;
+    this.#time = time;
+    const { flavor } = cluster;
+    this.rollsBack = flavor !== 'postgres';
+    this.appliesLogOnPromotion = flavor === 'postgres';
+    if (flavor !== 'redis') this.setQuorum = (node, quorum) => this.#change('quorum', node, (server) => Object.assign(server, { quorum }));
+    this.control = {
+      pausesReplay: flavor !== 'redis',
+      incarnationOf: (node) => this.#incarnationOf(node),
+      compareLog: (node, other) => this.#compareLog(node, other),
+      fence: (node) => this.#change('fence', node, (server) => server.fence()),
+      maintain: (node, roles, hooks) => this.#maintain(node, roles, hooks),
+      whyReplayIsBlocked: (node) => this.#call(node, ({ isBlocked }) => (isBlocked ? 'a session blocks its replay' : null)),
+      setHeld: (node, isHeld) => this.#change('hold', node, (server) => Object.assign(server, { isHeld })),
+      ...(flavor === 'postgres' && { retire: (node) => this.#change('retire', node, (server) => server.kill()) }),
+    };
+  }
+
+  async lead(node: number, { epoch, quorum, requireWanted }: LeadOrder): Promise<void> {
+    await this.#call(node, () => undefined);
+    requireWanted();
+    await this.#change('lead', node, (server) => {
+      if (server.isBlocked && server.applied < server.log.length) throw new Error('it has not applied its log');
+      const { flavor } = this.#cluster;
+      const last = (server.log.at(-1)?.position ?? 0) % EPOCH_SIZE;
+      const offset = flavor === 'postgres' ? last + 1 : GAP * this.#cluster.countOpening();
+      if (!server.isWritable || server.epoch !== epoch) server.append(null, epoch, (epoch - 1) * EPOCH_SIZE + offset);
+      Object.assign(server, { role: 'primary', isFenced: false, isHeld: false, rejectedIn: 0, quorum });
+      this.#cluster.observer.opened?.(server);
+    });
+  }
+
+  async write(node: number, { key, quorum, timeoutMs }: EngineWrite): Promise<WriteOutcome> {
+    this.#cluster.observer.sent?.('write', node);
+    const committed = this.#call(node, (server) => this.#cluster.commit(server, key, quorum), false).catch((error) => {
+      if (isRefused(error) || this.isServerError(error)) throw error;
+      return null;
+    });
+    const record = await within(timeoutMs, committed, this.#time);
+    return record === null ? unknownOutcome('no response came') : { seq: seqOf(record), acks: quorum, existed: false, failureReason: null };
+  }
+
+  status(node: number): Promise<EngineStatus> {
+    return this.#call(node, ({ log, applied, role, hasConnected }) => ({
+      head: seqOf(log[applied - 1]),
+      position: log[applied - 1]?.position ?? 0,
+      received: log.at(-1)?.position ?? 0,
+      isStreaming: this.#cluster.links[node]?.source != null,
+      mayHaveLostWrites: this.#cluster.flavor === 'mariadb' && role === 'replica' && !hasConnected,
+    }));
+  }
+
+  isServerError(error: unknown): boolean {
+    return error instanceof ModelError;
+  }
+
+  /** Afterwards no call returns, as in a process that has crashed. Those that were sent still take effect. */
+  close(): void {
+    this.#isClosed = true;
+  }
+
+  readonly version = async (): Promise<string> => 'model';
+  readonly settings = (): Record<string, string> => ({});
+  readonly whyQuorumUnsupported = (): null => null;
+  readonly whyReplicaIsStuck = async (): Promise<null> => null;
+  readonly read = hasNoRows;
+  readonly scan = hasNoRows;
+  readonly list = hasNoRows;
+
+  async #maintain(node: number, { primary, source }: Roles, { requireWanted, onDiscard }: MaintenanceHooks): Promise<void> {
+    const { flavor } = this.#cluster;
+    if (node === primary || (node === source && flavor !== 'redis')) return;
+    const wanted = node === source ? 'primary' : 'replica';
+    const { role, rejectedIn, epoch } = await this.#call(node, ({ role, rejectedIn, epoch }) => ({ role, rejectedIn, epoch }));
+    if (role === wanted && rejectedIn === 0) return;
+    requireWanted();
+    if (rejectedIn > epoch) onDiscard();
+    await this.#change('role', node, (server) => {
+      if (flavor === 'postgres') return server.kill();
+      server.endCommits();
+      if (rejectedIn > epoch) server.replaceLog([]);
+      Object.assign(server, { role: wanted, isFenced: true, rejectedIn: 0, hasConnected: role === 'replica' && rejectedIn <= epoch });
+    });
+  }
+
+  async #incarnationOf(node: number): Promise<string> {
+    const { starts, state } = this.#cluster.server(node);
+    if (state === 'down' || this.#connected.get(node) !== starts) this.#connected.set(node, await this.#call(node, () => starts));
+    return `${starts}`;
+  }
+
+  async #compareLog(node: number, other: number): Promise<Standing> {
+    const last = await this.#call(node, ({ log }) => log.at(-1));
+    return this.#call(other, (server) => {
+      if (last === undefined || server.has(last)) return 'contained';
+      return last.epoch < server.epoch ? 'replaced' : 'ahead';
+    });
+  }
+
+  async #change(call: string, node: number, work: (server: ModelServer) => unknown): Promise<void> {
+    if (!this.#isClosed) this.#cluster.observer.sent?.(call, node);
+    await this.#call(node, work);
+  }
+
+  #call<T>(node: number, work: (server: ModelServer) => T | Promise<T>, isOrdered = true): Promise<T> {
+    const server = this.#cluster.server(node);
+    return new Promise((resolve, reject) => {
+      if (this.#isClosed) return;
+      server
+        .call(() => work(server), isOrdered)
+        .then(
+          (result) => this.#isClosed || resolve(result),
+          (error) => this.#isClosed || reject(error),
+        );
+    });
+  }
+}
+
+function seqOf(record: LogRecord | undefined): number {
+  return record === undefined ? 0 : (record.epoch - 1) * EPOCH_SIZE + record.index;
+}
+
+function hasNoRows(): never {
+  throw new TypeError('the model has no rows');
+}

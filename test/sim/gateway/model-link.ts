@@ -1,0 +1,131 @@
+/** A model of a replica's connection to its source, through a link of the gateway. */
+import type { Link } from '../../../src/databases/gateway/link.ts';
+import type { Time } from '../../../src/io/wait.ts';
+import type { Ms } from '../../../src/lib/units.ts';
+import type { Flavor, LogRecord, ModelServer } from './model-server.ts';
+
+const RECONNECT_MS: Ms = 250;
+
+interface Stream {
+  readonly source: ModelServer;
+  readonly queue: { readonly record: LogRecord; dueAt: Ms }[];
+  /** How many records the source has sent; null before the handshake. */
+  sent: number | null;
+  isHeld: boolean;
+}
+
+interface Ends {
+  readonly replica: ModelServer;
+  readonly source: () => ModelServer;
+}
+
+export class ModelLink implements Link {
+  delayMs: Ms = 0;
+  loss = 0;
+  isCut = false;
+  isDelaySkipped = false;
+  readonly blocked = 0;
+  readonly busyWaitMs = 0;
+  admits = async (): Promise<boolean> => true;
+  readonly #ends: Ends;
+  readonly #flavor: Flavor;
+  readonly #time: Time;
+  #stream: Stream | null = null;
+  #isConnecting = false;
+
+  constructor(ends: Ends, flavor: Flavor, time: Time) {
+    this.#ends = ends;
+    this.#flavor = flavor;
+    this.#time = time;
+  }
+
+  /** Null unless the handshake is complete. */
+  get source(): ModelServer | null {
+    return this.#stream?.sent == null ? null : this.#stream.source;
+  }
+
+  get isHeld(): boolean {
+    return this.#stream?.isHeld ?? false;
+  }
+
+  seed(): void {}
+
+  setHeld(isHeld: boolean): void {
+    if (this.#stream !== null) this.#stream.isHeld = isHeld;
+  }
+
+  reset(): void {
+    this.#stream?.source.acks.delete(this.#ends.replica.node);
+    this.#stream = null;
+  }
+
+  /** Does what has become possible. */
+  advance(): void {
+    const { replica } = this.#ends;
+    const wantsLog = replica.state !== 'down' && replica.role === 'replica' && replica.rejectedIn === 0;
+    if (this.#stream !== null && !(wantsLog && this.#serves(this.#stream.source))) this.reset();
+    const stream = this.#stream;
+    if (replica.state !== 'running') return;
+    if (stream === null) {
+      // A standby of PostgreSQL connects only when it has replayed what it has.
+      const isReplaying = this.#flavor === 'postgres' && replica.applied < replica.log.length;
+      if (wantsLog && !isReplaying && !this.#isConnecting) void this.#connect();
+      return;
+    }
+    if (this.isCut || (this.loss === 1 && !this.isDelaySkipped) || stream.isHeld) return;
+    if (stream.source.state === 'running') this.#send(stream);
+    this.#deliver(stream);
+  }
+
+  #serves({ state, role }: ModelServer): boolean {
+    return state !== 'down' && (this.#flavor !== 'redis' || role === 'primary');
+  }
+
+  async #connect(): Promise<void> {
+    const { replica, source } = this.#ends;
+    const { starts } = replica;
+    this.#isConnecting = true;
+    await this.#time.delay(1);
+    if ((await this.admits()) && replica.starts === starts) this.#stream = { source: source(), queue: [], sent: null, isHeld: false };
+    this.advance();
+    await this.#time.delay(RECONNECT_MS);
+    this.#isConnecting = false;
+    this.advance();
+  }
+
+  #send(stream: Stream): void {
+    const { source } = stream;
+    if (stream.sent === null && !this.#shakeHands(source)) return this.reset();
+    stream.sent ??= this.#ends.replica.log.length;
+    // A replica of MariaDB serves only what it has applied.
+    const end = this.#flavor === 'mariadb' ? source.applied : source.log.length;
+    if (stream.sent >= end) return;
+    const delayMs = this.delayMs + 1;
+    for (const record of source.log.slice(stream.sent, end)) stream.queue.push({ record, dueAt: this.#time.now() + delayMs });
+    stream.sent = end;
+    this.#time.after(delayMs, () => this.advance());
+  }
+
+  /** Returns false if the source rejects the replica. */
+  #shakeHands(source: ModelServer): boolean {
+    const { replica } = this.#ends;
+    replica.hasConnected = true;
+    if (source.has(replica.log.at(-1))) return true;
+    if (this.#flavor === 'redis') replica.replaceLog(source.log);
+    if (this.#flavor === 'mariadb') replica.rejectedIn = source.epoch;
+    return this.#flavor === 'redis';
+  }
+
+  #deliver({ source, queue, sent }: Stream): void {
+    if (sent === null) return;
+    const { replica } = this.#ends;
+    for (let [next] = queue; next !== undefined && (this.isDelaySkipped || next.dueAt <= this.#time.now()); [next] = queue) {
+      replica.log.push(next.record);
+      queue.shift();
+    }
+    if (source.acks.get(replica.node) === replica.log.length) return;
+    source.acks.set(replica.node, replica.log.length);
+    replica.advance();
+    source.advance();
+  }
+}

@@ -1,0 +1,248 @@
+/** Runs the real gateway through the steps of a seed. Then the faults end, and an operator follows the gateway's advice. */
+import { until } from '../../../src/io/wait.ts';
+import { Prng } from '../../../src/lib/prng.ts';
+import type { Ms } from '../../../src/lib/units.ts';
+import { Checker, type Violation } from './checker.ts';
+import { Client } from './client.ts';
+import { ModelCluster } from './model-cluster.ts';
+import type { ModelServer } from './model-server.ts';
+import { drawSchedule, type Schedule, type Step } from './steps.ts';
+
+/** Longer than any timeout of a request. */
+const RESPONSE_MS: Ms = 45_000;
+/** The time in which the gateway has to bring healthy servers to the state that it reports. */
+const REST_MS: Ms = 5_000;
+const LOAD_WRITES = 12;
+const RETRY_MS: Ms = 40;
+const MAX_ADVICE = 5;
+const NO_TROUBLE = { slowMs: 0, failure: 0 };
+
+export interface Result {
+  readonly violation: Violation | null;
+  /** Every step and response, with its time. */
+  readonly history: readonly string[];
+  readonly writes: number;
+  readonly promotions: number;
+}
+
+/** @param kept the numbers of the steps to run, from 0; null for all */
+export async function simulateGateway(seed: number, kept: readonly number[] | null = null): Promise<Result> {
+  const random = new Prng(seed);
+  const schedule = drawSchedule(random.fork('schedule'));
+  return new Simulation(schedule, random).run(schedule.steps.filter((_, number) => kept?.includes(number) ?? true));
+}
+
+class Simulation {
+  readonly #cluster: ModelCluster;
+  readonly #checker: Checker;
+  readonly #client: Client;
+  readonly #history: string[] = [];
+  readonly #copies = new Map<ModelServer, Pick<ModelServer, 'log' | 'role'>>();
+  /** Ends of faults that are still due. */
+  readonly #repairs = new Set<() => void>();
+  #crashAtSave: Ms | null = null;
+  #hasRestored = false;
+  #isResting = false;
+
+  constructor({ flavor, nodes, quorum }: Schedule, random: Prng) {
+    this.#cluster = new ModelCluster(flavor, nodes, random);
+    this.#checker = new Checker(this.#cluster, quorum);
+    this.#client = new Client(this.#cluster, this.#checker, (line) => this.#log(line));
+    this.#log(`${flavor}, ${nodes} nodes, quorum ${quorum}`);
+    this.#cluster.observer = {
+      sent: (call, node) => this.#checker.sent(call, node),
+      opened: (server) => {
+        this.#log(`${server.id} takes writes in epoch ${server.epoch}`);
+        this.#checker.opened(server);
+      },
+      saved: (file) => {
+        this.#checker.saved(file);
+        if (this.#crashAtSave !== null) this.#crashGateway(this.#crashAtSave);
+      },
+    };
+  }
+
+  async run(steps: readonly Step[]): Promise<Result> {
+    await this.#cluster.time.run(this.#play(steps));
+    const { violation, acknowledged } = this.#checker;
+    return { violation, history: this.#history, writes: acknowledged.size, promotions: this.#cluster.term.epoch - 1 };
+  }
+
+  async #play(steps: readonly Step[]): Promise<void> {
+    this.#startGateway();
+    await this.#cluster.time.delay(500);
+    for (const step of steps) {
+      await this.#cluster.time.delay(step.afterMs);
+      if (this.#checker.violation !== null) return;
+      const { do: action, node, afterMs: _, ...rest } = step;
+      const server = node === 'primary' ? this.#cluster.primary : this.#cluster.server(node);
+      this.#log(`> ${action} (${server.id}) ${JSON.stringify(rest)}`);
+      const done = this.#take(step, server);
+      if (action === 'rest') await done;
+    }
+    await this.#recover();
+    this.#checker.checkRefusals();
+  }
+
+  #take(step: Step, server: ModelServer): unknown {
+    const client = this.#client;
+    switch (step.do) {
+      case 'write':
+        return client.write();
+      case 'application write':
+        return client.writeAsApplication();
+      case 'load':
+        return this.#load(step.forMs);
+      case 'status':
+        return client.status(server.node);
+      case 'quorum':
+        return client.setQuorum(step.quorum);
+      case 'network':
+        return client.changeNetwork(server.node, step.request);
+      case 'promote':
+        return this.#promote(server, step);
+      case 'hold':
+      case 'catch-up':
+        return client.catchUp(step.do === 'hold');
+      case 'rest':
+        return this.#rest();
+      case 'heal':
+        return this.#heal();
+      case 'copy':
+        return this.#copies.set(server, { log: server.log.slice(0, server.applied), role: server.role });
+      case 'kill':
+      case 'restore':
+        server.kill();
+        if (step.do === 'restore') this.#restore(server);
+        return this.#repairAfter(step.forMs, () => this.#cluster.start(server));
+      case 'pause':
+        if (server.state === 'running') server.disturb({ state: 'paused' });
+        return this.#repairAfter(step.forMs, () => server.state === 'paused' && server.disturb({ state: 'running' }));
+      case 'block':
+        server.disturb({ isBlocked: true });
+        return this.#repairAfter(step.forMs, () => server.disturb({ isBlocked: false }));
+      case 'trouble':
+        server.disturb({ trouble: step });
+        return this.#repairAfter(step.forMs, () => server.disturb({ trouble: NO_TROUBLE }));
+      case 'crash gateway':
+        return this.#crashGateway(step.forMs);
+      case 'crash at next save':
+        this.#crashAtSave = step.forMs;
+        return undefined;
+    }
+  }
+
+  /** A script repeats a promotion that has failed. */
+  async #promote({ node }: ModelServer, { request, attempts }: Extract<Step, { do: 'promote' }>): Promise<void> {
+    for (let left = attempts; left > 0 && !this.#isResting && !(await this.#client.promote(node, request)); left -= 1)
+      await this.#cluster.time.delay(RETRY_MS);
+  }
+
+  async #load(forMs: Ms): Promise<void> {
+    for (let write = 0; write < LOAD_WRITES && !this.#isResting; write += 1) {
+      void (write % 2 === 0 ? this.#client.write() : this.#client.writeAsApplication());
+      await this.#cluster.time.delay(forMs / LOAD_WRITES);
+    }
+  }
+
+  #restore(server: ModelServer): void {
+    const [before, copy] = [server.log, this.#copies.get(server)];
+    if (copy === undefined) return;
+    server.replaceLog(copy.log);
+    server.role = copy.role;
+    this.#checker.restored(server, before);
+    this.#hasRestored = true;
+  }
+
+  #repairAfter(ms: Ms, repair: () => void): void {
+    this.#repairs.add(repair);
+    this.#cluster.time.after(ms, () => this.#repairs.delete(repair) && repair());
+  }
+
+  #crashGateway(forMs: Ms): void {
+    this.#log('the gateway crashes');
+    this.#crashAtSave = null;
+    this.#cluster.crashGateway();
+    this.#checker.gatewayCrashed();
+    this.#repairAfter(forMs, () => this.#startGateway());
+  }
+
+  /** The gateway stores neither the quorum nor the network, so the command line gives them to a new one. */
+  #startGateway(): void {
+    if (this.#cluster.gateway !== null) return;
+    const { quorum, network } = this.#checker;
+    const gateway = this.#cluster.startGateway(quorum);
+    for (const [node, link] of network.links.entries()) gateway.changeNetwork(node === 0 ? 1 : 0, { nodes: { [`n${node + 1}`]: link } });
+    for (const [a = 0, b = 0] of [...network.cuts].map((pair) => pair.split(' ').map(Number)))
+      gateway.changeNetwork(a, { nodes: { [`n${b + 1}`]: { is_partitioned: true } } });
+  }
+
+  /** Ends all faults. The delays stay. */
+  #heal(): void {
+    this.#crashAtSave = null;
+    for (const repair of this.#repairs) repair();
+    this.#repairs.clear();
+    const { servers } = this.#cluster;
+    for (const server of servers) {
+      this.#cluster.start(server);
+      const others = servers.filter((other) => other !== server).map(({ id }) => [id, { is_partitioned: false, loss: 0 }]);
+      this.#client.changeNetwork(server.node, { nodes: Object.fromEntries(others) });
+    }
+  }
+
+  /** Waits for all responses, sends nothing for a while, and then compares the reports with the servers. */
+  async #rest(): Promise<void> {
+    const [checker, { time }] = [this.#checker, this.#cluster];
+    this.#crashAtSave = null;
+    this.#isResting = true;
+    const isIdle = () => checker.openRequests.length === 0 && this.#cluster.gateway !== null;
+    await until(isIdle, { withinMs: RESPONSE_MS, everyMs: 100, time });
+    checker.must(isIdle(), 'response', `${checker.openRequests[0]?.name} got no response`);
+    const since = time.now();
+    await time.delay(REST_MS);
+    this.#isResting = false;
+    checker.checkAtRest(since);
+    const { primary } = this.#cluster;
+    const status = await this.#client.status(primary.node);
+    if (status !== null && this.#cluster.servers.every((server) => server.disturbedAt <= since) && primary.isHealthySince(since))
+      checker.checkStatusAtRest(status);
+  }
+
+  async #recover(): Promise<void> {
+    for (let round = 0; round < MAX_ADVICE && this.#checker.violation === null; round += 1) {
+      this.#log('> all faults end');
+      this.#heal();
+      const since = this.#cluster.time.now();
+      await this.#rest();
+      if ((await this.#followAdvice()) && this.#cluster.servers.every((server) => server.isHealthySince(since))) return;
+    }
+    this.#checker.must(false, 'recovery', `the cluster is not healthy after ${MAX_ADVICE} rounds of advice`);
+  }
+
+  /** Returns true if there is none, all replicas stream, and a write succeeds. */
+  async #followAdvice(): Promise<boolean> {
+    const [client, { servers, primary }] = [this.#client, this.#cluster];
+    const status = await client.status(primary.node);
+    this.#log(`${primary.id}: ${status?.phase} ${status?.waiting_for} ${status?.replicas.map(({ link }) => link)}`);
+    if (status?.is_outdated) {
+      this.#checker.must(this.#hasRestored, 'recovery', `${primary.id} is outdated, although no data were damaged`);
+      const successor = servers.find(({ id }) => status.waiting_for?.includes(id))?.node ?? primary.node;
+      if (!(await client.promote(successor, {}))) await client.promote(successor, { force: true });
+      return false;
+    }
+    for (const server of servers) {
+      if (!(await client.status(server.node))?.waiting_for?.includes(`kvctl restart ${server.id} --purge`)) continue;
+      this.#log(`> restart ${server.id} --purge`);
+      server.kill();
+      this.#cluster.start(server, true);
+    }
+    if (status?.phase !== 'open' || !status.replicas.every(({ is_up, link }) => is_up && link === 'stream')) return false;
+    // A held replica of Redis acknowledges nothing.
+    if (this.#cluster.flavor === 'redis') await client.setQuorum(0);
+    return client.write();
+  }
+
+  #log(line: string): void {
+    if (this.#checker.violation === null) this.#history.push(`${this.#cluster.time.now().toFixed(1).padStart(9)}  ${line}`);
+  }
+}

@@ -1,0 +1,75 @@
+/** What a seed does to a cluster. Steps are data, so each stays the same when others are left out. */
+import type { Prng } from '../../../src/lib/prng.ts';
+import type { Ms } from '../../../src/lib/units.ts';
+import type { NetworkRequest, PromoteRequest } from '../../../src/store/api/api.ts';
+import { FLAVORS, type Flavor } from './model-server.ts';
+
+export type Action =
+  | { readonly do: 'write' | 'application write' | 'status' | 'hold' | 'catch-up' | 'rest' | 'heal' | 'copy' }
+  | { readonly do: 'load' | 'kill' | 'pause' | 'block' | 'restore' | 'crash gateway' | 'crash at next save'; readonly forMs: Ms }
+  | { readonly do: 'trouble'; readonly slowMs: Ms; readonly failure: number; readonly forMs: Ms }
+  | { readonly do: 'quorum'; readonly quorum: number }
+  | { readonly do: 'network'; readonly request: NetworkRequest }
+  | { readonly do: 'promote'; readonly request: PromoteRequest; readonly attempts: number };
+
+export type Step = Action & { readonly node: number | 'primary'; readonly afterMs: Ms };
+
+export interface Schedule {
+  readonly flavor: Flavor;
+  readonly nodes: number;
+  readonly quorum: number;
+  readonly steps: readonly Step[];
+}
+
+export const STEPS = 50;
+
+/** Each seed leaves out some kinds of actions and favours others, so that these meet more often. */
+export function drawSchedule(random: Prng): Schedule {
+  const pick = <T>(...choices: readonly T[]): T => choices[random.int(choices.length)] as T;
+  const sometimes = <T>(share: number, members: T): T | false => random.next() < share && members;
+  const [flavor, nodes] = [pick(...FLAVORS), pick(2, 3, 3, 3, 4)];
+  const quorum = (): number => pick(1, random.int(flavor === 'mariadb' ? 2 : nodes));
+  const forMs = (): Ms => pick(100, 500, 1_500, 4_000, 30_000);
+  const linkChange = () => ({
+    [`n${1 + random.int(nodes + Number(random.next() < 0.2))}`]: pick<NonNullable<NetworkRequest['nodes']>[string]>(
+      { delay: `${pick(0, 20, 300)}` },
+      { delay: `${pick(100, 1_500)}` },
+      { is_partitioned: pick(true, true, false) },
+      { loss: pick(0, 1) },
+    ),
+  });
+  const promotion = (): PromoteRequest => ({
+    timeout_ms: pick(50, 300, 1_000, 6_000),
+    ...sometimes(0.1, { dry_run: true }),
+    ...sometimes(0.2, { force: true, gather: pick('all', 'all', 'none') }),
+    ...sometimes(0.1, { quorum: quorum() }),
+  });
+  const always: [number, () => Action][] = [
+    [6, () => ({ do: 'write' })],
+    [4, () => ({ do: 'promote', request: promotion(), attempts: pick(1, 1, 1, 20) })],
+    [1, () => ({ do: pick('rest', 'heal', 'heal', 'status', 'status') })],
+  ];
+  const optional: typeof always = [
+    [4, () => ({ do: 'application write' })],
+    [2, () => ({ do: 'load', forMs: pick(100, 1_000) })],
+    [3, () => ({ do: 'quorum', quorum: random.next() < 0.1 ? nodes : quorum() })],
+    [3, () => ({ do: 'network', request: { nodes: { ...linkChange(), ...sometimes(0.4, linkChange()) } } })],
+    [2, () => ({ do: 'kill', forMs: forMs() })],
+    [1, () => ({ do: 'pause', forMs: forMs() })],
+    [1, () => ({ do: 'block', forMs: forMs() })],
+    [2, () => ({ do: 'trouble', slowMs: pick(0, 100, 600, 3_000), failure: pick(0, 0, 0.3), forMs: forMs() })],
+    [3, () => pick<Action>({ do: 'copy' }, { do: 'restore', forMs: forMs() })],
+    [1, () => ({ do: pick('hold', 'catch-up') })],
+    [1, () => ({ do: pick('crash gateway', 'crash at next save'), forMs: pick(100, 1_000) })],
+  ];
+  const kinds = [...always, ...optional.filter(() => random.next() < 0.55)].flatMap(([weight, draw]) =>
+    Array(weight * pick(1, 1, 3)).fill(draw),
+  );
+  const longestPauseMs = pick(300, 1_200);
+  const steps = Array.from({ length: STEPS }, (): Step => {
+    const action: Action = pick(...kinds)();
+    const node = action.do !== 'promote' && random.next() < 0.35 ? 'primary' : random.int(nodes);
+    return { ...action, node, afterMs: random.int(pick(2, 10, 100, longestPauseMs / 2, longestPauseMs)) };
+  });
+  return { flavor, nodes, quorum: quorum(), steps };
+}
