@@ -1,4 +1,5 @@
 # One leader, n1, and five followers: `docker compose up --build`, or `docker-compose up --build`.
+# In this directory, `kvctl put`, `kvctl bench` and others then use these containers.
 # `kvctl up --target compose` starts the same, for any number of followers, and looks after it: it writes a file like this one.
 #
 # Every ${…} below can be set by the environment, or in a file .env beside this one: WRITE_QUORUM=1 DELAY=0-200 docker compose up --build
@@ -30,7 +31,12 @@ x-environment: &environment
   NODES: "n1=http://n1:8000,n2=http://n2:8000,n3=http://n3:8000,n4=http://n4:8000,n5=http://n5:8000,n6=http://n6:8000"
   PUBLIC_URLS: "n1=http://127.0.0.1:${PORT_PREFIX:-800}0,n2=http://127.0.0.1:${PORT_PREFIX:-800}1,n3=http://127.0.0.1:${PORT_PREFIX:-800}2,n4=http://127.0.0.1:${PORT_PREFIX:-800}3,n5=http://127.0.0.1:${PORT_PREFIX:-800}4,n6=http://127.0.0.1:${PORT_PREFIX:-800}5"
   WRITE_QUORUM: "${WRITE_QUORUM:-3}"
-  DELAY: "${DELAY:-0-1000}"
+  # Either DELAY, or one pair of bounds. The default is 0 to 1000 ms.
+  DELAY: "${DELAY:-}"
+  MIN_DELAY_MS: "${MIN_DELAY_MS:-}"
+  MAX_DELAY_MS: "${MAX_DELAY_MS:-}"
+  MIN_DELAY: "${MIN_DELAY:-}"
+  MAX_DELAY: "${MAX_DELAY:-}"
   SEED: "${SEED:-1}"
   STORE: "${STORE:-sqlite}"
   CLUSTER_TOKEN: "${CLUSTER_TOKEN:-}"

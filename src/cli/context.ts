@@ -7,6 +7,10 @@ export interface Context {
   readonly clusterName: string;
   /** The cluster elsewhere that --leader names. Null for a cluster of this machine, and always for commands with `isLocal`. */
   readonly remote: RemoteAddress | null;
+  /** True if -n, --leader or one of their variables selects the cluster. */
+  readonly isClusterNamed: boolean;
+  /** True if `remote` comes from --leader, and not from its variable, which a run on a temporary cluster ignores. */
+  readonly isLeaderTyped: boolean;
   readonly out: Output;
   /** Aborts on Ctrl-C and SIGTERM, and when the reader of stdout has gone. command.ts says what a command has to do then. */
   readonly signal: AbortSignal;

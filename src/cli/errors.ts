@@ -45,10 +45,8 @@ export function describeFailure(thrown: unknown, command: Command, isRemote = fa
 
 /** The node's message cannot say how kvctl gets its token. */
 function withTokenAdvice(error: KvctlError): KvctlError {
-  // What follows the first sentence is for users of curl.
-  const [finding] = error.message.split('. ');
   const advice = 'give the token of that cluster in a file, --token-file FILE, or in KVCTL_TOKEN';
-  return new KvctlError('unauthorized', `${finding}\n${advice}`, error.detail, error);
+  return new KvctlError('unauthorized', `${error.finding}\n${advice}`, error.detail, error);
 }
 
 /** Returns the stacks of the error and its causes, which are printed with KVCTL_DEBUG. */

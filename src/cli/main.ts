@@ -39,7 +39,10 @@ export async function main(args: readonly string[], commands: CommandTable): Pro
       if (entry.cleansUp) keepModules();
       const options = commandOptions(program, chosen) as never;
       const attempt = async () => (await run(context as Context, options, ...(chosen.processedArgs as never[]))) ?? EXIT.ok;
-      exitCode = await attempt().catch((error: unknown) => afterUpgrade(error, context as Context, attempt));
+      exitCode = await attempt().catch(async (error: unknown) => {
+        if (!(error instanceof KvctlError) || error.code !== 'no_cluster') return afterUpgrade(error, context as Context, attempt);
+        throw await (await import('./no-cluster.ts')).explainNoCluster(error, context as Context, chosen, entry.isLocal ?? false);
+      });
     });
   });
 
@@ -105,10 +108,10 @@ async function createContext(program: Command, entry: CommandEntry, interrupts: 
   const globals = program.opts<GlobalOptions>();
   const remote = await selectRemote(program, entry);
   const named = globals.name === 'default' ? '' : ` -n ${globals.name}`;
-  const cluster = remote === null ? named : ` --leader ${remote.url}`;
+  const cluster = remote?.option ?? named;
   const traits = new Map<string, CommandTraits>(Object.entries(COMMAND_LIST));
   const takesCluster = (name: string): boolean => traits.has(name) && traits.get(name)?.hasNoCluster !== true;
-  setInvocation({ program: programName(), clusterOptionFor: (name) => (takesCluster(name) ? cluster : '') });
+  setInvocation({ program: programName(), clusterOptionFor: (name) => (takesCluster(name) ? cluster : ''), hasProcesses: remote === null });
   const options = { format: globals.output, color: globals.color, isQuiet: globals.quiet ?? false, isWide: globals.wide ?? false };
   const out = new Output(options, process);
   const home = process.env['KVCTL_HOME'];
@@ -116,6 +119,8 @@ async function createContext(program: Command, entry: CommandEntry, interrupts: 
   return {
     clusterName: globals.name,
     remote,
+    isClusterNamed: remote !== null || program.getOptionValueSource('name') !== 'default',
+    isLeaderTyped: program.getOptionValueSource('leader') === 'cli',
     out,
     signal: interrupts.signal,
     setInterruptMessage: (text) => {

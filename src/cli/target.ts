@@ -1,14 +1,15 @@
 /**
  * Finds the cluster and the nodes that a command works on. A cluster of this machine is read from its state file, one elsewhere from the node
- * that --leader names. Who leads is asked each time, because it may have changed.
+ * that --leader names, and that of the Compose file from Docker. Who leads is asked each time, because it may have changed.
  */
 
 import { observeNodes } from '../cluster/drivers/select-driver.ts';
-import { accessTo, type Cluster, discover, failoverMsOf, reach } from '../cluster/inspect/cluster-ref.ts';
+import { accessTo, type Cluster, discover, failoverMsOf, type RemoteCluster, reach } from '../cluster/inspect/cluster-ref.ts';
 import { requireLeader, waitForLeader } from '../cluster/inspect/leader.ts';
 import type { Leadership } from '../cluster/inspect/leader-rules.ts';
 import { resolveNodes } from '../cluster/inspect/resolve-nodes.ts';
-import { loadState, type ObservedNode } from '../cluster/state/state-file.ts';
+import { clusterPaths } from '../cluster/state/paths.ts';
+import { loadState, type ObservedNode, readState } from '../cluster/state/state-file.ts';
 import { KvctlError } from '../lib/errors.ts';
 import { KvClient } from '../store/client/kv-client.ts';
 import type { Context } from './context.ts';
@@ -37,8 +38,28 @@ interface Wanted {
 }
 
 /** Returns the cluster. Throws `no_cluster`, and for a cluster elsewhere the errors of `discover`. */
-export async function clusterOf({ clusterName, remote }: Context): Promise<Cluster> {
-  return remote === null ? loadState(clusterName) : discover(remote);
+export async function clusterOf(context: Context): Promise<Cluster> {
+  if (context.remote !== null) return discover(context.remote);
+  return (await composeClusterOf(context)) ?? loadState(context.clusterName);
+}
+
+/** Returns true if no cluster is named, and kvctl has none of the default name. */
+export function mayUseCompose({ isClusterNamed, clusterName }: Context): boolean {
+  return !isClusterNamed && readState(clusterPaths(clusterName)) === null;
+}
+
+/** The commands that have said which containers they use. */
+const announced = new WeakSet<Context>();
+
+/** Returns the running containers of the Compose file in the current directory, and says so once; null if they are not to be used. */
+export async function composeClusterOf(context: Context, fits: (cluster: Cluster) => boolean = () => true): Promise<RemoteCluster | null> {
+  if (!mayUseCompose(context)) return null;
+  const { findComposeCluster } = await import('../cluster/inspect/compose-cluster.ts');
+  const cluster = await findComposeCluster(process.cwd(), context.signal);
+  if (cluster === null || !fits(cluster)) return null;
+  if (!announced.has(context)) context.out.note(`using the containers of Compose project "${cluster.name}"`);
+  announced.add(context);
+  return cluster;
 }
 
 /**
@@ -57,7 +78,7 @@ export async function targetNodeOf(context: Context, { selector = 'leader', left
   }
   if (selector === 'leader') {
     // It has just answered, so it can be reached.
-    if (cluster.target === 'remote' && node.id !== cluster.entry)
+    if (cluster.target === 'remote' && cluster.compose === undefined && node.id !== cluster.entry)
       context.out.note(`${cluster.entry} at ${cluster.name} does not lead: asking ${node.id} at ${node.url}`);
   } else if (cluster.target === 'remote') {
     if (node.id !== cluster.entry) await reach(cluster, node.id);
@@ -101,7 +122,12 @@ async function withFollower(error: unknown, cluster: Cluster, readFrom: (id: str
   const running = (await observeNodes(cluster)).find(({ state }) => state === 'running');
   if (running === undefined) return error;
   const advice = `followers can still be read: \`${readFrom(running.node.id)}\``;
-  return new KvctlError(error.code, `${error.message}; ${advice}`, error.detail, error);
+  return new KvctlError(
+    error.code,
+    { message: `${error.message}; ${advice}`, finding: error.finding, next: error.next },
+    error.detail,
+    error,
+  );
 }
 
 /** Returns one group of ids per selector. Throws the errors of resolveNodes. */

@@ -134,7 +134,7 @@ async function discoverServers(
 
 /** Adds the last lines of the leader's log to an error about a 5xx response, because they usually show the exception. */
 async function withLeaderLog(error: KvctlError, { control, leader }: Submission): Promise<KvctlError> {
-  if (!/\b(answered|got) 5\d\d\b/.test(error.message)) return error;
+  if ((error.detail.status ?? 0) < 500) return error;
   const log = await lastOutput(control, leader);
   const message = log === '' ? error.message : `${error.message}\nThe last lines that ${leader.name} printed:\n${log}`;
   return new KvctlError(error.code, message, error.detail, error);

@@ -2,7 +2,7 @@
  * Reads YAML that people write, and JSON, which is also YAML. Each mistake can be reported with its line. The callers interpret
  * the fields: scenario files and the mappings of `check`.
  */
-import { type Document, isMap, isNode, isScalar, LineCounter, type Node, parseDocument, type Scalar, visit } from 'yaml';
+import { type Document, isAlias, isMap, isNode, isScalar, isSeq, LineCounter, type Node, parseDocument, type Scalar, visit } from 'yaml';
 import type { z } from 'zod';
 import { containsItself } from '../lib/cycle.ts';
 import { digitsOf } from '../lib/exact.ts';
@@ -18,6 +18,16 @@ export interface YamlSource {
    * what should contain it.
    */
   placeOf(path: Path): string;
+  /** Returns the offset of that place in the text; Infinity for a value of `--set`. */
+  offsetOf(path: Path): number;
+  /** Returns the numbers that JSON writes in another way than the text does, like 01234 and 1.10. */
+  respelledNumbers(): RespelledNumber[];
+}
+
+export interface RespelledNumber {
+  readonly path: Path;
+  readonly source: string;
+  readonly value: number;
 }
 
 /**
@@ -31,18 +41,28 @@ export function readYaml(text: string, change: (document: Document) => Result<nu
   const document = parsed.value;
   const changed = change(document);
   if (!changed.ok) return changed;
-  const placeOf = (path: Path): string => {
+  const offsetOf = (path: Path): number => {
     for (let length = path.length; length >= 0; length--) {
       const place = path.slice(0, length);
       const value = document.getIn(place, true);
       if (!isNode(value)) continue;
       // Values of `--set` have no position in the text.
-      const start = value.range ? (keyAt(document, place)?.range ?? value.range)[0] : null;
-      return start === null ? '--set' : `line ${lines.linePos(start).line}`;
+      return value.range ? (keyAt(document, place)?.range ?? value.range)[0] : Number.POSITIVE_INFINITY;
     }
-    return 'line 1';
+    return 0;
   };
-  return ok({ data: document.toJS({ maxAliasCount: MAX_ALIASES }), placeOf });
+  const placeOf = (path: Path): string => (Number.isFinite(offsetOf(path)) ? `line ${lines.linePos(offsetOf(path)).line}` : '--set');
+  const respelledNumbers = (): RespelledNumber[] => respelledIn(document, document.contents, []);
+  return ok({ data: document.toJS({ maxAliasCount: MAX_ALIASES }), placeOf, offsetOf, respelledNumbers });
+}
+
+function respelledIn(document: Document, node: unknown, path: Path): RespelledNumber[] {
+  if (isAlias(node)) return respelledIn(document, node.resolve(document), path);
+  if (isMap(node)) return node.items.flatMap(({ key, value }) => respelledIn(document, value, [...path, String(key)]));
+  if (isSeq(node)) return node.items.flatMap((item, index) => respelledIn(document, item, [...path, index]));
+  if (!isScalar(node) || typeof node.value !== 'number') return [];
+  const { value, source = `${value}` } = node;
+  return source === `${value}` ? [] : [{ path, source, value }];
 }
 
 /** Removes the code fence of a copied text, as from a chat, without moving any line. A CR alone ends a line in YAML, too. */
@@ -169,7 +189,7 @@ export function expectedBy(issue: z.core.$ZodIssue): string {
     case 'too_big':
       return `${issue.inclusive === false ? 'less than' : 'at most'} ${issue.maximum}${unitOf(issue)}`;
     case 'invalid_union':
-      return [...new Set(issue.errors.flatMap((branch) => branch.map(expectedBy)))].join(' or ');
+      return [...new Set(issue.errors.flatMap((branch) => branch.map(expectedBy)))].filter((text) => text !== 'null').join(' or ');
     default:
       return issue.message;
   }

@@ -1,37 +1,53 @@
 /** The message for a submission that could not be graded, with the cause. Students must not lose marks because of the grader's network. */
 import { existsSync, realpathSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { USE_LOCAL_HINT } from '../cluster/drivers/compose/docker.ts';
-import { KvctlError } from '../lib/errors.ts';
+import { type ErrorDetail, KvctlError } from '../lib/errors.ts';
 
-/**
- * Why a submission did not start: its images did not build, a program ended or did not answer, or it was still starting at the
- * end of the time. An error has it as `detail.start`.
- */
-type FailedStart = 'build' | 'program' | 'slow';
+const CULPRITS = {
+  bug: 'kvctl, which has a bug here',
+  slow: 'the submission or this machine, which may be too slow for it',
+  machine: 'this machine or its network',
+  unrecognised: 'kvctl, which does not recognise it',
+  submission: 'the submission',
+} as const;
 
 const MACHINE = ['no_engine', 'io', 'interrupted'];
 /** Docker and package managers say this if the machine lacks something or has another processor, or if the registry refuses. */
 const NOT_THERE =
-  /name resolution|no such host|could not resolve|getaddrinfo|network is unreachable|i\/o timeout|timed out|timeout exceeded|handshake|x509|connection (refused|reset)|no route to host|no space left|too ?many ?requests|cannot allocate memory|port is already allocated|external connectivity|ports are not available|bind host port|address pools|install Compose 2|no matching manifest|exec format error/i;
-/** kvctl says so where it does not understand servers that may be right. */
-const NOT_UNDERSTOOD = /--mapping|who is who/;
+  /name resolution|no such host|could not resolve|getaddrinfo E|network is unreachable|i\/o timeout|timed out|timeout exceeded|(tls|ssl)[ :]{1,3}handshake|handshake (failure|failed)|\bx509: |connection (refused|reset)|no route to host|no space left|toomanyrequests:|too many requests|cannot allocate memory|port is already allocated|external connectivity|ports are not available|bind host port|address pools|no matching manifest|exec format error/i;
+/** A compiler names the file and the line. What follows is the submission's own text, unless Go downloads a module there. */
+const SOURCE_LINE = /\w\.(?:go|java|kt|rs|cs|c|cc|cpp|h|ts|js|py)[:(]\[?\d(?!.{0,500}\b(?:dial tcp|https:))/;
+/** A program prints this if the network was down, or if it used a wrong address. */
+const MAY_BE_TEMPORARY = /name resolution|could not resolve|timed out|too ?many ?requests/i;
 
-export function blameOf({ code, message, detail: { start } }: Pick<KvctlError, 'code' | 'message' | 'detail'>): string {
-  if (code === 'internal') return 'kvctl, which has a bug here';
-  if (start === 'slow') return 'the submission or this machine, which may be too slow for it';
-  // After a failed start, the message has words of the submission's own program.
-  if (MACHINE.includes(code) || (NOT_THERE.test(message) && start !== 'program')) return 'this machine or its network';
-  return NOT_UNDERSTOOD.test(message) ? 'kvctl, which does not recognise it' : 'the submission';
+type Trouble = Pick<KvctlError, 'code' | 'detail'>;
+
+function culpritOf({ code, detail }: Trouble): keyof typeof CULPRITS {
+  const { start, output = '' } = detail;
+  if (code === 'internal') return 'bug';
+  if (start === 'slow') return 'slow';
+  const isNotThere = start !== 'program' && output.split('\n').some((line) => NOT_THERE.test(line) && !SOURCE_LINE.test(line));
+  if (MACHINE.includes(code) || isNotThere || detail.needs_newer_compose) return 'machine';
+  return detail.is_unrecognised ? 'unrecognised' : 'submission';
 }
 
-export function failedStart(start: FailedStart, message: string, cause?: KvctlError): KvctlError {
-  return new KvctlError('node_failed', message, { ...cause?.detail, start }, cause);
+export function blameOf(trouble: Trouble): string {
+  return CULPRITS[culpritOf(trouble)];
+}
+
+/** Returns true if the same submission may be graded at the next attempt. */
+export function isTemporary(trouble: Trouble): boolean {
+  return MAY_BE_TEMPORARY.test(trouble.detail.output ?? '') || !['submission', 'unrecognised'].includes(culpritOf(trouble));
+}
+
+/** @param output what the build or the program printed */
+export function failedStart(start: NonNullable<ErrorDetail['start']>, message: string, output = '', cause?: KvctlError): KvctlError {
+  return new KvctlError('node_failed', message, { ...cause?.detail, start, output }, cause);
 }
 
 /** Returns an error with advice for the person who runs kvctl, which does not belong on a student's page. */
-export function advised(code: KvctlError['code'], message: string, advice: string): KvctlError {
-  return new KvctlError(code, `${message}${advice}`, { advice });
+export function advised(code: KvctlError['code'], message: string, advice: string, detail: ErrorDetail = {}): KvctlError {
+  return new KvctlError(code, `${message}${advice}`, { ...detail, advice });
 }
 
 /** Returns the message for the author of the submission: without that advice, and with paths that begin in the submission's directory. */
@@ -54,7 +70,7 @@ export function gradingErrorOf(thrown: unknown): KvctlError {
  * kvctl's own.
  */
 export function rewordForAuthor(error: KvctlError, addresses: ReadonlyMap<string, string>): KvctlError {
-  let message = error.message.replace(`, or ${USE_LOCAL_HINT}`, '');
+  let message = error.finding;
   for (const [ours, theirs] of addresses) message = message.replaceAll(new RegExp(`${RegExp.escape(ours)}(?!\\d)`, 'g'), theirs);
   return message === error.message ? error : new KvctlError(error.code, message, error.detail, error);
 }

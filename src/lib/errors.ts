@@ -4,6 +4,9 @@
  * An error of a write is `definite` if the write certainly did not and will not happen. An error that may be either must be indefinite
  * (Maelstrom's protocol, doc/protocol.md: "indefinite is always safe").
  */
+import { type Advice, type EncodedStep, encodePlans, type Plans } from './next-step.ts';
+import { formatAdvice, type Place } from './next-step-text.ts';
+import { currentCluster } from './suggested-command.ts';
 
 interface ErrorKind {
   readonly status: number;
@@ -111,28 +114,80 @@ export type InternalErrorCode = keyof typeof INTERNAL_ERRORS;
 export type CliErrorCode = keyof typeof CLI_ERRORS;
 export type ErrorCode = ApiErrorCode | InternalErrorCode | CliErrorCode;
 
+/** Facts about an error. The members that decisions read are typed, with the codes that have them. */
+export interface ErrorDetail {
+  /** `not_open`: the promotion goes on after its timeout. */
+  readonly goes_on?: boolean | undefined;
+  /** `not_open`, `not_lossless`: the nodes that responded to a candidate. */
+  readonly responders?: readonly string[] | undefined;
+  /** `not_open`, `not_lossless`, `not_ready`: the nodes that are needed. `not_caught_up`: their number. */
+  readonly missing?: readonly string[] | number | undefined;
+  /** `quorum_not_met`: the next leader may use the quorum that was refused. */
+  readonly may_apply_later?: boolean | undefined;
+  /** `key_not_found`: the newest write of the key that waits for its quorum. */
+  readonly pending_version?: string | undefined;
+  /** `method_not_allowed`: the header Allow. */
+  readonly allow?: string | undefined;
+  /** `unreachable`: why no response arrived. */
+  readonly reason?: string | undefined;
+  /** `unreachable`, `usage`: the HTTP status of a response that kvctl cannot use. */
+  readonly status?: number | undefined;
+  /** `not_ready`: the nodes run, but none of them leads. */
+  readonly is_leaderless?: boolean | undefined;
+  /** `usage`: the option of a cluster, and the setting of `--set`, whose value is wrong. */
+  readonly option?: string | undefined;
+  readonly setting?: string | undefined;
+  /** `usage`: kvctl does not recognise the API or the roles of a user's servers, which may be correct. */
+  readonly is_unrecognised?: boolean | undefined;
+  /** `node_failed`: the images of a submission did not build, a program ended or did not respond, or it was still starting. */
+  readonly start?: 'build' | 'program' | 'slow' | undefined;
+  /** `node_failed`: the last lines that Docker, Compose or a submission printed. */
+  readonly output?: string | undefined;
+  /** `node_failed`: only Compose 2 accepts the file. */
+  readonly needs_newer_compose?: boolean | undefined;
+  readonly [member: string]: unknown;
+}
+
 export interface ErrorBody {
   readonly error: ApiErrorCode | InternalErrorCode;
   readonly message: string;
   readonly definite: boolean;
-  readonly detail: Readonly<Record<string, unknown>>;
+  readonly detail: ErrorDetail;
+  /** Absent if it is the whole message. */
+  readonly finding?: string;
+  readonly next?: readonly (readonly EncodedStep[])[];
 }
 
-/** An error that is reported to a user or a client. `message` says what was expected, what was received, and what to do next. */
-export class KvctlError extends Error {
-  readonly code: ErrorCode;
-  readonly detail: Readonly<Record<string, unknown>>;
+/** Without a `message`, an error shows its finding and its next steps as commands for the current cluster. */
+export type ErrorText = string | Advice | (Partial<Advice> & { readonly message: string });
 
-  constructor(code: ErrorCode, message: string, detail: Readonly<Record<string, unknown>> = {}, cause?: unknown) {
-    super(message, cause === undefined ? undefined : { cause });
+/** An error that is reported to a user or a client. Decisions read `code`, `detail` and `next`, and never its sentences. */
+export class KvctlError extends Error implements Advice {
+  readonly code: ErrorCode;
+  readonly detail: ErrorDetail;
+  readonly finding: string;
+  readonly next: Plans;
+
+  constructor(code: ErrorCode, text: ErrorText, detail: ErrorDetail = {}, cause?: unknown) {
+    const parts: Exclude<ErrorText, string> = typeof text === 'string' ? { message: text } : text;
+    super('message' in parts ? parts.message : formatAdvice(parts, currentCluster()), cause === undefined ? undefined : { cause });
     this.name = 'KvctlError';
     this.code = code;
     this.detail = detail;
+    this.finding = parts.finding ?? this.message;
+    this.next = parts.next ?? [];
+  }
+
+  /** Returns the error with a message that shows its next steps, or others instead, for this place. */
+  shownAt(place: Place, next: Plans = this.next): KvctlError {
+    if (next.length === 0 && this.next.length === 0) return this;
+    const advice = { finding: this.finding, next };
+    return new KvctlError(this.code, { ...advice, message: formatAdvice(advice, place) }, this.detail, this.cause);
   }
 
   /** Returns true only if what was asked for certainly did not and will not happen. A promotion may go on after its timeout. */
   get definite(): boolean {
-    return (kindOf(this.code)?.definite ?? false) && this.detail['goes_on'] !== true;
+    return (kindOf(this.code)?.definite ?? false) && this.detail.goes_on !== true;
   }
 
   get status(): number {
@@ -144,7 +199,9 @@ export class KvctlError extends Error {
   }
 
   toBody(): ErrorBody {
-    return { error: this.code as ApiErrorCode, message: this.message, definite: this.definite, detail: this.detail };
+    const { message, definite, detail, finding, next } = this;
+    const advice = { ...(finding !== message && { finding }), ...(next.length > 0 && { next: encodePlans(next) }) };
+    return { error: this.code as ApiErrorCode, message, definite, detail, ...advice };
   }
 }
 

@@ -5,20 +5,35 @@
  * keys and values of users. The entry point of a process sets the invocation, so do not format a command in a constant of a module.
  */
 
+/** The cluster that suggested commands are about. */
+export interface CommandsFor {
+  /** Selects it, with a space before it, like ` -n two`; empty if no option is needed. */
+  readonly option: string;
+  /** False for a cluster that kvctl did not start: it can send requests to the nodes, but not start them. */
+  readonly hasProcesses: boolean;
+  /** The command of Compose, if the user has started the nodes with it. */
+  readonly compose?: string | undefined;
+}
+
 export interface Invocation {
   /** The words that start kvctl. */
   readonly program: string;
   /** Returns the option that selects the current cluster for this command, with a space before it, or an empty string. */
   readonly clusterOptionFor: (command: string) => string;
+  readonly hasProcesses: boolean;
 }
 
-const PLAIN: Invocation = { program: 'kvctl', clusterOptionFor: () => '' };
+const PLAIN: Invocation = { program: 'kvctl', clusterOptionFor: () => '', hasProcesses: true };
 
 let invocation = PLAIN;
 
 /** What is not given is reset: the program is `kvctl`, and the cluster is the default one. */
 export function setInvocation(given: Partial<Invocation> = {}): void {
   invocation = { ...PLAIN, ...given };
+}
+
+export function currentCluster(): CommandsFor {
+  return { option: invocation.clusterOptionFor('status'), hasProcesses: invocation.hasProcesses };
 }
 
 export function programName(): string {
@@ -32,7 +47,8 @@ export function programName(): string {
  */
 export function commandLine(words: string, clusterOption?: string): string {
   const [command = ''] = words.split(' ', 1);
-  return `${invocation.program} ${command}${clusterOption ?? invocation.clusterOptionFor(command)}${words.slice(command.length)}`;
+  const option = clusterOption ?? invocation.clusterOptionFor(command);
+  return `${invocation.program} ${command}${option}${words.slice(command.length)}`;
 }
 
 /** Returns the command line in backticks, for use in a sentence. */

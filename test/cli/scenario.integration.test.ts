@@ -91,3 +91,19 @@ test('a run shows its marks, rows and unmet expectations, and its raw data give 
   const charts = ['time', 'overview', 'crash-latency-distribution', 'late-stale-reads'].map((name) => `${name}.png`);
   expect(readdirSync(join(folder, 'charts'))).toEqual(expect.arrayContaining(charts));
 });
+
+test('a sweep without a majority shows which quorums fail, and a later load names the step that left its quorum', async () => {
+  const home = homeOfTest();
+  const file = join(home.path, 'down.yaml');
+  const steps = ['kill: [n3, n4]', '{ sweep: { quorum: 1-2 }, load: { writes: 5 } }', '{ name: after, load: { writes: 5 } }'];
+  // The short delay makes the mean of the first row unreliable.
+  writeFileSync(file, `{ name: down, cluster: { followers: 3, store: memory, delay: 0.01 }, steps: [${steps}] }`);
+  const words = ['run', file, '--initial-warmup', '0', '--no-report', '--out', join(home.path, 'run')];
+  const { stdout, stderr } = await runHere(home, words);
+  expect(stderr).toContain('warning: quorum 1 is set without a majority');
+  expect(stdout).toContain('writes succeed at quorum 1 and fail at quorum 2.');
+  expect(stdout).toContain('Load "after" ran at quorum 2, which step "sweep" left in force.');
+  expect(stdout).toContain('\ninconclusive: sweep quorum=2: no write succeeded');
+  const [, advised] = /add `expect: (.*)`/.exec(stdout) ?? [];
+  expect((await runHere(home, ['run', file, '--dry-run', '--set', `expect=${advised}`])).stdout).toContain('sweep quorum=2: failed>0');
+});

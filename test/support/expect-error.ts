@@ -19,7 +19,7 @@ export function expectError(answer: Answer, code: ApiErrorCode): ParsedError {
     status,
     definite,
   });
-  expect(Object.keys(body)).toEqual(['error', 'message', 'definite', 'detail']);
+  expect(Object.keys(body).join()).toMatch(/^error,message,definite,detail(,finding(,next)?)?$/);
   expect(body.message).toMatch(/^.{10,1000}$/s);
   expect(body.detail).toBeTypeOf('object');
   return body;

@@ -176,11 +176,17 @@ class Execution {
       if (outcome === null || signal.aborted) return recordEnd('failed', INTERRUPTED);
       recordEnd(outcome.isMet ? 'done' : 'failed', outcome.detail);
       this.#onEvent?.({ kind: 'finished', step, text: outcome.detail, result: this.result() });
-    } catch (error) {
+    } catch (thrown) {
+      const error = thrown instanceof KvctlError ? shownFor(this.#run.plan, thrown) : thrown;
       recordEnd('failed', error instanceof Error ? error.message : String(error));
       throw error;
     }
   }
+}
+
+/** No command reaches a temporary cluster, which is gone when its error is read. A scenario can get further steps instead. */
+function shownFor({ kind, testbed }: ExperimentPlan, error: KvctlError): KvctlError {
+  return testbed.kind === 'temporary' ? error.shownAt('scenario', kind === 'run' ? error.next : []) : error;
 }
 
 /** Resolves when the signal has been aborted for `graceMs`. */

@@ -109,7 +109,9 @@ export class Recorder {
     const { row: rowResult, cluster } = measurements;
     const stepName = step.step;
     sweep.cluster ??= cluster;
-    sweep.rows.push(...(segments.length === 0 ? [rowResult] : segments.map((segment) => segment.row)));
+    const rows = segments.length === 0 ? [rowResult] : segments.map((segment) => segment.row);
+    const origin = step.quorumFrom === undefined ? {} : { quorum_from: step.quorumFrom };
+    sweep.rows.push(...rows.map((row) => (row.quorum === step.quorum ? { ...row, ...origin } : row)));
     const loop = isOpenLoop(step.load) ? 'open' : 'closed';
     sweep.counterfactuals.push(counterfactual(rowResult.quorum, measurements.trace, cluster.followers, loop));
     sweep.parity = mergeParity(sweep.parity, measurements.settled);
@@ -178,6 +180,7 @@ export class Recorder {
       scenario: name,
       why,
       ...(shows === undefined ? {} : { shows }),
+      ...(this.#plan.comparesEngines && { compares_engines: true }),
       target: testbed.kind === 'temporary' ? testbed.spec.target : 'running',
       seed,
       ...(this.#warmUpWrites === null ? {} : { initial_warmup_writes: this.#warmUpWrites }),

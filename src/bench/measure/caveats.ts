@@ -52,6 +52,34 @@ export function reasonsWhere({ reasons, caveats }: Omit<Reliability, 'verdict'>,
   return caveats.flatMap((caveat, index) => (isWanted(caveat) ? (reasons[index] ?? []) : []));
 }
 
+/** The finding and the advice for a machine that is too slow for the load. An earlier one may be the cause of the later ones. */
+const OVERLOADS = {
+  generator_stalled: ['the load generator did not run for more than a second, as when the machine sleeps', 'run it again'],
+  machine_busy: [
+    'other programs used more than 20 % of the processors, which may have slowed the writes',
+    'run it again on an idle machine',
+  ],
+  short_delays: ['the overhead of a write is more than a fifth of the simulated wait for followers', 'use longer delays'],
+  leader_busy: ['the leader was busy more than 80 % of the time, so writes may have queued', 'reduce the load'],
+  generator_busy: ['the load generator was busy more than 80 % of the time, so it may have measured itself', 'reduce the load'],
+} as const;
+
+/**
+ * Returns a function that gives the sentences to show for one of these rows. A row names only its first kind of overload, and only the
+ * first kind of all rows comes with advice.
+ */
+export function shownReasons(rows: readonly Reliability[]): (row: Reliability) => string[] {
+  const codes = ['throttled', ...Object.keys(OVERLOADS)] as readonly ('throttled' | keyof typeof OVERLOADS)[];
+  const firstOf = (some: readonly Reliability[]) =>
+    codes.find((code) => some.some(({ caveats }) => caveats.some((each) => each.code === code)));
+  const advised = firstOf(rows);
+  return (row) => {
+    const own = firstOf([row]);
+    const shown = reasonsWhere(row, ({ code }) => code === advised || !codes.some((each) => each === code));
+    return own === undefined || own === advised || own === 'throttled' ? shown : [...shown, OVERLOADS[own][0]];
+  };
+}
+
 /** Says what is wrong and what to change. Rows with the same sentence share one note below a table. */
 function describeCaveat(caveat: Caveat): string {
   switch (caveat.code) {
@@ -61,16 +89,6 @@ function describeCaveat(caveat: Caveat): string {
       return 'more than one write in a hundred failed, and the time that they waited is not in the mean';
     case 'dropped_requests':
       return 'the cluster does not keep up with the rate: requests were never sent, because too many waited for their answers';
-    case 'generator_stalled':
-      return 'the load generator did not run for more than a second, as when the machine sleeps: run it again';
-    case 'machine_busy':
-      return 'other programs used more than 20 % of the processors, which may have slowed the writes: run it again on an idle machine';
-    case 'short_delays':
-      return 'the overhead of a write is more than a fifth of the simulated wait for followers: use longer delays';
-    case 'generator_busy':
-      return 'the load generator was busy more than 80 % of the time, so it may have measured itself: reduce the load';
-    case 'leader_busy':
-      return 'the leader was busy more than 80 % of the time, so writes may have queued: reduce the load';
     case 'interrupted':
       return 'the load was interrupted, so its slowest writes may be missing';
     case 'above_curve':
@@ -91,5 +109,7 @@ function describeCaveat(caveat: Caveat): string {
       return `the load had ended ${formatMs(caveat.late_ms)} before "${caveat.action}", so it does not show the effect: use a longer load`;
     case 'recorded':
       return caveat.text;
+    default:
+      return OVERLOADS[caveat.code].join(': ');
   }
 }

@@ -24,6 +24,8 @@ export const runSchema = z.object({
   why: z.string(),
   /** What the scenario says that it has shown if all expectations are met. */
   shows: z.string().optional(),
+  /** True for `bench` with several engines, which has a sweep for each. */
+  compares_engines: z.boolean().optional(),
   /**
    * - `violation`: acknowledged data was lost or is wrong
    * - `interrupted`: by the user

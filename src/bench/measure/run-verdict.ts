@@ -45,9 +45,14 @@ export function conclude(found: Findings, { isInterrupted, error }: Ending, acce
   const failed = rows.reduce((sum, row) => sum + row.fails + (row.reads?.fails ?? 0), 0);
   if (failed > 0 && !accepted.failures) return { verdict: 'failed', reason: `${count(failed, 'request')} failed` };
   const tooSlow = found.expectations.filter(({ is_inconclusive: isInconclusive }) => isInconclusive);
+  const caveatsOf = (isFailing: boolean): string[] =>
+    rows
+      .filter((row) => !accepted.inconclusive && hasFailedWrites(row, found) === isFailing)
+      .flatMap((row) => rowCaveats(row, found).map((why) => `${row.row}: ${why}`));
   const caveats = [
+    ...caveatsOf(true),
     ...tooSlow.map((each) => `this machine may be too slow or too busy: ${describeUnmet(each)}`),
-    ...(accepted.inconclusive ? [] : rows.flatMap((row) => rowCaveats(row, found).map((why) => `${row.row}: ${why}`))),
+    ...caveatsOf(false),
     ...otherCaveats(found),
   ];
   return caveats.length > 0 ? { verdict: 'inconclusive', reason: firstOf(caveats) } : { verdict: 'ok', reason: praise(found) };
@@ -63,11 +68,20 @@ export function isAboutLatency(threshold: string): boolean {
 
 /** Failed writes during planned faults make the mean unreliable. This matters only if the scenario expects something of the latency. */
 function rowCaveats(result: QuorumResult, found: Findings): readonly string[] {
-  const { row, reasons, leaders } = result;
-  const own = found.expectations.filter(({ step }) => step === row);
+  const { reasons } = result;
   if (hasUnexpectedFailure(result, found)) return ['no write succeeded, and the scenario does not expect that', ...reasons];
-  const hasPlannedFaults = leaders !== undefined && own.length > 0 && !own.some(({ threshold }) => isAboutLatency(threshold));
-  return hasPlannedFaults ? reasonsWhere(result, ({ code }) => code !== 'failed_writes') : reasons;
+  const failures = hasPlannedFaults(result, found) ? [] : reasonsWhere(result, ({ code }) => code === 'failed_writes');
+  return [...failures, ...reasonsWhere(result, ({ code }) => code !== 'failed_writes')];
+}
+
+function hasPlannedFaults({ row, leaders }: QuorumResult, { expectations }: Pick<RunResult, 'expectations'>): boolean {
+  const own = expectations.filter(({ step }) => step === row);
+  return leaders !== undefined && own.length > 0 && !own.some(({ threshold }) => isAboutLatency(threshold));
+}
+
+/** Returns true if failed writes make the row inconclusive. A verdict names such rows first. */
+export function hasFailedWrites(row: QuorumResult, found: Pick<RunResult, 'expectations'>): boolean {
+  return hasUnexpectedFailure(row, found) || (!hasPlannedFaults(row, found) && row.caveats.some(({ code }) => code === 'failed_writes'));
 }
 
 /** Returns true if every write of a row failed, and no expectation is about that row. */

@@ -90,6 +90,8 @@ const row = reads.extend({
     .optional(),
   /** Why the program of a lab could not be started with this quorum, so that nothing was measured; absent if it was. */
   not_set: z.string().optional(),
+  /** The earlier step of a scenario that has left the quorum of this row. */
+  quorum_from: z.string().optional(),
   /** How many followers may fail before writes with this quorum stop; absent in runs of older versions. */
   may_be_away: count.optional(),
   /** From the last response until all replicas were in sync; null if they were not in time. Without a trace it is an upper bound. */
@@ -143,6 +145,8 @@ export const tradeoffsSchema = z.object({
   without_quorum: z.enum(['waits', 'waits for a time', 'is kept']).optional(),
   /** The recommended quorum; null if no write succeeded or there is no advice; absent in runs of older versions. */
   recommended: count.nullable().optional(),
+  /** The same as a sentence, with its condition. */
+  recommendation: z.string().optional(),
   /** The evaluated settings of a database. Each of `quorums` then has the figures of the best one with that quorum. */
   advice: adviceSchema.optional(),
   /** Ascending. */

@@ -96,7 +96,12 @@ export function planExperiment({ cluster, load, seed, delay, stores = [], ...opt
     if (!added.ok) return added;
   }
   // A run with several tables is reported like a scenario.
-  const comparison = { kind: 'run', name: 'engines', why: 'What the same quorums cost on different databases.' } as const;
+  const comparison = {
+    kind: 'run',
+    name: 'engines',
+    comparesEngines: true,
+    why: 'What the same quorums cost on different databases.',
+  } as const;
   return ok({
     ...planner.finish(seed),
     ...(stores.length === 0 ? BENCH_IDENTITY : comparison),

@@ -67,6 +67,8 @@ export interface ExperimentPlan {
   readonly why: string;
   /** What the run has shown if all expectations are met. */
   readonly shows?: string;
+  /** True for `bench` with several engines, which is stored as a scenario. */
+  readonly comparesEngines?: true;
   readonly testbed: TestbedChoice;
   readonly seed: number;
   /** The delays to set on a running cluster before the first step; null leaves them as they are. */
@@ -151,6 +153,10 @@ export interface MeasureStep extends StepBase {
   readonly isSplit?: boolean;
   /** The write quorum that the plan expects to be in force: `set.quorum`, or what earlier steps have left. */
   readonly quorum: number;
+  /** The earlier step of a scenario that has left that quorum. */
+  readonly quorumFrom?: string;
+  /** The simulated delays, and the highest loss, that the plan expects to be in force. */
+  readonly network?: { readonly delay: string; readonly loss: number };
   /** Mean latency that the simulated delays alone cause at this quorum while all followers are up. */
   readonly modelMs: Ms;
 }

@@ -6,11 +6,11 @@
  */
 
 import { type Action, describeAction, TRAITS } from '../../cluster/model/action.ts';
-import { applyAction, type Settings, settingsWith } from '../../cluster/spec/runtime-settings.ts';
+import { applyAction, linksFrom, type Settings, settingsWith } from '../../cluster/spec/runtime-settings.ts';
 import { selectNodes } from '../../cluster/spec/selector.ts';
 import { nodeIds, specDelays, specFailoverMs } from '../../cluster/spec/spec.ts';
 import { quorumLimit, traitsOf } from '../../databases/traits.ts';
-import { checkDelays, type DelayPlan, delaysByNode, parseDelays } from '../../lib/delay-plan.ts';
+import { checkDelays, type DelayPlan, delaysByNode, formatDelaysByNode, parseDelays } from '../../lib/delay-plan.ts';
 import { type Distribution, meanOf } from '../../lib/distribution.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { count } from '../../lib/text.ts';
@@ -43,7 +43,7 @@ const ACTION_MS = 50;
 /** Time to start a cluster, to warm it up and to remove it. */
 const CLUSTER_SETUP_MS = 3_200;
 
-type PlannedRow = Pick<MeasureStep, 'step' | 'value' | 'label' | 'load' | 'isSplit'>;
+type PlannedRow = Pick<MeasureStep, 'step' | 'value' | 'label' | 'load' | 'isSplit' | 'quorumFrom'>;
 
 interface Sweep {
   readonly name: string;
@@ -134,7 +134,7 @@ export class Planner {
       if (!checked.ok) return checked;
       this.#apply(action);
     }
-    const prediction = { quorum: this.quorum, modelMs: this.latencyMs(this.quorum) };
+    const prediction = { quorum: this.quorum, network: this.#network(), modelMs: this.latencyMs(this.quorum) };
     const latencyMs = prediction.modelMs + REQUEST_OVERHEAD_MS;
     const loadMs = expectedLoadMs(load, latencyMs) + this.#faultOverheadMs(load, latencyMs);
     const settlingMs = Math.max(0, this.settlingMs() - prediction.modelMs);
@@ -280,6 +280,12 @@ export class Planner {
   #resetCluster(followers: number, quorum: number): void {
     this.#settings = settingsWith(quorum, delaysByNode(this.#initialDelays, nodeIds(followers)));
     this.#leader = 'n1';
+  }
+
+  #network(): NonNullable<MeasureStep['network']> {
+    const links = Object.entries(linksFrom(this.#settings, this.#leader));
+    const delay = formatDelaysByNode(new Map(links.map(([id, link]) => [id, link.delay])));
+    return { delay, loss: Math.max(0, ...links.map(([, { loss }]) => loss)) };
   }
 
   #delays(): readonly Distribution[] {

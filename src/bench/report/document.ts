@@ -19,6 +19,8 @@ export interface ReportDocument {
   readonly summary: readonly Block[];
   /** The recommendation, which follows the measurements. */
   readonly advice: readonly string[];
+  /** True if a terminal shows the advice without --wide. */
+  readonly isAdviceAsked?: boolean;
   /** Explains the exit code; null for an ordinary success. */
   readonly verdict: Line | null;
   /** Workload, seed, cluster and time of the run, for small print. */

@@ -156,6 +156,8 @@ table { border-collapse: collapse; font-size: .88rem; font-variant-numeric: tabu
 .first .table, .first .judgement { margin-top: 1rem; }
 .lines { margin: .4rem 0; padding: 0; list-style: none; overflow-wrap: anywhere; }
 .first h2 { margin: 1.4rem 0 .2rem; font-size: 1rem; }
+.first .answer h2 { font-size: 1.5rem; line-height: 1.25; }
+.answer p { margin: .5rem 0 0; color: var(--quiet); }
 .circumstances { margin-bottom: 1rem; }
 .circumstances span { display: inline-block; }
 th, td { padding: .32rem .65rem; text-align: left; border-bottom: 1px solid var(--rule); white-space: nowrap; vertical-align: bottom; }
@@ -191,9 +193,10 @@ code { font-size: .9em; overflow-wrap: anywhere; }
   .split { display: grid; grid-template-columns: minmax(0, 1fr) minmax(0, 1fr); grid-auto-flow: dense; column-gap: 2rem; }
   .split > * { grid-column: 1 / -1; }
   .split > .charts { grid-column: 1; }
+  .split > .answer { grid-column: 1; align-self: center; }
   .split > .table { grid-column: 2; margin-top: 0; }
   .split figure { margin: .8rem 0 0; }
-  .split h2 { margin-top: .8rem; }
+  .split h2 { margin-top: .8rem; text-wrap: balance; }
   .split th, .split td { padding: .15rem .45rem; }
 }
 @media screen and (max-width: 40rem) {

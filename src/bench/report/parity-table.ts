@@ -50,13 +50,14 @@ export function parityTable(result: RunResult): TitledTable | null {
     { heading: 'all in sync after', wrapAt: 11, isNumber: true, isBrief: true, value: inSyncAfterText },
   ];
   const table = tableOf(columns, loads);
+  const answer = outcomeNotes(loads);
   const notes = [
     ...legendNotes(table, isByPosition),
     ...accuracyNotes(loads, isByPosition),
     ...spreadNotes(loads, isByPosition),
-    ...outcomeNotes(loads),
+    ...answer,
   ];
-  return { title: titleOf(loads, isByPosition), table: { ...table, notes } };
+  return { title: titleOf(loads, isByPosition), table: { ...table, notes, answer } };
 }
 
 /** Returns one row for each step that only compares the replicas; null if there is no such step. */
@@ -260,8 +261,11 @@ function accuracyNotes(loads: readonly LoadParity[], isByPosition: boolean): str
 function spreadNotes(loads: readonly LoadParity[], isByPosition: boolean): string[] {
   if (isByPosition) return [];
   const varied = loads.filter(({ row }) => typeof row.waited_for !== 'string');
-  const hasLag = (load: LoadParity): boolean => hasAck(load) && isExact(load) && load.row.quorum > 0 && load.row.parity_at_last_ack.lag > 0;
-  return varied.some(hasLag) ? ['The fastest k differ from write to write, so even fewer than k can be in sync.'] : [];
+  const hasFewer = (load: LoadParity): boolean => {
+    const { match, lag, unknown = 0 } = load.row.parity_at_last_ack;
+    return hasAck(load) && isExact(load) && lag > 0 && match + unknown < load.row.quorum;
+  };
+  return varied.some(hasFewer) ? ['The fastest k differ from write to write, so even fewer than k can be in sync.'] : [];
 }
 
 /** Says what the final comparisons found, if the data of all followers that responded were read and matched every time, or that some were not read. */

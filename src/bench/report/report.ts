@@ -3,6 +3,7 @@ import { capitalised } from '../../lib/text.ts';
 import type { RunResult } from '../measure/result-schema.ts';
 import { classify } from './classify.ts';
 import type { Headline, ReportDocument, Section } from './document.ts';
+import { explainRecommendation } from './explain/recommendation.ts';
 import type { ReportInput } from './input.ts';
 import { benchReport } from './kinds/bench.ts';
 import { chaosReport } from './kinds/chaos.ts';
@@ -43,10 +44,15 @@ export function headlineOf(result: RunResult): Headline {
   return reportOf(result).headline;
 }
 
-/** Adds the headline, for programs that read the result. */
+/** Adds the headline, and each recommendation with its condition, for programs that read the result. */
 export function withHeadline(result: RunResult): RunResult {
   const { text: sentence, reason } = headlineOf(result);
-  return { ...result, answer: { sentence, reason } };
+  const sweeps = result.sweeps.map((sweep) => {
+    const { answer, results } = sweep;
+    if (answer?.recommended == null) return sweep;
+    return { ...sweep, answer: { ...answer, recommendation: explainRecommendation(answer, results).text } };
+  });
+  return { ...result, sweeps, answer: { sentence, reason } };
 }
 
 function reportOf(result: RunResult): ReportKind {

@@ -5,9 +5,12 @@
 import type { Caveat } from '../measure/caveats.ts';
 import type { Mark, QuorumResult, RunResult } from '../measure/result-schema.ts';
 
+const ENGINE_TITLE = /^(?:kvctl|PostgreSQL|MariaDB|Redis)$/;
+
 export function withCodes(result: RunResult): RunResult {
   const sweeps = result.sweeps.map((sweep) => ({ ...sweep, results: sweep.results.map(withCaveats) }));
-  return { ...result, sweeps, marks: result.marks.map(withOperands) };
+  const comparesEngines = result.kind === 'run' && sweeps.length > 1 && sweeps.every(({ name }) => ENGINE_TITLE.test(name));
+  return { ...result, ...(comparesEngines && { compares_engines: true }), sweeps, marks: result.marks.map(withOperands) };
 }
 
 function withCaveats(row: QuorumResult): QuorumResult {

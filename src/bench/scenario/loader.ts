@@ -2,18 +2,26 @@
 import type { z } from 'zod';
 import { expectedBy, formatPath, type Path, type YamlSource } from '../../io/yaml.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
+import { exampleAt, meantField } from './hints.ts';
 import { withUsualSpelling } from './normalize.ts';
 import { readSource } from './overrides.ts';
 import { ACTION_KINDS, type Scenario, STEP_KINDS, STEPS, SWEEP_PARAMETERS, scenarioSchema } from './schema.ts';
 
 export interface LoadedScenario {
   readonly scenario: Scenario;
+  /** One line for each value that is not stored as it is written. */
+  readonly warnings: readonly string[];
   /** Returns a place in the file for error messages, for example `steps.2.kill (line 31)`. */
   where(path: Path): string;
 }
 
 /** The largest number of mistakes that are reported at once. */
 const MAX_MISTAKES = 20;
+
+/** Makes the allowed fields the message of an issue about unknown ones, because zod's final issues do not refer to their schema. */
+const WITH_FIELDS: z.core.ParseContext<Issue> = {
+  error: ({ code, inst }) => (code === 'unrecognized_keys' ? Object.keys((inst as z.ZodObject).shape).join() : undefined),
+};
 
 /**
  * Parses and checks a scenario file. `overrides` are texts like `path=value` from `--set`. The message of a failure has one line for each
@@ -23,9 +31,18 @@ export function loadScenario(text: string, overrides: readonly string[] = []): R
   const source = readSource(text, overrides);
   if (!source.ok) return source;
   const where = (path: Path) => `${formatPath(path)} (${source.value.placeOf(path)})`;
-  const parsed = scenarioSchema.safeParse(withUsualSpelling(withoutExtensions(source.value.data)));
+  const parsed = scenarioSchema.safeParse(withUsualSpelling(withoutExtensions(source.value.data)), WITH_FIELDS);
   const mistakes = [...(parsed.error?.issues ?? []).flatMap((issue) => explain(issue, source.value, [])), ...lostSelectors(source.value)];
-  if (parsed.success && mistakes.length === 0) return ok({ scenario: parsed.data, where });
+  if (parsed.success && mistakes.length === 0) {
+    const warnings = source.value
+      .respelledNumbers()
+      .filter(({ path }) => path[0] === 'steps' && path.includes('value'))
+      .map(
+        ({ path, source: text, value }) => `${where(path)}: ${text} is read as the number ${value}; write "${text}" to keep it as a text`,
+      );
+    return ok({ scenario: parsed.data, warnings, where });
+  }
+  mistakes.sort((a, b) => source.value.offsetOf(a.path) - source.value.offsetOf(b.path) || 0);
   const told = mistakes.slice(0, MAX_MISTAKES).map(({ path, message }) => `${where(path)}: ${message}`);
   const more = mistakes.length > MAX_MISTAKES ? [`and ${mistakes.length - MAX_MISTAKES} more mistakes`] : [];
   return fail([...new Set(told), ...more].join('\n'));
@@ -52,35 +69,39 @@ function explain(issue: Issue, source: YamlSource, base: Path): Mistake[] {
     // The step is a sweep with a mistake in it. Because a sweep has the member `load`, too, zod reports it as a load with an unknown
     // member.
     const isSweep = isStep(path) && issue.keys.includes('sweep');
-    if (isSweep) return (STEPS.sweep.safeParse(got).error?.issues ?? []).flatMap((inner) => explain(inner, source, path));
-    return issue.keys.map((key) => ({
-      path: [...path, key],
-      message: `expected no field of this name, got ${JSON.stringify(key)}${hintFor(key, got)}`,
-    }));
+    if (isSweep)
+      return (STEPS.sweep.safeParse(withUsualSpelling(got), WITH_FIELDS).error?.issues ?? []).flatMap((inner) =>
+        explain(inner, source, path),
+      );
+    return issue.keys.map((key) => unknownField(path, key, got, issue.message.split(',')));
   }
   if (issue.code === 'invalid_union') return explainUnion(issue, source, path, got);
   // YAML ends an item of a list at the comma of `mean<0,5`.
   const hint = path[0] === 'expect' && typeof got === 'number' ? '; a fraction is written with a point, as in mean<0.5' : '';
-  return [{ path, message: `expected ${expectedBy(issue)}, got ${show(got)}${hint}` }];
+  return [
+    { path, message: `expected ${expectedBy(issue)}, got ${show(got)}${hint || (issue.code === 'invalid_type' ? exampleAt(path) : '')}` },
+  ];
 }
 
-/** The fields of k6 and Docker Compose, and the options of the command line, that have another name here. */
-const OTHER_NAMES: Readonly<Record<string, string>> = {
-  vus: 'concurrency',
-  iterations: 'writes',
-  thresholds: 'expect',
-  replicas: 'followers',
-  engine: 'store',
-  set: 'settings',
-  'value-bytes': 'value_bytes',
-  'read-share': 'read_share',
-};
+function unknownField(path: Path, key: string, holder: unknown, allowed: readonly string[]): Mistake {
+  const mistake = (hint: string): Mistake => ({ path: [...path, key], message: `unknown field ${JSON.stringify(key)}: ${hint}` });
+  const meant = meantField(key, allowed);
+  if (meant !== null) return mistake(`kvctl calls it ${meant}${exampleAt([...path, meant])}`);
+  // YAML ends a text at a comma within { }, as in `{ delay: 0-1000,n2=5 }`.
+  if (/^[\w.-]+=/.test(key) || (/^\d/.test(key) && valueAt(holder, [key]) === null))
+    return mistake('a text with a comma needs quotes within { }, and a list is written [1, 3, 5]');
+  const fields = `the fields here are ${allowed.filter((field) => field !== '$schema').join(', ')}`;
+  return mistake(isStep(path) && key === 'expect' ? `${fields}. Thresholds are at the top level${exampleAt([key])}` : fields);
+}
 
-/** Explains frequent mistakes. One is that YAML ends a text at a comma within { }, as in `{ delay: 0-1000,n2=5 }`. */
-function hintFor(key: string, holder: unknown): string {
-  if (Object.hasOwn(OTHER_NAMES, key)) return `; kvctl calls it ${OTHER_NAMES[key]}`;
-  const isRest = /^[\w.-]+=/.test(key) || (/^\d/.test(key) && valueAt(holder, [key]) === null);
-  return isRest ? '; a text with a comma needs quotes within { }, and a list is written [1, 3, 5]' : '';
+/** Returns the mistake of a step, an action or a sweep whose kind has another name, or lacks its value; null if it is not recognised. */
+function renamedMember(path: Path, got: unknown, members: readonly string[]): Mistake | null {
+  if (typeof got === 'string') {
+    const meant = meantField(got.split(' ')[0] ?? '', members);
+    return meant === null ? null : { path, message: `expected a field with a value, got ${show(got)}${exampleAt([...path, meant])}` };
+  }
+  const key = Object.keys(got ?? {}).find((name) => meantField(name, members) !== null);
+  return key === undefined ? null : unknownField(path, key, got, members);
 }
 
 /**
@@ -93,6 +114,8 @@ function explainUnion(issue: UnionIssue, source: YamlSource, path: Path, got: un
     const found = typeof got === 'object' && got !== null ? members.filter((member) => Object.hasOwn(got, member)) : [];
     // A sweep has the member `load`, too.
     const meant = found.length === 2 && found.includes('sweep') && found.includes('load') ? 'sweep' : found[0];
+    const renamed = meant === undefined ? renamedMember(path, got, members) : null;
+    if (renamed !== null) return [renamed];
     if (meant === undefined || (found.length > 1 && meant !== 'sweep')) {
       const [one, given] = found.length === 0 ? ['one', show(got)] : ['exactly one', found.join(' and ')];
       return [{ path, message: `expected ${one} of ${members.join(', ')}, got ${given}` }];
@@ -101,7 +124,7 @@ function explainUnion(issue: UnionIssue, source: YamlSource, path: Path, got: un
     return (issue.errors[members.indexOf(meant)] ?? []).flatMap((inner) => explain(inner, source, path));
   }
   const best = issue.errors.toSorted((a, b) => misfit(a) - misfit(b))[0] ?? [];
-  if (misfit(best) >= NO_FIT) return [{ path, message: `expected ${expectedBy(issue)}, got ${show(got)}` }];
+  if (misfit(best) >= NO_FIT) return [{ path, message: `expected ${expectedBy(issue)}, got ${show(got)}${exampleAt(path)}` }];
   return best.flatMap((inner) => explain(inner, source, path));
 }
 

@@ -58,6 +58,7 @@ function applyOverride(document: Document, text: string): Result<null> {
     path.push(place);
   }
   const node = document.createNode(value.value.toJS());
+  if (isScalar(node)) node.source = valueText.trim();
   const before = document.getIn(path, true);
   if ((isCollection(before) || isScalar(before)) && before.anchor !== undefined) node.anchor = before.anchor;
   document.setIn(path, node);
@@ -130,7 +131,7 @@ function givenName(step: unknown): string | null {
 
 /** Returns the kind of a step, or null if it has none. A sweep has the member `load`, too. */
 function kindOf(step: unknown): string | null {
-  if (!isObject(step)) return null;
+  if (!isObject(step)) return step === 'parity' ? step : null;
   return Object.hasOwn(step, 'sweep') ? 'sweep' : (STEP_KINDS.find((kind) => Object.hasOwn(step, kind)) ?? null);
 }
 

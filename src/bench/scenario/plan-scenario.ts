@@ -17,7 +17,7 @@ import type { StoreName } from '../../store/api/store.ts';
 import { parseThreshold } from '../measure/threshold.ts';
 import { WAIT_METRICS } from '../measure/threshold-metrics.ts';
 import { withoutUnits } from '../measure/threshold-units.ts';
-import { type ClusterExperiment, changesSettings, partName, type RebuildStep, type TimedAction } from '../plan/plan.ts';
+import { type ClusterExperiment, changesSettings, type MeasureStep, partName, type RebuildStep, type TimedAction } from '../plan/plan.ts';
 import { Planner } from '../plan/planner.ts';
 import type { LoadedScenario } from './loader.ts';
 import { freeName, stepNames } from './overrides.ts';
@@ -70,6 +70,8 @@ class ScenarioPlanner {
   readonly #usedNames: Set<string>;
   readonly #expectationTargets: ExpectationTarget[] = [];
   #store: StoreName;
+  /** Names the step that has set the quorum in force; empty for the first quorum of a cluster. */
+  #inherited: Pick<MeasureStep, 'quorumFrom'> = {};
 
   constructor(scenario: Scenario, options: SpecOptions) {
     this.#scenario = scenario;
@@ -87,6 +89,7 @@ class ScenarioPlanner {
     this.#planner.endSetup();
     this.#scenario.steps.forEach((step, index) => {
       this.#planStep(step, this.#stepNames[index] as string, ['steps', index]);
+      if (setsQuorum(step)) this.#inherited = { quorumFrom: this.#stepNames[index] as string };
     });
     const bound = bindExpectations(this.#scenario.expect ?? {}, this.#expectationTargets);
     if (!bound.ok) throw new ScenarioMistake(bound.path, bound.message);
@@ -156,7 +159,7 @@ class ScenarioPlanner {
     const sweep = {
       name,
       parameter: isSplit ? 'from' : 'quorum',
-      rows: [{ ...row, isSplit }],
+      rows: [{ ...row, isSplit, ...(wanted === undefined && this.#inherited) }],
       isInForce: true,
       prepare: () => ok(during),
     } as const;
@@ -177,6 +180,7 @@ class ScenarioPlanner {
     const rows = values.value.map((value) => ({
       step: `${name} ${parameter}=${value}`,
       value,
+      ...(!['quorum', 'followers', 'store', 'failover'].includes(parameter) && this.#inherited),
       label: `${parameter.replace('_', ' ')} ${value}`,
       load: loadOf(withParameter(step.load, parameter, value), [...path, 'load']),
     }));
@@ -199,6 +203,7 @@ class ScenarioPlanner {
   #replaceCluster(step: string, what: string, shape: ClusterShape, path: Path): void {
     const { followers, store, ...changed } = shape;
     this.#store = store;
+    this.#inherited = {};
     // The quorum comes from the file and not from the previous cluster, which may have had too few followers for it.
     const wanted = Math.min(this.#scenario.cluster.quorum ?? DEFAULT_QUORUM, quorumLimit(store, followers).most);
     const quorum = traitsOf(store).onlyQuorum?.(followers) ?? wanted;
@@ -294,6 +299,11 @@ class ScenarioPlanner {
   #requireOk(path: Path, result: Result<unknown>): void {
     if (!result.ok) throw new ScenarioMistake(path, result.message);
   }
+}
+
+function setsQuorum(step: StepConfig): boolean {
+  const parts = [step, ...('sweep' in step ? [step.sweep] : []), ...('during' in step ? (step.during ?? []) : [])];
+  return parts.some((part) => 'quorum' in part);
 }
 
 function isActionKind(kind: string): kind is ActionKind {

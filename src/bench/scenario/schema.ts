@@ -238,6 +238,7 @@ const wait = z.union([
 const parity = z.union([
   z.literal('now').describe('A single snapshot, in which lag is allowed.'),
   z.strictObject({ within: duration.describe('All replicas must be in sync in time.') }),
+  z.null().transform(() => 'now' as const),
 ]);
 
 /** The kinds of steps, by the member that distinguishes each. Every action is one. */
@@ -248,7 +249,10 @@ export const STEPS = {
     'stale-reads',
     staleReads.describe('Reads each write at a follower after its acknowledgement, and counts stale reads.'),
   ),
-  parity: step('parity', parity.describe('Expects all followers to be in sync in time. `parity: now` compares once, and allows lag.')),
+  parity: step(
+    'parity',
+    parity.describe('Expects all followers to be in sync in time. `parity` alone, or `parity: now`, compares once, and allows lag.'),
+  ),
   put: step('put', put),
   get: step('get', get.describe('Reads one key.')),
   del: step('del', del),
@@ -267,6 +271,8 @@ export const STEPS = {
 } as const satisfies Readonly<Record<ActionKind, unknown>> & Readonly<Record<string, unknown>>;
 
 export const STEP_KINDS = Object.keys(STEPS) as (keyof typeof STEPS)[];
+
+const bareParity = z.literal('parity').transform((): z.infer<typeof STEPS.parity> => ({ parity: 'now' }));
 
 const setting = z.union([z.string(), z.number()]).optional();
 
@@ -301,7 +307,7 @@ export const scenarioSchema = z
       .prefault({})
       .describe('The temporary cluster.'),
     steps: z
-      .array(anyOf(Object.values(STEPS)))
+      .array(anyOf([...Object.values(STEPS), bareParity]))
       .min(1)
       .max(MAX_STEPS)
       .describe('The steps, in order.'),

@@ -85,10 +85,9 @@ export function specOf(scenario: Scenario, { clusterName, target, seed }: SpecOp
     return parseSpec(input);
   } catch (error) {
     if (!(error instanceof KvctlError)) throw error;
-    // parseSpec begins its messages with the command-line option. Replace that by the place in the file.
-    const [, option = '', message = error.message] = /^(--[a-z]+): (.*)$/s.exec(error.message) ?? [];
-    const isAboutFailover = failover !== undefined && message.includes('FAILOVER_MS');
-    throw new ScenarioMistake(OPTION_PATHS[isAboutFailover ? '--failover' : option] ?? ['cluster'], message);
+    const { option = '', setting } = error.detail;
+    const isAboutFailover = failover !== undefined && setting === 'FAILOVER_MS';
+    throw new ScenarioMistake(OPTION_PATHS[isAboutFailover ? '--failover' : option] ?? ['cluster'], error.finding);
   }
 }
 
@@ -98,7 +97,7 @@ function needsInjection({ steps }: Scenario): boolean {
   return ACTION_KINDS.some((kind) => TRAITS[kind].needsInjection && actions.some((action) => kind in action));
 }
 
-/** The places in a scenario file that correspond to the options in the messages of parseSpec. */
+/** The places in a scenario file that correspond to the options in the errors of parseSpec. */
 const OPTION_PATHS: Readonly<Record<string, Path>> = {
   '--followers': ['cluster', 'followers'],
   '--quorum': ['cluster', 'quorum'],

@@ -18,7 +18,7 @@ import { count } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { temporaryName } from '../experiment/temporary-name.ts';
 import { usage } from '../options/parsers.ts';
-import { clusterOf } from '../target.ts';
+import { clusterOf, composeClusterOf } from '../target.ts';
 
 export type ClusterChoiceOptions = Pick<ClusterSpecInput, 'followers' | 'delay' | 'store' | 'port' | 'seed' | 'target'>;
 
@@ -35,7 +35,7 @@ interface ChosenCluster extends Pick<MeasureOptions, 'open'> {
  * one. Throws `usage`, `cluster_differs` and `not_ready`. Does not start anything, and changes only what a killed run has left.
  */
 export async function chooseCluster(context: Context, options: ClusterChoiceOptions, isForecast = false): Promise<ChosenCluster> {
-  const cluster = await runningCluster(context);
+  const cluster = await runningCluster(context, options);
   if (cluster === null) return temporaryCluster(context, options);
   const isNamed = context.remote !== null || context.clusterName !== DEFAULT_NAME;
   try {
@@ -82,15 +82,16 @@ async function restoreFirst({ out }: Context, cluster: Cluster): Promise<void> {
   for (const failure of failures ?? []) out.warn(failure);
 }
 
-/** Returns the selected cluster if it runs, or the one elsewhere; null if a cluster has to be made. */
-async function runningCluster(context: Context): Promise<Cluster | null> {
+/** Returns the selected cluster if it runs, the one elsewhere, or that of Compose if the options fit it; null if a cluster has to be made. */
+async function runningCluster(context: Context, options: ClusterChoiceOptions): Promise<Cluster | null> {
   if (context.remote !== null) return clusterOf(context);
   const state = readState(clusterPaths(context.clusterName));
-  return state !== null && (await isRunning(state)) ? state : null;
+  if (state === null) return composeClusterOf(context, (cluster) => differencesOf(cluster, options).length === 0);
+  return (await isRunning(state)) ? state : null;
 }
 
-function requireFit(cluster: Cluster, { followers, store, port, target: wanted }: ClusterChoiceOptions): void {
-  const { name, target, nodes } = cluster;
+function differencesOf(cluster: Cluster, { followers, store, port, target: wanted }: ClusterChoiceOptions): string[] {
+  const { target, nodes } = cluster;
   const firstPort = target === 'remote' ? undefined : nodes[0]?.port;
   const found: string[] = [];
   if (wanted !== undefined && wanted !== target) found.push(`its target is ${target}, asked for ${wanted}`);
@@ -100,6 +101,12 @@ function requireFit(cluster: Cluster, { followers, store, port, target: wanted }
   if (port !== undefined && port !== firstPort) {
     found.push(firstPort === undefined ? '--port cannot be used with --leader' : `its first port is ${firstPort}, asked for ${port}`);
   }
+  return found;
+}
+
+function requireFit(cluster: Cluster, options: ClusterChoiceOptions): void {
+  const { name, target } = cluster;
+  const found = differencesOf(cluster, options);
   if (found.length === 0) return;
   const leave = 'leave these options out to measure it as it is';
   const advice =

@@ -1,11 +1,7 @@
-/**
- * The default mode of `kvctl bench`: measures a cluster of kvctl at each write quorum. With several engines it measures one cluster of
- * each, and with several numbers of followers one cluster of etcd for each number.
- */
-import { packageRoot } from '#entry';
 import { describePlan, planExperiment, planSizes } from '../../bench/plan/command-plans.ts';
 import { type ClusterChoice, type ClusterExperiment, followerCount, rowsOf, storeOfCluster } from '../../bench/plan/plan.ts';
 import { quorums as quorumsText } from '../../bench/report/format.ts';
+import { composeFileOfKvctl } from '../../cluster/inspect/compose-cluster.ts';
 import { nodeIds, parseSpec } from '../../cluster/spec/spec.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import { hasComposeFile } from '../../labs/source-files.ts';
@@ -43,7 +39,7 @@ export const CLUSTER_MODE: BenchMode<ClusterRequest> = {
 };
 
 async function prepare(context: Context, given: BenchOptions): Promise<ClusterRequest> {
-  if (process.cwd() !== packageRoot && hasComposeFile(process.cwd())) {
+  if (hasComposeFile(process.cwd()) && composeFileOfKvctl(process.cwd()) === null) {
     context.out.note(`this directory has a Compose file: ${suggest('bench .')} measures its program, and this run measures nodes of kvctl`);
   }
   const options = await withImpliedOptions(context, given);
@@ -102,7 +98,7 @@ function quorumsFor(cluster: ClusterChoice, { quorums, zones, engine }: BenchOpt
 }
 
 /** Plans one temporary cluster of etcd for each number of followers. */
-function planSizeComparison({ remote }: Context, options: BenchOptions): ClusterExperiment {
+function planSizeComparison({ isLeaderTyped }: Context, options: BenchOptions): ClusterExperiment {
   const { followers: sizes = [], quorums, engine: engines = [] } = options;
   const [store = 'sqlite'] = storesOf(engines);
   const { title, onlyQuorum } = traitsOf(store);
@@ -110,7 +106,7 @@ function planSizeComparison({ remote }: Context, options: BenchOptions): Cluster
     throw usage(
       '--followers takes several numbers only with --engine etcd: use a scenario with `sweep: { followers: [2, 4] }` to compare other clusters',
     );
-  if (remote !== null) throw usage('--leader cannot be used with several numbers of --followers, which need temporary clusters');
+  if (isLeaderTyped) throw usage('--leader cannot be used with several numbers of --followers, which need temporary clusters');
   if (quorums !== undefined)
     throw usage(`--quorums cannot be used with several numbers of --followers, because ${title} always waits for a majority`);
   const spec = parseSpec({ ...firstCluster(options), name: temporaryName('bench') });
@@ -118,9 +114,9 @@ function planSizeComparison({ remote }: Context, options: BenchOptions): Cluster
 }
 
 /** Plans one temporary cluster for each engine, even if a cluster is running. */
-function planEngineComparison({ remote }: Context, options: BenchOptions): ClusterExperiment {
+function planEngineComparison({ isLeaderTyped }: Context, options: BenchOptions): ClusterExperiment {
   const { engine: engines = [], followers: sizes = [], quorums = null, store, ...others } = options;
-  if (remote !== null) throw usage('--leader cannot be used with several engines, which need temporary clusters');
+  if (isLeaderTyped) throw usage('--leader cannot be used with several engines, which need temporary clusters');
   const stores = storesOf(engines, store);
   const withFixedQuorum = stores.find((each) => traitsOf(each).onlyQuorum !== null);
   if (withFixedQuorum !== undefined)

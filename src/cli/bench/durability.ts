@@ -18,7 +18,7 @@ export const DURABILITY_MODE: BenchMode<ExperimentOptions> = {
 };
 
 async function prepare(context: Context, given: BenchOptions): Promise<ExperimentOptions> {
-  if (context.remote !== null) throw usage('--leader cannot be used with --durability, which kills the leader of a temporary cluster');
+  if (context.isLeaderTyped) throw usage('--leader cannot be used with --durability, which kills the leader of a temporary cluster');
   const options = await withImpliedOptions(context, given);
   const { followers = [], engine: engines = [], quorums = null, trials = DEFAULT_TRIALS, delay = DURABILITY_DELAY } = options;
   if (followers.length > 1) throw usage(`--followers: expected one number with --durability, got ${followers}`);

@@ -28,7 +28,8 @@ export async function run(context: Context, options: DownOptions): Promise<void>
   if (options.all) return stopAll(context, options);
   const name = context.clusterName;
   const outcome = await stop(context, name, options);
-  context.out.result({ table: () => sentence(name, outcome), json: rowOf(name, outcome) });
+  const advice = outcome.store === null ? await (await import('../no-cluster.ts')).composeAdvice(context, 'down', options) : null;
+  context.out.result({ table: () => advice ?? sentence(name, outcome), json: rowOf(name, outcome) });
 }
 
 /** Stops one cluster after the other. If one cannot be stopped, the others are, and then its error is thrown. */

@@ -3,6 +3,7 @@
  * remark shows the version for `kvctl put --if-version`.
  */
 import { type Command, Option } from 'commander';
+import { KvctlError } from '../../lib/errors.ts';
 import { commandLine } from '../../lib/suggested-command.ts';
 import { shellWord } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
@@ -42,7 +43,16 @@ export async function run(context: Context, options: GetOptions, key: string): P
     left,
     readFrom: (id) => commandLine(`get --node ${id} ${key.startsWith('-') ? '-- ' : ''}${shellWord(key)}`),
   });
-  const answer = await client.get(node.url, key, { read, minVersion, timeoutMs: minVersion === undefined ? undefined : left() });
+  const warnOfPending = (version: string | undefined): void => {
+    if (version !== undefined) context.out.warn(`a newer write, ${version}, waits for its quorum and may still take effect`);
+  };
+  const { pending_version: pendingVersion, ...answer } = await client
+    .get(node.url, key, { read, minVersion, timeoutMs: minVersion === undefined ? undefined : left() })
+    .catch((error: unknown) => {
+      if (error instanceof KvctlError) warnOfPending(error.detail.pending_version);
+      throw error;
+    });
+  warnOfPending(pendingVersion);
   const { value } = answer;
   const text = typeof value === 'string' ? value : JSON.stringify(value);
   context.out.result({ table: () => text, json: answer, content: 'value' });

@@ -69,6 +69,7 @@ export async function run(context: Context, options: RunOptions, nameOrPath: str
   const { out } = context;
   const file = await readScenario(nameOrPath, options.set, context.signal);
   const plan = withInitialWarmUp(planOf(file, options), options.initialWarmup);
+  for (const warning of file.warnings) out.warn(inFile(file.file, warning));
   const { waitTimeout, out: folder, report, open: openReport } = options;
   if (openReport && report === false) throw usage('expected --open or --no-report, got both');
   const how = { waitTimeout, out: folder, report, openReport };

@@ -2,13 +2,14 @@
 import type { Command } from 'commander';
 import { killedRunLeftovers } from '../../cluster/admin/settings-backup.ts';
 import { diagnoseStatus } from '../../cluster/inspect/advice.ts';
-import { adviceFor } from '../../cluster/inspect/cluster-ref.ts';
+import { adviceFor, commandsFor } from '../../cluster/inspect/cluster-ref.ts';
 import { formatRollbacks } from '../../cluster/inspect/rollbacks.ts';
 import { type ClusterStatus, clusterStatus, conditionOfRow, type NodeRow } from '../../cluster/inspect/status.ts';
-import type { DiagnosisText } from '../../cluster/model/diagnosis.ts';
-import { withoutPromotionAdvice } from '../../cluster/model/diagnosis.ts';
+import { bringBack, type DiagnosisText } from '../../cluster/model/diagnosis.ts';
 import { sleep } from '../../io/wait.ts';
-import { suggest } from '../../lib/suggested-command.ts';
+import { encodePlans } from '../../lib/next-step.ts';
+import { commandsOf, formatPlans } from '../../lib/next-step-text.ts';
+import { type CommandsFor, suggest } from '../../lib/suggested-command.ts';
 import { formatMs } from '../../lib/units.ts';
 import type { Context } from '../context.ts';
 import { examples, usage } from '../options/parsers.ts';
@@ -91,14 +92,20 @@ async function fetchStatus(context: Context, isWide: boolean): Promise<CommandRe
   );
   const leftoverLines = leftovers === null ? [] : [`${leftovers.finding}: ${leftovers.advice}`];
   return {
-    table: () => [renderStatus(context, status, diagnosis, isWide), ...rollbacks, ...leftoverLines].join('\n'),
-    json: { ...status, trouble: diagnosis, left_by_run: leftovers },
-    // Only some nodes have `is_behind`, `damage` and `reported_by`. They are left out, so that all rows have the same columns.
-    rows: status.nodes.map(({ is_behind, damage, reported_by, ...row }) => row),
+    table: () =>
+      [renderStatus(context, status, diagnosis, { isWide, commands: commandsFor(cluster) }), ...rollbacks, ...leftoverLines].join('\n'),
+    json: { ...status, trouble: diagnosis && { ...diagnosis, next: encodePlans(diagnosis.next) }, left_by_run: leftovers },
+    // Only some nodes have these members. They are left out, so that all rows have the same columns.
+    rows: status.nodes.map(({ is_behind, damage, reported_by, waiting_finding, ...row }) => row),
   };
 }
 
-function renderStatus({ out }: Context, status: ClusterStatus, diagnosis: DiagnosisText | null, isWide: boolean): string {
+interface StatusView {
+  readonly isWide: boolean;
+  readonly commands: CommandsFor;
+}
+
+function renderStatus({ out }: Context, status: ClusterStatus, diagnosis: DiagnosisText | null, { isWide, commands }: StatusView): string {
   const { name, leader, epoch, write_quorum: quorum, nodes } = status;
   const hasLeader = nodes.some(({ node, state, phase }) => node === leader && state !== 'failed' && phase === 'open');
   // A leader may exist if a node runs on another machine, or if the last known leader (without one: any node) is unreachable.
@@ -134,7 +141,7 @@ function renderStatus({ out }: Context, status: ClusterStatus, diagnosis: Diagno
     table,
     ...(diagnosis === null ? [] : [out.paint('red', diagnosis.finding), diagnosis.advice]),
     ...silentLeaderLines(status),
-    ...remarks(status, diagnosis !== null).filter((remark) => !isCoveredByDiagnosis(remark, diagnosis)),
+    ...remarks(status, diagnosis, commands),
   ].join('\n');
 }
 
@@ -142,13 +149,6 @@ function silentLeaderLines({ failover }: ClusterStatus): string[] {
   if (failover === null || failover.missing_ms === null) return [];
   const why = failover.waiting_for === null ? '' : `; no other node takes over: ${failover.waiting_for}`;
   return [`the leader has been silent for ${formatMs(failover.missing_ms)}${why}`];
-}
-
-/** Returns true if the remark ends with a command that the diagnosis of the cluster suggests already. */
-function isCoveredByDiagnosis(remark: string, diagnosis: DiagnosisText | null): boolean {
-  // The diagnosis has `-n NAME` in its commands, but the remarks get it only when they are printed.
-  const [command] = /`[^`]+`$/.exec(remark) ?? [];
-  return command !== undefined && diagnosis?.advice.replaceAll(/ -n \S+/g, '').includes(command) === true;
 }
 
 /** A node that tries to lead reports the role of a leader, although it takes no writes yet. */
@@ -169,32 +169,38 @@ function stateText(row: NodeRow): string {
 
 /** Returns one line for each reason why nodes wait. `hasAdvice` is true if a diagnosis of the cluster is printed, too. */
 function waitingReasons({ target, nodes }: ClusterStatus, hasAdvice: boolean): string[] {
-  const reasonOf = ({ waiting_for: reason, damage }: NodeRow): string => {
-    // Remove the node's own advice, because only the diagnosis of the whole cluster knows whether a promotion needs --force.
-    const finding = hasAdvice ? (damage?.finding ?? withoutPromotionAdvice(`${reason}`)) : `${reason}`;
-    // Remove the hint about added nodes, because no node can be added to a local cluster.
-    return target === 'remote' ? finding : finding.replace(/\. A node that was added .*/, '');
+  const reasonOf = ({ waiting_for: reason, waiting_finding: finding, damage, role }: NodeRow): string | null => {
+    // Only the diagnosis of the whole cluster shows whether a promotion needs --force.
+    if (hasAdvice) return damage?.finding ?? finding ?? reason;
+    // The advice of a follower is about added nodes, which a local cluster cannot have.
+    return target !== 'remote' && role === 'follower' ? (finding ?? reason) : reason;
   };
   const waiting = nodes.filter(({ waiting_for }) => waiting_for !== null);
   return waiting.map((row) => `${row.node} ${REASON_VERBS[row.state] ?? 'waits'}: ${reasonOf(row)}`);
 }
 
 /** Returns the lines below the table: why nodes wait, and the command that repairs each abnormal state. */
-function remarks(status: ClusterStatus, hasAdvice: boolean): string[] {
+function remarks(status: ClusterStatus, diagnosis: DiagnosisText | null, commands: CommandsFor): string[] {
   const { target, host, nodes } = status;
   /** Leaves out nodes that have a line with their reason, except failed ones with undamaged data, which a restart repairs. */
   const nodesInState = (condition: string): string[] => {
     const needsCommand = ({ waiting_for: reason, damage }: NodeRow) => reason === null || (condition === 'failed' && damage === undefined);
     return nodes.filter((row) => stateText(row) === condition && needsCommand(row)).map(({ node }) => node);
   };
-  const waiting = waitingReasons(status, hasAdvice);
+  const waiting = waitingReasons(status, diagnosis !== null);
   const cuts = new Set(nodes.flatMap(({ node, cut_from }) => cut_from?.map((other) => [node, other].sort().join('-')) ?? []));
   if (cuts.size > 0) waiting.push(`cut: ${[...cuts].join(', ')}; ${suggest('heal')} restores these links`);
-  if (target === 'remote') return [...waiting, ...unreachedLines(status)];
+  if (target === 'remote') {
+    const down = bringBack(
+      nodes.flatMap(({ node: id, state }) => (state === 'stopped' || state === 'paused' ? { id, condition: state } : [])),
+    );
+    return [...waiting, ...(diagnosis === null ? down.map((step) => formatPlans([[step]], commands)) : []), ...unreachedLines(status)];
+  }
   const elsewhere = nodesInState('elsewhere').join(',');
   if (elsewhere !== '')
     return [`elsewhere: ${elsewhere} started on ${host}: run kvctl there; if they have ended, ${suggest('restart')} goes on here`];
   if (nodes.every(({ state }) => state === 'stopped')) return [...waiting, `stopped: ${suggest('up')} starts it again`];
+  const advised = diagnosis?.next.flat().flatMap(commandsOf) ?? [];
   const commandByState = {
     stopped: 'restart',
     failed: 'restart',
@@ -206,7 +212,8 @@ function remarks(status: ClusterStatus, hasAdvice: boolean): string[] {
     ...waiting,
     ...Object.entries(commandByState).flatMap(([condition, command]) => {
       const ids = nodesInState(condition);
-      return ids.length === 0 ? [] : [`${condition}: ${suggest(`${command} ${ids.join(',')}`)}`];
+      const words = `${command} ${ids.join(',')}`;
+      return ids.length === 0 || advised.includes(words) ? [] : [`${condition}: ${suggest(words)}`];
     }),
   ];
 }

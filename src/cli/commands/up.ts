@@ -8,6 +8,7 @@ import { failoverWarning } from '../../cluster/inspect/failover-warnings.ts';
 import { isRunning } from '../../cluster/inspect/liveness.ts';
 import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
 import { adopt } from '../../cluster/lifecycle/adopt.ts';
+import { makeWritable, type WritableOutcome } from '../../cluster/lifecycle/make-writable.ts';
 import { planUp, resolveSpec } from '../../cluster/lifecycle/prepare.ts';
 import { type UpOutcome, up } from '../../cluster/lifecycle/up-down-restart.ts';
 import { nameOption } from '../../cluster/spec/names.ts';
@@ -16,6 +17,7 @@ import { type ClusterSpec, DEFAULT_BASE_PORT, DEFAULT_DELAY, DEFAULT_FOLLOWERS, 
 import { clusterPaths } from '../../cluster/state/paths.ts';
 import { hasState, isStateLost, readState } from '../../cluster/state/state-file.ts';
 import { quorumCaveat, quorumLimit } from '../../databases/traits.ts';
+import { encodePlans } from '../../lib/next-step.ts';
 import { commandLine, suggest } from '../../lib/suggested-command.ts';
 import { formatMs } from '../../lib/units.ts';
 import type { Context } from '../context.ts';
@@ -58,15 +60,11 @@ export async function run(context: Context, options: UpOptions): Promise<void> {
   if (failoverProblem !== null) context.out.warn(failoverProblem);
   await prepare(context, spec);
   const startMs = performance.now();
-  const outcome = await context.out.step(`starting cluster "${spec.name}"`, (progress) =>
-    up(spec, {
-      waitTimeoutMs: options.waitTimeout,
-      signal: context.signal,
-      onStep: progress.detail,
-      isQuorumExplicit: options.quorum !== undefined,
-    }),
-  );
-  const { state } = outcome;
+  const outcome = await context.out.step(`starting cluster "${spec.name}"`, async (progress) => {
+    const launch = { waitTimeoutMs: options.waitTimeout, signal: context.signal, onStep: progress.detail };
+    return makeWritable(await up(spec, { ...launch, isQuorumExplicit: options.quorum !== undefined }), launch);
+  });
+  const { state, restarted, trouble } = outcome;
   const nodes = state.nodes.map(({ id, role, url, pid, data_dir, log }) => ({ node: id, role, url, pid, data_dir, log }));
   const json = {
     name: state.name,
@@ -74,6 +72,8 @@ export async function run(context: Context, options: UpOptions): Promise<void> {
     is_already_running: outcome.isAlreadyRunning,
     stopped: outcome.stopped,
     paused: outcome.paused,
+    restarted,
+    trouble: trouble && { ...trouble, next: encodePlans(trouble.next) },
     data_root: state.data_root,
     nodes,
   };
@@ -111,7 +111,7 @@ async function prepare({ out, signal }: Context, spec: ClusterSpec): Promise<voi
 function describeOutcome(
   context: Context,
   spec: ClusterSpec,
-  { state, isAlreadyRunning, stopped, paused }: UpOutcome,
+  { state, isAlreadyRunning, stopped, paused, restarted, trouble }: WritableOutcome,
   tookMs: number,
 ): string {
   const { paint } = context.out;
@@ -124,19 +124,23 @@ function describeOutcome(
     ...(stopped.length === 0 ? [] : [`but ${stopped.join(', ')} stopped: start with ${suggest(`restart ${stopped.join(',')}`, name)}`]),
     ...(paused.length === 0 ? [] : [`but ${paused.join(', ')} paused: resume with ${suggest(`resume ${paused.join(',')}`, name)}`]),
   ];
-  return [
-    paint('bold', `cluster "${state.name}" ${head}`),
-    ...(caveat === null ? [] : [caveat]),
-    ...faults.map((line) => paint('yellow', line)),
-    '',
-    ...state.nodes.map(({ id, role, url }) => `  ${id.padEnd(4)} ${role.padEnd(9)} ${url}`),
-    `  data ${describeData(spec, state)}`,
-    '',
+  const firstSteps = [
     'next:',
     `  ${commandLine('put greeting hello', name)}`,
     `  ${commandLine('status', name)}`,
     `  ${commandLine(`bench --quorums ${suggestedQuorums(spec)}`, name)}`,
     ...(client === undefined ? [] : [`  eval "$(${commandLine('env', name)})" && ${client}`]),
+  ];
+  return [
+    paint('bold', `cluster "${state.name}" ${head}`),
+    ...(caveat === null ? [] : [caveat]),
+    ...(restarted.length === 0 ? [] : [`started ${restarted.join(', ')} again, so that writes can succeed`]),
+    ...(trouble === null ? faults : [`but ${trouble.finding}`]).map((line) => paint('yellow', line)),
+    '',
+    ...state.nodes.map(({ id, role, url }) => `  ${id.padEnd(4)} ${role.padEnd(9)} ${url}`),
+    `  data ${describeData(spec, state)}`,
+    '',
+    ...(trouble === null ? firstSteps : [`next: ${trouble.advice}`]),
     `stop: ${commandLine('down', name)}${spec.store === 'memory' ? '' : '   (its data stays; --purge removes it)'}`,
   ].join('\n');
 }

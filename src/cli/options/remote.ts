@@ -9,6 +9,7 @@ import type { RemoteAddress } from '../../cluster/inspect/cluster-ref.ts';
 import { readFileWithin, textOf } from '../../io/incoming.ts';
 import { parseOrigin } from '../../lib/origin.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
+import { shellWord } from '../../lib/text.ts';
 import type { CommandEntry } from '../command.ts';
 import { orUsage, parsedBy, path, usage } from './parsers.ts';
 
@@ -52,6 +53,8 @@ export async function selectRemote(program: Command, entry: CommandEntry): Promi
     throw usage(`expected a cluster of this machine or one elsewhere, got both ${both}`);
   }
   if (isTyped('name')) return null;
+  // The variable is for commands that use a cluster, and not for those that make their own.
+  if (entry.isLocal && entry.hasNoCluster && !isTyped('leader')) return null;
   if (entry.isLocal) {
     const told = isTyped('leader') ? '--leader' : `the variable ${LEADER_VARIABLE}`;
     throw usage(
@@ -60,7 +63,12 @@ export async function selectRemote(program: Command, entry: CommandEntry): Promi
     );
   }
   const url = orUsage(parseOrigin(leader), `${isTyped('leader') ? '--leader' : LEADER_VARIABLE}: `);
-  return { url, token: await tokenOf(tokenFile), nodeUrls: nodeUrl };
+  const option = [
+    ` --leader ${shellWord(url)}`,
+    tokenFile === undefined ? '' : ` --token-file ${shellWord(tokenFile)}`,
+    isTyped('nodeUrl') ? ` --node-url ${shellWord([...nodeUrl].map((pair) => pair.join('=')).join())}` : '',
+  ].join('');
+  return { url, token: await tokenOf(tokenFile), nodeUrls: nodeUrl, option };
 }
 
 /** An empty variable counts as not set. */

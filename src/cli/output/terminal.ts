@@ -86,6 +86,11 @@ export function printText(stream: NodeJS.WriteStream, text: string, { width = st
   stream.write((width > 0 ? lines.map((line) => wrap(line, width)) : lines).join('\n'));
 }
 
+/** Returns how many lines `printText` makes of the text. */
+export function heightOf(text: string, width: number): number {
+  return text.split('\n').flatMap((line) => wrap(line, width).split('\n')).length;
+}
+
 /**
  * Breaks a line between words. The next lines are indented to the second column of the text, which begins after two spaces, or else like
  * the first line.

@@ -15,12 +15,14 @@ export function documentText(out: Output, document: ReportDocument, files: reado
     .map(({ title, blocks }) => `${out.paint('bold', title)}\n${textsOf(blocks).join('\n\n')}`);
   const closing = [
     ...(headlineAt === 'end' ? headlineLines(out, headline) : []),
-    ...advice,
+    ...(out.isWide || document.isAdviceAsked ? advice : []),
     ...(verdict === null ? [] : [lineText(out, verdict)]),
     ...files,
   ];
   const opening = headlineAt === 'top' ? [headlineLines(out, headline).join('\n')] : [];
-  return [...opening, ...textsOf(summary), ...details, closing.join('\n')].join('\n\n');
+  const parts = [...opening, ...textsOf(summary), ...details, closing.join('\n')];
+  const [spaced, dense] = [parts.join('\n\n'), parts.join('\n')];
+  return !out.fitsScreen(spaced) && out.fitsScreen(dense) ? dense : spaced;
 }
 
 function headlineLines(out: Output, { text, reason, isBad }: Headline): string[] {

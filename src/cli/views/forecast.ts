@@ -8,7 +8,7 @@ import { isOpenLoop } from '../../bench/plan/load.ts';
 import { type ClusterExperiment, followerCount, rowsOf } from '../../bench/plan/plan.ts';
 import { hasSettingsTable } from '../../bench/report/advice-tables.ts';
 import { titledBlocks } from '../../bench/report/document.ts';
-import { explainRecommendation } from '../../bench/report/explain/recommendation.ts';
+import { explainRecommendation, isRecommendationAsked } from '../../bench/report/explain/recommendation.ts';
 import { settingBlocks } from '../../bench/report/kinds/settings.ts';
 import { failoverTable, forecastTable } from '../../bench/report/load-tables.ts';
 import { nodeIds, specDelays } from '../../cluster/spec/spec.ts';
@@ -82,9 +82,10 @@ function tradeoffLines(out: Output, tradeoffs: QuorumTradeoffs, isNamed: boolean
   const name = isNamed ? `${traitsOf(tradeoffs.store ?? 'sqlite').title}: ` : '';
   const headline = [out.paint('bold', `${name}${text}`), ...(reason === '' ? [] : [reason])].join('\n');
   if (hasSettingsTable(tradeoffs)) return [[headline, ...settingBlocks(tradeoffs).map((block) => blockText(out, block))].join('\n\n')];
-  const forecast = { title: 'Forecast: the latency of the delays alone', table: forecastTable(tradeoffs) };
+  const forecast = { title: `${name}Forecast: the latency of the delays alone`, table: forecastTable(tradeoffs) };
   const tables = titledBlocks(forecast, out.isWide ? failoverTable(tradeoffs) : null);
-  return [[...tables.map((block) => blockText(out, block)), headline].join('\n\n')];
+  const closing = out.isWide || isRecommendationAsked(tradeoffs) ? [headline] : [];
+  return [[...tables.map((block) => blockText(out, block)), ...closing].join('\n\n')];
 }
 
 /** Returns the delays during the run, and the followers. */

@@ -1,6 +1,6 @@
 /** Describes the plan of a scenario, for people and for programs. */
 import { describeLoad } from '../../bench/plan/load.ts';
-import { type ClusterExperiment, describeCluster, formatEstimate, type Step } from '../../bench/plan/plan.ts';
+import { type ClusterExperiment, describeCluster, formatEstimate, type MeasureStep, type Step } from '../../bench/plan/plan.ts';
 import { describeWarmUp, warmUpOf } from '../../bench/plan/warm-up.ts';
 import type { LoadedScenario } from '../../bench/scenario/loader.ts';
 import { describeAction } from '../../cluster/model/action.ts';
@@ -59,6 +59,7 @@ export function planDocument(plan: ClusterExperiment) {
       title: step.title,
       expected_ms: Math.round(step.expectedMs),
       model_ms: step.kind === 'measure' ? step.modelMs : null,
+      settings: step.kind === 'measure' ? describeSettings(step) : null,
     })),
     expectations: plan.expectations.map(({ subject, threshold }) => ({ step: subject, threshold: threshold.text })),
     expected_ms: Math.round(plan.expectedMs),
@@ -71,7 +72,15 @@ function describeStep(step: Step, index: number, steps: readonly Step[]): string
   const isFirst = steps.findIndex((each) => each.kind === 'measure' && each.sweep === step.sweep) === index;
   const model = ` (the delays alone cost ${formatMs(step.modelMs)}, by the model)`;
   const during = step.during.map(({ atMs, action }) => `  at ${formatMs(atMs)}: ${describeAction(action)}`);
-  return [`${step.step}${model}`, ...(isFirst ? [`  ${describeLoad(step.load)}`] : []), ...during];
+  return [`${step.step}${model}`, `  ${describeSettings(step)}`, ...(isFirst ? [`  ${describeLoad(step.load)}`] : []), ...during];
+}
+
+function describeSettings({ quorum, quorumFrom, network }: MeasureStep): string {
+  return [
+    `quorum ${quorum}${quorumFrom === undefined ? '' : ` (left by step "${quorumFrom}")`}`,
+    ...(network?.delay ? [`delay ${network.delay} ms`] : []),
+    ...(network?.loss ? [`loss ${network.loss}`] : []),
+  ].join(', ');
 }
 
 function labelled(label: string, lines: readonly string[]): string[] {

@@ -1,9 +1,7 @@
 /** What `put` and `del` share: their options, the call itself, and the text about its outcome. */
 import type { Command } from 'commander';
-import type { Cluster } from '../../cluster/inspect/cluster-ref.ts';
-import { failoverMsOf, optionOf } from '../../cluster/inspect/cluster-ref.ts';
+import { type Cluster, commandsFor, failoverMsOf, optionOf } from '../../cluster/inspect/cluster-ref.ts';
 import { requireLeader } from '../../cluster/inspect/leader.ts';
-import { withoutPromotionAdvice } from '../../cluster/model/diagnosis.ts';
 import { sleep } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { commandLine, suggest } from '../../lib/suggested-command.ts';
@@ -11,6 +9,7 @@ import { shellWord } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import type { WriteResponse } from '../../store/api/api.ts';
 import { NO_VERSION } from '../../store/api/key.ts';
+import { lacksIfVersion } from '../../store/api/older-messages.ts';
 import { isRefusedConnection } from '../../store/client/response.ts';
 import type { Context } from '../context.ts';
 import { duration, integer, writtenVersion } from '../options/parsers.ts';
@@ -87,25 +86,22 @@ export async function timedWrite(
     if (!(error instanceof KvctlError)) throw error;
     if (error.code === 'version_differs')
       throw new KvctlError(error.code, `${error.message}\n\`${read} -o json\` shows value and version`, error.detail, error);
-    // It refuses what it does not know.
-    if (error.code === 'bad_request' && error.message.endsWith('got "if_version"'))
-      throw new KvctlError(error.code, olderNodeMessage(), error.detail, error);
+    if (lacksIfVersion(error)) throw new KvctlError(error.code, olderNodeMessage(), error.detail, error);
     if (error.code === 'not_open') throw await withAdviceOfCluster(error, cluster, quorum);
     if (error.definite || isRefusedConnection(error)) throw error;
     // The node's own message says this already.
     const isSaid = error.code === 'quorum_not_met';
     const trouble = isSaid ? await (await import('../../cluster/inspect/advice.ts')).diagnoseNodes(cluster, quorum) : null;
     const advice = trouble === null ? look : `${trouble.finding}: ${trouble.advice}\n\`${read}\` shows what the key holds`;
-    throw new KvctlError(error.code, `${error.message}\n${isSaid ? '' : caveat}${advice}`, error.detail, error);
+    const message = `${error.message}\n${isSaid ? '' : caveat}${advice}`;
+    throw new KvctlError(error.code, { message, finding: error.finding, next: trouble?.next ?? [] }, error.detail, error);
   }
 }
 
-/** Replaces a promotion that a node advises, because only the diagnosis of the whole cluster knows whether it needs --force. */
+/** Replaces the advice of a node, because only the diagnosis of the whole cluster shows whether a promotion needs --force. */
 async function withAdviceOfCluster(error: KvctlError, cluster: Cluster, quorum: number | undefined): Promise<KvctlError> {
-  const finding = withoutPromotionAdvice(error.message);
-  if (finding === error.message) return error;
   const trouble = await (await import('../../cluster/inspect/advice.ts')).diagnoseNodes(cluster, quorum);
-  return trouble?.advice ? new KvctlError(error.code, `${finding}; ${trouble.advice}`, error.detail, error) : error;
+  return trouble?.advice ? error.shownAt(commandsFor(cluster), trouble.next) : error;
 }
 
 /** Returns true if the node did not lead any more, or not yet, so that the write certainly did not happen. */

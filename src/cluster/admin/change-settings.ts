@@ -11,6 +11,7 @@
 
 import { traitsOf } from '../../databases/traits.ts';
 import { delaysByNode, formatDelaysByNode } from '../../lib/delay-plan.ts';
+import { KvctlError } from '../../lib/errors.ts';
 import type { NetworkRequest, NetworkResponse, PromoteRequest, PromoteResponse } from '../../store/api/api.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
@@ -66,11 +67,12 @@ export async function changeQuorum(
 /**
  * Sets the quorum for a measurement, and returns the previous one. A quorum that is not lower is forced, so it takes effect at
  * once even if most nodes are down. That is safe: a next leader that missed the change only assumes a lower quorum.
+ * @param isForced true to force a lower quorum, too
  */
-export async function setMeasuredQuorum(client: KvClient, leaderUrl: string, quorum: number): Promise<number> {
+export async function setMeasuredQuorum(client: KvClient, leaderUrl: string, quorum: number, isForced = false): Promise<number> {
   const { write_quorum: before } = await client.status(leaderUrl);
   const isLower = before !== null && quorum < before;
-  return (await client.setQuorum(leaderUrl, quorum, isLower ? {} : { force: true })).previous;
+  return (await client.setQuorum(leaderUrl, quorum, isLower && !isForced ? {} : { force: true })).previous;
 }
 
 /** Makes the node the leader, with the quorum and the network that are in force. */
@@ -78,7 +80,9 @@ export async function promote(
   { cluster, client, node, signal }: ChangeTarget,
   request: PromoteRequest,
 ): Promise<{ readonly response: PromoteResponse } & Recorded> {
-  const response = await client.promote(node.url, request);
+  const response = await client.promote(node.url, request).catch(async (error: unknown) => {
+    throw error instanceof KvctlError ? await (await import('../inspect/advice.ts')).withRefinedSteps(error, cluster) : error;
+  });
   if (request.dry_run || cluster.target === 'remote') return { response, warning: null };
   const failure = await changeState(cluster, { signal }, (state) =>
     withLeader({ ...state, spec: { ...state.spec, quorum: response.write_quorum } }, response.node),

@@ -44,10 +44,10 @@ export class DesiredSettings {
   }
 
   /** Returns the previous quorum, once writes need the new one. */
-  async setQuorum(quorum: number): Promise<number> {
+  async setQuorum(quorum: number, isForced = false): Promise<number> {
     const { access, leader } = this.#cluster;
     this.record({ kind: 'quorum', quorum });
-    return setMeasuredQuorum(new KvClient({ ...access, timeoutMs: QUORUM_TIMEOUT_MS }), leader.url, quorum);
+    return setMeasuredQuorum(new KvClient({ ...access, timeoutMs: QUORUM_TIMEOUT_MS }), leader.url, quorum, isForced);
   }
 
   async setNetwork(change: NetworkChange): Promise<void> {

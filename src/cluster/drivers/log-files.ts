@@ -5,7 +5,8 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { sleep } from '../../io/wait.ts';
 import { parseJson } from '../../lib/text.ts';
-import { type DamageReport, damageInOldMessage, damageReport } from '../../store/api/damage.ts';
+import { type DamageReport, damageReport } from '../../store/api/damage.ts';
+import { damageInOldMessage } from '../../store/api/older-messages.ts';
 import type { NodeState } from '../state/state-file.ts';
 import { type LogLine, parseLogLine } from './log-lines.ts';
 

@@ -45,7 +45,7 @@ export class ClusterControl {
   async perform(action: Action): Promise<ActionResult> {
     switch (action.kind) {
       case 'quorum': {
-        const previous = await this.settings.setQuorum(action.quorum);
+        const previous = await this.settings.setQuorum(action.quorum, action.isForced);
         if (previous === action.quorum) return { detail: `quorum ${previous}, as before`, nodes: [], pairs: [], isObserved: false };
         return { detail: `quorum ${previous} → ${action.quorum}`, nodes: [], pairs: [], isObserved: await this.isInForce(action) };
       }

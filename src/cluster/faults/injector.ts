@@ -254,7 +254,7 @@ export class FaultInjector {
     const readFailure = async () => {
       const error = await this.#client.health(url).catch((thrown: unknown) => thrown);
       if (!(error instanceof KvctlError) || error.code !== 'storage_failed') return null;
-      return `${id} is unhealthy: ${/got "(.*?)"/.exec(error.message)?.[1] ?? error.message}`;
+      return `${id} is unhealthy: its store reports ${failure === 'fail-write' ? 'a failed write' : 'a failed fsync'}`;
     };
     return until(readFailure, { withinMs: DISK_FAILURE_TIMEOUT_MS, everyMs: POLL_MS, signal: this.#signal });
   }

@@ -1,18 +1,23 @@
 /**
  * Finds out what helps if a cluster has no leader, or too few nodes are there for a write. model/diagnosis.ts decides that, from what is seen here.
  */
+
+import { type ErrorCode, type ErrorDetail, KvctlError } from '../../lib/errors.ts';
+import type { Plans } from '../../lib/next-step.ts';
+import { formatPlans } from '../../lib/next-step-text.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import {
-  type CommandsFor,
+  type Availability,
   type DiagnosisText,
   diagnose,
   formatDiagnosis,
-  formatRemedies,
+  refinePlans,
   type SeenCluster,
   type SeenDamage,
+  withPartitions,
 } from '../model/diagnosis.ts';
 import type { ClusterState } from '../state/state-file.ts';
-import { accessTo, type Cluster, optionOf, storeOf } from './cluster-ref.ts';
+import { accessTo, type Cluster, commandsFor, storeOf } from './cluster-ref.ts';
 import { type DryRun, dryRunAt } from './node-reports.ts';
 import { type ClusterStatus, clusterStatus, conditionOfRow, type NodeRow } from './status.ts';
 
@@ -41,10 +46,15 @@ export async function diagnoseStatus(cluster: Cluster, status: ClusterStatus, qu
   return trouble === null ? null : formatDiagnosis(asked, trouble, commandsFor(cluster));
 }
 
-/** Returns what to type if no node leads. */
-export async function adviceOnLeader(cluster: Cluster): Promise<string> {
+/** Returns what helps if no node leads. */
+export async function plansForLeader(cluster: Cluster): Promise<Plans> {
   const seen = await seenCluster(cluster, await clusterStatus(cluster));
-  return formatRemedies(diagnose({ ...seen, leader: null })?.plans ?? [], commandsFor(cluster));
+  return diagnose({ ...seen, leader: null })?.plans ?? [];
+}
+
+/** Returns the error for a cluster without a leader, with what helps. */
+export async function noLeaderError(cluster: Cluster, code: ErrorCode, finding: string, detail: ErrorDetail = {}): Promise<KvctlError> {
+  return new KvctlError(code, finding, detail).shownAt(commandsFor(cluster), await plansForLeader(cluster));
 }
 
 /**
@@ -55,7 +65,7 @@ export async function adviceOnDamage(cluster: Cluster, changed: readonly string[
   const seen = await seenCluster(cluster, await clusterStatus(cluster), changed);
   const purge = { kind: 'purge', nodes: changed.join(), isForced: false } as const;
   const ways = seen.leader === null ? (diagnose(seen)?.plans ?? []) : [[purge]];
-  return ways.flat().some(({ kind }) => kind === 'accept') ? null : formatRemedies(ways, commandsFor(cluster));
+  return ways.flat().some(({ kind }) => kind === 'accept') ? null : formatPlans(ways, commandsFor(cluster));
 }
 
 /** @param isChanged true if its rows are known to be changed, although it may not have tried to start */
@@ -66,8 +76,19 @@ async function damageOf({ damage, data_dir }: NodeRow, epoch: number, isChanged:
   return { isAcceptable: isChanged || damage?.is_acceptable === true, isAhead: (hard?.promisedEpoch ?? 0) > epoch };
 }
 
-function commandsFor(cluster: Cluster): CommandsFor {
-  return { option: optionOf(cluster), hasProcesses: cluster.target !== 'remote' };
+/** Returns a node's error with the next steps that fit the present state of the cluster. */
+export async function withRefinedSteps(error: KvctlError, cluster: Cluster, next: Plans = error.next): Promise<KvctlError> {
+  if (next.length === 0) return error;
+  return error.shownAt(commandsFor(cluster), refinePlans(next, conditionsOf(cluster, await clusterStatus(cluster))));
+}
+
+/** Returns the condition of each node, with the partitions that nodes report, and for the others the state file. */
+export function conditionsOf(cluster: Cluster, { leader, nodes }: ClusterStatus): Availability[] {
+  const reported = nodes.flatMap(({ node, cut_from: others }) => others?.map((other) => `${node} ${other}`) ?? []);
+  const isSilent = (id: string): boolean => nodes.some(({ node, cut_from: others }) => node === id && others === null);
+  const recorded = cluster.target === 'remote' ? [] : (cluster.cut ?? []).filter((link) => link.split(' ').some(isSilent));
+  const seen = nodes.map((row) => ({ id: row.node, condition: conditionOfRow(row) }));
+  return withPartitions(seen, leader, new Set([...reported, ...recorded]));
 }
 
 /** @param changed stopped nodes whose rows are known to be changed */
@@ -77,10 +98,11 @@ async function seenCluster(cluster: Cluster, status: ClusterStatus, changed: rea
   const leading = nodes.find(({ node, state, phase }) => node === leader && state !== 'failed' && phase === 'open') ?? null;
   const dryRuns = leading === null ? await askCandidates(cluster, nodes) : new Map<string, DryRun>();
   const responders = cluster.target === 'remote' ? [...dryRuns.values()].flatMap((dryRun) => dryRun.responders) : [];
+  const conditions = conditionsOf(cluster, status);
   return {
     nodes: nodes.map((row, index) => ({
-      id: row.node,
-      condition: row.state === 'unreachable' && responders.includes(row.node) ? 'running' : conditionOfRow(row),
+      ...conditions[index]!,
+      ...(row.state === 'unreachable' && responders.includes(row.node) && { condition: 'running' as const }),
       candidacy: dryRuns.get(row.node)?.candidacy ?? null,
       isBlank: row.is_blank ?? false,
       isOutdated: row.is_outdated ?? false,

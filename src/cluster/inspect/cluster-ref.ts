@@ -10,13 +10,14 @@
 
 import { traitsOf } from '../../databases/traits.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import type { CommandsFor } from '../../lib/suggested-command.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import type { Access } from '../../store/client/handshake-agent.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { nameOption } from '../spec/names.ts';
 import { specFailoverMs } from '../spec/spec.ts';
-import type { ClusterState, NodeAddress } from '../state/state-file.ts';
+import type { ClusterState, NodeAddress, ProcessState } from '../state/state-file.ts';
 import { isNodeOf } from './leader-rules.ts';
 
 /** The options with which the user names a remote cluster. */
@@ -27,10 +28,12 @@ export interface RemoteAddress {
   readonly token: string | null;
   /** By node id, the URL at which a node is reached from here. */
   readonly nodeUrls: ReadonlyMap<string, string>;
+  /** The options that a suggested command has to repeat; by default only --leader. */
+  readonly option?: string;
 }
 
 export interface RemoteCluster {
-  /** The URL that the user gave, because a remote cluster has no name here. */
+  /** The URL that the user gave, because a remote cluster has no name here; or the project of Compose. */
   readonly name: string;
   readonly target: 'remote';
   readonly token: string | null;
@@ -43,6 +46,15 @@ export interface RemoteCluster {
   readonly lineage: string | null;
   /** See `failoverMsOf`. */
   readonly failoverMs: number;
+  /** See `optionOf`. */
+  readonly option: string;
+  /** Set for the containers of the Compose file in the current directory (compose-cluster.ts). */
+  readonly compose?: { readonly command: string; readonly processes: ReadonlyMap<string, ProcessState> };
+}
+
+/** Unless Docker reports its state, a node counts as running until it does not respond. */
+export function remoteProcessOf({ compose }: RemoteCluster, id: string): ProcessState {
+  return compose === undefined ? 'running' : (compose.processes.get(id) ?? 'stopped');
 }
 
 /** A cluster that kvctl started or a remote one, for commands that only send requests to nodes. */
@@ -52,11 +64,12 @@ export type Cluster = ClusterState | RemoteCluster;
 export const REMOTE_RESPONSE_TIMEOUT_MS = 3_000;
 
 /** Asks the node at the URL for the other nodes. Throws `unreachable`, and `usage` if `nodeUrls` names an unknown node. */
-export async function discover({ url, token, nodeUrls }: RemoteAddress): Promise<RemoteCluster> {
+export async function discover({ url, token, nodeUrls, option = ` --leader ${url}` }: RemoteAddress): Promise<RemoteCluster> {
   const answer = await ask(url).catch((error: unknown) => {
     throw unreachable(
       error,
-      (reason) => `--leader: expected a node at ${url}, got ${reason}: is the address right, and the way to it open?`,
+      (reason) =>
+        `--leader: expected a node at ${url}, got ${reason}: check the address, or if that node is down, give the URL of another one`,
     );
   });
   const ids = answer.members.map(({ id }) => id);
@@ -72,6 +85,7 @@ export async function discover({ url, token, nodeUrls }: RemoteAddress): Promise
     token,
     store: answer.store,
     nodes: answer.members.map((member) => ({ id: member.id, url: member === entry ? entryUrl : urlOf(member), log: null })),
+    option,
     entry: answer.node,
     lineage: answer.lineage,
     failoverMs: answer.failover?.timeout_ms ?? 0,
@@ -92,6 +106,11 @@ async function isAt(url: string, { lineage, node }: NodeStatus): Promise<boolean
 
 /** Returns the status of that node. Throws `unreachable`, and `usage` if another node answers at its address. */
 export async function reach(cluster: RemoteCluster, id: string): Promise<NodeStatus> {
+  const condition = remoteProcessOf(cluster, id);
+  if (condition === 'stopped' || condition === 'paused')
+    throw new KvctlError('unreachable', `${id} is ${condition}`, { node: id }).shownAt(commandsFor(cluster), [
+      [{ kind: condition === 'paused' ? 'resume' : 'restart', nodes: id }],
+    ]);
   const { url } = cluster.nodes.find((node) => node.id === id) as NodeAddress;
   const answer = await ask(url).catch((error: unknown) => {
     throw unreachable(error, (reason) => `expected to reach ${id} at ${url}, got ${reason}: ${adviceFor([id])}`);
@@ -111,7 +130,12 @@ export function adviceFor(ids: readonly string[]): string {
  * --leader http://…`, or nothing for the default cluster.
  */
 export function optionOf(cluster: Cluster): string {
-  return cluster.target === 'remote' ? ` --leader ${cluster.name}` : nameOption(cluster.name);
+  return cluster.target === 'remote' ? cluster.option : nameOption(cluster.name);
+}
+
+export function commandsFor(cluster: Cluster): CommandsFor {
+  const isRemote = cluster.target === 'remote';
+  return { option: optionOf(cluster), hasProcesses: !isRemote, compose: isRemote ? cluster.compose?.command : undefined };
 }
 
 /** Returns what a client needs to recognise the nodes of the cluster. */
@@ -119,7 +143,10 @@ export function accessTo(cluster: Cluster): Access {
   const { token } = cluster;
   const isGateway = traitsOf(storeOf(cluster)).hasGateway;
   // The names of nodes elsewhere are known only from what answers there.
-  if (cluster.target === 'remote') return { token, isGateway };
+  if (cluster.target === 'remote') {
+    const stopped = cluster.nodes.filter(({ id }) => remoteProcessOf(cluster, id) === 'stopped');
+    return { token, isGateway, stoppedUrls: stopped.map(({ url }) => url) };
+  }
   const { gateway, target } = cluster;
   const nodes = cluster.nodes.map(({ id, url }) => ({ id, url, pid: isGateway ? gateway?.pid : undefined }));
   return { token, nodes, isGateway, areContainers: target === 'compose' && !isGateway };
@@ -140,6 +167,6 @@ function ask(url: string): Promise<NodeStatus> {
 
 /** Adds the address and advice to a network error. Other errors are returned as they are, because they explain themselves. */
 function unreachable(error: unknown, sentence: (reason: string) => string): unknown {
-  if (!(error instanceof KvctlError) || typeof error.detail['reason'] !== 'string') return error;
-  return new KvctlError('unreachable', sentence(error.detail['reason']), error.detail, error);
+  if (!(error instanceof KvctlError) || error.detail.reason === undefined) return error;
+  return new KvctlError('unreachable', sentence(error.detail.reason), error.detail, error);
 }

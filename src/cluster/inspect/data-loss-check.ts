@@ -8,6 +8,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { traitsOf } from '../../databases/traits.ts';
 import { majorityOf } from '../../lib/majority.ts';
+import { formatPlans } from '../../lib/next-step-text.ts';
 import { commandLine, suggest } from '../../lib/suggested-command.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
 import { HardStateFile } from '../../store/node/store/hard-state.ts';
@@ -15,7 +16,8 @@ import { DATA_FILE } from '../../store/node/store/sqlite-format.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import { nameOption } from '../spec/names.ts';
 import type { ClusterState, ObservedNode } from '../state/state-file.ts';
-import { adviceOnLeader } from './advice.ts';
+import { plansForLeader } from './advice.ts';
+import { commandsFor } from './cluster-ref.ts';
 import { askNodes } from './leader-rules.ts';
 import { openLeader } from './preconditions.ts';
 
@@ -40,7 +42,10 @@ export interface Risk {
 export async function dataLossRisk(state: ClusterState, ids: readonly string[]): Promise<Risk | null> {
   const risk = (expected: string, loss = `loses writes that only ${ids.join(', ')} had`): Risk => ({ expected, loss });
   const leader = await openLeader(state);
-  if (leader === null) return risk(`a leader that fills ${ids.join(', ')} again, but there is no leader: ${await adviceOnLeader(state)}`);
+  if (leader === null) {
+    const advice = formatPlans(await plansForLeader(state), commandsFor(state));
+    return risk(`a leader that fills ${ids.join(', ')} again, but there is no leader: ${advice}`);
+  }
   if (ids.includes(leader.node)) {
     return risk(
       `followers, but ${leader.node} leads: make another node lead first, with ${suggest('promote NODE', nameOption(state.name))}`,

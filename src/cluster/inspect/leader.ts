@@ -9,7 +9,15 @@ import { KvClient } from '../../store/client/kv-client.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import { nameOption } from '../spec/names.ts';
 import { type ClusterState, lacksGateway, type NodeAddress } from '../state/state-file.ts';
-import { adviceFor, type Cluster, failoverMsOf, optionOf, REMOTE_RESPONSE_TIMEOUT_MS, type RemoteCluster } from './cluster-ref.ts';
+import {
+  adviceFor,
+  type Cluster,
+  failoverMsOf,
+  optionOf,
+  REMOTE_RESPONSE_TIMEOUT_MS,
+  type RemoteCluster,
+  remoteProcessOf,
+} from './cluster-ref.ts';
 import { certainLeader, explainMissingFailover, findLeaderAmong, type Leadership, newestOf, reportedLeaderOf } from './leader-rules.ts';
 
 /** Timeout for the status of a node of this machine. A node that hangs causes a delay only if it is the leader. */
@@ -18,8 +26,9 @@ const STATUS_TIMEOUT_MS: Ms = 1_500;
 /** Asks all running nodes once which one leads. */
 export async function findLeader(cluster: Cluster, withinMs: Ms = Number.POSITIVE_INFINITY): Promise<Leadership> {
   if (cluster.target === 'remote') {
+    const running = cluster.nodes.filter(({ id }) => remoteProcessOf(cluster, id) === 'running');
     const timeoutMs = Math.min(withinMs, REMOTE_RESPONSE_TIMEOUT_MS);
-    return findLeaderAmong(cluster.nodes, { timeoutMs, lineage: cluster.lineage, isRemote: true });
+    return findLeaderAmong(running, { timeoutMs, lineage: cluster.lineage, isRemote: true });
   }
   return findLeaderAmong(await runningNodes(cluster), { timeoutMs: Math.min(withinMs, STATUS_TIMEOUT_MS) });
 }
@@ -121,8 +130,12 @@ export function watchLeader(nodes: readonly NodeAddress[], watch: WatchOptions, 
 /** Returns the id of the leader. Throws `node_failed` if there is none, and `unreachable` for a leader elsewhere that does not answer. */
 export async function requireLeader(cluster: Cluster, { leader, answers }: Leadership): Promise<string> {
   if (leader !== null) return leader.node;
-  if (cluster.target !== 'remote')
-    throw new KvctlError('node_failed', `expected a leader in cluster "${cluster.name}", but ${await whyNoLeader(cluster)}`);
+  if (cluster.target !== 'remote' || cluster.compose !== undefined) {
+    const expected = `expected a leader in cluster "${cluster.name}", but`;
+    const why = cluster.target === 'remote' ? null : await whyNoNodeResponds(cluster);
+    if (why !== null) throw new KvctlError('node_failed', `${expected} ${why}`);
+    throw await (await import('./advice.ts')).noLeaderError(cluster, 'node_failed', `${expected} no running node leads`);
+  }
   const last = newestOf(answers)?.leader;
   const silent = cluster.nodes.find(({ id }) => id === last && !answers.some(({ node }) => node === id));
   if (silent !== undefined) {
@@ -156,7 +169,7 @@ async function requireOneNode({ name: url, nodes }: RemoteCluster): Promise<void
   throw new KvctlError('usage', message, { nodes: ids });
 }
 
-async function whyNoLeader(cluster: ClusterState): Promise<string> {
+async function whyNoNodeResponds(cluster: ClusterState): Promise<string | null> {
   const observed = await observeNodes(cluster);
   if (observed.some(({ state }) => state === 'elsewhere'))
     return `its nodes were started on ${cluster.machine.host}: run this command there`;
@@ -164,6 +177,5 @@ async function whyNoLeader(cluster: ClusterState): Promise<string> {
     return `it is stopped: ${suggest('up', nameOption(cluster.name))} starts it again`;
   if (lacksGateway(cluster))
     return `kvctl's own process in front of the database has ended: ${suggest('restart', nameOption(cluster.name))} starts it again`;
-  const { adviceOnLeader } = await import('./advice.ts');
-  return `no running node leads: ${await adviceOnLeader(cluster)}`;
+  return null;
 }

@@ -1,8 +1,10 @@
 /** Tells whether the nodes of a cluster run, and what to type if they do not. */
 import { KvctlError } from '../../lib/errors.ts';
+import type { Recovery } from '../../lib/next-step.ts';
+import { formatPlans } from '../../lib/next-step-text.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
-import { bringBack, formatRemedy } from '../model/diagnosis.ts';
+import { bringBack } from '../model/diagnosis.ts';
 import { nameOption } from '../spec/names.ts';
 import type { ClusterState, ObservedNode } from '../state/state-file.ts';
 import { type Cluster, optionOf } from './cluster-ref.ts';
@@ -21,16 +23,19 @@ export function requireRunning(name: string, nodes: readonly ObservedNode[]): vo
   if (away.length === 0) return;
   const ids = away.map(({ node }) => node.id);
   const states = [...new Set(away.map(({ state }) => state))].join(' or ');
-  const message = `expected ${ids.join(', ')} to run, but it is ${states}: ${recoveryHints(name, away).join(', ')}`;
-  throw new KvctlError('node_failed', message, { nodes: ids });
+  const error = new KvctlError('node_failed', `expected ${ids.join(', ')} to run, but it is ${states}`, { nodes: ids });
+  throw error.shownAt({ option: nameOption(name), hasProcesses: true }, [recoveryOf(away)]);
 }
 
 /** Returns the advice, with the commands to type, that gets paused and stopped nodes running again. */
 export function recoveryHints(name: string, observed: readonly ObservedNode[]): string[] {
-  const away = observed.flatMap(({ node, state }) =>
-    state === 'paused' || state === 'stopped' ? [{ id: node.id, condition: state }] : [],
+  return recoveryOf(observed).map((step) => formatPlans([[step]], { option: nameOption(name), hasProcesses: true }));
+}
+
+function recoveryOf(observed: readonly ObservedNode[]): Recovery[] {
+  return bringBack(
+    observed.flatMap(({ node, state }) => (state === 'paused' || state === 'stopped' ? [{ id: node.id, condition: state }] : [])),
   );
-  return bringBack(away).map((step) => formatRemedy(step, { option: nameOption(name), hasProcesses: true }));
 }
 
 /**
@@ -43,7 +48,5 @@ export async function rethrowWithHint(error: unknown, cluster: Cluster, quorum: 
     throw new KvctlError(error.code, `${error.message}: ${again}`, error.detail, error);
   }
   if (!(error instanceof KvctlError) || error.code !== 'quorum_not_met') throw error;
-  const back = cluster.target === 'remote' ? [] : recoveryHints(cluster.name, await observeNodes(cluster));
-  const ways = [...back, `change it anyway with ${suggest(`quorum ${quorum} --force`, optionOf(cluster))}`];
-  throw new KvctlError(error.code, `${error.message}\n${ways.join(', or ')}`, error.detail, error);
+  throw await (await import('./advice.ts')).withRefinedSteps(error, cluster, [[{ kind: 'quorum', quorum, isForced: true }]]);
 }

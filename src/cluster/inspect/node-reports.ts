@@ -11,11 +11,11 @@ import type { Failure } from '../drivers/log-files.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import type { Candidacy } from '../model/diagnosis.ts';
 import type { NodeAddress, ProcessState } from '../state/state-file.ts';
-import type { Cluster } from './cluster-ref.ts';
+import { type Cluster, remoteProcessOf } from './cluster-ref.ts';
 
 /** A node of any cluster, as it is seen without asking it. */
 export interface InspectedNode extends NodeAddress {
-  /** A node of a remote cluster counts as running until it does not answer. */
+  /** See `remoteProcessOf` for a cluster that kvctl did not start. */
   readonly process: ProcessState;
   /** Null if the node does not run on this machine, or runs in a container. */
   readonly pid: number | null;
@@ -28,7 +28,13 @@ export interface InspectedNode extends NodeAddress {
 
 export async function inspectNodes(cluster: Cluster): Promise<readonly InspectedNode[]> {
   if (cluster.target === 'remote')
-    return cluster.nodes.map((node) => ({ ...node, process: 'running', pid: null, isDisconnected: false, data_dir: null }));
+    return cluster.nodes.map((node) => ({
+      ...node,
+      process: remoteProcessOf(cluster, node.id),
+      pid: null,
+      isDisconnected: false,
+      data_dir: null,
+    }));
   const observed = await observeNodes(cluster);
   return observed.map(({ node: { id, url, data_dir, log }, state, identity, container }) => {
     return { id, url, process: state, pid: identity?.pid ?? null, isDisconnected: container?.isConnected === false, data_dir, log };
@@ -60,7 +66,7 @@ export async function refusalsOf(nodes: readonly InspectedNode[]): Promise<Reado
 function failureIn(error: unknown): string | null {
   if (!(error instanceof KvctlError)) return null;
   if (error.code !== 'unreachable') return error.message;
-  return error.detail['status'] === 500 ? 'it handles no more requests' : null;
+  return error.detail.status === 500 ? 'it handles no more requests' : null;
 }
 
 /** The shortest pause before a node is asked again whose answer another question has interrupted, and how long this goes on. */
@@ -83,17 +89,17 @@ export async function dryRunAt(client: Pick<KvClient, 'promote'>, url: string, t
         return null;
       },
       (error: KvctlError) => {
-        if (Array.isArray(error.detail['responders'])) responders = error.detail['responders'];
+        responders = error.detail.responders ?? responders;
         return error;
       },
     );
   // Another client's question ends this one before the others have answered. The pause is random, so that concurrent commands do
   // not keep interrupting each other.
-  const hasLooked = (refusal: KvctlError | null) => refusal?.code !== 'not_open' || refusal.detail['missing'] !== undefined;
+  const hasLooked = (refusal: KvctlError | null) => refusal?.code !== 'not_open' || refusal.detail.missing !== undefined;
   const ask = (isForced: boolean) => pollFor(look(isForced), hasLooked, { withinMs: TIMEOUT_MS, everyMs: AGAIN_MS * (1 + Math.random()) });
   const refusal = await ask(false);
   if (refusal === null) return { candidacy: { kind: 'safe' }, responders };
   // Force does not help a node that has not reached the newest epoch.
   const isForcible = refusal.code === 'not_lossless' && (await ask(true)) === null;
-  return { candidacy: { kind: isForcible ? 'unsafe' : 'impossible', why: refusal.message }, responders };
+  return { candidacy: { kind: isForcible ? 'unsafe' : 'impossible', why: refusal.finding }, responders };
 }

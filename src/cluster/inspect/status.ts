@@ -5,7 +5,8 @@
 import { traitsOf } from '../../databases/traits.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { NetworkResponse, NodeStatus } from '../../store/api/api.ts';
-import { type DamageReport, damageInOldMessage } from '../../store/api/damage.ts';
+import type { DamageReport } from '../../store/api/damage.ts';
+import { damageInOldMessage, findingInOldMessage } from '../../store/api/older-messages.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import type { Failure } from '../drivers/log-files.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
@@ -75,6 +76,8 @@ export interface NodeRow extends Pick<InspectedNode, 'url' | 'pid' | 'data_dir' 
   readonly cut_from: readonly string[] | null;
   /** Why the node is not ready yet, has failed, or could not start. */
   readonly waiting_for: string | null;
+  /** `waiting_for` without the node's own advice. */
+  readonly waiting_finding?: string;
   /** Present if the node has failed, or could not start, because its data are damaged. */
   readonly damage?: DamageReport;
   /** True if the node lost its data and has not been filled again; null if it does not tell. */
@@ -101,7 +104,8 @@ export async function clusterStatus(cluster: Cluster): Promise<ClusterStatus> {
   const reports = await Promise.all(inspected.map(async (item) => ({ item, ...(await completeReport(client, item, statusOf(item))) })));
   const leader = leaderOf(statuses);
   const isRemote = cluster.target === 'remote';
-  const reported = isRemote && leader === null ? reportedLeaderOf(statuses) : null;
+  // The containers of Compose all publish their ports, so a leader that does not respond there is down.
+  const reported = isRemote && cluster.compose === undefined && leader === null ? reportedLeaderOf(statuses) : null;
   const newest = newestOf(statuses);
   const kMins = statuses.flatMap(({ k_min: kMin }) => kMin ?? []);
   return {
@@ -117,7 +121,7 @@ export async function clusterStatus(cluster: Cluster): Promise<ClusterStatus> {
     nodes: reports.map(({ item, status, failure, cutFrom }) => {
       const isOld = status !== null && isReplaced(status, statuses);
       const row = rowOf(item, { status, failure: refusals.get(item.id) ?? failure, cutFrom }, leader);
-      const fromOthers = isRemote && status === null ? reportedByOthers(item.id, leader, reported) : {};
+      const fromOthers = isRemote && status === null && item.process === 'running' ? reportedByOthers(item.id, leader, reported) : {};
       return {
         ...row,
         ...fromOthers,
@@ -280,6 +284,7 @@ function rowOf(
     lag_ms: isLeader ? 0 : (link?.lag_ms ?? null),
     cut_from: cutFrom,
     waiting_for: isDisconnected ? disconnectedMessage() : (failure?.message ?? status?.waiting_for ?? null),
+    ...(failure === null && status?.waiting_for && { waiting_finding: status.waiting_finding ?? findingInOldMessage(status.waiting_for) }),
     ...(failure?.damage && { damage: failure.damage }),
     data_dir: data_dir ?? status?.data_dir ?? null,
     log,

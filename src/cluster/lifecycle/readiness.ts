@@ -13,7 +13,7 @@ import { KvClient } from '../../store/client/kv-client.ts';
 import type { DriverOptions, NodeExit, StartedNode } from '../drivers/driver.ts';
 import { renderLogLine } from '../drivers/log-lines.ts';
 import { driverOf, observeNodes } from '../drivers/select-driver.ts';
-import { adviceOnLeader } from '../inspect/advice.ts';
+import { noLeaderError } from '../inspect/advice.ts';
 import { accessTo } from '../inspect/cluster-ref.ts';
 import { whyStuck } from '../inspect/leader.ts';
 import { leaderOf } from '../inspect/leader-rules.ts';
@@ -164,8 +164,8 @@ async function isLeaderless(options: ReadinessOptions, statuses: readonly NodeSt
 async function throwIfStuck({ state, wanted }: ReadinessOptions, { leader, statuses }: Snapshot): Promise<void> {
   const why = leader === null || state.born_at === null ? null : whyStuck(leader, statuses);
   if (why === null || !(await haveAllResponded(state, statuses))) return;
-  const message = `${wanted.join(', ')} started, but there is no leader, because ${why}: ${await adviceOnLeader(state)}`;
-  throw new KvctlError('not_ready', message, { missing: wanted, is_leaderless: true });
+  const finding = `${wanted.join(', ')} started, but there is no leader, because ${why}`;
+  throw await noLeaderError(state, 'not_ready', finding, { missing: wanted, is_leaderless: true });
 }
 
 async function haveAllResponded(cluster: ClusterState, statuses: readonly NodeStatus[]): Promise<boolean> {
@@ -222,13 +222,12 @@ async function leaderlessError(
   await until(haveNoneEnded, { withinMs: EXIT_CODE_WAIT_MS, everyMs: POLL_MS });
   const absent = (await observeNodes(options.state)).filter(({ state }) => state !== 'running');
   const list = absent.map(({ node, state }) => `${node.id} (${state})`).join(', ');
-  const help = await adviceOnLeader(options.state);
-  const advice = absent.length === 0 ? help : `expected a leader, which must be among ${list}: ${help}`;
+  const candidates = absent.length === 0 ? '' : `: expected a leader, which must be among ${list}`;
   // If all nodes are blank, the first one says why it does not start a new cluster.
   const why = absent.length === 0 && statuses.every(({ is_blank }) => is_blank) ? statuses[0]?.waiting_for : null;
   const finding = why ? `there is no leader, because ${why}` : 'all running nodes are followers';
-  const message = `${options.wanted.join(', ')} started, but ${finding}: ${advice}`;
-  return new KvctlError('not_ready', message, { missing: options.wanted, is_leaderless: true });
+  const message = `${options.wanted.join(', ')} started, but ${finding}${candidates}`;
+  return noLeaderError(options.state, 'not_ready', message, { missing: options.wanted, is_leaderless: true });
 }
 
 async function timeoutError(options: ReadinessOptions, { leader, missing, statuses }: Snapshot): Promise<KvctlError> {

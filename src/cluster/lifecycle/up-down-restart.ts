@@ -311,7 +311,7 @@ export async function restart(name: string, ids: readonly string[] | null, optio
   const leader = await untilReady(started, options, shared).catch(async (error: unknown) => {
     if (isNotReady(error)) await waitForSurvivors({ ...started, state: shared.current() }, deadlineMs, options);
     // A forced purge is the advised step before a forced promotion, so it succeeds without a leader.
-    if (!(options.purge && options.force && error instanceof KvctlError && error.detail['is_leaderless'] === true)) throw error;
+    if (!(options.purge && options.force && error instanceof KvctlError && error.detail.is_leaderless === true)) throw error;
     options.onLoss?.(error.message);
     return null;
   });

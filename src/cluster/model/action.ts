@@ -7,7 +7,7 @@ import { type Distribution, formatDistribution } from '../../lib/distribution.ts
 
 /** `nodes` and each of `groups` are selectors like `n2,n3`, `leader` or `followers`. They are resolved when the action is carried out. */
 export type Action =
-  | { readonly kind: 'quorum'; readonly quorum: number }
+  | { readonly kind: 'quorum'; readonly quorum: number; readonly isForced?: boolean }
   | { readonly kind: 'network'; readonly change: NetworkChange }
   | { readonly kind: 'kill' | 'pause' | 'resume' | 'restart'; readonly nodes: string }
   /** forced: although acknowledged writes may be lost. alone: forced, and with the node's own data only. */

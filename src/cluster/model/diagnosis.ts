@@ -5,10 +5,11 @@
 
 import { traitsOf } from '../../databases/traits.ts';
 import { majorityOf } from '../../lib/majority.ts';
-import { suggest } from '../../lib/suggested-command.ts';
+import type { Advice, NextStep, Plans, Recovery } from '../../lib/next-step.ts';
+import { formatPlans } from '../../lib/next-step-text.ts';
+import type { CommandsFor } from '../../lib/suggested-command.ts';
 import type { StoreName } from '../../store/api/store.ts';
-import { type Action, nodesOf } from './action.ts';
-import { formatAction } from './action-text.ts';
+import { nodesOf } from './action.ts';
 
 /**
  * `cut off`: no message passes between the node and the leader, or only in one direction.
@@ -54,6 +55,8 @@ export interface SeenNode {
   readonly isBlank?: boolean;
   /** True for a node that lost the end of its log. It counts for no majority, but can be forced to lead. */
   readonly isOutdated?: boolean;
+  /** True for a stopped or paused node that a partition will keep from the others when it runs again. */
+  readonly isCut?: boolean;
   /** Set if the node cannot run with its files, so that a plain restart does not help. */
   readonly damage?: SeenDamage;
 }
@@ -79,28 +82,6 @@ export interface SeenCluster {
   readonly hasSuccessor?: boolean;
 }
 
-/** One step that is recommended to the operator. `nodes` is a comma-separated list of ids. */
-export type Remedy =
-  | Recovery
-  | Extract<Action, { readonly kind: 'quorum' }>
-  | (Extract<Action, { readonly kind: 'promote' }> & { readonly isLastLeader?: true })
-  /** The nodes choose a leader by themselves. */
-  | { readonly kind: 'wait' }
-  /** Recreate the cluster, because no node has data any more. */
-  | { readonly kind: 'renew' }
-  /** The leader opens a new epoch by force, so that nodes without data need not wait for others. */
-  | { readonly kind: 'refill'; readonly nodes: string }
-  /** The nodes delete their damaged data, and a leader fills them again. */
-  | { readonly kind: 'purge'; readonly nodes: string; readonly isForced: boolean }
-  /** The nodes go on with their damaged data. */
-  | { readonly kind: 'accept'; readonly nodes: string }
-  /** No node has reported that it could lead. A dry run of a promotion, which has a longer timeout, shows why. */
-  | { readonly kind: 'ask'; readonly nodes: string };
-/** What makes nodes available again. */
-export type Recovery =
-  | { readonly kind: 'restart' | 'resume'; readonly nodes: string }
-  | { readonly kind: 'heal'; readonly groups: readonly [string] };
-
 export interface Diagnosis {
   /** `too few`: a node leads, but fewer followers than the quorum can have a write. */
   readonly kind: 'too few' | 'no leader';
@@ -109,12 +90,28 @@ export interface Diagnosis {
   /** The last leader, if its process runs and does not respond: perhaps it is only slow. */
   readonly unresponsiveLeader: string | null;
   /** Alternative plans. Each is a sequence of steps that is enough by itself. */
-  readonly plans: readonly (readonly Remedy[])[];
+  readonly plans: Plans;
 }
 
 /** Whether the node can store writes now, so that a quorum may count on it. */
 export function isAvailable({ condition }: Pick<SeenNode, 'condition'>): boolean {
   return condition === 'running' || condition === 'catching up';
+}
+
+export type Availability = Pick<SeenNode, 'id' | 'condition' | 'isCut'>;
+
+/**
+ * Marks the nodes that a partition keeps from the leader, or without one from the available node that has lost the fewest links.
+ * @param cuts the directions that are cut, like `n1 n2`
+ */
+export function withPartitions(nodes: readonly Availability[], leader: string | null, cuts: ReadonlySet<string>): Availability[] {
+  const cutFrom = (node: string): string[] => nodes.flatMap(({ id }) => (cuts.has(`${id} ${node}`) || cuts.has(`${node} ${id}`) ? id : []));
+  const centre = leader ?? nodes.filter(isAvailable).sort((a, b) => cutFrom(a.id).length - cutFrom(b.id).length)[0]?.id ?? '';
+  return nodes.map(({ id, condition }) => {
+    const isCutOff = cutFrom(centre).includes(id);
+    if (isAvailable({ condition }) || condition === 'cut off') return { id, condition: isCutOff ? 'cut off' : condition };
+    return { id, condition, isCut: leader === null ? cutFrom(id).length > 0 : isCutOff };
+  });
 }
 
 /** Returns the followers that can store what the leader sends now. A leader that is cut off reaches none. */
@@ -159,15 +156,16 @@ export function diagnose(cluster: SeenCluster): Diagnosis | null {
   // Nodes that kept their data in memory come back without them, and are filled under the same condition.
   const needsAll = areBlanksBlocked || (store === 'memory' && !canRefillBlankNodes(nodes));
   const needed = needsAll ? unavailable : unavailable.slice(0, quorum - available);
-  const recoverySteps: Remedy[] = bringBack(needed.filter((node) => !isDamaged(node)));
+  const recoverySteps: NextStep[] = bringBack(needed.filter((node) => !isDamaged(node)));
   if (needed.some(isDamaged)) recoverySteps.push(...purgeSteps(nodes, true));
-  const refill: readonly Remedy[] = areBlanksBlocked ? [{ kind: 'refill', nodes: leader }] : [];
+  const refill: readonly NextStep[] = areBlanksBlocked ? [{ kind: 'refill', nodes: leader }] : [];
   const plans = [recoverySteps, refill, areBlanksBlocked ? [] : lowerQuorumSteps(cluster, available)];
   return { kind: 'too few', available, unresponsiveLeader: null, plans: plans.filter((plan) => plan.length > 0) };
 }
 
 function markLastLeader(diagnosis: Diagnosis, lastLeader: string | null): Diagnosis {
-  const marked = (step: Remedy): Remedy => (step.kind === 'promote' && step.nodes === lastLeader ? { ...step, isLastLeader: true } : step);
+  const marked = (step: NextStep): NextStep =>
+    step.kind === 'promote' && step.nodes === lastLeader ? { ...step, isLastLeader: true } : step;
   return { ...diagnosis, plans: diagnosis.plans.map((steps) => steps.map(marked)) };
 }
 
@@ -190,7 +188,7 @@ function diagnoseNoLeader(cluster: SeenCluster): Diagnosis {
   // The next leader takes writes only if enough followers can store them.
   const neededNodes = Math.max(missingVotes, Math.min(quorum + 1 - available, unavailable.length));
   if (successor === 'elected') {
-    const steps: readonly Remedy[] = missingVotes === 0 ? [{ kind: 'wait' }] : bringBack(unavailable.slice(0, missingVotes));
+    const steps: readonly NextStep[] = missingVotes === 0 ? [{ kind: 'wait' }] : bringBack(unavailable.slice(0, missingVotes));
     return { kind: 'no leader', available, unresponsiveLeader, plans: [steps] };
   }
   // Nodes that kept their data in memory come back without them.
@@ -213,7 +211,7 @@ function isDamaged({ damage }: SeenNode): boolean {
 }
 
 /** Returns the plans for a cluster that has no leader and damaged nodes. One that may lose data is offered only if no other exists. */
-function plansForDamage({ nodes, lastLeader, quorum, kMin = quorum }: SeenCluster): Diagnosis['plans'] {
+function plansForDamage({ nodes, lastLeader, quorum, kMin = quorum }: SeenCluster): Plans {
   const damaged = nodes.filter(isDamaged);
   const safe = nodes.find(({ candidacy }) => candidacy?.kind === 'safe');
   if (safe !== undefined) return [[{ kind: 'promote', nodes: safe.id, isForced: false }, ...purgeSteps(nodes, true)]];
@@ -221,24 +219,24 @@ function plansForDamage({ nodes, lastLeader, quorum, kMin = quorum }: SeenCluste
   if (absent.length > 0) return [bringBack(absent)];
   const candidates = intactNodes(nodes);
   const next = candidates.find(({ id }) => id === lastLeader) ?? candidates[0];
-  const refill: readonly Remedy[] = next === undefined ? [] : [...purgeSteps(nodes, false), { kind: 'refill', nodes: next.id }];
+  const refill: readonly NextStep[] = next === undefined ? [] : [...purgeSteps(nodes, false), { kind: 'refill', nodes: next.id }];
   // An acknowledged write is on its leader and on at least kMin followers.
   const hasEveryWrite = next !== undefined && (next.id === lastLeader || nodes.length - candidates.length <= kMin);
   if (hasEveryWrite && !damaged.some(({ damage }) => damage?.isAhead)) return [refill];
   const acceptable = damaged.filter(({ damage }) => damage?.isAcceptable).map(({ id }) => id);
-  const accept: readonly Remedy[] = acceptable.length === 0 ? [] : [{ kind: 'accept', nodes: acceptable.join() }];
+  const accept: readonly NextStep[] = acceptable.length === 0 ? [] : [{ kind: 'accept', nodes: acceptable.join() }];
   return [accept, refill].filter((plan) => plan.length > 0);
 }
 
 /** Without force, `restart --purge` needs a leader, and a majority that keeps its data; see inspect/data-loss-check.ts. */
-function purgeSteps(nodes: readonly SeenNode[], hasLeader: boolean): readonly Remedy[] {
+function purgeSteps(nodes: readonly SeenNode[], hasLeader: boolean): readonly NextStep[] {
   const kept = nodes.filter((node) => !isDamaged(node) && !node.isBlank).length;
   const isForced = !hasLeader || (kept < majorityOf(nodes.length) && nodes.length > 2);
   return [{ kind: 'purge', nodes: nodes.flatMap((node) => (isDamaged(node) ? node.id : [])).join(), isForced }];
 }
 
 /** Too few nodes have data to elect a leader. One of them has to be forced, as soon as a majority runs and can be refilled from it. */
-function forcedRefillSteps(cluster: SeenCluster, returning: readonly SeenNode[]): readonly Remedy[] {
+function forcedRefillSteps(cluster: SeenCluster, returning: readonly SeenNode[]): readonly NextStep[] {
   const { nodes, quorum } = cluster;
   // A blank node reports that it can be forced if it has rows left, and all others are blank, too.
   const hasRows = ({ isBlank, candidacy }: SeenNode): boolean => !isBlank || candidacy?.kind === 'unsafe';
@@ -264,7 +262,7 @@ function byPreference({ nodes, lastLeader }: SeenCluster): readonly SeenNode[] {
 }
 
 /** Recommends a safe promotion if there is one, else a forced one, else a dry run that shows why no node can lead. */
-function recommendPromotion(cluster: SeenCluster): readonly Remedy[] {
+function recommendPromotion(cluster: SeenCluster): readonly NextStep[] {
   const select = (kind: Candidacy['kind']) => byPreference(cluster).find(({ candidacy }) => candidacy?.kind === kind);
   const next = select('safe') ?? select('unsafe');
   if (next !== undefined) return [{ kind: 'promote', nodes: next.id, isForced: next.candidacy?.kind === 'unsafe' }];
@@ -273,36 +271,39 @@ function recommendPromotion(cluster: SeenCluster): readonly Remedy[] {
 }
 
 /** Where a majority decides who leads, a lower quorum is in force once a majority has stored it. */
-function lowerQuorumSteps({ nodes, store }: SeenCluster, available: number): readonly Remedy[] {
+function lowerQuorumSteps({ nodes, store }: SeenCluster, available: number): readonly NextStep[] {
   const { onlyQuorum, successor } = traitsOf(store);
   const isPossible = onlyQuorum === null && (successor === 'any' || available + 1 >= majorityOf(nodes.length));
   return isPossible ? [{ kind: 'quorum', quorum: available }] : [];
 }
 
-/** Returns the steps that make these nodes available: resume, restart or heal, depending on their conditions. */
-export function bringBack(unavailable: readonly Pick<SeenNode, 'id' | 'condition'>[]): Recovery[] {
+/** Returns the steps that make these nodes available, in this order: a paused node would miss a heal, and a restart waits for the links. */
+export function bringBack(unavailable: readonly Availability[]): Recovery[] {
   const select = (...conditions: readonly NodeCondition[]) =>
     unavailable.flatMap(({ id, condition }) => (conditions.includes(condition) ? id : [])).join();
   const steps: readonly Recovery[] = [
     { kind: 'resume', nodes: select('paused') },
+    // `heal` cannot name a node that is stopped.
+    { kind: 'heal', groups: unavailable.some(({ isCut }) => isCut) ? [] : [select('cut off')] },
     { kind: 'restart', nodes: select('stopped', 'unreachable') },
-    { kind: 'heal', groups: [select('cut off')] },
   ];
   return steps.filter((step) => nodesOf(step) !== '');
 }
 
-export interface DiagnosisText {
-  readonly finding: string;
-  /** The commands to type; empty if there are none. */
-  readonly advice: string;
+/**
+ * Corrects the plans of a node, which cannot tell why another one is silent. If it advises a restart, or has only force for a change of
+ * the quorum, the first plan becomes to bring the unavailable nodes back.
+ */
+export function refinePlans(plans: Plans, nodes: readonly Availability[]): Plans {
+  const recovery = bringBack(nodes.filter((node) => !isAvailable(node)));
+  const others = plans.filter((steps) => steps.some(({ kind }) => kind !== 'restart'));
+  const lacksNodes = others.length < plans.length || plans.flat().some((step) => step.kind === 'quorum' && step.isForced);
+  return lacksNodes && recovery.length > 0 ? [recovery, ...others] : plans;
 }
 
-/** The cluster that the commands in an advice are about. */
-export interface CommandsFor {
-  /** Selects it, like ` -n two`. */
-  readonly option: string;
-  /** False for a cluster that was named by `--leader`: kvctl can ask its nodes, but not start them. */
-  readonly hasProcesses: boolean;
+export interface DiagnosisText extends Advice {
+  /** The commands to type; empty if there are none. */
+  readonly advice: string;
 }
 
 /** Returns the diagnosis as text for a terminal. */
@@ -315,51 +316,5 @@ export function formatDiagnosis(
   const why =
     kind === 'no leader' ? 'there is no leader' : `${followers} must store it, and ${available === 0 ? 'none' : `only ${available}`} can`;
   const finding = unresponsiveLeader === null ? `every write fails: ${why}` : `the last leader, ${unresponsiveLeader}, does not respond`;
-  return { finding, advice: formatRemedies(plans, target) };
-}
-
-/** Returns a node's message without the promotion that it advises at its end. */
-export function withoutPromotionAdvice(message: string): string {
-  return message.replace(/; [^;]*`kvctl promote [^;]*$/, '');
-}
-
-export function formatRemedies(plans: Diagnosis['plans'], target: CommandsFor): string {
-  return plans.map((steps) => steps.map((step) => formatRemedy(step, target)).join(' and ')).join(', or ');
-}
-
-export function formatRemedy(step: Remedy, { option, hasProcesses }: CommandsFor): string {
-  switch (step.kind) {
-    case 'quorum':
-      return `lower the quorum with ${suggest(formatAction(step), option)}`;
-    case 'promote': {
-      const risk = step.isForced ? ', which may lose acknowledged writes' : '';
-      const result = step.isLastLeader ? `${step.nodes} lead again` : 'another node lead';
-      return `make ${result} with ${suggest(formatAction(step), option)}${risk}`;
-    }
-    case 'refill': {
-      const command = formatAction({ kind: 'promote', nodes: step.nodes, isForced: true }, option);
-      return `make ${step.nodes} fill the others with ${suggest(command, '')}, which may lose acknowledged writes`;
-    }
-    case 'purge': {
-      const how = hasProcesses
-        ? `with ${suggest(`restart ${step.nodes} --purge${step.isForced ? ' --force' : ''}`, option)}`
-        : 'where it runs';
-      return `delete the damaged data of ${step.nodes.replaceAll(',', ', ')} ${how}`;
-    }
-    case 'accept':
-      return `accept the damaged data of ${step.nodes.replaceAll(',', ', ')} with ${suggest(`restart ${step.nodes} --force`, option)}, which may return wrong values`;
-    case 'wait':
-      return 'its nodes are about to replace the leader by themselves: ask again in a moment';
-    case 'renew':
-      return `start it again with ${suggest('down', option)} and ${suggest('up', option)}: no node has data any more`;
-    case 'ask':
-      return `check whether a node can be promoted with ${suggest(`promote ${step.nodes} --dry-run`, option)}`;
-    default: {
-      const [before, after] = { restart: ['start', ' again'], resume: ['resume', ''], heal: ['connect', ' again'] }[step.kind];
-      const what = `${before} ${nodesOf(step)?.replaceAll(',', ', ')}${after}`;
-      if (hasProcesses || step.kind === 'heal') return `${what} with ${suggest(formatAction(step), option)}`;
-      // Without their processes, kvctl cannot tell nodes that are down from nodes that are cut off.
-      return `${what} if ${step.nodes.includes(',') ? 'they are' : 'it is'} down`;
-    }
-  }
+  return { finding, next: plans, advice: formatPlans(plans, target) };
 }

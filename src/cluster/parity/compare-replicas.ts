@@ -286,7 +286,7 @@ function isParityRow(read: DumpHeader | ParityRow): read is ParityRow {
 /** Returns the row of a node whose data could not be read. It is `unreachable` only if it answers nothing else either. */
 async function rowForReadFailure({ id, url }: NodeAddress, { message, detail }: KvctlError): Promise<ParityRow> {
   if (!(await respondsToHealthCheck(url))) return unreachableRow(id, url);
-  return unknownRow(id, url, typeof detail['reason'] === 'string' ? detail['reason'] : message);
+  return unknownRow(id, url, detail.reason ?? message);
 }
 
 function respondsToHealthCheck(url: string): Promise<boolean> {

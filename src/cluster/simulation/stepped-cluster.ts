@@ -315,3 +315,8 @@ export class CoreCluster {
     return newReplica(settings, this.members, disk, { id, life, rows: store, environment });
   }
 }
+
+export function processOf({ paused, isRunning }: CoreNode): 'paused' | 'running' | 'stopped' {
+  if (paused !== null) return 'paused';
+  return isRunning ? 'running' : 'stopped';
+}

@@ -8,15 +8,16 @@
 
 import { unreachable } from '../../lib/assert.ts';
 import type { Distribution } from '../../lib/distribution.ts';
+import { formatAdvice } from '../../lib/next-step-text.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Effect, Input, NodeId, WriteFailure } from '../../store/core/message.ts';
 import type { LinkSetting } from '../../store/core/network.ts';
 import { formatVersion, isNewer, type Version } from '../../store/core/version.ts';
 import { nodesOf, type PageAction } from '../model/action.ts';
 import type { RefusedWrite } from '../model/dashboard-protocol.ts';
-import type { Candidacy } from '../model/diagnosis.ts';
+import { type Candidacy, conditionOf, refinePlans } from '../model/diagnosis.ts';
 import { EventQueue } from './event-queue.ts';
-import { CoreCluster, type CoreClusterOptions, type CoreNode, type Message } from './stepped-cluster.ts';
+import { CoreCluster, type CoreClusterOptions, type CoreNode, type Message, processOf } from './stepped-cluster.ts';
 
 /** What a simulated cluster begins with. */
 export interface Simulation extends Required<Omit<CoreClusterOptions, 'limits'>> {
@@ -227,12 +228,22 @@ export class TimedCluster {
   #startOperation(node: CoreNode, inputOf: (id: number) => Input, done: (outcome: ActionOutcome) => void): void {
     const id = ++this.#lastId;
     this.#operations.set(id, (result) =>
-      done(result.ok ? { ok: true, version: null } : { ok: false, error: result.code, message: result.message }),
+      done(result.ok ? { ok: true, version: null } : { ok: false, error: result.code, message: this.#messageOf(result) }),
     );
     this.core.drive(node, inputOf(id));
     this.#after(CLIENT_TIMEOUT_MS, () =>
       this.#finishOperation(id, { ok: false, code: 'not_open', message: `${node.id} has not answered`, detail: {} }),
     );
+  }
+
+  /** A node advises a restart of every node that it does not reach. The page names the button that this node needs. */
+  #messageOf({ message, finding = message, next = [] }: WriteFailure): string {
+    if (next.length === 0) return message;
+    const nodes = this.core.nodes.map((node) => ({
+      id: node.id,
+      condition: conditionOf({ process: processOf(node), isCut: this.isCut(node.id), isAnswering: true, isStreaming: true }),
+    }));
+    return formatAdvice({ finding, next: refinePlans(next, nodes) }, 'page');
   }
 
   #finishOperation(id: number, result: { readonly ok: true } | WriteFailure): void {
@@ -312,9 +323,9 @@ export class TimedCluster {
     const write = this.#writes.get(id);
     if (write === undefined) return;
     // A write that missed its quorum does not count as refused: the leader accepted it, and has it in its trace.
-    if (!result.ok && result.code !== 'quorum_not_met') return this.#refuse(id, result.code, result.message);
+    if (!result.ok && result.code !== 'quorum_not_met') return this.#refuse(id, result.code, this.#messageOf(result));
     this.#writes.delete(id);
-    if (!result.ok) return write.done({ ok: false, error: result.code, message: result.message });
+    if (!result.ok) return write.done({ ok: false, error: result.code, message: this.#messageOf(result) });
     const acknowledged = { key: write.key, version: result.version };
     // A replaced leader that has not learned of its successor acknowledges writes that will be rolled back.
     if ((this.leader?.replica.epoch ?? 0) > result.version.epoch) this.lost.push(acknowledged);

@@ -57,7 +57,7 @@ export function parseSpec(input: ClusterSpecInput): ClusterSpec {
   const { most, why } = quorumLimit(store, followers);
   const quorum = input.quorum ?? onlyQuorum?.(followers) ?? Math.min(DEFAULT_QUORUM, most);
   if (!Number.isInteger(quorum) || quorum < 0 || quorum > most) {
-    throw usage(`--quorum: expected an integer from 0 to ${most} ${why}, got ${quorum}`);
+    throw usage('--quorum', `expected an integer from 0 to ${most} ${why}, got ${quorum}`);
   }
   if (onlyQuorum !== null) requireMajority(store, followers, onlyQuorum(followers), quorum);
   const port = input.port ?? null;
@@ -92,7 +92,8 @@ function requireMajority(store: StoreName, followers: number, majority: number, 
   if (quorum === majority) return;
   const advice = 'omit --quorum, and change the number of members with --followers 2,4,6';
   throw usage(
-    `--quorum: expected ${majority}, ` +
+    '--quorum',
+    `expected ${majority}, ` +
       `because ${traitsOf(store).title} always waits for a majority of its ${followers + 1} members, got ${quorum}: ${advice}`,
   );
 }
@@ -100,8 +101,8 @@ function requireMajority(store: StoreName, followers: number, majority: number, 
 /** Throws `usage` if there are any: only kvctl's own nodes have them. */
 function rejectSettings({ title, failoverBy }: StoreTraits, settings: ClusterSpec['settings']): void {
   const [setting] = Object.keys(settings);
-  if (settings['FAILOVER_MS'] !== undefined) throw usage(`--failover: expected none with ${title}: ${failoverBy}`);
-  if (setting !== undefined) throw usage(`--set: expected none, because ${setting} is a setting of kvctl's own nodes, not of ${title}`);
+  if (settings['FAILOVER_MS'] !== undefined) throw usage('--failover', `expected none with ${title}: ${failoverBy}`);
+  if (setting !== undefined) throw usage('--set', `expected none, because ${setting} is a setting of kvctl's own nodes, not of ${title}`);
 }
 
 /**
@@ -161,7 +162,7 @@ export function followersNamed({ all, perNode }: DelayPlan): number | null {
 /** Parses the option `--delay`. Throws `usage`. */
 export function parseDelayOption(text = DEFAULT_DELAY): DelayPlan {
   const parsed = parseDelays(text);
-  if (!parsed.ok) throw usage(`--delay: ${parsed.message}`);
+  if (!parsed.ok) throw usage('--delay', `${parsed.message}`);
   return parsed.value;
 }
 
@@ -180,10 +181,10 @@ export function specFailoverMs({ settings }: Pick<ClusterSpec, 'settings'>): num
 function requireDelayPerFollower(delays: DelayPlan, followers: number): DelayPlan {
   const ids = nodeIds(followers);
   const unknownId = [...delays.perNode.keys()].find((id) => !ids.includes(id));
-  if (unknownId !== undefined) throw usage(`--delay: expected nodes among ${ids.join(', ')}, got ${JSON.stringify(unknownId)}`);
+  if (unknownId !== undefined) throw usage('--delay', `expected nodes among ${ids.join(', ')}, got ${JSON.stringify(unknownId)}`);
   // n1 needs none. If it becomes a follower, it gets the most frequent delay of the others (node/config.ts).
   const checked = checkDelays(delays, ids.slice(1));
-  if (!checked.ok) throw usage(`--delay: ${checked.message}`);
+  if (!checked.ok) throw usage('--delay', `${checked.message}`);
   return delays;
 }
 
@@ -191,22 +192,22 @@ function parseSettings(settings: Readonly<Record<string, string>>): Readonly<Rec
   for (const [name, text] of Object.entries(settings)) {
     oneOf('--set', name, SETTINGS);
     const expected = expectedOfSetting(name, text);
-    if (expected !== null) throw usage(`--set: ${name}: expected ${expected}, got ${JSON.stringify(text)}`);
+    if (expected !== null) throw usage('--set', `${name}: expected ${expected}, got ${JSON.stringify(text)}`, name);
   }
   return Object.fromEntries(SETTINGS.flatMap((name) => (settings[name] === undefined ? [] : [[name, settings[name]]])));
 }
 
 function integer(option: string, value: number, min: number, max: number): number {
   if (Number.isInteger(value) && value >= min && value <= max) return value;
-  throw usage(`${option}: expected an integer from ${min} to ${max}, got ${value}`);
+  throw usage(option, `expected an integer from ${min} to ${max}, got ${value}`);
 }
 
 function oneOf<T extends string>(option: string, value: string, allowed: readonly T[]): T {
   const found = allowed.find((item) => item === value);
   if (found !== undefined) return found;
-  throw usage(`${option}: expected ${list(allowed, 'or')}, got ${JSON.stringify(value)}`);
+  throw usage(option, `expected ${list(allowed, 'or')}, got ${JSON.stringify(value)}`);
 }
 
-function usage(message: string): KvctlError {
-  return new KvctlError('usage', message);
+function usage(option: string, finding: string, setting?: string): KvctlError {
+  return new KvctlError('usage', { finding, message: `${option}: ${finding}` }, { option, ...(setting && { setting }) });
 }

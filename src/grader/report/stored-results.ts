@@ -12,7 +12,7 @@ import { realPath, stateHome } from '../../cluster/state/paths.ts';
 import { commitOf, readVersion } from '../../io/installation.ts';
 import { replaceFile } from '../../io/private-files.ts';
 import { readText } from '../../io/process.ts';
-import { blameOf } from '../../labs/grading-error.ts';
+import { isTemporary } from '../../labs/grading-error.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { parseJson } from '../../lib/text.ts';
 import { CHECKS_VERSION } from '../checks/all.ts';
@@ -142,13 +142,10 @@ export class StoredResults {
   }
 }
 
-const TEMPORARY = /name resolution|could not resolve|timed out|too ?many ?requests/i;
-
 /** Returns true for an outcome that may be another one next time, although nothing was changed. */
 function mayChange(outcome: Outcome): boolean {
   if ('report' in outcome) return outcome.report.checks.some(({ is_prevented: isPrevented = false }) => isPrevented);
-  const { trouble } = outcome;
-  return TEMPORARY.test(trouble.message) || !/^the submission$|^kvctl, which does not/.test(blameOf(trouble));
+  return isTemporary(outcome.trouble);
 }
 
 function storedError({ code, message, detail }: KvctlError): Trouble {

@@ -314,5 +314,6 @@ function notRecognised({ url }: LabNode, attempts: readonly LabExchange[]): Kvct
     first?.status === 403
       ? '. It refuses writes, as a follower does: check that this is the address of the leader'
       : '. Describe its API in a file and give that with --mapping (docs/check-command.md has an example)',
+    { is_unrecognised: first?.status !== 403, ...(first?.status && { status: first.status }) },
   );
 }

@@ -75,6 +75,7 @@ export async function verifyMapping(
       `expected ${expected} from ${node} for ${method} ${pathname}${search}, got ${got}. ` +
         `kvctl used the call ${callText(mapping[call])}, and checked nothing`,
       ': describe the calls, and the place of {value} in a response, with --mapping',
+      { is_unrecognised: true, ...(status !== null && { status }) },
     );
   }
 }

@@ -161,7 +161,7 @@ export class Containers {
         });
         return;
       } catch (error) {
-        if (starts === MAX_STARTS || !(error instanceof KvctlError && PORT_TAKEN.test(error.message))) throw error;
+        if (starts === MAX_STARTS || !(error instanceof KvctlError && PORT_TAKEN.test(error.detail.output ?? ''))) throw error;
       }
       // The options match no service, so `remove` ignores them.
       await this.remove(optionsAndServices);
@@ -340,10 +340,10 @@ export class Containers {
 /** Rethrows the error of a build with the line that has its reason first, because many lines of Docker's output are around it. */
 export function rethrowWithReason(error: unknown): never {
   if (!(error instanceof KvctlError) || error.code !== 'node_failed') throw error;
-  const lines = error.message.split('\n').slice(1);
+  const lines = error.detail.output?.split('\n') ?? [];
   const isReason = (line: string) => /\b(error|fatal|not found|no such file)\b/i.test(line);
   const reason = lines.find((line) => isReason(line) && !BUILD_SUMMARY.test(line)) ?? lines.find(isReason);
   if (reason === undefined) throw error;
   const text = reason.replace(/^[\s>]*(#\d+ )?([\d.]+ )?/, '').trim();
-  throw failedStart('build', `expected the images to build, got: ${text}\n${error.message}`, error);
+  throw failedStart('build', `expected the images to build, got: ${text}\n${error.message}`, error.detail.output, error);
 }

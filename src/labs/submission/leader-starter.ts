@@ -9,7 +9,8 @@ import type { LabNode, LabServers } from '../servers.ts';
 import type { Submission } from './submission.ts';
 
 /** What has to be known of a submission. */
-export type Restartable = Pick<Submission, 'leader' | 'control' | 'settings' | 'restartLeader'>;
+export type Restartable = Pick<Submission, 'leader' | 'control' | 'settings' | 'restartLeader'> &
+  Partial<Pick<Submission, 'failureOutput'>>;
 
 /** A write that waits for one second takes at least this long, in ms. Timers may be early by a few. */
 const SECOND_MS = 990;
@@ -108,13 +109,13 @@ export class LeaderStarter {
       this.#refuse(quorum);
     }
     const set = assignments({ ...this.#variablesFor(wanted), ...this.#delays });
-    throw failedStart('program', `${message}\nkvctl had set ${set.join(', ')}`);
+    throw failedStart('program', `${message}\nkvctl had set ${set.join(', ')}`, this.#submission.failureOutput);
   }
 
   /** Starts the leader with the values of its own file. */
   async asHandedIn(): Promise<void> {
     const started = await this.#submission.restartLeader({}, {}, this.#withFollowers);
-    if (!started.ok) throw failedStart('program', started.message);
+    if (!started.ok) throw failedStart('program', started.message, this.#submission.failureOutput);
   }
 
   /** Returns the quorums to try: this one and greater ones, then smaller ones. */

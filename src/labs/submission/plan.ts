@@ -265,9 +265,9 @@ function rethrowWithCause(error: unknown): never {
   const [, deniedPath] = /Errno 13\] Permission denied: '([^']+)'/.exec(String(error.cause)) ?? [];
   if (error.code === 'no_engine' && deniedPath !== undefined)
     throw new KvctlError('usage', `expected to read ${deniedPath}, got "permission denied": change its permissions`, {}, error);
-  if (!/contains (true|false), which is an invalid type/.test(error.message)) throw error;
+  if (!/contains (true|false), which is an invalid type/.test(error.detail.output ?? '')) throw error;
   const advice = 'docker-compose 1 takes no true or false without quotes, Compose 2 does: install Compose 2 on this machine';
-  throw new KvctlError(error.code, `${error.message}\n${advice}`, error.detail, error);
+  throw new KvctlError(error.code, `${error.message}\n${advice}`, { ...error.detail, needs_newer_compose: true }, error);
 }
 
 function refusalError(file: string, refused: readonly string[]): KvctlError {

@@ -49,6 +49,7 @@ export class Submission {
   readonly #containers: Containers;
   readonly #nodes: readonly ComposeNode[];
   /** Where the ports of the nodes are published now. */
+  #failureOutput = '';
   #addresses: readonly (PublishedPort & Pick<ComposeNode, 'name'>)[] = [];
   /** The leader first, then those that are followers for certain; empty until all answer. */
   #peers: readonly LabNode[] = [];
@@ -139,7 +140,7 @@ export class Submission {
       this.#nodes.map(async ({ name, service }): Promise<LabNode> => {
         const urls = this.#addresses.filter((each) => each.name === name).map(({ outside }) => `http://127.0.0.1:${outside}`);
         const found = await this.#waitForHttp(urls.map((url) => ({ name, url, container: service })));
-        if (!found.ok) throw failedStart('program', found.message);
+        if (!found.ok) throw failedStart('program', found.message, this.#failureOutput);
         return { ...found.value, otherUrls: urls.filter((url) => url !== found.value.url) };
       }),
     );
@@ -186,7 +187,7 @@ export class Submission {
     await this.#containers.reset();
     await this.#containers.copyFiles(this.leaderImageAndNetworks.image);
     const started = await this.restartLeader({}, {}, true);
-    if (!started.ok) throw failedStart('program', started.message);
+    if (!started.ok) throw failedStart('program', started.message, this.#failureOutput);
   }
 
   limitsReached(): Promise<readonly string[]> {
@@ -295,7 +296,7 @@ export class Submission {
       if (mayStart && 1000 * seconds < MAX_READY_MS) continue;
       const what = `nothing spoke HTTP on its port ${node.ports.join(' or ')} for ${seconds} s${where}`;
       const slowHint = mayStart ? ', so it hangs, or this machine may be too slow for it' : '';
-      throw failedStart(mayStart ? 'slow' : 'program', await this.#failureText(node, `${what}${slowHint}`));
+      throw failedStart(mayStart ? 'slow' : 'program', await this.#failureText(node, `${what}${slowHint}`), this.#failureOutput);
     }
   }
 
@@ -308,8 +309,14 @@ export class Submission {
     return { where: listeningText(sockets, ports), mayStart: !listensAnywhere(sockets) };
   }
 
+  /** What the last node that failed to start has printed. */
+  get failureOutput(): string {
+    return this.#failureOutput;
+  }
+
   async #failureText({ name, service }: ComposeNode, what: string): Promise<string> {
     const output = await this.#containers.readOutput(service);
+    this.#failureOutput = output;
     const facts = [`expected ${name} to answer, but ${what}`, ...(await this.limitsReached())];
     return `${facts.join('. ')}${output === '' ? '' : `. It said:\n${output}`}`;
   }

@@ -75,11 +75,11 @@ function squares({ cluster }: ShownWithCluster, { columns }: Matrix, { tell }: C
     'div',
     // It changes too often to be read out. The button below opens one write, and the list of quorums says what is lacking.
     { class: 'matrix', 'aria-hidden': 'true' },
-    ...columns.map(({ write: { version }, fate, copies, has }) =>
+    ...columns.map(({ write: { version, need }, fate, copies, has }) =>
       button(
         {
           key: version,
-          class: `column ${fate}`,
+          class: `column ${fate}${fate === 'failed' && copies < need ? ' few' : ''}`,
           title: `Write ${version}: ${SAID[fate]}`,
           tabIndex: -1,
           'data-version': version,

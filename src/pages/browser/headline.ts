@@ -2,10 +2,11 @@
 
 import { nodesOf } from '../../cluster/model/action.ts';
 import type { ShownCluster, ShownNode } from '../../cluster/model/dashboard-protocol.ts';
-import { bringBack, diagnose, isAvailable, type Recovery, type Remedy } from '../../cluster/model/diagnosis.ts';
+import { bringBack, diagnose, isAvailable } from '../../cluster/model/diagnosis.ts';
 import { quorumLimit, traitsOf } from '../../databases/traits.ts';
 import { meanOf } from '../../lib/distribution.ts';
 import { majorityOf } from '../../lib/majority.ts';
+import type { NextStep, Recovery } from '../../lib/next-step.ts';
 import { capitalised, count, list } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import { type Cost, predictedMs } from './costs.ts';
@@ -163,8 +164,8 @@ function quorumUnavailable(cluster: ShownCluster): PageHeadline | null {
 }
 
 /** Returns what brings nodes back, like `restart n1 and n2`; an empty text if none is needed. */
-function recoveryText(steps: readonly Remedy[]): string {
-  const isReturn = (step: Remedy): step is Recovery => ['restart', 'resume', 'heal'].includes(step.kind);
+function recoveryText(steps: readonly NextStep[]): string {
+  const isReturn = (step: NextStep): step is Recovery => ['restart', 'resume', 'heal'].includes(step.kind);
   return list(steps.filter(isReturn).map((step) => `${step.kind} ${list(nodesOf(step)?.split(',') ?? [])}`));
 }
 

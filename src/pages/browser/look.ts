@@ -1,7 +1,7 @@
 /** Reports a cluster that runs in the page itself, in the same form as an observer reports processes. */
 
 import type { ClusterSnapshot, LeaderSnapshot, NodeSnapshot } from '../../cluster/model/dashboard-feed.ts';
-import type { CoreNode } from '../../cluster/simulation/stepped-cluster.ts';
+import { type CoreNode, processOf } from '../../cluster/simulation/stepped-cluster.ts';
 import type { TimedCluster } from '../../cluster/simulation/timed-cluster.ts';
 import type { NodeStatus, TraceResponse } from '../../store/api/api.ts';
 import { replicasOf, toNetworkResponse, toTraceItem } from '../../store/api/from-core.ts';
@@ -42,11 +42,6 @@ export function lookAt(cluster: TimedCluster, name: string): ClusterSnapshot {
       };
     }),
   };
-}
-
-function processOf({ paused, isRunning }: CoreNode): 'paused' | 'running' | 'stopped' {
-  if (paused !== null) return 'paused';
-  return isRunning ? 'running' : 'stopped';
 }
 
 function leaderLook(node: CoreNode, now: number): LeaderSnapshot {

@@ -53,7 +53,8 @@ function quorum({ cluster, costs, state, source }: ShownWithCluster, cost: Cost,
     {
       class: `quorum${isPossible ? '' : ' impossible'}`,
       disabled: source === 'recorded',
-      style: { '--part': isPossible ? ((shownMs ?? 0) / most).toFixed(3) : 0 },
+      // The label begins after both the bar and the mark of the prediction.
+      style: { '--part': ((shownMs ?? 0) / most).toFixed(3), '--end': (Math.max(shownMs ?? 0, predictedMs ?? 0) / most).toFixed(3) },
       title: `${measuredMs === null ? '' : 'measured; '}${expected}`,
       'aria-pressed': cost.quorum === cluster.quorum,
       'aria-label': `Quorum ${cost.quorum}: ${price}, ${factsOf(cost)}`,

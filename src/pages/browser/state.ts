@@ -228,8 +228,7 @@ function withResponse(state: State, action: PageAction, response: ActionResponse
   const commands = response.command === null ? state.commands : [response.command, ...state.commands].slice(0, MAX_COMMANDS);
   if (response.ok) return { ...state, commands };
   if (action.kind === 'promote' && response.error === 'not_lossless') return { ...state, question: action.nodes };
-  // Remove the advice to use --force, for which the page has no button.
-  return { ...state, commands, failure: response.message.replace(/,? or use (?:--)?force\b[^.]*/, '') };
+  return { ...state, commands, failure: response.message };
 }
 
 /** Returns what was known at `nowMs`. */

@@ -71,7 +71,9 @@ export async function perform(body: unknown, options: ActionsOptions): Promise<A
     return { ok: true, command, version: null };
   } catch (error) {
     if (!(error instanceof KvctlError)) throw error;
-    return { ok: false, command, error: error.code, message: error.message };
+    // The page has no buttons for the processes of a cluster that kvctl did not start.
+    const { message } = options.find()?.target === 'remote' ? error : error.shownAt('page');
+    return { ok: false, command, error: error.code, message };
   }
 }
 

@@ -14,8 +14,10 @@ import type { Context } from '../../cli/context.ts';
 import { openPage } from '../../cli/open-page.ts';
 import { failoverOption, failoverSetting } from '../../cli/options/failover.ts';
 import { examples, integer, pagePort, path, usage } from '../../cli/options/parsers.ts';
+import { composeClusterOf } from '../../cli/target.ts';
 import { portTaken } from '../../cluster/drivers/ports.ts';
 import { type Cluster, discover, failoverMsOf } from '../../cluster/inspect/cluster-ref.ts';
+import { findComposeCluster } from '../../cluster/inspect/compose-cluster.ts';
 import { isRunning } from '../../cluster/inspect/liveness.ts';
 import { removeTemporary, up } from '../../cluster/lifecycle/up-down-restart.ts';
 import { DashboardFeed } from '../../cluster/model/dashboard-feed.ts';
@@ -48,6 +50,7 @@ interface DashboardOptions {
 
 /** The default port of the page, which is below those of the nodes. If it is taken, the next free one is used. */
 const FIRST_PORT = 7_700;
+const CONTAINER_POLL_MS = 1_000;
 const PORTS_TO_TRY = 100;
 /** Writes per second to a temporary cluster. The rate is low enough to follow each write on the page. */
 const TEMPORARY_CLUSTER_RATE = 5;
@@ -126,7 +129,7 @@ export async function run(context: Context, options: DashboardOptions): Promise<
     ending.abort();
     await server.close();
     await recording?.save(out);
-    if (readState(clusterPaths(name))?.owner?.pid === process.pid) {
+    if (isOwn && readState(clusterPaths(name))?.owner?.pid === process.pid) {
       for (const failure of await out.step(`removing cluster "${name}"`, () => removeTemporary(name))) out.warn(failure);
     }
   }
@@ -186,16 +189,20 @@ interface ChosenCluster {
 
 /** Throws what `up` and `discover` throw. */
 async function chooseCluster(
-  { clusterName, remote, out, signal }: Context,
+  context: Context,
   { failover, nodePort: port }: DashboardOptions,
   lesson: PreparedLesson | null,
 ): Promise<ChosenCluster> {
+  const { clusterName, remote, isLeaderTyped, out, signal } = context;
   const failoverMs = failover ?? lesson?.failoverMs;
-  if (remote !== null) {
+  if (remote !== null && (lesson === null || isLeaderTyped)) {
     if (lesson !== null) throw usage('--lesson: expected no --leader, because a lesson gets a cluster of its own');
     const cluster = await discover(remote);
     return { name: clusterName, isOwn: false, find: () => cluster };
   }
+  const fits = (cluster: Cluster): boolean => failoverMs === undefined || failoverMs === failoverMsOf(cluster);
+  const ofCompose = lesson === null && port === undefined ? await composeClusterOf(context, fits) : null;
+  if (ofCompose !== null) return { name: ofCompose.name, isOwn: false, find: followContainers(ofCompose, signal) };
   const state = readState(clusterPaths(clusterName));
   if (lesson === null && state !== null && (await isRunning(state))) {
     if (failoverMs !== undefined && failoverMs !== failoverMsOf(state)) {
@@ -218,6 +225,21 @@ async function chooseCluster(
     throw error;
   });
   return { name, isOwn: !isAlreadyRunning, find: () => readState(clusterPaths(name)) };
+}
+
+/** Returns the cluster as Docker last reported it, and asks again in the background, because containers are stopped and started. */
+function followContainers(first: Cluster, signal: AbortSignal): () => Cluster | null {
+  let latest: Cluster | null = first;
+  let dueMs = 0;
+  const refresh = async (): Promise<void> => {
+    dueMs = Number.POSITIVE_INFINITY;
+    latest = await findComposeCluster(process.cwd(), signal).catch(() => null);
+    dueMs = performance.now() + CONTAINER_POLL_MS;
+  };
+  return () => {
+    if (performance.now() >= dueMs) void refresh();
+    return latest;
+  };
 }
 
 /** Returns the port. Throws `port_taken`. */

@@ -58,7 +58,8 @@ export function nowMs(): Ms {
 export class Observer {
   readonly #options: ObserverOptions;
   #client = new KvClient({ timeoutMs: REQUEST_TIMEOUT_MS });
-  #token: string | null = null;
+  /** The token and the stopped nodes with which the client was made. */
+  #access = '';
   #pollQueue: Promise<void> = Promise.resolve();
   #processes: readonly InspectedNode[] = [];
   /** When everything was asked for; 0 to do so with the next poll. */
@@ -145,7 +146,7 @@ export class Observer {
     // If it did not answer, it is asked once more with the others: perhaps this machine slept.
     await this.#fetchStatuses(reached.length === 0 ? running : running.filter(({ id }) => id !== previousLeader && !reached.includes(id)));
     this.#leader = this.#leaderWithOpenEpoch(running);
-    const mayBeUnreached = cluster.target === 'remote' && this.#leader === null;
+    const mayBeUnreached = cluster.target === 'remote' && cluster.compose === undefined && this.#leader === null;
     this.#reportedLeader = (mayBeUnreached ? reportedLeaderOf(this.#recentStatuses)?.node : null) ?? null;
     const { leaderUrl } = this;
     if (leaderUrl !== null) this.#network = await this.#client.network(leaderUrl).catch(() => this.#network);
@@ -204,10 +205,10 @@ export class Observer {
 
   /** Replaces the client and forgets all responses of the nodes if the token has changed, which means that the cluster was recreated. */
   async #switchClientIfNeeded(cluster: Cluster): Promise<void> {
-    const { token } = cluster;
-    if (token === this.#token) return;
+    const access = JSON.stringify([cluster.token, accessTo(cluster).stoppedUrls]);
+    if (access === this.#access) return;
     await this.#client.close();
-    this.#token = token;
+    this.#access = access;
     this.#client = new KvClient({ ...accessTo(cluster), timeoutMs: REQUEST_TIMEOUT_MS });
     this.#statuses.clear();
     this.#dumps.clear();

@@ -48,6 +48,8 @@ export const readResponse = z.object({
   node: z.string(),
   /** How many writes this node lacks, as far as it knows; only with `read=local`. */
   lag_records: z.optional(z.nullable(z.int())),
+  /** A newer write of the key that waits for its quorum; only in a committed or linearizable read. */
+  pending_version: z.optional(versionText),
 });
 export type ReadResponse = z.infer<typeof readResponse>;
 
@@ -129,6 +131,10 @@ export const nodeStatus = z.object({
   waiting_for: z.nullable(z.string()),
   /** Present if a session on a database's replica blocks its replay. `waiting_for` names the session. */
   is_blocked: z.optional(z.literal(true)),
+  /** `waiting_for` without its advice. Absent if the node does not wait, or runs an older kvctl. */
+  waiting_finding: z.optional(z.string()),
+  /** The variable HOSTNAME, which identifies the container of the node. */
+  hostname: z.optional(z.string()),
   epoch: z.int(),
   /** The id of the cluster, which is chosen at its first start. */
   lineage: z.nullable(z.string()),
@@ -392,9 +398,20 @@ export interface DumpedRow {
   readonly version: { readonly epoch: number; readonly seq: number };
 }
 
+/** The ids become part of commands that users paste into a shell. */
+const encodedStep = z.object({
+  action: z.string(),
+  nodes: z.array(z.string().check(z.regex(/^[A-Za-z0-9][\w.-]{0,63}$/))),
+  quorum: z.optional(z.int().check(z.minimum(0))),
+  force: z.optional(z.boolean()),
+  gather: z.optional(z.literal('none')),
+});
+
 export const errorBody = z.object({
   error: z.string(),
   message: z.string(),
   definite: z.boolean(),
-  detail: z.record(z.string(), z.unknown()),
+  detail: z.looseObject({ responders: z.optional(z.array(z.string())), pending_version: z.optional(versionText) }),
+  finding: z.optional(z.string()),
+  next: z.catch(z.array(z.array(encodedStep)), []),
 });

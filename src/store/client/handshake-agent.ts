@@ -24,6 +24,8 @@ export interface Access {
    * running container.
    */
   readonly areContainers?: boolean | undefined;
+  /** The addresses of nodes that are down. They get no request, because another program may have their ports. */
+  readonly stoppedUrls?: readonly string[] | undefined;
   /** True if the gateway of a database responds for the nodes. */
   readonly isGateway?: boolean | undefined;
 }

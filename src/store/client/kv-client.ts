@@ -297,6 +297,7 @@ export class KvClient {
 
   #send(call: Call, timeout: NonNullable<HttpRequest['timeout']>, body?: string): Promise<HttpResponse> {
     const { method, path, signal } = call;
+    if (this.#access.stoppedUrls?.includes(call.url)) return Promise.reject(failureOf(call, new Error('a container that is stopped')));
     const headers = { ...NATIVE_API_HEADERS, ...(body === undefined ? {} : { 'content-type': 'application/json' }) };
     const request: HttpRequest = { method, path, headers, body, agent: this.#agents, timeout, signal };
     return sendRequest(call.url, this.#withAuthentication(call, request)).catch(rethrowFor(call));

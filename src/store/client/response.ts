@@ -6,9 +6,11 @@
  */
 import type * as z from 'zod/mini';
 import { API_ERRORS, type ApiErrorCode, INTERNAL_ERRORS, type InternalErrorCode, KvctlError } from '../../lib/errors.ts';
+import { decodePlans } from '../../lib/next-step.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { parseJson } from '../../lib/text.ts';
 import { errorBody } from '../api/api.ts';
+import { findingInOldMessage } from '../api/older-messages.ts';
 import { UnverifiedPeerError } from '../handshake/handshake.ts';
 
 /** The call, as it is named in error messages. */
@@ -37,7 +39,10 @@ export function parseResponse<T>(call: Call, status: number, body: string, schem
 export function errorOf(call: Call, status: number, body: string): KvctlError {
   const parsed = errorBody.safeParse(parseJson(body));
   if (!parsed.success || !isKnownCode(parsed.data.error)) return foreign(call, status, body, 'not an error code of kvctl');
-  return new KvctlError(parsed.data.error, parsed.data.message, parsed.data.detail);
+  const { message, finding = findingInOldMessage(message), detail } = parsed.data;
+  const next = decodePlans(parsed.data.next);
+  // The node's own message has no commands that select this cluster.
+  return new KvctlError(parsed.data.error, next.length === 0 ? { message, finding } : { finding, next }, detail);
 }
 
 /** Returns the error for a call without a response. `cause` is what the socket or the HTTP client threw. */

@@ -9,7 +9,7 @@ import type { Ms } from '../../lib/units.ts';
 import { Election, type ElectionParts } from './election.ts';
 import type { Leader, LeaderSettings } from './leader.ts';
 import type { ElectionOptions, NodeId, PeerResponse, PromoteInput, PromoteResult, PromoteSuccess, WriteFailure } from './message.ts';
-import { explainObstacle } from './obstacle-text.ts';
+import { type Explanation, explainObstacle } from './obstacle-text.ts';
 import { refuseQuorum } from './quorum.ts';
 import { electionOptionsFor } from './responders.ts';
 
@@ -54,8 +54,8 @@ export class Candidate {
   }
 
   /** Says why the `current` election does not proceed; null if there is none. */
-  get waitingFor(): string | null {
-    return this.current && describeWait(this.current);
+  get wait(): Explanation | null {
+    return this.current && explainWait(this.current);
   }
 
   /** See `Election.promisedEpoch`. */
@@ -150,7 +150,7 @@ export class Candidate {
     this.#election?.turn(now);
     // The check must not wait for the next turn, which may never come, because every node has responded already.
     if (!this.#election?.isOvertaken || !this.#parts.host.isStoreFree()) return null;
-    const why = describeWait(this.#election);
+    const why = explainWait(this.#election).message;
     this.#parts.host.emit({ t: 'note', level: 'warn', event: 'overtaken', data: { why } });
     this.#election = null;
     return why;
@@ -202,8 +202,11 @@ export class Candidate {
         : `epoch ${rival.epoch} of ${rival.node} came first, and is not open yet`;
     const continues = !isInPreVote || election.hasRequestedVotes;
     const outcome = continues ? 'the promotion goes on, and may still succeed' : 'nothing was changed';
-    const message = `not open after ${Math.round(options.timeoutMs)} ms: ${election === null ? fallbackReason : describeWait(election)}; ${outcome}`;
-    this.fail(message, 'not_open', { ...(election !== null && detailOf(election)), ...(continues && { goes_on: true }) });
+    const wait = election && explainWait(election);
+    const sentence = (why = fallbackReason): string => `not open after ${Math.round(options.timeoutMs)} ms: ${why}; ${outcome}`;
+    const text = { message: sentence(wait?.message), finding: sentence(wait?.finding), next: wait?.next ?? [] };
+    const detail = { ...(election !== null && detailOf(election)), ...(continues && { goes_on: true }) };
+    this.#respond({ ok: false, code: 'not_open', ...text, detail });
     if (isInPreVote) this.#endElection(options);
   }
 
@@ -290,6 +293,6 @@ function detailOf({ assessment }: Election): WriteFailure['detail'] {
   return { responders, missing, leader, lossless_for_quorum: losslessForQuorum, k_min: kMin };
 }
 
-function describeWait({ obstacle, candidate }: Election): string {
-  return explainObstacle(obstacle, candidate).message;
+function explainWait({ obstacle, candidate }: Election): Explanation {
+  return explainObstacle(obstacle, candidate);
 }

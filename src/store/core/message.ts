@@ -12,6 +12,9 @@
  * - blank: a node that is new or has lost its data.
  * - watermark: the version up to which a node has every write. It may have newer ones, with gaps.
  */
+
+import type { ErrorDetail } from '../../lib/errors.ts';
+import type { Advice } from '../../lib/next-step.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { LinkChange } from './network.ts';
 import type { HardState, KvRecord, Member, OpenedEpochs, Position, ProgressTable, QuorumSetting, Replacement } from './record.ts';
@@ -115,7 +118,7 @@ export interface WriteSuccess {
   readonly floorMs: Ms;
 }
 
-export interface WriteFailure {
+export interface WriteFailure extends Partial<Advice> {
   readonly ok: false;
   readonly code:
     | 'not_leader'
@@ -130,7 +133,7 @@ export interface WriteFailure {
     | 'quorum_not_met'
     | 'deposed';
   readonly message: string;
-  readonly detail: Readonly<Record<string, unknown>>;
+  readonly detail: ErrorDetail;
 }
 
 export type QuorumOutcome = { readonly ok: true; readonly quorum: number; readonly previous: number } | WriteFailure;

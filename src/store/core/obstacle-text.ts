@@ -1,10 +1,11 @@
 /** Says why an election cannot proceed, and what an operator can do about it. The rules are in responders.ts. */
 import { majorityOf } from '../../lib/majority.ts';
+import type { Advice, NextStep, Plans } from '../../lib/next-step.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { NodeId } from './message.ts';
 import type { Assessment, CandidateInfo, Obstacle, Rule } from './responders.ts';
 
-export interface Explanation {
+export interface Explanation extends Advice {
   readonly code: 'not_open' | 'not_lossless';
   readonly message: string;
 }
@@ -17,17 +18,17 @@ export function explainObstacle(obstacle: Obstacle, candidate: CandidateInfo): E
     case 'outdated':
       return explainOutdated(nodeId, obstacle.assessment);
     case 'needs-refill':
-      return notLossless(describeRefill(obstacle.assessment));
+      return explainRefill(nodeId, obstacle.assessment);
     case 'minority':
-      return notOpen(describeMinority(candidate, obstacle));
+      return explainMinority(candidate, obstacle);
     case 'behind':
-      return notLossless(describeBehind(candidate, obstacle));
+      return explainBehind(candidate, obstacle);
     case 'not-gathered':
-      return explainLoss('the data of one node alone may lack acknowledged writes', obstacle.assessment);
+      return explainLoss(nodeId, 'the data of one node alone may lack acknowledged writes', obstacle.assessment);
     case 'may-lose-writes':
-      return explainLoss(describeLoss(candidate, obstacle), obstacle.assessment);
+      return explainLoss(nodeId, describeLoss(candidate, obstacle), obstacle.assessment);
     case 'blank':
-      return notOpen(`${nodeId} is blank: it holds nothing that counts, so promote another node`);
+      return notOpen(`${nodeId} is blank: it holds nothing that counts`, ', so promote another node', [[{ kind: 'status' }]]);
     case 'all-blank':
       return explainAllBlank(nodeId, obstacle);
     case 'foreign-node':
@@ -45,7 +46,7 @@ export function explainObstacle(obstacle: Obstacle, candidate: CandidateInfo): E
     case 'bootstrap-finds-rows':
       return notOpen(`this is not a first start: ${describeMissingHardState(obstacle.nodes)}`);
     case 'bootstrap-finds-cluster':
-      return notOpen(describeExistingCluster(obstacle.nodes));
+      return explainExistingCluster(obstacle.nodes);
     case 'awaits-pre-votes':
       return notOpen('not every node has answered yet');
     case 'awaits-votes':
@@ -64,35 +65,41 @@ function explainOutdated(nodeId: NodeId, assessment: Assessment): Explanation {
   const { isMajority, isLossless, needsRefill, sources, responders } = assessment;
   const why = describeOutdated([nodeId]);
   const other = sources.find((node) => node !== nodeId) ?? responders[0];
-  if (isMajority && isLossless) return notOpen(`${why}: promote ${other}, which fills ${nodeId} again`);
-  if (!isMajority && !needsRefill) return notOpen(`${why}: start ${unreachableNodes(assessment).join(', ')}`);
-  return notLossless(`${why}: ${startOr(assessment)}promote ${nodeId} with --force, which may lose acknowledged writes`);
+  if (isMajority && isLossless) return notOpen(why, `: promote ${other}, which fills ${nodeId} again`, [promotion(`${other}`)]);
+  const unreachable = unreachableNodes(assessment);
+  if (!isMajority && !needsRefill) return notOpen(why, `: start ${unreachable.join(', ')}`, start(unreachable));
+  const advice = `: ${startOr(assessment)}promote ${nodeId} with --force, which may lose acknowledged writes`;
+  return notLossless(why, advice, startOrForce(nodeId, assessment));
 }
 
 function explainAllBlank(nodeId: NodeId, { hasHardState, missing, best }: Extract<Obstacle, { t: 'all-blank' }>): Explanation {
   const why = hasHardState ? describeOutdated([nodeId]) : describeMissingHardState([nodeId]);
-  if (missing.length > 0) return notOpen(`${why}: start ${missing.join(', ')}`);
-  const message = `${why}: promote ${best} with --force, which may lose acknowledged writes`;
-  return best === nodeId ? notLossless(message) : notOpen(message);
+  if (missing.length > 0) return notOpen(why, `: start ${missing.join(', ')}`, start(missing));
+  const advice = `: promote ${best} with --force, which may lose acknowledged writes`;
+  return (best === nodeId ? notLossless : notOpen)(why, advice, [promotion(best, true)]);
 }
 
-function explainLoss(why: string, assessment: Assessment): Explanation {
-  return notLossless(`${why}${outdatedSuffix(assessment)}; ${startOr(assessment)}use --force and lose the missing writes`);
+function explainLoss(nodeId: NodeId, why: string, assessment: Assessment): Explanation {
+  const advice = `; ${startOr(assessment)}use --force and lose the missing writes`;
+  return notLossless(`${why}${outdatedSuffix(assessment)}`, advice, startOrForce(nodeId, assessment));
 }
 
-function describeMinority({ members }: CandidateInfo, { assessment, votedEpoch }: BrokenRule): string {
+function explainMinority({ members }: CandidateInfo, { assessment, votedEpoch }: BrokenRule): Explanation {
   const { responders, missing } = assessment;
   const needed = majorityOf(members.length);
   const found = `${responders.length} of the ${needed} nodes of a majority ${verbOf(votedEpoch)}`;
-  return `${found}; missing: ${missing.join(', ')}${outdatedSuffix(assessment)}; start ${needed - responders.length} more`;
+  const finding = `${found}; missing: ${missing.join(', ')}${outdatedSuffix(assessment)}`;
+  return notOpen(finding, `; start ${needed - responders.length} more`, start(unreachableNodes(assessment)));
 }
 
-function describeBehind({ nodeId, options }: CandidateInfo, { own, assessment }: BrokenRule): string {
+function explainBehind({ nodeId, options }: CandidateInfo, { own, assessment }: BrokenRule): Explanation {
   const { leader, newestEpoch, sources } = assessment;
-  if (leader === null)
-    return `${sources.join(', ')} reached epoch ${newestEpoch}, and ${nodeId} only ${own.watermark.epoch}: promote ${sources[0]}`;
+  if (leader === null) {
+    const finding = `${sources.join(', ')} reached epoch ${newestEpoch}, and ${nodeId} only ${own.watermark.epoch}`;
+    return notLossless(finding, `: promote ${sources[0]}`, [promotion(`${sources[0]}`)]);
+  }
   const advice = options.reason === 'start' ? '' : `: ask again in a moment, if ${nodeId} is to lead instead`;
-  return `${leader} leads epoch ${newestEpoch}, which ${nodeId} has not reached yet${advice}`;
+  return notLossless(`${leader} leads epoch ${newestEpoch}, which ${nodeId} has not reached yet`, advice, []);
 }
 
 function describeLoss({ members }: CandidateInfo, { assessment, votedEpoch }: BrokenRule): string {
@@ -101,7 +108,7 @@ function describeLoss({ members }: CandidateInfo, { assessment, votedEpoch }: Br
   return `${found}: only those with ${losslessForQuorum} or more are certainly there`;
 }
 
-function describeRefill(assessment: Assessment): string {
+function explainRefill(nodeId: NodeId, assessment: Assessment): Explanation {
   const { responders, blank, outdated, missing } = assessment;
   const holders = responders.join(', ');
   const reasons = [
@@ -109,7 +116,8 @@ function describeRefill(assessment: Assessment): string {
     ...(outdated.length === 0 ? [] : [describeOutdated(outdated)]),
   ];
   const advice = `${startOr(assessment)}use --force to fill the others from ${holders}, and lose the writes that only ${missing.join(', ')} had`;
-  return `only ${holders} ${responders.length === 1 ? 'has' : 'have'} data that count, because ${reasons.join(', and ')}: ${advice}`;
+  const finding = `only ${holders} ${responders.length === 1 ? 'has' : 'have'} data that count, because ${reasons.join(', and ')}`;
+  return notLossless(finding, `: ${advice}`, startOrForce(nodeId, assessment));
 }
 
 function describeContact(nodes: number, { missed, heard, withoutFailover }: Extract<Obstacle, { t: 'leader-heard' }>): string {
@@ -118,9 +126,10 @@ function describeContact(nodes: number, { missed, heard, withoutFailover }: Extr
   return `${majorityOf(nodes)} of ${nodes} nodes must miss their leader, and only ${missed.join(', ')} did${inContact}${off}`;
 }
 
-function describeExistingCluster(nodes: readonly NodeId[]): string {
+function explainExistingCluster(nodes: readonly NodeId[]): Explanation {
   const found = `this node holds no data, but ${nodes.join(', ')} ${nodes.length === 1 ? 'does' : 'do'}`;
-  return `${found}: an empty leader must not lead them; make one of them lead with ${suggest(`promote ${nodes[0]}`)}`;
+  const advice = `; make one of them lead with ${suggest(`promote ${nodes[0]}`)}`;
+  return notOpen(`${found}: an empty leader must not lead them`, advice, [promotion(`${nodes[0]}`)]);
 }
 
 function describeOutdated(nodes: readonly NodeId[]): string {
@@ -146,10 +155,23 @@ function unreachableNodes({ missing, blank, outdated }: Assessment): NodeId[] {
   return missing.filter((node) => !blank.includes(node) && !outdated.includes(node));
 }
 
-function notLossless(message: string): Explanation {
-  return { code: 'not_lossless', message };
+function start(nodes: readonly NodeId[]): Plans {
+  return nodes.length === 0 ? [] : [[{ kind: 'restart', nodes: nodes.join() }]];
 }
 
-function notOpen(message: string): Explanation {
-  return { code: 'not_open', message };
+function promotion(nodeId: NodeId, isForced = false): readonly NextStep[] {
+  return [{ kind: 'promote', nodes: nodeId, isForced }];
+}
+
+function startOrForce(nodeId: NodeId, assessment: Assessment): Plans {
+  return [...start(unreachableNodes(assessment)), promotion(nodeId, true)];
+}
+
+/** @param advice `next` in words, which end the message */
+function notLossless(finding: string, advice: string, next: Plans): Explanation {
+  return { ...notOpen(finding, advice, next), code: 'not_lossless' };
+}
+
+function notOpen(finding: string, advice = '', next: Plans = []): Explanation {
+  return { code: 'not_open', message: `${finding}${advice}`, finding, next };
 }

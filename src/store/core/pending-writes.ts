@@ -203,6 +203,11 @@ export class PendingWrites {
     return this.#keys.keys();
   }
 
+  /** Returns the version of the newest write of the key that waits for its quorum; null if none does. */
+  pendingVersion(key: string): Version | null {
+    return this.#keys.get(key)?.pending.at(-1)?.record.version ?? null;
+  }
+
   #setCommitted(state: KeyState, record: KvRecord | null): void {
     if (state.committed) this.#bytes -= bytesOf(state.committed);
     state.committed = record;

@@ -12,6 +12,7 @@
  * A forced change skips step 1, and takes effect at once. See docs/protocol.md, "The write quorum".
  */
 import { assert } from '../../lib/assert.ts';
+import type { Advice } from '../../lib/next-step.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Confirmations } from './confirmations.ts';
 import { QuorumHistory } from './durability.ts';
@@ -221,19 +222,17 @@ export class ClusterQuorum {
         ? `a change needs a majority, ${majority} nodes, and had ${recorded} in time`
         : "the leader's own disk has not stored the change";
     const next = isBroadcast ? `; the next leader may still use ${quorum}` : '';
-    this.#fail(`the quorum is still ${this.#inForce}: ${progress}${next}; start the other nodes, or use force`, {
-      recorded,
-      majority,
-      write_quorum: this.#inForce,
-    });
+    const finding = `the quorum is still ${this.#inForce}: ${progress}${next}`;
+    const advice: Advice = { finding, next: [[{ kind: 'quorum', quorum, isForced: true }]] };
+    this.#fail(`${finding}; start the other nodes, or use force`, { recorded, majority, write_quorum: this.#inForce }, advice);
   }
 
   /** Cancels the change. If it was broadcast already, the quorum in force is broadcast again. */
-  #fail(message: string, detail: WriteFailure['detail'] = {}): void {
+  #fail(message: string, detail: WriteFailure['detail'] = {}, advice?: Advice): void {
     const change = this.#change;
     this.#change = null;
     if (change === null || change.respond === null) return;
     if (change.isBroadcast) this.#broadcast(this.#inForce);
-    change.respond({ ok: false, code: 'quorum_not_met', message, detail: { ...detail, may_apply_later: change.isBroadcast } });
+    change.respond({ ok: false, code: 'quorum_not_met', message, ...advice, detail: { ...detail, may_apply_later: change.isBroadcast } });
   }
 }

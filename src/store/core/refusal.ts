@@ -1,6 +1,6 @@
 /** Why a node does not serve a client, and which node can. A refused request had no effect, so that the client can send it again. */
 import type { NodeId, WriteFailure } from './message.ts';
-import type { Status } from './status.ts';
+import type { Status, Wait } from './status.ts';
 import { formatVersion, type Version } from './version.ts';
 
 /** Another node, and where clients reach it. The names are those of the HTTP API. Both are null if no other node is known. */
@@ -10,12 +10,13 @@ export interface NodeAddress {
 }
 
 /** Returns the response of a node that cannot accept writes or serve committed reads. */
-export function refusalOf(nodeId: NodeId, status: Status, { leader, leader_url: url }: NodeAddress): WriteFailure {
+export function refusalOf(nodeId: NodeId, status: Status, { leader, leader_url: url }: NodeAddress, wait: Wait | null): WriteFailure {
   const { role, storageFailure, waitingFor, failover } = status;
   if (storageFailure !== null) return { ok: false, code: 'storage_failed', message: waitingFor ?? '', detail: {} };
   if (role === 'leader') {
-    const message = `${nodeId} has not opened its epoch: ${waitingFor}`;
-    return { ok: false, code: 'not_open', message, detail: { waiting_for: waitingFor } };
+    const sentence = (why = waitingFor): string => `${nodeId} has not opened its epoch: ${why}`;
+    const text = { message: sentence(), finding: sentence(wait?.finding), next: wait?.next ?? [] };
+    return { ok: false, code: 'not_open', ...text, detail: { waiting_for: waitingFor } };
   }
   const missingMs = failover?.missingMs ?? null;
   const silent = missingMs === null ? '' : `, which it has not heard for ${Math.round(missingMs)} ms: another node may lead soon`;

@@ -40,7 +40,7 @@ import type { StoredState } from './promise.ts';
 import type { KvRecord, Member } from './record.ts';
 import { type NodeAddress, refusalOf, refusalWhileDraining } from './refusal.ts';
 import { isOfNewerLeader, showsOpenEpoch } from './sender-role.ts';
-import type { Phase, Status } from './status.ts';
+import type { Phase, Status, Wait } from './status.ts';
 import type { TraceRow } from './trace.ts';
 import { isNewer, maxVersion, type Version } from './version.ts';
 
@@ -175,20 +175,25 @@ export class Replica {
   }
 
   /** Returns why this node does not serve, and which nodes are missing; null if it does. */
+  get wait(): Wait | null {
+    if (this.storageFailure !== null) return { message: `the local store failed: ${this.storageFailure}` };
+    if (this.leader !== null && !this.leader.isOpen) return { message: this.leader.waitingFor };
+    const message = this.phase === 'deposed' ? this.#whyDeposed : this.follower.recovery?.waitingFor;
+    return message ? { message } : (this.#candidate.wait ?? this.#whyNeverContacted);
+  }
+
   get waitingFor(): string | null {
-    if (this.storageFailure !== null) return `the local store failed: ${this.storageFailure}`;
-    if (this.leader !== null && !this.leader.isOpen) return this.leader.waitingFor;
-    if (this.phase === 'deposed') return this.#whyDeposed;
-    return this.follower.recovery?.waitingFor ?? this.#candidate.waitingFor ?? this.#whyNeverContacted;
+    return this.wait?.message ?? null;
   }
 
   /** Returns why this node has no leader yet; null if it has one, is recovering, or bootstraps the cluster. */
-  get #whyNeverContacted(): string | null {
+  get #whyNeverContacted(): Wait | null {
     const { hard, recovery, position } = this.follower;
     if (hard !== null || recovery !== null) return null;
-    if (position.changes > 0) return this.#isHardStateMissing ? describeMissingHardState([this.nodeId]) : null;
+    if (position.changes > 0) return this.#isHardStateMissing ? { message: describeMissingHardState([this.nodeId]) } : null;
     if (this.#config.isInitialLeader) return null;
-    return 'no leader has called this node yet. A node that was added after the first start of a cluster is never called';
+    const finding = 'no leader has called this node yet';
+    return { finding, message: `${finding}. A node that was added after the first start of a cluster is never called` };
   }
 
   get epoch(): number {
@@ -495,7 +500,7 @@ export class Replica {
   /** Returns why this node cannot accept writes or serve committed reads; null if it can. */
   refusal(): WriteFailure | null {
     if (this.storageFailure === null && this.leader?.isOpen) return null;
-    return refusalOf(this.nodeId, this.status(this.#now), this.#addressOf(this.leaderId));
+    return refusalOf(this.nodeId, this.status(this.#now), this.#addressOf(this.leaderId), this.wait);
   }
 
   #refusalWhileDraining(): WriteFailure | null {

@@ -3,11 +3,14 @@ import type { Ms } from '../../lib/units.ts';
 import type { ContactStatus } from './contact-meter.ts';
 import type { FailoverStatus } from './election-timer.ts';
 import type { Link } from './link.ts';
-import type { NodeId } from './message.ts';
+import type { NodeId, WriteFailure } from './message.ts';
 import type { Member } from './record.ts';
 import type { Version } from './version.ts';
 
 export type Phase = 'looking' | 'fencing' | 'installing' | 'open' | 'deposed' | 'following';
+
+/** Why a node does not serve. */
+export type Wait = Pick<WriteFailure, 'message' | 'finding' | 'next'>;
 
 export interface Status {
   readonly role: 'leader' | 'follower';

@@ -12,6 +12,16 @@ const MAX_CONTROL_BODY = '64kb';
 
 export const ROUTE_HINT = "kvctl's docs/http.md lists the calls";
 
+const SERVICE = 'a node of kvctl, a replicated key-value store';
+const MAIN_ROUTES = {
+  'PUT /kv/KEY': 'write a key at the leader; the JSON body has the member value',
+  'GET /kv/KEY': 'read a key',
+  'DELETE /kv/KEY': 'delete a key at the leader',
+  'GET /kv': 'list keys and values',
+  'GET /status': 'show the role of this node, the leader and the write quorum',
+  'POST /admin/quorum': 'set the write quorum at the leader; the JSON body has the member write_quorum',
+};
+
 interface ApiAppOptions {
   readonly authorize: Authorize;
   /** Turns what a route has thrown into the error for the client. */
@@ -25,6 +35,9 @@ interface ApiAppOptions {
 }
 
 export function createApiApp(router: Router, options: ApiAppOptions): Koa {
+  router.get('/', (context) => {
+    context.body = { service: SERVICE, routes: MAIN_ROUTES, more: options.hintFor?.('/') ?? ROUTE_HINT };
+  });
   const app = new Koa();
   app.silent = true;
   app.use(async (context, next) => {

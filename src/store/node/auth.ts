@@ -44,7 +44,8 @@ export function authorizer(token: string | null, prover: Prover | null = null, c
   const authorize = (request: IncomingMessage): void => {
     if (accepts(request)) return;
     const got = request.headers.authorization === undefined ? 'no Authorization header' : 'another token';
-    throw new KvctlError('unauthorized', `expected the cluster token as a bearer token, got ${got}. ${adviceFor(request, cluster)}`);
+    const finding = `expected the cluster token as a bearer token, got ${got}`;
+    throw new KvctlError('unauthorized', { finding, message: `${finding}. ${adviceFor(request, cluster)}` });
   };
   return Object.assign(authorize, { accepts });
 }

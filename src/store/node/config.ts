@@ -44,6 +44,8 @@ export interface NodeConfig {
   readonly label: string | null;
   readonly isInitialLeader: boolean;
   readonly host: string;
+  /** HOSTNAME, which Docker sets to the id of the container. */
+  readonly hostname: string | null;
   readonly port: number;
   /** The address at which clients and other nodes reach this node. */
   readonly publicUrl: string;
@@ -66,6 +68,8 @@ export interface NodeConfig {
   readonly network: ReadonlyMap<string, LinkSetting>;
   /** The link setting for nodes that this one learns of only from its leader. */
   readonly defaultLink: LinkSetting;
+  /** True if DELAY overrides bounds of the delay that were given, too. */
+  readonly hasUnusedBounds: boolean;
   readonly store: 'sqlite' | 'memory';
   readonly dataDir: string | null;
   readonly token: string | null;
@@ -123,6 +127,7 @@ export function parseEnvironment(given: Environment): { readonly config: NodeCon
     label,
     isInitialLeader: role === 'leader',
     host,
+    hostname: given['HOSTNAME'] || null,
     port,
     publicUrl,
     members,
@@ -177,6 +182,7 @@ function findMisspeltVariables(given: Environment): [given: string, meant: strin
 /** Parses single variables. An invalid value adds a line to `errors` and yields a placeholder, so that one pass finds all errors. */
 class EnvironmentReader {
   readonly errors: string[];
+  readonly #invalid = new Set<string>();
   readonly #env: Environment;
   /** For each variable that was translated from a lab's environment, the name that the user has set. */
   readonly #givenAs: ReadonlyMap<string, string>;
@@ -188,6 +194,7 @@ class EnvironmentReader {
   }
 
   addError(name: string, expected: string, got: string | undefined): void {
+    this.#invalid.add(name);
     const originalName = this.#givenAs.get(name);
     this.errors.push(
       `${originalName === undefined ? name : `${originalName}, here ${name}`}: ` +
@@ -295,7 +302,7 @@ class EnvironmentReader {
     const members = this.namedUrls('NODES');
     const isListValid = members !== null && this.errors.length === errorsBefore;
     // If NODE_ID or the list is invalid, a second error would only be a consequence of the first.
-    const isNodeIdValid = !this.errors.some((error) => error.startsWith('NODE_ID:'));
+    const isNodeIdValid = !this.#invalid.has('NODE_ID');
     if (isListValid && isNodeIdValid && !members.some(({ id }) => id === nodeId))
       this.addError('NODES', `this node, ${nodeId}, among the nodes`, this.#env.NODES);
     return members;
@@ -331,7 +338,7 @@ class EnvironmentReader {
   }
 
   /** Reads the delays from DELAY, or from MIN_DELAY_MS and MAX_DELAY_MS. */
-  network(members: readonly Member[], selfId: string): Pick<NodeConfig, 'network' | 'defaultLink'> {
+  network(members: readonly Member[], selfId: string): Pick<NodeConfig, 'network' | 'defaultLink' | 'hasUnusedBounds'> {
     const min = this.number('MIN_DELAY_MS', 0, 0, 3_600_000);
     const max = this.number('MAX_DELAY_MS', Math.max(1000, min), 0, 3_600_000);
     if (min > max) this.addError('MIN_DELAY_MS', `at most MAX_DELAY_MS, ${max}`, `${min}`);
@@ -340,7 +347,7 @@ class EnvironmentReader {
     const plan = this.#env.DELAY ? this.#parseDelayPlan(this.#env.DELAY, others, selfId) : null;
     const defaultLink = { delay: plan?.all ?? uniform, loss: 0, cut: null };
     const network = new Map(others.map((id) => [id, { ...defaultLink, delay: plan?.perNode.get(id) ?? defaultLink.delay }]));
-    return { network, defaultLink };
+    return { network, defaultLink, hasUnusedBounds: Boolean(plan?.all && (this.#env['MIN_DELAY_MS'] || this.#env['MAX_DELAY_MS'])) };
   }
 
   /** Returns null after an error. The text may also name this node, so that all nodes can have the same setting. */

@@ -99,7 +99,7 @@ export class ConfiguredQuorum {
       if (!this.#hasWarned) this.#log.warn({ configured: this.#quorum }, 'WRITE_QUORUM is not in force yet: waiting for a majority');
       this.#hasWarned = true;
       // The leader withdraws a change that it has sent already by a new setting of the old quorum, which is not a later decision.
-      const withdrawal = outcome.detail['may_apply_later'] === true ? runtime.replica.leader?.settledQuorum : null;
+      const withdrawal = outcome.detail.may_apply_later === true ? runtime.replica.leader?.settledQuorum : null;
       if (withdrawal) await this.#remember(withdrawal.setAt);
       await sleep(RETRY_MS, undefined, { ref: false });
     }

@@ -333,6 +333,6 @@ export class Runtime {
   }
 }
 
-function toKvctlError({ code, message, detail }: WriteFailure): KvctlError {
-  return new KvctlError(code, message, detail);
+function toKvctlError(failure: WriteFailure): KvctlError {
+  return new KvctlError(failure.code, failure, failure.detail);
 }

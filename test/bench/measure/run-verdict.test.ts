@@ -87,16 +87,16 @@ test('what the plan accepts is not a fault of the run, but saves no expectation'
 });
 
 test('writes that fail during a planned fault matter for expectations about the latency, and if none succeeds that nothing expects', () => {
-  const reasons = makeBenchRun({ quorums: [3], failShare: () => 0.2 }).result.sweeps[0]!.results[0]!.reasons;
+  const { reasons, caveats } = makeBenchRun({ quorums: [3], failShare: () => 0.2 }).result.sweeps[0]!.results[0]!;
   const verdictOf = (change: object, ...thresholds: string[]) => {
     const expectations = thresholds.map((threshold) => ({ step: 'quorum=3', threshold, got: 0, is_met: true }));
     return textOf(withRow({ leaders: ['n1', 'n3'], ...change }, expectations), DONE, { failures: true, inconclusive: false });
   };
-  expect(verdictOf({ reasons }, 'lost==0')).toBe('ok: the expectation is met');
+  expect(verdictOf({ reasons, caveats }, 'lost==0')).toBe('ok: the expectation is met');
   for (const threshold of ['p(95)<900', 'abs(mean-model)<40'])
-    expect(verdictOf({ reasons }, 'lost==0', threshold)).toMatch(/^inconclusive: /);
+    expect(verdictOf({ reasons, caveats }, 'lost==0', threshold)).toMatch(/^inconclusive: /);
   // Without a fault, or without an expectation, the failed writes are a doubt.
-  for (const told of [verdictOf({ reasons, leaders: undefined }, 'lost==0'), verdictOf({ reasons })])
+  for (const told of [verdictOf({ reasons, caveats, leaders: undefined }, 'lost==0'), verdictOf({ reasons, caveats })])
     expect(told).toMatch(/^inconclusive: /);
   const none = 'inconclusive: quorum=3: no write succeeded, and the scenario does not expect that';
   expect([verdictOf({ successes: 0 }), verdictOf({ successes: 0 }, 'ok==0')]).toEqual([none, 'ok: the expectation is met']);

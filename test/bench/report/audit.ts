@@ -44,7 +44,7 @@ const QUORUMS = String.raw`quorums? \d+(?:(?:, | to | and )\d+)*`;
 
 const CLAIMS: Readonly<Record<string, readonly [pattern: string, check: Check]>> = {
   recommendation: [
-    String.raw`(?:Recommended: quorum (\d+), (?:the (fastest|lowest) that survives|as fast as quorum (\d+); both survive)|(?:Also measure|With all followers up,) quorum (\d+),? (?:is )?the lowest that survives) any (one|\d+) failed nodes?\.`,
+    String.raw`(?:Recommended: quorum (\d+), (?:the (fastest|lowest) that survives|as fast as quorum (\d+); both survive)|(?:Also measure|With all followers up,) quorum (\d+),? (?:is )?the lowest that survives) any (one|\d+) failed nodes?, if a follower is promoted when the leader fails\.`,
     ([k, word, alike, unmeasured, failures], experiment) => {
       const claimed = failures === 'one' ? 1 : Number(failures);
       const lowest = Number(alike ?? k ?? unmeasured);

@@ -8,6 +8,7 @@ import { makeRun, quorumSweep, type Story } from './run-fixture.ts';
 describe('a comparison of databases', () => {
   const doubted = { busy: { generator: 0.95 } };
   const storyOf = (redis: object, others: object = redis): Story => ({
+    comparesEngines: true,
     expectations: [],
     sweeps: [
       quorumSweep({ name: 'kvctl', ...others }),

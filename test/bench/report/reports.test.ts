@@ -97,7 +97,7 @@ test('the report of an existing database, and of a comparison of databases', asy
   const both = makeRun({ sweeps: [quorumSweep({ name: 'kvctl' }), quorumSweep({ name: 'PostgreSQL', store: 'postgres' })] }).input;
   const [kvctl, postgres] = both.result.sweeps;
   const compared = [kvctl!, { ...postgres!, cluster: { ...postgres!.cluster, engine } }];
-  await expectReport('two stores', { ...both, result: { ...both.result, sweeps: compared } });
+  await expectReport('two stores', { ...both, result: { ...both.result, compares_engines: true, sweeps: compared } });
 });
 
 const { 'a hundred marks': _, ...STORIES } = RUNS;

@@ -22,6 +22,7 @@ import { type Lab, makeBench, makeSweep, type SweptLab } from './bench-fixture.t
 import { type DurabilityLab, makeDurabilityRun } from './durability-fixture.ts';
 
 export interface Story {
+  readonly comparesEngines?: true;
   readonly scenario?: string;
   readonly why?: string;
   readonly sweeps?: readonly SweptLab[];
@@ -90,6 +91,7 @@ export function makeRun(story: Story = {}): MadeRun {
     scenario: story.scenario ?? 'lab-2',
     why: story.why ?? 'Repeats the course lab: what each write quorum costs.',
     sweeps,
+    ...(story.comparesEngines && { compares_engines: true }),
     stale_reads: story.staleReads ?? [],
     steps: story.steps ?? sweeps.map((sweep, i) => stepOf(`${sweep.name}`, 'sweep', i * 1000, beganMs)),
     marks: story.marks ?? [],
@@ -130,6 +132,7 @@ export const RUNS: Readonly<Record<string, Story>> = {
     ],
   },
   'databases one after the other': {
+    comparesEngines: true,
     sweeps: [
       quorumSweep({ name: 'kvctl' }),
       quorumSweep({ name: 'PostgreSQL', store: 'postgres' }),

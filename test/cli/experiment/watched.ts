@@ -33,7 +33,9 @@ export function watchedContext(signal = new AbortController().signal) {
   const out = new Watched({ format: 'json', color: 'never', isQuiet: false }, streams);
   const context: Context = {
     clusterName: 'default',
-    remote: null,
+    remote: null, // Otherwise a test would use the containers that a developer has started in the repository.
+    isClusterNamed: true,
+    isLeaderTyped: false,
     out,
     signal,
     setCleanUpMessage() {},

@@ -4,9 +4,10 @@ import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { z } from 'zod';
 import { packageRoot } from '#entry';
+import { reliabilityOf } from '../../../src/bench/measure/caveats.ts';
 import type { RunResult } from '../../../src/bench/measure/result-schema.ts';
 import { reportMarkdown } from '../../../src/bench/report/formats/markdown.ts';
-import { documentOf } from '../../../src/bench/report/report.ts';
+import { documentOf, withHeadline } from '../../../src/bench/report/report.ts';
 import { readRun } from '../../../src/bench/run-folder/reader.ts';
 import type { Format } from '../../../src/cli/options/parsers.ts';
 import { Output } from '../../../src/cli/output/output.ts';
@@ -19,6 +20,7 @@ import { recorder } from '../../support/recorder.ts';
 /** Returns what is printed on stdout. `columns` is the width of the terminal; by default stdout is not a terminal. */
 function printed(result: RunResult, format: Format, columns?: number, { hasColor = false, isWide = false, hasReport = true } = {}): string {
   const { told, stream: stdout } = recorder(columns);
+  if (columns === 80) stdout.rows = 24;
   const color = hasColor ? 'always' : 'never';
   const out = new Output({ format, color, isQuiet: false, isWide }, { stdout, stderr: process.stderr, env: {} });
   out.result(showRun(out, { result, folder: '/runs/x', hasReport }));
@@ -115,10 +117,40 @@ test('the whole result of a sweep of five quorums is in view at 80 × 24, above 
   const lines = printed(makeBenchRun({ delay: '0-400' }).result, 'table', 80).split('\n');
   expect(lines[0]).toMatch(/^Latency in ms/);
   expect(lines.length).toBeLessThanOrEqual(24);
-  expect(lines.slice(-4, -2)).toEqual([
-    expect.stringMatching(/^The mean latency rises from [\d.]+ ms at quorum 1 to \d+ ms at quorum 5\.$/),
-    'Recommended: quorum 2, the fastest that survives any 2 failed nodes.',
-  ]);
+  expect(lines.at(-3)).toMatch(/^The mean latency rises from [\d.]+ ms at quorum 1 to \d+ ms at quorum 5\.$/);
+});
+
+/** Returns a sweep of five quorums with these changes of its rows, by their index. */
+function benchWith(results: object): RunResult {
+  return changed(makeBenchRun({ delay: '0-400' }).result, { verdict: 'inconclusive', sweeps: { 0: { results } } });
+}
+
+test('both tables stay in view with an unreliable row, and with a row that has fewer than k followers in sync', () => {
+  const result = benchWith({ 0: reliabilityOf([{ code: 'machine_busy' }]), 2: { parity_at_last_ack: { match: 2, lag: 3 } } });
+  const text = printed(result, 'table', 80);
+  expect(text).toMatch(/^Latency in ms.*\? Quorum 1: .*even fewer than k.*inconclusive: /s);
+  expect(text.split('\n').length).toBeLessThanOrEqual(24);
+});
+
+test('fewer than k followers in sync are explained only if a row has them', () => {
+  const rows = [1, 2, 3, 4, 5].map((match) => ({ parity_at_last_ack: { match, lag: 5 - match } }));
+  expect(printed(benchWith({ ...rows }), 'table')).not.toContain('fewer than k');
+});
+
+test('rows that are unreliable for several reasons get one piece of advice', () => {
+  const [short, busy] = [{ code: 'short_delays' }, { code: 'leader_busy' }] as const;
+  const text = printed(benchWith({ 0: reliabilityOf([short, busy]), 1: reliabilityOf([busy]) }), 'table');
+  expect(text.match(/use longer delays|reduce the load|increase --writes/g)).toEqual(['use longer delays']);
+  expect(text).toContain('? Quorum 2: the leader was busy');
+});
+
+test('the recommendation needs --wide or zones, and states its condition there and in JSON', () => {
+  const result = withHeadline(makeBenchRun({ delay: '0-400' }).result);
+  const sentence = 'Recommended: quorum 2, the fastest that survives any 2 failed nodes, if a follower is promoted when the leader fails.';
+  const zoned = changed(result, { sweeps: { 0: { answer: { leader_zone: { name: 'a', followers: 1 } } } } });
+  expect(printed(result, 'table')).not.toMatch(/Recommended|survives/);
+  for (const text of [printed(result, 'table', undefined, { isWide: true }), printed(zoned, 'table'), printed(result, 'json')])
+    expect(text).toContain(sentence);
 });
 
 test.each(Object.keys(RESULTS))('-o md has the tables of the terminal, and summary.md begins with them: %s', async (name) => {

@@ -91,59 +91,61 @@ test('options have defaults, and delays that name every follower say how many th
 
 test('a wrong option is refused by its name', () => {
   expect(refusalOf(() => parseSpec({ delay: 'n2=5' }))).toMatchInlineSnapshot(
-    `"usage: --delay: expected a delay for every follower, got none for n3, n4, n5, n6: begin with one for all, like 0-1000,n2=5"`,
+    `"usage: --delay: expected a delay for every follower, got none for n3, n4, n5, n6: begin with one for all, like 0-1000,n2=5 {"option":"--delay"}"`,
   );
   expect(refusalOf(() => parseSpec({ delay: 'n2=5,n4=6' }))).toMatchInlineSnapshot(
-    `"usage: --delay: expected a delay for every follower, got none for n3, n5, n6: begin with one for all, like 0-1000,n2=5,n4=6"`,
+    `"usage: --delay: expected a delay for every follower, got none for n3, n5, n6: begin with one for all, like 0-1000,n2=5,n4=6 {"option":"--delay"}"`,
   );
   expect(refusalOf(() => parseSpec({ delay: 'n2=5,n3=6', followers: 3 }))).toMatchInlineSnapshot(
-    `"usage: --delay: expected a delay for every follower, got none for n4: begin with one for all, like 0-1000,n2=5,n3=6"`,
+    `"usage: --delay: expected a delay for every follower, got none for n4: begin with one for all, like 0-1000,n2=5,n3=6 {"option":"--delay"}"`,
   );
   expect(refusalOf(() => parseSpec({ followers: -1 }))).toMatchInlineSnapshot(
-    `"usage: --followers: expected an integer from 0 to 31, got -1"`,
+    `"usage: --followers: expected an integer from 0 to 31, got -1 {"option":"--followers"}"`,
   );
   expect(refusalOf(() => parseSpec({ quorum: 6 }))).toMatchInlineSnapshot(
-    `"usage: --quorum: expected an integer from 0 to 5 (the number of followers), got 6"`,
+    `"usage: --quorum: expected an integer from 0 to 5 (the number of followers), got 6 {"option":"--quorum"}"`,
   );
   expect(refusalOf(() => parseSpec({ delay: '5-1' }))).toMatchInlineSnapshot(
-    `"usage: --delay: expected the smaller delay first, got "5-1""`,
+    `"usage: --delay: expected the smaller delay first, got "5-1" {"option":"--delay"}"`,
   );
   expect(refusalOf(() => parseSpec({ delay: 'n9=5' }))).toMatchInlineSnapshot(
-    `"usage: --delay: expected nodes among n1, n2, n3, n4, n5, n6, got "n9""`,
+    `"usage: --delay: expected nodes among n1, n2, n3, n4, n5, n6, got "n9" {"option":"--delay"}"`,
   );
   expect(refusalOf(() => parseSpec({ store: 'disk' as never }))).toMatchInlineSnapshot(
-    `"usage: --store: expected sqlite or memory, got "disk""`,
+    `"usage: --store: expected sqlite or memory, got "disk" {"option":"--store"}"`,
   );
-  expect(refusalOf(() => parseSpec({ port: 80 }))).toMatchInlineSnapshot(`"usage: --port: expected an integer from 1024 to 65530, got 80"`);
+  expect(refusalOf(() => parseSpec({ port: 80 }))).toMatchInlineSnapshot(
+    `"usage: --port: expected an integer from 1024 to 65530, got 80 {"option":"--port"}"`,
+  );
   expect(refusalOf(() => parseSpec({ seed: 0.5 }))).toMatchInlineSnapshot(
-    `"usage: --seed: expected an integer from 0 to 9007199254740991, got 0.5"`,
+    `"usage: --seed: expected an integer from 0 to 9007199254740991, got 0.5 {"option":"--seed"}"`,
   );
   expect(refusalOf(() => parseSpec({ target: 'swarm' as never }))).toMatchInlineSnapshot(
-    `"usage: --target: expected local or compose, got "swarm""`,
+    `"usage: --target: expected local or compose, got "swarm" {"option":"--target"}"`,
   );
   expect(refusalOf(() => parseSpec({ settings: { PORT: '1' } }))).toMatchInlineSnapshot(
-    `"usage: --set: expected REQUEST_TIMEOUT, QUORUM_TIMEOUT_MS, FAIL_EARLY_MS, FAILOVER_MS, RETRANSMIT_MS, LOG_LEVEL, BATCH_MAX, WINDOW, MAX_VALUE_BYTES, ALLOWED_HOSTS, DIALECT or FAULT_INJECTION, got "PORT""`,
+    `"usage: --set: expected REQUEST_TIMEOUT, QUORUM_TIMEOUT_MS, FAIL_EARLY_MS, FAILOVER_MS, RETRANSMIT_MS, LOG_LEVEL, BATCH_MAX, WINDOW, MAX_VALUE_BYTES, ALLOWED_HOSTS, DIALECT or FAULT_INJECTION, got "PORT" {"option":"--set"}"`,
   );
   expect(refusalOf(() => parseSpec({ settings: { WINDOW: '65' } }))).toMatchInlineSnapshot(
-    `"usage: --set: WINDOW: expected an integer from 1 to 64, got "65""`,
+    `"usage: --set: WINDOW: expected an integer from 1 to 64, got "65" {"option":"--set","setting":"WINDOW"}"`,
   );
   expect(refusalOf(() => parseSpec({ settings: { QUORUM_TIMEOUT_MS: 'abc' } }))).toMatchInlineSnapshot(
-    `"usage: --set: QUORUM_TIMEOUT_MS: expected a number from 1 to 600000, got "abc""`,
+    `"usage: --set: QUORUM_TIMEOUT_MS: expected a number from 1 to 600000, got "abc" {"option":"--set","setting":"QUORUM_TIMEOUT_MS"}"`,
   );
   expect(refusalOf(() => parseSpec({ name: '../x' }))).toMatchInlineSnapshot(
     `"usage: --name: expected 1 to 40 of a-z, 0-9, "-" and "_", beginning with a letter or digit, got "../x"; try "x""`,
   );
   expect(refusalOf(() => parseSpec({ store: 'postgres', followers: 2, settings: { FAILOVER_MS: '1000' } }))).toMatchInlineSnapshot(
-    `"usage: --failover: expected none with PostgreSQL: there Patroni does that, which kvctl does not start"`,
+    `"usage: --failover: expected none with PostgreSQL: there Patroni does that, which kvctl does not start {"option":"--failover"}"`,
   );
   expect(refusalOf(() => parseSpec({ store: 'redis', followers: 2, settings: { FAILOVER_MS: '1000' } }))).toMatchInlineSnapshot(
-    `"usage: --failover: expected none with Redis: there Sentinel does that, which kvctl does not start"`,
+    `"usage: --failover: expected none with Redis: there Sentinel does that, which kvctl does not start {"option":"--failover"}"`,
   );
   expect(refusalOf(() => parseSpec({ store: 'etcd', followers: 2, settings: { FAILOVER_MS: '1000' } }))).toMatchInlineSnapshot(
-    `"usage: --failover: expected none with etcd: its members choose a leader by themselves anyway"`,
+    `"usage: --failover: expected none with etcd: its members choose a leader by themselves anyway {"option":"--failover"}"`,
   );
   expect(refusalOf(() => parseSpec({ store: 'mariadb', followers: 2, settings: { FAILOVER_MS: '1000' } }))).toMatchInlineSnapshot(
-    `"usage: --failover: expected none with MariaDB: there MaxScale does that, which kvctl does not start"`,
+    `"usage: --failover: expected none with MariaDB: there MaxScale does that, which kvctl does not start {"option":"--failover"}"`,
   );
 });
 

@@ -67,18 +67,23 @@ test('a page does not follow a link, which another user could have put there', (
 });
 
 test.each([
-  ['no_engine', 'expected the Docker engine to answer', 'this machine or its network'],
-  ['node_failed', 'expected `docker-compose build` to work, got:\n  Temporary failure in name resolution', 'this machine or its network'],
-  [
-    'node_failed',
-    'expected `docker-compose up` to work, got:\ndriver failed programming external connectivity on endpoint f1: listen tcp4 127.0.0.1:20001: bind: address already in use',
-    'this machine or its network',
-  ],
-  ['node_failed', 'X contains true, which is an invalid type\ninstall Compose 2 on this machine', 'this machine or its network'],
-  ['usage', 'expected a key-value store, found no such calls. Give that with --mapping', 'kvctl, which does not recognise it'],
-  ['internal', 'unexpected error: x is not a function', 'kvctl, which has a bug here'],
-] as const)('%s "%s" is the fault of %s', (code, message, fault) => {
-  expect(blameOf(new KvctlError(code, message))).toBe(fault);
+  ['no_engine', {}, 'this machine or its network'],
+  ['node_failed', { output: 'Temporary failure in name resolution' }, 'this machine or its network'],
+  ['node_failed', { output: 'driver failed programming external connectivity on endpoint f1' }, 'this machine or its network'],
+  ['node_failed', { output: 'Get "https://example.org/v2/": net/http: TLS handshake timeout' }, 'this machine or its network'],
+  ['node_failed', { output: 'x509: certificate signed by unknown authority' }, 'this machine or its network'],
+  ['node_failed', { output: 'main.go:5:2: example.org/a@v1: dial tcp: lookup example.org: no such host' }, 'this machine or its network'],
+  ['node_failed', { output: './handshake.go:12:2: undefined: x' }, 'the submission'],
+  ['node_failed', { output: 'COPY failed: stat tls_handshake.py: file does not exist' }, 'the submission'],
+  ['node_failed', { output: './x509.go:3:1: undefined: TooManyRequests' }, 'the submission'],
+  ['node_failed', { output: './main.go:9:2: "timed out" (untyped string constant) is not used' }, 'the submission'],
+  ['node_failed', { needs_newer_compose: true }, 'this machine or its network'],
+  ['usage', { is_unrecognised: true }, 'kvctl, which does not recognise it'],
+  ['usage', {}, 'the submission'],
+  ['internal', {}, 'kvctl, which has a bug here'],
+] as const)('%s with %o is the fault of %s, whatever its message says', (code, detail, fault) => {
+  for (const message of ['', 'connection refused', 'give it with --mapping'])
+    expect(blameOf(new KvctlError(code, message, detail))).toBe(fault);
 });
 
 test.each([
@@ -86,7 +91,7 @@ test.each([
   ['program', 'the submission'],
   ['slow', 'the submission or this machine, which may be too slow for it'],
 ] as const)('a failed start (%s) with the words "connection refused" is the fault of %s', (start, fault) => {
-  expect(blameOf(failedStart(start, 'expected leader to answer, but its container ended. It said:\nconnection refused'))).toBe(fault);
+  expect(blameOf(failedStart(start, 'expected leader to answer, but its container ended', 'connection refused'))).toBe(fault);
 });
 
 test('an error that kvctl does not know is a bug of its own, and one submission’s trouble like any other', () => {
@@ -127,11 +132,11 @@ test('a failed build begins with its reason', () => {
     '#7 1.532 ERROR: No matching distribution found for flask==99',
     'failed to solve: process "/bin/sh -c pip install -r requirements.txt" did not complete successfully: exit code: 1',
   ].join('\n');
-  expect(() => rethrowWithReason(new KvctlError('node_failed', output))).toThrow(
+  expect(() => rethrowWithReason(new KvctlError('node_failed', output, { output }))).toThrow(
     /^expected the images to build, got: ERROR: No matching distribution found for flask==99\nexpected `docker compose build`/,
   );
-  expect(() => rethrowWithReason(new KvctlError('node_failed', output, { exit_code: 17 }))).toThrow(
-    expect.objectContaining({ detail: { exit_code: 17, start: 'build' } }),
+  expect(() => rethrowWithReason(new KvctlError('node_failed', output, { exit_code: 17, output }))).toThrow(
+    expect.objectContaining({ detail: { exit_code: 17, start: 'build', output } }),
   );
   expect(() => rethrowWithReason(new KvctlError('no_engine', 'x'))).toThrow(/^x$/);
 });

@@ -82,10 +82,3 @@ test('the last ten commands are kept, the newest first', () => {
   const { commands } = after(...clicks);
   expect([commands.length, commands[0], commands[9]]).toEqual([10, 'kvctl quorum 11', 'kvctl quorum 2']);
 });
-
-test('of an action that failed, the page advises nothing that it has no button for', () => {
-  const action = { kind: 'quorum', quorum: 1 } as const;
-  const message = 'the quorum is still 3: a change needs a majority, 4 nodes, and had 3 in time; start the other nodes, or use force';
-  const answer: ActionResponse = { ok: false, command: null, error: 'quorum_not_met', message };
-  expect(after({ kind: 'sent', action }, { kind: 'answered', action, answer }).failure).toMatch(/in time; start the other nodes$/);
-});

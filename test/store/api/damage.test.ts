@@ -1,6 +1,6 @@
 /** The messages are those of the released nodes, which send no report of their damage. */
 import { expect, test } from 'vitest';
-import { damageInOldMessage } from '../../../src/store/api/damage.ts';
+import { damageInOldMessage } from '../../../src/store/api/older-messages.ts';
 
 const FINDING = 'the data of n2 are damaged: a row has changed (data.sqlite)';
 const PURGE = 'Remove them with `kvctl restart n2 --purge`, and the other nodes send them again';

@@ -5,6 +5,7 @@ import { describeStep } from '../explain/latency.ts';
 import { ms, short } from '../format.ts';
 import { PARAMETERS, workloadText } from '../sweep.ts';
 import type { Facts, MeasuredRow } from '../sweep-analysis.ts';
+import { CAVEAT_MARK } from '../table.ts';
 import { fromZero, sweptAxis } from './axes.ts';
 import { type ChartSpec, COLORS, type Panel, TEXT } from './chart.ts';
 import { endLabels, intervalBars, lines, pointLabels, type Series } from './series.ts';
@@ -27,17 +28,20 @@ function drawLatency(facts: Facts, width: number, height: number): ChartSpec {
     [...series.flatMap(({ points }) => points.map((point) => point.ms)), ...intervals.map((each) => each.high)],
     'latency of a write, ms',
   );
-  const means = facts.measured.map(({ x, avg_latency_ms }) => ({ x, ms: avg_latency_ms }));
   return {
     encoding: { x: sweptAxis(facts, width), y: y.encoding },
     layer: [
       ...lines(series),
       intervalBars(intervals),
-      pointLabels(means, COLORS.measured, y.top),
+      pointLabels(meansOf(facts.measured), COLORS.measured, y.top),
       ...endLabels(series, { top: y.top, height, places: facts.rows.map((row) => row.x) }),
       failureMarks(facts),
     ],
   };
+}
+
+function meansOf(measured: readonly MeasuredRow[]): Series['points'] {
+  return measured.map(({ x, avg_latency_ms, verdict }) => ({ x, ms: avg_latency_ms, ...(verdict !== 'ok' && { mark: CAVEAT_MARK }) }));
 }
 
 /** The most important series comes last, because it is drawn over the others. */
@@ -51,7 +55,7 @@ function seriesOf(measured: readonly MeasuredRow[]): Series[] {
     { label: 'p99', color: COLORS.quiet, style: 'thin', points: of((row) => row.p99_latency_ms) },
     { label: 'p95', color: COLORS.tail, style: 'thin', points: of((row) => row.p95_latency_ms) },
     { label: 'median', color: COLORS.kept, style: 'thin', points: of((row) => row.median_latency_ms) },
-    { label: 'mean', color: COLORS.measured, style: 'strong', points: of((row) => row.avg_latency_ms) },
+    { label: 'mean', color: COLORS.measured, style: 'strong', points: meansOf(measured) },
     { label: 'model', color: COLORS.model, style: 'dashed', points: of((row) => row.model_ms) },
     {
       label: 'with row locks',

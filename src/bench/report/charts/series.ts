@@ -9,6 +9,8 @@ export interface Point {
   readonly ms: number;
   /** True if the true value is higher, because the measurement ended too early. */
   readonly isOpen?: boolean;
+  /** Follows the figure in its label. */
+  readonly mark?: string;
 }
 
 export interface Series {
@@ -67,7 +69,7 @@ interface Plot {
 export function endLabels(all: readonly Series[], { top, height, places, figureOf = figure }: Plot): ChartSpec[] {
   const ends = all.flatMap(({ points, label, ...line }) => {
     const end = points.at(-1);
-    return end === undefined ? [] : [{ ...line, ...end, label: `${label} ${end.isOpen ? '>' : ''}${figureOf(end.ms)}` }];
+    return end === undefined ? [] : [{ ...line, ...end, label: `${label} ${end.isOpen ? '>' : ''}${figureOf(end.ms)}${end.mark ?? ''}` }];
   });
   const right = places.findLast((place) => ends.some((end) => end.x === place));
   return namesBeside(
@@ -113,7 +115,7 @@ export function pointLabels(points: readonly Point[], color: string, top: number
   const beside = labelled.map((point, i) => {
     const isFalling = (points[i + 1] as Point).ms < point.ms - top * FLAT;
     const besideLine = isFalling ? ABOVE : BELOW;
-    return { ...point, text: figure(point.ms), ...(point.ms < top * AT_FOOT ? AT_AXIS : besideLine) };
+    return { ...point, text: `${figure(point.ms)}${point.mark ?? ''}`, ...(point.ms < top * AT_FOOT ? AT_AXIS : besideLine) };
   });
   return labelsBeside(beside, color, 'top');
 }

@@ -3,17 +3,15 @@ import { capitalised, count, list } from '../../../lib/text.ts';
 import { ms, msRange } from '../format.ts';
 import { type Facts, type MeasuredRow, NEARLY_EQUAL, type SweepStep } from '../sweep-analysis.ts';
 
-/** Returns how the latency changes, and then what limits that statement: failed writes, exceptions, and rows that were left out. */
+/** Returns how the latency changes, and then what limits that statement: failed writes and exceptions. */
 export function explainConclusion(facts: Facts): readonly [string, ...string[]] {
-  const { rows, measured, compared, isUnreliable, name } = facts;
+  const { rows, measured, isUnreliable } = facts;
   const [fails, requests] = [rows.reduce((sum, row) => sum + row.fails, 0), rows.reduce((sum, row) => sum + row.requests, 0)];
-  const others = measured.filter((row) => !compared.includes(row));
   return [
     isUnreliable ? `Inconclusive: ${conclusion(facts)}` : capitalised(conclusion(facts)),
     ...(fails === 0 || measured.length === 0 ? [] : [`${fails} of ${count(requests, 'write')} failed.`]),
     ...exceptionText(facts),
     ...quorumText(facts),
-    ...(others.length === 0 ? [] : [`This leaves out the unreliable ${others.length === 1 ? 'mean' : 'means'} of ${name(others)}.`]),
   ];
 }
 
@@ -50,8 +48,11 @@ function conclusion(facts: Facts): string {
       return Math.abs(facts.changeMs) > noiseMs
         ? `the mean latency hardly rises ${span}${expectation(facts)}.`
         : `the mean latency is the same within the noise${expectation(facts)}: ${ends.map((row) => meanText(facts, row)).join(' and ')}.`;
-    default:
-      return `this run does not show whether the mean latency changes ${span}: increase --writes.`;
+    default: {
+      // An unreliable row has its own advice.
+      const advice = facts.rows.some(({ caveats }) => caveats.length > 0) ? '' : ': increase --writes';
+      return `this run does not show whether the mean latency changes ${span}${advice}.`;
+    }
   }
 }
 

@@ -1,5 +1,6 @@
 /** Sentences about the load: why writes failed, and which rows cannot be trusted. */
 import { capitalised, count, list } from '../../../lib/text.ts';
+import { shownReasons } from '../../measure/caveats.ts';
 import type { Facts } from '../sweep-analysis.ts';
 
 const WHY_WRITES_FAIL: Readonly<Record<string, string>> = {
@@ -34,16 +35,18 @@ export function explainFailures({ rows }: Facts): string | null {
 
 /** Returns the reasons why rows are inconclusive, each with the rows that it concerns. */
 export function explainCaveats({ rows, name }: Facts): string[] {
-  const all = new Set(rows.flatMap(({ reasons }) => reasons));
-  return [...all].map((reason) => `${capitalised(name(rows.filter(({ reasons }) => reasons.includes(reason))))}: ${reason}.`);
+  const reasonsOf = shownReasons(rows);
+  const all = new Set(rows.flatMap(reasonsOf));
+  return [...all].map((reason) => `${capitalised(name(rows.filter((row) => reasonsOf(row).includes(reason))))}: ${reason}.`);
 }
 
 /** Explains the unreliable means of several sweeps, with each reason once and the rows that it concerns. */
 export function explainCaveatsOfSweeps(all: readonly Facts[]): string[] {
-  const reasons = new Set(all.flatMap(({ rows }) => rows.flatMap((row) => row.reasons)));
+  const reasonsOf = shownReasons(all.flatMap(({ rows }) => rows));
+  const reasons = new Set(all.flatMap(({ rows }) => rows.flatMap(reasonsOf)));
   return [...reasons].map((reason) => {
     const concerned = all.flatMap(({ rows, name, result }) => {
-      const own = rows.filter((row) => row.reasons.includes(reason));
+      const own = rows.filter((row) => reasonsOf(row).includes(reason));
       return own.length === 0 ? [] : [{ sweep: result.name, where: name(own) }];
     });
     const places = [...Map.groupBy(concerned, ({ where }) => where)].map(

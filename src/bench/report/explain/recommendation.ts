@@ -3,6 +3,7 @@ import { quorumLimit, traitsOf } from '../../../databases/traits.ts';
 import { majorityOf } from '../../../lib/majority.ts';
 import { isSlower, quorumAgainstZone, type Recommendation, recommend, toleratedFailures } from '../../measure/recommendation.ts';
 import type { BenchResult, QuorumResult, QuorumTradeoffs } from '../../measure/result-schema.ts';
+import { hasSettingsTable } from '../advice-tables.ts';
 import type { Headline } from '../document.ts';
 import { explainChoice, explainObstacle } from './advice.ts';
 
@@ -12,6 +13,12 @@ type QuorumStep = ExplainedQuorum & { readonly more: NonNullable<ExplainedQuorum
 
 /** One follower is named if it makes a step this many times as expensive as all others. */
 const EXPENSIVE = 1.5;
+const CONDITION = ', if a follower is promoted when the leader fails';
+
+/** Returns true if a terminal shows the recommendation without --wide: for zones, and to explain the choice in a table of settings. */
+export function isRecommendationAsked(answer: QuorumTradeoffs | undefined): boolean {
+  return answer !== undefined && (answer.leader_zone !== undefined || hasSettingsTable(answer));
+}
 
 /** @param rows the rows that were measured, which show whether followers were unreachable */
 export function explainRecommendation(answer: QuorumTradeoffs, rows: readonly QuorumResult[] = []): Headline {
@@ -64,16 +71,16 @@ function choiceText(answer: QuorumTradeoffs, { chosen, alike }: Recommendation, 
   const failures = survived(best) === 1 ? 'any one failed node' : `any ${survived(best)} failed nodes`;
   if (survived(best) === 0) return 'No quorum is recommended: surviving any one failed node takes 2 followers.';
   if (rows.some(({ parity_at_last_ack: { unreachable } }) => unreachable > 0))
-    return `With all followers up, quorum ${best} is the lowest that survives ${failures}.`;
+    return `With all followers up, quorum ${best} is the lowest that survives ${failures}${CONDITION}.`;
   const first = alike[0] ?? chosen;
   if (zone !== undefined && first.quorum > best && first.quorum >= quorumAgainstZone(answer) && quorumAgainstZone(answer) > best)
     return `Recommended: quorum ${chosen.quorum}, which stores a write outside of zone ${zone.name}.`;
   if (answer.quorums.some(({ quorum, ms: mean }) => quorum === best && mean == null))
     return `No quorum is recommended: no write succeeded at quorum ${best}.`;
-  if (first.quorum !== best) return `Also measure quorum ${best}, the lowest that survives ${failures}.`;
-  if (alike.length > 0) return `Recommended: quorum ${chosen.quorum}, as fast as quorum ${best}; both survive ${failures}.`;
+  if (first.quorum !== best) return `Also measure quorum ${best}, the lowest that survives ${failures}${CONDITION}.`;
+  if (alike.length > 0) return `Recommended: quorum ${chosen.quorum}, as fast as quorum ${best}; both survive ${failures}${CONDITION}.`;
   const isFastest = answer.quorums.every(({ quorum, ms: mean }) => survived(quorum) < survived(best) || mean == null || mean >= chosen.ms);
-  return `Recommended: quorum ${best}, the ${isFastest ? 'fastest' : 'lowest'} that survives ${failures}.`;
+  return `Recommended: quorum ${best}, the ${isFastest ? 'fastest' : 'lowest'} that survives ${failures}${CONDITION}.`;
 }
 
 /** Names the follower that makes one step far more expensive than all others. */

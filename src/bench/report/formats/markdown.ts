@@ -29,7 +29,7 @@ export function screenMarkdown(document: ReportDocument, isWide: boolean): strin
   return [
     ...openingParts(document),
     ...partsOf(document.summary, '##'),
-    ...closingParts(document),
+    ...closingParts(isWide || document.isAdviceAsked ? document : { ...document, advice: [] }),
     ...details.flatMap(({ title, blocks }) => [`## ${markdownText(title)}`, ...partsOf(blocks, '###')]),
   ].join('\n\n');
 }

@@ -14,6 +14,7 @@ export function reportPage(document: ReportDocument, pictures: Pictures, data: s
   const { title, headline, headlineAt, summary, advice, verdict, circumstances, sections } = document;
   const firstChart = summary.find(({ kind }) => kind === 'charts');
   const blocks = summary.map((block) => {
+    if (block.kind === 'table' && block.table.answer?.length) return answeredTable(block, pictures);
     const html = block.kind === 'charts' ? summaryChart(block, pictures, block === firstChart) : blockHtml(block, pictures, 'h2');
     return `<div class="${block.kind}">${html}</div>`;
   });
@@ -32,6 +33,16 @@ export function reportPage(document: ReportDocument, pictures: Pictures, data: s
     ),
     foldedSection('Data', false, data),
   ]);
+}
+
+function answeredTable(block: Extract<Block, { kind: 'table' }>, pictures: Pictures): string {
+  const { answer = [], notes } = block.table;
+  const [result = '', ...reasons] = answer;
+  const rest = { ...block, table: { ...block.table, notes: notes.filter((note) => !answer.includes(note)) } };
+  return (
+    `<div class="answer"><h2>${escapeHtml(result)}</h2>${reasons.map((text) => paragraph(text)).join('')}</div>\n` +
+    `<div class="table">${blockHtml(rest, pictures, 'h2')}</div>`
+  );
 }
 
 /** On a wide screen, the charts are beside the tables if there are about as many of both, and if the tables are narrow. */

@@ -2,7 +2,7 @@
 import type { BenchResult, RunResult } from '../../measure/result-schema.ts';
 import { hasSettingsTable } from '../advice-tables.ts';
 import { chartBlocks, headlineFrom, type Section, tableBlock, titledBlocks } from '../document.ts';
-import { explainSlowFollower, recommendationLines } from '../explain/recommendation.ts';
+import { explainSlowFollower, isRecommendationAsked, recommendationLines } from '../explain/recommendation.ts';
 import { concludeSweep, explainDetails, explainLatency } from '../explain/run.ts';
 import type { ReportInput } from '../input.ts';
 import { failoverTable, latencyTable, quorumLegend } from '../load-tables.ts';
@@ -10,7 +10,7 @@ import { clusterMethod } from '../method.ts';
 import { mismatchTable } from '../parity-table.ts';
 import { workloadParts } from '../sweep.ts';
 import { clusterCircumstances, clusterText, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
-import { loadVerdict, mainChart, measuredSweeps, parityBlocks, raceChartBlocks, raceSection, readsBlocks, sweepSection } from './loads.ts';
+import { loadVerdict, mainChart, measuredSweeps, parityBlocks, raceSection, readsBlocks, sweepSection } from './loads.ts';
 import { settingBlocks } from './settings.ts';
 
 export function benchReport(result: RunResult): ReportKind {
@@ -31,7 +31,7 @@ function frameOf(result: RunResult): ReportBody {
   };
 }
 
-function measurementsOf(input: ReportInput, sweep: BenchResult): Pick<ReportBody, 'summary' | 'advice' | 'sections'> {
+function measurementsOf(input: ReportInput, sweep: BenchResult): Pick<ReportBody, 'summary' | 'advice' | 'isAdviceAsked' | 'sections'> {
   const { result } = input;
   const { answer } = sweep;
   const shown = mainChart(input, sweep);
@@ -44,15 +44,15 @@ function measurementsOf(input: ReportInput, sweep: BenchResult): Pick<ReportBody
       ...titledBlocks(latencyTable(sweep, { marks: result.marks, showsProtection, legend: quorumLegend(sweep) })),
       ...readsBlocks(result),
       ...parityBlocks(result),
-      ...raceChartBlocks(result, sweep),
       ...titledBlocks(mismatchTable(result)),
       ...expectationBlocks(result),
       ...(showsProtection ? [] : settingBlocks(answer)),
     ],
     advice: recommendationLines(sweep),
+    isAdviceAsked: isRecommendationAsked(answer),
     sections: [
       { title: 'Setting', level: 'detail', blocks: showsProtection ? settingBlocks(answer) : [], isOpen: true },
-      raceSection(result, sweep),
+      raceSection(result, true),
       sweepSection(input, sweep, { title: 'Model, distribution and throughput', sentences, shown }),
       ...failover.map(({ title, table }): Section => ({ title, level: 'detail', blocks: [tableBlock(table, title)] })),
       expectationSection(result),

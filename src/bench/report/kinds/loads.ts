@@ -1,7 +1,7 @@
 /** The parts of a report that every run with loads has: its charts, the parity table, the details of each sweep, and its verdict. */
 import { count } from '../../../lib/text.ts';
 import type { BenchResult, RunResult } from '../../measure/result-schema.ts';
-import { hasUnexpectedFailure, unmetOf } from '../../measure/run-verdict.ts';
+import { hasFailedWrites, unmetOf } from '../../measure/run-verdict.ts';
 import type { Chart } from '../charts/chart.ts';
 import { chartPrefix, mainChartName, sweepCharts } from '../charts/sweep.ts';
 import { type Block, chartBlocks, type Line, type Section, tableBlock, textBlocks, titledBlocks } from '../document.ts';
@@ -39,24 +39,20 @@ export function parityBlocks(result: RunResult): Block[] {
   return titledBlocks(parityTable(result), parityStepsTable(result)).map((block) => ({ ...block, isWhole: true }));
 }
 
-export function raceChartBlocks(result: RunResult, sweep: BenchResult): Block[] {
-  return chartBlocks([raceChart(sweep, chartPrefix(result, sweep))]);
-}
-
-/** Explains the order of the messages with a table for each sweep. `charted` has its chart in the summary already. */
-export function raceSection(result: RunResult, charted?: BenchResult): Section {
+/** Explains the order of the messages with a table for each sweep. */
+export function raceSection(result: RunResult, isOpen = false): Section {
   const sweeps = result.sweeps.filter(({ results }) => raceOf(results) !== null);
   const race = raceOf(result.sweeps.flatMap(({ results }) => results));
   const blocks = sweeps.flatMap((sweep): Block[] => [
     { kind: 'table', table: raceTable(sweep), title: `Messages of ${sweep.name}`, isTitleShown: result.sweeps.length > 1 },
-    ...(sweep === charted ? [] : raceChartBlocks(result, sweep)),
+    ...chartBlocks([raceChart(sweep, chartPrefix(result, sweep))]),
   ]);
   const explanation = textBlocks(race === null ? null : explainRace(race));
   return {
     title: 'Messages that arrived out of order',
     level: 'detail',
     blocks: [...explanation, ...blocks],
-    isOpen: charted !== undefined,
+    isOpen,
   };
 }
 
@@ -90,7 +86,7 @@ export function loadVerdict(result: RunResult, showsCaveats = true): Line | null
   }
   const rows = result.sweeps.flatMap(({ results }) => results);
   const { length } = rows.filter(({ caveats }) => caveats.length > 0);
-  if (verdict !== 'inconclusive' || length === 0 || !showsCaveats || rows.some((row) => hasUnexpectedFailure(row, result)))
+  if (verdict !== 'inconclusive' || length === 0 || !showsCaveats || rows.some((row) => hasFailedWrites(row, result)))
     return verdictLine(result);
   return verdictLine(result, `${count(length, 'mean')} ${length === 1 ? 'is' : 'are'} not reliable; the reason is below the latency table`);
 }

@@ -1,10 +1,11 @@
 /** The report of `run`. scenario-headline.ts chooses its headline. */
 import type { BenchResult, RunResult, StaleReads } from '../../measure/result-schema.ts';
+import { hasUnexpectedFailure } from '../../measure/run-verdict.ts';
 import type { Chart } from '../charts/chart.ts';
 import { situationsChart } from '../charts/situations.ts';
 import { staleReadsChart } from '../charts/stale-reads.ts';
 import { timeChart } from '../charts/time.ts';
-import { chartBlocks, type Section, tableBlock, textBlocks, titledBlocks } from '../document.ts';
+import { chartBlocks, listBlocks, type Section, tableBlock, textBlocks, titledBlocks } from '../document.ts';
 import { recommendationLines } from '../explain/recommendation.ts';
 import { explainDetails, explainLatency, explainStale, mainSweep } from '../explain/run.ts';
 import { slug } from '../format.ts';
@@ -37,6 +38,7 @@ function bodyOf(input: ReportInput): ReportBody {
     summary: [
       ...chartBlocks([shown]),
       ...titledBlocks(...latencyTables(result)),
+      ...listBlocks(failureNotes(result)),
       ...readsBlocks(result),
       ...titledBlocks(stale.length === 0 ? null : { title: staleTitle, table: staleMatrix(stale) }),
       ...parityBlocks(result),
@@ -67,6 +69,17 @@ function bodyOf(input: ReportInput): ReportBody {
     ],
     method: { ...clusterMethod(result), ...scenarioTerms(result) },
   };
+}
+
+/** Says where the quorum of a failed load came from, and how a scenario expects a load to fail. */
+function failureNotes(result: RunResult): string[] {
+  const rows = result.sweeps.flatMap(({ results }) => results);
+  const inherited = rows.filter(({ quorum_from: from, errors }) => from !== undefined && errors?.['quorum_not_met']);
+  const unexpected = result.verdict === 'inconclusive' ? rows.find((row) => hasUnexpectedFailure(row, result)) : undefined;
+  return [
+    ...inherited.map(({ row, quorum, quorum_from: from }) => `Load "${row}" ran at quorum ${quorum}, which step "${from}" left in force.`),
+    ...(unexpected === undefined ? [] : [`To expect failed writes, add \`expect: { ${unexpected.row}: [failed>0] }\`.`]),
+  ];
 }
 
 /** Sweeps of the quorum that a reader compares share a table of their means, and so do single loads. */

@@ -31,7 +31,7 @@ import { busyBetween, othersBetween, readMachineTimes, throttlingBetween } from 
 import type { ExperimentCluster } from './open-cluster.ts';
 import { type FinalReading, type ReplicaReading, type RowParity, readReplicas, readWhenInSync, rowParity } from './row-parity.ts';
 import { changesSince, type RowSettings, readRowSettings, settingsFor } from './settings-in-force.ts';
-import type { StepContext } from './step-context.ts';
+import { forcesQuorum, hasFault, type StepContext } from './step-context.ts';
 import { loadWith, type TimedLoad, warmUp } from './timed-load.ts';
 
 /** Interval of the polls for a new leader during a load without planned faults. It is long, so that the polls do not disturb the load. */
@@ -239,10 +239,11 @@ class RowMeasurement {
   }
 }
 
-async function applySettings({ cluster, control }: StepContext, { set }: MeasureStep): Promise<void> {
+async function applySettings(context: StepContext, { set }: MeasureStep): Promise<void> {
+  const { cluster, control } = context;
   if (set.quorum !== null) {
     if (set.quorum !== control.settings.quorum) await cluster.requireRestorable();
-    await control.settings.setQuorum(set.quorum);
+    await control.settings.setQuorum(set.quorum, forcesQuorum(context, set.quorum));
   }
   if (set.network !== null) await control.settings.setNetwork(set.network);
 }
@@ -251,12 +252,11 @@ async function applySettings({ cluster, control }: StepContext, { set }: Measure
  * Returns the settings once the leader reaches every follower that has no fault. Right after a heal or a promotion it reports such a
  * follower as down. The faults of a cluster that was running before are not known, so there nothing is waited for.
  */
-function readSettingsWhenConnected({ cluster, control: { faults, settings }, plan, signal }: StepContext): Promise<RowSettings> {
-  const hasFault = (id: string) =>
-    faults.cannotFollow(id) || settings.isCut(cluster.leader.id, id) || settings.isCut(id, cluster.leader.id);
-  const isConnected = ({ up }: RowSettings) => signal.aborted || cluster.followers.every(({ id }) => up.has(id) || hasFault(id));
+function readSettingsWhenConnected(context: StepContext): Promise<RowSettings> {
+  const { cluster, control, plan, signal } = context;
+  const isConnected = ({ up }: RowSettings) => signal.aborted || cluster.followers.every(({ id }) => up.has(id) || hasFault(context, id));
   const withinMs = plan.testbed.kind === 'temporary' ? RECONNECT_TIMEOUT_MS : 0;
-  return pollFor(() => readRowSettings(cluster, faults.unavailable), isConnected, { withinMs, everyMs: POLL_MS });
+  return pollFor(() => readRowSettings(cluster, control.faults.unavailable), isConnected, { withinMs, everyMs: POLL_MS });
 }
 
 /**

@@ -6,7 +6,7 @@ import { type Action, describeAction } from '../../../cluster/model/action.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 import { pollFor } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
-import { promotionOf } from '../../../lib/majority.ts';
+import { majorityOf, promotionOf } from '../../../lib/majority.ts';
 import type { StoreName } from '../../../store/api/store.ts';
 import type { Sample } from '../../../store/client/sample.ts';
 import type { PlanRun, StepOutcome } from '../../execute/execute-plan.ts';
@@ -53,11 +53,9 @@ export async function runActStep(context: StepContext, { step, action, expected 
 }
 
 /** Returns null if a promotion is still refused after `withinMs`. A node that has just come back may be refused at first. */
-async function attempt(
-  { cluster, control, recorder, signal, nowMs }: StepContext,
-  action: Action,
-  withinMs: number,
-): Promise<string | null> {
+async function attempt(context: StepContext, planned: Action, withinMs: number): Promise<string | null> {
+  const { cluster, control, recorder, signal, nowMs } = context;
+  const action = planned.kind === 'quorum' && forcesQuorum(context, planned.quorum) ? { ...planned, isForced: true } : planned;
   const hasWorked = ({ nodes }: ActionResult) => action.kind !== 'promote' || nodes.includes(cluster.leader.id) || signal.aborted;
   const performed = await pollFor(() => control.perform(action), hasWorked, { withinMs, everyMs: POLL_MS });
   if (!hasWorked(performed)) return null;
@@ -65,6 +63,21 @@ async function attempt(
   const text = action.kind === 'quorum' ? detail : describeAction(action);
   recorder.marks.add({ kind: action.kind, text, nodes, pairs, action }, nowMs());
   return detail;
+}
+
+/** Returns true if a fault of the plan keeps this follower from the leader. */
+export function hasFault({ cluster: { leader }, control: { faults, settings } }: StepContext, id: string): boolean {
+  return faults.cannotFollow(id) || settings.isCut(leader.id, id) || settings.isCut(id, leader.id);
+}
+
+/** Returns true, and warns, if a scenario lowers the quorum while its own faults leave no majority that could store the change. */
+export function forcesQuorum(context: StepContext, quorum: number): boolean {
+  const { cluster, control, plan } = context;
+  if (plan.kind !== 'run' || quorum >= control.settings.quorum || traitsOf(cluster.store).hasGateway) return false;
+  const reached = cluster.followers.filter(({ id }) => !hasFault(context, id)).length;
+  if (1 + reached >= majorityOf(cluster.nodes.length)) return false;
+  context.warn(`quorum ${quorum} is set without a majority, so a later promotion may lose writes`);
+  return true;
 }
 
 function refusalOf({ cluster, control }: StepContext): string {

@@ -8,19 +8,19 @@ import type { ClusterState, NodeState, ObservedNode, ProcessState } from '../../
 import { docker } from './docker.ts';
 
 /** Time limit of listing and inspecting, in ms, which is slow while Docker is busy. */
-const ASK_MS = 15_000;
+export const ASK_MS = 15_000;
 /** Time limit of a call that changes a group of containers, in ms. */
 export const CHANGE_MS = 60_000;
 const LOGS_MS = 60_000;
 
 export const PROJECT_LABEL = 'com.docker.compose.project';
 export const VOLUME_LABEL = 'com.docker.compose.volume';
-const SERVICE_LABEL = 'com.docker.compose.service';
+export const SERVICE_LABEL = 'com.docker.compose.service';
 /** Leaves out containers that were made by `compose run`. */
-const OF_SERVICE = 'com.docker.compose.oneoff=False';
+export const OF_SERVICE = 'com.docker.compose.oneoff=False';
 
 /** Maps Docker's states to ours. All others mean that the container has ended or not begun. */
-const STATES: Readonly<Record<string, ProcessState>> = { running: 'running', restarting: 'running', paused: 'paused' };
+export const STATES: Readonly<Record<string, ProcessState>> = { running: 'running', restarting: 'running', paused: 'paused' };
 
 /** Returns the state of each node, by one call for all containers of the project. */
 export async function observeContainers(state: ClusterState): Promise<ObservedNode[]> {

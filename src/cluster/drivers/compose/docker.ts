@@ -9,7 +9,7 @@
 import { existsSync } from 'node:fs';
 import { basename, delimiter, join } from 'node:path';
 import { execa } from 'execa';
-import { KvctlError } from '../../../lib/errors.ts';
+import { type ErrorText, KvctlError } from '../../../lib/errors.ts';
 
 export interface CommandOptions {
   /** Time limit in ms, after which the command is ended and an error is thrown; 0 for none. */
@@ -48,7 +48,7 @@ const VERSION_MISMATCH = /client version \S+ is too (?:old|new)[^"\n]*/i;
 const COMMAND_GROUPS = new Set(['buildx', 'container', 'image', 'network', 'system', 'volume']);
 /** How many lines of a failed command's output an error shows. */
 const LAST_LINES = 20;
-export const USE_LOCAL_HINT = 'omit --target to run the nodes as local processes';
+const USE_LOCAL_HINT = 'omit --target to run the nodes as local processes';
 
 /**
  * Returns the stdout of `docker ARGS` without its last line feed. Throws `no_engine`,
@@ -123,8 +123,7 @@ async function searchCompose(): Promise<ComposeFound> {
   if ((await execute(['docker', '--version'], { timeoutMs: QUERY_TIMEOUT_MS })).isMissing) throw noDocker();
   throw new KvctlError(
     'no_engine',
-    'expected Docker Compose, but neither `docker compose` nor `docker-compose` works: ' +
-      `install the Compose plugin of Docker, or ${USE_LOCAL_HINT}`,
+    orLocal('expected Docker Compose, but neither `docker compose` nor `docker-compose` works: install the Compose plugin of Docker'),
     { looked_for: candidates.map((words) => words.join(' ')) },
   );
 }
@@ -157,7 +156,11 @@ async function run(command: readonly string[], options: CommandOptions): Promise
     );
   }
   throw (
-    dockerError(words) ?? new KvctlError('node_failed', `expected \`${shown}\` to work, got:\n${lastLines(words)}`, { exit_code: exitCode })
+    dockerError(words) ??
+    new KvctlError('node_failed', `expected \`${shown}\` to work, got:\n${lastLines(words)}`, {
+      exit_code: exitCode,
+      output: lastLines(words),
+    })
   );
 }
 
@@ -227,23 +230,30 @@ function inheritedVariables(environment: NodeJS.ProcessEnv, which: 'all' | 'dock
   return Object.fromEntries(kept.flatMap(([name, value]) => (value === undefined ? [] : [[name, value]])));
 }
 
+/** Adds the alternative that only a cluster of kvctl has. The grader shows the finding alone. */
+function orLocal(finding: string): ErrorText {
+  return { finding, message: `${finding}, or ${USE_LOCAL_HINT}` };
+}
+
 function noDocker(): KvctlError {
   return new KvctlError(
     'no_engine',
-    `expected \`docker\`, with \`docker compose\` or \`docker-compose\`, on the PATH, found no docker: install Docker, or ${USE_LOCAL_HINT}`,
+    orLocal('expected `docker`, with `docker compose` or `docker-compose`, on the PATH, found no docker: install Docker'),
     { looked_for: ['docker', 'docker compose', 'docker-compose'] },
   );
 }
 
 /** Returns the error if the output says that Docker cannot be reached or used, and null if it is about something else. */
 export function dockerError(words: string): KvctlError | null {
-  const refusal = (advice: string) => new KvctlError('no_engine', `expected the Docker engine to answer, but ${advice}`, {}, words);
+  const expected = 'expected the Docker engine to answer, but';
+  const refusal = (text: ErrorText) => new KvctlError('no_engine', text, {}, words);
   const [refused] = VERSION_MISMATCH.exec(words) ?? [];
-  if (refused !== undefined) return refusal(`it says "${refused.trim()}": install versions of Docker and Compose that fit each other`);
+  if (refused !== undefined)
+    return refusal(`${expected} it says "${refused.trim()}": install versions of Docker and Compose that fit each other`);
   if (PERMISSION_DENIED.test(words))
-    return refusal(`its socket is closed to this user: add the user to the group docker (and log in again), or ${USE_LOCAL_HINT}`);
+    return refusal(orLocal(`${expected} its socket is closed to this user: add the user to the group docker (and log in again)`));
   if (DAEMON_UNREACHABLE.test(words))
-    return refusal(`it does not run: start it (Docker Desktop, or \`sudo systemctl start docker\`), or ${USE_LOCAL_HINT}`);
+    return refusal(orLocal(`${expected} it does not run: start it (Docker Desktop, or \`sudo systemctl start docker\`)`));
   return null;
 }
 

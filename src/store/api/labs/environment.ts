@@ -8,8 +8,9 @@
  * into memory or open its port to the network. In a container, the image sets HOST and DATA_DIR.
  */
 import { parseJson } from '../../../lib/text.ts';
+import { LAB_ENVIRONMENTS } from './all.ts';
 import type { LabDelay, LabEnvironment } from './lab-environment.ts';
-import { contradictions, type Environment, isGiven, recognise, variableOfLeader } from './recognise.ts';
+import { contradictions, type Environment, hasLabDelays, isGiven, recognise, variableOfLeader } from './recognise.ts';
 
 export interface Translation {
   /** `native` for kvctl's own API, or the name of a lab's dialect. */
@@ -47,7 +48,21 @@ export function translateEnvironment(given: Environment): Translation {
   const errors = contradictions(given, recognised);
   const isClear = errors.length === 0;
   const untouched = { dialect, recognisedBy: by, environment: given, givenAs: new Map<string, string>(), errors, isClear };
+  if (isClear && hasLabDelays(given)) return { ...untouched, ...translateDelays(dialect, given) };
   return isClear && lab !== null ? { ...untouched, ...translate(lab, by, given) } : untouched;
+}
+
+/** MIN_DELAY and MAX_DELAY are seconds in two labs, and whole milliseconds in a third. Without such a dialect, a fraction means seconds. */
+function translateDelays(dialect: string, given: Environment): Pick<Translation, 'environment' | 'givenAs' | 'errors'> {
+  const names = ['MIN_DELAY', 'MAX_DELAY'].filter((name) => isGiven(given, name));
+  const ofDialect = LAB_ENVIRONMENTS.find(({ name, delay }) => name === dialect && delay.min === 'MIN_DELAY')?.delay.unit;
+  const { expected, toMs } = UNITS[ofDialect ?? (names.some((name) => given[name]?.includes('.')) ? 's' : 'whole ms')];
+  const msOf = (name: string): string | null => toMs(given[name] ?? '');
+  return {
+    environment: { ...given, ...Object.fromEntries(names.map((name) => [`${name}_MS`, msOf(name) ?? ''])) },
+    givenAs: new Map(names.map((name) => [`${name}_MS`, name])),
+    errors: names.flatMap((name) => (msOf(name) === null ? `${name}: expected ${expected}, got ${JSON.stringify(given[name])}` : [])),
+  };
 }
 
 function translate(lab: LabEnvironment, by: string, given: Environment): Pick<Translation, 'environment' | 'givenAs' | 'errors'> {

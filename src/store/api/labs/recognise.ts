@@ -96,7 +96,7 @@ export function contradictions(given: Environment, { lab, dialect, by }: Recogni
     const names = [...DIALECTS.values()].map(describeDialect);
     return [`DIALECT: expected native or one of ${names.join('; ')}; got ${JSON.stringify(dialect)}`];
   }
-  const own = lab === null ? NATIVE_READS : readsOf(lab);
+  const own = lab === null ? nativeReads(given) : readsOf(lab);
   const all = new Set([...NATIVE_READS, ...LAB_ENVIRONMENTS.flatMap(readsOf)]);
   const strangers = [...all].filter((name) => isGiven(given, name) && !own.includes(name));
   const whose = lab === null || spoken === undefined ? "kvctl's own API" : describeDialect(spoken);
@@ -105,6 +105,16 @@ export function contradictions(given: Environment, { lab, dialect, by }: Recogni
       `${name}: expected ${own.join(', ')} alone, the variables of ${whose}, recognised by ${by}; ` +
       `got one of another API: take out ${name}, or what contradicts it`,
   );
+}
+
+/** With NODES, as in kvctl's Compose file, the bounds of the delay may have the names of any lab, but only of one. */
+function nativeReads(given: Environment): readonly string[] {
+  return hasLabDelays(given) ? [...NATIVE_READS, 'MIN_DELAY', 'MAX_DELAY'] : NATIVE_READS;
+}
+
+export function hasLabDelays(given: Environment): boolean {
+  const hasAny = (...names: readonly string[]): boolean => names.some((name) => isGiven(given, name));
+  return hasAny('NODES') && hasAny('MIN_DELAY', 'MAX_DELAY') && !hasAny('MIN_DELAY_MS', 'MAX_DELAY_MS');
 }
 
 function readsOf({ role, followerName, followers, delay }: LabEnvironment): string[] {

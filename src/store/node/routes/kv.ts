@@ -7,7 +7,7 @@ import { keyInUrl } from '../../api/key.ts';
 import type { WriteFailure, WriteSuccess } from '../../core/message.ts';
 import type { KvRecord } from '../../core/record.ts';
 import type { Replica } from '../../core/replica.ts';
-import { formatVersion, type Version } from '../../core/version.ts';
+import { formatVersion, isNewer, type Version } from '../../core/version.ts';
 import type { NodeContext } from '../context.ts';
 import type { Runtime } from '../runtime.ts';
 import { compareKeys } from '../store/key-order.ts';
@@ -36,7 +36,10 @@ export function kvRoutes(router: Router, node: NodeContext): void {
       return;
     }
     const record = await runtime.readCommitted(key, read === 'linearizable');
-    context.body = readResponseJson(record, key, nodeName(), { isCommitted: true });
+    const pending = runtime.replica.leader?.pendingWrites.pendingVersion(key) ?? null;
+    const isPending = pending !== null && (record === null || isNewer(pending, record.version));
+    const freshness = { isCommitted: true, ...(isPending && { pendingVersion: formatVersion(pending) }) };
+    context.body = readResponseJson(record, key, nodeName(), freshness);
   });
 
   router.delete(ANY_KEY, async (context) => {
@@ -128,17 +131,28 @@ interface Freshness {
   readonly isCommitted: boolean;
   /** How many writes the node lacks; 0 at the leader. Only a local read has it. */
   readonly lagRecords?: number;
+  /** A newer write of the key that waits for its quorum. */
+  readonly pendingVersion?: string;
 }
 
 /** Returns the JSON body of a read. Throws `key_not_found`. The value is JSON text already, so the body is built as a string. */
-function readResponseJson(record: KvRecord | null, key: string, node: string, { isCommitted, lagRecords }: Freshness): string {
+function readResponseJson(
+  record: KvRecord | null,
+  key: string,
+  node: string,
+  { isCommitted, lagRecords, pendingVersion }: Freshness,
+): string {
   if (record === null || record.value === null)
-    throw new KvctlError('key_not_found', `${JSON.stringify(key)} has no value on ${node}`, { key });
+    throw new KvctlError('key_not_found', `${JSON.stringify(key)} has no value on ${node}`, {
+      key,
+      ...(pendingVersion && { pending_version: pendingVersion }),
+    });
   const version = formatVersion(record.version);
   // null means unknown: the record may be committed although this node has not learned that yet.
   const committed = isCommitted ? 'true' : 'null';
   const lag = lagRecords === undefined ? '' : `,"lag_records":${lagRecords}`;
-  return `{"key":${JSON.stringify(key)},"value":${record.value},"version":"${version}","committed":${committed},"node":"${node}"${lag}}`;
+  const pending = pendingVersion === undefined ? '' : `,"pending_version":"${pendingVersion}"`;
+  return `{"key":${JSON.stringify(key)},"value":${record.value},"version":"${version}","committed":${committed},"node":"${node}"${lag}${pending}}`;
 }
 
 interface KeyPage {

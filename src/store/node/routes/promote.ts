@@ -22,7 +22,7 @@ export function promoteRoutes(router: Router, { runtime, nodeName, streams }: No
       gathers: body.gather !== 'none',
       timeoutMs: body.timeout_ms ?? PROMOTE_TIMEOUT_MS,
     });
-    if (!result.ok) throw new KvctlError(result.code, result.message, result.detail);
+    if (!result.ok) throw new KvctlError(result.code, result, result.detail);
     const { isDryRun, epoch, responders, missing, losslessForQuorum, kMin, isForced, recovered, quorum } = result;
     context.body = {
       node: nodeName(),

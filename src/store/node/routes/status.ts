@@ -97,7 +97,7 @@ function notReady({ runtime: { replica }, nodeName, isQuorumPending }: NodeConte
   // A node whose store has failed cannot be used as a leader or as a follower.
   if (role === 'leader' || storageFailure !== null) {
     const refusal = replica.refusal();
-    if (refusal !== null) return new KvctlError(refusal.code, refusal.message, refusal.detail);
+    if (refusal !== null) return new KvctlError(refusal.code, refusal, refusal.detail);
     return isQuorumPending() ? new KvctlError('not_open', `${node} waits until a majority has stored its new WRITE_QUORUM`) : null;
   }
   return hasReachedEpoch ? null : new KvctlError('not_caught_up', `${node} has not caught up with a leader yet`, { phase });
@@ -129,6 +129,8 @@ function statusOf({ runtime, config, nodeName, incarnation, notices }: NodeConte
     role: status.role,
     phase: status.phase,
     waiting_for: status.waitingFor,
+    ...(status.waitingFor !== null && { waiting_finding: replica.wait?.finding ?? status.waitingFor }),
+    ...(config.hostname !== null && { hostname: config.hostname }),
     epoch: status.epoch,
     lineage: status.lineage,
     incarnation,

@@ -55,8 +55,9 @@ function expectedVersion(text: string): Version {
  * If the quorum was not met, the detail repeats the message, because the
  * API of lab 2 has it there, and kvctl's own API must contain that one.
  */
-export function writeError({ code, message, detail }: WriteFailure): KvctlError {
-  return new KvctlError(code, message, code === 'quorum_not_met' ? { message, ...detail } : detail);
+export function writeError(failure: WriteFailure): KvctlError {
+  const { code, message, detail } = failure;
+  return new KvctlError(code, failure, code === 'quorum_not_met' ? { message, ...detail } : detail);
 }
 
 /** A write as its client sent it. */

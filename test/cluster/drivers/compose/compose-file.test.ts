@@ -5,6 +5,7 @@ import { parse } from 'yaml';
 import { renderClusterFile } from '../../../../src/cluster/drivers/compose/compose-file.ts';
 import { planCluster } from '../../../../src/cluster/spec/node-plan.ts';
 import { type ClusterSpecInput, nodeIds, parseSpec, SETTINGS } from '../../../../src/cluster/spec/spec.ts';
+import { parseEnvironment } from '../../../../src/store/node/config.ts';
 
 interface Service {
   readonly [member: string]: unknown;
@@ -41,7 +42,11 @@ function clusterFile(input: ClusterSpecInput = {}): string {
 function comparable({ image: _image, build: _build, environment, ...rest }: Service): object {
   return {
     ...rest,
-    environment: Object.fromEntries(Object.entries(environment).filter(([name, value]) => value && name !== 'MANAGED_CLUSTER')),
+    environment: Object.fromEntries(
+      Object.entries({ ...environment, DELAY: environment['DELAY'] || '0-1000' }).filter(
+        ([name, value]) => value && name !== 'MANAGED_CLUSTER',
+      ),
+    ),
   };
 }
 
@@ -79,6 +84,27 @@ test('docker-compose.yml takes every variable of a node, its limits, and other p
   expect(services['n6']?.environment['PUBLIC_URLS']).toMatch(/^n1=http:\/\/127[.]0[.]0[.]1:9100,.*,n6=http:\/\/127[.]0[.]0[.]1:9105$/);
   expect(services['n6']?.environment['NODES']).toMatch(/^n1=http:\/\/n1:8000,.*,n6=http:\/\/n6:8000$/);
 });
+
+test.each([
+  [{}, 0, 1000],
+  [{ DELAY: '5-20' }, 5, 20],
+  [{ MIN_DELAY_MS: '0', MAX_DELAY_MS: '50' }, 0, 50],
+  [{ MAX_DELAY_MS: '0.5' }, 0, 0.5],
+  [{ MIN_DELAY: '10', MAX_DELAY: '50' }, 10, 50],
+  [{ MIN_DELAY: '0.0001', MAX_DELAY: '1' }, 0.1, 1000],
+  [{ DIALECT: 'lab-3', MAX_DELAY: '2' }, 0, 2000],
+])('with %o, the nodes of docker-compose.yml delay messages by %d to %d ms', (variables, min, max) => {
+  for (const { environment } of Object.values(read(PACKAGE_FILE, variables).services))
+    expect(parseEnvironment(environment as Record<string, string>)).toMatchObject({ config: { defaultLink: { delay: { min, max } } } });
+});
+
+test.each([{ MAX_DELAY: 'long' }, { MAX_DELAY: '50', MAX_DELAY_MS: '60' }])(
+  'with %o, a node of docker-compose.yml names the wrong variable',
+  (variables) => {
+    const environment = read(PACKAGE_FILE, variables).services['n1']?.environment as Record<string, string>;
+    expect(parseEnvironment(environment)).toEqual({ errors: [expect.stringMatching(/^MAX_DELAY: expected /)] });
+  },
+);
 
 test.each([
   ['kvctl', clusterFile()],

@@ -1,0 +1,53 @@
+/** Says what to type if kvctl has not started the cluster: the command of Compose for its containers, or else --leader. */
+import type { Command } from 'commander';
+import { findComposeCluster, findComposeProject } from '../cluster/inspect/compose-cluster.ts';
+import { resolveNodes } from '../cluster/inspect/resolve-nodes.ts';
+import { KvctlError } from '../lib/errors.ts';
+import { suggest } from '../lib/suggested-command.ts';
+import type { Context } from './context.ts';
+import { mayUseCompose } from './target.ts';
+
+interface LocalOptions {
+  readonly purge?: boolean;
+  readonly signal?: string;
+  readonly follow?: boolean;
+}
+
+/** @param isLocal true if the command needs the processes of the nodes */
+export async function explainNoCluster(error: KvctlError, context: Context, command: Command, isLocal: boolean): Promise<KvctlError> {
+  const advice = await composeAdvice(context, command.name(), command.opts<LocalOptions>(), command.args);
+  const message = advice ?? (isLocal ? error.message : `${error.message}, or connect to a running one with --leader URL`);
+  return new KvctlError(error.code, message, error.detail, error);
+}
+
+/** Returns null unless the Compose file of the current directory has containers. */
+export async function composeAdvice(
+  context: Context,
+  command: string,
+  { purge, signal, follow }: LocalOptions,
+  selectors: readonly string[] = [],
+): Promise<string | null> {
+  const project = mayUseCompose(context) ? await findComposeProject(process.cwd()) : null;
+  if (project === null) return null;
+  const line = (...words: readonly string[]): string => `\`${[project.command, ...words].join(' ')}\``;
+  const idsIn = (state: string): string[] => project.containers.filter(({ process }) => process === state).map(({ id }) => id);
+  const finding = `Compose has started cluster "${project.name}"`;
+  if (command === 'down') return `${finding}: stop it with ${line(purge ? 'down --volumes' : 'down')}`;
+  const cluster = await findComposeCluster(process.cwd(), context.signal);
+  if (cluster === null) {
+    const start = line(idsIn('paused').length > 0 ? 'unpause' : 'start');
+    return `${finding}, but no node runs: see ${line('logs')}, or continue with ${start}`;
+  }
+  if (command === 'token') return `${finding}: use ${line('exec', cluster.entry, 'printenv CLUSTER_TOKEN')}`;
+  const equivalents: Readonly<Record<string, string>> = {
+    kill: signal === undefined ? 'kill' : `kill -s ${signal}`,
+    pause: 'pause',
+    resume: 'unpause',
+    restart: selectors.length === 0 ? 'start' : 'restart',
+    logs: follow ? 'logs --follow' : 'logs',
+  };
+  const words = equivalents[command];
+  if (words === undefined || purge) return `${finding}, and this command needs one of ${suggest('up --target compose')}`;
+  const byDefault = command === 'resume' ? idsIn('paused') : [];
+  return `${finding}: use ${line(words, ...(selectors.length === 0 ? byDefault : await resolveNodes(cluster, selectors.join())))}`;
+}

@@ -1,0 +1,76 @@
+/** Gets a cluster that `up` found running to accept writes, if starting its stopped nodes is enough. Pauses and partitions stay. */
+import { traitsOf } from '../../databases/traits.ts';
+import { pollFor } from '../../io/wait.ts';
+import { KvctlError } from '../../lib/errors.ts';
+import { majorityOf } from '../../lib/majority.ts';
+import { conditionsOf, diagnoseStatus } from '../inspect/advice.ts';
+import { commandsFor } from '../inspect/cluster-ref.ts';
+import { type ClusterStatus, clusterStatus } from '../inspect/status.ts';
+import { type DiagnosisText, isAvailable } from '../model/diagnosis.ts';
+import { type ClusterState, loadState, withLeader } from '../state/state-file.ts';
+import { DEFAULT_WAIT_MS, type LaunchOptions, restart, type UpOutcome } from './up-down-restart.ts';
+
+export interface WritableOutcome extends UpOutcome {
+  readonly restarted: readonly string[];
+  /** Null unless a pause or a partition prevents writes. */
+  readonly trouble: DiagnosisText | null;
+}
+
+interface Examination {
+  readonly state: ClusterState;
+  readonly status: ClusterStatus;
+  readonly trouble: DiagnosisText | null;
+}
+
+const POLL_MS = 100;
+/** How long a leader may take to reach a follower that has just returned. */
+const RECONNECT_MS = 5_000;
+
+/** Throws `not_ready`, with the next steps, if writes fail for another reason than a pause or a partition. */
+export async function makeWritable(outcome: UpOutcome, options: LaunchOptions): Promise<WritableOutcome> {
+  const { name, cut } = outcome.state;
+  if (!outcome.isAlreadyRunning && cut === undefined) return { ...outcome, restarted: [], trouble: null };
+  const before = await examine(name, options);
+  const restarted = before.trouble === null ? [] : nodesToStart(before);
+  if (restarted.length > 0) await restart(name, restarted, options);
+  const { state, status, trouble } = restarted.length === 0 ? before : await examine(name, options);
+  if (trouble !== null && !hasPauseOrCut(state, status))
+    throw new KvctlError('not_ready', `cluster "${name}" runs, but ${trouble.finding}`).shownAt(commandsFor(state), trouble.next);
+  const stopped = outcome.stopped.filter((id) => !restarted.includes(id));
+  return { ...outcome, state: status.leader === null ? state : withLeader(state, status.leader), stopped, restarted, trouble };
+}
+
+/** Waits while the cluster repairs itself: by a failover, or because all nodes run. */
+function examine(name: string, { home, signal, waitTimeoutMs = DEFAULT_WAIT_MS }: LaunchOptions): Promise<Examination> {
+  const reconnectedMs = performance.now() + RECONNECT_MS;
+  const look = async (): Promise<Examination> => {
+    const state = loadState(name, home);
+    const status = await clusterStatus(state);
+    return { state, status, trouble: await diagnoseStatus(state, status) };
+  };
+  const isFinal = ({ state, status, trouble }: Examination): boolean => {
+    if (trouble === null) return true;
+    if (trouble.next[0]?.[0]?.kind === 'wait') return false;
+    return hasPauseOrCut(state, status) || status.nodes.some((row) => row.state === 'stopped') || performance.now() > reconnectedMs;
+  };
+  return pollFor(look, isFinal, { withinMs: waitTimeoutMs, everyMs: POLL_MS, signal });
+}
+
+function hasPauseOrCut({ cut, target }: ClusterState, { nodes }: ClusterStatus): boolean {
+  // A container that `partition --disconnect` took off its network is unreachable.
+  const states = target === 'compose' ? ['paused', 'unreachable'] : ['paused'];
+  return cut !== undefined || nodes.some(({ state, cut_from: others }) => states.includes(state) || Boolean(others?.length));
+}
+
+/** Returns none if the nodes would wait in vain for one that is paused, cut off or damaged. */
+function nodesToStart({ state, status }: Examination): string[] {
+  const nodes = conditionsOf(state, status);
+  const startable = nodes.filter(({ condition, isCut }, index) => condition === 'stopped' && !isCut && !status.nodes[index]?.damage);
+  const usable = [...startable, ...nodes.filter(isAvailable)];
+  const { successor } = traitsOf(state.spec.store);
+  const leader = status.last_leader ?? state.nodes.find(({ role }) => role === 'leader')?.id;
+  const mayLead = successor === 'elected' || status.failover !== null || usable.some(({ id }) => id === leader);
+  const needsVotes = successor !== 'any' && !status.nodes.some(({ phase }) => phase === 'open');
+  const needed = Math.max((status.write_quorum ?? state.spec.quorum) + 1, needsVotes ? majorityOf(nodes.length) : 0);
+  return mayLead && usable.length >= needed ? startable.map(({ id }) => id) : [];
+}

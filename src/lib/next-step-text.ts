@@ -1,0 +1,129 @@
+/** Shows next steps in the form that works where they are read. A plan with a step that cannot be taken there is left out. */
+import { type Advice, idsOfStep, type NextStep, type Plans } from './next-step.ts';
+import { type CommandsFor, suggest } from './suggested-command.ts';
+
+/** A terminal, a scenario file, or the buttons of the dashboard and the playground. */
+export type Place = CommandsFor | 'scenario' | 'page';
+
+export function formatAdvice({ finding, next }: Advice, place: Place): string {
+  const steps = formatPlans(next, place);
+  return steps === '' ? finding : `${finding}${finding.includes(': ') ? ';' : ':'} ${steps}`;
+}
+
+export function formatPlans(plans: Plans, place: Place): string {
+  const texts = plans.map((steps) => steps.map((step) => formatStep(step, place)));
+  return texts.flatMap((steps) => (steps.length === 0 || steps.includes(null) ? [] : steps.join(' and '))).join(', or ');
+}
+
+function formatStep(step: NextStep, place: Place): string | null {
+  const means = meansOf(step, place);
+  return means === null ? null : `${goalOf(step)}${means === '' ? '' : ` ${means}`}${consequenceOf(step)}`;
+}
+
+function goalOf(step: NextStep): string {
+  const nodes = idsOfStep(step).join(', ');
+  switch (step.kind) {
+    case 'restart':
+      return `start ${nodes} again`;
+    case 'resume':
+      return `resume ${nodes}`;
+    case 'heal':
+      return `connect ${nodes || 'all nodes'} again`;
+    case 'quorum':
+      return step.isForced ? 'change it anyway' : 'lower the quorum';
+    case 'promote':
+      return step.isLastLeader ? `make ${nodes} lead again` : 'make another node lead';
+    case 'refill':
+      return `make ${nodes} fill the others`;
+    case 'purge':
+      return `delete the damaged data of ${nodes}`;
+    case 'accept':
+      return `accept the damaged data of ${nodes}`;
+    case 'ask':
+      return 'check whether a node can be promoted';
+    case 'wait':
+      return 'its nodes are about to replace the leader by themselves: ask again in a moment';
+    case 'renew':
+      return 'start it again';
+    case 'status':
+      return 'look at the nodes';
+  }
+}
+
+function consequenceOf(step: NextStep): string {
+  if (isUnsafePromotion(step)) return ', which may lose acknowledged writes';
+  if (step.kind === 'accept') return ', which may return wrong values';
+  return step.kind === 'renew' ? ': no node has data any more' : '';
+}
+
+function isUnsafePromotion(step: NextStep): boolean {
+  return step.kind === 'refill' || (step.kind === 'promote' && (step.isForced === true || step.isAlone === true));
+}
+
+/** Returns the words that say how the step is taken; null if it cannot be taken there. */
+function meansOf(step: NextStep, place: Place): string | null {
+  if (step.kind === 'wait') return '';
+  if (place === 'page') return pageMeans(step);
+  if (place !== 'scenario') return terminalMeans(step, place);
+  const text = scenarioStep(step);
+  return text === null ? null : `with the step \`${text}\``;
+}
+
+function terminalMeans(step: NextStep, { option, hasProcesses, compose }: CommandsFor): string | null {
+  const ids = idsOfStep(step);
+  if (hasProcesses || !['restart', 'resume', 'purge', 'accept', 'renew'].includes(step.kind)) {
+    const commands = commandsOf(step).map((words) => suggest(words, option));
+    return `with ${commands.join(' and ')}`;
+  }
+  if (step.kind === 'accept') return null;
+  if (step.kind === 'purge' || step.kind === 'renew') return 'where it runs';
+  if (compose !== undefined) return `with \`${compose} ${step.kind === 'resume' ? 'unpause' : 'restart'} ${ids.join(' ')}\``;
+  // Without their processes, kvctl cannot tell nodes that are down from nodes that are cut off.
+  return `if ${ids.length > 1 ? 'they are' : 'it is'} down`;
+}
+
+/** Returns the commands of kvctl that take the step, without the program and the cluster. */
+export function commandsOf(step: NextStep): string[] {
+  const force = isUnsafePromotion(step) || ('isForced' in step && step.isForced) ? ' --force' : '';
+  switch (step.kind) {
+    case 'restart':
+    case 'resume':
+      return [`${step.kind} ${step.nodes}`];
+    case 'heal':
+      return [['heal', ...step.groups].join(' ')];
+    case 'quorum':
+      return [`quorum ${step.quorum}${force}`];
+    case 'promote':
+      return [`promote ${step.nodes}${force}${step.isAlone ? ' --gather none' : ''}`];
+    case 'refill':
+      return [`promote ${step.nodes}${force}`];
+    case 'purge':
+      return [`restart ${step.nodes} --purge${force}`];
+    case 'accept':
+      return [`restart ${step.nodes} --force`];
+    case 'ask':
+      return [`promote ${step.nodes} --dry-run`];
+    case 'renew':
+      return ['down', 'up'];
+    case 'status':
+      return ['status'];
+    case 'wait':
+      return [];
+  }
+}
+
+function scenarioStep(step: NextStep): string | null {
+  const nodes = idsOfStep(step).join();
+  if (step.kind === 'restart' || step.kind === 'resume' || step.kind === 'heal') return `${step.kind}: ${nodes || 'all'}`;
+  if (step.kind === 'quorum') return step.isForced ? null : `quorum: ${step.quorum}`;
+  if (step.kind !== 'refill' && (step.kind !== 'promote' || step.isAlone)) return null;
+  return isUnsafePromotion(step) ? `promote: { node: ${nodes}, force: true }` : `promote: ${nodes}`;
+}
+
+/** The button Promote asks for a confirmation if force is needed. */
+function pageMeans(step: NextStep): string | null {
+  if (step.kind === 'quorum') return step.isForced ? null : `to ${step.quorum}`;
+  if (step.kind === 'promote') return step.isAlone ? null : `with the button Promote of ${step.nodes}`;
+  const buttons: Partial<Record<NextStep['kind'], string>> = { restart: 'Restart', resume: 'Resume', heal: 'Heal' };
+  return step.kind in buttons ? `with the button ${buttons[step.kind]}` : null;
+}

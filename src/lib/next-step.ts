@@ -1,0 +1,98 @@
+/**
+ * What an operator can do about an error, as data. next-step-text.ts shows a step in a terminal, a scenario or on a page, and
+ * `encodePlans` in an HTTP response.
+ */
+
+/** Makes nodes available again. In every step, `nodes` and a group are comma-separated ids. */
+export type Recovery =
+  | { readonly kind: 'restart' | 'resume'; readonly nodes: string }
+  /** Without a group, all links are restored. */
+  | { readonly kind: 'heal'; readonly groups: readonly [] | readonly [string] };
+
+export type NextStep =
+  | Recovery
+  /** Lowers the write quorum, or with `isForced` sets it without a majority. */
+  | { readonly kind: 'quorum'; readonly quorum: number; readonly isForced?: boolean }
+  /** `isForced`: acknowledged writes may be lost. `isAlone`: forced, and with only the node's own data. */
+  | {
+      readonly kind: 'promote';
+      readonly nodes: string;
+      readonly isForced?: boolean;
+      readonly isAlone?: boolean;
+      readonly isLastLeader?: true;
+    }
+  /** The leader opens a new epoch by force, so that nodes without data need not wait for others. */
+  | { readonly kind: 'refill'; readonly nodes: string }
+  /** The nodes delete their data, and a leader fills them again. */
+  | { readonly kind: 'purge'; readonly nodes: string; readonly isForced: boolean }
+  /** The nodes go on with their damaged data. */
+  | { readonly kind: 'accept'; readonly nodes: string }
+  /** A dry run of a promotion, which shows why the node cannot lead. */
+  | { readonly kind: 'ask'; readonly nodes: string }
+  /** `wait`: the nodes elect a leader by themselves. `renew`: recreate a cluster in which no node has data. */
+  | { readonly kind: 'wait' | 'renew' | 'status' };
+
+/** Alternatives, the safest first. The steps of each are taken in their order. */
+export type Plans = readonly (readonly NextStep[])[];
+
+/** What is wrong, and what helps. */
+export interface Advice {
+  /** A sentence without any next step. */
+  readonly finding: string;
+  readonly next: Plans;
+}
+
+/** A step in the member `next` of an error response; see docs/http.md. */
+export interface EncodedStep {
+  readonly action: string;
+  readonly nodes: readonly string[];
+  readonly quorum?: number | undefined;
+  readonly force?: boolean | undefined;
+  readonly gather?: 'none' | undefined;
+  /** Absent if the step needs access to processes or files. */
+  readonly request?: { readonly method: string; readonly path: string; readonly body?: object };
+}
+
+export function idsOfStep(step: NextStep): string[] {
+  if (step.kind === 'heal') return step.groups[0]?.split(',') ?? [];
+  return 'nodes' in step ? step.nodes.split(',') : [];
+}
+
+export function encodePlans(plans: Plans): EncodedStep[][] {
+  return plans.map((steps) => steps.map(encodeStep));
+}
+
+function encodeStep(step: NextStep): EncodedStep {
+  const isAlone = step.kind === 'promote' && step.isAlone === true;
+  const isForced = isAlone || step.kind === 'refill' || ('isForced' in step && step.isForced);
+  const options = {
+    ...(isForced && { force: true }),
+    ...(isAlone && { gather: 'none' as const }),
+  };
+  const quorum = step.kind === 'quorum' ? step.quorum : undefined;
+  const requests: Partial<Record<NextStep['kind'], EncodedStep['request']>> = {
+    quorum: { method: 'POST', path: '/admin/quorum', body: { write_quorum: quorum, ...options } },
+    promote: { method: 'POST', path: '/admin/promote', body: options },
+    refill: { method: 'POST', path: '/admin/promote', body: options },
+    ask: { method: 'POST', path: '/admin/promote', body: { dry_run: true } },
+    status: { method: 'GET', path: '/status' },
+  };
+  const request = requests[step.kind];
+  return { action: step.kind, nodes: idsOfStep(step), ...(quorum !== undefined && { quorum }), ...options, ...(request && { request }) };
+}
+
+/** Leaves out each plan that has a step of a newer kvctl. */
+export function decodePlans(plans: readonly (readonly EncodedStep[])[]): Plans {
+  return plans.map((steps) => steps.map(decodeStep)).filter((steps) => steps.every((step) => step !== null));
+}
+
+function decodeStep({ action: kind, nodes: ids, quorum, force: isForced = false, gather }: EncodedStep): NextStep | null {
+  const nodes = ids.join();
+  if (kind === 'wait' || kind === 'renew' || kind === 'status') return { kind };
+  if (kind === 'quorum') return quorum === undefined ? null : { kind, quorum, isForced };
+  if (kind === 'heal') return { kind, groups: nodes === '' ? [] : [nodes] };
+  if (nodes === '') return null;
+  if (kind === 'promote') return { kind, nodes, isForced, isAlone: gather === 'none' };
+  if (kind === 'purge') return { kind, nodes, isForced };
+  return kind === 'restart' || kind === 'resume' || kind === 'refill' || kind === 'accept' || kind === 'ask' ? { kind, nodes } : null;
+}
