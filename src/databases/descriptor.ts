@@ -93,8 +93,8 @@ interface SettingTexts {
 export interface ExternalReport {
   /** What a write of the benchmark is, if that needs an explanation. */
   readonly writes: string | null;
-  /** How the latency of a quorum is computed from writes that did not wait, in a sentence; null if each quorum is waited for. */
-  readonly forecast: string | null;
+  /** A sentence on what an estimate assumes only for this database. */
+  readonly assumption: string | null;
   /** Explains the columns `received after` and `replayed after`; null if the server does not report these times. */
   readonly stages: string | null;
   /** The name of the rows whose commits have the present settings of the server (`ExternalDatabase.levels`); null if there are none. */

@@ -41,12 +41,14 @@ export interface FoundDatabase {
   readonly limits: readonly string[];
   /** A sentence on why all writes fail or block now, and the remedy; null if no outage was detected. */
   readonly outage: string | null;
-  /** Present if it is unknown whether the server is a primary whose commits return: why, and how to let kvctl find out. */
+  /** Present unless a write is known to be harmless: why, and what to do. */
   readonly unverified?: string;
   /** For how many replicas the server lets each write wait; null where each write says that itself, and if it is not known. */
   readonly waitsFor: number | null;
   /** Present if the writes of a run wait for these replicas, too, so that no load can have a lower quorum. */
   readonly alwaysWaits?: true;
+  /** Present if `lags` show only whether a replica has a write, and not when: the reason, as a clause. */
+  readonly untimed?: string;
   /** A sentence on a failure that loses data at any quorum, and how to prevent that; null if none is known. */
   readonly risk: string | null;
   /** A phrase that describes what a run creates on the server, and when that is removed. */
@@ -72,6 +74,15 @@ export interface ServerStatus {
   readonly freeBytes?: number;
 }
 
+/** The state of replication after the writes of a run. Replicas are given by their ids. */
+export interface Review {
+  /** What replicated before the run and no longer does, each as a clause with its repair. `id` is absent unless it is disconnected. */
+  readonly stopped: readonly { readonly id?: string; readonly text: string }[];
+  /** The receivers that `lags` does not follow, and that have not stored its last write. */
+  readonly notStoring?: readonly string[];
+  readonly notApplying?: readonly string[];
+}
+
 export interface ExternalDatabase {
   readonly found: FoundDatabase;
   readonly refusal: ConnectFailure;
@@ -89,13 +100,17 @@ export interface ExternalDatabase {
    * report it.
    */
   lags?(signal: AbortSignal, count?: number): Promise<Lags>;
+  /** Like `lags`, for what a commit waits for at the present level; undefined if that is the same. */
+  levelLags?(signal: AbortSignal): Promise<Lags | undefined>;
+  /** Returns why a commit would not wait for this replica as long as its `lags` say, as a clause. */
+  doubtAbout?(id: string, shortestLagMs: Ms, isConcurrent: boolean): string | undefined;
   /** The ways to commit with the present settings of the server, like the levels of `synchronous_commit`; may be empty. */
   readonly levels: readonly string[];
   writerAt?(level: string): LoadClient;
   /** The times until each replica had received and replayed writes, by its id. Absent where the server does not report them. */
   readonly stages?: ReadonlyMap<string, { readonly written: readonly Ms[]; readonly replayed: readonly Ms[] }>;
-  /** Returns the ids of the replicas that do not apply the last write of `lags` in time. Absent if `found` has that already. */
-  notApplying?(signal: AbortSignal): Promise<readonly string[]>;
+  /** Gives the replicas `HANG_MS` to apply the writes, unless the signal has aborted. */
+  review(signal: AbortSignal): Promise<Review>;
   status(): Promise<ServerStatus>;
   /** Removes what this run wrote. Returns a message for each thing that it could not remove. */
   close(): Promise<readonly string[]>;
@@ -110,7 +125,7 @@ export function requireWritable({ outage, unverified }: FoundDatabase): void {
   if (reason !== undefined) throw new KvctlError('not_ready', `${reason} Nothing was written.`);
 }
 
-/** Returns why no recommendation is given for a server that shows this sign of being a managed service. */
+/** Returns why no settings are compared for a server that shows this sign of being a managed service. */
 export function managedObstacle(sign: string): string {
   return `the server has ${sign} of a managed service, whose storage may be replicated in a way that kvctl cannot see`;
 }
@@ -121,6 +136,27 @@ export const HANG_MS = 3_000;
 export const CONNECT_MS = 10_000;
 /** How long a write may wait for its replicas. */
 export const WRITE_MS = 5_000;
+
+/** Polling over a longer round trip cannot time a replica. */
+export const NEAR_MS: Ms = 3;
+const PINGS = { least: 3, most: 50, withinMs: 500 };
+
+/** Returns the shortest of several round trips. It goes on while they are long, because a busy machine must not look distant. */
+export async function roundTripOf(ping: () => Promise<unknown>): Promise<Ms> {
+  const endMs = performance.now() + PINGS.withinMs;
+  let shortestMs = Number.POSITIVE_INFINITY;
+  for (let sent = 0; sent < PINGS.least || (shortestMs > NEAR_MS && sent < PINGS.most && performance.now() < endMs); sent++) {
+    const startMs = performance.now();
+    await ping();
+    shortestMs = Math.min(shortestMs, performance.now() - startMs);
+  }
+  return shortestMs;
+}
+
+export async function untimedIfDistant(ping: () => Promise<unknown>): Promise<Pick<FoundDatabase, 'untimed'>> {
+  const ms = await roundTripOf(ping);
+  return ms > NEAR_MS ? { untimed: `the primary is ${Math.ceil(ms)} ms away, too far to time its replicas: run kvctl near it` } : {};
+}
 
 /** The names of all keys of a run begin with this. */
 export const NAME = 'kvctl_bench';

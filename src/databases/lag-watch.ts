@@ -34,17 +34,20 @@ export class LagWatch {
     const lags = new Map<string, Ms>();
     const gone = new Set<string>();
     const isAwaited = (id: string) => !lags.has(id) && !gone.has(id) && (this.#missed.get(id) ?? 0) < MAX_MISSED;
-    let nowMs = 0;
+    let [nowMs, askedMs] = [0, 0];
     do {
       if (nowMs > 0) await sleep(POLL_MS, signal);
+      const absentAtMs = askedMs;
+      askedMs = performance.now() - beganMs;
       await poll();
       const previousPollMs = nowMs;
       nowMs = performance.now() - beganMs;
       for (const id of ids) {
         const arrival = arrivalAt(id);
         if (arrival === 'gone') gone.add(id);
-        // It arrived between this poll and the one before.
-        else if (arrival !== 'not yet' && !lags.has(id)) lags.set(id, arrival === 'there' ? (previousPollMs + nowMs) / 2 : arrival);
+        if (arrival === 'gone' || arrival === 'not yet' || lags.has(id)) continue;
+        // A reported time at which the write was still absent belongs to a later write. This one arrived between two polls.
+        lags.set(id, arrival === 'there' || arrival < absentAtMs ? (previousPollMs + nowMs) / 2 : arrival);
       }
     } while (lags.size < count && ids.some(isAwaited) && nowMs < WRITE_MS && !signal.aborted);
     if (lags.size < count || count === ids.length) {

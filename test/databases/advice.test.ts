@@ -94,7 +94,7 @@ function protectionOf({ primary, replicas }: Topology, setting: Setting) {
   };
 }
 
-test('no recommendation for 3,000 random servers has fewer copies, zones or awaited receivers than the present setting', () => {
+test('no recommendation for 3,000 random servers has fewer copies, zones, spare replicas or awaited receivers than the present setting', () => {
   const prng = new Prng(2);
   const seen = { kept: 0, changed: 0 };
   for (let round = 0; round < 3_000; round += 1) {
@@ -108,7 +108,11 @@ test('no recommendation for 3,000 random servers has fewer copies, zones or awai
       : { quorum: setting.quorum, replicas: ids };
     const topology: Topology = { ...placed, ...(prng.int(3) === 0 ? { primary: { is_persistent: true } } : {}), replicas, present };
     const isAlike = prng.int(2) === 0;
-    const { chosen, lines } = advise(MEASURED_DESCRIPTORS[isPostgres ? 'postgres' : 'mysql'], topology, {
+    const {
+      chosen,
+      lines,
+      present: today,
+    } = advise(MEASURED_DESCRIPTORS[isPostgres ? 'postgres' : 'mysql'], topology, {
       quorums: [0, 1, 2, 3, 4].filter(() => prng.int(5) > 0),
       latency: () => ({ ms: 1, is_estimated: false }),
       isAlike: () => isAlike,
@@ -120,6 +124,7 @@ test('no recommendation for 3,000 random servers has fewer copies, zones or awai
     expect(chosen.copies, story).toBeGreaterThan(present.quorum);
     for (const fact of ['copies', 'fullCopies', 'zones'] as const)
       expect(then[fact], `${fact} of ${story}`).toBeGreaterThanOrEqual(now[fact]);
+    if (present.level !== 'local') expect(chosen.may_be_down, story).toBeGreaterThanOrEqual(today?.may_be_down ?? 0);
     expect(then.onList(ids), story).toBeGreaterThanOrEqual(present.quorum);
     expect(then.awaited, story).toEqual(expect.arrayContaining(now.awaited));
     expect(chosen.setting.level, story).toBe(present.level === 'local' ? 'on' : present.level);

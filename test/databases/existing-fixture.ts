@@ -39,15 +39,13 @@ export function addressOf(url: string): Address {
   throw new Error(parsed.message);
 }
 
-/** Returns a line for each finding, and for each item of a list. */
-function findingsOf({ found: { address: _, topology, ...found }, levels }: ExternalDatabase): string[] {
-  // Whether the primary counts as far away depends on the machine.
-  const limits = found.limits.filter((limit) => !limit.startsWith('the primary is '));
+/** Returns a line for each finding, and for each item of a list. Whether the primary counts as far away depends on the machine. */
+function findingsOf({ found: { address: _, untimed: __, topology, ...found }, levels }: ExternalDatabase): string[] {
   const replicas = found.replicas.map(({ id, name, state }) => `${id} ${name} ${state}`);
   const others = topology?.replicas.slice(replicas.length).map(({ id, name, condition }) => `${id} ${name} ${condition}`) ?? [];
   const obstacle = topology?.obstacle === undefined || found.hidesReplicas ? {} : { obstacle: topology.obstacle };
   const manager = topology?.manager === undefined ? {} : { manager: `${topology.manager.name}: ${topology.manager.sign}` };
-  const all = { ...found, replicas: [...replicas, ...others], limits, ...obstacle, ...manager, levels: levels.join(' ') || null };
+  const all = { ...found, replicas: [...replicas, ...others], ...obstacle, ...manager, levels: levels.join(' ') || null };
   return Object.entries(all).flatMap(([name, value]) => {
     const items: unknown[] = Array.isArray(value) && value.length > 0 ? value : [value];
     return items.map((item) => `${name}: ${typeof item === 'string' ? item : JSON.stringify(item)}`);
@@ -63,17 +61,21 @@ async function measure(database: ExternalDatabase, words: readonly string[], con
     load: { ...LAB_LOAD, writes: 4, concurrency },
     seed: 1,
   });
-  const { result, error } = await executePlan(plan, new DatabaseTestbed(plan, database), { signal: new AbortController().signal, folder });
+  const { result, error, remarks } = await executePlan(plan, new DatabaseTestbed(plan, database), {
+    signal: new AbortController().signal,
+    folder,
+  });
   const measured = result.sweeps[0]?.results ?? [];
   // A stall can make one estimate of a lag too short, which lowers the mean but not the median.
   for (const { quorum, avg_latency_ms: mean, median_latency_ms: median } of measured)
-    expect(Math.max(mean ?? 0, median ?? 0)).toBeGreaterThan(DELAYS[quorum - 1] ?? 0);
+    if (mean !== null) expect(Math.max(mean, median ?? 0)).toBeGreaterThan(DELAYS[quorum - 1] ?? 0);
   const { replicas = [], commit_levels: levels = [], forecast, waits_for } = result.database ?? {};
   return [
     ...measured.map(({ quorum, successes, fails }) => `quorum ${quorum}: ${successes} ok, ${fails} failed`),
     ...levels.map(({ level, requests, successes }) => `level ${level}: ${successes} of ${requests} ok`),
     ...replicas.map(({ id, noted, received_ms: received }) => `${id}: ${noted} followed${received === undefined ? '' : ', with stages'}`),
     JSON.stringify({ forecast, waits_for, error: error?.message }),
+    ...remarks.map((remark) => `${result.verdict}: ${remark}`),
   ].join('\n');
 }
 

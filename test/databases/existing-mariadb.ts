@@ -114,12 +114,6 @@ export async function startMariadb(kind: keyof typeof KINDS, delays: readonly nu
     ...{ port, standbyPorts, links, query, settle, kill },
     /** Sets a variable of semi-synchronous replication on the primary. */
     set: (name: string, value: string | number) => query(`set global rpl_semi_sync_${words.source}_${name} = ${value}`),
-    /** Adds lines to my.cnf of a server, and restarts it. */
-    restartWith: async (at: number, lines: readonly string[]) => {
-      configure(at, lines);
-      await end(children.get(at) as ChildProcess, 'SIGTERM');
-      await start(at);
-    },
     revive: (standby: number) => start(standbyPorts[standby] as number).then(settle),
     failOver: async (standby: number) => {
       await kill(-1);

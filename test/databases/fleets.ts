@@ -9,15 +9,10 @@ import { until } from '../cluster/sandbox.ts';
 import { startMariadb } from './existing-mariadb.ts';
 import { PASSWORD as POSTGRES_PASSWORD, startPostgres } from './existing-postgres.ts';
 import { PASSWORD, startRedis } from './existing-redis.ts';
+import type { Instruction } from './printed-settings.ts';
 
 /** A cascading replica follows the first one, which is always ordinary. */
 export type Kind = 'ordinary' | 'asynchronous' | 'down' | 'delayed' | 'cascading' | 'not applying';
-
-/** Lines that kvctl printed under one heading. */
-export interface Instruction {
-  readonly place: string;
-  readonly lines: readonly string[];
-}
 
 /** Replicas are given by their index. */
 export interface Fleet {
@@ -203,6 +198,12 @@ export async function semiSyncFleet(database: 'mariadb' | 'mysql', prng: Prng, k
         await query(database === 'mysql' ? 'show replicas' : 'show slave hosts'),
         await query<{ Command: string }>('show processlist'),
       ];
+      // MySQL counts the old connection of a replica for a while after the new one was made.
+      const direct = standbyPorts.filter((_, index) => kinds[index] !== 'down' && kinds[index] !== 'cascading');
+      const acknowledging = `show status where variable_name rlike 'semi_sync_(slave|replica)_status' and value = 'ON'`;
+      const { length: expected } = (await Promise.all(direct.map((port) => query(acknowledging, port)))).flat();
+      const [clients] = await query<{ Value: string }>(`show status like 'rpl_semi_sync%clients'`);
+      if (Number(clients?.Value ?? 0) > expected) return false;
       return [listed, senders.filter(({ Command: command }) => command.startsWith('Binlog Dump'))].every(
         ({ length }) => length === connectedOf(kinds),
       );
@@ -218,11 +219,9 @@ export async function semiSyncFleet(database: 'mariadb' | 'mysql', prng: Prng, k
     description: JSON.stringify(files),
     apply: async (instructions) => {
       for (const { place, lines } of instructions) {
-        const servers = /^\[mysqld\] in my\.cnf of (.*), then restart$/.exec(place)?.[1]?.split(', ');
+        const servers = /^SQL on (.*)$/.exec(place)?.[1]?.split(', ');
         if (servers === undefined) throw new Error(`unknown place: ${place}`);
-        await Promise.all(
-          servers.map((name) => server.restartWith(name === 'the primary' ? server.port : Number(name.split(':')[1]), lines)),
-        );
+        for (const name of servers) await query(lines.join(' '), name === 'the primary' ? server.port : Number(name.split(':')[1]));
       }
       await settle();
     },

@@ -27,6 +27,8 @@ export const ORDINARY: Readonly<Record<Protocol, Readonly<Record<string, string>
   mysql: {
     'do 0': '[]',
     'show replica status': '[]',
+    'show replicas': '[]',
+    'show tables from': '[]',
     'show slave status': '[]',
     "show global variables like 'rpl_semi_sync%'": '[]',
     "show global status like 'rpl_semi_sync%'": '[]',

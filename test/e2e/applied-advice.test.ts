@@ -1,7 +1,7 @@
 /**
- * Follows the advice of `kvctl bench --database` on random topologies of real servers, and checks where acknowledged writes then are.
+ * Applies a row of `kvctl bench --database` on random topologies of real servers, and checks where acknowledged writes then are.
  * The failover at the end follows the conditions of the manual.
- * Everything that the test knows of the advice is read from the printed text.
+ * Everything that the test knows of the row is read from the printed text.
  *
  * A replica counts as down while its link is cut. Before a failover, the links of the survivors are cut, too, and are restored one by
  * one until the write is acknowledged, so that as few of them as possible have it.
@@ -13,7 +13,8 @@ import { Prng } from '../../src/lib/prng.ts';
 import { runHere } from '../cli/here.ts';
 import { MEASURED } from '../cli/kvctl.ts';
 import { hasMysql } from '../databases/existing-mariadb.ts';
-import { type Fleet, type Instruction, type Kind, pick, postgresFleet, redisFleet, semiSyncFleet } from '../databases/fleets.ts';
+import { type Fleet, type Kind, pick, postgresFleet, redisFleet, semiSyncFleet } from '../databases/fleets.ts';
+import { type PrintedRow, printedRows } from '../databases/printed-settings.ts';
 import { requireEngine, requireOrSkip } from '../support/require.ts';
 import { home, homePerTest } from './home-per-test.ts';
 
@@ -39,37 +40,6 @@ const USUAL_SEEDS = [20, 21, 52, 73];
 const { KVCTL_CASES: cases, KVCTL_SEED: first = 0 } = process.env;
 const SEEDS = cases === undefined ? USUAL_SEEDS : Array.from({ length: Number(cases) }, (_, index) => Number(first) + index);
 const CASES = SEEDS.map((seed) => [TURNS[seed % TURNS.length] ?? 'postgres', seed] as const);
-
-interface Claims {
-  readonly mayBeDown: number;
-  readonly quorum: number;
-  /** The names of the replicas of which `quorum` have each write. */
-  readonly members: readonly string[];
-  /** The zones outside which each write has a copy, and those without which writes miss their quorum. */
-  readonly leftZones: readonly string[];
-  readonly neededZones: readonly string[];
-  readonly instructions: readonly Instruction[];
-}
-
-/** Returns what the output says about the recommended setting, which may be the present one. */
-function claimsOf(output: string, names: readonly string[]): Claims {
-  const [headline = ''] = output.replaceAll(/\s+/g, ' ').split('Keeping these writes');
-  const own = headline.slice(headline.lastIndexOf('waits until '));
-  const [, first, number, list = ''] = /^waits until (the first )?(\d+ )?(?:connected )?(?:of )?(.*?) ha(?:s|ve) /.exec(own) ?? [];
-  const members = names.filter((name) => list.includes(`${name} (n`));
-  const block = /^To apply this setting.*\n((?: .*\n)+)/m.exec(output)?.[1] ?? '';
-  return {
-    mayBeDown: Number(/Writes go on while (\d+)/.exec(own)?.[1] ?? 0),
-    quorum: Number(number ?? (first === undefined ? members.length : 1)),
-    members,
-    leftZones: /has a copy outside zone (\w+)/.exec(own)?.slice(1) ?? [],
-    neededZones: /also happens without zone (.*?)\./.exec(own)?.[1]?.split(' or ') ?? [],
-    instructions: [...block.matchAll(/^ {2}(\S.*):\n((?: {4}.*\n)+)/gm)].map(([, place = '', lines = '']) => ({
-      place,
-      lines: lines.trim().split(/\n +/),
-    })),
-  };
-}
 
 function subsetsOf(values: readonly number[], size: number): number[][] {
   if (size === 0) return [[]];
@@ -100,7 +70,7 @@ test.for(CASES)('the printed setting of %s waits as printed: seed %d', { timeout
     rmSync(out, { recursive: true, force: true });
     const placed =
       zones === null ? [] : ['--zones', ['n1=a', ...connected.map((index) => `${fleet.names[index]}=${zones[index]}`)].join(',')];
-    const words = ['bench', '--database', fleet.url, '--writes', '3', '--out', out, ...placed];
+    const words = ['bench', '--database', fleet.url, '--writes', '3', '--wide', '--out', out, ...placed];
     const { exitCode, stdout, marked } = await runHere(home, words, { env: fleet.env });
     expect(MEASURED, marked).toContain(exitCode);
     return stdout;
@@ -108,22 +78,26 @@ test.for(CASES)('the printed setting of %s waits as printed: seed %d', { timeout
 
   const output = await bench();
   const story = `${kinds} in ${zones}, with ${fleet.description}\n${output}`;
-  expect(output, story).toContain('Recommended:');
-  const { instructions, ...claims } = claimsOf(output, fleet.names);
-  const { mayBeDown, quorum, leftZones, neededZones } = claims;
-  const members = connected.filter((index) => claims.members.includes(`${fleet.names[index]}`));
-  // The advice must also use what the topology offers, unless that would give up something of the present setting.
-  if (zones !== null && !output.includes('gives up'))
-    expect(leftZones, story).toEqual(promotable.some((index) => zones[index] !== 'a') ? ['a'] : []);
+  const rows = printedRows(output).filter(({ copies }) => copies > 1);
+  const canLeaveZone = zones !== null && promotable.some((index) => zones[index] !== 'a');
+  const row: PrintedRow | undefined = rows.find(({ leavesZone, label }) => leavesZone === canLeaveZone && label !== 'present') ?? rows[0];
+  if (row === undefined) throw new Error(`no row waits for a replica: ${story}`);
+  if (canLeaveZone) expect(row.leavesZone, story).toBe(true);
+  const { mayBeDown, copies, leavesZone } = row;
+  const quorum = copies - 1;
+  const names = (row.name.match(/n\d+/g) ?? []).map((id) => new RegExp(`^${id} +(\\S.*?)  `, 'm').exec(output)?.[1]);
+  const members = connected.filter((index) => names.includes(fleet.names[index]));
+  const leftZones = leavesZone ? ['a'] : [];
 
-  await fleet.apply(instructions);
-  if (database !== 'redis') expect(claimsOf(await bench(), fleet.names), story).toEqual({ ...claims, instructions: [] });
+  const persistence = { place: 'redis-cli on each server', lines: output.match(/(?<=`)CONFIG [^`]*/g) ?? [] };
+  await fleet.apply([...(database === 'redis' ? [persistence] : []), ...row.instructions]);
+  if (database !== 'redis') {
+    const after = await bench();
+    expect(printedRows(after)[0], `${story}\n${after}`).toMatchObject({ label: 'present', mayBeDown, copies, leavesZone });
+  }
 
-  const harmlessZones = ['b', 'c'].filter((zone) => !neededZones.includes(zone));
   // An ordered list waits for a standby whose link is cut until the server closes its connection.
-  const outages = /waits until the first(?!.*A write then)/.test(output.replaceAll(/\s+/g, ' '))
-    ? [[]]
-    : [...subsetsOf(members, mayBeDown), ...harmlessZones.map(inZone)];
+  const outages = row.name.startsWith('first') ? [[]] : subsetsOf(members, mayBeDown);
   for (const down of outages) {
     cutOnly(fleet, down);
     expect(await isAcknowledged(fleet.write(`without ${down}`), WRITE_MS), `a write without ${down}: ${story}`).toBe(true);

@@ -9,6 +9,7 @@ import { freePorts } from '../cluster/sandbox.ts';
 import { hasMysql, type OwnMariadb, startMariadb } from '../databases/existing-mariadb.ts';
 import { PASSWORD } from '../databases/existing-redis.ts';
 import { interrupt, SEEDS, type Subject } from '../databases/interruptions.ts';
+import { printedRows } from '../databases/printed-settings.ts';
 import { requireEngine, requireOrSkip } from '../support/require.ts';
 import { expectNoSecret, resultOf } from './existing-run.ts';
 import { home, homePerTest } from './home-per-test.ts';
@@ -49,10 +50,60 @@ describe.each(['mariadb', 'mysql'] as const)('%s', (kind) => {
     await server.set('enabled', 0);
     const { sweeps, database } = resultOf();
     expect(quorumsOf()).toEqual([0, 1, 2].slice(0, kind === 'mysql' ? 3 : 2).map((quorum) => [quorum, 5]));
-    for (const { quorum, avg_latency_ms: mean } of sweeps[0]?.results ?? []) expect(mean).toBeGreaterThan([0, 20, 60][quorum] as number);
+    const timed = sweeps[0]?.results.filter(({ avg_latency_ms: mean }) => mean !== null).map(({ quorum }) => quorum);
+    if (waitsFor === 1) expect(timed).toEqual([1]);
+    expect(sweeps[0]?.results[waitsFor]?.avg_latency_ms).toBeGreaterThan(20 * waitsFor);
     const replicas = server.standbyPorts.map((port) => ({ name: `127.0.0.1:${port}`, noted: 5 }));
     expect(database).toMatchObject({ replicas, waits_for: waitsFor, commit_levels: waitsFor === 0 ? [] : [{ successes: 5 }] });
     expectNoSecret(ran, PASSWORD, 's3cret');
+  });
+
+  test('a run does not write to a database that a replica lacks', async () => {
+    const [, second] = server.standbyPorts;
+    const url = urlOf().replace('/app', '/solo');
+    await server.query('create database solo; grant all on solo.* to bench@localhost');
+    await server.settle();
+    await server.query('set sql_log_bin = 0; drop database solo', second);
+    expect(await bench(url)).toMatchObject({ exitCode: 4, stderr: expect.stringContaining(`\`solo\` is missing on 127.0.0.1:${second}.`) });
+    await server.settle();
+
+    await server.query('set sql_log_bin = 0; create database solo; revoke all on solo.* from bench@localhost', second);
+    expect((await bench(url, '--dry-run')).stdout).not.toContain('is missing');
+  });
+
+  test.runIf(kind === 'mariadb')('a server that waits has only its measured latency, to which limits apply', async () => {
+    const acknowledge = (value: number) =>
+      server
+        .query(`set global rpl_semi_sync_slave_enabled = ${value}; stop slave; start slave`, server.standbyPorts[0])
+        .then(server.settle);
+    await acknowledge(0);
+    await server.set('enabled', 1);
+    onTestFinished(() => server.set('enabled', 0).then(() => acknowledge(1)));
+    const { stdout, exitCode } = await bench(urlOf(), '--expect', 'min<60');
+    expect(printedRows(stdout), stdout).toMatchObject([
+      { name: '1 of n3', mean: expect.stringMatching(/^\d/) },
+      { name: 'none', mean: '-' },
+      { name: '1 of n2,n3', mean: '-' },
+    ]);
+    expect(resultOf().database?.replicas).toMatchObject([{ lag_ms: null }, { lag_ms: null }]);
+    expect([exitCode, resultOf().expectations]).toMatchObject([99, [{ step: 'semi_sync=on', is_met: false }]]);
+  });
+
+  test.runIf(kind === 'mariadb')('a replica is timed only if kvctl has no shortcut to it, and if commits would not queue', async () => {
+    const link = server.links[1] as ProxyLink;
+    const estimateOf = async (port: number | undefined, ...more: string[]) => {
+      await bench(`${urlOf()}?replicas=127.0.0.1:${port}`, '--writes', '3', '--initial-warmup', '0', ...more);
+      return resultOf().database?.estimates?.[1];
+    };
+    link.delayMs = 500;
+    onTestFinished(() => {
+      link.delayMs = 60;
+      return server.set('wait_point', 'AFTER_COMMIT').then(server.settle);
+    });
+    expect(await estimateOf(server.standbyPorts[1])).toMatchObject({ ms: null, unknown_because: expect.stringContaining('way back') });
+    await server.set('wait_point', 'AFTER_SYNC');
+    const overlapping = await estimateOf(server.standbyPorts[0], '--separate-loads', '--concurrency', '2');
+    expect(overlapping).toMatchObject({ ms: null, unknown_because: expect.stringContaining('AFTER_SYNC') });
   });
 
   test.each(SEEDS)(

@@ -2,12 +2,14 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Client } from 'pg';
-import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import type { Sample } from '../../src/store/client/sample.ts';
 import { finished, MEASURED, type Ran } from '../cli/kvctl.ts';
 import { until } from '../cluster/sandbox.ts';
 import { adminOf, type OwnPostgres, PASSWORD, startPostgres } from '../databases/existing-postgres.ts';
 import { interrupt, SEEDS, type Subject } from '../databases/interruptions.ts';
+import { printedRows } from '../databases/printed-settings.ts';
+import { twoWayLink } from '../databases/two-way-link.ts';
 import { requireEngine, whyNoEngine } from '../support/require.ts';
 import { expectNoSecret, resultOf } from './existing-run.ts';
 import { home, homePerTest } from './home-per-test.ts';
@@ -105,7 +107,9 @@ test('--change-settings measures each quorum with writes of its own, changes no 
   expect(await stateOfServer()).toEqual(before);
   const { sweeps, database } = resultOf();
   expect([sweeps[0]?.results, database?.forecast]).toMatchObject([[0, 1, 2].map((quorum) => ({ quorum, successes: 20 })), []]);
-  for (const { quorum, avg_latency_ms: mean } of sweeps[0]?.results ?? []) expect(mean).toBeGreaterThan([0, 5, 25][quorum] as number);
+  // A standby of a busy machine can stall, and then has no estimate.
+  for (const { quorum, avg_latency_ms: mean } of sweeps[0]?.results ?? [])
+    if (mean !== null) expect(mean).toBeGreaterThan([0, 5, 25][quorum] as number);
 });
 
 test(
@@ -128,6 +132,56 @@ test(
   },
   60_000 + 60_000 * SEEDS.length,
 );
+
+async function waitFor(names: string): Promise<void> {
+  await configure(`alter system set synchronous_standby_names = '${names}'`);
+  onTestFinished(() => configure('alter system reset synchronous_standby_names'));
+  // Commits begin to wait only when the checkpointer has read the setting.
+  await server.query('checkpoint');
+}
+
+test('a distant kvctl measures the present setting, applies limits to it, and times no standby', async () => {
+  await waitFor('far');
+  using route = await twoWayLink(server.port, 10);
+  const { stdout, exitCode } = await bench(urlOf('bench', route.port), '--writes', '3', '--quorums', '1', '--expect', 'min<25');
+  const { database, sweeps, expectations } = resultOf();
+  const commits = database?.commit_levels.find(({ level }) => level === 'on');
+  expect(sweeps[0]?.answer?.advice?.present).toMatchObject({ ms: commits?.avg_latency_ms, is_estimated: false });
+  expect(printedRows(stdout).map(({ name, mean }) => `${name}: ${mean.replace(/[\d.]+/, 'ms')}`)).toEqual([
+    '1 of n2: ms',
+    'none: ~ms',
+    '1 of n2,n3: -',
+  ]);
+  expect(database?.replicas).toMatchObject([{ lag_ms: null }, { lag_ms: null }]);
+  expect([exitCode, expectations.at(-1)]).toMatchObject([99, { step: 'synchronous_commit=on', is_met: false }]);
+  expect(stdout).not.toMatch(/recommend/i);
+});
+
+test('a standby that stores nothing is no spare', async () => {
+  await waitFor('ANY 1 (near, far)');
+  const far = server.links[1]!;
+  far.isCut = true;
+  const { stdout } = await bench(urlOf(), '--writes', '1', '--initial-warmup', '0').finally(() => {
+    far.isCut = false;
+  });
+  expect(printedRows(stdout)[0], stdout).toMatchObject({ label: 'present', mayBeDown: 0 });
+  expect(stdout).toContain('not storing the writes of this run: far (n2)');
+  expect(resultOf().database?.replicas[0]).not.toHaveProperty('received_ms');
+  expect(resultOf().sweeps[0]?.results[1]).toMatchObject({ quorum: 1, may_be_away: 0 });
+});
+
+test('commits that fail at another level than the present one fail the run', async () => {
+  await configure('alter system set synchronous_commit = local');
+  onTestFinished(() => configure('alter system reset synchronous_commit'));
+  await waitFor('gone');
+  // Otherwise each of them waits for the timeout.
+  const canceling = setInterval(
+    () => void server.query(`select pg_cancel_backend(pid) from pg_stat_activity where wait_event = 'SyncRep'`),
+    300,
+  );
+  const ran = await bench(urlOf(), '--writes', '1', '--initial-warmup', '0').finally(() => clearInterval(canceling));
+  expect([ran.exitCode, resultOf().reason]).toEqual([1, '3 commits failed with synchronous_commit = remote_write, on and remote_apply']);
+});
 
 test('Ctrl-C cancels a commit of the run that hangs', async () => {
   await configure(`alter system set synchronous_standby_names = 'ANY 1 (far)'`);
@@ -188,6 +242,7 @@ test('if a standby dies during a run, only the quorums that need it fail (failur
   const { exitCode, stderr } = await ended;
   await server.revive(1);
   expect(exitCode, stderr).toBe(1);
+  expect(stderr).toContain('the standby far is no longer connected');
   const [none, one, two] = resultOf().sweeps[0]?.results ?? [];
   expect([none?.fails, one?.fails]).toEqual([0, 0]);
   expect(two?.errors).toMatchObject({ quorum_not_met: expect.any(Number) });

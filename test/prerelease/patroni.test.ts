@@ -97,11 +97,20 @@ test('a run under Patroni names it, begins with its setting, and prints no state
   await query(port, 'create role bench login in role pg_monitor');
   const [{ name } = {}] = await query(port, `select application_name as name from pg_stat_replication where sync_state = 'sync'`);
 
-  const words = ['bench', '--database', `postgres://bench@127.0.0.1:${port}/postgres`, '--writes', '10', '--out', join(home.path, 'run')];
+  const words = [
+    'bench',
+    '--database',
+    `postgres://bench@127.0.0.1:${port}/postgres`,
+    '--wide',
+    '--writes',
+    '10',
+    '--out',
+    join(home.path, 'run'),
+  ];
   const { exitCode, stdout, marked } = await runHere(home, words);
   expect(MEASURED, marked).toContain(exitCode);
   const text = stdout.replaceAll(/\s+/g, ' ');
   expect(text).toMatch(new RegExp(`waits until ${name} \\(n\\d\\) has stored it`));
-  expect(text).toContain('Patroni manages this server');
+  expect(text).toContain('Patroni seems to manage this server');
   expect(text).not.toMatch(/ALTER SYSTEM|Recommended:|loses no/);
 });

@@ -129,6 +129,11 @@ export class Recorder {
     }
   }
 
+  /** Judges the expectations of a load that is in no table. */
+  judgeLoad(step: string, evidence: RowEvidence): void {
+    this.#judge(step, rowMetrics(evidence));
+  }
+
   recordWarmUp(writes: number): void {
     this.#warmUpWrites = (this.#warmUpWrites ?? 0) + writes;
   }

@@ -3,7 +3,7 @@
 import { descriptorOf, traitsOf } from '../../databases/traits.ts';
 import { survivedFailures } from '../../lib/majority.ts';
 import { latencyOf, measured, type Sample, sequenceOf } from '../../store/client/sample.ts';
-import type { Placement } from './advice.ts';
+import { existingAdvice, type Placement } from './advice.ts';
 import { toleratedOutagesIn } from './metrics.ts';
 import { computeTradeoffs, type MeasuredCost, withRecommendation } from './quorum-tradeoffs.ts';
 import type { BenchResult, DatabaseResult, QuorumResult, QuorumTradeoffs, RunResult } from './result-schema.ts';
@@ -20,7 +20,7 @@ export function addTradeoffs(result: RunResult, samples: Samples): RunResult {
 
 /** Returns one table with its answer; another one as it is. */
 export function addSweepTradeoffs(sweep: BenchResult, samples: Samples, database?: DatabaseResult): BenchResult {
-  const placement: Placement = database === undefined ? sweep.cluster : { ...sweep.cluster, database };
+  const placement: Placement = database === undefined ? sweep.cluster : { ...sweep.cluster, existing: existingAdvice(database, sweep) };
   if (sweep.answer !== undefined) return { ...sweep, answer: completed(sweep.answer, sweep, placement) };
   if (sweep.sweep.parameter !== 'quorum') return sweep;
   const ids = followerIds(sweep.cluster);

@@ -1,22 +1,22 @@
 /** Gives the rules of a database (databases/advice) what a run or a forecast has found: the topology and the latencies. */
 import { advise, type Costs } from '../../databases/advice/advise.ts';
-import type { Latency } from '../../databases/advice/evaluate.ts';
-import type { Advice, Topology } from '../../databases/advice/topology.ts';
-import type { MeasuredDescriptor } from '../../databases/traits.ts';
+import { hasSameList } from '../../databases/advice/compare.ts';
+import { awaitedCount, type Latency, measuredLevelOf } from '../../databases/advice/evaluate.ts';
+import type { Advice, SettingLatency, Topology } from '../../databases/advice/topology.ts';
+import { descriptorOf, type MeasuredDescriptor } from '../../databases/traits.ts';
 import { delaysOf, recordedDelays } from '../../lib/delay-plan.ts';
-import type { Distribution } from '../../lib/distribution.ts';
 import { expectedKth } from '../stats/order-statistic.ts';
 import { isAlike } from './recommendation.ts';
-import type { DatabaseResult, QuorumTradeoffs } from './result-schema.ts';
+import type { BenchResult, DatabaseResult, QuorumTradeoffs } from './result-schema.ts';
 
 /** The nodes whose latencies an answer has. */
 export interface Placement {
   readonly nodes: readonly { readonly id: string; readonly zone?: string | undefined }[];
   readonly leader: string;
-  /** As a result records them. For an existing database, the medians of its replicas. */
+  /** As a result records them. */
   readonly delay: string;
   /** Present for an existing database. */
-  readonly database?: Pick<DatabaseResult, 'replicas' | 'topology'>;
+  readonly existing?: Advice | undefined;
 }
 
 const NOT_RECORDED: Topology = {
@@ -28,6 +28,7 @@ const NOT_RECORDED: Topology = {
 
 /** Returns the advice for this database, if its replicas were those of the answer. */
 export function adviceOf(record: MeasuredDescriptor, answer: Pick<QuorumTradeoffs, 'quorums'>, placement: Placement): Advice {
+  if (placement.existing !== undefined) return placement.existing;
   const { quorums } = answer;
   const costs: Costs = {
     quorums: quorums.filter(({ ms }) => ms != null).map(({ quorum }) => quorum),
@@ -37,8 +38,7 @@ export function adviceOf(record: MeasuredDescriptor, answer: Pick<QuorumTradeoff
   return advise(record, topologyOf(placement), costs);
 }
 
-export function topologyOf({ nodes, leader, database }: Placement): Topology {
-  if (database !== undefined) return database.topology ?? NOT_RECORDED;
+export function topologyOf({ nodes, leader }: Placement): Topology {
   const placed = (zone: string | undefined): { readonly zone?: string } => (zone === undefined ? {} : { zone });
   return {
     source: 'given',
@@ -47,32 +47,56 @@ export function topologyOf({ nodes, leader, database }: Placement): Topology {
   };
 }
 
-/** What a commit of PostgreSQL waits for at the levels for which the rows do not stand. */
-const STAGES: Readonly<Record<string, 'received_ms' | 'replayed_ms'>> = { remote_write: 'received_ms', remote_apply: 'replayed_ms' };
-
 /** The rows wait for the fastest of all followers. Any other latency is the cost of a write itself plus the delays that it waits for. */
-function latencyOf(rows: QuorumTradeoffs['quorums'], { nodes, leader, delay, database }: Placement): Latency {
+function latencyOf(rows: QuorumTradeoffs['quorums'], { nodes, leader, delay }: Placement): Latency {
   const followers = nodes.map(({ id }) => id).filter((id) => id !== leader);
-  const waitFor = (quorum: number, ids: readonly string[], stage?: (typeof STAGES)[string]): number | null => {
+  const waitFor = (quorum: number, ids: readonly string[]): number | null => {
     if (quorum === 0) return 0;
-    const times = (database?.replicas ?? []).flatMap((replica) =>
-      stage !== undefined && ids.includes(replica.id) ? (replica[stage] ?? []) : [],
-    );
-    const delays =
-      stage === undefined ? delaysOf(recordedDelays(delay), ids) : times.map((value): Distribution => ({ kind: 'constant', value }));
+    const delays = delaysOf(recordedDelays(delay), ids);
     return delays.length < ids.length || quorum > delays.length ? null : expectedKth(delays, quorum);
   };
-  return (quorum, ids, level = '') => {
-    // Such a commit does not even wait for the disk of the primary, as those of all rows do.
-    if (level === 'off') return { ms: null, is_estimated: true };
-    const stage = Object.hasOwn(STAGES, level) ? STAGES[level] : undefined;
+  return ({ quorum, replicas: ids }) => {
     const row = rows.find((each) => each.quorum === quorum);
-    const isOfAll = stage === undefined && ids.length === followers.length && followers.every((id) => ids.includes(id));
-    if (row !== undefined && (quorum === 0 || isOfAll)) return { ms: row.ms ?? null, is_estimated: false };
+    if (row !== undefined && (quorum === 0 || ids.length === followers.length)) return { ms: row.ms ?? null, is_estimated: false };
     const lowest = rows.find(({ ms }) => ms != null);
     const lowestWaitMs = lowest === undefined ? null : waitFor(lowest.quorum, followers);
-    const waitMs = waitFor(quorum, ids, stage);
+    const waitMs = waitFor(quorum, ids);
     if (lowest?.ms == null || lowestWaitMs === null || waitMs === null) return { ms: null, is_estimated: true };
     return { ms: Math.max(0, lowest.ms - lowestWaitMs) + waitMs, is_estimated: true };
+  };
+}
+
+/** Evaluates the settings of an existing database. */
+export function existingAdvice(database: DatabaseResult, sweep: BenchResult): Advice | undefined {
+  const record = descriptorOf(sweep.cluster.store);
+  const quorums = sweep.results.filter(({ successes }) => successes > 0).map(({ quorum }) => quorum);
+  const costs = { quorums: quorums.toSorted((a, b) => a - b), latency: existingLatency(database, sweep), isAlike: () => false };
+  return record === null ? undefined : advise(record, database.topology ?? NOT_RECORDED, costs);
+}
+
+/** The latency of the present setting is that of real commits, or unknown. */
+export function existingLatency(
+  { topology, commit_levels: levels, estimates, replicas }: DatabaseResult,
+  { results }: BenchResult,
+): Latency {
+  const present = topology?.present;
+  const measured = (row: { readonly avg_latency_ms: number | null } | undefined): ReturnType<Latency> => ({
+    ms: row?.avg_latency_ms ?? null,
+    is_estimated: false,
+    ...(row?.avg_latency_ms == null ? { unknown_because: 'no commit with this setting was completed' } : {}),
+  });
+  return (setting) => {
+    const row = results.find(({ quorum }) => quorum === awaitedCount(setting));
+    if (present === undefined) return measured(row);
+    if (hasSameList(present, setting) || present.quorum + setting.quorum === 0) {
+      const isLocal = awaitedCount(setting) === 0 && setting.level !== 'off';
+      return measured(levels.find(({ level }) => level === measuredLevelOf(setting)) ?? (isLocal ? row : undefined));
+    }
+    const isRow = setting.quorum === 0 || (replicas.every(({ id }) => setting.replicas.includes(id)) && measuredLevelOf(setting) === 'on');
+    const older = isRow
+      ? measured(row)
+      : { ms: null, unknown_because: 'an earlier version of kvctl made this run, and estimated it from medians' };
+    const { ms, unknown_because, times_out }: SettingLatency = estimates?.find((each) => hasSameList(each, setting)) ?? older;
+    return { ms, unknown_because, times_out, is_estimated: true };
   };
 }

@@ -15,6 +15,8 @@ export interface ObservedWrite {
   readonly sample: Sample;
   /** How long each replica took to have it, by its id, from when the primary had it; null: it did not get it in time. */
   readonly lags: ReadonlyMap<string, Ms | null>;
+  /** The same for what a commit waits for at the present level of PostgreSQL, if that is not the flush. */
+  readonly levelLags?: ReadonlyMap<string, Ms | null> | undefined;
 }
 
 /** Returns how long the write would have waited for k replicas; null if fewer got it. */

@@ -3,7 +3,7 @@
  * result-schema.ts.
  */
 import { z } from 'zod';
-import { topologySchema } from '../../databases/advice/topology.ts';
+import { latencySchema, topologySchema } from '../../databases/advice/topology.ts';
 import type { Judgement } from '../../history/judgement.ts';
 
 const number = z.number();
@@ -140,6 +140,8 @@ export const databaseSchema = z.object({
   topology: topologySchema.optional(),
   /** The quorums whose rows are computed from the writes of quorum 0. */
   forecast: z.array(count),
+  /** The latency of each setting that is compared; absent where each write has its own quorum, and in runs of older versions. */
+  estimates: z.array(latencySchema.extend({ quorum: count, replicas: z.array(z.string()) })).optional(),
   /** Medians of the quorums that were computed from the writes of quorum 0 and also measured. */
   compared: z.array(z.object({ quorum: count, forecast_ms: number, waited_ms: number })),
   /** How much longer a write takes on average because writers share rows (stats/row-locks.ts); absent without row locks. */

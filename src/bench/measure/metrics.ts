@@ -91,7 +91,7 @@ export const METRICS: readonly Metric[] = [
   { csv: 'lost', names: ['lost'], value: (row) => row.lost ?? null },
   // 0 where the gap was not over, and would have been longer in a longer load.
   { csv: 'gap_is_over', value: (row) => (row.gap == null ? null : Number(row.gap.is_over)) },
-  { csv: 'may_be_away', value: toleratedOutagesIn },
+  { csv: 'may_be_away', value: (row) => row.may_be_away ?? toleratedOutagesIn(row) },
 ];
 
 /** Returns the row of the reads, whose metrics are among those of the writes. */

@@ -118,7 +118,7 @@ export function withRecommendation(tradeoffs: QuorumTradeoffs, placement: Placem
   const quorums = tradeoffs.quorums.map((row) => {
     const setting = candidateAt(postgresAdvice, row.quorum)?.setting;
     // The replica names of an existing database of another kind mean nothing in a PostgreSQL setting.
-    const isOtherDatabase = placement.database !== undefined && tradeoffs.store !== 'postgres';
+    const isOtherDatabase = placement.existing !== undefined && tradeoffs.store !== 'postgres';
     if (setting === undefined || isOtherDatabase) return row;
     return { ...row, settings: { ...row.settings, postgresql: DESCRIPTORS.postgres.advice.settingOf(setting, postgresAdvice.topology) } };
   });
@@ -144,7 +144,9 @@ function withAdviceFigures(quorums: QuorumTradeoffs['quorums'], advice: Advice):
       may_be_away: candidate.may_be_down,
     };
     const previous = candidateAt(advice, quorums[index - 1]?.quorum ?? -1);
-    if (!candidate.is_estimated && previous?.is_estimated !== true) return { ...row, ...figures };
+    // The increases of an existing database stay those of its rows, which come from the same writes.
+    if (advice.topology.source === 'observed' || (!candidate.is_estimated && previous?.is_estimated !== true))
+      return { ...row, ...figures };
     if (previous?.ms == null || candidate.ms === null) return { ...row, ...figures, waits_for: null, more: null };
     const more = latencyIncrease(
       { quorum: previous.setting.quorum, forecastMs: previous.ms },

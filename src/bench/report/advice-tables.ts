@@ -1,10 +1,12 @@
-/** The evaluated settings of a database as a table, and the lines that set the recommended one. */
+/** The evaluated settings of a database as a table, and the lines that set them. */
 import { isSameSetting, type Loss, lossesOf } from '../../databases/advice/compare.ts';
-import { leavesZone } from '../../databases/advice/evaluate.ts';
+import { awaitedCount, leavesZone } from '../../databases/advice/evaluate.ts';
 import type { Advice, ConfigLine, Evaluation, Topology } from '../../databases/advice/topology.ts';
-import { traitsOf } from '../../databases/traits.ts';
-import { count } from '../../lib/text.ts';
+import { descriptorOf, traitsOf } from '../../databases/traits.ts';
+import { count, list } from '../../lib/text.ts';
+import type { MeasuredStore } from '../../store/api/store.ts';
 import type { QuorumTradeoffs } from '../measure/result-schema.ts';
+import { decimalsFor } from './format.ts';
 import { type ColumnDefinition, type Table, tableOf } from './table.ts';
 
 /**
@@ -20,27 +22,40 @@ export function hasSettingsTable({ advice, source }: QuorumTradeoffs): boolean {
 /** A longer list would not let the table fit 80 columns. */
 const MOST_LISTED = 5;
 
-function awaitedText({ setting: { quorum, replicas, is_ordered: isOrdered }, copies }: Evaluation): string {
-  if (copies === 1) return 'none';
+function awaitedText({ setting }: Evaluation): string {
+  const { quorum, replicas, is_ordered: isOrdered } = setting;
+  if (awaitedCount(setting) === 0) return 'none';
   const isRange = replicas.length > MOST_LISTED && replicas.every((id, index) => id === `n${index + 2}`);
   const ids = isRange ? `n2…${replicas.at(-1)}` : replicas.join(',');
   return `${isOrdered && quorum < replicas.length ? 'first ' : ''}${quorum} of ${ids || 'none'}`;
 }
 
-/** Returns the present setting, and then all other candidates; null if they have no table, or if none was evaluated. */
-export function candidatesTable(answer: QuorumTradeoffs): Table | null {
-  const { advice } = answer;
-  if (advice === undefined || !hasSettingsTable(answer) || advice.candidates.length === 0) return null;
-  const { present, candidates, chosen, topology } = advice;
-  const isChosen = ({ setting }: Evaluation): boolean => chosen !== null && isSameSetting(setting, chosen.setting);
-  const isPresent = ({ setting, copies }: Evaluation): boolean =>
-    present !== null && (isSameSetting(setting, present.setting) || (copies === 1 && present.copies === 1));
-  const rows = [...(present === null ? [] : [present]), ...candidates.filter((candidate) => !isPresent(candidate))];
+/** Returns the candidates that differ from the present setting. */
+function alternativesOf({ present, candidates }: Advice): readonly Evaluation[] {
+  const isPresent = ({ setting }: Evaluation): boolean =>
+    present !== null && (isSameSetting(setting, present.setting) || awaitedCount(setting) + awaitedCount(present.setting) === 0);
+  return candidates.filter((candidate) => !isPresent(candidate));
+}
+
+export const ESTIMATE_MARK = '~';
+
+/** Returns the present setting, and then all others; null if none was evaluated. An existing database gets no recommendation. */
+export function candidatesTable(advice: Advice, store: MeasuredStore): Table | null {
+  if (advice.candidates.length === 0) return null;
+  const { present, chosen, topology } = advice;
+  const isExisting = topology.source === 'observed';
+  const isChosen = ({ setting }: Evaluation): boolean => !isExisting && chosen !== null && isSameSetting(setting, chosen.setting);
+  const rows = [...(present === null ? [] : [present]), ...alternativesOf(advice)];
   const labelOf = (row: Evaluation): string => {
-    const losses = row === present ? [] : lossTexts(row, topology);
-    const labels = [row === present && 'present', isChosen(row) && 'recommended', losses.length > 0 && `gives up ${losses.join(', ')}`];
-    return labels.filter((label) => label !== false).join(', ');
+    if (row === present) return 'present';
+    if (row.times_out) return 'times out';
+    if (isChosen(row)) return 'recommended';
+    const losses = lossTexts(row, topology);
+    return losses.length === 0 ? '' : `gives up ${losses.join(', ')}`;
   };
+  const decimals = decimalsFor(Math.max(0, ...rows.map(({ ms }) => ms ?? 0)));
+  const meanOf = ({ ms, is_estimated: isEstimated }: Evaluation): string | null =>
+    ms === null ? null : `${isExisting && isEstimated ? ESTIMATE_MARK : ''}${ms.toFixed(decimals)}`;
   const { zone } = topology.primary;
   const outside: ColumnDefinition<Evaluation> = {
     heading: `copy outside zone ${zone}`,
@@ -49,14 +64,32 @@ export function candidatesTable(answer: QuorumTradeoffs): Table | null {
   };
   const columns: readonly ColumnDefinition<Evaluation>[] = [
     { heading: 'waits for', value: awaitedText },
-    { heading: 'mean', unit: 'ms', wrapAt: 4, isNumber: true, value: ({ ms }) => ms },
+    { heading: 'mean', unit: 'ms', wrapAt: 4, isNumber: true, value: meanOf },
     // The copies are the first to be left out, because they follow from the quorum.
     { heading: 'copies', isNumber: true, priority: 'high', value: ({ copies, commits_hang: hangs }) => (hangs ? null : `${copies}`) },
     { heading: 'may be down', wrapAt: 6, isNumber: true, value: ({ may_be_down: mayBeDown }) => `${mayBeDown}` },
     ...(zone === undefined ? [] : [outside]),
-    { heading: 'setting', isBrief: true, value: labelOf },
+    ...(rows.some((row) => labelOf(row) !== '') ? [{ heading: 'setting', isBrief: true, value: labelOf }] : []),
   ];
-  return { ...tableOf(columns, rows, notesOf(advice)), chosenRow: rows.findIndex(isChosen) };
+  const hasEstimate = rows.some((row) => meanOf(row)?.startsWith(ESTIMATE_MARK));
+  const notes = [
+    ...(hasEstimate ? [estimateNote(store)] : []),
+    ...unknownNotes(rows),
+    ...notesOf(advice),
+    ...(isExisting && changesOf(advice, store).length > 0 ? ['The report and `--wide` show the statements for each row.'] : []),
+  ];
+  return { ...tableOf(columns, rows, notes), chosenRow: rows.findIndex((row) => row === present || isChosen(row)) };
+}
+
+export function estimateNote(store: MeasuredStore): string {
+  const common = `${ESTIMATE_MARK} marks an estimate. It assumes that links and other clients behave as in this run, and that writers do not share rows.`;
+  return [common, descriptorOf(store)?.report.assumption ?? []].flat().join(' ');
+}
+
+function unknownNotes(rows: readonly Evaluation[]): readonly string[] {
+  return [...Map.groupBy(rows, (row) => row.unknown_because)].flatMap(([reason, own]) =>
+    reason === undefined ? [] : `No latency for ${list(own.map((row) => `"${awaitedText(row)}"`))}, because ${reason}.`,
+  );
 }
 
 /** Leaves out the losses that follow from another one. */
@@ -80,47 +113,66 @@ function lossTexts({ setting }: Evaluation, topology: Topology): readonly string
   return losses.flatMap(textsOf);
 }
 
-function notesOf({ topology: { primary, replicas, source }, candidates }: Advice): readonly string[] {
+function notesOf({ topology: { primary, replicas, source }, candidates, present }: Advice): readonly string[] {
   const level = candidates[0]?.setting.level;
   const zones = ['n1', ...replicas.map(({ id }) => id)].map((id) => `${id}=…`).join(',');
   return [
     'The copies include that of the primary.',
-    ...(level === undefined ? [] : [`The rows hold for sessions with synchronous_commit = ${level}.`]),
+    ...(level === undefined
+      ? []
+      : [
+          `The ${present === null || present.setting.level === level ? '' : 'other '}rows hold for sessions with synchronous_commit = ${level}.`,
+        ]),
     ...(primary.zone === undefined && source === 'observed'
       ? [`If nodes can fail together, name their zones with \`--zones ${zones}\`.`]
       : []),
   ];
 }
 
-const UNLESS_MANAGED = 'unless a failover manager or an operator manages it';
+export const UNLESS_MANAGED = 'unless a failover manager or an operator manages it';
 
-/** Returns the lines for a terminal, with nothing else in the lines that are copied; null if there is nothing to set. */
-export function linesText(answer: QuorumTradeoffs): string | null {
-  const { advice } = answer;
-  if (advice === undefined || advice.lines.length === 0) return null;
-  const places = [...Map.groupBy(advice.lines, ({ place }) => place)];
-  const lines = places.flatMap(([place, own]) => [`  ${place}:`, ...own.map(({ text }) => `    ${text}`)]);
-  return [`To apply this setting, ${UNLESS_MANAGED}`, ...lines, ...linesNotes(answer)].join('\n');
+/** Returns the statements that lead from the present setting of an existing database to each other row. */
+export function changesOf(
+  advice: Advice,
+  store: MeasuredStore,
+): readonly { readonly title: string; readonly lines: readonly ConfigLine[] }[] {
+  const { topology, present } = advice;
+  const record = descriptorOf(store);
+  if (record === null || topology.manager?.owns_setting) return [];
+  // The warning about a primary that is not persistent has its own commands.
+  return alternativesOf(advice)
+    .filter(({ setting }) => present !== null || setting.quorum > 0)
+    .map((row) => ({
+      title: `To wait for ${awaitedText(row)}`,
+      lines: record.advice.linesOf({ ...row.setting, enables_persistence: false }, topology),
+    }));
 }
 
-/** Returns the lines for a report; null if there is nothing to set. */
-export function linesTable(answer: QuorumTradeoffs): Table | null {
-  const { advice } = answer;
-  if (advice === undefined || advice.lines.length === 0) return null;
+/** Returns the lines for a terminal, with nothing else in the lines that are copied. */
+export function linesText(lines: readonly ConfigLine[]): string {
+  return lines
+    .flatMap(({ place, text }, index) => [...(place === lines[index - 1]?.place ? [] : [`  ${place}:`]), `    ${text}`])
+    .join('\n');
+}
+
+export function linesTable(lines: readonly ConfigLine[], heading: string, notes: readonly string[] = []): Table {
   const columns: readonly ColumnDefinition<ConfigLine>[] = [
     { heading: 'where', value: ({ place }) => place },
-    { heading: `setting, ${UNLESS_MANAGED}`, isBrief: true, value: ({ text }) => text },
+    { heading, isBrief: true, value: ({ text }) => text },
   ];
-  return tableOf(columns, advice.lines, linesNotes(answer));
+  return tableOf(columns, lines, notes);
 }
 
-function linesNotes({ store = 'sqlite' }: QuorumTradeoffs): readonly string[] {
+const SEMI_SYNC_NOTES = {
+  given: 'Then run STOP REPLICA; START REPLICA on each replica: commits are unprotected until it has reconnected to the primary.',
+  observed: 'SET GLOBAL lasts until a restart, so also add each value to my.cnf.',
+};
+
+export function linesNotes(store: MeasuredStore, { source }: Topology): readonly string[] {
   const { hasQuorumPerWrite, withoutQuorum } = traitsOf(store);
   if (hasQuorumPerWrite) return [];
-  const reconnect =
-    'Then run STOP REPLICA; START REPLICA on each replica: commits are unprotected until it has reconnected to the primary.';
   return [
-    ...(withoutQuorum === 'waits for a time' ? [reconnect] : []),
+    ...(withoutQuorum === 'waits for a time' ? [SEMI_SYNC_NOTES[source]] : []),
     'Settings are not replicated, so a promoted replica needs its own.',
   ];
 }

@@ -1,9 +1,13 @@
 /** The parts of a report that only an existing database has: its replicas, and how its values were measured. */
+
+import { measuredLevelOf } from '../../databases/advice/evaluate.ts';
+import type { Advice } from '../../databases/advice/topology.ts';
 import { descriptorOf, levelNameOf, type MeasuredDescriptor, traitsOf } from '../../databases/traits.ts';
 import { capitalised, count } from '../../lib/text.ts';
+import { existingLatency } from '../measure/advice.ts';
 import type { BenchCluster, BenchResult, DatabaseResult, RunResult } from '../measure/result-schema.ts';
-import type { Headline } from './document.ts';
-import { explainChoice, explainObstacle } from './explain/advice.ts';
+import { type Headline, headlineFrom } from './document.ts';
+import { explainExisting } from './explain/advice.ts';
 import { ms, percent, quorums } from './format.ts';
 import { type ColumnDefinition, type Table, tableOf } from './table.ts';
 
@@ -55,7 +59,7 @@ export function databaseTables({ database, sweeps }: RunResult): readonly (reado
   const hasStages = replicas.some(({ replayed_ms: replayed }) => replayed !== undefined);
   const columns = [
     ...REPLICA_COLUMNS,
-    ...(replicas.some(({ noted }) => noted > 0) ? LAG_COLUMNS : []),
+    ...(replicas.some(({ lag_ms: lag }) => lag !== null) ? LAG_COLUMNS : []),
     ...(hasStages ? STAGE_COLUMNS : []),
   ];
   const named: ColumnDefinition<Level> = { heading: levelNameOf(sweeps[0]?.cluster.store), value: ({ level }) => level };
@@ -77,74 +81,53 @@ function stageNotes(sweeps: RunResult['sweeps']): readonly string[] {
 }
 
 /** Returns none for a run on another cluster. */
-export function explainDatabase({ database, sweeps }: Pick<RunResult, 'database' | 'sweeps'>): readonly string[] {
-  if (database === undefined) return [];
-  const { forecast, compared, limits, row_locks: locks } = database;
-  const record = measuredRecord(sweeps);
-  const far = compared.filter((row) => distanceOf(row) > CLOSE);
+export function explainDatabase({ database }: Pick<RunResult, 'database'>): readonly string[] {
+  const far = (database?.compared ?? []).filter((row) => distanceOf(row) > CLOSE).map(({ quorum }) => quorum);
   return [
-    ...(forecast.length === 0
-      ? []
-      : [
-          `${capitalised(quorums(forecast))} ${forecast.length === 1 ? 'is' : 'are'} computed from the writes of quorum 0. ` +
-            `${record?.report.forecast ?? ''} No setting was changed.`,
-        ]),
-    ...(far.length === 0
-      ? []
-      : [`At ${quorums(far.map(({ quorum }) => quorum))} the forecast differs from the measurement by more than 10 %.`]),
-    ...explainLocks(locks, record?.traits.title ?? 'The server'),
-    ...limits.map((text) => `${capitalised(text)}.`),
+    ...(far.length === 0 ? [] : [`At ${quorums(far)} the forecast differs from the measurement by more than 10 %.`]),
+    ...(database?.limits ?? []).map((text) => `${capitalised(text)}.`),
   ];
 }
 
-/** Describes the highest quorum, where locks cost most. */
-function explainLocks(locks: DatabaseResult['row_locks'], title: string): readonly string[] {
-  const worst = locks?.waits.reduce((a, b) => (b.wait_ms > a.wait_ms ? b : a));
-  if (locks === undefined || worst === undefined || worst.quorum === 0) return [];
-  const { writers, keys } = locks;
-  return [
-    `${title} keeps a row locked until its commit returns. If ${writers} clients write to the same ${count(keys, 'row')}, the locks add ` +
-      `${ms(worst.wait_ms)} at quorum ${worst.quorum}, according to the model. Writes to different rows are not affected.`,
-  ];
+/** Returns the quorums whose latencies are computed from the times of the replicas. A semi-synchronous server has none. */
+export function estimatedQuorums({ database, sweeps: [sweep] }: Pick<RunResult, 'database' | 'sweeps'>): readonly number[] {
+  if (database === undefined || sweep === undefined) return [];
+  const { namesReplicas, withoutQuorum } = traitsOf(sweep.cluster.store);
+  const rows = namesReplicas ? sweep.results.filter((row) => row.avg_latency_ms !== null).map(({ quorum }) => quorum) : [];
+  return rows.filter((quorum) => quorum !== (withoutQuorum === 'waits for a time' ? (database.waits_for ?? 0) : 0));
 }
 
 /**
- * Begins with what matters more than a quorum: that no write succeeds now, or that a restart deletes all data. The present setting
- * and the recommendation follow, or the reason why there is none.
+ * Begins with what matters more than a quorum: that no write succeeds now, or that a restart deletes all data. The present setting follows.
+ * @param conclusion what the rows show, for a database without such a setting
  */
-export function databaseHeadline(database: DatabaseResult, sweep: BenchResult, found: Headline): Headline {
-  const { outage, risk } = database;
-  // Without the missing replicas, there is nothing to recommend.
+export function databaseHeadline(
+  database: DatabaseResult,
+  sweep: BenchResult,
+  advice: Advice | undefined,
+  conclusion: readonly string[],
+): Headline {
+  const { outage, risk, topology, commit_levels: levels } = database;
+  const risks = risk === undefined ? [] : [risk];
   if (outage !== undefined)
-    return sentences(outage, risk, 'The values below are of the connected replicas, and of writes that do not wait for the others.');
-  const { text, reason } = adviceHeadline(database, sweep) ?? withoutChoice(database, sweep, found);
-  return risk === undefined ? sentences(text, reason) : sentences(risk, text, reason);
-}
-
-/** Returns null if no setting was evaluated. */
-function adviceHeadline({ commit_levels: levels }: DatabaseResult, { answer }: BenchResult): Headline | null {
-  if (answer?.advice === undefined) return null;
-  const { present, chosen } = answer.advice;
-  const [text, ...others] = present === null && chosen === null ? [] : explainChoice(answer, chosen, '', 0);
-  if (text === undefined) return null;
+    return headlineFrom([
+      outage,
+      ...risks,
+      'The values below are of the connected replicas, and of writes that do not wait for the others.',
+    ]);
+  const described = advice === undefined || topology === undefined ? [] : explainExisting(advice, sweep.cluster.store);
+  const setting = topology?.present;
+  if (setting === undefined) return headlineFrom([...risks, ...conclusion, ...described]);
   // A receiver can be connected and still acknowledge nothing, which only a commit shows.
-  const own = levels.find(({ level }) => level === (present?.setting.level ?? 'on'));
-  if (own === undefined || own.successes > 0 || own.requests === 0 || present?.commits_hang) return sentences(text, ...others);
-  return sentences(
-    'Commits hang now: none with the present settings returned during the run.',
-    'Repair the replicas that they wait for, or choose a setting without them, which gives up their copies.',
-  );
-}
-
-/** A run with a single row has no answer. */
-function withoutChoice({ topology }: DatabaseResult, { results: [row] }: BenchResult, found: Headline): Headline {
-  const reasons = topology === undefined ? null : explainObstacle(topology);
-  if (reasons === null || row?.avg_latency_ms == null) return found;
-  return sentences(`A write that waited for no replica took ${ms(row.avg_latency_ms)} on average.`, ...reasons);
-}
-
-function sentences(text: string, ...others: readonly (string | undefined)[]): Headline {
-  return { text, reason: others.filter((other) => other !== undefined && other !== '').join(' ') };
+  const own = levels.find(({ level }) => level === measuredLevelOf(setting));
+  if (own?.successes === 0 && own.requests > 0 && !advice?.present?.commits_hang)
+    return headlineFrom([
+      ...risks,
+      'Commits hang now: none with the present settings returned during the run.',
+      'Repair the replicas that they wait for, or choose a setting without them, which gives up their copies.',
+    ]);
+  const took = advice?.present ? null : existingLatency(database, sweep)(setting).ms;
+  return headlineFrom([...risks, ...(took === null ? [] : [`Now a write of this user takes ${ms(took)}.`]), ...described]);
 }
 
 export function databaseTitle({ version, replicas }: DatabaseResult): string {

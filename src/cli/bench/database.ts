@@ -1,7 +1,7 @@
 /** `kvctl bench --database`: reads what an existing database is like, reports what a run would do there, and plans it. */
 
 import { checkLoad, type LoadOptions } from '../../bench/plan/load.ts';
-import { describeDatabase, planDatabase, spaceProblem } from '../../bench/testbeds/database/plan.ts';
+import { describeDatabase, isOneByOne, planDatabase, spaceProblem, subjectsOf } from '../../bench/testbeds/database/plan.ts';
 import { DatabaseTestbed } from '../../bench/testbeds/database/testbed.ts';
 import { DEFAULT_SEED } from '../../cluster/spec/spec.ts';
 import { type Address, parseAddress } from '../../databases/address.ts';
@@ -72,7 +72,7 @@ async function run(context: Context, options: DatabaseRequest): Promise<number> 
   const { found, levels } = await inspect(address);
   if (!isForecast) requireWritable(found);
   const planned = planDatabase({ found, load, seed, rows: rowsOf(found, options), levels, initialWarmUp: options.initialWarmUp });
-  const limited = withLimits(planned, options.failOn);
+  const limited = withLimits(planned, options.failOn, (threshold) => subjectsOf(found, planned, threshold));
   const unmeasured = (found.topology?.replicas ?? []).slice(found.replicas.length).map((replica) => ({ ...replica, isOptional: true }));
   // Zones of hidden replicas cannot be checked. The output names what hides them, and has no setting.
   const zones = found.hidesReplicas ? undefined : options.zones;
@@ -131,16 +131,16 @@ function rowsOf(found: FoundDatabase, { quorums: wanted, hasSeparateLoads, load 
   if (highest > most && found.hidesReplicas)
     throw usage(`--quorums: quorum ${highest} cannot be measured, because kvctl does not see all replicas: ${found.limits.join('; ')}`);
   if (highest > most) throw usage(`--quorums: expected at most ${most}${reason}, got ${highest}`);
-  const isOneByOne = load.concurrency === 1 && load.rate === null && load.readShare === 0;
-  const method = hasQuorumPerWrite ? 'waited' : methodWithoutQuorum(hasSeparateLoads, isOneByOne, load);
+  const method = hasQuorumPerWrite ? 'waited' : methodWithoutQuorum(hasSeparateLoads, load);
   // All rows of a table have the same load.
-  const first = isOneByOne || method === 'forecast' ? 'single' : method;
+  const first = isOneByOne(load) || method === 'forecast' ? 'single' : method;
   return [{ quorum: 0, method: first }, ...quorums.filter((quorum) => quorum > 0).map((quorum): DatabaseRow => ({ quorum, method }))];
 }
 
 /** Returns how the quorums of a server are measured that has one setting for all writes. Throws `usage`. */
-function methodWithoutQuorum(hasSeparateLoads: boolean, isOneByOne: boolean, { rate, readShare }: LoadOptions): DatabaseRow['method'] {
-  if (hasSeparateLoads) return isOneByOne ? 'single' : 'observed';
+function methodWithoutQuorum(hasSeparateLoads: boolean, load: LoadOptions): DatabaseRow['method'] {
+  const { rate, readShare } = load;
+  if (hasSeparateLoads) return isOneByOne(load) ? 'single' : 'observed';
   if (rate === null && readShare === 0) return 'forecast';
   const name = rate === null ? '--read-share' : '--rate';
   throw usage(`${name} requires --separate-loads, which measures each quorum with a separate load`);

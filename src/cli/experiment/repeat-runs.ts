@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { type Spread, spreadOf } from '../../bench/measure/run-variance.ts';
 import { describeUnmet, unmetOf } from '../../bench/measure/run-verdict.ts';
 import type { MeasuredRun } from '../../bench/measure-run.ts';
+import { estimatedQuorums } from '../../bench/report/existing-database.ts';
 import { markdownTable } from '../../bench/report/formats/markdown.ts';
 import { repeatedParityTable } from '../../bench/report/parity-table.ts';
 import { type ColumnDefinition, type Table, tableOf } from '../../bench/report/table.ts';
@@ -58,7 +59,7 @@ export async function runRepeatedly(
     }
   }
   const spread = spreadOf(runs.map(({ result }) => result));
-  const table = spreadTable(spread);
+  const table = spreadTable(spread, [...new Set(runs.flatMap(({ result }) => estimatedQuorums(result)))]);
   const parity = repeatedParityTable(runs.map(({ result }) => result));
   const tables = [{ title: 'Latency: spread between the runs', table }, ...(parity === null ? [] : [parity])];
   const text = (): string[] => tables.map((each) => `${out.paint('bold', each.title)}\n${out.reportTable(each.table)}`);
@@ -78,8 +79,9 @@ export function seedOfRun(first: number, run: number): number {
   return (first + run - 1) % Number.MAX_SAFE_INTEGER;
 }
 
-function spreadTable(spread: readonly Spread[]): Table {
+function spreadTable(spread: readonly Spread[], estimated: readonly number[]): Table {
   const notes = [
+    ...(estimated.length === 0 ? [] : [`The latencies are estimates for quorum ${estimated.join(', ')}.`]),
     'mean: average of the mean latencies of the runs. ±95 %: how far it may be from the average of very many runs.',
     'Two single runs may be as far apart as lowest and highest, and further, although nothing was changed.',
   ];

@@ -75,12 +75,18 @@ export function reversedLimitWarnings(limits: readonly RowLimit[]): string[] {
     });
 }
 
-/** Adds the limits to a plan. Throws `usage` if one applies to no row, because it would look like a success. */
-export function withLimits<Plan extends ExperimentPlan>(plan: Plan, limits: readonly RowLimit[]): Plan {
-  // The levels of an existing PostgreSQL are measured in no table.
-  const names = rowsOf(plan).flatMap(({ step, sweep }) => (sweep === null ? [] : [step]));
+/**
+ * Adds the limits to a plan. Throws `usage` if one applies to no row, because it would look like a success.
+ * @param subjectsOf returns the rows of a limit that names none; by default all
+ */
+export function withLimits<Plan extends ExperimentPlan>(
+  plan: Plan,
+  limits: readonly RowLimit[],
+  subjectsOf?: (threshold: Threshold) => readonly string[],
+): Plan {
+  const names = rowsOf(plan).map(({ step }) => step);
   const expectations = limits.flatMap(({ option, row, threshold }): Expectation[] => {
-    const concerned = names.filter((name) => row === null || ` ${name}`.endsWith(` ${row}`));
+    const concerned = row === null ? (subjectsOf?.(threshold) ?? names) : names.filter((name) => ` ${name}`.endsWith(` ${row}`));
     if (concerned.length === 0) throw usage(`${option}: expected a row among ${names.join(', ')}, got ${row}`);
     return concerned.map((subject) => ({ subject, threshold }));
   });

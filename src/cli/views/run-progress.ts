@@ -63,7 +63,7 @@ function setupAndTeardown({ testbed }: ExperimentPlan): readonly [setup: string,
     case 'running':
       return ['reading quorum and network of the cluster', 'restoring its settings, and deleting the keys of the run'];
     case 'database':
-      return ['preparing the database', 'leaving the database as it was'];
+      return ['preparing the database', 'checking the replicas, and removing what the run wrote'];
     case 'program':
       if (testbed.isStarted) return [`building and starting ${visible(testbed.name)}`, 'removing its containers'];
       return ['looking at the servers', 'leaving the servers as they are'];

@@ -1,7 +1,7 @@
 /** Evaluates the settings that a database allows on a topology, and chooses one. docs/choose-a-quorum.md documents the rule. */
 import type { MeasuredDescriptor } from '../descriptor.ts';
-import { isSameSetting, lossesOf, receiversOf } from './compare.ts';
-import { type EvaluationInput, evaluate, isPromotable, type Latency, LOCAL_LEVELS } from './evaluate.ts';
+import { isSameSetting } from './compare.ts';
+import { type EvaluationInput, evaluate, type Latency, LOCAL_LEVELS } from './evaluate.ts';
 import type { Advice, Evaluation, Setting, Topology, TopologyReplica } from './topology.ts';
 
 export interface Costs {
@@ -15,33 +15,32 @@ export interface Costs {
 export function advise({ traits, advice }: MeasuredDescriptor, topology: Topology, costs: Costs): Advice {
   if (topology.obstacle !== undefined) return { topology, present: null, candidates: [], chosen: null, lines: [] };
   const subject: EvaluationInput = { topology, successor: traits.successor, latency: costs.latency };
-  const { length: followers } = topology.replicas;
-  const quorums = traits.onlyQuorum === null ? costs.quorums : [traits.onlyQuorum(followers)];
-  const pools = traits.namesReplicas ? poolsOf(topology) : [topology.replicas.map(({ id }) => id)];
-  const evaluated = (lists: readonly (readonly string[])[]): readonly Evaluation[] =>
-    quorums
-      .filter((quorum) => quorum <= (traits.mostQuorum ?? followers))
-      .flatMap((quorum) => (quorum === 0 ? [[]] : lists).map((replicas): Setting => ({ quorum, replicas, ...commonOf(topology) })))
-      .map((setting) => evaluate(subject, setting))
-      .filter(({ commits_hang: hangs }) => !hangs);
-  const usual = evaluated(pools);
+  const usual = settingsOf(traits, topology, costs.quorums)
+    .map((setting) => evaluate(subject, setting))
+    .filter(({ commits_hang: hangs }) => !hangs);
   const present = topology.present === undefined ? null : evaluate(subject, topology.present);
-  if (topology.manager?.owns_setting) return { topology, present, candidates: usual, chosen: null, lines: [] };
-
-  const receivers = present === null ? [] : receiversOf(present.setting, topology);
-  // Only a setting that waits for its whole list is sure to keep a receiver, so such a list gets only one more replica.
-  const lists = receivers.length === 0 ? [] : (pools[0] ?? []).map((id) => namesakesOf([...receivers, id], topology));
-  const withReceivers = evaluated(lists).toSorted((a, b) => (a.ms ?? 0) - (b.ms ?? 0));
-  const kept = present === null ? null : evaluate(subject, { ...present.setting, ...commonOf(topology) });
-  const isAllowed = ({ setting, commits_hang: hangs }: Evaluation): boolean =>
-    setting.quorum > 0 && !hangs && lossesOf(setting, topology).length === 0;
-  const best = choose([...usual, ...withReceivers].filter(isAllowed), costs);
-  const chosen = kept !== null && isAllowed(kept) && (best === null || byProtection(kept, best) <= 0) ? kept : best;
+  // A few seconds of observation are no reason to change the list of a server that has one.
+  const choices = present?.setting.quorum ? [evaluate(subject, { ...present.setting, ...commonOf(topology) })] : usual;
+  const chosen = topology.manager?.owns_setting
+    ? null
+    : choose(
+        choices.filter(({ copies, commits_hang: hangs }) => copies > 1 && !hangs),
+        costs,
+      );
   if (chosen === null) return { topology, present, candidates: usual, chosen, lines: [] };
   const others = usual.filter(({ setting }) => !isSameSetting(setting, chosen.setting));
   const candidates = usual.includes(chosen) ? usual : [chosen, ...others].toSorted((a, b) => a.setting.quorum - b.setting.quorum);
   const isSet = present !== null && isSameSetting(present.setting, chosen.setting);
   return { topology, present, candidates, chosen, lines: isSet ? [] : advice.linesOf(chosen.setting, topology) };
+}
+
+/** Returns the settings that are compared, by ascending quorum. */
+export function settingsOf(traits: MeasuredDescriptor['traits'], topology: Topology, quorums: readonly number[]): readonly Setting[] {
+  const { length: followers } = topology.replicas;
+  const pools = traits.namesReplicas ? poolsOf(topology) : [topology.replicas.map(({ id }) => id)];
+  return (traits.onlyQuorum === null ? quorums : [traits.onlyQuorum(followers)])
+    .filter((quorum) => quorum <= (traits.mostQuorum ?? followers))
+    .flatMap((quorum) => (quorum === 0 ? [[]] : pools).map((replicas): Setting => ({ quorum, replicas, ...commonOf(topology) })));
 }
 
 /** Returns the candidate with this quorum that protects best. */
@@ -61,14 +60,16 @@ function commonOf({ present, primary }: Topology): Pick<Setting, 'level' | 'enab
 
 /**
  * Returns the sets of replicas that a setting may name: all that can be promoted, and those of them in other zones than the primary.
- * A replica that is not connected stays in a setting that has it. If all have replication filters, these are taken as intended.
+ * A standby stays in a setting that has it, even if it is behind or not connected now. If all have replication filters, these are taken
+ * as intended.
  */
 function poolsOf(topology: Topology): readonly (readonly string[])[] {
   const { primary, replicas, present } = topology;
-  const isKept = ({ id, condition }: TopologyReplica): boolean => condition !== 'not connected' || present?.replicas.includes(id) === true;
+  const isKept = ({ id, condition }: TopologyReplica): boolean =>
+    present?.replicas.includes(id) === true && (condition === 'not connected' || (condition === 'not applying' && present.quorum > 0));
   const hasFullCopy = replicas.some(({ condition }) => condition === 'streaming');
   const fit = replicas.filter(
-    (replica) => (isPromotable(replica) && isKept(replica)) || (!hasFullCopy && replica.condition === 'filtered'),
+    (replica) => replica.condition === 'streaming' || isKept(replica) || (!hasFullCopy && replica.condition === 'filtered'),
   );
   const remote = fit.filter(({ zone }) => zone !== undefined && zone !== primary.zone);
   const pools = [fit, remote]

@@ -32,7 +32,7 @@ export function lossesOf(setting: Setting, topology: Topology): readonly Loss[] 
 }
 
 /** Returns the ids of the replicas that no other can replace while they are connected. */
-export function receiversOf(setting: Setting, topology: Topology): readonly string[] {
+function receiversOf(setting: Setting, topology: Topology): readonly string[] {
   const members = membersOf(setting, topology);
   const last = members.filter(isConnected)[setting.quorum - 1];
   const awaited = setting.is_ordered && last !== undefined ? members.slice(0, members.indexOf(last) + 1) : members;
@@ -43,7 +43,7 @@ export function isSameSetting(a: Setting, b: Setting): boolean {
   return hasSameList(a, b) && a.level === b.level;
 }
 
-function hasSameList(a: Setting, b: Setting): boolean {
+export function hasSameList(a: Setting, b: Setting): boolean {
   const listOf = ({ quorum, replicas, is_ordered: isOrdered }: Setting): string =>
     isOrdered && quorum < replicas.length ? `first ${replicas}` : `any ${replicas.toSorted()}`;
   return a.quorum === b.quorum && listOf(a) === listOf(b);

@@ -6,10 +6,10 @@
  */
 import { majorityOf, survivedFailures } from '../../lib/majority.ts';
 import type { StoreTraits } from '../descriptor.ts';
-import type { Evaluation, Setting, Topology, TopologyReplica } from './topology.ts';
+import type { Evaluation, Setting, SettingLatency, Topology, TopologyReplica } from './topology.ts';
 
-/** Returns the mean latency of writes that wait for the fastest `quorum` of these replicas, at a level of `synchronous_commit`. */
-export type Latency = (quorum: number, ids: readonly string[], level?: string) => Pick<Evaluation, 'ms' | 'is_estimated'>;
+/** Returns the mean latency of the writes under a setting. */
+export type Latency = (setting: Setting) => SettingLatency & Pick<Evaluation, 'is_estimated'>;
 
 /** What evaluations of one topology have in common. */
 export interface EvaluationInput {
@@ -21,22 +21,31 @@ export interface EvaluationInput {
 /** The levels of `synchronous_commit` at which a commit waits for no standby. */
 export const LOCAL_LEVELS: readonly string[] = ['off', 'local'];
 
+export function awaitedCount({ quorum, level = '' }: Setting): number {
+  return LOCAL_LEVELS.includes(level) ? 0 : quorum;
+}
+
+/** Returns the measured level that stands for a setting. Without a list of standbys, all levels but `off` are the same. */
+export function measuredLevelOf({ quorum, level = 'on' }: Setting): string {
+  return quorum === 0 && level !== 'off' ? 'on' : level;
+}
+
 export function evaluate({ topology, successor, latency }: EvaluationInput, setting: Setting): Evaluation {
   const { primary, replicas } = topology;
-  const quorum = LOCAL_LEVELS.includes(setting.level ?? '') ? 0 : setting.quorum;
+  const quorum = awaitedCount(setting);
   const members = membersOf(setting, topology);
   const connected = quorum === 0 ? replicas.filter(isConnected) : members.filter(isConnected);
-  const canAcknowledge = ({ condition }: TopologyReplica): boolean =>
-    quorum === 0 || setting.level !== 'remote_apply' || condition === 'streaming';
+  const canAcknowledge = ({ condition, is_silent: isSilent }: TopologyReplica): boolean =>
+    !isSilent && (quorum === 0 || setting.level !== 'remote_apply' || condition === 'streaming');
   const acknowledging = connected.filter(canAcknowledge);
   // An ordered list passes over a replica only if it is not connected, so one that never acknowledges blocks all after it.
   const blocker = setting.is_ordered ? connected.findIndex((replica) => !canAcknowledge(replica)) : -1;
   const usable = blocker === -1 ? acknowledging : connected.slice(0, blocker);
   const hangs = usable.length < quorum;
-  const awaited = setting.is_ordered ? usable.slice(0, quorum) : usable;
+  const cost = hangs ? { ms: null, is_estimated: false } : latency(setting);
   const needed = Math.max(quorum, primary.min_replicas ?? 0);
   const needsMajority = successor !== 'any';
-  const keepsWrites = primary.is_persistent || setting.enables_persistence === true;
+  const keepsWrites = !cost.times_out && (primary.is_persistent || setting.enables_persistence === true);
 
   /** Returns how many of the replicas that acknowledge a write can be promoted and are not lost, at least. */
   const promotableCopies = (isLost: (replica: TopologyReplica) => boolean): number => {
@@ -55,12 +64,11 @@ export function evaluate({ topology, successor, latency }: EvaluationInput, sett
     return canElect && hasWrites ? 'safe failover' : 'no safe failover';
   };
   const zones = primary.zone === undefined ? [] : [...new Set([primary.zone, ...replicas.flatMap(({ zone }) => zone ?? [])])];
-  const ids = awaited.map(({ id }) => id);
   return {
     setting,
     commits_hang: hangs,
-    ...(hangs ? { ms: null, is_estimated: false } : latency(quorum, ids, setting.level)),
-    copies: quorum + 1,
+    ...cost,
+    copies: cost.times_out ? 1 : quorum + 1,
     may_be_down: Math.max(0, usable.length - needed),
     safe_failover_after: survivedFailures(
       promotableCopies(() => false),
@@ -82,11 +90,12 @@ export function leavesZone(setting: Setting, topology: Topology): boolean {
   return zone !== undefined && setting.quorum > membersOf(setting, topology).filter((replica) => (replica.zone ?? zone) === zone).length;
 }
 
+/** The server passes over an archive that reports nothing, but not over a standby that has stopped storing. */
 export function isConnected({ condition, is_silent: isSilent }: TopologyReplica): boolean {
-  return condition !== 'not connected' && condition !== 'cascading' && isSilent !== true;
+  return condition !== 'not connected' && condition !== 'cascading' && !(isSilent && condition === 'no standby');
 }
 
 /** A replica that is not connected acknowledges a write only after it has returned. */
-export function isPromotable({ condition }: TopologyReplica): boolean {
+function isPromotable({ condition }: TopologyReplica): boolean {
   return condition === 'streaming' || condition === 'not connected';
 }

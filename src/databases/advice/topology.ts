@@ -20,7 +20,7 @@ const replicaSchema = z.object({
   condition: z.enum(['streaming', 'delayed', 'not applying', 'filtered', 'no standby', 'not connected', 'cascading']),
   /** The variable that turns on semi-synchronous replication on this server; absent without that plugin. */
   semi_sync_variable: z.string().optional(),
-  /** True for a receiver that has not reported any stored write, and so acknowledges nothing now. */
+  /** True for a receiver that has not stored the writes of the run, and so acknowledges nothing now. */
   is_silent: z.boolean().optional(),
 });
 
@@ -65,13 +65,20 @@ export const topologySchema = z.object({
   obstacle: z.string().optional(),
 });
 
-const evaluationSchema = z.object({
+export const latencySchema = z.object({
+  /** Mean latency of a write; null if it is not known. */
+  ms: z.number().nullable(),
+  /** Why `ms` is null, as a clause that follows "because". */
+  unknown_because: z.string().optional(),
+  /** True if commits would run into the timeout of semi-synchronous replication, and then succeed without a replica. */
+  times_out: z.boolean().optional(),
+});
+
+const evaluationSchema = latencySchema.extend({
   setting: settingSchema,
   /** True if fewer replicas can acknowledge a commit than it waits for. */
   commits_hang: z.boolean(),
-  /** Mean latency of a write; null if it is not known. */
-  ms: z.number().nullable(),
-  /** True if `ms` is computed from the delays of single replicas, because no row waited for exactly these. */
+  /** True if `ms` is computed from the delays of single replicas, because no commit waited for exactly these. */
   is_estimated: z.boolean(),
   /** How many nodes have a write when it is acknowledged, at least. */
   copies: count,
@@ -94,7 +101,7 @@ export const adviceSchema = z.object({
   present: evaluationSchema.nullable(),
   /** By ascending quorum; empty with an obstacle. */
   candidates: z.array(evaluationSchema).readonly(),
-  /** The recommended candidate; null with an obstacle, if a manager owns the setting, and if all give something up (compare.ts). */
+  /** The recommended candidate; null with an obstacle, and if a manager owns the setting. For an existing database, only JSON has it. */
   chosen: evaluationSchema.nullable(),
   /** What to enter where, for the chosen candidate; empty if the server has that setting already. */
   lines: z.array(z.object({ place: z.string(), text: z.string() })).readonly(),
@@ -104,5 +111,6 @@ export type TopologyReplica = z.infer<typeof replicaSchema>;
 export type Setting = z.infer<typeof settingSchema>;
 export type Topology = z.infer<typeof topologySchema>;
 export type Evaluation = z.infer<typeof evaluationSchema>;
+export type SettingLatency = z.infer<typeof latencySchema>;
 export type Advice = z.infer<typeof adviceSchema>;
 export type ConfigLine = Advice['lines'][number];

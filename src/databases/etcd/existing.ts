@@ -16,6 +16,7 @@ import {
   type ExternalDatabase,
   type FoundDatabase,
   NAME,
+  type Review,
   readNamed,
   removeKeys,
   type ServerStatus,
@@ -165,6 +166,14 @@ export class EtcdDatabase implements ExternalDatabase {
       ? await this.#client.call<MemberStatus>('maintenance/status').catch(() => null)
       : null;
     this.refusal.refuse(error, status === null ? '' : `. No client can write now: ${spaceRecoveryHint(status)}`);
+  }
+
+  /** A member does not report the progress of the others, but it keeps its leader only while a majority replicates. */
+  async review(): Promise<Review> {
+    const { leader, hidesLeader, errors = [] } = await fetchStatus(this.#client, this.#header);
+    const problems = errors.length === 0 && leader === undefined && !hidesLeader ? ['no leader'] : errors;
+    const repair = '`etcdctl endpoint status --cluster` shows which member to repair';
+    return { stopped: problems.map((problem) => ({ text: `the cluster reports "${problem.trim()}": ${repair}` })) };
   }
 
   async status(): Promise<ServerStatus> {

@@ -46,7 +46,7 @@ export const mariadb: DatabaseDescriptor = {
   },
   report: {
     writes: 'rows of a table kvctl_bench_…, which the server drops when the run ends.',
-    forecast: 'Each replica reports when it has received a write, and a semi-synchronous commit waits that long.',
+    assumption: 'It also assumes that kvctl reaches each replica by the same route as the primary does.',
     stages: 'Medians. A commit waits until a replica has received it, and not until readers see it there ("replayed").',
     level: 'semi_sync',
     surprises: [

@@ -6,21 +6,17 @@
  */
 import type { ConfigLine, Setting, Topology, TopologyReplica } from '../advice/topology.ts';
 
-/** What a server gets that does not report its variable. */
-interface Defaults {
-  readonly variable: string;
-  /** Null if it is built in. */
-  readonly plugin: string | null;
-}
-
 export function mariadbSetting({ quorum }: Setting): string {
   return `rpl_semi_sync_master_enabled = ${quorum === 0 ? 'OFF' : 'ON'}`;
 }
 
 export function mariadbLines(setting: Setting, topology: Topology): readonly ConfigLine[] {
+  if (topology.source === 'observed') return statements(setting, topology, ['master', 'slave'], []);
+  const place = (servers: string): string => `[mysqld] in my.cnf of ${servers}, then restart`;
+  const groups = Map.groupBy(topology.replicas, ({ id }) => (setting.replicas.includes(id) ? 'ON' : 'OFF'));
   return [
-    ...replicaLines(setting, topology, { variable: 'rpl_semi_sync_slave_enabled', plugin: null }),
-    { place: placeOf('the primary'), text: mariadbSetting(setting) },
+    ...[...groups].map(([value, group]) => ({ place: place(namesOf(group)), text: `rpl_semi_sync_slave_enabled = ${value}` })),
+    { place: place('the primary'), text: mariadbSetting(setting) },
   ];
 }
 
@@ -31,34 +27,54 @@ export function mysqlSetting({ quorum }: Setting, { primary }: Topology): string
 }
 
 export function mysqlLines(setting: Setting, topology: Topology): readonly ConfigLine[] {
-  const enabling = enablingLines(topology.primary, { variable: 'rpl_semi_sync_source_enabled', plugin: 'semisync_source.so' });
+  const keepsCount = setting.quorum === 0 || setting.quorum === topology.present?.quorum;
+  return statements(setting, topology, ['source', 'replica'], keepsCount ? [] : [`SET GLOBAL ${mysqlSetting(setting, topology)};`]);
+}
+
+/** The word in the variable of a server that does not report one. The first two are built into MariaDB. */
+type Role = 'master' | 'slave' | 'source' | 'replica';
+
+/** Returns what differs from the present setting. Replicas join first and leave last, so that commits never wait for too few. */
+function statements(
+  { quorum, replicas: ids }: Setting,
+  { primary, replicas, present = { quorum: 0, replicas: [] } }: Topology,
+  [primaryRole, replicaRole]: readonly [Role, Role],
+  counting: readonly string[],
+): readonly ConfigLine[] {
+  const ofReplicas = (isOn: boolean): readonly ConfigLine[] => {
+    const changed = replicas.filter(({ id }) => quorum > 0 && ids.includes(id) === isOn && present.replicas.includes(id) !== isOn);
+    return [...Map.groupBy(changed, (replica) => replica.semi_sync_variable)].flatMap(([variable, group]) => {
+      // The variable takes effect when the replica connects.
+      const texts = [
+        ...installing(variable, replicaRole),
+        switching(variable, replicaRole, isOn),
+        'STOP REPLICA IO_THREAD;',
+        'START REPLICA IO_THREAD;',
+      ];
+      return texts.map((text) => ({ place: `SQL on ${namesOf(group)}`, text }));
+    });
+  };
+  const ofPrimary = (texts: readonly string[]): readonly ConfigLine[] => texts.map((text) => ({ place: 'SQL on the primary', text }));
+  const { semi_sync_variable: variable } = primary;
+  const switched = quorum > 0 === present.quorum > 0 ? [] : [switching(variable, primaryRole, quorum > 0)];
+  // A replica that connects to a primary without the plugin stays asynchronous.
   return [
-    ...replicaLines(setting, topology, { variable: 'rpl_semi_sync_replica_enabled', plugin: 'semisync_replica.so' }),
-    ...[...enabling, mysqlSetting(setting, topology)].map((text) => ({ place: placeOf('the primary'), text })),
+    ...ofPrimary(installing(variable, primaryRole)),
+    ...ofReplicas(true),
+    ...ofPrimary([...counting, ...switched]),
+    ...ofReplicas(false),
   ];
 }
 
-/** The replicas come first, because the commits of a primary that waits before they acknowledge would hang. */
-function replicaLines({ replicas: ids }: Setting, { replicas }: Topology, defaults: Defaults): readonly ConfigLine[] {
-  const textsOf = (replica: TopologyReplica): readonly string[] => {
-    if (ids.includes(replica.id)) return enablingLines(replica, defaults);
-    const variable = defaults.plugin === null ? defaults.variable : replica.semi_sync_variable;
-    return variable === undefined || replica.condition === 'cascading' ? [] : [`${variable} = OFF`];
-  };
-  const alike = Map.groupBy(replicas, (replica) => textsOf(replica).join('\n'));
-  return [...alike.values()].flatMap((group) => {
-    const place = placeOf(group.map(({ name }) => name).join(', '));
-    return group.slice(0, 1).flatMap((replica) => textsOf(replica).map((text) => ({ place, text })));
-  });
+function installing(variable: string | undefined, role: Role): readonly string[] {
+  const lacksPlugin = variable === undefined && (role === 'source' || role === 'replica');
+  return lacksPlugin ? [`INSTALL PLUGIN rpl_semi_sync_${role} SONAME 'semisync_${role}.so';`] : [];
 }
 
-function enablingLines(
-  { semi_sync_variable: own }: Pick<TopologyReplica, 'semi_sync_variable'>,
-  { variable, plugin }: Defaults,
-): readonly string[] {
-  return [...(own === undefined && plugin !== null ? [`plugin-load-add = ${plugin}`] : []), `${own ?? variable} = ON`];
+function switching(variable: string | undefined, role: Role, isOn: boolean): string {
+  return `SET GLOBAL ${variable ?? `rpl_semi_sync_${role}_enabled`} = ${isOn ? 'ON' : 'OFF'};`;
 }
 
-function placeOf(servers: string): string {
-  return `[mysqld] in my.cnf of ${servers}, then restart`;
+function namesOf(replicas: readonly TopologyReplica[]): string {
+  return replicas.map(({ name }) => name).join(', ');
 }

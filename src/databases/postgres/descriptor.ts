@@ -51,9 +51,9 @@ export const postgres: DatabaseDescriptor = {
   report: {
     writes:
       'messages in the WAL, which take the same way to the standbys as rows. Each commit returns without waiting, and counts as acknowledged when the server reports that k standbys have stored it.',
-    forecast: 'The server reports how long each standby took to store a write, and a synchronous commit waits that long.',
+    assumption: null,
     stages:
-      'Medians. A commit waits for "received" with synchronous_commit = remote_write, for "stored" with on, and for "replayed" with remote_apply.',
+      'Medians. A commit waits for "received" with synchronous_commit = remote_write, for "acknowledged" with on, and for "replayed" with remote_apply.',
     level: 'synchronous_commit',
     surprises: [],
   },

@@ -17,7 +17,9 @@ import {
   HANG_MS,
   type Lags,
   openError,
+  type Review,
   type ServerStatus,
+  untimedIfDistant,
   WRITE_MS,
 } from '../existing.ts';
 import { type Arrival, LagWatch } from '../lag-watch.ts';
@@ -33,6 +35,10 @@ import { isBroken, PostgresWriter, PREFIX } from './writer.ts';
 const LEVELS = ['off', 'local', 'remote_write', 'on', 'remote_apply'];
 /** Without synchronous standbys, all levels from `local` on are the same. */
 const LEVELS_WITHOUT_STANDBYS = ['off', 'on'];
+
+type Stage = 'write' | 'flush' | 'replay';
+/** The levels at which a commit does not wait for the flush. */
+const STAGES: Readonly<Record<string, Stage>> = { remote_write: 'write', remote_apply: 'replay' };
 
 const REPLAY_POLL_MS = 20;
 
@@ -53,7 +59,7 @@ interface ServerSnapshot extends LeftoverColumns, Configuration {
   readonly waitingXids: readonly string[];
 }
 
-interface CheckedSnapshot extends ServerSnapshot {
+interface CheckedSnapshot extends ServerSnapshot, Pick<FoundDatabase, 'untimed'> {
   /** True if one of `waitingXids` was still waiting `HANG_MS` later. */
   readonly hasWaited: boolean;
 }
@@ -102,6 +108,7 @@ interface Standby extends ExistingReplica {
 interface StandbyProgress {
   readonly primaryFlushLsn: number;
   readonly pid: number | null;
+  readonly writeLsn: number | null;
   readonly flushLsn: number | null;
   readonly replayLsn: number | null;
   readonly writeLagMs: number | null;
@@ -112,6 +119,7 @@ interface StandbyProgress {
 /** The left join yields a row with the primary's LSN even if there is no WAL sender. */
 const PROGRESS_QUERY = `
 select pg_wal_lsn_diff(pg_current_wal_flush_lsn(), '0/0')::float8 as "primaryFlushLsn", pid,
+  pg_wal_lsn_diff(write_lsn, '0/0')::float8 as "writeLsn",
   pg_wal_lsn_diff(flush_lsn, '0/0')::float8 as "flushLsn", pg_wal_lsn_diff(replay_lsn, '0/0')::float8 as "replayLsn",
   extract(epoch from write_lag)::float8 * 1000 as "writeLagMs", extract(epoch from flush_lag)::float8 * 1000 as "flushLagMs",
   extract(epoch from replay_lag)::float8 * 1000 as "replayLagMs"
@@ -133,7 +141,9 @@ export class PostgresDatabase implements ExternalDatabase {
   #hasDisconnectedStandbys = false;
   /** The LSNs that the first and the latest call of `lags` waited for. */
   #trackedLsns: { readonly first: number; readonly last: number } | null = null;
-  readonly #lagWatch = new LagWatch();
+  readonly #watches = { write: new LagWatch(), flush: new LagWatch(), replay: new LagWatch() };
+  /** The WAL senders of the topology that are not measured. */
+  readonly #others: readonly Pick<Standby, 'id' | 'pid'>[];
   readonly #progress = new SingleFlight(() => this.#query<StandbyProgress>(PROGRESS_QUERY));
 
   private constructor(address: Address, control: Client, snapshot: CheckedSnapshot, senders: readonly WalSender[]) {
@@ -143,6 +153,7 @@ export class PostgresDatabase implements ExternalDatabase {
     this.#standbys = senders
       .filter(isStreamingStandby)
       .map(({ pid, name, host, syncState }, index) => ({ id: `n${index + 2}`, pid, name, host, state: `${syncState}, at ${host}` }));
+    this.#others = otherReceivers(senders).map(({ pid }, index) => ({ id: `n${this.#standbys.length + index + 2}`, pid }));
     this.levels = snapshot.names === '' ? LEVELS_WITHOUT_STANDBYS : LEVELS;
     const isBehindPooler = backendPidOf(control) !== snapshot.pid;
     this.found = {
@@ -156,6 +167,7 @@ export class PostgresDatabase implements ExternalDatabase {
       limits: [...describeServerCaveats(snapshot, isBehindPooler), ...describeSenderCaveats(senders), ...describeLeftovers(snapshot)],
       ...diagnoseBlockedCommits(snapshot, senders),
       waitsFor: hidesLevel(snapshot) && snapshot.names !== '' ? null : presentQuorum(snapshot, this.#standbys),
+      ...(snapshot.untimed === undefined ? {} : { untimed: snapshot.untimed }),
       risk: overrideRisk(snapshot),
       makes: 'no table: each write is a message in the WAL',
       space: null,
@@ -170,7 +182,8 @@ export class PostgresDatabase implements ExternalDatabase {
       requireWritablePrimary(snapshot, address);
       const senders = snapshot.maySeeStandbys ? (await control.query<WalSender>(limited(SENDERS_QUERY))).rows : [];
       const hasWaited = await isWaitingStill(control, snapshot.waitingXids);
-      return new PostgresDatabase(address, control, { ...snapshot, hasWaited }, senders);
+      const distance = senders.length === 0 ? {} : await untimedIfDistant(() => control.query(limited('select 1')));
+      return new PostgresDatabase(address, control, { ...snapshot, ...distance, hasWaited }, senders);
     } catch (error) {
       await disconnect(control);
       throw openError(error, address);
@@ -187,8 +200,17 @@ export class PostgresDatabase implements ExternalDatabase {
     return writer;
   }
 
-  /** Polls until `count` standbys have flushed the WAL up to the primary's current LSN. Returns each one's `flush_lag`. */
-  async lags(signal: AbortSignal, count = this.#standbys.length): Promise<Lags> {
+  lags(signal: AbortSignal, count?: number): Promise<Lags> {
+    return this.#follow('flush', signal, count);
+  }
+
+  async levelLags(signal: AbortSignal): Promise<Lags | undefined> {
+    const stage = STAGES[this.found.topology?.present?.level ?? ''];
+    return stage === undefined ? undefined : this.#follow(stage, signal);
+  }
+
+  /** Polls until `count` standbys have reached the primary's current LSN at this stage. */
+  async #follow(stage: Stage, signal: AbortSignal, count = this.#standbys.length): Promise<Lags> {
     if (this.#standbys.length === 0) return new Map();
     if (this.#hasDisconnectedStandbys) await this.#refreshSenderPids();
     let senders = await this.#progress.ask();
@@ -201,17 +223,18 @@ export class PostgresDatabase implements ExternalDatabase {
     const arrivalAt = (id: string): Arrival => {
       const sender = senderOf(id);
       if (sender === undefined) return 'gone';
-      if ((sender.flushLsn ?? 0) < targetLsn) return 'not yet';
-      // The server resets `flush_lag` to null when a standby has reported twice that it is up to date.
-      return sender.flushLagMs ?? 'there';
+      if ((sender[`${stage}Lsn`] ?? 0) < targetLsn) return 'not yet';
+      // The server resets the lag to null when a standby has reported twice that it is up to date.
+      return sender[`${stage}LagMs`] ?? 'there';
     };
     const poll = async () => {
       senders = await this.#progress.ask();
     };
     const ids = this.#standbys.map(({ id }) => id);
-    const lags = await this.#lagWatch.follow(ids, arrivalAt, poll, signal, count);
+    const lags = await this.#watches[stage].follow(ids, arrivalAt, poll, signal, count);
     this.#hasDisconnectedStandbys = ids.some((id) => arrivalAt(id) === 'gone');
-    for (const id of ids) this.#recordStageLags(id, senderOf(id));
+    // A standby that lacks the write still shows the times of an earlier one.
+    for (const id of ids) if (stage === 'flush' && lags.get(id) !== null) this.#recordStageLags(id, senderOf(id));
     return lags;
   }
 
@@ -225,16 +248,24 @@ export class PostgresDatabase implements ExternalDatabase {
   }
 
   /** Detects delayed or paused replay by its effect on `replay_lsn`, because the primary cannot read a standby's settings. */
-  async notApplying(signal: AbortSignal): Promise<readonly string[]> {
+  async review(signal: AbortSignal): Promise<Review> {
     const last = this.#trackedLsns?.last ?? 0;
-    let behind: readonly Standby[] = [];
-    const isReplayed = async (): Promise<boolean> => {
-      const senders = await this.#progress.ask();
-      behind = this.#standbys.filter(({ pid }) => senders.some((sender) => sender.pid === pid && (sender.replayLsn ?? 0) < last));
-      return behind.length === 0 || signal.aborted;
+    const listed = this.#others.filter(({ id }) => this.found.topology?.present?.replicas.includes(id));
+    let senders: readonly StandbyProgress[] = [];
+    const senderOf = ({ pid }: Pick<Standby, 'pid'>): StandbyProgress | undefined => senders.find((sender) => sender.pid === pid);
+    const behind = (stage: Stage, receivers: readonly Pick<Standby, 'id' | 'pid'>[]): string[] =>
+      receivers.filter((receiver) => (senderOf(receiver)?.[`${stage}Lsn`] ?? -1) < last).map(({ id }) => id);
+    const isCaughtUp = async (): Promise<boolean> => {
+      await this.#refreshSenderPids();
+      senders = await this.#progress.ask();
+      return signal.aborted || [...behind('replay', this.#standbys), ...behind('flush', listed)].length === 0;
     };
-    await until(isReplayed, { withinMs: HANG_MS, everyMs: REPLAY_POLL_MS });
-    return behind.map(({ id }) => id);
+    await until(isCaughtUp, { withinMs: HANG_MS, everyMs: REPLAY_POLL_MS });
+    const stopped = this.#standbys
+      .filter((standby) => senderOf(standby) === undefined)
+      .map(({ id, name }) => ({ id, text: `the standby ${name} is no longer connected: read its log, and start it if it is down` }));
+    if (signal.aborted) return { stopped };
+    return { stopped, notStoring: behind('flush', listed), notApplying: behind('replay', this.#standbys) };
   }
 
   /** A standby that reconnects gets a new WAL sender. Finds its pid by the standby's name and host. */
@@ -324,10 +355,14 @@ function isSynchronous({ state, syncState }: WalSender): boolean {
   return state === 'streaming' && syncState !== 'async';
 }
 
-/** Begins with the measured standbys. A base backup is left out, because it acknowledges nothing. */
+/** A base backup is left out, because it acknowledges nothing. */
+function otherReceivers(senders: readonly WalSender[]): readonly WalSender[] {
+  return senders.filter((sender) => !isStreamingStandby(sender) && sender.state !== 'backup');
+}
+
+/** Begins with the measured standbys. */
 function topologyReplicas(senders: readonly WalSender[]): readonly Receiver[] {
-  const others = senders.filter((sender) => !isStreamingStandby(sender) && sender.state !== 'backup');
-  return [...senders.filter(isStreamingStandby), ...others].map((sender): Receiver => {
+  return [...senders.filter(isStreamingStandby), ...otherReceivers(senders)].map((sender): Receiver => {
     const common = { name: sender.name, isAwaited: sender.syncState === 'sync' };
     if (sender.isStandby) return { ...common, condition: isStreamingStandby(sender) ? 'streaming' : 'not connected' };
     return { ...common, condition: 'no standby', ...(sender.isSilent ? { is_silent: true } : {}) };

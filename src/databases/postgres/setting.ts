@@ -1,5 +1,5 @@
 /** A setting in the words of PostgreSQL. Source: the manual of PostgreSQL 18, "synchronous_standby_names". */
-import { isSameSetting } from '../advice/compare.ts';
+import { hasSameList } from '../advice/compare.ts';
 import type { ConfigLine, Setting, Topology } from '../advice/topology.ts';
 
 /** Returns the line of postgresql.conf, where a backslash begins an escape. */
@@ -16,7 +16,7 @@ export function postgresLines(setting: Setting, topology: Topology): readonly Co
     return [{ place: `postgresql.conf of the primary${names}`, text: postgresSetting(setting, topology) }];
   }
   const { present } = topology;
-  const keepsList = present !== undefined && isSameSetting({ ...present, level: setting.level }, setting);
+  const keepsList = present !== undefined && hasSameList(present, setting);
   const statements = [
     ...(keepsList ? [] : [`ALTER SYSTEM SET synchronous_standby_names = ${quoted(standbyNames(setting, topology))};`]),
     ...(setting.level === present?.level ? [] : [`ALTER SYSTEM SET synchronous_commit = ${setting.level};`]),

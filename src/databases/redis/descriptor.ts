@@ -44,7 +44,7 @@ export const redis: DatabaseDescriptor = {
   },
   report: {
     writes: null,
-    forecast: null,
+    assumption: null,
     stages: null,
     level: null,
     surprises: [

@@ -19,10 +19,12 @@ import {
   type Lags,
   NAME,
   openError,
+  type Review,
   readNamed,
   removeKeys,
   type ServerStatus,
   timed,
+  untimedIfDistant,
   WRITE_MS,
 } from '../existing.ts';
 import { type Arrival, LagWatch } from '../lag-watch.ts';
@@ -106,6 +108,7 @@ export class RedisDatabase implements ExternalDatabase {
       limits: [...describeCaveats(address, server !== null, memory, followers), ...describeOmittedChecks(address, guard, sentinels)],
       outage: outageOf(guard),
       waitsFor: null,
+      ...(followers.length === 0 ? {} : await untimedIfDistant(() => control.sendCommand(['PING']))),
       risk: followers.length === 0 ? null : restartRisk(server, persistence),
       makes: `keys that begin with ${NAME}:, which are removed afterwards and expire after an hour in any case`,
       space: memory === null || memory.evicts ? null : { freeBytes: memory.freeBytes, keepsHistory: false },
@@ -180,6 +183,17 @@ export class RedisDatabase implements ExternalDatabase {
       this.#probe = null;
     }
     return lags;
+  }
+
+  async review(): Promise<Review> {
+    const { followers = [] } = (await this.#control.use(fetchReplication)) ?? {};
+    const gone = this.found.replicas.filter(({ name }) => !followers.some((each) => each.name === name && each.isOnline));
+    return {
+      stopped: gone.map(({ id, name }) => ({
+        id,
+        text: `the replica ${name} is no longer online: read its log, and start it if it is down`,
+      })),
+    };
   }
 
   async status(): Promise<ServerStatus> {

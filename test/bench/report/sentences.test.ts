@@ -4,7 +4,7 @@ import { expect } from 'vitest';
 import { z } from 'zod';
 import { addSweepTradeoffs, addTradeoffs } from '../../../src/bench/measure/add-tradeoffs.ts';
 import type { BenchResult, DatabaseResult, QuorumResult, RunResult } from '../../../src/bench/measure/result-schema.ts';
-import { candidatesTable, linesText } from '../../../src/bench/report/advice-tables.ts';
+import { candidatesTable, changesOf, linesText } from '../../../src/bench/report/advice-tables.ts';
 import { sweepCharts } from '../../../src/bench/report/charts/sweep.ts';
 import { explainDatabase } from '../../../src/bench/report/existing-database.ts';
 import { explainRowLocks } from '../../../src/bench/report/explain/engine.ts';
@@ -19,8 +19,13 @@ import { workloadText } from '../../../src/bench/report/sweep.ts';
 import { type Facts, factsOf } from '../../../src/bench/report/sweep-analysis.ts';
 import { mainColumns } from '../../../src/bench/report/table.ts';
 import { terminalChart } from '../../../src/bench/report/terminal-chart.ts';
+import { estimate } from '../../../src/bench/testbeds/database/estimate.ts';
+import { levelOf } from '../../../src/bench/testbeds/database/result.ts';
+import { settingsOf } from '../../../src/databases/advice/advise.ts';
 import type { Topology } from '../../../src/databases/advice/topology.ts';
+import { traitsOf } from '../../../src/databases/traits.ts';
 import type { StoreName } from '../../../src/store/api/store.ts';
+import type { Sample } from '../../../src/store/client/sample.ts';
 import { command, flag, list, number, text } from '../../support/datadriven/command.ts';
 import { goldenTests } from '../../support/datadriven/golden-tests.ts';
 import { defined, numbers, pairs } from '../../support/datadriven/values.ts';
@@ -86,7 +91,9 @@ const DATABASE = {
   minReplicas: maybe,
   /** The list of standbys has this name of the primary. */
   listed: text.optional(),
-  lacksFile: flag,
+  statements: flag,
+  /** The standby that stores no write. */
+  silent: text.optional(),
 };
 
 type Experiment = z.output<z.ZodObject<typeof EXPERIMENT>>;
@@ -150,15 +157,16 @@ function databaseRun(options: Database): RunResult {
     noted: 40,
     lag_ms: { median: lag, p95: 2 * lag },
   }));
+  const topology = topologyOf(options);
   const database: DatabaseResult = {
     address: 'db1',
     version: 'PostgreSQL 18',
     replicas,
     forecast: [],
     compared: [],
-    commit_levels: [],
+    ...observed(options, topology),
     limits: [],
-    ...defined({ topology: options.old ? undefined : topologyOf(options), risk: options.risk, outage: options.outage }),
+    ...defined({ topology: options.old ? undefined : topology, risk: options.risk, outage: options.outage }),
   };
   const { result, samples } = sweepOf(options);
   const { answer: _, ...sweep } = result;
@@ -166,6 +174,21 @@ function databaseRun(options: Database): RunResult {
     { ...NOTHING, kind: 'bench', sweeps: [sweep], database },
     Map.groupBy(samples, ({ row }) => row),
   );
+}
+
+/** A write without a replica takes 2 ms. Real commits take 7.5 ms at every level, so that a case shows which figures are theirs. */
+function observed(
+  { standbys, silent, store = 'postgres', quorums = [] }: Database,
+  topology: Topology,
+): Pick<DatabaseResult, 'estimates' | 'commit_levels'> {
+  if (topology.present === undefined) return { commit_levels: [] };
+  const took = (endMs: number): Sample => ({ ok: true, intendedMs: 0, startMs: 0, endMs }) as Sample;
+  const lags = new Map(standbys.map(([name, ms], i) => [`n${i + 2}`, name === silent ? null : ms]));
+  const observation = { database: { found: { topology } }, writes: [{ sample: took(2), lags }], isConcurrent: false };
+  return {
+    commit_levels: ['local', 'on', 'remote_apply'].map((level) => levelOf(level, [took(7.5)])),
+    estimates: settingsOf(traitsOf(store), topology, quorums).map((setting) => ({ ...setting, ...estimate(observation, setting) })),
+  };
 }
 
 function topologyOf({
@@ -193,6 +216,7 @@ function topologyOf({
     name,
     ...nodeOf(i + 1),
     condition: conditions.get(name) ?? ('streaming' as const),
+    is_silent: name === own.silent,
   }));
   return {
     source: 'observed',
@@ -202,7 +226,6 @@ function topologyOf({
       timeout_ms: own.semiSyncMs,
       min_replicas: own.minReplicas,
       listed_name: own.listed,
-      lacks_config_file: own.lacksFile,
     },
     manager: manager === undefined ? undefined : { name: manager, sign: 'a connection', owns_setting: manager !== 'Sentinel' },
     replicas,
@@ -218,9 +241,11 @@ function existing(options: Database): string {
 }
 
 function settings(options: Database): string {
-  const answer = databaseRun(options).sweeps[0]?.answer;
-  const table = answer === undefined ? null : candidatesTable(answer);
-  return answer === undefined || table === null ? NO_TEXT : `${markdownTable(table, true)}\n\n${linesText(answer) ?? ''}`;
+  const { advice, store = 'postgres' } = databaseRun(options).sweeps[0]?.answer ?? {};
+  const table = advice === undefined ? null : candidatesTable(advice, store);
+  if (advice === undefined || table === null) return NO_TEXT;
+  const changes = options.statements ? changesOf(advice, store).map(({ title, lines }) => `${title}\n${linesText(lines)}`) : [];
+  return [markdownTable(table, true).replaceAll('\n\n', '\n'), ...changes].join('\n');
 }
 
 function benchHeadline(options: Experiment): string {

@@ -2,93 +2,73 @@
  * The advice for a database in words. The sentences state what a setting guarantees when a commit returns. None of them promises
  * anything about a failover, which kvctl neither performs nor sees there.
  */
-import { isSameSetting } from '../../../databases/advice/compare.ts';
 import { isConnected, leavesZone, membersOf } from '../../../databases/advice/evaluate.ts';
-import type { Evaluation, Topology, TopologyReplica } from '../../../databases/advice/topology.ts';
+import type { Advice, Evaluation, Topology, TopologyReplica } from '../../../databases/advice/topology.ts';
 import { descriptorOf, traitsOf } from '../../../databases/traits.ts';
 import { count, list } from '../../../lib/text.ts';
+import type { MeasuredStore } from '../../../store/api/store.ts';
 import type { QuorumTradeoffs } from '../../measure/result-schema.ts';
 import { ms } from '../format.ts';
 
 const FAILOVER = 'Keeping these writes when the primary fails is the job of your failover procedure: see docs/choose-a-quorum.md#failover.';
 
 /**
- * Returns the first sentence and the others.
- * @param chosen null if no setting is recommended
+ * Returns the recommendation for a database that is planned, or that kvctl has started.
  * @param basis what an estimate leaves out
  * @param unreachable the number of followers that did not respond during the measurement
  */
-export function explainChoice(answer: QuorumTradeoffs, chosen: Evaluation | null, basis: string, unreachable: number): readonly string[] {
-  if (answer.advice === undefined) return [];
-  const { present, topology } = answer.advice;
-  // A given topology has all replicas as streaming, while an observed one has their conditions.
-  const isIncomplete = topology.source === 'given' && unreachable > 0;
+export function explainChoice(answer: QuorumTradeoffs, chosen: Evaluation, basis: string, unreachable: number): readonly string[] {
+  const { advice, source, quorums, store = 'sqlite' } = answer;
+  if (advice === undefined) return [];
+  const { quorum } = chosen.setting;
+  const isExact = source === 'measured' && !chosen.is_estimated && !quorums.some((row) => row.quorum === quorum && row.is_doubted === true);
+  const cost = chosen.ms === null ? '' : `, at ${isExact ? '' : 'about '}${ms(chosen.ms)} per write${basis}`;
   return [
-    ...(present === null ? [] : presentTexts(answer, present, topology)),
-    ...(chosen === null ? [] : choiceTexts(answer, chosen, topology, basis)),
-    ...(isIncomplete ? [`In this run ${count(unreachable, 'replica')} ${unreachable === 1 ? 'was' : 'were'} unreachable already.`] : []),
-    ...((chosen === null ? explainObstacle(topology) : null) ?? [...managerTexts(topology), ...conditionTexts(topology)]),
-    ...(chosen !== null || (present !== null && present.copies > 1 && !present.commits_hang) ? [FAILOVER] : []),
+    `Recommended: quorum ${quorum}${cost}.`,
+    `A write then waits until ${awaitedClause(store, chosen, advice.topology)}.`,
+    ...consequenceTexts(store, chosen, advice.topology),
+    ...(unreachable > 0 ? [`In this run ${count(unreachable, 'replica')} ${unreachable === 1 ? 'was' : 'were'} unreachable already.`] : []),
+    FAILOVER,
   ];
 }
 
-/** Returns why there is no recommendation although writes succeeded; null if the reason is not in the topology. */
-export function explainObstacle(topology: Topology): readonly string[] | null {
-  const { obstacle, replicas, manager } = topology;
-  if (obstacle !== undefined) return [`No setting is recommended, because ${obstacle}.`, ...managerTexts(topology)];
-  if (manager?.owns_setting) {
-    const reason = `${manager.sign} is a sign that ${manager.name} manages this server`;
-    return [
-      `No setting is recommended, because ${reason}.`,
-      `Change the setting only as the manual of ${manager.name} describes.`,
-      ...conditionTexts(topology),
-    ];
-  }
-  if (replicas.some(({ condition }) => condition === 'streaming' || condition === 'filtered')) return null;
-  const reason = replicas.some(isConnected) ? 'no connected replica applies writes at once' : 'no replica is connected';
-  return [`No setting is recommended, because ${reason}.`, ...conditionTexts(topology)];
+/** Returns why no settings are compared; null if they are. */
+export function explainObstacle({ obstacle, replicas }: Topology): readonly string[] | null {
+  const reason = obstacle ?? (replicas.some(isConnected) ? null : 'no replica is connected');
+  return reason === null ? null : [`No settings are compared, because ${reason}.`];
 }
 
-function presentTexts(answer: QuorumTradeoffs, present: Evaluation, topology: Topology): readonly string[] {
+/** Describes the present setting of an existing database, and what is unusual about its replicas. */
+export function explainExisting({ present, topology, candidates }: Advice, store: MeasuredStore): readonly string[] {
+  const isPerWrite = present === null && candidates.some(({ copies }) => copies > 1);
+  return [
+    ...(present === null ? [] : presentTexts(store, present, topology)),
+    ...(isPerWrite ? [`If too many replicas are down, ${withoutQuorumClause(store, topology)}.`] : []),
+    ...(explainObstacle(topology) ?? []),
+    ...managerTexts(topology),
+    ...conditionTexts(topology),
+    ...(isPerWrite || (present !== null && present.copies > 1 && !present.commits_hang) ? [FAILOVER] : []),
+  ];
+}
+
+function presentTexts(store: MeasuredStore, present: Evaluation, topology: Topology): readonly string[] {
   const { setting, copies } = present;
   if (present.commits_hang)
     return [
-      `Commits hang now, because a write waits until ${awaitedClause(answer, present, topology)}.`,
+      `Commits hang now, because a write waits until ${awaitedClause(store, present, topology)}.`,
       'Let these replicas catch up, or choose a setting that waits for fewer, which gives up copies.',
     ];
-  const cost = present.ms === null ? '' : `takes ${latencyText(answer, present, present.ms)}, and `;
+  const cost = present.ms === null ? '' : `takes ${ms(present.ms)}, and `;
   if (copies === 1)
     return [`Now a write ${cost}waits for no replica${setting.quorum === 0 ? '' : `, because synchronous_commit is ${setting.level}`}.`];
-  return [`Now a write ${cost}waits until ${awaitedClause(answer, present, topology)}.`, ...consequenceTexts(answer, present, topology)];
-}
-
-function choiceTexts(answer: QuorumTradeoffs, chosen: Evaluation, topology: Topology, basis: string): readonly string[] {
-  const present = answer.advice?.present ?? null;
-  if (present !== null && isSameSetting(present.setting, chosen.setting)) return ['Recommended: keep this setting.'];
-  const cost = chosen.ms === null ? '' : `, at ${latencyText(answer, chosen, chosen.ms)} per write${basis}`;
-  return [
-    `Recommended: quorum ${chosen.setting.quorum}${cost}.`,
-    `A write then waits until ${awaitedClause(answer, chosen, topology)}.`,
-    ...consequenceTexts(answer, chosen, topology),
-    ...(present !== null && present.copies > 1 && chosen.may_be_down < present.may_be_down
-      ? ['So fewer replicas may be down than now.']
-      : []),
-    ...(topology.source === 'observed' && present === null ? ['If your application waits for more replicas today, keep that.'] : []),
-  ];
-}
-
-function latencyText({ source, quorums }: QuorumTradeoffs, { is_estimated: isEstimated, copies }: Evaluation, took: number): string {
-  // A forecast computes the higher quorums from the writes of quorum 0.
-  const isMeasured = source === 'measured' || (source === 'forecast' && copies === 1);
-  const isExact = isMeasured && !isEstimated && !quorums.some((row) => row.quorum === copies - 1 && row.is_doubted === true);
-  return `${isExact ? '' : 'about '}${ms(took)}`;
+  return [`Now a write ${cost}waits until ${awaitedClause(store, present, topology)}.`, ...consequenceTexts(store, present, topology)];
 }
 
 /** What a standby has done with a write when it acknowledges, by the level of `synchronous_commit`. */
 const STAGES: Readonly<Record<string, string>> = { remote_write: 'received', remote_apply: 'applied' };
 
 /** For example `1 of near (n2) and far (n3) has stored it`. */
-function awaitedClause({ store = 'sqlite' }: QuorumTradeoffs, { setting }: Evaluation, topology: Topology): string {
+function awaitedClause(store: MeasuredStore, { setting }: Evaluation, topology: Topology): string {
   const { quorum, level = '', is_ordered: isOrdered } = setting;
   const members = membersOf(setting, topology);
   const { isDurable, withoutQuorum } = traitsOf(store);
@@ -102,13 +82,13 @@ function awaitedClause({ store = 'sqlite' }: QuorumTradeoffs, { setting }: Evalu
 }
 
 /** In which zones a write is, and what happens to it when replicas are down. */
-function consequenceTexts(answer: QuorumTradeoffs, evaluation: Evaluation, topology: Topology): readonly string[] {
+function consequenceTexts(store: MeasuredStore, evaluation: Evaluation, topology: Topology): readonly string[] {
   const { setting, may_be_down: mayBeDown, zones } = evaluation;
   const members = membersOf(setting, topology);
   const down = setting.is_ordered && mayBeDown > 0 ? 'disconnected' : 'down';
   const some = (number: number): string =>
-    `${number} ${members.every(isConnected) ? '' : 'more '}of them ${number === 1 ? 'is' : 'are'} ${down}`;
-  const without = withoutQuorumClause(answer, topology);
+    `${number} ${members.every((member) => isConnected(member) && !member.is_silent) ? '' : 'more '}of them ${number === 1 ? 'is' : 'are'} ${down}`;
+  const without = withoutQuorumClause(store, topology);
   const needed = zones.filter(({ outcome }) => outcome === 'writes stop').map(({ name }) => name);
   const { zone } = topology.primary;
   return [
@@ -128,17 +108,23 @@ function consequenceTexts(answer: QuorumTradeoffs, evaluation: Evaluation, topol
   ];
 }
 
-function withoutQuorumClause({ store = 'sqlite' }: QuorumTradeoffs, { primary }: Topology): string {
+function withoutQuorumClause(store: MeasuredStore, { primary }: Topology): string {
   if (traitsOf(store).withoutQuorum === 'waits for a time') return 'commits succeed unprotected, at the latest after the timeout';
   const clause = descriptorOf(store)?.advice.withoutQuorum ?? 'writes fail';
   return primary.min_replicas === undefined ? clause : `the server refuses writes (min-replicas-to-write), or ${clause}`;
 }
 
 function managerTexts({ manager }: Topology): readonly string[] {
-  return manager === undefined ? [] : [`${manager.name} seems to manage this server, which has ${manager.sign}.`];
+  if (manager === undefined) return [];
+  const { name, sign, owns_setting: ownsSetting } = manager;
+  return [
+    `${name} seems to manage this server, which has ${sign}.`,
+    ...(ownsSetting ? [`Change the setting only as the manual of ${name} describes.`] : []),
+  ];
 }
 
-const CONDITIONS: Readonly<Record<Exclude<TopologyReplica['condition'], 'streaming'>, string>> = {
+const CONDITIONS: Readonly<Record<Exclude<TopologyReplica['condition'], 'streaming'> | 'silent', string>> = {
+  silent: 'Connected, but not storing the writes of this run',
   delayed: 'Applying writes with a delay',
   'not applying': 'Not applying writes, or with a delay',
   filtered: 'Applying only some writes',
@@ -149,7 +135,7 @@ const CONDITIONS: Readonly<Record<Exclude<TopologyReplica['condition'], 'streami
 
 function conditionTexts({ replicas }: Topology): readonly string[] {
   return Object.entries(CONDITIONS).flatMap(([condition, text]) => {
-    const own = replicas.filter((replica) => replica.condition === condition);
+    const own = replicas.filter((replica) => (replica.is_silent && isConnected(replica) ? 'silent' : replica.condition) === condition);
     return own.length === 0 ? [] : [`${text}: ${namesOf(own)}.`];
   });
 }

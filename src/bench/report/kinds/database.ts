@@ -1,56 +1,88 @@
 /** The report of `bench --database`. A terminal begins with its headline, because an outage of the database matters more than any table. */
-import type { BenchResult, DatabaseResult, RunResult } from '../../measure/result-schema.ts';
-import { chartBlocks, type Headline, headlineFrom, listBlocks, tableBlock, titledBlocks } from '../document.ts';
-import { databaseHeadline, databaseMethod, databaseTables, databaseTitle, explainDatabase } from '../existing-database.ts';
-import { explainRecommendation } from '../explain/recommendation.ts';
+import type { Advice } from '../../../databases/advice/topology.ts';
+import { existingAdvice } from '../../measure/advice.ts';
+import type { BenchResult, DatabaseResult, QuorumResult, RunResult } from '../../measure/result-schema.ts';
+import { ESTIMATE_MARK, estimateNote } from '../advice-tables.ts';
+import { type Block, chartBlocks, headlineFrom, listBlocks, tableBlock, titledBlocks } from '../document.ts';
+import {
+  databaseHeadline,
+  databaseMethod,
+  databaseTables,
+  databaseTitle,
+  estimatedQuorums,
+  explainDatabase,
+} from '../existing-database.ts';
 import { concludeSweep, explainDetails } from '../explain/run.ts';
+import { quorums } from '../format.ts';
 import type { ReportInput } from '../input.ts';
 import { latencyTable } from '../load-tables.ts';
 import { warmUpTerms } from '../method.ts';
 import { workloadParts } from '../sweep.ts';
 import { expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
 import { loadVerdict, mainChart, measuredSweeps, parityBlocks, readsBlocks, sweepSection } from './loads.ts';
-import { settingBlocks } from './settings.ts';
+import { candidateBlocks, changeSection } from './settings.ts';
 
 const LEGEND = 'Here quorum k waits for the k fastest of all connected replicas, not counting the primary.';
 
 export function databaseReport(result: RunResult, database: DatabaseResult): ReportKind {
   const [sweep] = measuredSweeps(result);
-  return { headline: headlineOf(result, database, sweep), body: (input) => bodyOf(input, database, sweep) };
+  const advice = sweep && existingAdvice(database, sweep);
+  const headline =
+    sweep === undefined
+      ? headlineFrom(database.outage === undefined ? [] : [database.outage])
+      : databaseHeadline(database, sweep, advice, concludeSweep(result, sweep));
+  return { headline, body: (input) => bodyOf(input, database, advice) };
 }
 
-function headlineOf(result: RunResult, database: DatabaseResult, sweep: BenchResult | undefined): Headline {
-  if (sweep === undefined) return headlineFrom(database.outage === undefined ? [] : [database.outage]);
-  const found =
-    sweep.answer === undefined ? headlineFrom(concludeSweep(result, sweep)) : explainRecommendation(sweep.answer, sweep.results);
-  return databaseHeadline(database, sweep, found);
+/** True for a row whose estimate did not hold. */
+function isUntimed({ successes, avg_latency_ms: mean }: QuorumResult): boolean {
+  return successes > 0 && mean === null;
 }
 
-function bodyOf(input: ReportInput, database: DatabaseResult, sweep: BenchResult | undefined): ReportBody {
+function bodyOf(input: ReportInput, database: DatabaseResult, advice: Advice | undefined): ReportBody {
   const { result } = input;
+  const store = result.sweeps[0]?.cluster.store ?? 'postgres';
+  const timed = { ...result, sweeps: result.sweeps.map((each) => ({ ...each, results: each.results.filter((row) => !isUntimed(row)) })) };
+  const [sweep] = measuredSweeps(timed);
   const shown = sweep === undefined ? null : mainChart(input, sweep);
-  const legend = sweep?.answer === undefined ? null : LEGEND;
+  const settings = advice === undefined ? [] : candidateBlocks(advice, store);
+  const estimated = estimatedQuorums(result);
+  // The table of the settings has these notes, if there is one.
+  const unknown = new Set(database.estimates?.flatMap((each) => each.unknown_because ?? []));
+  const notes = [
+    ...(estimated.length === 0 ? [] : [estimateNote(store)]),
+    ...[...unknown].map((reason) => `Latencies are left out, because ${reason}.`),
+  ];
+  const title = `Distribution and throughput${estimated.length === 0 ? '' : `, estimated for ${quorums(estimated)}`}`;
   return {
     title: databaseTitle(database),
     headlineAt: 'top',
     summary: [
-      ...settingBlocks(sweep?.answer),
+      ...settings,
+      ...(sweep === undefined ? [] : latencyBlocks(sweep, estimated)),
+      ...listBlocks(settings.length === 0 ? notes : []),
       ...chartBlocks([shown]),
-      ...(sweep === undefined ? [] : titledBlocks(latencyTable(sweep, { showsProtection: false, legend }))),
       ...readsBlocks(result),
-      ...parityBlocks(result),
+      ...parityBlocks(timed),
       ...expectationBlocks(result),
-      ...databaseTables(result).map(([title, table]) => tableBlock(table, title)),
+      ...databaseTables(result).map(([name, table]) => tableBlock(table, name)),
       ...listBlocks(explainDatabase(result)),
     ],
     verdict: loadVerdict(result),
     circumstances: [...result.sweeps.flatMap(workloadParts), `seed ${result.seed}`],
     sections: [
-      ...(sweep === undefined
-        ? []
-        : [sweepSection(input, sweep, { title: 'Distribution and throughput', sentences: explainDetails(sweep), shown })]),
+      ...(advice === undefined ? [] : [changeSection(advice, store)]),
+      ...(sweep === undefined ? [] : [sweepSection(input, sweep, { title, sentences: explainDetails(sweep), shown })]),
       expectationSection(result),
     ],
     method: { ...databaseMethod(database, result.sweeps[0]?.cluster), ...warmUpTerms(result) },
   };
+}
+
+function latencyBlocks(sweep: BenchResult, estimated: readonly number[]): Block[] {
+  const marking = estimated.length === 0 ? '' : ` Rows with ${ESTIMATE_MARK} are estimates, also in the charts.`;
+  const { title, table } = latencyTable(sweep, { showsProtection: false, legend: sweep.answer === undefined ? null : LEGEND + marking });
+  const mean = table.columns.findIndex(({ heading }) => heading === 'mean');
+  const rows = table.rows.map((row) => (estimated.includes(Number(row[0])) ? row.with(mean, `${ESTIMATE_MARK}${row[mean]}`) : row));
+  return titledBlocks({ title, table: { ...table, rows } });
 }

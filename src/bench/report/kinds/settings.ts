@@ -1,16 +1,39 @@
 /** The settings of a database as blocks of a report. */
+import type { Advice } from '../../../databases/advice/topology.ts';
+import type { MeasuredStore } from '../../../store/api/store.ts';
 import type { QuorumTradeoffs } from '../../measure/result-schema.ts';
-import { candidatesTable, linesTable, linesText } from '../advice-tables.ts';
-import { type Block, tableBlock } from '../document.ts';
+import { candidatesTable, changesOf, hasSettingsTable, linesNotes, linesTable, linesText, UNLESS_MANAGED } from '../advice-tables.ts';
+import { type Block, type Section, tableBlock, textBlocks } from '../document.ts';
 
-/** Returns none for kvctl's own store. */
+/** Returns the settings of a database that is planned, or that kvctl has started; none for kvctl's own store. */
 export function settingBlocks(answer: QuorumTradeoffs | undefined): Block[] {
-  if (answer === undefined) return [];
-  const [candidates, text, table] = [candidatesTable(answer), linesText(answer), linesTable(answer)];
-  return [
-    ...(candidates === null ? [] : [tableBlock(candidates, 'What each setting costs and protects')]),
-    ...(text === null || table === null
-      ? []
-      : [{ kind: 'configuration', text, table, title: 'To apply the recommended setting' } as const]),
-  ];
+  if (answer?.advice === undefined) return [];
+  const { advice, store = 'sqlite' } = answer;
+  const notes = linesNotes(store, advice.topology);
+  const configuration: Block = {
+    kind: 'configuration',
+    title: 'To apply the recommended setting',
+    text: [`To apply this setting, ${UNLESS_MANAGED}`, linesText(advice.lines), ...notes].join('\n'),
+    table: linesTable(advice.lines, `setting, ${UNLESS_MANAGED}`, notes),
+  };
+  return [...(hasSettingsTable(answer) ? candidateBlocks(advice, store) : []), ...(advice.lines.length === 0 ? [] : [configuration])];
+}
+
+export function candidateBlocks(advice: Advice, store: MeasuredStore): Block[] {
+  const table = candidatesTable(advice, store);
+  return table === null ? [] : [tableBlock(table, 'What each setting costs and protects')];
+}
+
+/** Returns how to get from the present setting of an existing database to each other one. */
+export function changeSection(advice: Advice, store: MeasuredStore): Section {
+  const changes = changesOf(advice, store).map(
+    ({ title, lines }): Block => ({
+      kind: 'configuration',
+      title,
+      text: `${title}\n${linesText(lines)}`,
+      table: linesTable(lines, 'statement'),
+    }),
+  );
+  const notes = changes.length === 0 ? [] : textBlocks(linesNotes(store, advice.topology).join(' ') || null);
+  return { title: `To change the setting, ${UNLESS_MANAGED}`, level: 'detail', blocks: [...changes, ...notes] };
 }

@@ -1,8 +1,10 @@
 /** Plans what is measured on an existing database, from what was read on it. */
+import { measuredLevelOf } from '../../../databases/advice/evaluate.ts';
 import type { FoundDatabase } from '../../../databases/existing.ts';
 import { levelNameOf } from '../../../databases/traits.ts';
 import { count, visible } from '../../../lib/text.ts';
 import type { Ms } from '../../../lib/units.ts';
+import { judge, type Threshold } from '../../measure/threshold.ts';
 import { describeLoad, expectedLoadMs, type LoadOptions } from '../../plan/load.ts';
 import { describeThresholds, type ExperimentPlan, formatEstimate, type MeasureStep } from '../../plan/plan.ts';
 import { DEFAULT_WARM_UP_WRITES } from '../../plan/warm-up.ts';
@@ -25,6 +27,8 @@ export interface DatabasePlan extends ExperimentPlan {
   readonly steps: readonly DatabaseStep[];
   /** Each load has new connections, so these writes come before each one. */
   readonly initialWarmUp: number;
+  /** The clients that were asked for. The load has only one if the quorums are computed from single writes. */
+  readonly writers: number;
 }
 
 interface DatabasePlanOptions {
@@ -40,12 +44,13 @@ interface DatabasePlanOptions {
 /** The duration of a write that estimates assume. */
 const WRITE_MS: Ms = 20;
 
-export function planDatabase({ found, rows, levels, load, seed, initialWarmUp }: DatabasePlanOptions): DatabasePlan {
+export function planDatabase({ found, rows, levels, load: wanted, seed, initialWarmUp }: DatabasePlanOptions): DatabasePlan {
+  const load = rows[0]?.method === 'single' ? { ...wanted, concurrency: 1 } : wanted;
   const expectedMs = expectedLoadMs(load, WRITE_MS);
   const common = { kind: 'measure', load, set: { quorum: null, network: null }, during: [], modelMs: 0 } as const;
   const ofRows = rows.map(({ quorum, method }): DatabaseStep => {
     const [step, label] = [`quorum=${quorum}`, `quorum ${quorum}`];
-    const title = method === 'forecast' ? `${label}, computed from the same writes` : label;
+    const title = method === 'forecast' ? `${label}, estimated from the same writes` : label;
     return {
       ...common,
       step,
@@ -70,6 +75,7 @@ export function planDatabase({ found, rows, levels, load, seed, initialWarmUp }:
     testbed: { kind: 'database' },
     seed,
     delay: null,
+    writers: wanted.concurrency,
     initialWarmUp: initialWarmUp ?? DEFAULT_WARM_UP_WRITES.existingDatabase,
     sweeps: [{ name: 'bench', parameter: 'quorum', store: found.engine, values: rows.map(({ quorum }) => `${quorum}`), load }],
     steps,
@@ -77,6 +83,58 @@ export function planDatabase({ found, rows, levels, load, seed, initialWarmUp }:
     accepted: { failures: false, inconclusive: false },
     expectedMs: steps.reduce((sum, step) => sum + step.expectedMs, 0),
   };
+}
+
+export function isOneByOne({ concurrency, rate, readShare }: LoadOptions): boolean {
+  return concurrency === 1 && rate === null && readShare === 0;
+}
+
+/** Returns where the latencies of a quorum come from: from writes that really wait for it, from the times of the replicas, or nowhere. */
+export function basisOf({ alwaysWaits, untimed, topology, replicas }: FoundDatabase, quorum: number): 'commits' | 'lags' | 'none' {
+  const present = topology?.present;
+  if (present === undefined) return 'commits';
+  if (alwaysWaits) return quorum === present.quorum && replicas.every(({ id }) => present.replicas.includes(id)) ? 'commits' : 'none';
+  if (quorum === 0) return 'commits';
+  return untimed === undefined ? 'lags' : 'none';
+}
+
+const COUNTS = ['n', 'ok', 'failed', 'failed_share'];
+const COMMIT_METRICS = [
+  ...COUNTS,
+  'mean',
+  'avg',
+  'med',
+  'min',
+  'max',
+  'p',
+  'rate',
+  'gap',
+  'reads',
+  'reads_failed',
+  'reads_mean',
+  'reads_p95',
+];
+
+/** Returns the steps to which a limit applies that names none: those that have its metrics, including the commits of the present setting. */
+export function subjectsOf(found: FoundDatabase, { steps }: DatabasePlan, threshold: Threshold): readonly string[] {
+  const usesOnly = (names: readonly string[]): boolean => {
+    const used: string[] = [];
+    judge(threshold, (name) => used.push(name));
+    return used.every((name) => names.includes(name));
+  };
+  const present = found.topology?.present;
+  const isSubject = ({ method, value, quorum }: DatabaseStep): boolean => {
+    if (method === 'level') return present !== undefined && value === measuredLevelOf(present) && usesOnly(COMMIT_METRICS);
+    return basisOf(found, quorum) !== 'none' || usesOnly(COUNTS);
+  };
+  // A limit without any row would look like a success.
+  return steps.filter(steps.some(isSubject) ? isSubject : ({ method }) => method !== 'level').map(({ step }) => step);
+}
+
+/** Returns the limits of the server, and those of the plan. */
+export function remarksOf({ limits }: Pick<FoundDatabase, 'limits'>, { writers, steps }: DatabasePlan): readonly string[] {
+  const isReduced = steps.some(({ load }) => load.concurrency < writers);
+  return [...limits, ...(isReduced ? ['the run makes one write at a time, because --concurrency applies only with --separate-loads'] : [])];
 }
 
 /** The largest share of the free space that a run may use. */
@@ -118,12 +176,11 @@ function describeUnmeasured({ initialWarmUp: writes, steps }: DatabasePlan): str
 
 /** Returns what was found and what the run would do, one line each. */
 export function describeDatabase(
-  { version, address, replicas, hidesReplicas, settings, limits, makes, outage, unverified, risk, topology }: FoundDatabase,
+  { version, address, replicas, hidesReplicas, settings, limits, makes, outage, unverified, risk, topology, untimed }: FoundDatabase,
   plan: DatabasePlan,
 ): string[] {
   const [first] = plan.steps;
   const measuredRows = plan.steps.filter(({ method }) => method !== 'forecast').length;
-  const limitScope = plan.steps.some(({ method }) => method === 'level') ? ', of the quorums only' : '';
   const refusal = outage ?? unverified;
   const unmeasured = (topology?.replicas ?? []).slice(replicas.length).map(({ id, name, condition }) => ({ id, name, state: condition }));
   const all = [...replicas, ...unmeasured];
@@ -147,9 +204,10 @@ export function describeDatabase(
     ...(first === undefined ? [] : [`load      per measured row ${describeLoad(first.load)}`]),
     `makes     ${makes}`,
     'changes   no setting',
-    ...labelled('remarks', limits),
-    ...labelled('advice', topology?.obstacle === undefined || hidesReplicas ? [] : [`none, because ${topology.obstacle}`]),
-    ...(plan.expectations.length === 0 ? [] : [`expects   ${describeThresholds(plan)}${limitScope}`]),
+    ...labelled('remarks', remarksOf({ limits }, plan)),
+    ...labelled('estimates', untimed === undefined ? [] : [`none, because ${untimed}`]),
+    ...labelled('compares', topology?.obstacle === undefined || hidesReplicas ? [] : [`no settings, because ${topology.obstacle}`]),
+    ...(plan.expectations.length === 0 ? [] : [`expects   ${describeThresholds(plan)}`]),
     `expected  about ${formatEstimate(plan.expectedMs)} for ${count(measuredRows, 'measured row')}, ` +
       'and longer the further away the replicas are',
   ];

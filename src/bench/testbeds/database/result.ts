@@ -1,19 +1,22 @@
 /** Makes the part of a result that only a run on an existing database has, from its writes. */
 
-import type { Topology } from '../../../databases/advice/topology.ts';
-import type { ExternalDatabase } from '../../../databases/existing.ts';
-import { traitsOf } from '../../../databases/traits.ts';
+import { settingsOf } from '../../../databases/advice/advise.ts';
+import type { Setting, SettingLatency, Topology, TopologyReplica } from '../../../databases/advice/topology.ts';
+import type { ExternalDatabase, Review } from '../../../databases/existing.ts';
+import { levelNameOf, traitsOf } from '../../../databases/traits.ts';
 import { Prng } from '../../../lib/prng.ts';
 import { percentile } from '../../../lib/quantile.ts';
+import { count, list } from '../../../lib/text.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { latencyOf, type Sample } from '../../../store/client/sample.ts';
-import { forecast, heldAt, type ObservedWrite } from '../../measure/forecast-from-lag.ts';
-import type { DatabaseResult } from '../../measure/result-schema.ts';
+import { heldAt } from '../../measure/forecast-from-lag.ts';
+import type { DatabaseResult, QuorumResult, RunResult } from '../../measure/result-schema.ts';
 import { LAB_LOAD } from '../../plan/load.ts';
 import { keyOf } from '../../plan/mix.ts';
 import { lockWait } from '../../stats/row-locks.ts';
 import { summarise } from '../../stats/statistics.ts';
-import type { DatabasePlan } from './plan.ts';
+import { estimate, type Observation, withoutTimes } from './estimate.ts';
+import { type DatabasePlan, remarksOf } from './plan.ts';
 
 export type Level = DatabaseResult['commit_levels'][number];
 
@@ -21,7 +24,7 @@ export type Level = DatabaseResult['commit_levels'][number];
 const LOCKED_WRITES = 2_000;
 
 export function levelOf(level: string, samples: readonly Sample[]): Level {
-  const latency = latencies(samples);
+  const latency = summarise(samples.filter(({ ok }) => ok).map(latencyOf));
   return {
     level,
     requests: samples.length,
@@ -33,91 +36,123 @@ export function levelOf(level: string, samples: readonly Sample[]): Level {
   };
 }
 
-interface Findings {
-  readonly noted: readonly ObservedWrite[];
+interface Findings extends Observation {
+  readonly database: ExternalDatabase;
   readonly levels: readonly Level[];
-  /** The ids of the replicas that did not apply a write of the run in time. */
-  readonly notApplying: readonly string[];
+  /** By quorum, for the fastest of all replicas. */
+  readonly rows: ReadonlyMap<number, SettingLatency>;
+  /** The ids of the replicas that had the last write which was followed to all of them. */
+  readonly storing: readonly string[];
+  readonly review: Review;
 }
 
-export function databaseResult(
-  plan: DatabasePlan,
-  { found, stages, unreplicated }: ExternalDatabase,
-  { noted, levels, notApplying }: Findings,
-): DatabaseResult {
-  const { address, version, replicas, limits, outage, risk, waitsFor } = found;
+/** Adds the database to the result, removes the estimates that do not hold, and fails a run whose commits or replicas did. */
+export function withDatabase(result: RunResult, plan: DatabasePlan, findings: Findings): RunResult {
+  const { rows, levels, review, storing } = findings;
+  const database = databaseResult(plan, findings);
+  const spares = storing.filter((id) => !review.stopped.some((each) => each.id === id)).length;
+  const revised = (row: QuorumResult): QuorumResult => ({
+    ...(rows.get(row.quorum)?.ms === null ? withoutTimes(row) : row),
+    may_be_away: Math.max(0, spares - row.quorum),
+  });
+  const sweeps = result.sweeps.map((sweep) => ({ ...sweep, results: sweep.results.map(revised) }));
+  const failing = levels.filter(({ requests, successes }) => successes < requests);
+  const failed = failing.reduce((sum, { requests, successes }) => sum + requests - successes, 0);
+  const setting = `${levelNameOf(findings.database.found.engine)} = ${list(failing.map(({ level }) => level))}`;
+  const reasons = [
+    ...review.stopped.map(({ text }) => text),
+    ...(failed === 0 ? [] : [`${count(failed, 'commit')} failed with ${setting}`]),
+  ];
+  const fails = reasons.length > 0 && (result.verdict === 'ok' || result.verdict === 'inconclusive');
+  return { ...result, sweeps, database, ...(fails ? { verdict: 'failed', reason: reasons.join('; ') } : {}) };
+}
+
+function databaseResult(plan: DatabasePlan, findings: Findings): DatabaseResult {
+  const { database, writes, levels, rows } = findings;
+  const { address, version, replicas, outage, risk, waitsFor, untimed, engine } = database.found;
+  const [timed, stages] = untimed === undefined ? [writes, database.stages] : [[], undefined];
   const quorums = plan.steps.filter(({ method }) => method !== 'level').map(({ quorum }) => quorum);
-  const held = quorums.filter((quorum) => quorum > 0).map((quorum) => ({ quorum, shares: heldAt(noted, quorum) }));
-  // Redis lists a replica that has stopped responding as online for a minute.
-  const isSilent = (id: string): boolean =>
-    found.engine === 'redis' && noted.length > 0 && noted.every(({ lags }) => lags.get(id) === null);
-  const silent = replicas.map(({ id }) => id).filter(isSilent);
-  const obstacle = unreplicated === undefined ? {} : { obstacle: unreplicated };
+  const held = quorums.filter((quorum) => quorum > 0).map((quorum) => ({ quorum, shares: heldAt(timed, quorum) }));
+  const topology = database.found.topology && completed(database.found.topology, plan, findings);
+  const notApplying = (findings.review.notApplying ?? []).filter((id) => findings.storing.includes(id));
   return {
     address,
     version,
     replicas: replicas.map(({ id, name, state }) => {
-      const lags = sorted(noted.flatMap(({ lags }) => lags.get(id) ?? []));
+      const lags = sorted(timed.flatMap(({ lags }) => lags.get(id) ?? []));
       const { written = [], replayed = [] } = stages?.get(id) ?? {};
       return {
         id,
         name,
         state: notApplying.includes(id) ? `${state}, not applying` : state,
-        noted: lags.length,
+        noted: writes.filter((write) => write.lags.get(id) != null).length,
         lag_ms: lags.length === 0 ? null : { median: percentile(lags, 50), p95: percentile(lags, 95) },
         ...(written.length === 0 ? {} : { received_ms: percentile(sorted(written), 50) }),
         ...(replayed.length === 0 || notApplying.includes(id) ? {} : { replayed_ms: percentile(sorted(replayed), 50) }),
         held: held.flatMap(({ quorum, shares }) => (shares.has(id) ? [{ quorum, share: shares.get(id) ?? 0 }] : [])),
       };
     }),
-    ...(found.topology === undefined ? {} : { topology: { ...completed(found.topology, plan, notApplying, silent), ...obstacle } }),
+    ...(topology === undefined ? {} : { topology }),
+    ...(topology?.present === undefined ? {} : { estimates: estimatesOf(settingsOf(traitsOf(engine), topology, quorums), findings) }),
     forecast: plan.steps.filter(({ method }) => method === 'forecast').map(({ quorum }) => quorum),
     // Runs of an older kvctl have it, which changed the setting of the server to compare.
     compared: [],
-    ...(traitsOf(found.engine).locksRows ? rowLocks(plan, noted, quorums) : {}),
+    ...(traitsOf(engine).locksRows ? rowLocks(plan, rows) : {}),
     commit_levels: [...levels],
-    limits: [...limits],
+    limits: [...remarksOf(database.found, plan)],
     ...(outage === null ? {} : { outage }),
     ...(risk === null ? {} : { risk }),
     ...(waitsFor === null ? {} : { waits_for: waitsFor }),
   };
 }
 
-/** Adds the zones that the user gave, and what only writes can show. */
+function estimatesOf(settings: readonly Setting[], findings: Findings): NonNullable<DatabaseResult['estimates']> {
+  const { database, writes, rows, isConcurrent } = findings;
+  const atLevel = writes.map(({ sample, lags, levelLags }) => ({ sample, lags: levelLags ?? lags }));
+  const latencyOfSetting = (setting: Setting): SettingLatency => {
+    const isOfAll =
+      writes.every(({ levelLags }) => levelLags === undefined) && database.found.replicas.every(({ id }) => setting.replicas.includes(id));
+    const row = setting.quorum === 0 || isOfAll ? rows.get(setting.quorum) : undefined;
+    if (row !== undefined) return row;
+    const single = estimate({ ...findings, writes: atLevel }, setting);
+    return isConcurrent && single.ms !== null
+      ? { ms: null, unknown_because: 'this setting is estimated only for one write at a time' }
+      : single;
+  };
+  return settings.map((setting) => ({ quorum: setting.quorum, replicas: [...setting.replicas], ...latencyOfSetting(setting) }));
+}
+
+/** Adds the zones that the user gave, and what only writes can show: a server lists a replica as connected long after it has stopped. */
 function completed(
   { primary, replicas, ...others }: Topology,
   { zones = {} }: DatabasePlan,
-  notApplying: readonly string[],
-  silent: readonly string[],
+  { database, storing, review }: Findings,
 ): Topology {
   const placed = (id: string): { readonly zone?: string } => (zones[id] === undefined ? {} : { zone: zones[id] });
+  const stateOf = (id: string): Partial<TopologyReplica> => {
+    if (review.stopped.some((each) => each.id === id)) return { condition: 'not connected' };
+    const isFollowed = database.found.replicas.some((each) => each.id === id);
+    if (isFollowed ? !storing.includes(id) : review.notStoring?.includes(id)) return { is_silent: true };
+    return review.notApplying?.includes(id) ? { condition: 'not applying' } : {};
+  };
   return {
     ...others,
     primary: { ...primary, ...placed('n1') },
-    replicas: replicas.map((replica) => ({
-      ...replica,
-      ...placed(replica.id),
-      condition: notApplying.includes(replica.id) ? 'not applying' : replica.condition,
-      ...(silent.includes(replica.id) ? { is_silent: true } : {}),
-    })),
+    replicas: replicas.map((replica) => ({ ...replica, ...placed(replica.id), ...stateOf(replica.id) })),
+    ...(database.unreplicated === undefined ? {} : { obstacle: database.unreplicated }),
   };
 }
 
 /** A benchmark with one write at a time meets no row lock, and the load of an application does. */
-function rowLocks(plan: DatabasePlan, noted: readonly ObservedWrite[], quorums: readonly number[]): Pick<DatabaseResult, 'row_locks'> {
+function rowLocks(plan: DatabasePlan, rows: Findings['rows']): Pick<DatabaseResult, 'row_locks'> {
   const load = plan.steps[0]?.load ?? LAB_LOAD;
-  const writers = Math.max(load.concurrency, LAB_LOAD.concurrency);
+  const writers = Math.max(plan.writers, LAB_LOAD.concurrency);
   const prng = new Prng(plan.seed).fork('load').fork('keys');
   const keys = Array.from({ length: LOCKED_WRITES }, (_, index) => keyOf(index, load.keys, prng));
-  const waits = quorums.flatMap((quorum) => {
-    const latency = latencies(forecast(noted, quorum));
-    return latency === null ? [] : [{ quorum, wait_ms: lockWait({ keys, inFlight: writers, writeMs: latency.mean }) }];
-  });
-  return waits.length === 0 ? {} : { row_locks: { writers, keys: load.keys, waits } };
-}
-
-function latencies(samples: readonly Sample[]) {
-  return summarise(samples.filter(({ ok }) => ok).map(latencyOf));
+  const waits = [...rows].flatMap(([quorum, { ms }]) =>
+    ms === null ? [] : [{ quorum, wait_ms: lockWait({ keys, inFlight: writers, writeMs: ms }) }],
+  );
+  return rows.size === 0 ? {} : { row_locks: { writers, keys: load.keys, waits } };
 }
 
 function sorted(times: readonly Ms[]): Float64Array {

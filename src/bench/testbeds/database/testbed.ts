@@ -1,7 +1,9 @@
 /** Carries out the steps of a plan on an existing database. Closing the database removes what the run wrote. */
 
+import { parityTotals } from '../../../cluster/model/replica-diff.ts';
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
-import { type ExternalDatabase, type Lags, requireWritable } from '../../../databases/existing.ts';
+import type { SettingLatency } from '../../../databases/advice/topology.ts';
+import { type ExternalDatabase, type Lags, type Review, requireWritable } from '../../../databases/existing.ts';
 import { formatDelays } from '../../../lib/delay-plan.ts';
 import type { Distribution } from '../../../lib/distribution.ts';
 import { KvctlError } from '../../../lib/errors.ts';
@@ -20,16 +22,17 @@ import { RequestMix } from '../../plan/mix.ts';
 import type { Step } from '../../plan/plan.ts';
 import { mean, summarise } from '../../stats/statistics.ts';
 import { type LoadOutcome, runLoad } from '../../workload/load-generator.ts';
+import { estimate, type Observation, withoutTimes } from './estimate.ts';
 import { type DatabaseParity, parityAfterLoad, parityOfLastWrite } from './parity.ts';
-import { type DatabasePlan, type DatabaseStep, forecastsFromLag, MAX_SPACE, OBSERVED_WRITES } from './plan.ts';
-import { databaseResult, type Level, levelOf } from './result.ts';
+import { basisOf, type DatabasePlan, type DatabaseStep, forecastsFromLag, isOneByOne, MAX_SPACE, OBSERVED_WRITES } from './plan.ts';
+import { type Level, levelOf, withDatabase } from './result.ts';
 
 /** How much further a replica may fall behind during a load, because other clients need it, too. */
 const MAX_BEHIND_BYTES = 16 * 1024 * 1024;
 const HEALTH_POLL_MS = 500;
 /** Number of consecutive failures, each of which may have taken seconds, that ends a level of `synchronous_commit` or the run. */
 const MAX_CONSECUTIVE_FAILURES = 3;
-/** The latency that is assumed when choosing how many connections an open loop opens in advance. */
+/** The least latency that is assumed when choosing how many connections an open loop opens in advance. */
 const ASSUMED_LATENCY_MS: Ms = 20;
 
 export class DatabaseTestbed implements Testbed {
@@ -41,8 +44,11 @@ export class DatabaseTestbed implements Testbed {
   #signal: AbortSignal;
   /** The writes that waited for no replica, with the time until each replica had stored them. */
   #observedWrites: readonly ObservedWrite[] = [];
-  /** The replicas that store writes without applying them; null until the server was asked. */
-  #notApplying: readonly string[] | null = null;
+  readonly #rows = new Map<number, SettingLatency>();
+  /** The replicas that had the last write which was followed to all of them. */
+  #storing: readonly string[] = [];
+  /** Null until the run may have written. */
+  #review: Review | null = null;
   #writeCount = 0;
   #isOpen = true;
 
@@ -57,6 +63,7 @@ export class DatabaseTestbed implements Testbed {
     recorder.cluster = this.#clusterFacts();
     // The server may have changed since the run was planned.
     requireWritable(this.#database.found);
+    this.#review = { stopped: [] };
     await this.#database.prepare?.();
   }
 
@@ -77,20 +84,29 @@ export class DatabaseTestbed implements Testbed {
   }
 
   complete(result: RunResult): RunResult {
-    return {
-      ...result,
-      database: databaseResult(this.#plan, this.#database, {
-        noted: this.#observedWrites,
-        levels: this.#levels,
-        notApplying: this.#notApplying ?? [],
-      }),
-    };
+    const found = { levels: this.#levels, rows: this.#rows, storing: this.#storing, review: this.#review ?? { stopped: [] } };
+    return withDatabase(result, this.#plan, { ...this.#observation(), database: this.#database, ...found });
   }
 
   async close(): Promise<readonly string[]> {
     if (!this.#isOpen) return [];
     this.#isOpen = false;
-    return this.#database.close();
+    this.#review &&= await this.#database.review(this.#signal).catch(
+      ({ message }: Error): Review => ({
+        stopped: [{ text: `could not check that replication still runs (${message}): check the replicas` }],
+      }),
+    );
+    return [...(this.#review?.stopped ?? []).map(({ text }) => text), ...(await this.#database.close())];
+  }
+
+  #observation(): Observation {
+    const isConcurrent = this.#plan.steps.some(({ load }) => load.concurrency > 1 || isOpenLoop(load));
+    return { database: this.#database, writes: this.#observedWrites, isConcurrent };
+  }
+
+  /** The observed writes, if their lags are times of the replicas. */
+  #timedWrites(): readonly ObservedWrite[] {
+    return this.#database.found.untimed === undefined ? this.#observedWrites : [];
   }
 
   /** Returns the step with the members that only the plan of a database has. */
@@ -129,18 +145,22 @@ export class DatabaseTestbed implements Testbed {
     const observed: ObservedWrite[] = [];
     this.#observedWrites = observed;
     await this.#writeSequentially(step, run, this.#database.writer(0), async (sample) => {
-      const lags = await this.#readLags(sample.ok);
-      if (sample.phase === 'load' && !this.#signal.aborted) observed.push({ sample, lags });
+      const [lags, levelLags] = await Promise.all([
+        this.#readLags(sample.ok),
+        sample.ok ? this.#database.levelLags?.(this.#signal) : undefined,
+      ]);
+      if (sample.phase === 'load' && !this.#signal.aborted) observed.push({ sample, lags, levelLags });
       return true;
     });
     // The writes until then are only those that happened to be fast enough.
     if (this.#database.unreplicated !== undefined) this.#observedWrites = [];
-    if (!this.#signal.aborted) this.#notApplying ??= (await this.#database.notApplying?.(this.#signal)) ?? [];
   }
 
   async #readLags(isStored: boolean, count?: number): Promise<Lags> {
     if (!isStored) return new Map();
-    return (await this.#database.lags?.(this.#signal, count)) ?? new Map();
+    const lags: Lags = (await this.#database.lags?.(this.#signal, count)) ?? new Map();
+    if (count === undefined && !this.#signal.aborted) this.#storing = [...lags.keys()].filter((id) => lags.get(id) !== null);
+    return lags;
   }
 
   /** Sends the writes on one connection, those of the warm-up first. Each is passed to `take` before the next, until it returns false. */
@@ -186,20 +206,34 @@ export class DatabaseTestbed implements Testbed {
   }
 
   async #recordForecast(step: DatabaseStep, run: PlanRun, beganMs: Ms): Promise<void> {
-    const samples = forecast(this.#observedWrites, step.quorum);
+    const { replicas, untimed } = this.#database.found;
+    const { quorum } = step;
+    const writes = untimed === undefined ? this.#observedWrites : this.#observedWrites.map(withoutLagTimes);
+    const samples = forecast(writes, quorum);
+    const lags = this.#observedWrites.at(-1)?.lags;
+    const end = {
+      quorum: samples.at(-1)?.ok ? quorum : 0,
+      acks: null,
+      lags,
+      waitedMs: Math.max(0, ...[...(lags?.values() ?? [])].map(Number)),
+    };
     await this.#recordRow(step, run, {
       samples,
-      trace: traceFromLag(this.#observedWrites),
+      trace: traceFromLag(this.#timedWrites()),
       beganMs,
-      parity: parityOfLastWrite(this.#database.found.replicas, this.#observedWrites, step.quorum),
-      load: { busy: 0, longestStallMs: 0, elapsedMs: samples.at(-1)?.endMs ?? 0, offeredMs: null, dropped: 0 },
+      parity: untimed === undefined ? parityOfLastWrite(replicas, writes, quorum) : parityAfterLoad(replicas, end),
+      load: sequentialLoad(samples),
     });
   }
 
   async #runLoad(step: DatabaseStep, run: PlanRun): Promise<void> {
     const beganMs = run.nowMs();
-    const { load, quorum } = step;
-    const connect = () => this.#connect(step);
+    const outcome = await this.#sendLoad(step, run, () => this.#connect(step));
+    const parity = await this.#parityAfter(step, outcome);
+    await this.#recordRow(step, run, { samples: outcome.samples, trace: [], beganMs, parity, load: outcome });
+  }
+
+  #sendLoad({ load, quorum }: DatabaseStep, run: PlanRun, connect: () => LoadClient): Promise<LoadOutcome> {
     const spec = { quorum, requestQuorum: quorum, keys: load.keys, valueBytes: load.valueBytes, seed: this.#plan.seed };
     const warmUp = { ...spec, phase: 'warmup', writes: this.#plan.initialWarmUp + load.warmup, connections: load.concurrency } as const;
     const measured = {
@@ -209,16 +243,15 @@ export class DatabaseTestbed implements Testbed {
       durationMs: durationOf(load),
       rate: isOpenLoop(load) ? load.rate : null,
       readShare: load.readShare,
-      connections: connectionsOf(load, ASSUMED_LATENCY_MS),
     } as const;
     const onSample = (done: number, dropped: number) => run.progress({ phase: 'load', done, dropped });
-    const outcome = await this.#withHealthChecks(quorum, async (signal) => {
+    return this.#withHealthChecks(quorum, async (signal) => {
       const { samples } = await runLoad(warmUp, connect, { signal });
       run.recorder.recordWarmUp(Math.min(samples.length, this.#plan.initialWarmUp));
-      return runLoad(measured, connect, { signal, onSample });
+      // A write that has to open its connection would include the login, so there are twice as many as usually needed.
+      const latencyMs = Math.max(ASSUMED_LATENCY_MS, 2 * (summarise(samples.filter(({ ok }) => ok).map(latencyOf))?.median ?? 0));
+      return runLoad({ ...measured, connections: connectionsOf(load, latencyMs) }, connect, { signal, onSample });
     });
-    const parity = await this.#parityAfter(step, outcome);
-    await this.#recordRow(step, run, { samples: outcome.samples, trace: [], beganMs, parity, load: outcome });
   }
 
   /** Waits until the replicas have the writes of the load, if the server reports that. */
@@ -226,7 +259,7 @@ export class DatabaseTestbed implements Testbed {
     const lastAck = samples.findLast(({ op, ok }) => op === 'put' && ok);
     const beganMs = performance.now();
     const canAsk = lastAck !== undefined && !this.#signal.aborted;
-    const lags = canAsk ? await this.#database.lags?.(this.#signal).catch(() => undefined) : undefined;
+    const lags = canAsk ? await this.#readLags(true).catch(() => undefined) : undefined;
     const isSequential = load.concurrency === 1 && !isOpenLoop(load);
     return parityAfterLoad(this.#database.found.replicas, {
       quorum: lastAck === undefined ? 0 : quorum,
@@ -293,35 +326,42 @@ export class DatabaseTestbed implements Testbed {
     }
   }
 
-  /** Measures one level of PostgreSQL's `synchronous_commit`. */
+  /** Measures real commits with the settings of the server, at one level of PostgreSQL's `synchronous_commit`. */
   async #measureLevel(step: DatabaseStep, run: PlanRun): Promise<void> {
-    const writer = this.#database.writerAt?.(step.value);
-    if (writer === undefined) throw new Error(`expected a database with the level ${step.value}`);
-    const samples: Sample[] = [];
+    const beganMs = run.nowMs();
+    const connect = (): LoadClient => {
+      const writer = this.#database.writerAt?.(step.value);
+      if (writer === undefined) throw new Error(`expected a database with the level ${step.value}`);
+      return writer;
+    };
+    const singles: Sample[] = [];
     let consecutiveFailures = 0;
-    await this.#writeSequentially(step, run, writer, async (sample) => {
+    // Any other load begins with a few single commits, so that it does not pile up commits that hang.
+    const probe = { ...step, load: { ...step.load, writes: 1, durationMs: null } };
+    await this.#writeSequentially(isOneByOne(step.load) ? step : probe, run, connect(), async (sample) => {
       consecutiveFailures = sample.ok ? 0 : consecutiveFailures + 1;
-      // Failures of the warm-up are kept too: without its synchronous standbys, the server fails every write, and the load never begins.
-      if (sample.phase === 'load' || consecutiveFailures > 0) samples.push(sample);
+      // Failures of the warm-up count too: without its synchronous standbys, the server fails every write, and the load never begins.
+      if (sample.phase === 'load' || !sample.ok) singles.push({ ...sample, phase: 'load' });
       return consecutiveFailures < MAX_CONSECUTIVE_FAILURES;
     });
+    const isDone = isOneByOne(step.load) || singles.some(({ ok }) => !ok) || this.#signal.aborted;
+    const load = isDone ? { ...sequentialLoad(singles), samples: singles } : await this.#sendLoad(step, run, connect);
+    const { samples } = load;
     await run.keep({ row: step.step, samples });
-    if (this.#database.unreplicated === undefined) this.#levels.push(levelOf(step.value, samples));
+    if (this.#database.unreplicated !== undefined) return;
+    this.#levels.push(levelOf(step.value, measured(samples, 'put')));
+    const parity = { atLastAck: [], settled: [], totals: parityTotals([]), settleMs: null, method: undefined };
+    const row = this.#summarize(step, { samples, trace: [], beganMs, parity, load });
+    run.recorder.judgeLoad(step.step, { ...parity, row, latencies: latenciesOf(samples) });
   }
 
-  async #recordRow(step: DatabaseStep, run: PlanRun, { parity, load, ...found }: RowData): Promise<void> {
-    const { samples, trace } = found;
-    if (this.#database.unreplicated !== undefined || (this.#signal.aborted && !measured(samples, 'put').some(({ ok }) => ok))) {
-      await run.keep({ row: step.step, samples, trace });
-      return;
-    }
-    const facts = this.#clusterFacts();
-    const summary = summarizeRow({
+  #summarize(step: DatabaseStep, { parity, load, ...found }: RowData): QuorumResult {
+    return summarizeRow({
       ...load,
       ...found,
       row: step.step,
       quorum: step.quorum,
-      delay: facts.delay,
+      delay: this.#clusterFacts().delay,
       // The delays of real replicas have no distribution that is known beforehand.
       distributions: [],
       followersUp: this.#database.found.replicas.map(({ id }) => id),
@@ -334,21 +374,34 @@ export class DatabaseTestbed implements Testbed {
       leaderBusy: null,
       othersBusy: null,
     });
-    const row: QuorumResult = { ...summary, model_ms: this.#meanReplicaWaitMs(step.quorum) };
-    const latencies = measured(samples, 'put')
-      .filter(({ ok }) => ok)
-      .map(latencyOf);
+  }
+
+  async #recordRow(step: DatabaseStep, run: PlanRun, data: RowData): Promise<void> {
+    const { samples, trace, parity } = data;
+    const { found, unreplicated } = this.#database;
+    if (unreplicated !== undefined || (this.#signal.aborted && !measured(samples, 'put').some(({ ok }) => ok))) {
+      await run.keep({ row: step.step, samples, trace });
+      return;
+    }
+    const { quorum } = step;
+    const summary = { ...this.#summarize(step, data), model_ms: this.#meanReplicaWaitMs(quorum) };
+    const basis = basisOf(found, quorum);
+    const checked = basis === 'commits' ? null : estimate(this.#observation(), { quorum, replicas: found.replicas.map(({ id }) => id) });
+    const isWithheld = checked?.ms === null && summary.successes > 0;
+    this.#rows.set(quorum, isWithheld ? checked : { ms: summary.avg_latency_ms });
+    // Limits see an estimate that `complete` removes, because a replica that stalls must not let them pass.
+    const [row, latencies] = basis === 'none' ? [withoutTimes(summary), []] : [summary, latenciesOf(samples)];
     const comparedAtMs = { atLastAck: run.nowMs(), settled: run.nowMs() };
     run.recorder.recordRow(step, {
       row,
-      cluster: facts,
+      cluster: this.#clusterFacts(),
       trace,
       latencies,
       atLastAck: parity.atLastAck,
       settled: parity.settled,
       comparedAtMs,
     });
-    await run.keep({ row: step.step, samples, trace });
+    await run.keep({ row: step.step, samples: isWithheld ? [] : samples, trace });
   }
 
   /**
@@ -358,14 +411,16 @@ export class DatabaseTestbed implements Testbed {
   #meanReplicaWaitMs(quorum: number): Ms | null {
     if (this.#database.stages === undefined) return null;
     if (quorum === 0) return 0;
-    const waits = this.#observedWrites.map((write) => waitFor(write, quorum)).filter((ms) => ms !== null);
+    const waits = this.#timedWrites()
+      .map((write) => waitFor(write, quorum))
+      .filter((ms) => ms !== null);
     return waits.length === 0 ? null : mean(waits);
   }
 
   #clusterFacts(): ClusterFacts {
     const { address, engine: store, version, settings, replicas } = this.#database.found;
     const medians = replicas.flatMap(({ id }) => {
-      const median = summarise(this.#observedWrites.flatMap(({ lags }) => lags.get(id) ?? []))?.median;
+      const median = summarise(this.#timedWrites().flatMap(({ lags }) => lags.get(id) ?? []))?.median;
       return median === undefined ? [] : [[id, { kind: 'constant', value: Number(median.toFixed(1)) } satisfies Distribution] as const];
     });
     return {
@@ -380,6 +435,20 @@ export class DatabaseTestbed implements Testbed {
       leaderUrl: address,
     };
   }
+}
+
+function withoutLagTimes({ sample, lags }: ObservedWrite): ObservedWrite {
+  return { sample, lags: new Map([...lags].map(([id, ms]) => [id, ms === null ? null : 0])) };
+}
+
+function sequentialLoad(samples: readonly Sample[]): RowData['load'] {
+  return { busy: 0, longestStallMs: 0, elapsedMs: (samples.at(-1)?.endMs ?? 0) - (samples[0]?.startMs ?? 0), offeredMs: null, dropped: 0 };
+}
+
+function latenciesOf(samples: readonly Sample[]): readonly Ms[] {
+  return measured(samples, 'put')
+    .filter(({ ok }) => ok)
+    .map(latencyOf);
 }
 
 interface RowData {

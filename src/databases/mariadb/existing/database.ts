@@ -2,10 +2,9 @@
  * An existing MariaDB or MySQL, measured without changing a setting. After each commit, every replica is asked when it has
  * received it (replica.ts), which is what a semi-synchronous commit waits for.
  *
- * A session cannot turn off the waiting of a server that is semi-synchronous already. There the server's own measurement of that
- * wait is moved from the commit to the times of the replicas.
+ * A session cannot turn off the waiting of a server that is semi-synchronous already. There the replicas are not timed.
  */
-import { sleep } from '../../../io/wait.ts';
+import { sleep, until } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { Address } from '../../address.ts';
@@ -14,15 +13,18 @@ import {
   ConnectFailure,
   type ExternalDatabase,
   type FoundDatabase,
+  HANG_MS,
   type Lags,
+  NEAR_MS,
   openError,
+  type Review,
   type ServerStatus,
 } from '../../existing.ts';
 import { ReconnectingClient } from '../../reconnecting-client.ts';
 import { hasErrno } from '../connection.ts';
+import { quotedName, stoppedThread } from './applier.ts';
 import type { SqlReplicaStatus } from './dialect.ts';
-import { Login } from './login.ts';
-import type { CommitArrival } from './replica.ts';
+import { Login, reasonOf } from './login.ts';
 import { ScratchTable } from './scratch-table.ts';
 import { countersOf } from './semi-sync.ts';
 import { type Survey, survey } from './survey.ts';
@@ -32,6 +34,10 @@ import { MariadbWriter, type TimedCommit, type WriterOptions } from './writer.ts
 const SURVEY_MS = 4 * CONNECT_MS;
 /** The time for the last replica to apply a commit. On a shared disk or processor, that would slow the next one. */
 const REST_MS = 20;
+/** How much longer than kvctl's own round trip a commit may take to a replica, including the time of polling. */
+const DETOUR = { ms: 8, share: 0.15 };
+/** Fewer commits of other clients, such as heartbeats, do not change a mean. */
+const INTERLEAVED = 3;
 const TABLE_DENIED = 1142;
 const STOPPED_WAITING =
   'the server stopped waiting for replicas during the run. ' +
@@ -47,6 +53,8 @@ export class MariadbDatabase implements ExternalDatabase {
   readonly #table: ScratchTable;
   readonly #writers = new Set<MariadbWriter>();
   #last: TimedCommit | null = null;
+  /** How many commits of the run followed one of another client. */
+  #interleaved = 0;
   #isPrepared = false;
   #unreplicated: string | undefined;
 
@@ -74,8 +82,9 @@ export class MariadbDatabase implements ExternalDatabase {
 
   async prepare(): Promise<void> {
     this.#isPrepared = true;
+    await Promise.allSettled(this.#survey.replicas.map(({ replica }) => replica.measureRoundTrip()));
     await this.#table.check().catch((error: Error) => {
-      const database = `\`${this.#login.database.replaceAll('`', '``')}\``;
+      const database = quotedName(this.#login.database);
       const grant = `; this allows it: GRANT CREATE, DROP, INSERT, UPDATE, SELECT ON ${database}.* TO ${this.#survey.account}`;
       const advice = hasErrno(error, TABLE_DENIED) ? grant : '';
       throw new KvctlError('not_ready', `could not create the table of the run: ${error.message}${advice}`, {}, error);
@@ -90,13 +99,14 @@ export class MariadbDatabase implements ExternalDatabase {
 
   writer(): MariadbWriter {
     const onCommit = (commit: TimedCommit): void => {
+      if (this.#last !== null && sequenceOf(commit) > sequenceOf(this.#last) + 1) this.#interleaved += 1;
       this.#last = commit;
     };
-    return this.#writer({ wait: this.found.alwaysWaits ? 'subtracted' : null, onCommit: this.stages.size === 0 ? null : onCommit });
+    return this.#writer(this.stages.size === 0 ? null : onCommit);
   }
 
   writerAt(): MariadbWriter {
-    return this.#writer({ wait: 'included', onCommit: null });
+    return this.#writer(null);
   }
 
   async lags(signal: AbortSignal, wanted?: number): Promise<Lags> {
@@ -105,15 +115,13 @@ export class MariadbDatabase implements ExternalDatabase {
     if (commit === null) return new Map();
     const lags = new Map<string, Ms | null>(this.found.replicas.map(({ id }) => [id, null]));
     const enough = Promise.withResolvers<void>();
-    let [arrived, acknowledged] = [0, 0];
-    const followed = this.#survey.replicas.map(async ({ id, replica, isSemiSync }) => {
+    let arrived = 0;
+    const followed = this.#survey.replicas.map(async ({ id, replica }) => {
       const stages = this.stages.get(id);
-      const arrival = await replica.follow(commit.mark, signal, (applied) => stages?.replayed.push(lagOf(commit, applied)));
+      const arrival = await replica.follow(commit.mark, signal, (applied) => stages?.replayed.push(applied - commit.endMs));
       if (arrival === null) return;
       arrived += 1;
-      if (isSemiSync) acknowledged += 1;
-      const isAwaited = isSemiSync && acknowledged <= (this.found.waitsFor ?? 0);
-      const lagMs = isAwaited && commit.waitMs !== null ? commit.waitMs : lagOf(commit, arrival);
+      const lagMs = arrival - commit.endMs;
       lags.set(id, lagMs);
       stages?.written.push(lagMs);
       if (arrived >= count) enough.resolve();
@@ -122,6 +130,38 @@ export class MariadbDatabase implements ExternalDatabase {
     const found = new Map(lags);
     if (wanted === undefined) await sleep(REST_MS, signal);
     return found;
+  }
+
+  doubtAbout(id: string, shortestLagMs: Ms, isConcurrent: boolean): string | undefined {
+    const { engine, settings } = this.found;
+    const isQueued = engine === 'mariadb' && settings['rpl_semi_sync_master_wait_point'] === 'AFTER_SYNC';
+    if (isQueued && (isConcurrent || this.#interleaved >= INTERLEAVED))
+      return 'several clients write, and with AFTER_SYNC a commit also waits for those before it';
+    const ownMs = this.#survey.replicas.find((each) => each.id === id)?.replica.roundTripMs ?? 0;
+    if (shortestLagMs - ownMs > Math.max(DETOUR.ms, DETOUR.share * ownMs))
+      return `kvctl reaches ${id} faster than the commits do, so it cannot time the way back to the primary`;
+    return isConcurrent && ownMs > NEAR_MS ? `${id} is too far away to follow several writes at a time` : undefined;
+  }
+
+  async review(signal: AbortSignal): Promise<Review> {
+    const reviews = this.#survey.reached.map(async ({ name, replica, channels, condition }): Promise<Review['stopped']> => {
+      const id = this.#survey.replicas.find((each) => each.replica === replica)?.id;
+      const gone = id === undefined ? {} : { id };
+      let now = channels;
+      const isDecided = async (): Promise<boolean> => {
+        now = await replica.channels();
+        const isLate = condition === 'delayed' || condition === 'not applying';
+        return signal.aborted || isLate || stoppedThread(channels, now) !== null || !now.some((channel) => unappliedBytes(channel) > 0);
+      };
+      try {
+        await until(isDecided, { withinMs: HANG_MS, everyMs: REST_MS });
+      } catch (error) {
+        return [{ ...gone, text: `the replica ${name} no longer responds (${reasonOf(error)}): start it if it is down` }];
+      }
+      const stop = stoppedThread(channels, now);
+      return stop === null ? [] : [{ ...(stop.thread === 'io' ? gone : {}), text: `the replica ${name} ${stop.text}` }];
+    });
+    return { stopped: (await Promise.all(reviews)).flat() };
   }
 
   async status(): Promise<ServerStatus> {
@@ -133,7 +173,7 @@ export class MariadbDatabase implements ExternalDatabase {
 
   async close(): Promise<readonly string[]> {
     await Promise.all([...this.#writers].map((writer) => writer.close()));
-    for (const { replica } of this.#survey.replicas) replica.close();
+    for (const { replica } of this.#survey.reached) replica.close();
     const failures = await this.#table.close();
     return this.#isPrepared && (await this.#hasStoppedWaiting()) ? [STOPPED_WAITING, ...failures] : failures;
   }
@@ -147,7 +187,7 @@ export class MariadbDatabase implements ExternalDatabase {
     return counters?.isWaiting === false;
   }
 
-  #writer(options: Pick<WriterOptions, 'wait' | 'onCommit'>): MariadbWriter {
+  #writer(onCommit: WriterOptions['onCommit']): MariadbWriter {
     const { dialect } = this.#survey;
     const onUnreplicated = (evidence: string): void => {
       // Without replicas, only quorum 0 is measured.
@@ -161,17 +201,17 @@ export class MariadbDatabase implements ExternalDatabase {
       table: this.#table,
       refusal: this.refusal,
       onUnreplicated,
-      ...options,
+      onCommit,
+      waits: this.found.alwaysWaits === true,
     });
     this.#writers.add(writer);
     return writer;
   }
 }
 
-/** A replica that had the commit when it was first asked got it during the wait of the server, or within one round trip. */
-function lagOf({ endMs, waitMs }: TimedCommit, { atMs, isEarly }: CommitArrival): Ms {
-  const afterMs = atMs - endMs;
-  return isEarly ? Math.max(waitMs ?? 0, afterMs) : (waitMs ?? 0) + afterMs;
+/** The last part of a GTID of MariaDB counts the commits of its domain. */
+function sequenceOf({ mark }: TimedCommit): number {
+  return Number(mark.id.split('-').at(-1));
 }
 
 /** A lower bound if the replica receives another file of the log than it applies. */

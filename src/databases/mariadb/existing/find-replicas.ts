@@ -4,17 +4,25 @@ import { list } from '../../../lib/text.ts';
 import type { TopologyReplica } from '../../advice/topology.ts';
 import type { ExistingReplica } from '../../existing.ts';
 import { type Connection, hasErrno } from '../connection.ts';
+import { applyObstacle, type Obstacle, quotedName } from './applier.ts';
 import { type SqlDialect, type SqlReplicaStatus, withOldNames } from './dialect.ts';
 import { ACCESS_DENIED, DEFAULT_PORT, type Login, nameOf, type Place, reasonOf } from './login.ts';
 import { ReplicaPoller } from './replica.ts';
 
 /** What a replica reports of itself. */
-export interface ReplicaFacts extends Readonly<Pick<TopologyReplica, 'name' | 'condition' | 'semi_sync_variable'>> {
+interface ReplicaFacts extends Readonly<Pick<TopologyReplica, 'name' | 'condition' | 'semi_sync_variable'>> {
   readonly isSemiSync: boolean;
 }
 
-export interface FoundReplica extends ExistingReplica, ReplicaFacts {
+export interface FoundReplica extends ExistingReplica, ReachedReplica {}
+
+/** The caller closes `replica`. */
+export interface ReachedReplica extends ReplicaFacts, Pick<ExistingReplica, 'state'> {
   readonly replica: ReplicaPoller;
+  readonly channels: readonly SqlReplicaStatus[];
+  readonly obstacle: Obstacle | null;
+  /** The servers that follow it, if this user may list them. */
+  readonly followers: readonly SqlReplicaStatus[];
   /** True if a MariaDB follows by file and position, and so does not report the GTIDs that it has received. */
   readonly lacksGtids: boolean;
   readonly serverId: string;
@@ -26,7 +34,9 @@ export interface FoundReplica extends ExistingReplica, ReplicaFacts {
 export interface FoundReplicas {
   readonly replicas: readonly FoundReplica[];
   /** Those that respond, and do not receive from this primary. */
-  readonly disconnected: readonly ReplicaFacts[];
+  readonly disconnected: readonly ReachedReplica[];
+  /** The names of the servers that get the writes of a run, and that kvctl has not examined. */
+  readonly unchecked: readonly string[];
   /** Why there may be further replicas, of which nothing is known. */
   readonly remarks: readonly string[];
 }
@@ -63,46 +73,66 @@ export function parsePlaces(text: string): readonly Place[] {
 
 /** @param named the replicas that the user has named; null for those that the primary lists */
 export async function findReplicas(primary: Primary, named: readonly Place[] | null): Promise<FoundReplicas> {
-  const { places, remarks } = named === null ? await listedBy(primary) : { places: named, remarks: [] };
+  const listed = await followersOf(primary.connection, primary.dialect);
+  const { places, remarks } = named === null ? placesOf(listed, primary) : { places: named, remarks: [] };
   const visits = await Promise.all(places.map((place) => visit(primary, place)));
   const reached = visits.filter((each) => 'replica' in each);
   // Two names may lead to one server, which acknowledges only once.
   const distinct = reached.filter((each) => reached.find(({ serverId }) => serverId === each.serverId) === each);
   const connected = distinct.filter(({ condition }) => condition !== 'not connected' && condition !== 'cascading');
-  for (const each of reached) if (!connected.includes(each)) each.replica.close();
+  for (const each of reached) if (!distinct.includes(each)) each.replica.close();
   const missed = visits.filter((each) => 'problem' in each);
   const problems = [...Map.groupBy(missed, ({ problem }) => problem)].map(
     ([problem, own]) => `not measured: ${list(own.map(({ name }) => name))}, because ${problem}`,
   );
+  const known = [`${primary.serverId}`, ...distinct.map(({ serverId }) => serverId)];
+  const unvisited = [...(listed ?? []), ...distinct.flatMap(({ followers }) => followers)]
+    .filter((row) => !known.includes(`${row['server_id']}`))
+    .map((row) => placeOf(row, primary).map(nameOf)[0] ?? `the server with the id ${row['server_id']}`);
+  const unlisted = listed === null && named === null ? ['the replicas'] : [];
   return {
+    unchecked: [...new Set([...missed.map(({ name }) => name), ...unvisited, ...unlisted])],
     replicas: connected.map((each, index) => ({ ...each, id: `n${index + 2}` })),
     disconnected: distinct.filter((each) => !connected.includes(each)),
     remarks: [...remarks, ...problems],
   };
 }
 
-async function listedBy(primary: Primary): Promise<{ readonly places: readonly Place[]; readonly remarks: readonly string[] }> {
-  const { connection, dialect, login, account } = primary;
-  const rows = await connection.query<SqlReplicaStatus>(dialect.listReplicas).catch((error: unknown) => {
+/** Returns null if this user may not list them. */
+async function followersOf(
+  server: Pick<ReplicaPoller, 'query'>,
+  { listReplicas }: SqlDialect,
+): Promise<readonly SqlReplicaStatus[] | null> {
+  const rows = await server.query(listReplicas).catch((error: unknown) => {
     if (hasErrno(error, NO_PRIVILEGE, ACCESS_DENIED)) return null;
     throw error;
   });
-  if (rows === null) {
+  return rows?.map(withOldNames).sort((a, b) => Number(a['server_id']) - Number(b['server_id'])) ?? null;
+}
+
+/** Returns none for a replica without `report_host`. */
+function placeOf(row: SqlReplicaStatus, { login }: Primary): Place[] {
+  const host = `${row['host'] ?? ''}`;
+  // Loopback means the machine of the primary, and any program may have that port on this one.
+  return host === '' ? [] : [{ host: LOOPBACK.test(host) ? login.primary.host : host, port: Number(row['port']) }];
+}
+
+function placesOf(
+  listed: readonly SqlReplicaStatus[] | null,
+  primary: Primary,
+): { readonly places: readonly Place[]; readonly remarks: readonly string[] } {
+  const { dialect, account } = primary;
+  if (listed === null) {
     const grant = `GRANT ${dialect.listing} ON *.* TO ${account}`;
     const remark = `this user may not list the replicas, so only quorum 0 is measured: name them with ${NAME_THEM}, or run \`${grant}\``;
     return { places: [], remarks: [remark] };
   }
-  const listed = rows.map(withOldNames).sort((a, b) => Number(a['server_id']) - Number(b['server_id']));
-  const places = listed.flatMap((row): Place[] => {
-    const host = `${row['host'] ?? ''}`;
-    // Loopback means the machine of the primary, and any program may have that port on this one.
-    return host === '' ? [] : [{ host: LOOPBACK.test(host) ? login.primary.host : host, port: Number(row['port']) }];
-  });
+  const places = listed.flatMap((row) => placeOf(row, primary));
   const hidden = `not measured: replicas without report_host, because the primary does not know their addresses: name all with ${NAME_THEM}`;
   return { places, remarks: places.length < listed.length ? [hidden] : [] };
 }
 
-type Visit = Omit<FoundReplica, 'id'> | { readonly name: string; readonly problem: string };
+type Visit = ReachedReplica | { readonly name: string; readonly problem: string };
 
 async function visit(primary: Primary, place: Place): Promise<Visit> {
   const name = nameOf(place);
@@ -120,6 +150,9 @@ async function visit(primary: Primary, place: Place): Promise<Visit> {
     return {
       ...facts,
       replica,
+      channels,
+      obstacle: await applyObstacle(replica, own === undefined ? channels : [own], primary.login.database),
+      followers: (await followersOf(replica, primary.dialect)) ?? [],
       state,
       lacksGtids: own?.['using_gtid'] === 'No',
       serverId: variables.get('server_id') ?? name,
@@ -147,6 +180,30 @@ function filtersOf(channel: SqlReplicaStatus): readonly Filter[] {
 
 function skipsOnlySystemSchemas([column, value]: Filter): boolean {
   return column.includes('_ignore_') && value.split(',').every((entry) => SYSTEM_SCHEMAS.includes(entry.split('.')[0] ?? ''));
+}
+
+/** Returns why a write would stop a replica, and a warning about those for which that is unknown. */
+export function describeAppliers(
+  { replicas, disconnected, unchecked }: FoundReplicas,
+  { account, login }: Primary,
+): { readonly refusal: string | null; readonly risk: string | null } {
+  const groupsOf = (kind: Obstacle['kind']): (readonly [database: string, names: string])[] => {
+    const own = [...replicas, ...disconnected].flatMap(({ name, obstacle }) => (obstacle?.kind === kind ? { name, ...obstacle } : []));
+    return [...Map.groupBy(own, ({ database }) => database)].map(([database, group]) => [database, list(group.map(({ name }) => name))]);
+  };
+  const refusals = groupsOf('missing').map(
+    ([database, names]) =>
+      `A write would stop replication, because the database ${database} is missing on ${names}. Name one in the URL that all replicas have.`,
+  );
+  const unknown = (database: string, names: string): string =>
+    `Not checked whether the database ${database} exists on ${names}; if not, a run stops replication there.`;
+  const risks = [
+    ...groupsOf('hidden').map(
+      ([database, names]) => `${unknown(database, names)} This allows the check: GRANT SELECT ON ${database}.* TO ${account}.`,
+    ),
+    ...(unchecked.length === 0 ? [] : [unknown(quotedName(login.database), list(unchecked))]),
+  ];
+  return { refusal: refusals.join(' ') || null, risk: risks.join(' ') || null };
 }
 
 /** Returns a remark for each filter, with the replicas that have it. */

@@ -5,23 +5,18 @@
  */
 import { sleep, within } from '../../../io/wait.ts';
 import type { Ms } from '../../../lib/units.ts';
-import { WRITE_MS } from '../../existing.ts';
+import { NEAR_MS, roundTripOf, WRITE_MS } from '../../existing.ts';
 import { ReconnectingClient } from '../../reconnecting-client.ts';
 import { SingleFlight } from '../../single-flight.ts';
 import type { Connection } from '../connection.ts';
 import { type CommitPosition, type SqlDialect, type SqlReplicaStatus, withOldNames } from './dialect.ts';
 
-export interface CommitArrival {
-  /** By `performance.now()`. */
-  readonly atMs: Ms;
-  /** True if the replica had the commit when it was first asked. */
-  readonly isEarly: boolean;
-}
-
 /** A shorter pause costs the replica more. */
 const POLL_MS = 1;
 /** After the first question, polling rests for this share of the shortest time that one of the recent commits took. */
 const DUE = 0.9;
+/** The share of a round trip by which the first question follows the commit. */
+const HEAD_START = 0.03;
 const RECENT = 10;
 /** After this number of misses in a row, no write waits for a replica until it is back. */
 const MAX_MISSED = 3;
@@ -35,6 +30,7 @@ export class ReplicaPoller {
   /** The waits for commits to be applied. Behind two others, one would return too late to tell anything. */
   #waits = 0;
   #missed = 0;
+  #roundTripMs: Ms = 0;
   /** How long the last commits took to arrive. */
   #recent: readonly Ms[] = [];
 
@@ -50,9 +46,22 @@ export class ReplicaPoller {
     });
   }
 
+  /** Between kvctl and the replica; 0 until it is measured. */
+  get roundTripMs(): Ms {
+    return this.#roundTripMs;
+  }
+
+  async measureRoundTrip(): Promise<void> {
+    this.#roundTripMs = await roundTripOf(() => this.query('do 0'));
+  }
+
+  query(text: string): Promise<readonly SqlReplicaStatus[]> {
+    return this.#polling.use((replica) => replica.query<SqlReplicaStatus>(text));
+  }
+
   /** Returns one row for each source that the server is configured to follow. */
   async channels(): Promise<readonly SqlReplicaStatus[]> {
-    return (await this.#polling.use((replica) => replica.query<SqlReplicaStatus>(this.#replicaStatus))).map(withOldNames);
+    return (await this.query(this.#replicaStatus)).map(withOldNames);
   }
 
   /** Returns whether its connection is semi-synchronous, which a changed variable does not affect; null if it does not report that. */
@@ -73,24 +82,25 @@ export class ReplicaPoller {
     return this.#waiting.use((replica) => replica.show(`global variables where ${wanted}`));
   }
 
-  /** Returns when the replica had received the commit; null if it is disconnected, or takes longer than `WRITE_MS`. */
-  async follow(mark: CommitPosition, signal: AbortSignal, onApplied: (arrival: CommitArrival) => void): Promise<CommitArrival | null> {
-    const received = Promise.withResolvers<CommitArrival | null>();
+  /** Returns when the replica had received the commit, by `performance.now()`; null if it is disconnected, or takes longer than `WRITE_MS`. */
+  async follow(mark: CommitPosition, signal: AbortSignal, onApplied: (atMs: Ms) => void): Promise<Ms | null> {
+    const received = Promise.withResolvers<Ms | null>();
     const beganMs = performance.now();
     const dueMs = beganMs + (this.#recent.length === 0 ? 0 : DUE * Math.min(...this.#recent));
-    let [isEarly, isOver] = [true, false];
+    let isOver = false;
     const wait = async (): Promise<void> => {
       if (!(await this.#untilApplied(mark))) return;
-      const arrival = { atMs: performance.now(), isEarly };
+      const arrival = performance.now();
       onApplied(arrival);
       received.resolve(arrival);
     };
-    const poll = async (): Promise<CommitArrival | null> => {
+    const poll = async (): Promise<Ms | null> => {
+      // A question that overtakes the commit costs another round trip.
+      if (this.#roundTripMs > NEAR_MS) await sleep(Math.max(POLL_MS, HEAD_START * this.#roundTripMs), signal);
       while (!isOver && !signal.aborted) {
         const status = await this.status().catch(() => null);
         if (status === null) break;
-        if (mark.isReceived(status)) return { atMs: performance.now(), isEarly };
-        isEarly = false;
+        if (mark.isReceived(status)) return performance.now();
         await sleep(Math.max(POLL_MS, dueMs - performance.now()), signal);
       }
       return null;
@@ -101,7 +111,7 @@ export class ReplicaPoller {
     const noted = within(WRITE_MS, received.promise).then((arrival) => {
       isOver = true;
       this.#missed = arrival === null ? this.#missed + 1 : 0;
-      if (arrival !== null) this.#recent = [...this.#recent, arrival.atMs - beganMs].slice(-RECENT);
+      if (arrival !== null) this.#recent = [...this.#recent, arrival - beganMs].slice(-RECENT);
       return arrival;
     });
     return isAway ? null : noted;

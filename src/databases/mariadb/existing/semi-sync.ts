@@ -18,9 +18,6 @@ export interface Counters {
   readonly acknowledged: number;
   /** The commits that no replica acknowledged. */
   readonly unprotected: number;
-  /** The commits that have waited, and how long all of them took. */
-  readonly waits: number;
-  readonly waitedMs: Ms;
 }
 
 export interface SemiSync {
@@ -60,14 +57,7 @@ export async function countersOf(primary: Connection): Promise<Counters> {
     waiting: numberOf('wait_sessions'),
     acknowledged: numberOf('yes_tx'),
     unprotected: numberOf('no_tx'),
-    waits: numberOf('tx_waits'),
-    waitedMs: numberOf('tx_wait_time') / 1_000,
   };
-}
-
-/** Returns the mean time that commits have waited between two readings; null if none has. */
-export function waitBetween(before: Counters, after: Counters): Ms | null {
-  return after.waits > before.waits ? (after.waitedMs - before.waitedMs) / (after.waits - before.waits) : null;
 }
 
 /** Why commits hang, or why it is unknown whether they return. Both are null if they return. */
@@ -125,15 +115,8 @@ function lackOf({ quorum, counters: { replicas }, prefix }: SemiSync): string {
 }
 
 export function remarksOn({ quorum, counters, prefix }: SemiSync): readonly string[] {
-  if (quorum === 0) return [];
-  const counter = (name: string): string => `R${prefix.slice(1)}${name}`;
-  return [
-    `every commit of this server waits for ${count(quorum, 'replica')}, so quorum 0 is a commit minus the wait that the server reports ` +
-      `(${counter('tx_wait_time')})`,
-    quorum > 1 && `the server does not report when fewer replicas had a commit, so lower quorums show the latency of quorum ${quorum}`,
-    counters.unprotected > 0 &&
-      `${count(counters.unprotected, 'commit')} succeeded without the acknowledgement of a replica (${counter('no_tx')})`,
-  ].filter((line) => line !== false);
+  if (quorum === 0 || counters.unprotected === 0) return [];
+  return [`${count(counters.unprotected, 'commit')} succeeded without the acknowledgement of a replica (R${prefix.slice(1)}no_tx)`];
 }
 
 function withoutPrefix(values: ReadonlyMap<string, string>): ReadonlyMap<string, string> {

@@ -2,13 +2,20 @@
 import { KvctlError } from '../../../lib/errors.ts';
 import { isAtLeast } from '../../../lib/program-version.ts';
 import { capitalised } from '../../../lib/text.ts';
-import type { Ms } from '../../../lib/units.ts';
 import type { Address } from '../../address.ts';
-import { type FoundDatabase, NAME } from '../../existing.ts';
+import { type FoundDatabase, NAME, untimedIfDistant } from '../../existing.ts';
 import { traitsOf } from '../../traits.ts';
 import type { Connection } from '../connection.ts';
 import { dialectOf, type SqlDialect, withPositions } from './dialect.ts';
-import { describeFilters, type FoundReplica, findReplicas, type Primary, parsePlaces } from './find-replicas.ts';
+import {
+  describeAppliers,
+  describeFilters,
+  type FoundReplica,
+  findReplicas,
+  type Primary,
+  parsePlaces,
+  type ReachedReplica,
+} from './find-replicas.ts';
 import { examineLog } from './log.ts';
 import type { Login } from './login.ts';
 import { findManager } from './manager.ts';
@@ -24,14 +31,14 @@ export interface Survey {
   /** True if commits wait for replicas now. */
   readonly isWaiting: boolean;
   readonly replicas: readonly FoundReplica[];
+  /** `replicas`, and those that do not follow this primary now. */
+  readonly reached: readonly ReachedReplica[];
 }
 
 /** The oldest versions that have all statements and privileges that are used here. */
 const LEAST = { mariadb: '10.6', mysql: '8.0.26' } as const;
 const VARIABLES = ['version', 'server_id', 'server_uuid', 'gtid_mode', 'log_bin', ...ROLE_VARIABLES, ...SERVICE_VARIABLES];
-/** A longer way to the primary is mentioned, because it makes the replicas look slower than they are. */
-const FAR_MS: Ms = 3;
-const PINGS = 5;
+const WAITING = 'every commit of this server already waits for a replica, which hides what another setting would cost';
 
 /** Throws `usage`, and `not_ready` for a server that is not a primary or is too old. The caller closes the replicas. */
 export async function survey(connection: Connection, login: Login, address: Address): Promise<Survey> {
@@ -45,14 +52,18 @@ export async function survey(connection: Connection, login: Login, address: Addr
   const channels = await requireWritableServer(primary, variables, address.shown);
   const semiSync = await semiSyncOf(connection);
   const leftovers = await leftoversOn(connection);
-  const distanceMs = await roundTripOf(connection);
+  const timing = semiSync.quorum > 0 ? { untimed: WAITING } : await untimedIfDistant(() => connection.query('do 0'));
   const log = await examineLog(primary, variables);
   const seen =
-    log.obstacle === undefined ? await findReplicas(primary, named) : { replicas: [], disconnected: [], remarks: [log.obstacle] };
+    log.obstacle === undefined
+      ? await findReplicas(primary, named)
+      : { replicas: [], disconnected: [], unchecked: [], remarks: [log.obstacle] };
   const { replicas, remarks } = seen;
+  const reached = [...replicas, ...seen.disconnected];
+  const appliers = describeAppliers(seen, primary);
   // An open connection would keep the process running after an error.
   const closeAndThrow = (error: unknown): never => {
-    for (const { replica } of replicas) replica.close();
+    for (const { replica } of reached) replica.close();
     throw error;
   };
   // Without a binary log, no server follows this one.
@@ -62,10 +73,8 @@ export async function survey(connection: Connection, login: Login, address: Addr
   const responding = replicas.filter(({ isSemiSync }) => isSemiSync).length;
   const commits = await checkCommits(connection, semiSync, responding).catch(closeAndThrow);
   const reasons = remarks.map((remark) => ` ${capitalised(remark)}.`).join('');
-  const unverified = channels === null ? unknownRoleText(primary) : commits.unverified && `${commits.unverified}${reasons}`;
-  const far =
-    `the primary is ${Math.round(distanceMs)} ms away, and the times of the replicas include their way to this machine: ` +
-    'run kvctl near the primary to leave that out';
+  const unverified =
+    channels === null ? unknownRoleText(primary) : (appliers.refusal ?? (commits.unverified && `${commits.unverified}${reasons}`));
   const found: FoundDatabase = {
     engine: dialect.name,
     version,
@@ -79,19 +88,26 @@ export async function survey(connection: Connection, login: Login, address: Addr
       ...(replicas.length === 0 ? [] : [log.remark, unchecked].filter((remark) => remark !== undefined)),
       ...describeFilters(replicas),
       ...remarksOn(semiSync),
-      ...(distanceMs > FAR_MS && replicas.length > 0 ? [far] : []),
       ...leftovers,
     ],
     outage: commits.outage,
     ...(unverified === null ? {} : { unverified }),
     waitsFor: semiSync.quorum,
     ...(semiSync.quorum > 0 ? { alwaysWaits: true } : {}),
-    risk: [riskOf(semiSync), replicas.length > 0 && log.risk].filter(Boolean).join(' ') || null,
+    ...timing,
+    risk: [riskOf(semiSync), appliers.risk, replicas.length > 0 && log.risk].filter(Boolean).join(' ') || null,
     makes: `a table ${NAME}_…, which the server drops when the run ends or is killed`,
     space: null,
   };
   const isWaiting = semiSync.quorum > 0 && semiSync.counters.isWaiting;
-  return { found, dialect: replicas.some(({ lacksGtids }) => lacksGtids) ? withPositions(dialect) : dialect, account, isWaiting, replicas };
+  return {
+    found,
+    dialect: replicas.some(({ lacksGtids }) => lacksGtids) ? withPositions(dialect) : dialect,
+    account,
+    isWaiting,
+    replicas,
+    reached,
+  };
 }
 
 /** Returns the name of the server with its version. */
@@ -107,14 +123,4 @@ async function accountOf(connection: Connection): Promise<string> {
   const [{ user = '' } = {}] = await connection.query<{ user?: string }>('select current_user() as user');
   const at = user.lastIndexOf('@');
   return [user.slice(0, at), user.slice(at + 1)].map((part) => `'${part.replaceAll("'", "''")}'`).join('@');
-}
-
-async function roundTripOf(connection: Connection): Promise<Ms> {
-  const times: Ms[] = [];
-  while (times.length < PINGS) {
-    const startMs = performance.now();
-    await connection.query('do 0');
-    times.push(performance.now() - startMs);
-  }
-  return Math.min(...times);
 }

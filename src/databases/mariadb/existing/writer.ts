@@ -7,14 +7,12 @@ import { type Connection, hasErrno, isRejected } from '../connection.ts';
 import type { CommitPosition, SqlDialect } from './dialect.ts';
 import type { Login } from './login.ts';
 import type { ScratchTable } from './scratch-table.ts';
-import { countersOf, waitBetween } from './semi-sync.ts';
+import { countersOf } from './semi-sync.ts';
 
 export interface TimedCommit {
   readonly mark: CommitPosition;
   /** When the server responded, by `performance.now()`. */
   readonly endMs: Ms;
-  /** How long the server itself has waited for replicas; null if it has not. */
-  readonly waitMs: Ms | null;
 }
 
 export interface WriterOptions {
@@ -22,8 +20,8 @@ export interface WriterOptions {
   readonly dialect: SqlDialect;
   readonly table: ScratchTable;
   readonly refusal: ConnectFailure;
-  /** On a server whose commits wait for replicas: whether the wait counts for the latency. Null on other servers. */
-  readonly wait: 'included' | 'subtracted' | null;
+  /** True on a server whose commits wait for replicas. */
+  readonly waits: boolean;
   /** Gets each successful write just before its caller does; null if no replica is followed. */
   readonly onCommit: ((commit: TimedCommit) => void) | null;
   /** Gets the evidence that a write was not replicated as the settings say, as a clause. */
@@ -56,15 +54,13 @@ export class MariadbWriter implements LoadClient {
 
   put(key: string, valueText: string): Promise<LoadResponse> {
     return this.#answer(async (primary, table) => {
-      const { dialect, wait, onCommit, onUnreplicated, login } = this.#options;
+      const { dialect, waits, onCommit, onUnreplicated, login } = this.#options;
       // A write that changed nothing would not be replicated.
       const text = `insert into ${table} values (?, ?, 1) on duplicate key update value = ?, writes = writes + 1`;
-      const before = wait === null ? null : await countersOf(primary);
+      const before = waits ? await countersOf(primary) : null;
       const answer = await timeOf(() => primary.execute(text, [key, valueText, valueText]));
       const mark = onCommit === null ? null : await dialect.markOf(primary);
-      const after = wait === null ? null : await countersOf(primary);
-      const waitMs = before === null || after === null ? null : waitBetween(before, after);
-      const ownWaitMs = waitMs === null ? null : Math.min(waitMs, answer.endMs - answer.startMs);
+      const after = waits ? await countersOf(primary) : null;
       if (mark?.id === '' || mark?.id === this.#lastMarkId)
         onUnreplicated(`a write to ${login.database} did not reach the binary log (see binlog_do_db and binlog_ignore_db)`);
       this.#lastMarkId = mark?.id ?? '';
@@ -72,8 +68,7 @@ export class MariadbWriter implements LoadClient {
       const isUnprotected = before !== null && after !== null && (after.unprotected > before.unprotected || !after.isWaiting);
       if (isUnprotected)
         onUnreplicated('a commit succeeded without the acknowledgement of a replica (see the timeout of semi-synchronous replication)');
-      if (mark !== null) onCommit?.({ mark, endMs: answer.endMs, waitMs: ownWaitMs });
-      if (wait === 'subtracted') return { ...answer, endMs: answer.endMs - (ownWaitMs ?? 0) };
+      if (mark !== null) onCommit?.({ mark, endMs: answer.endMs });
       return isUnprotected ? { ...answer, ok: false, status: 0, error: 'quorum_not_met' } : answer;
     });
   }
@@ -88,7 +83,7 @@ export class MariadbWriter implements LoadClient {
 
   /** Never rejects. An error that would come again ends the run. */
   async #answer(work: (primary: Connection, table: string) => Promise<LoadResponse>): Promise<LoadResponse> {
-    const { table, refusal, wait } = this.#options;
+    const { table, refusal, waits } = this.#options;
     const startMs = performance.now();
     try {
       const name = await table.name();
@@ -97,7 +92,7 @@ export class MariadbWriter implements LoadClient {
       const isFull = hasErrno((error as Error).cause, ...TOO_MANY_CONNECTIONS);
       if (isFull) refusal.refuse(error as Error, '; open fewer connections with --concurrency or --rate');
       if (isRejected(error) && !PASSING.includes(error.errno)) refusal.refuse(error);
-      const code = error instanceof LateError && wait === 'included' ? 'quorum_not_met' : 'unreachable';
+      const code = error instanceof LateError && waits ? 'quorum_not_met' : 'unreachable';
       return { ...(await timed(async () => ({ error: code }))), startMs };
     }
   }
