@@ -3,7 +3,7 @@
  *
  * Invariant: a node has at most one such copy, beside its data directory. An older one is removed only when the next is complete.
  */
-import { existsSync, renameSync, utimesSync } from 'node:fs';
+import { existsSync, renameSync } from 'node:fs';
 import { copyFile, open, readdir, stat, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { makePrivateDirectory, removePath } from '../io/private-files.ts';
@@ -14,12 +14,18 @@ export function replacedDirOf(dataDir: string): string {
   return `${dataDir}.replaced`;
 }
 
-/** Makes a directory the copy of a node. Its modification time says when that happened. */
+/** Makes a directory the copy of a node. */
 export function moveAside(dataDir: string, directory = dataDir): void {
-  const now = new Date();
-  utimesSync(directory, now, now);
   removePath(replacedDirOf(dataDir));
   renameSync(directory, replacedDirOf(dataDir));
+}
+
+export function removeReplaced(dataDir: string): void {
+  for (const directory of [replacedDirOf(dataDir), draftOf(dataDir)]) removePath(directory);
+}
+
+function draftOf(dataDir: string): string {
+  return `${replacedDirOf(dataDir)}.draft`;
 }
 
 export function notKeptMessage(id: string, cause: string): string {
@@ -73,7 +79,7 @@ export class ReplacedData {
 
 async function copyAside(dataDir: string, logFiles: RegExp): Promise<void> {
   const files = (await readdir(dataDir, { recursive: true })).filter((file) => logFiles.test(file));
-  const draft = `${replacedDirOf(dataDir)}.draft`;
+  const draft = draftOf(dataDir);
   removePath(draft);
   // A copy that fills the disk would make the other servers fail.
   const sizes = await Promise.all(files.map(async (file) => (await stat(join(dataDir, file))).size));

@@ -14,12 +14,16 @@ export interface ServerNode {
   readonly environment: Readonly<Record<string, string>>;
 }
 
+export interface PrepareOptions {
+  /** Returns false if another program has the port of the primary. */
+  readonly isManagedServer: () => boolean;
+  /** See `EngineOptions`. */
+  readonly isTemporary: boolean;
+}
+
 export interface Server {
-  /**
-   * Makes the data directories of nodes that have none, and replaces those that the primary's log does not continue.
-   * @param isManagedServer returns false if another program has the port of the primary
-   */
-  prepare(nodes: readonly ServerNode[], primary: ServerNode, isManagedServer: () => boolean): Promise<void>;
+  /** Makes the data directories of nodes that have none, and replaces those that the primary's log does not continue. */
+  prepare(nodes: readonly ServerNode[], primary: ServerNode, options: PrepareOptions): Promise<void>;
   /** @param isFirst whether the cluster has no data yet */
   commandOf(node: ServerNode, all: readonly ServerNode[], isFirst: boolean): ExecCommand;
   /** Throws `no_engine` if no program on this machine can open the data of these nodes. Absent if their files do not show that. */
@@ -34,6 +38,11 @@ export interface Server {
   readonly dataIn: string;
   /** How a server is told to end, and how long it may take. */
   readonly end: { readonly signal: NodeJS.Signals; readonly graceMs: Ms };
+  /**
+   * Comes before `end` if the data are kept, where `end` alone could lose some. The signal is repeated until the server has ended, or
+   * its files are complete.
+   */
+  readonly shutdown?: { readonly signal: NodeJS.Signals; isComplete?(dataDir: string): boolean };
   /** The official image. */
   readonly image: string;
   serviceOf(node: ServerNode, all: readonly ServerNode[], isFirst: boolean): Service;

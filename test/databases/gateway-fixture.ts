@@ -45,7 +45,7 @@ async function start(name: EngineName) {
   const dataOf = (id: string) => join(paths.dataRoot, id);
   const processes = new Map<string, ChildProcess>();
   const spawnAll = async ({ nodes: wanted, state: { born_at } }: StartOptions) => {
-    await server.prepare(wanted, primaryOf(state, paths), () => true);
+    await server.prepare(wanted, primaryOf(state, paths), { isManagedServer: () => true, isTemporary: true });
     for (const node of wanted) {
       const { file, args, user, stdin } = server.commandOf(node, nodes, born_at === null);
       const data = stdin === null ? null : openSync(stdin, 'r');

@@ -13,6 +13,7 @@ import { expectError, expectOk } from '../support/expect-error.ts';
 import { onDisk, requireNamespaces } from '../support/other-machine.ts';
 import { type Answer, call, put } from '../support/raw-http.ts';
 import { RealCluster, type RealNode, TOKEN } from '../support/real-node.ts';
+import { requireEngine } from '../support/require.ts';
 import { allShow } from './shown.ts';
 
 const client = new KvClient({ token: TOKEN });
@@ -157,4 +158,29 @@ test('a disk that is really full, with the logs on it: every write is answered, 
   expect(await kvctl('status')).not.toMatch(/failed|stopped/);
   for (const key of acknowledged) expect(expectOk<{ value: string }>(await call(port, { path: `/kv/${key}` })).value).toBe(value);
   expectOk(await put(port, '/kv/after', JSON.stringify({ value: 1 })));
+});
+
+test('a node of a database keeps its data and names --purge while there is no room to set them aside', async (context) => {
+  requireNamespaces(context);
+  requireEngine(context, 'redis');
+  const home = new Home();
+  onTestFinished(() => home[Symbol.dispose]());
+  const run = shellOnDisk(home, 20 * 2 ** 20);
+  const kvctl = `"${NODE}" "${KVCTL}"`;
+  const must = async (line: string): Promise<string> => {
+    const { exitCode, output } = await run(line);
+    expect(exitCode, output).toBe(0);
+    return output;
+  };
+  const onN1 = 'redis-cli --no-auth-warning -u "$N1_DATABASE_URL"';
+  await must('head -c 12M /dev/zero > "$KVCTL_HOME/ballast"');
+  await must(`${kvctl} up --engine redis --followers 1 --quorum 0 --delay 0 --port ${await freePorts(12)}`);
+  await must(`eval "$(${kvctl} env)" && ${kvctl} partition n2 && head -c 5000000 /dev/zero | ${onN1} -x set large`);
+  await must(`${kvctl} promote n2 --force && ${kvctl} heal`);
+  await expect.poll(() => must(`${kvctl} status`)).toMatch(/the disk is too full.*`kvctl restart n1 --purge`/);
+  expect(await must(`${onN1} strlen large`)).toBe('5000000\n');
+
+  await must('rm "$KVCTL_HOME/ballast"');
+  await expect.poll(() => must(`${kvctl} status`)).toContain('its earlier data are kept');
+  await must(`${kvctl} parity --wait 30s`);
 });

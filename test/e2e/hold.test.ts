@@ -6,6 +6,7 @@ import { succeed } from '../cli/here.ts';
 import { NODE } from '../cli/kvctl.ts';
 import { requireEngine } from '../support/require.ts';
 import { CLIENTS, catchUp, type Notes } from './application-clients.ts';
+import { OPEN_SESSION } from './contract/sessions.ts';
 import { home, homePerTest } from './home-per-test.ts';
 
 homePerTest();
@@ -28,7 +29,7 @@ async function variablesOfExec(engine: EngineName): Promise<(name: string) => st
 }
 
 test.for(['postgres', 'mariadb', 'redis'] as const)(
-  '%s: a hold lasts through an outage of the replica, and a promotion',
+  '%s: a hold lasts through a blocked replay, an outage of the replica, and a promotion',
   async (engine, ctx) => {
     requireEngine(ctx, engine);
     const variable = await variablesOfExec(engine);
@@ -61,6 +62,25 @@ test.for(['postgres', 'mariadb', 'redis'] as const)(
     }
     expect(found).toEqual({ before: 0, after: ROUNDS });
     await expectHeld('at first');
+
+    if (engine !== 'redis') {
+      const [writer, reader] = [
+        await OPEN_SESSION[engine](variable('DATABASE_URL')),
+        await OPEN_SESSION[engine](variable('N2_DATABASE_URL')),
+      ];
+      onTestFinished(() => writer.close());
+      await writer.prepare();
+      await release();
+      await reader.run('begin');
+      await reader.all();
+      await writer.clear(0);
+      const response = await fetch(`${variable('KVCTL_URL')}/catch-up?timeout_ms=1500`, { method: 'POST' });
+      expect(await response.json()).toMatchObject({ error: 'not_caught_up', message: expect.stringContaining('n2 is blocked by session') });
+      expect(await kvctl('status')).toMatch(/n2 +follower +blocked/);
+      reader.close();
+      await release();
+      await expectHeld('after a blocked replay');
+    }
 
     expect(await kvctl('kill', 'n2')).toContain('REPLICA_DATABASE_URL now leads to the primary, too; N2_DATABASE_URL');
     await expect(connect('N2_DATABASE_URL')).rejects.toThrow('ECONNREFUSED');

@@ -48,7 +48,7 @@ export async function startDatabase(name: EngineName, { followers, quorum, direc
     return { id, role, port, url: '', data_dir: join(directory, id), log: join(directory, `${id}.log`), environment };
   });
   const { prepare, commandOf } = DATABASES[name].server;
-  await prepare(nodes, nodes[0] as NodePlan, () => true);
+  await prepare(nodes, nodes[0] as NodePlan, { isManagedServer: () => true, isTemporary: true });
   // Checking the passwords of many connections takes longer than a measurement.
   if (name === 'postgres') for (const { data_dir } of nodes) writeFileSync(join(data_dir as string, 'pg_hba.conf'), TRUST);
   // Without a log Redis keeps its data in memory only, like the store of kvctl to which it is compared.

@@ -6,7 +6,7 @@
 import { type Command, Option } from 'commander';
 import { promote } from '../../cluster/admin/change-settings.ts';
 import { diagnoseNodes } from '../../cluster/inspect/advice.ts';
-import { optionOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
+import { type Cluster, optionOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
 import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
 import { quorumCaveat, traitsOf } from '../../databases/traits.ts';
 import { suggest } from '../../lib/suggested-command.ts';
@@ -59,7 +59,12 @@ export async function run(context: Context, options: PromoteOptions, selector: s
   );
   if (warning !== null) context.out.warn(warning);
   const outcome = (painter: typeof paint): string =>
-    describeAnswer({ ...answer, gather, store: storeOf(cluster) }, phase === 'open', cluster.nodes.length, painter);
+    describeAnswer(
+      { ...answer, gather, store: storeOf(cluster), fate: fateOfLostWrites(cluster) },
+      phase === 'open',
+      cluster.nodes.length,
+      painter,
+    );
   if (!dryRun) context.setInterruptMessage(`interrupted after the promotion: ${outcome((_, text) => text)}`);
   // This waits for the followers. An epoch is open with a majority, and until the others have responded, they seem to be cut off.
   const rollbacks = dryRun ? [] : await rollbackWarnings(cluster, context.signal);
@@ -86,8 +91,15 @@ function adviceOnCopies({ dry_run: isDryRun, missing, responders }: PromoteRespo
   ];
 }
 
+function fateOfLostWrites(cluster: Cluster): string {
+  const { hasGateway, successor } = traitsOf(storeOf(cluster));
+  if (!hasGateway) return `${suggest('list --rolled-back --node NODE')} shows what a node kept of them`;
+  const isKept = cluster.target === 'local' && cluster.owner === undefined && successor !== 'elected';
+  return isKept ? `a node sets them aside when it rejoins, and ${suggest('status')} shows where` : 'a node discards them when it rejoins';
+}
+
 function describeAnswer(
-  answer: PromoteResponse & Pick<PromoteOptions, 'gather'> & { readonly store: StoreName },
+  answer: PromoteResponse & Pick<PromoteOptions, 'gather'> & { readonly store: StoreName; readonly fate: string },
   wasLeader: boolean,
   nodes: number,
   paint: Context['out']['paint'],
@@ -96,13 +108,10 @@ function describeAnswer(
   const isAgain = wasLeader && !answer.forced;
   const leads = `${node} leads ${isAgain ? 'already' : 'now'}, with write quorum ${quorum}`;
   const given = answer.gather === 'none' || missing.length === 0 ? `${node} lacks` : `only ${missing.join(', ')} had`;
-  const fate = traitsOf(answer.store).hasGateway
-    ? 'a node discards them without a record when it rejoins'
-    : `${suggest('list --rolled-back --node NODE')} shows what a node kept of them`;
   const lines = [
     paint('bold', isDryRun && !wasLeader ? `${node} could lead` : leads),
     describeNodes(answer, nodes),
-    ...(answer.forced ? [`by force: acknowledged writes that ${given} may be lost; ${fate}`] : describeKept(answer)),
+    ...(answer.forced ? [`by force: acknowledged writes that ${given} may be lost; ${answer.fate}`] : describeKept(answer)),
   ];
   // A database does not count the writes of its other clients.
   const writes = answer.log === undefined ? count(recovered, 'write') : `${recovered} of kvctl's writes`;

@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { killedRunLeftovers } from '../../cluster/admin/settings-backup.ts';
 import { diagnoseStatus } from '../../cluster/inspect/advice.ts';
 import { adviceFor, commandsFor } from '../../cluster/inspect/cluster-ref.ts';
+import { formatReplacedData } from '../../cluster/inspect/replaced-data.ts';
 import { formatRollbacks } from '../../cluster/inspect/rollbacks.ts';
 import { type ClusterStatus, clusterStatus, conditionOfRow, type NodeRow } from '../../cluster/inspect/status.ts';
 import { bringBack, type DiagnosisText } from '../../cluster/model/diagnosis.ts';
@@ -57,6 +58,7 @@ unreachable: it does not respond; unknown: kvctl reaches neither this node nor i
 failed: it runs but accepts nothing until it is restarted; taking over: a candidate that takes no writes yet; \
 no data: it is new or was purged, and no leader fills it yet; \
 outdated: it lost stored writes, and no leader fills it yet; \
+blocked: a session on a database's replica stops its replay; \
 replaced: an old leader that was cut off and does not know the new one
 version  of the newest write that the node knows of. 2.17 is write 17 of epoch 2; \
 each new leader, and each restart of a leader, starts an epoch
@@ -90,13 +92,19 @@ async function fetchStatus(context: Context, isWide: boolean): Promise<CommandRe
   const rollbacks = status.nodes.flatMap(({ node, unseen_rollbacks: unseen }) =>
     unseen ? context.out.paint('red', formatRollbacks(cluster, node, unseen)) : [],
   );
+  const copies = status.nodes.flatMap(({ node, replaced_data: copy }) => (copy === undefined ? [] : formatReplacedData(node, copy)));
   const leftoverLines = leftovers === null ? [] : [`${leftovers.finding}: ${leftovers.advice}`];
   return {
     table: () =>
-      [renderStatus(context, status, diagnosis, { isWide, commands: commandsFor(cluster) }), ...rollbacks, ...leftoverLines].join('\n'),
+      [
+        renderStatus(context, status, diagnosis, { isWide, commands: commandsFor(cluster) }),
+        ...rollbacks,
+        ...copies,
+        ...leftoverLines,
+      ].join('\n'),
     json: { ...status, trouble: diagnosis && { ...diagnosis, next: encodePlans(diagnosis.next) }, left_by_run: leftovers },
     // Only some nodes have these members. They are left out, so that all rows have the same columns.
-    rows: status.nodes.map(({ is_behind, damage, reported_by, waiting_finding, ...row }) => row),
+    rows: status.nodes.map(({ is_behind, is_blocked, replaced_data, damage, reported_by, waiting_finding, ...row }) => row),
   };
 }
 
@@ -163,6 +171,7 @@ function stateText(row: NodeRow): string {
   if (isReplaced || phase === 'deposed') return 'replaced';
   if (row.is_blank && row.link === null) return 'no data';
   if (row.is_outdated) return 'outdated';
+  if (row.is_blocked) return 'blocked';
   if (role === 'leader') return phase === 'open' ? state : 'taking over';
   return conditionOfRow(row);
 }

@@ -64,8 +64,11 @@ export interface Driver {
   /** Starts the nodes. Returns when they are started, which is before they are ready. */
   start(options: StartOptions): Promise<readonly StartedNode[]>;
 
-  /** Sends SIGTERM to all nodes, paused ones too, and SIGKILL to those that are still there after `graceMs`. Returns when all are gone. */
-  stop(living: readonly ObservedNode[], graceMs: number): Promise<void>;
+  /**
+   * Sends SIGTERM to all nodes, paused ones too, and SIGKILL to those that are still there after `graceMs`. Returns when all are gone.
+   * @param isPurged true if their data are deleted next, so that they need no clean shutdown
+   */
+  stop(living: readonly ObservedNode[], graceMs: number, isPurged?: boolean): Promise<void>;
 
   /** Sends the signal and returns when all nodes are gone. Throws `node_failed` for a node that survives it. */
   kill(living: readonly ObservedNode[], signal: NodeJS.Signals): Promise<void>;

@@ -11,6 +11,7 @@ import type { NodeStatus } from '../../store/api/api.ts';
 import { type Cluster, optionOf, REMOTE_RESPONSE_TIMEOUT_MS, storeOf } from './cluster-ref.ts';
 import { askNodes, leaderOf } from './leader-rules.ts';
 import { inspectNodes } from './node-reports.ts';
+import { replacedDataWarnings } from './replaced-data.ts';
 
 /** How long a local node may take to respond. One that does not is neither waited for nor reported. */
 const ANSWER_MS: Ms = 5_000;
@@ -26,7 +27,7 @@ export function formatRollbacks(cluster: Cluster, node: string, unseen: number):
 
 /** Returns a warning for each node, after a command that may have made nodes join a newer leader. It waits a moment until they have. */
 export async function rollbackWarnings(cluster: Cluster, signal?: AbortSignal): Promise<string[]> {
-  if (traitsOf(storeOf(cluster)).hasGateway) return [];
+  if (traitsOf(storeOf(cluster)).hasGateway) return replacedDataWarnings(cluster);
   const running = (await inspectNodes(cluster)).filter(({ process, isDisconnected }) => process === 'running' && !isDisconnected);
   const asking =
     cluster.target === 'remote' ? { timeoutMs: REMOTE_RESPONSE_TIMEOUT_MS, lineage: cluster.lineage } : { timeoutMs: ANSWER_MS };

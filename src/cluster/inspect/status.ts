@@ -25,6 +25,7 @@ import {
   reportedLeaderOf,
 } from './leader-rules.ts';
 import { failuresOf, type InspectedNode, inspectNodes, refusalsOf } from './node-reports.ts';
+import { replacedDataOf } from './replaced-data.ts';
 
 /** The document that `kvctl status` prints. Fields that only a node could tell are null if it does not respond. */
 export interface ClusterStatus {
@@ -71,6 +72,10 @@ export interface NodeRow extends Pick<InspectedNode, 'url' | 'pid' | 'data_dir' 
   readonly lag_records: number | null;
   /** Present if a database lacks a part of the log, and `lag_records` is unknown. */
   readonly is_behind?: true;
+  /** Present if a session blocks the replay of a database's replica. `waiting_for` names it. */
+  readonly is_blocked?: true;
+  /** Present if earlier data of a database's node were set aside: their directory. */
+  readonly replaced_data?: string;
   readonly lag_ms: number | null;
   /** Nodes with which it does not exchange messages because of a partition; null if it does not tell. */
   readonly cut_from: readonly string[] | null;
@@ -122,8 +127,10 @@ export async function clusterStatus(cluster: Cluster): Promise<ClusterStatus> {
       const isOld = status !== null && isReplaced(status, statuses);
       const row = rowOf(item, { status, failure: refusals.get(item.id) ?? failure, cutFrom }, leader);
       const fromOthers = isRemote && status === null && item.process === 'running' ? reportedByOthers(item.id, leader, reported) : {};
+      const replaced = replacedDataOf(cluster, item.id);
       return {
         ...row,
+        ...(replaced !== null && { replaced_data: replaced }),
         ...fromOthers,
         is_replaced: isOld,
         is_outdated: status?.is_outdated ?? null,
@@ -281,6 +288,7 @@ function rowOf(
     watermark: status?.watermark ?? null,
     lag_records: isLeader ? 0 : (link?.lag_records ?? null),
     ...(link?.is_behind && { is_behind: true }),
+    ...(status?.is_blocked && { is_blocked: true }),
     lag_ms: isLeader ? 0 : (link?.lag_ms ?? null),
     cut_from: cutFrom,
     waiting_for: isDisconnected ? disconnectedMessage() : (failure?.message ?? status?.waiting_for ?? null),

@@ -449,11 +449,11 @@ async function reuseRunning(existing: ClusterState, paths: ClusterPaths, options
  * Stops the nodes and waits until their ports are free. Returns the ids of those that were running.
  * Throws `node_failed` if they run on another machine.
  */
-async function stopNodes(state: ClusterState, ids: readonly string[], options: LifecycleOptions): Promise<string[]> {
+async function stopNodes(state: ClusterState, ids: readonly string[], options: LifecycleOptions & { purge?: boolean }): Promise<string[]> {
   const alive = (await observeForChange(state)).filter((item) => item.state !== 'stopped' && ids.includes(item.node.id));
   const ended = alive.map(({ node }) => node.id);
   if (ended.length > 0) options.onStep?.(`stopping ${ended.join(', ')}`);
-  await (await driverOf(state)).stop(alive, DOWN_GRACE_MS);
+  await (await driverOf(state)).stop(alive, DOWN_GRACE_MS, options.purge);
   // The ports of a database's nodes belong to its gateway, which keeps running.
   if (!traitsOf(state.spec.store).hasGateway) {
     const ports = alive.map(({ node }) => node.port);

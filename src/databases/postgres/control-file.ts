@@ -9,6 +9,18 @@ const MAX_BYTES = 512;
 /** The polynomial of CRC-32C, with its bits reversed. */
 const POLYNOMIAL = 0x82f63b78;
 
+const STATE_AT = 16;
+const SHUT_DOWN = 1;
+
+/** Returns true once a primary has written the checkpoint of its shutdown. */
+export function isShutDown(dataDir: string): boolean {
+  try {
+    return read(dataDir).readInt32LE(STATE_AT) === SHUT_DOWN;
+  } catch {
+    return false;
+  }
+}
+
 /** Returns the position in the log with which recovery begins. */
 export function recoveryBeginOf(dataDir: string): bigint {
   return read(dataDir).readBigUInt64LE(BEGIN_AT);

@@ -23,9 +23,12 @@ import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { ExecCommand } from '../exec.ts';
 import { findProgram, serverUserOf } from '../programs.ts';
-import type { Server, ServerNode } from '../server.ts';
-import { isControlFileWhole, recoveryBeginOf } from './control-file.ts';
+import { moveAside, notKeptMessage } from '../replaced-data.ts';
+import type { PrepareOptions, Server, ServerNode } from '../server.ts';
+import { isControlFileWhole, isShutDown } from './control-file.ts';
+import { fenceNextStart } from './fence.ts';
 import { removeSegment } from './shared-memory.ts';
+import { containsWalOf, hasRemovedWalOf, newestTimelineOf } from './wal-files.ts';
 
 /** How long a primary may take to respond, in ms: a frozen one never does. */
 const CONNECT_MS = 10_000;
@@ -42,7 +45,8 @@ const POSTGRES_DATA = '/var/lib/postgresql/data';
 
 /**
  * Runs before PostgreSQL in its container. If another node is the primary, this one has to be a standby. It keeps its own data if
- * they are of the same timeline and the primary still has the log that they lack (`preparePostgres`); otherwise it gets a copy.
+ * they are of the same timeline and the primary still has the log that they lack (`preparePostgres`); otherwise it sets
+ * them aside, and gets a copy.
  * The image's own script creates the database of the first node. With another --wal-method, each copy would take a replication
  * slot and a second connection, of which there are too few for 31 at once.
  *
@@ -52,7 +56,7 @@ const POSTGRES_DATA = '/var/lib/postgresql/data';
 const START_POSTGRES = `
 export PGPASSWORD="$CLUSTER_TOKEN" POSTGRES_PASSWORD="$CLUSTER_TOKEN"
 timeline() { psql "$PRIMARY" -Atc 'select left(pg_walfile_name(pg_current_wal_lsn()), 8)'; }
-copy() { rm -rf "$PGDATA"; pg_basebackup --dbname="$PRIMARY" --pgdata="$PGDATA" --checkpoint=fast --no-sync --wal-method=fetch; }
+copy() { rm -rf "$PGDATA.draft"; pg_basebackup --dbname="$PRIMARY" --pgdata="$PGDATA.draft" --checkpoint=fast --no-sync --wal-method=fetch; }
 # A primary that is asked by many at once may answer some of them too late.
 again() { [ $SECONDS -lt 90 ] && sleep $((1 + RANDOM % 4)); }
 until theirs=$(timeline) || [ "$ROLE" = leader ] || [ -e "$PGDATA" ]; do again || break; done
@@ -62,6 +66,11 @@ if [ -n "$theirs" ]; then
   log="select count(*) from pg_ls_dir('pg_wal') name where right(name, 16) = right(pg_walfile_name('\${begin:0:8}/\${begin:8}'::pg_lsn + 1), 16)"
   if [ "$ours" != "$theirs" ] || [ "$(psql "$PRIMARY" -Atc "$log")" = 0 ]; then
     until copy; do again || exit; done
+    if [ -e "$PGDATA" ]; then
+      rm -rf "$PGDATA.replaced" && mv "$PGDATA" "$PGDATA.replaced" || exit
+      echo "the earlier data of this node are kept in $PGDATA.replaced"
+    fi
+    mv "$PGDATA.draft" "$PGDATA" || exit
   fi
   touch "$PGDATA/standby.signal"
 elif [ "$ROLE" = follower ] && [ ! -e "$PGDATA" ]; then
@@ -71,7 +80,10 @@ fi
 exec docker-entrypoint.sh postgres "$@"`;
 
 export const postgresServer: Server = {
-  prepare: preparePostgres,
+  prepare: async (nodes, primary, options) => {
+    await preparePostgres(nodes, primary, options);
+    if (nodes.some(({ id }) => id === primary.id)) fenceNextStart(dataDirOf(primary));
+  },
   commandOf: (node) => {
     const user = postgresUser();
     // Under root, the server runs as the user `postgres`, who may not be able to traverse the parents of the data directory. So
@@ -99,7 +111,8 @@ export const postgresServer: Server = {
   },
   dataIn: 'PG_VERSION',
   removeLeftovers: removeSegment,
-  // Immediate shutdown, with crash recovery at the next start. Smart and fast shutdown wait for clients or partitioned standbys.
+  // A fast shutdown keeps unlogged tables. After its checkpoint it waits for standbys that may be cut off, so an immediate one follows.
+  shutdown: { signal: 'SIGINT', isComplete: isShutDown },
   end: { signal: 'SIGQUIT', graceMs: Number.POSITIVE_INFINITY },
   image: 'postgres:17',
   serviceOf: ({ id, role, environment: { PORT, LINK_PORT } }, all) => {
@@ -116,8 +129,7 @@ export const postgresServer: Server = {
         PRIMARY: `host=${hosts} port=${ports} user=postgres dbname=postgres connect_timeout=10 target_session_attrs=primary`,
         POSTGRES_INITDB_ARGS: INITDB_OPTIONS.join(' '),
       },
-      // Immediate shutdown, for the same reason as in `end`.
-      stop_signal: 'SIGQUIT',
+      stop_signal: 'SIGINT',
       directory: POSTGRES_DATA,
     };
   },
@@ -139,9 +151,6 @@ const POSTGRES_SETTINGS = {
   ...(process.platform === 'linux' ? { recovery_init_sync_method: 'syncfs' } : {}),
 };
 
-/** The size of a WAL segment. It must match `--wal-segsize` (in MB) below. */
-const SEGMENT_BYTES = 1024n * 1024n;
-
 const INITDB_OPTIONS = ['--auth=scram-sha-256', '--encoding=UTF8', '--no-locale', '--no-sync', '--no-instructions', '--wal-segsize=1'];
 
 /**
@@ -149,10 +158,14 @@ const INITDB_OPTIONS = ['--auth=scram-sha-256', '--encoding=UTF8', '--no-locale'
  * standby that joins later, or was away for longer than the primary keeps its log, gets a copy of the running primary.
  *
  * Each promotion begins a new timeline. A standby that has not reached that of the primary may have writes that the primary
- * lacks, as an old primary has. It gets a copy, too, because that is faster than finding out. A standby that is ahead of the
+ * lacks, as an old primary has. It gets a copy, too. A standby that is ahead of the
  * primary keeps its data, because they may be the only copy.
  */
-async function preparePostgres(nodes: readonly ServerNode[], primary: ServerNode, isManagedServer: () => boolean): Promise<void> {
+async function preparePostgres(
+  nodes: readonly ServerNode[],
+  primary: ServerNode,
+  { isManagedServer, isTemporary }: PrepareOptions,
+): Promise<void> {
   for (const node of nodes) removeStaleLock(node);
   const isPrimaryStarting = nodes.some(({ id }) => id === primary.id);
   if (!existsSync(dataDirOf(primary))) {
@@ -160,11 +173,11 @@ async function preparePostgres(nodes: readonly ServerNode[], primary: ServerNode
     if (!isPrimaryStarting) return;
     await createDatabase(primary);
   }
-  const timeline = readTimeline(primary);
+  const timeline = newestTimelineOf(dataDirOf(primary));
   const isUsableStandby = (node: ServerNode): boolean => {
     if (!existsSync(join(dataDirOf(node), 'standby.signal'))) return false;
-    const own = readTimeline(node);
-    return own > timeline || (own === timeline && !hasRemovedWalOf(primary, node));
+    const own = newestTimelineOf(dataDirOf(node));
+    return own > timeline || (own === timeline && !hasRemovedWalOf(dataDirOf(primary), dataDirOf(node)));
   };
   const outdated = nodes.filter((node) => node.id !== primary.id && !isUsableStandby(node));
   if (outdated.length === 0) return;
@@ -175,7 +188,16 @@ async function preparePostgres(nodes: readonly ServerNode[], primary: ServerNode
       `start it first, with ${suggest(`restart ${primary.id}`)}`;
     throw new KvctlError('node_failed', message);
   }
-  await Promise.all(outdated.map((node) => copyPrimary(node, primary, !isPrimaryStarting)));
+  const reseed = async (node: ServerNode): Promise<void> => {
+    const dataDir = dataDirOf(node);
+    const isKept = !isTemporary && existsSync(dataDir) && readdirSync(dataDir).length > 0 && !containsWalOf(dataDirOf(primary), dataDir);
+    await copyPrimary(node, primary, !isPrimaryStarting);
+    removeSegment(dataDir);
+    if (isKept) moveAside(dataDir);
+    else removePath(dataDir);
+    renameSync(`${dataDir}.draft`, dataDir);
+  };
+  await Promise.all(outdated.map(reseed));
 }
 
 /**
@@ -189,24 +211,6 @@ function removeStaleLock(node: ServerNode): void {
   // The lock file identifies the shared memory segment, so remove that first.
   removeSegment(dataDirOf(node));
   removePath(file);
-}
-
-/** Returns the node's newest timeline. The name of a WAL segment begins with its timeline, in 8 hexadecimal digits. */
-function readTimeline(node: ServerNode): string {
-  const files = readdirSync(join(dataDirOf(node), 'pg_wal')).filter((name) => /^[0-9A-F]{24}$/.test(name));
-  return files.map((name) => name.slice(0, 8)).reduce((newest, next) => (next > newest ? next : newest), '');
-}
-
-/**
- * Returns true if the primary has removed the log with which the recovery of a standby begins. It keeps `wal_keep_size` of it. A
- * replication slot for each standby could fill the disk, because it keeps everything for a standby that never returns.
- */
-function hasRemovedWalOf(primary: ServerNode, node: ServerNode): boolean {
-  const redoLsn = recoveryBeginOf(dataDirOf(node));
-  const hex = (part: bigint) => part.toString(16).toUpperCase().padStart(8, '0');
-  // After the timeline, a segment's name has the upper 32 bits of the LSN, then the segment number within the lower 32 bits.
-  const file = `${hex(redoLsn >> 32n)}${hex((redoLsn & 0xffffffffn) / SEGMENT_BYTES)}`;
-  return !readdirSync(join(dataDirOf(primary), 'pg_wal')).some((name) => name.length === 24 && name.slice(8) <= file);
 }
 
 async function createDatabase(node: ServerNode): Promise<void> {
@@ -229,7 +233,7 @@ async function createDatabase(node: ServerNode): Promise<void> {
 }
 
 /**
- * Makes the node a copy of the primary. The copy begins again if a file of the running primary vanishes or is half-written, and
+ * Copies the primary to the node's draft. The copy begins again if a file of the running primary vanishes or is half-written, and
  * if PostgreSQL cancels it because a replica becomes the primary. Throws `node_failed`.
  */
 async function copyPrimary(node: ServerNode, primary: ServerNode, isRunning: boolean): Promise<void> {
@@ -239,7 +243,10 @@ async function copyPrimary(node: ServerNode, primary: ServerNode, isRunning: boo
       throw error;
     });
   await retryUntilSuccess(copy, { withinMs: isRunning ? COPY_RETRY_MS : 0, everyMs: COPY_PAUSE_MS }).catch((cause: Error) => {
-    const message = `expected to copy the data of ${primary.id} to ${node.id}, but ${cause.message.trim()}`;
+    const isFull = cause.message.includes('No space left') && existsSync(dataDirOf(node));
+    const message = isFull
+      ? notKeptMessage(node.id, 'the disk is too full')
+      : `expected to copy the data of ${primary.id} to ${node.id}, but ${cause.message.trim()}`;
     throw new KvctlError('node_failed', message, { node: node.id }, cause);
   });
 }
@@ -251,7 +258,7 @@ async function copyOnce(node: ServerNode, primary: ServerNode, isRunning: boolea
   const client = isRunning ? await connectTo(primary) : null;
   try {
     await client?.query(`select pg_backup_start('kvctl', fast => true)`);
-    await execa('cp', ['-Rp', dataDirOf(primary), draft]);
+    await execa('cp', ['-Rp', dataDirOf(primary), draft], { env: LOCALE });
     if (!isControlFileWhole(draft)) throw new Error('its file global/pg_control was written meanwhile');
     const result = await client?.query<{ labelfile: string }>('select labelfile from pg_backup_stop(wait_for_archive => false)');
     if (result !== undefined) writeAsUser(join(draft, 'backup_label'), result.rows[0]?.labelfile ?? '', postgresUser());
@@ -263,9 +270,6 @@ async function copyOnce(node: ServerNode, primary: ServerNode, isRunning: boolea
   writeFileSync(join(draft, 'standby.signal'), '', { mode: 0o644 });
   // This overrides the copied `primary_conninfo`, because the last occurrence of a setting wins.
   appendFileSync(join(draft, 'postgresql.conf'), primaryConninfoLine(node));
-  removeSegment(dataDirOf(node));
-  removePath(dataDirOf(node));
-  renameSync(draft, dataDirOf(node));
 }
 
 async function connectTo({ environment: { PORT, CLUSTER_TOKEN } }: ServerNode): Promise<Client> {

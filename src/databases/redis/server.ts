@@ -21,6 +21,8 @@ export const redisServer: Server = {
   commandOf: (node) => ({ file: findProgram('redis'), args: [join(dataDirOf(node), 'redis.conf')], user: null, stdin: null }),
   dataIn: 'appendonlydir',
   end: { signal: 'SIGTERM', graceMs: Number.POSITIVE_INFINITY },
+  // A replica ignores the signal while it writes the copy that it has received.
+  shutdown: { signal: 'SIGTERM' },
   image: 'redis:8',
   serviceOf: (node) => ({
     // The shell puts the password into the configuration, so that no command line shows it.

@@ -41,6 +41,15 @@ export class Application {
     return work(session).finally(() => session.close());
   }
 
+  /** Returns the result of the last statement. */
+  run(statements: readonly string[], url: string): Promise<unknown> {
+    return this.use(async (session) => {
+      let result: unknown;
+      for (const statement of statements) result = await session.run(statement);
+      return result;
+    }, url);
+  }
+
   /** Each of these writes must succeed. */
   write(writes: number): Promise<void> {
     return this.use(async (session) => {

@@ -3,6 +3,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, type TestContext } from 'vitest';
+import type { NodeRow } from '../../../src/cluster/inspect/status.ts';
 import { clusterPaths } from '../../../src/cluster/state/paths.ts';
 import { loadState } from '../../../src/cluster/state/state-file.ts';
 import { DATABASES } from '../../../src/databases/databases.ts';
@@ -15,6 +16,7 @@ import { requireEngine } from '../../support/require.ts';
 import { sharedHome } from '../home-per-test.ts';
 import { Application } from './application.ts';
 import { has, type Store } from './exceptions.ts';
+import { truncateLog } from './logs.ts';
 
 export const PATIENT = ['--wait-timeout', '100s'];
 
@@ -82,6 +84,45 @@ export class Cluster {
     return this.store === 'kvctl' ? this.#urlOf(this.followers[0] as string) : `${this.#variables['REPLICA_DATABASE_URL']}`;
   }
 
+  /** Leads to the database of a node, whatever its role. */
+  addressOf(id: string, variables = this.#variables): string {
+    return `${variables[`${id.toUpperCase()}_DATABASE_URL`]}`;
+  }
+
+  dataDirOf(id: string): string {
+    return join(clusterPaths('default', this.#home.path).dataRoot, id);
+  }
+
+  async rowOf(id: string): Promise<NodeRow | undefined> {
+    const { stdout } = await runHere(this.#home, ['status', '-o', 'json']);
+    return (JSON.parse(stdout).nodes as NodeRow[]).find(({ node }) => node === id);
+  }
+
+  /** Runs statements of the application on a node, and returns the result of the last. */
+  execute(id: string, ...statements: string[]): Promise<unknown> {
+    this.steps.push(`on ${id}: ${statements.join('; ')}`);
+    return this.app.run(statements, this.addressOf(id));
+  }
+
+  async administer(id: string, ...statements: string[]): Promise<unknown> {
+    const { variables } = JSON.parse(await this.must('env', '--admin', '-o', 'json'));
+    return this.app.run(statements, this.addressOf(id, variables));
+  }
+
+  /** Makes the applier of a replica of MariaDB fail, with a row for a table that it lacks. */
+  async breakReplay(id: string): Promise<void> {
+    await this.execute(this.leader, 'create table missing (id int)');
+    await this.must('parity', '--wait', '60s');
+    await this.administer(id, 'set sql_log_bin = 0', 'drop table missing');
+    await this.execute(this.leader, 'insert into missing values (1)', 'drop table missing');
+    await until(`the replay of ${id} fails`, async () => `${(await this.rowOf(id))?.waiting_for}`.includes('cannot apply'));
+  }
+
+  truncateLog(id: string, share: number): void {
+    this.steps.push(`${id} keeps ${share} of its log`);
+    truncateLog(this.store, this.dataDirOf(id), share);
+  }
+
   async run(...words: string[]): Promise<RanHere> {
     const ran = await runHere(this.#home, words);
     this.steps.push(`${words.join(' ')} → ${ran.exitCode}${ran.exitCode === 0 ? '' : `\n${ran.marked}`}`);
@@ -130,7 +171,7 @@ export class Cluster {
 
   /** Copies the directory of a node, as a snapshot of its disk would. Returns the function that puts it back once the node is down. */
   async snapshot(id: string): Promise<() => Promise<void>> {
-    const data = join(clusterPaths('default', this.#home.path).dataRoot, id);
+    const data = this.dataDirOf(id);
     const copy = join(this.#home.path, `copy-of-${id}`);
     rmSync(copy, { recursive: true, force: true });
     await this.must('pause', id);

@@ -18,6 +18,12 @@ const EXCEPTIONS = {
   'cannot be emptied': {
     kvctl: 'It has no command that deletes all keys.',
   },
+  'has no statements': {
+    kvctl: 'It has no schema and no transactions, and log-end.test.ts truncates its log.',
+  },
+  'acknowledges without applying': {
+    mariadb: 'A replica whose applier has failed goes on receiving. A replica of the others ends, or has no separate applier.',
+  },
   'has no connections to a role': {
     kvctl: 'Its clients send single HTTP requests, and choose the node themselves.',
   },

@@ -1,22 +1,57 @@
 /**
- * Random faults under load lose no acknowledged write, unless a command has refused and was forced. Each seed begins with all nodes in
- * sync, so the seeds of a store share a cluster. `KVCTL_ROUNDS=100` runs more seeds, and `KVCTL_SEED` begins with another one.
+ * Random faults under load lose no acknowledged write, unless a command has refused and was forced, and a cluster whose files are intact
+ * opens without force. Each seed begins with all nodes in sync, so the seeds of a store share a cluster. `KVCTL_ROUNDS=100` runs more
+ * seeds, and `KVCTL_SEED` begins with another one.
  */
 import { describe, expect, test } from 'vitest';
+import { within } from '../../../src/databases/engine.ts';
 import { Prng } from '../../../src/lib/prng.ts';
 import { type Cluster, PATIENT, sharedCluster } from './cluster.ts';
-import { has, STORES } from './exceptions.ts';
+import { has, STORES, type Store } from './exceptions.ts';
+import { OPEN_SESSION, type Session } from './sessions.ts';
 
 const FIRST_SEED = Number(process.env['KVCTL_SEED'] ?? 1);
 const SEEDS = Array.from({ length: Number(process.env['KVCTL_ROUNDS'] ?? 3) }, (_, index) => FIRST_SEED + index);
 const FOLLOWERS = 3;
-const FAULTS = ['switch over', 'kill leader', 'cut off leader', 'restart nodes', 'older leader', 'older follower'] as const;
+const STATUS_MS = 500;
+const FAULTS = [
+  'switch over',
+  'kill leader',
+  'cut off leader',
+  'restart nodes',
+  'older leader',
+  'older follower',
+  'down and up',
+  'truncated leader',
+  'truncated follower',
+  'failed applier',
+] as const;
+type Fault = (typeof FAULTS)[number];
+
+/** What other clients do: on the leader, then in a session on a replica that stays open, and then on the leader again. */
+const SQL_CLIENTS = {
+  prepare: ['create table if not exists reports (id int)'],
+  read: ['begin', 'select count(*) from reports'],
+  change: ['alter table reports add note text', 'drop table reports'],
+};
+const REDIS_CLIENTS = {
+  prepare: ['del visitors', 'pfadd visitors ada'],
+  read: ['pfcount visitors', 'multi', 'scard ids'],
+  change: ['pexpire visitors 1'],
+};
+
+function isPossible(store: Store, fault: Fault): boolean {
+  if (fault === 'failed applier') return has(store, 'acknowledges without applying');
+  return !fault.startsWith('truncated') || !has(store, 'has no statements');
+}
 
 class Round {
   readonly #cluster: Cluster;
   readonly #prng: Prng;
   /** True after a refusal was overruled. */
   #wasForced = false;
+  /** A session with an open transaction on a replica. */
+  #reader: Session | null = null;
 
   constructor(cluster: Cluster, seed: number) {
     this.#cluster = cluster;
@@ -26,14 +61,22 @@ class Round {
   async run(): Promise<void> {
     const cluster = this.#cluster;
     const { app, store } = cluster;
-    const fault = this.#pick(FAULTS);
-    // At quorum 0, an older copy of the leader replaces the only copy of its last writes.
-    const drawn = this.#pick(fault === 'older leader' ? [1, 2] : [0, 1, 1, 2]);
+    const fault = this.#pick(FAULTS.filter((each) => isPossible(store, each)));
+    // At quorum 0, damage to the leader destroys the only copy of its last writes.
+    const drawn = this.#pick(fault === 'older leader' || fault === 'truncated leader' ? [1, 2] : [0, 1, 1, 2]);
     const quorum = has(store, 'has no quorum above 1') ? Math.min(drawn, 1) : drawn;
     await cluster.reset(quorum);
     const { leader } = cluster;
     const followers = this.#shuffled(cluster.followers);
     const [victim = ''] = followers;
+    const others = store === 'redis' ? REDIS_CLIENTS : SQL_CLIENTS;
+    if (!has(store, 'has no statements')) {
+      await cluster.execute(leader, ...others.prepare);
+      await cluster.must('parity', '--wait', '60s');
+      this.#reader = await OPEN_SESSION[store](cluster.addressOf(this.#pick(followers)));
+      for (const statement of others.read) await this.#reader.run(statement);
+    }
+    if (fault === 'failed applier') await cluster.breakReplay(victim);
     for (const id of followers) await cluster.must('network', '--node', id, '--delay', `${this.#pick([0, 0, 20, 100])}`);
 
     let load = app.startLoad();
@@ -48,11 +91,14 @@ class Round {
         cluster.steps.push('the application deletes all data');
         load = app.startLoad();
       }
+      if (this.#reader !== null && this.#prng.next() < 0.5) await cluster.execute(leader, ...others.change);
       await load.advance(5 + this.#prng.int(20));
       await this.#inject(fault, followers, restore);
+      this.#reader?.close();
       await cluster.mend();
       await load.advance(5);
     } finally {
+      this.#reader?.close();
       await load.stop();
     }
     if (this.#wasForced) await app.acceptLosses();
@@ -60,15 +106,26 @@ class Round {
     console.info(`${store}: ${fault} at quorum ${quorum}${this.#wasForced ? ', forced' : ''}; ${app.total} writes so far`);
   }
 
-  async #inject(fault: (typeof FAULTS)[number], followers: readonly string[], restore: (() => Promise<void>) | null): Promise<void> {
+  async #inject(fault: Fault, followers: readonly string[], restore: (() => Promise<void>) | null): Promise<void> {
     const cluster = this.#cluster;
     const { leader } = cluster;
     const [victim = ''] = followers;
     const alsoVictim = this.#prng.next() < 0.4 ? [victim] : [];
+    const damage = async (id: string): Promise<void> => (restore === null ? cluster.truncateLog(id, this.#pick([0, 0.5, 0.9])) : restore());
     switch (fault) {
+      case 'down and up':
+        await cluster.must('down');
+        await cluster.must('up', ...PATIENT);
+        return;
+      case 'failed applier':
+        await cluster.kill(leader);
+        await cluster.run('heal');
+        await this.#promoteOrReturn(followers.slice(1), [leader]);
+        await cluster.must('restart', victim, '--purge', '--force', ...PATIENT);
+        return;
       case 'switch over':
         await cluster.run('heal');
-        await cluster.must('promote', this.#pick(followers));
+        expect(await this.#promote(this.#pick(followers), false), cluster.steps.join('\n')).toBe(true);
         return;
       case 'cut off leader':
         await cluster.run('heal');
@@ -86,14 +143,16 @@ class Round {
         return this.#start(ids);
       }
       case 'older leader':
+      case 'truncated leader':
         await cluster.kill(leader);
-        await restore?.();
+        await damage(leader);
         await cluster.run('heal');
-        return this.#start([leader]);
-      case 'older follower': {
+        return this.#startDamagedLeader();
+      case 'older follower':
+      case 'truncated follower': {
         const losesLeader = alsoVictim.length > 0 && !has(cluster.store, 'trusts a follower that restarts');
         await cluster.kill(...(losesLeader ? [leader, victim] : [victim]));
-        await restore?.();
+        await damage(victim);
         await cluster.run('heal');
         if (!losesLeader) return this.#start([victim]);
         await cluster.startUnready(victim);
@@ -112,18 +171,29 @@ class Round {
 
   /** Returns false if the promotion was refused. */
   async #promote(successor: string, insists: boolean): Promise<boolean> {
-    const { exitCode, marked } = await this.#cluster.run('promote', successor);
+    const { exitCode, marked } = await this.#unblocking(this.#cluster.run('promote', successor));
     if (exitCode === 0) return true;
     expect(marked, this.#cluster.steps.join('\n')).toContain('--force');
     if (!insists) return false;
-    await this.#cluster.must('promote', successor, '--force');
+    await this.#unblocking(this.#cluster.must('promote', successor, '--force'));
     this.#wasForced = true;
     return true;
   }
 
-  /** A leader that has lost writes does not open, and another node has to take over. */
+  /** Ends the reader's transaction if the status reports it during a promotion, as an operator would. */
+  async #unblocking<T>(promotion: Promise<T>): Promise<T> {
+    while ((await within(STATUS_MS, promotion)) === null)
+      if ((await this.#cluster.run('status')).marked.includes('is blocked by')) this.#reader?.close();
+    return promotion;
+  }
+
   async #start(ids: readonly string[]): Promise<void> {
-    const { exitCode, marked } = await this.#cluster.run('restart', ids.join(), ...PATIENT);
+    await this.#cluster.must('restart', ids.join(), ...PATIENT);
+  }
+
+  /** A leader that has lost writes does not open, and another node has to take over. */
+  async #startDamagedLeader(): Promise<void> {
+    const { exitCode, marked } = await this.#cluster.run('restart', this.#cluster.leader, ...PATIENT);
     if (exitCode === 0) return;
     expect(marked, this.#cluster.steps.join('\n')).toContain('lost stored writes');
     await this.#promote(this.#pick(this.#cluster.followers), true);

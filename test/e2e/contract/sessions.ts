@@ -11,6 +11,8 @@ export interface Session {
   add(id: string, quorum: number): Promise<unknown>;
   clear(quorum: number): Promise<unknown>;
   all(): Promise<string[]>;
+  /** Returns the rows of a statement, or the response to a command of Redis. */
+  run(statement: string): Promise<unknown>;
   close(): void;
 }
 
@@ -27,6 +29,7 @@ export const OPEN_SESSION: Readonly<Record<Store, (url: string) => Promise<Sessi
       add: (id) => client.query('insert into ids values ($1)', [id]),
       clear: () => client.query('truncate ids'),
       all: async () => (await client.query('select id from ids')).rows.map(({ id }) => id),
+      run: async (statement) => (await client.query(statement)).rows,
       close: () => void client.end().catch(() => undefined),
     };
   },
@@ -46,6 +49,7 @@ export const OPEN_SESSION: Readonly<Record<Store, (url: string) => Promise<Sessi
       add: (id, quorum) => write(`insert into ids values ('${id}')`, quorum),
       clear: (quorum) => write('truncate ids', quorum),
       all: async () => (await rowsOf('select id from ids')).map(({ id }) => `${id}`),
+      run: rowsOf,
       close: () => client.destroy(),
     };
   },
@@ -64,6 +68,7 @@ export const OPEN_SESSION: Readonly<Record<Store, (url: string) => Promise<Sessi
       add: (id, quorum) => write(['SADD', 'ids', id], quorum),
       clear: (quorum) => write(['FLUSHDB'], quorum),
       all: () => client.sendCommand<string[]>(['SMEMBERS', 'ids']),
+      run: (statement) => client.sendCommand(statement.split(' ')),
       close: () => void (client.isOpen && client.destroy()),
     };
   },
@@ -89,6 +94,7 @@ export const OPEN_SESSION: Readonly<Record<Store, (url: string) => Promise<Sessi
         }
         return ids;
       },
+      run: () => Promise.reject(new Error('see exceptions.ts')),
       close: () => closed.abort(),
     };
   },

@@ -10,6 +10,8 @@ import { DATABASES } from '../../../databases/databases.ts';
 import { EXEC_VARIABLE } from '../../../databases/exec.ts';
 import { ownersIn } from '../../../databases/gateway/owners.ts';
 import { findProgram } from '../../../databases/programs.ts';
+import { removeReplaced } from '../../../databases/replaced-data.ts';
+import type { Server } from '../../../databases/server.ts';
 import { isListening } from '../../../io/listening.ts';
 import { findChildren, sameProcess, signalProcess } from '../../../io/process.ts';
 import { until } from '../../../io/wait.ts';
@@ -28,6 +30,8 @@ const GATEWAY_MS = 20_000;
 const GATEWAY_GRACE_MS = 2_000;
 /** How long the processes that a server has started may outlive it, in ms. */
 const CHILDREN_MS = 1_000;
+/** How often the signal of a shutdown is repeated, in ms. */
+const SIGNAL_MS = 250;
 const POLL_MS = 10;
 const LAST_LINES = 10;
 
@@ -40,11 +44,12 @@ export function engineDriver(engine: EngineName): Driver {
     },
     requireRefill,
     start,
-    stop: async (living, graceMs) => {
-      const { end } = DATABASES[engine].server;
+    stop: async (living, graceMs, isPurged = false) => {
+      const { end, shutdown } = DATABASES[engine].server;
       const children = identitiesOf(childrenOf(living));
       // A frozen one cannot do what its parent tells it.
       for (const identity of children) signalProcess(identity, 'SIGCONT');
+      if (shutdown !== undefined && !isPurged) await Promise.all(living.map((node) => shutDown(node, shutdown, graceMs)));
       await endProcesses(identitiesOf(living), Math.min(graceMs, end.graceMs), end.signal);
       // They end with their parent, unless that had to be killed.
       await endProcesses(await untilGone(children, CHILDREN_MS), 0);
@@ -66,6 +71,7 @@ export function engineDriver(engine: EngineName): Driver {
     removeData: async (state, ids) => {
       removeLeftovers(engine, state, ids);
       await localDriver.removeData(state, ids);
+      for (const { id, data_dir } of state.nodes) if (ids.includes(id) && data_dir !== null) removeReplaced(data_dir);
     },
     release: async (state, _paths, isPurged) => {
       await endGateway(state);
@@ -73,6 +79,17 @@ export function engineDriver(engine: EngineName): Driver {
       if (isPurged) removeLeftovers(engine, state, ids);
     },
   };
+}
+
+/** See `Server.shutdown`. */
+async function shutDown({ node, identity }: ObservedNode, shutdown: NonNullable<Server['shutdown']>, graceMs: number): Promise<void> {
+  if (identity === null) return;
+  signalProcess(identity, 'SIGCONT');
+  const isOver = async (): Promise<boolean> => {
+    signalProcess(identity, shutdown.signal);
+    return (await untilGone([identity], SIGNAL_MS)).length === 0 || shutdown.isComplete?.(node.data_dir as string) === true;
+  };
+  await until(isOver, { withinMs: graceMs, everyMs: POLL_MS });
 }
 
 function removeLeftovers(engine: EngineName, { nodes }: ClusterState, ids: readonly string[]): void {
@@ -96,12 +113,9 @@ async function start(options: StartOptions): Promise<readonly StartedNode[]> {
   return startRefilled(options, filled, async ({ state, nodes }) => {
     const primary = primaryOf(state, paths);
     const owns = ownersIn(paths.stateFile);
-    await prepare(nodes, primary, () =>
-      owns(
-        all.findIndex(({ id }) => id === primary.id),
-        Number(primary.environment['PORT']),
-      ),
-    );
+    const index = all.findIndex(({ id }) => id === primary.id);
+    const isManagedServer = (): boolean => owns(index, Number(primary.environment['PORT']));
+    await prepare(nodes, primary, { isManagedServer, isTemporary: state.owner !== undefined });
     await untilListening(gateway, state, paths);
     // The primary comes last, so that the gateway finds the processes of the replicas, and waits for their logs.
     const ordered = nodes.toSorted((a, b) => Number(a.id === primary.id) - Number(b.id === primary.id));
