@@ -7,6 +7,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { readRun } from '../../src/bench/run-folder/reader.ts';
+import { Gaps } from '../../src/databases/mariadb/gaps.ts';
+import { Logs } from '../../src/databases/redis/logs.ts';
 import { surface } from './surface.ts';
 
 const testdata = fileURLToPath(new URL('testdata', import.meta.url));
@@ -17,6 +19,15 @@ test('every verb, option, choice, member, error and scenario field is still ther
   expect(released.length).toBeGreaterThan(1_000);
   const today = new Set(await surface());
   expect(released.filter((line) => !today.has(line))).toEqual([]);
+});
+
+test('the records that a gateway of de57c11 wrote keep their meaning', () => {
+  const dataRoot = join(testdata, 'gateway');
+  const gaps = new Gaps(dataRoot);
+  expect([2, 3, 1_000_001, 1_000_002].map((position) => gaps.has(position))).toEqual([false, true, true, false]);
+  const logs = new Logs(dataRoot);
+  const ids: { id: string }[] = JSON.parse(readFileSync(join(dataRoot, 'logs.json'), 'utf8'));
+  expect(ids.map(({ id }) => logs.positionOf(id, 7))).toEqual([1, 1, 2, 2, 3].map((log) => log * 2 ** 40 + 7));
 });
 
 test.each(readdirSync(runs))('a run of the kind "%s" opens whole', async (name) => {
