@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { readRun } from '../../src/bench/run-folder/reader.ts';
+import { openRecords } from '../../src/databases/gateway/records.ts';
 import { Gaps } from '../../src/databases/mariadb/gaps.ts';
 import { Logs } from '../../src/databases/redis/logs.ts';
 import { surface } from './surface.ts';
@@ -23,6 +24,7 @@ test('every verb, option, choice, member, error and scenario field is still ther
 
 test('the records that a gateway of de57c11 wrote keep their meaning', () => {
   const dataRoot = join(testdata, 'gateway');
+  expect(openRecords(join(dataRoot, 'term.json'), 2, 0).diverged.value).toEqual([1]);
   const gaps = new Gaps(dataRoot);
   expect([2, 3, 1_000_001, 1_000_002].map((position) => gaps.has(position))).toEqual([false, true, true, false]);
   const logs = new Logs(dataRoot);

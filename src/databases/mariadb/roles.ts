@@ -94,6 +94,11 @@ export async function roleOf(server: Connection, isHeld = false): Promise<Role> 
   const isReadOnly = !['0', 'OFF'].includes(`${readOnly}`);
   const position = numberOf(status === undefined ? logged : applied);
   if (status === undefined) return { isReadOnly, position, received: position, hasReplayFailed: false, link: null };
+  // If it went on, its log would have a hole, and so would the data of each replica that it fills after a promotion.
+  if (status.Master_Server_Id === 0 && status.Slave_SQL_Running === 'No' && numberOf(logged) < position) {
+    const link = { port: status.Master_Port, state: 'failed', error: 'its own binary log has lost its end', hasConnected: false } as const;
+    return { isReadOnly, position: numberOf(logged), received: position, hasReplayFailed: true, link };
+  }
   const received = Math.max(position, numberOf(status.Gtid_IO_Pos));
   const willApply = status.Slave_SQL_Running === 'Yes' || (status.Last_SQL_Error === '' && status.Slave_IO_Running !== 'No');
   const error = status.Last_SQL_Error || status.Last_IO_Error;
@@ -206,18 +211,17 @@ export async function resumeReplication(server: Connection): Promise<void> {
  * @param keep copies the log
  */
 export async function discardData(server: Connection, keep: () => Promise<void>): Promise<boolean> {
-  const [log] = await server.query<{ last: string }>('select @@gtid_binlog_pos as last');
   try {
-    // After an interrupted call, the empty log must not replace the copy.
-    if (log?.last !== '') await keep();
+    await keep();
   } catch {
     return false;
   }
   await endLockHolders(server);
   await server.query('stop slave');
   await withoutLog(server, () => dropReplicated(server));
-  await server.query('reset master');
   await server.query('reset slave all');
+  // This comes last, so that an interrupted call leaves the log, by which it is repeated.
+  await server.query('reset master');
   return true;
 }
 

@@ -18,7 +18,7 @@ import type { Client } from 'pg';
 import { isListening } from '../../io/listening.ts';
 import { makePrivateDirectory, removePath } from '../../io/private-files.ts';
 import { findProcess, readText } from '../../io/process.ts';
-import { retryUntilSuccess } from '../../io/wait.ts';
+import { sleep } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { ExecCommand } from '../exec.ts';
@@ -32,8 +32,8 @@ import { containsWalOf, hasRemovedWalOf, newestTimelineOf } from './wal-files.ts
 
 /** How long a primary may take to respond, in ms: a frozen one never does. */
 const CONNECT_MS = 10_000;
-/** How long a failed copy of a running primary is retried, and the pause between attempts. */
-const COPY_RETRY_MS = 3_000;
+/** How often a copy of a running primary is attempted, and the pause between attempts. */
+const COPY_ATTEMPTS = 8;
 const COPY_PAUSE_MS = 200;
 
 type User = NonNullable<ExecCommand['user']>;
@@ -237,18 +237,19 @@ async function createDatabase(node: ServerNode): Promise<void> {
  * if PostgreSQL cancels it because a replica becomes the primary. Throws `node_failed`.
  */
 async function copyPrimary(node: ServerNode, primary: ServerNode, isRunning: boolean): Promise<void> {
-  const copy = () =>
-    copyOnce(node, primary, isRunning).catch((error: unknown) => {
-      removePath(`${dataDirOf(node)}.draft`);
-      throw error;
-    });
-  await retryUntilSuccess(copy, { withinMs: isRunning ? COPY_RETRY_MS : 0, everyMs: COPY_PAUSE_MS }).catch((cause: Error) => {
-    const isFull = cause.message.includes('No space left') && existsSync(dataDirOf(node));
-    const message = isFull
-      ? notKeptMessage(node.id, 'the disk is too full')
-      : `expected to copy the data of ${primary.id} to ${node.id}, but ${cause.message.trim()}`;
-    throw new KvctlError('node_failed', message, { node: node.id }, cause);
-  });
+  for (let left = isRunning ? COPY_ATTEMPTS : 1; ; left -= 1) {
+    const cause = await copyOnce(node, primary, isRunning).catch((error: Error) => error);
+    if (cause === undefined) return;
+    removePath(`${dataDirOf(node)}.draft`);
+    const isFull = cause.message.includes('No space left');
+    const message =
+      isFull && existsSync(dataDirOf(node))
+        ? notKeptMessage(node.id, 'the disk is too full')
+        : `expected to copy the data of ${primary.id} to ${node.id}, but ${cause.message.trim()}`;
+    // Each attempt would wait for a frozen primary again.
+    if (left === 1 || isFull || cause.message.includes('timeout')) throw new KvctlError('node_failed', message, { node: node.id }, cause);
+    await sleep(COPY_PAUSE_MS);
+  }
 }
 
 /** The files of a running primary change during the copy. `backup_label` tells recovery from which LSN to replay to repair that. */

@@ -7,7 +7,7 @@ import type { NodeRow } from '../../../src/cluster/inspect/status.ts';
 import { clusterPaths } from '../../../src/cluster/state/paths.ts';
 import { loadState } from '../../../src/cluster/state/state-file.ts';
 import { DATABASES } from '../../../src/databases/databases.ts';
-import { nodeStatus } from '../../../src/store/api/api.ts';
+import { type NodeStatus, nodeStatus } from '../../../src/store/api/api.ts';
 import { DIALECT_HEADER, NATIVE } from '../../../src/store/api/dialect-header.ts';
 import { type RanHere, runHere } from '../../cli/here.ts';
 import type { Home } from '../../cli/kvctl.ts';
@@ -194,10 +194,13 @@ export class Cluster {
     await this.app.expectAllWrites(this.steps.join('\n'));
   }
 
+  /** Unlike a command, this can run beside another one. */
+  async statusOf(id: string): Promise<NodeStatus> {
+    return nodeStatus.parse(await (await fetch(`${this.#urlOf(id)}/status`, { headers: { [DIALECT_HEADER]: NATIVE } })).json());
+  }
+
   async #areAllStreaming(): Promise<boolean> {
-    const { replicas } = nodeStatus.parse(
-      await (await fetch(`${this.#urlOf(this.leader)}/status`, { headers: { [DIALECT_HEADER]: NATIVE } })).json(),
-    );
+    const { replicas } = await this.statusOf(this.leader);
     return replicas.every(({ link }) => link === 'stream');
   }
 

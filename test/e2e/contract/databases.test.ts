@@ -142,6 +142,16 @@ describe('mariadb', () => {
     await cluster.expectAllWrites();
   });
 
+  test('a replica whose binary log has lost its end does not go on with a hole in it', async () => {
+    await cluster.app.write(10);
+    await cluster.mend();
+    await cluster.kill(first);
+    cluster.truncateLog(first, 0.5);
+    await cluster.startUnready(first);
+    expect((await cluster.run('status')).marked).toContain(`its own binary log has lost its end): \`kvctl restart ${first} --purge\``);
+    await cluster.must('restart', first, '--purge', ...PATIENT);
+  });
+
   test('a planned promotion ends the transactions on the old primary, and keeps its idle connections', async () => {
     await cluster.execute(leader, 'create table stock (id int primary key, amount int)', 'insert into stock values (1, 1)');
     const writer = await keepOpen(leader, 'begin', 'update stock set amount = 2');

@@ -24,6 +24,9 @@ const EXCEPTIONS = {
   'acknowledges without applying': {
     mariadb: 'A replica whose applier has failed goes on receiving. A replica of the others ends, or has no separate applier.',
   },
+  'has tables ahead of a truncated log': {
+    mariadb: 'Its tables do not recover from the binary log, so such a node may fail, and then needs the --purge that it names.',
+  },
   'has no connections to a role': {
     kvctl: 'Its clients send single HTTP requests, and choose the node themselves.',
   },

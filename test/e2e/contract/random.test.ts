@@ -4,7 +4,7 @@
  * seeds, and `KVCTL_SEED` begins with another one.
  */
 import { describe, expect, test } from 'vitest';
-import { within } from '../../../src/databases/engine.ts';
+import { within } from '../../../src/io/wait.ts';
 import { Prng } from '../../../src/lib/prng.ts';
 import { type Cluster, PATIENT, sharedCluster } from './cluster.ts';
 import { has, STORES, type Store } from './exceptions.ts';
@@ -95,6 +95,7 @@ class Round {
       await load.advance(5 + this.#prng.int(20));
       await this.#inject(fault, followers, restore);
       this.#reader?.close();
+      if (this.#mayNeedPurge(fault)) await this.#purgeIfAdvised(fault === 'truncated leader' ? leader : victim);
       await cluster.mend();
       await load.advance(5);
     } finally {
@@ -154,9 +155,8 @@ class Round {
         await cluster.kill(...(losesLeader ? [leader, victim] : [victim]));
         await damage(victim);
         await cluster.run('heal');
-        if (!losesLeader) return this.#start([victim]);
         await cluster.startUnready(victim);
-        return this.#promoteOrReturn(followers, [leader]);
+        if (losesLeader) await this.#promoteOrReturn(this.#mayNeedPurge(fault) ? followers.slice(1) : followers, [leader]);
       }
     }
   }
@@ -182,9 +182,22 @@ class Round {
 
   /** Ends the reader's transaction if the status reports it during a promotion, as an operator would. */
   async #unblocking<T>(promotion: Promise<T>): Promise<T> {
-    while ((await within(STATUS_MS, promotion)) === null)
-      if ((await this.#cluster.run('status')).marked.includes('is blocked by')) this.#reader?.close();
+    const cluster = this.#cluster;
+    while ((await within(STATUS_MS, promotion)) === null) {
+      const statuses = await Promise.all(cluster.followers.map((id) => cluster.statusOf(id).catch(() => null)));
+      if (statuses.some((status) => status?.is_blocked)) this.#reader?.close();
+    }
     return promotion;
+  }
+
+  #mayNeedPurge(fault: Fault): boolean {
+    return fault.startsWith('truncated') && has(this.#cluster.store, 'has tables ahead of a truncated log');
+  }
+
+  async #purgeIfAdvised(id: string): Promise<void> {
+    await this.#cluster.must('restart', ...PATIENT);
+    const { marked } = await this.#cluster.run('parity', '--wait', '60s');
+    if (marked.includes(`restart ${id} --purge`)) await this.#cluster.must('restart', id, '--purge', ...PATIENT);
   }
 
   async #start(ids: readonly string[]): Promise<void> {
