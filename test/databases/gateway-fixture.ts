@@ -12,10 +12,10 @@ import { parseSpec } from '../../src/cluster/spec/spec.ts';
 import { clusterPaths } from '../../src/cluster/state/paths.ts';
 import { DATABASES } from '../../src/databases/databases.ts';
 import { Gateway } from '../../src/databases/gateway/gateway.ts';
-import { ProxyLink } from '../../src/databases/gateway/link.ts';
 import { processesIn } from '../../src/databases/gateway/owners.ts';
 import { openRecords } from '../../src/databases/gateway/records.ts';
 import { createServers } from '../../src/databases/gateway/routes.ts';
+import { createLinks } from '../../src/databases/gateway/wiring.ts';
 import { findSegments } from '../../src/databases/postgres/shared-memory.ts';
 import { openLog } from '../../src/io/log.ts';
 import { findChildren, findProcess, readText, signalProcess } from '../../src/io/process.ts';
@@ -35,7 +35,7 @@ const TOKEN = 'secret';
 const ADMIN = { authorization: `Bearer ${TOKEN}` };
 
 /** Starts three servers as `kvctl up` configures them, and the gateway in front of them. Returns the nodes, and what a test can do to them. */
-async function start(name: EngineName) {
+export async function startBehindGateway(name: EngineName) {
   const [home, spec, { server }] = [makeHome(), parseSpec({ name: 'lab', followers: 2, store: name }), DATABASES[name]];
   const paths = clusterPaths('lab', home);
   const { nodes } = planCluster(spec, await freePorts(4 * IDS.length), paths, TOKEN);
@@ -82,8 +82,11 @@ async function start(name: EngineName) {
     rmSync(dataOf(id), { recursive: true, force: true });
   };
   const engine = new (await DATABASES[name].engine())({ ports, linkPorts, password: TOKEN, dataRoot: paths.dataRoot });
-  const links = linkPorts.map(
-    (port, node) => new ProxyLink(port, () => (name === 'etcd' ? portsOf('PEER_PORT')[node] : ports[gateway.roles.source]) ?? 0),
+  const links = createLinks(
+    engine,
+    { ports, linkPorts, peerPorts: portsOf('PEER_PORT') },
+    () => gateway.roles,
+    () => true,
   );
   const records = openRecords(termFileOf(paths), IDS.length, 1);
   const members = nodes.map(({ id, url }) => ({ id, url }));
@@ -108,6 +111,8 @@ async function start(name: EngineName) {
   await expect.poll(areLevel).toBe(true);
   return {
     nodes,
+    gateway,
+    engine,
     start: run,
     signal,
     wipe,
@@ -121,14 +126,14 @@ async function start(name: EngineName) {
 }
 
 export function gatewayFixture(context: TestContext): Fixture & { readonly startDatabase: (name: EngineName) => Promise<void> } {
-  let cluster: Awaited<ReturnType<typeof start>>;
+  let cluster: Awaited<ReturnType<typeof startBehindGateway>>;
   const names: Record<string, string> = {};
   const node = z.enum(IDS);
   const signalling = (signal: NodeJS.Signals) => command({ args: { id: node }, run: ({ id }) => cluster.signal(id, signal) });
   const portOf = (id: string) => cluster.nodes[IDS.indexOf(id)]?.port ?? expect.fail(`there is no node ${id}`);
   const startDatabase = async (name: EngineName): Promise<void> => {
     requireEngine(context, name);
-    cluster = await start(name);
+    cluster = await startBehindGateway(name);
     for (const { id, url } of cluster.nodes) names[`http://${id}`] = url;
   };
   const commands = {

@@ -5,7 +5,7 @@
  *   transition        from                        to           when
  *   primaryStarted    any but promoting           opening      the primary's server has a new incarnation
  *   foundOutdated     opening                     outdated     a replica has records that the primary lacks
- *   foundCurrent      opening, outdated           installing   no replica has
+ *   foundCurrent      opening, outdated           installing   no replica has, or its promotion has given them up
  *   installed         installing                  open         the server takes writes with the quorum
  *   advancePromotion  any                         promoting    a promotion takes a step
  *   commitPromotion   promoting                   installing   the candidate has all writes; it is the primary of the next epoch
@@ -22,7 +22,7 @@
  */
 import { assert } from '../../lib/assert.ts';
 import type { Ms } from '../../lib/units.ts';
-import type { Roles } from '../engine.ts';
+import { type Roles, UNKNOWN_POSITION } from '../engine.ts';
 import type { Stored } from '../record-file.ts';
 import type { Term } from './term.ts';
 
@@ -86,6 +86,11 @@ export class Leadership {
     return this.#phase.name === 'promoting' && 'source' in this.#phase.step ? this.#phase.step : null;
   }
 
+  /** See `Term.inherited`. */
+  get inherited(): number | null {
+    return this.#term.inherited ?? null;
+  }
+
   /** The acknowledged quorum. */
   get quorum(): number {
     return this.#quorum;
@@ -136,6 +141,8 @@ export class Leadership {
   }
 
   installed(seen: Phase): void {
+    const { inherited, ...term } = this.#term;
+    if (seen === this.#phase && inherited !== undefined) this.#save(term);
     this.#move(seen, ['installing'], 'open');
   }
 
@@ -153,12 +160,10 @@ export class Leadership {
     this.#enter({ name: 'promoting', step, incarnation: name === 'opening' || name === 'outdated' ? null : incarnation });
   }
 
-  /** @param incarnation that of the candidate when it was seen with all writes */
-  commitPromotion(candidate: number, incarnation: string, quorum: number): void {
+  /** The incarnation and the position are those of the candidate when it was seen with all writes. */
+  commitPromotion(candidate: number, { incarnation, position }: { incarnation: string; position: number }, quorum: number): void {
     assert(this.#phase.name === 'promoting', 'only a promotion that has begun can commit');
-    const term = { primary: candidate, epoch: this.#term.epoch + 1 };
-    this.#file.save(term);
-    this.#term = term;
+    this.#save({ primary: candidate, epoch: this.#term.epoch + 1, ...(position !== UNKNOWN_POSITION && { inherited: position }) });
     this.#quorum = quorum;
     this.#route += 1;
     this.#enter({ name: 'installing', incarnation });
@@ -173,6 +178,11 @@ export class Leadership {
 
   #move(seen: Phase, from: readonly Phase['name'][], name: 'outdated' | 'installing' | 'open'): void {
     if (seen === this.#phase && from.includes(seen.name) && seen.incarnation !== null) this.#enter({ name, incarnation: seen.incarnation });
+  }
+
+  #save(term: Term): void {
+    this.#file.save(term);
+    this.#term = term;
   }
 
   #enter(phase: Phase): void {

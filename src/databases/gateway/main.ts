@@ -12,44 +12,15 @@ import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import type { EngineName } from '../../store/api/store.ts';
 import { DATABASES } from '../databases.ts';
 import type { EngineOptions, Roles } from '../engine.ts';
-import type { EtcdEngine } from '../etcd/engine.ts';
 import { Gateway } from './gateway.ts';
-import { ProxyLink } from './link.ts';
 import { type OwnsPort, ownersIn, processesIn } from './owners.ts';
 import { openRecords } from './records.ts';
 import { RolePort, type RolePorts } from './role-port.ts';
 import { createServers } from './routes.ts';
+import { createLinks } from './wiring.ts';
 
 const HOST = '127.0.0.1';
 const LOG_POLL_MS = 50;
-
-/** A replica of PostgreSQL or Redis connects to one other node only, by a link of its own. */
-function linksToPrimary(roles: () => Roles, { ports, linkPorts }: EngineOptions, owns: OwnsPort): readonly ProxyLink[] {
-  const isManagedServer = (port: number) => owns(ports.indexOf(port), port);
-  return linkPorts.map((port) => new ProxyLink(port, () => ports[roles().source] as number, null, isManagedServer));
-}
-
-/**
- * The members of etcd all connect to each other, so each has a link in front of it. What the leader sends travels on connections that the
- * followers have made to it, and these have the delays of the followers.
- */
-function linksOfPeers(
-  { engine, roles }: { readonly engine: EtcdEngine; readonly roles: () => Roles },
-  { linkPorts }: EngineOptions,
-  peerPorts: readonly number[],
-  owns: OwnsPort,
-): readonly ProxyLink[] {
-  const links: ProxyLink[] = linkPorts.map(
-    (port, node) =>
-      new ProxyLink(
-        port,
-        () => peerPorts[node] as number,
-        (greeting) => (node === roles().primary ? (links[engine.peerOf(greeting) ?? -1] ?? null) : null),
-        (port) => owns(node, port),
-      ),
-  );
-  return links;
-}
 
 /** The replica's port leads to the first follower that runs, or else to the primary. */
 function rolePortsOf(
@@ -95,10 +66,7 @@ async function main(): Promise<void> {
   const name = setting('ENGINE') as EngineName;
   const engine = new (await DATABASES[name].engine())(options);
   const roles = (): Roles => gateway.roles;
-  const links =
-    name === 'etcd'
-      ? linksOfPeers({ engine: engine as EtcdEngine, roles }, options, portsOf('PEER_PORTS'), owns)
-      : linksToPrimary(roles, options, owns);
+  const links = createLinks(engine, { ports, linkPorts, peerPorts: portsOf('PEER_PORTS') }, roles, owns);
   const rolePorts = DATABASES[name].application === undefined ? null : rolePortsOf(roles, options, portsOf('ROLE_PORTS'), owns);
   const config = {
     engine: name,

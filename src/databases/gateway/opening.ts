@@ -101,6 +101,11 @@ export class Opening {
   async #examine(phase: Phase): Promise<string | null> {
     if (phase.name !== 'opening' && phase.name !== 'outdated') return null;
     const { leadership, replicas, servers, processes, time } = this.#context;
+    if (await this.#hasInheritance(phase)) {
+      replicas.promoted(leadership.roles.primary);
+      leadership.foundCurrent(phase);
+      return null;
+    }
     const others = servers.except(leadership.roles.primary);
     await Promise.all(others.map((node) => this.compare(node)));
     if (replicas.isPrimaryOutdated) {
@@ -112,6 +117,15 @@ export class Opening {
       return `its log is compared with that of ${list(servers.idsOf(starting))} first`;
     leadership.foundCurrent(phase);
     return null;
+  }
+
+  /** Returns true if a crash has interrupted the promotion of the primary, and the primary still has what it was promoted with. */
+  async #hasInheritance(phase: Phase): Promise<boolean> {
+    const { leadership, servers } = this.#context;
+    const { inherited, roles } = leadership;
+    if (inherited === null) return false;
+    const { received, incarnation } = await servers.observe(roles.primary, COMPARE_MS);
+    return phase === leadership.phase && incarnation === phase.incarnation && received >= inherited;
   }
 
   async #install(phase: Phase): Promise<void> {

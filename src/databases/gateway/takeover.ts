@@ -54,7 +54,7 @@ export class Takeover {
     if (engine.control?.retire !== undefined && candidate !== this.#oldPrimary) await this.#retire(transfer);
     const seen = await this.#observeUnchanged(candidate, assessment);
     quorums.willUse(quorum);
-    leadership.commitPromotion(candidate, seen.incarnation, quorum);
+    leadership.commitPromotion(candidate, seen, quorum);
     replicas.promoted(candidate);
     return { assessment, candidate: seen };
   }
@@ -172,8 +172,8 @@ export class Takeover {
   }
 
   async #whyNotReplaying(node: number): Promise<string | null> {
-    const { servers } = this.#context;
-    return (await servers.whyReplayIsBlocked(node)) ?? servers.whyReplicaIsStuck(node);
+    const { servers, replicas } = this.#context;
+    return (await servers.whyReplayIsBlocked(node)) ?? (replicas.isPrimaryOutdated ? null : servers.whyReplicaIsStuck(node));
   }
 
   #notPromotedError(why: string): KvctlError {

@@ -15,6 +15,8 @@ export interface Term {
   readonly primary: number;
   /** 1 for the first primary, and one more after each promotion. */
   readonly epoch: number;
+  /** The position with which the primary was promoted. It is present only until the primary opens. */
+  readonly inherited?: number;
 }
 
 const HOW_TO_WRITE = 'Write them again: {"primary":1,"epoch":2} means n2 after one promotion';
@@ -55,8 +57,9 @@ function markerOf(file: string): string {
 
 function parseTerm(text: string): Term | null {
   try {
-    const { primary, epoch } = JSON.parse(text) as Term;
-    return Number.isInteger(primary) && primary >= 0 && Number.isInteger(epoch) && epoch >= 1 ? { primary, epoch } : null;
+    const { primary, epoch, inherited } = JSON.parse(text) as Term;
+    const isValid = Number.isInteger(primary) && primary >= 0 && Number.isInteger(epoch) && epoch >= 1;
+    return isValid ? { primary, epoch, ...(typeof inherited === 'number' && { inherited }) } : null;
   } catch {
     return null;
   }

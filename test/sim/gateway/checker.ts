@@ -131,6 +131,7 @@ export class Checker {
     const witnesses = this.#cluster.servers.filter((other) => other.isHealthySince(server.startedAt));
     for (const record of this.#removed[server.node] ?? [])
       if (!server.has(record) && !witnesses.some((other) => other.has(record))) this.#undetectable.add(record);
+    if (server === this.#cluster.primary && server.epoch === this.#epoch) this.#checkLog(server);
   }
 
   /** @param copies on how many followers the response claims the write to be */
@@ -144,9 +145,10 @@ export class Checker {
 
   networkChanged(node: number, { nodes = {} }: NetworkRequest): void {
     for (const [id, { is_partitioned: isCut, ...link }] of Object.entries(nodes)) {
-      const other = Number(id.slice(1)) - 1;
-      Object.assign(this.network.links[other] ?? {}, link);
-      if (isCut !== undefined) this.network.cuts[isCut ? 'add' : 'delete'](pairOf(node, other));
+      for (const { node: other } of this.#cluster.servers.filter((each) => each.id === id || (id === '*' && each.node !== node))) {
+        Object.assign(this.network.links[other] ?? {}, link);
+        if (isCut !== undefined) this.network.cuts[isCut ? 'add' : 'delete'](pairOf(node, other));
+      }
     }
   }
 
@@ -184,6 +186,10 @@ export class Checker {
     if (phase !== 'open') return;
     this.must(primary.isWritable, 'in force', `${primary.id} is open, and takes no writes`);
     this.must(flavor === 'redis' || primary.quorum === quorum, 'in force', `the server has quorum ${primary.quorum}, and not ${quorum}`);
+    this.#checkLog(primary);
+  }
+
+  #checkLog(primary: ModelServer): void {
     for (const record of this.acknowledged)
       this.must(primary.has(record) || this.#mayBeLost(record), 'no loss', `${primary.id} is open, and lacks ${record.key}`);
   }

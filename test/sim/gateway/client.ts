@@ -9,6 +9,7 @@ import type { ModelServer } from './model-server.ts';
 const NEVER_ABORTED = new AbortController().signal;
 
 export class Client {
+  lastError = '';
   readonly #cluster: ModelCluster;
   readonly #checker: Checker;
   readonly #log: (line: string) => void;
@@ -100,6 +101,7 @@ export class Client {
       return result;
     } catch (thrown) {
       const { code, message, definite }: KvctlError = gateway.servers.translateError(node, thrown);
+      this.lastError = message;
       this.#checker.end(request, definite ? 'refused' : 'unknown');
       this.#checker.must(code !== 'internal', 'response', `${request.name}: ${code === 'internal' && (thrown as Error).stack}`);
       this.#log(`${request.name}: ${code}: ${message}`);

@@ -67,10 +67,11 @@ export class ModelCluster {
     if (server.state !== 'down') return;
     const { primary, flavor } = this;
     if (server !== primary && (isPurged || (flavor === 'postgres' && server.role === 'primary'))) {
-      if (primary.state !== 'running' || !primary.isWritable) return;
+      if (primary.state !== 'running') return;
       server.replaceLog(flavor === 'postgres' ? primary.log : []);
       server.role = 'replica';
     }
+    for (const link of this.links) link.advance();
     server.start();
   }
 

@@ -6,7 +6,7 @@ import { Checker, type Violation } from './checker.ts';
 import { Client } from './client.ts';
 import { ModelCluster } from './model-cluster.ts';
 import type { ModelServer } from './model-server.ts';
-import { drawSchedule, type Schedule, type Step } from './steps.ts';
+import { type Action, drawSchedule, type Schedule, type Step } from './steps.ts';
 
 /** Longer than any timeout of a request. */
 const RESPONSE_MS: Ms = 45_000;
@@ -71,6 +71,7 @@ class Simulation {
   async #play(steps: readonly Step[]): Promise<void> {
     this.#startGateway();
     await this.#cluster.time.delay(500);
+    for (const server of this.#cluster.servers) this.#take({ do: 'copy' }, server);
     for (const step of steps) {
       await this.#cluster.time.delay(step.afterMs);
       if (this.#checker.violation !== null) return;
@@ -84,7 +85,7 @@ class Simulation {
     this.#checker.checkRefusals();
   }
 
-  #take(step: Step, server: ModelServer): unknown {
+  #take(step: Action, server: ModelServer): unknown {
     const client = this.#client;
     switch (step.do) {
       case 'write':
@@ -133,7 +134,7 @@ class Simulation {
   }
 
   /** A script repeats a promotion that has failed. */
-  async #promote({ node }: ModelServer, { request, attempts }: Extract<Step, { do: 'promote' }>): Promise<void> {
+  async #promote({ node }: ModelServer, { request, attempts }: Extract<Action, { do: 'promote' }>): Promise<void> {
     for (let left = attempts; left > 0 && !this.#isResting && !(await this.#client.promote(node, request)); left -= 1)
       await this.#cluster.time.delay(RETRY_MS);
   }
@@ -185,8 +186,7 @@ class Simulation {
     const { servers } = this.#cluster;
     for (const server of servers) {
       this.#cluster.start(server);
-      const others = servers.filter((other) => other !== server).map(({ id }) => [id, { is_partitioned: false, loss: 0 }]);
-      this.#client.changeNetwork(server.node, { nodes: Object.fromEntries(others) });
+      this.#client.changeNetwork(server.node, { nodes: { '*': { is_partitioned: false, loss: 0 } } });
     }
   }
 
@@ -226,8 +226,11 @@ class Simulation {
     this.#log(`${primary.id}: ${status?.phase} ${status?.waiting_for} ${status?.replicas.map(({ link }) => link)}`);
     if (status?.is_outdated) {
       this.#checker.must(this.#hasRestored, 'recovery', `${primary.id} is outdated, although no data were damaged`);
-      const successor = servers.find(({ id }) => status.waiting_for?.includes(id))?.node ?? primary.node;
-      if (!(await client.promote(successor, {}))) await client.promote(successor, { force: true });
+      const promote = async (advice: string, words: string): Promise<boolean> => {
+        const node = servers.find(({ id }) => advice.includes(`${words} ${id}`))?.node;
+        return node !== undefined && ((await client.promote(node, {})) || client.promote(node, { force: true }));
+      };
+      if (!(await promote(`${status.waiting_for}`, 'are on'))) await promote(client.lastError, 'promote');
       return false;
     }
     for (const server of servers) {

@@ -66,10 +66,33 @@ export function drawSchedule(random: Prng): Schedule {
     Array(weight * pick(1, 1, 3)).fill(draw),
   );
   const longestPauseMs = pick(300, 1_200);
-  const steps = Array.from({ length: STEPS }, (): Step => {
-    const action: Action = pick(...kinds)();
+  const stepOf = (action: Action, longestMs: Ms): Step => {
     const node = action.do !== 'promote' && random.next() < 0.35 ? 'primary' : random.int(nodes);
-    return { ...action, node, afterMs: random.int(pick(2, 10, 100, longestPauseMs / 2, longestPauseMs)) };
-  });
-  return { flavor, nodes, quorum: quorum(), steps };
+    return { ...action, node, afterMs: random.int(pick(2, 10, 100, longestMs / 2, longestMs)) };
+  };
+  const someSteps = (): Step[] => Array.from({ length: random.int(3) }, () => stepOf(pick(...kinds)(), 100));
+  const cutOff = (node: Step['node']): Step => ({ do: 'network', request: { nodes: { '*': { is_partitioned: true } } }, node, afterMs: 0 });
+  // A write can be lost only if few nodes have it when the primary fails, which single steps rarely bring about.
+  const outage = (): Step[] => [
+    { do: 'heal', node: 0, afterMs: 500 },
+    {
+      do: 'network',
+      request: { nodes: { [pick('*', `n${1 + random.int(nodes)}`)]: { delay: pick('300', '1500') } } },
+      node: 'primary',
+      afterMs: 600,
+    },
+    ...someSteps(),
+    { do: 'load', forMs: pick(10, 1_000), node: 0, afterMs: 0 },
+    ...someSteps(),
+    pick(
+      cutOff('primary'),
+      ...(['kill', 'pause', 'restore'] as const).map((fault): Step => ({ do: fault, forMs: forMs(), node: 'primary', afterMs: 20 })),
+    ),
+    ...someSteps(),
+    stepOf({ do: 'promote', request: promotion(), attempts: 20 }, 300),
+  ];
+  const steps: Step[] = [];
+  const outageShare = pick(0, 0.1, 0.5);
+  while (steps.length < STEPS) steps.push(...(random.next() < outageShare ? outage() : [stepOf(pick(...kinds)(), longestPauseMs)]));
+  return { flavor, nodes, quorum: quorum(), steps: steps.slice(0, STEPS) };
 }

@@ -1,0 +1,38 @@
+/** Gateways with one mistake each in a rule of safety, and the first seed that shows it. */
+import { Leadership } from '../../../src/databases/gateway/leadership.ts';
+import { EarlierQuorums } from '../../../src/databases/gateway/quorum.ts';
+import { RefillWatch } from '../../../src/databases/gateway/refill-watch.ts';
+import { Replicas } from '../../../src/databases/gateway/replicas.ts';
+import { type Mutant, mutant } from '../checks/mutants.ts';
+
+export const GATEWAY_MUTANTS: readonly (Mutant & { readonly seed: number })[] = [
+  { seed: 1, ...mutant('a replica counts as soon as it has restarted', RefillWatch.prototype, 'isComplete', () => true) },
+  {
+    seed: 1,
+    ...mutant('a raised quorum protects earlier writes', EarlierQuorums.prototype, 'raisedAt', (right, _, quorum) => right(0, quorum)),
+  },
+  { seed: 1, ...mutant('a lower quorum is not recorded', EarlierQuorums.prototype, 'willUse', () => undefined) },
+  {
+    seed: 1,
+    ...mutant('a promotion may miss one node more', EarlierQuorums.prototype, 'kMinAfter', (right, position) => right(position) + 1),
+  },
+  { seed: 1, ...mutant('a primary opens although a replica is ahead', Replicas.prototype, 'isPrimaryOutdated', () => false) },
+  { seed: 1, ...mutant('comparisons outlast a restart', Replicas.prototype, 'needsComparison', () => undefined) },
+  { seed: 1, ...mutant('replicas stay connected to the old primary', Leadership.prototype, 'route', () => 0) },
+  { seed: 1, ...mutant('a failed promotion leaves the primary closed', Leadership.prototype, 'abortPromotion', () => undefined) },
+  {
+    seed: 1,
+    ...mutant(
+      'a change of the quorum that was displaced reports success',
+      Leadership.prototype,
+      'commitQuorum',
+      (right, change) => right(change) || true,
+    ),
+  },
+  {
+    seed: 1,
+    ...mutant('a change releases the claim of another', Leadership.prototype, 'release', function (right) {
+      right(this.change);
+    }),
+  },
+];
