@@ -75,6 +75,8 @@ interface Unacknowledged {
   readonly failureReason: string;
   /** Null if it is unknown whether the write took place. */
   readonly seq: number | null;
+  /** Present if the write still waits in the server, and readers do not see it. Settles when that ends. */
+  readonly hiddenUntil?: Promise<unknown>;
   readonly acks: number;
 }
 

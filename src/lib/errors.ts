@@ -125,7 +125,7 @@ export interface ErrorDetail {
   /** `quorum_not_met`: the next leader may use the quorum that was refused. */
   readonly may_apply_later?: boolean | undefined;
   /** `key_not_found`: the newest write of the key that waits for its quorum. */
-  readonly pending_version?: string | undefined;
+  readonly pending_version?: string | null | undefined;
   /** `method_not_allowed`: the header Allow. */
   readonly allow?: string | undefined;
   /** `unreachable`: why no response arrived. */

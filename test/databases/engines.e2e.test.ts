@@ -55,6 +55,10 @@ test.for(ENGINES)('%s takes both bounds of each setting', async (name, context) 
   gateway.changeNetwork(0, { nodes: { n3: { delay: '3600000' } } });
   const late = await put('delay');
   if (name !== 'etcd') expect(await isOnThird(late)).toBe(false);
+  if (name === 'redis') {
+    await gateway.setQuorum(2);
+    await expect(put('all', 200)).rejects.toMatchObject({ code: 'quorum_not_met' });
+  }
   await gateway.catchUp(50_000, context.signal);
   expect(await isOnThird(late)).toBe(true);
 });

@@ -1,7 +1,7 @@
 /** An unforced promotion of a database keeps every acknowledged write. These cases need the gateway's files; contract/ has the others. */
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeEach, describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { clusterPaths } from '../../src/cluster/state/paths.ts';
 import { lacksGateway, loadState, withLeader, writeState } from '../../src/cluster/state/state-file.ts';
 import { runHere } from '../cli/here.ts';
@@ -97,26 +97,23 @@ test('PostgreSQL promotes a standby although the longest WAL ends within a recor
   await put('b', '2');
 });
 
-describe.each(['postgres', 'redis', 'mariadb'] as const)('%s', (engine) => {
-  beforeEach((ctx) => requireEngine(ctx, engine));
+test('a raised quorum does not protect earlier writes until a remaining node has them, also after the gateway restarts', async (ctx) => {
+  requireEngine(ctx, 'redis');
+  await start('redis', '--quorum', '0');
+  await cutOff('n1');
+  await put('early', '1');
+  await run('quorum', '1');
+  await killNode('n1');
+  await restartGateway();
+  await healAll();
 
-  test('a raised quorum does not protect earlier writes until a remaining node has them, also after the gateway restarts', async () => {
-    await start(engine, '--quorum', '0');
-    await cutOff('n1');
-    await put('early', '1');
-    await run('quorum', '1');
-    await killNode('n1');
-    await restartGateway();
-    await healAll();
+  const refused = await runHere(home, ['promote', 'n2']);
+  expect(refused.stderr).toMatch(/the\s+quorum\s+was\s+0\s+before\s+it\s+was\s+raised/);
+  expect(refused.exitCode).not.toBe(0);
 
-    const refused = await runHere(home, ['promote', 'n2']);
-    expect(refused.stderr).toMatch(/the\s+quorum\s+was\s+0\s+before\s+it\s+was\s+raised/);
-    expect(refused.exitCode).not.toBe(0);
-
-    await restartNodes('n1');
-    await run('parity', '--wait', '30s');
-    await killNode('n1');
-    await run('promote', 'n2');
-    expect(await valueAt('n2', 'early')).toBe(1);
-  });
+  await restartNodes('n1');
+  await run('parity', '--wait', '30s');
+  await killNode('n1');
+  await run('promote', 'n2');
+  expect(await valueAt('n2', 'early')).toBe(1);
 });

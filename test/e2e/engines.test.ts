@@ -12,6 +12,7 @@ import { down, up } from '../../src/cluster/lifecycle/up-down-restart.ts';
 import { lacksGateway, listNames, loadState } from '../../src/cluster/state/state-file.ts';
 import { findChildren, findProcess } from '../../src/io/process.ts';
 import { KvClient } from '../../src/store/client/kv-client.ts';
+import { runHere } from '../cli/here.ts';
 import { until } from '../cluster/sandbox.ts';
 import { requireEngine } from '../support/require.ts';
 import {
@@ -39,8 +40,8 @@ import { homePerTest, sharedHome } from './home-per-test.ts';
 homePerTest(useHome);
 
 describe.each(['postgres', 'redis', 'mariadb'] as const)('%s', (engine) => {
-  /** MariaDB waits for one replica at most. */
-  const most = engine === 'mariadb' ? 1 : 2;
+  /** MariaDB waits for one replica at most. The count that Redis reports is certain only if no replica responds. */
+  const most = engine === 'postgres' ? 2 : 1;
   beforeEach((ctx) => requireEngine(ctx, engine));
 
   const shared = sharedHome();
@@ -80,12 +81,13 @@ describe.each(['postgres', 'redis', 'mariadb'] as const)('%s', (engine) => {
       const value = index + 1;
       await hurt();
       const message = expect.stringMatching(
-        engine === 'redis' ? /WAIT 2 returned [01]/ : /waits for (its standbys|a replica)|without waiting/,
+        engine === 'redis' ? /WAIT 1 returned 0/ : /waits for (its standbys|a replica)|without waiting/,
       );
       await expect(put('a', `${value}`, timeoutMs)).rejects.toMatchObject({ code: 'quorum_not_met', message });
       // PostgreSQL hides the write on the primary and shows it on the standbys; the others show it everywhere.
       if (engine === 'postgres') expect(await valueAt('n1', 'a')).toBe(index);
       else await until('the primary shows it early', async () => (await valueAt('n1', 'a')) === value);
+      expect((await runHere(home, ['get', 'a'])).stderr.includes('a newer write waits')).toBe(engine === 'postgres');
       if (most === 2) await until('the other replica shows the write', async () => (await valueAt('n2', 'a')) === value);
       await mend();
       await until('the primary shows the write', async () => (await valueAt('n1', 'a')) === value);

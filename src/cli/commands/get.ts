@@ -43,8 +43,9 @@ export async function run(context: Context, options: GetOptions, key: string): P
     left,
     readFrom: (id) => commandLine(`get --node ${id} ${key.startsWith('-') ? '-- ' : ''}${shellWord(key)}`),
   });
-  const warnOfPending = (version: string | undefined): void => {
-    if (version !== undefined) context.out.warn(`a newer write, ${version}, waits for its quorum and may still take effect`);
+  const warnOfPending = (version: string | null | undefined): void => {
+    if (version !== undefined)
+      context.out.warn(`a newer write${version === null ? '' : `, ${version},`} waits for its quorum and may still take effect`);
   };
   const { pending_version: pendingVersion, ...answer } = await client
     .get(node.url, key, { read, minVersion, timeoutMs: minVersion === undefined ? undefined : left() })

@@ -102,6 +102,10 @@ export class Gateway {
     return this.#writer.write(node, write);
   }
 
+  hasHiddenWrite(node: number, key: string): boolean {
+    return this.#writer.hasHiddenWrite(node, key);
+  }
+
   status(node: number): Promise<NodeStatus> {
     return this.#reporter.status(node);
   }

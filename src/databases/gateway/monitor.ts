@@ -108,6 +108,7 @@ export class Monitor {
     const { leadership, reconciler, engine } = this.#context;
     if (node === leadership.roles.primary) await this.#opening.advance();
     await reconciler.maintain(node);
+    if (leadership.phase.name === 'open') await this.#opening.compare(node);
     const { phase, roles } = leadership;
     // The next phase wakes a replica. During a promotion it may have to connect to the source.
     if (phase.name !== 'open') return phase.name !== 'promoting' && node !== roles.primary;
@@ -133,7 +134,6 @@ export class Monitor {
   async #pollReplica(node: number): Promise<boolean> {
     const { leadership, servers, replicas, refills, reconciler, hold, network } = this.#context;
     const { phase, roles, route } = leadership;
-    await this.#opening.compare(node);
     const isComplete = refills.isComplete(node, await servers.incarnationOf(node));
     if (isComplete && replicas.mayFollow(node) && replicas.isStreaming(node, route) && !hold.isOn) return true;
     const seen = await servers.observe(node, NODE_STATUS_TIMEOUT_MS);

@@ -21,7 +21,7 @@ export class Opening {
   /** The replicas that have asked for the primary's log since its start, so they have read their own. */
   readonly #asking = new Set<number>();
   #obstacle: string | null = null;
-  #version = '';
+  #version = { incarnation: null as string | null, text: '' };
 
   constructor(context: Context) {
     this.#context = context;
@@ -34,7 +34,7 @@ export class Opening {
 
   /** That of the primary's server when it opened. */
   get version(): string {
-    return this.#version;
+    return this.#version.text;
   }
 
   /** Takes the primary as far as it can go now. Rejects if its server fails, and waits for a frozen one without limit. */
@@ -132,9 +132,10 @@ export class Opening {
     if (phase.name !== 'installing') return;
     const { leadership, reconciler, refills, engine } = this.#context;
     const { primary } = leadership.roles;
-    this.#version = await engine.version(primary).catch(() => this.#version);
+    const { incarnation } = phase;
+    if (incarnation !== this.#version.incarnation) this.#version = { incarnation, text: await engine.version(primary) };
     await reconciler.reconcile(primary);
-    if (phase === leadership.phase && engine.control !== null) refills.primaryOpened(primary, phase.incarnation);
+    if (phase === leadership.phase && engine.control !== null) refills.primaryOpened(primary, incarnation);
     leadership.installed(phase);
   }
 }

@@ -141,6 +141,7 @@ function addKeyRoutes({ router, gateway, node, id, bodies, metrics, lacksToken }
     if (read === 'committed') gateway.requireLeader(node);
     const key = keyInUrl(context.req.url);
     const { primary } = gateway.roles;
+    const isPending = gateway.hasHiddenWrite(node, key);
     const row = await gateway.servers.awaitResponse(
       node,
       timeoutMs,
@@ -148,10 +149,15 @@ function addKeyRoutes({ router, gateway, node, id, bodies, metrics, lacksToken }
     );
     // After the read, because the primary may have been fenced while it was under way.
     if (read === 'committed') await gateway.requireOpenLeader(node, timeoutMs);
-    if (row === null) throw new KvctlError('key_not_found', `${JSON.stringify(key)} has no value on ${id}`, { key });
+    if (row === null)
+      throw new KvctlError('key_not_found', `${JSON.stringify(key)} has no value on ${id}`, {
+        key,
+        ...(isPending && { pending_version: null }),
+      });
     context.type = 'application/json';
+    const pending = isPending ? ',"pending_version":null' : '';
     const itemWithoutClosingBrace = itemText(row).slice(0, -1);
-    context.body = `${itemWithoutClosingBrace},"committed":${gateway.engine.hidesPending && node === primary ? true : null},"node":"${id}"}`;
+    context.body = `${itemWithoutClosingBrace},"committed":${gateway.engine.hidesPending && node === primary ? true : null},"node":"${id}"${pending}}`;
   });
 
   router.delete(ANY_KEY, (context) => write(context, null, null));

@@ -21,6 +21,8 @@ export class Writer {
   readonly trace: GatewayTrace;
   readonly #context: Context;
   readonly #opening: Opening;
+  /** The writes that have timed out, and that the server hides while they wait. */
+  readonly #hidden = new Set<{ readonly node: number; readonly key: string }>();
 
   constructor(context: Context, opening: Opening) {
     this.#context = context;
@@ -56,6 +58,10 @@ export class Writer {
     return this.ifOpen(node, timeoutMs, () => this.#send(node, { ...checked, quorum: quorum ?? leadership.quorum }));
   }
 
+  hasHiddenWrite(node: number, key: string): boolean {
+    return this.#hidden.values().some((hidden) => hidden.node === node && hidden.key === key);
+  }
+
   async #send(node: number, write: EngineWrite): Promise<GatewayAcceptedWrite> {
     const { leadership, engine, quorums, network, reconciler } = this.#context;
     const { roles, quorum: clusterQuorum } = leadership;
@@ -74,6 +80,11 @@ export class Writer {
       traceEnd(outcome?.seq ?? null, outcome?.failureReason === null && isSameEpoch());
     }
     network.countWrite();
+    if ('hiddenUntil' in outcome) {
+      const hidden = { node, key: write.key };
+      this.#hidden.add(hidden);
+      void Promise.allSettled([outcome.hiddenUntil]).then(() => this.#hidden.delete(hidden));
+    }
     // If the epoch changed meanwhile, the write is not acknowledged: the new primary may not be among the replicas that confirmed it.
     if (outcome.failureReason !== null || !isSameEpoch()) throw quorumNotMetError(write.quorum, outcome, isSameEpoch());
     // A server whose quorum is lowered also releases the commits that wait.

@@ -226,7 +226,7 @@ export class PostgresEngine implements Engine {
     const timeoutReason =
       `PostgreSQL has not answered after ${timeoutMs} ms: ` +
       'a commit waits for its standbys, and readers of the primary do not see it before';
-    return (await within(timeoutMs, written)) ?? unknownOutcome(timeoutReason);
+    return (await within(timeoutMs, written)) ?? { ...unknownOutcome(timeoutReason), hiddenUntil: written };
   }
 
   async read(node: number, key: string): Promise<EngineRow | null> {

@@ -48,8 +48,8 @@ export const readResponse = z.object({
   node: z.string(),
   /** How many writes this node lacks, as far as it knows; only with `read=local`. */
   lag_records: z.optional(z.nullable(z.int())),
-  /** A newer write of the key that waits for its quorum; only in a committed or linearizable read. */
-  pending_version: z.optional(versionText),
+  /** A newer write of the key that waits for its quorum, and that this read does not show; null if its version is unknown. */
+  pending_version: z.nullish(versionText),
 });
 export type ReadResponse = z.infer<typeof readResponse>;
 
@@ -411,7 +411,7 @@ export const errorBody = z.object({
   error: z.string(),
   message: z.string(),
   definite: z.boolean(),
-  detail: z.looseObject({ responders: z.optional(z.array(z.string())), pending_version: z.optional(versionText) }),
+  detail: z.looseObject({ responders: z.optional(z.array(z.string())), pending_version: z.nullish(versionText) }),
   finding: z.optional(z.string()),
   next: z.catch(z.array(z.array(encodedStep)), []),
 });

@@ -85,6 +85,8 @@ export class Client {
     });
     if (followers === null) return;
     this.#checker.isHoldOn ||= turnsHoldOn;
+    // A forced promotion may have given the write up meanwhile.
+    if (!this.#cluster.primary.has(last)) return;
     for (const server of servers.filter(({ id }) => followers.some(({ node, state }) => node === id && state === 'applied')))
       this.#checker.must(last === undefined || server.hasEverHad(last), 'in force', `${server.id} has caught up, and lacks ${last?.key}`);
   }
