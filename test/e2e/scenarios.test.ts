@@ -102,16 +102,18 @@ test.for(BROKEN)('$scenario notices nodes of the kind "$entry"', async ({ entry,
   if (exitCode === 99) expect(broken.stderr).toContain('threshold failed');
 });
 
-test('a time that a slow machine misses is inconclusive, and a time that is too short still fails', async ({ expect }) => {
+test('a missed threshold is inconclusive only if the scenario allows that, and a faster machine could meet it', async ({ expect }) => {
   const home = homeOfTest();
-  const run = (expectations: string) => {
-    const settings = ['steps.0.sweep.quorum=[1]', 'steps.0.load.writes=3', `expect={ all: [${expectations}] }`];
+  const run = (expectations: string, ...more: string[]) => {
+    const settings = ['steps.0.sweep.quorum=[1]', 'steps.0.load.writes=3', `expect={ all: [${expectations}] }`, ...more];
     return runHere(home, ['run', 'slow-follower', ...settings.flatMap((setting) => ['--set', setting]), '--no-report']);
   };
-  const slow = await run('failed==0, mean<0.001, rate>9e4');
-  expect(slow, slow.marked).toMatchObject({ exitCode: 5, stdout: expect.stringMatching(/^\? mean<0.001 \(.*\n\? rate>9e4 \(/m) });
+  expect(await run('mean<floor+0.001')).toMatchObject({ exitCode: 99, stderr: expect.stringContaining('threshold failed') });
+  const slow = await run('failed==0, mean<floor+0.001', 'accept_slow_machine=true');
+  expect(slow, slow.marked).toMatchObject({ exitCode: 5, stdout: expect.stringMatching(/^\? mean<floor\+0.001 \(/m) });
   expect(slow.marked).toContain('this machine may be too slow or too busy');
-  expect((await run('mean<0.001, abs(mean-9e4)<40')).exitCode).toBe(99);
+  const impossible = await run('mean<0.001, p(95)<0.001, rate>9e4, abs(mean-9e4)<40', 'accept_slow_machine=true');
+  expect([impossible.exitCode, impossible.stderr.match(/threshold failed/g)?.length], impossible.marked).toEqual([99, 4]);
 });
 
 test('every scenario that ships is among these', () => {

@@ -1,5 +1,5 @@
 /**
- * What the first release had stays: programs that were written for it go on working, and the runs that it kept open whole. `testdata` was written by that release.
+ * What the first release had stays: programs that were written for it go on working, and the runs that it kept open whole. Its runs and its cluster in `testdata` were written by that release.
  * Its cluster is opened by test/e2e/released.test.ts.
  */
 import { readdirSync, readFileSync } from 'node:fs';

@@ -34,7 +34,7 @@ import type {
 import { overlappingQuorums } from '../measure/row-reliability.ts';
 import { conclude, type Ending, INTERRUPTED, isAboutLatency } from '../measure/run-verdict.ts';
 import { judge, type Lookup, type Threshold } from '../measure/threshold.ts';
-import { isMetWhenFaster, parityMetrics, type RowEvidence, rowMetrics, staleMetrics } from '../measure/threshold-metrics.ts';
+import { idealMetrics, isMetWhenFaster, parityMetrics, type RowEvidence, rowMetrics, staleMetrics } from '../measure/threshold-metrics.ts';
 import { durationOf, isOpenLoop, type LoadOptions, totalWrites } from '../plan/load.ts';
 import { type DurabilityStep, type ExperimentPlan, type MeasureStep, rowsOf, type Step } from '../plan/plan.ts';
 
@@ -87,6 +87,8 @@ export class Recorder {
   readonly #expectations: ExpectationResult[] = [];
   /** The expectations of the plan that have been judged, by `expectationKey`. */
   readonly #judged = new Set<string>();
+  /** What each row would show on a machine that takes no time, by its name. */
+  readonly #ideals = new Map<string, Lookup>();
   readonly #trials: DurabilityTrial[] = [];
   #chaos: ChaosResult | null = null;
   /** Null if the testbed has no warm-up. */
@@ -119,6 +121,10 @@ export class Recorder {
       this.#parity.push({ step: stepName, moment, at_ms, rows: [...rows] });
     addComparison('last ack', measurements.comparedAtMs.atLastAck, measurements.atLastAck);
     addComparison('settled', measurements.comparedAtMs.settled, measurements.settled);
+    if (this.#plan.accepted.slowMachine) {
+      this.#ideals.set(stepName, idealMetrics(rowResult, measurements.trace, step.load.rate));
+      for (const { row } of segments) this.#ideals.set(row.row, idealMetrics(row, [], step.load.rate));
+    }
     this.#judge(stepName, rowMetrics(measurements), ({ text }) => segments.length === 0 || !isAboutLatency(text));
     for (const segment of segments) {
       const { row: segmentResult } = segment;
@@ -262,7 +268,7 @@ export class Recorder {
       if (expectation.subject !== subject || !isSelected(threshold)) continue;
       const { got, isMet } = judge(threshold, lookup);
       this.#judged.add(expectationKey(subject, threshold));
-      const isTooSlow = !isMet && this.#plan.accepted.slowMachine === true && isMetWhenFaster(threshold, lookup);
+      const isTooSlow = !isMet && this.#plan.accepted.slowMachine === true && isMetWhenFaster(threshold, lookup, this.#ideals.get(name));
       this.#expectations.push({ step: name, threshold: threshold.text, got, is_met: isMet, ...(isTooSlow && { is_inconclusive: true }) });
     }
   }

@@ -5,7 +5,9 @@
 
 import type { ParityRow } from '../../cluster/model/parity-schema.ts';
 import { parityTotals } from '../../cluster/model/replica-diff.ts';
+import type { WriteTrace } from '../../cluster/model/write-trace.ts';
 import { percentile } from '../../lib/quantile.ts';
+import { mean } from '../stats/statistics.ts';
 import { METRICS } from './metrics.ts';
 import type { QuorumResult, StalePoint } from './result-schema.ts';
 import { type AtLeast, judge, type Lookup, type Threshold, type Vocabulary } from './threshold.ts';
@@ -127,14 +129,39 @@ const LOWER_WHEN_SLOW = ['rate', 'share'];
 /** What a slow machine may have added to a figure, from 0.001 to about a million in steps of 2 %. */
 const SLOWDOWNS = Array.from({ length: 1_050 }, (_, step) => 0.001 * 1.02 ** step);
 
-/** Returns true if a faster machine could have met the threshold. That does not hold for a time that is too short, or has no end. */
-export function isMetWhenFaster(threshold: Threshold, lookup: Lookup): boolean {
+/**
+ * Returns the figures of a row on a machine that takes no time, which the simulated delays and the load dictate; null where none is known.
+ * @param trace empty if it is not known which delays the single writes had
+ * @param offeredRate of an open loop, per second
+ */
+export function idealMetrics(row: QuorumResult, trace: readonly WriteTrace[], offeredRate: number | null): Lookup {
+  const delays = trace.map(({ followers }) => Float64Array.from(Object.values(followers), ({ delayMs }) => delayMs).sort());
+  const floors = Float64Array.from(trace, ({ need }, index) => delays[index]?.[need - 1] ?? 0).sort();
+  const all = Float64Array.from(delays.flatMap((each) => [...each])).sort();
+  const floorMs = row.floor_ms ?? 0;
+  const figures: Readonly<Record<string, number | null | undefined>> = {
+    mean: floorMs,
+    avg: floorMs,
+    min: floors[0],
+    max: floors.at(-1) ?? floorMs,
+    replication: all.length === 0 ? null : mean([...all]),
+    replication_p95: all.length === 0 ? null : percentile(all, 95),
+    // By Little's law, the rate of a closed loop grows as its latency shrinks.
+    rate: offeredRate ?? (floorMs === 0 ? null : (row.writes_per_s * (row.avg_latency_ms ?? 0)) / floorMs),
+  };
+  return (name, argument) =>
+    (name === 'p' || name === 'med') && floors.length > 0 ? percentile(floors, argument ?? 50) : (figures[name] ?? null);
+}
+
+/** Returns true if a faster machine could have met the threshold. No figure gets better than `ideal`, and a time without an end stays so. */
+export function isMetWhenFaster(threshold: Threshold, lookup: Lookup, ideal: Lookup = () => null): boolean {
   return SLOWDOWNS.some((slowdown) => {
     const faster: Lookup = (name, argument) => {
       const value = lookup(name, argument);
       if (typeof value !== 'number') return value;
-      if (HIGHER_WHEN_SLOW.includes(name)) return Math.max(0, value - slowdown);
-      return LOWER_WHEN_SLOW.includes(name) ? value + slowdown : value;
+      const best = name === 'share' ? 1 : ideal(name, argument);
+      if (HIGHER_WHEN_SLOW.includes(name)) return Math.max(Math.min(value, Number(best ?? 0)), value - slowdown);
+      return LOWER_WHEN_SLOW.includes(name) ? Math.min(Math.max(value, Number(best ?? Number.POSITIVE_INFINITY)), value + slowdown) : value;
     };
     return judge(threshold, faster).isMet;
   });

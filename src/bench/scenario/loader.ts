@@ -28,7 +28,9 @@ const WITH_FIELDS: z.core.ParseContext<Issue> = {
  * mistake.
  */
 export function loadScenario(text: string, overrides: readonly string[] = []): Result<LoadedScenario> {
-  const source = readSource(text, overrides);
+  // The file's leniency is for its own thresholds. It comes first, so that the user can turn it on again.
+  const strictness = overrides.some((override) => /^expect *[.=]/.test(override.trimStart())) ? ['accept_slow_machine=false'] : [];
+  const source = readSource(text, [...strictness, ...overrides]);
   if (!source.ok) return source;
   const where = (path: Path) => `${formatPath(path)} (${source.value.placeOf(path)})`;
   const parsed = scenarioSchema.safeParse(withUsualSpelling(withoutExtensions(source.value.data)), WITH_FIELDS);

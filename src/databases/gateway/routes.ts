@@ -29,11 +29,12 @@ import { type Authorize, authorizer, hostChecker, proofFor } from '../../store/n
 import { Bodies } from '../../store/node/body.ts';
 import { CommonMetrics, METRICS_TYPE } from '../../store/node/metrics.ts';
 import { parseNetworkBody, parsePromoteBody, parseQuorumBody } from '../../store/node/routes/body.ts';
-import { ANY_KEY, parseDumpOptions, parseListOptions, parseReadOptions, parseTraceOptions } from '../../store/node/routes/parameters.ts';
+import { ANY_KEY, parseReadOptions } from '../../store/node/routes/parameters.ts';
 import { parseWriteOptions, writeResponse } from '../../store/node/routes/write.ts';
 import { formatSeq, seqOf } from '../engine.ts';
 import { dumpText, itemText, listRows } from './dump.ts';
 import type { Gateway } from './gateway.ts';
+import { parseDumpOptions, parseListOptions, parseTraceOptions } from './parameters.ts';
 import type { RolePorts } from './role-port.ts';
 import { NODE_STATUS_TIMEOUT_MS } from './servers.ts';
 

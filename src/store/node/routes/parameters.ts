@@ -7,6 +7,9 @@ import { parseVersion, type Version, ZERO } from '../../core/version.ts';
 import { MAX_TIMEOUT_MS } from './write.ts';
 
 export const ANY_KEY = /^\/kv\/.*$/s;
+/** The values of a flag. */
+export const ON: readonly string[] = ['1', 'true', 'yes'];
+export const OFF: readonly string[] = ['0', 'false', 'no'];
 
 const READ_TIMEOUT_MS: Ms = 5_000;
 const DEFAULT_LIST_LIMIT = 100;
@@ -40,10 +43,13 @@ export function parseReadOptions(query: string, defaultMode: ReadMode): Requeste
   };
 }
 
-export function parseListOptions(query: string): { readonly prefix: string; readonly after: string; readonly limit: number } {
+export function parseListOptions(
+  query: string,
+  maxBytes: number = MAX_KEY_BYTES,
+): { readonly prefix: string; readonly after: string; readonly limit: number } {
   const { prefix = '', after = '', limit } = parseQuery(query, ['prefix', 'after', 'limit']);
   for (const [name, text] of Object.entries({ prefix, after })) {
-    if (Buffer.byteLength(text) > MAX_KEY_BYTES) throw new KvctlError('bad_request', `expected ${name} of at most ${MAX_KEY_BYTES} bytes`);
+    if (Buffer.byteLength(text) > maxBytes) throw new KvctlError('bad_request', `expected ${name} of at most ${maxBytes} bytes`);
   }
   return { prefix, after, limit: limit === undefined ? DEFAULT_LIST_LIMIT : integerParameter('limit', limit, 1, MAX_LIST_LIMIT) };
 }
@@ -54,8 +60,8 @@ export function parseDumpOptions(query: string): { readonly hasTombstones: boole
 }
 
 function flagOf(name: string, text: string): boolean {
-  if (['1', 'true', 'yes'].includes(text)) return true;
-  if (['0', 'false', 'no'].includes(text)) return false;
+  if (ON.includes(text)) return true;
+  if (OFF.includes(text)) return false;
   throw new KvctlError('bad_request', `expected ${name} to be 0 or 1, got ${JSON.stringify(text)}`);
 }
 
