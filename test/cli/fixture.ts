@@ -35,7 +35,7 @@ function kvctlCommand(home: Home, env: Readonly<Record<string, string>>): Comman
     isRead: ({ rest }) => READS.includes(`${rest[0]}`) && !rest.includes('--follower'),
     run: async ({ rest: words, variables: { STDIN: stdin, TERMINAL: size, ...variables }, headLines }) => {
       const ran = await runHere(home, words, { env: { ...env, ...variables }, stdin, terminal: terminalOf(size), lines: headLines });
-      await expectSound(words, ran);
+      expectSound(words, ran);
       return { status: ran.exitCode === 0 ? null : `exit ${ran.exitCode}`, text: ran.marked };
     },
   });

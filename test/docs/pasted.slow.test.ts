@@ -6,11 +6,11 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { CommanderError } from 'commander';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { packageRoot } from '#entry';
 import { createProgram } from '../../src/cli/program.ts';
 import { COMMANDS } from '../../src/commands.ts';
+import { parse } from '../cli/parse.ts';
 import { requireOrSkip } from '../support/require.ts';
 
 /** Note how they were called instead of doing anything, each at one stroke, because some run at the same time. */
@@ -43,19 +43,6 @@ function paste(shell: readonly string[], text: string): { wrong: string[]; calle
     .slice(0, -1)
     .map((call) => call.split('\0').slice(0, -1));
   return { wrong: stderr.split('\n').filter((line) => /not found|no match|parse error|syntax error|unknown|bad /.test(line)), called };
-}
-
-/** Throws unless kvctl takes these words. */
-async function parse(words: readonly string[]): Promise<void> {
-  const program = createProgram(COMMANDS).configureOutput({ writeOut: () => {} });
-  program.hook('preSubcommand', async (_program, chosen) => {
-    (await COMMANDS[chosen.name()]?.load())?.describe(chosen);
-    chosen.action(() => {});
-  });
-  await program.parseAsync([...words], { from: 'user' }).catch((error: CommanderError) => {
-    // `--help` and `--version` end in this way, too.
-    if (error.exitCode !== 0) throw error;
-  });
 }
 
 /** Returns blocks of shell commands, and the commands that begin the rows of tables. */

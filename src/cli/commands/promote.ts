@@ -73,7 +73,7 @@ export async function run(context: Context, options: PromoteOptions, selector: s
     table: () =>
       [
         outcome(paint),
-        ...adviceOnCopies(answer, storeOf(cluster)),
+        ...(phase === 'open' ? [] : adviceOnCopies(answer, storeOf(cluster))),
         ...(trouble === null ? [] : [paint('red', trouble.finding), trouble.advice]),
       ].join('\n'),
     json: answer,

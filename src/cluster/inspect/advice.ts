@@ -2,6 +2,7 @@
  * Finds out what helps if a cluster has no leader, or too few nodes are there for a write. model/diagnosis.ts decides that, from what is seen here.
  */
 
+import { traitsOf } from '../../databases/traits.ts';
 import { type ErrorCode, type ErrorDetail, KvctlError } from '../../lib/errors.ts';
 import type { Plans } from '../../lib/next-step.ts';
 import { formatPlans } from '../../lib/next-step-text.ts';
@@ -79,7 +80,10 @@ async function damageOf({ damage, data_dir }: NodeRow, epoch: number, isChanged:
 /** Returns a node's error with the next steps that fit the present state of the cluster. */
 export async function withRefinedSteps(error: KvctlError, cluster: Cluster, next: Plans = error.next): Promise<KvctlError> {
   if (next.length === 0) return error;
-  return error.shownAt(commandsFor(cluster), refinePlans(next, conditionsOf(cluster, await clusterStatus(cluster))));
+  // Force cannot replace the votes of a majority in etcd.
+  const isElected = traitsOf(storeOf(cluster)).successor === 'elected';
+  const possible = next.filter((steps) => !isElected || !steps.some((step) => step.kind === 'promote' && step.isForced));
+  return error.shownAt(commandsFor(cluster), refinePlans(possible, conditionsOf(cluster, await clusterStatus(cluster))));
 }
 
 /** Returns the condition of each node, with the partitions that nodes report, and for the others the state file. */
@@ -87,7 +91,7 @@ export function conditionsOf(cluster: Cluster, { leader, nodes }: ClusterStatus)
   const reported = nodes.flatMap(({ node, cut_from: others }) => others?.map((other) => `${node} ${other}`) ?? []);
   const isSilent = (id: string): boolean => nodes.some(({ node, cut_from: others }) => node === id && others === null);
   const recorded = cluster.target === 'remote' ? [] : (cluster.cut ?? []).filter((link) => link.split(' ').some(isSilent));
-  const seen = nodes.map((row) => ({ id: row.node, condition: conditionOfRow(row) }));
+  const seen = nodes.map((row) => ({ id: row.node, condition: conditionOfRow(row), isBlank: row.is_blank ?? false }));
   return withPartitions(seen, leader, new Set([...reported, ...recorded]));
 }
 

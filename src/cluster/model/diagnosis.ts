@@ -55,7 +55,7 @@ export interface SeenNode {
   readonly isBlank?: boolean;
   /** True for a node that lost the end of its log. It counts for no majority, but can be forced to lead. */
   readonly isOutdated?: boolean;
-  /** True for a stopped or paused node that a partition will keep from the others when it runs again. */
+  /** True if a partition keeps the node from others, and a `heal` that names it would be refused, or would not be enough. */
   readonly isCut?: boolean;
   /** Set if the node cannot run with its files, so that a plain restart does not help. */
   readonly damage?: SeenDamage;
@@ -98,7 +98,7 @@ export function isAvailable({ condition }: Pick<SeenNode, 'condition'>): boolean
   return condition === 'running' || condition === 'catching up';
 }
 
-export type Availability = Pick<SeenNode, 'id' | 'condition' | 'isCut'>;
+export type Availability = Pick<SeenNode, 'id' | 'condition' | 'isCut' | 'isBlank'>;
 
 /**
  * Marks the nodes that a partition keeps from the leader, or without one from the available node that has lost the fewest links.
@@ -107,7 +107,9 @@ export type Availability = Pick<SeenNode, 'id' | 'condition' | 'isCut'>;
 export function withPartitions(nodes: readonly Availability[], leader: string | null, cuts: ReadonlySet<string>): Availability[] {
   const cutFrom = (node: string): string[] => nodes.flatMap(({ id }) => (cuts.has(`${id} ${node}`) || cuts.has(`${node} ${id}`) ? id : []));
   const centre = leader ?? nodes.filter(isAvailable).sort((a, b) => cutFrom(a.id).length - cutFrom(b.id).length)[0]?.id ?? '';
-  return nodes.map(({ id, condition }) => {
+  return nodes.map(({ id, condition, isBlank }) => {
+    // A node without data also needs its links to the other followers; see `canRefillBlankNodes`.
+    if (isBlank && cutFrom(id).length > 0) return { id, condition: 'cut off', isCut: true };
     const isCutOff = cutFrom(centre).includes(id);
     if (isAvailable({ condition }) || condition === 'cut off') return { id, condition: isCutOff ? 'cut off' : condition };
     return { id, condition, isCut: leader === null ? cutFrom(id).length > 0 : isCutOff };
@@ -158,7 +160,9 @@ export function diagnose(cluster: SeenCluster): Diagnosis | null {
   const needed = needsAll ? unavailable : unavailable.slice(0, quorum - available);
   const recoverySteps: NextStep[] = bringBack(needed.filter((node) => !isDamaged(node)));
   if (needed.some(isDamaged)) recoverySteps.push(...purgeSteps(nodes, true));
-  const refill: readonly NextStep[] = areBlanksBlocked ? [{ kind: 'refill', nodes: leader }] : [];
+  // The new epoch of a refill needs a majority, too.
+  const mayRefill = areBlanksBlocked && nodes.filter(isAvailable).length >= majorityOf(nodes.length);
+  const refill: readonly NextStep[] = mayRefill ? [{ kind: 'refill', nodes: leader }] : [];
   const plans = [recoverySteps, refill, areBlanksBlocked ? [] : lowerQuorumSteps(cluster, available)];
   return { kind: 'too few', available, unresponsiveLeader: null, plans: plans.filter((plan) => plan.length > 0) };
 }
@@ -196,6 +200,10 @@ function diagnoseNoLeader(cluster: SeenCluster): Diagnosis {
   if (needsVotes && available + returning.length < majorityOf(nodes.length))
     return { kind: 'no leader', available, unresponsiveLeader, plans: [forcedRefillSteps(cluster, returning)] };
   const promotionSteps = missingVotes > 0 ? [] : recommendPromotion(cluster);
+  // A dry run would only report that nodes are missing.
+  const haveAllDeclined = nodes.filter(isAvailable).every(({ candidacy }) => candidacy?.kind === 'impossible');
+  if (promotionSteps[0]?.kind === 'ask' && haveAllDeclined && returning.length > 0)
+    return { kind: 'no leader', available, unresponsiveLeader, plans: [bringBack(returning)] };
   const byPromotion = [...bringBack(others.slice(0, neededNodes)), ...promotionSteps];
   // A leader that lost its data must not lead the others again.
   if (last === undefined || isEmptied) {
@@ -266,7 +274,7 @@ function recommendPromotion(cluster: SeenCluster): readonly NextStep[] {
   const select = (kind: Candidacy['kind']) => byPreference(cluster).find(({ candidacy }) => candidacy?.kind === kind);
   const next = select('safe') ?? select('unsafe');
   if (next !== undefined) return [{ kind: 'promote', nodes: next.id, isForced: next.candidacy?.kind === 'unsafe' }];
-  const [first] = cluster.nodes.filter(isAvailable);
+  const first = intactNodes(cluster.nodes)[0] ?? cluster.nodes.find(isAvailable);
   return first === undefined ? [] : [{ kind: 'ask', nodes: first.id }];
 }
 
@@ -283,7 +291,6 @@ export function bringBack(unavailable: readonly Availability[]): Recovery[] {
     unavailable.flatMap(({ id, condition }) => (conditions.includes(condition) ? id : [])).join();
   const steps: readonly Recovery[] = [
     { kind: 'resume', nodes: select('paused') },
-    // `heal` cannot name a node that is stopped.
     { kind: 'heal', groups: unavailable.some(({ isCut }) => isCut) ? [] : [select('cut off')] },
     { kind: 'restart', nodes: select('stopped', 'unreachable') },
   ];

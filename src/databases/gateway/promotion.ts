@@ -47,7 +47,11 @@ export async function promote(context: Context, opening: Opening, candidate: num
   if (!isDryRun) engine.requireClusterQuorum?.(quorum);
   const claim = { kind: 'promotion' } as const;
   if (isDryRun ? leadership.change?.kind === 'promotion' : !leadership.claim(claim))
-    throw new KvctlError('not_open', `expected one promotion at a time: ask again when ${suggest('status')} shows a leader`);
+    throw new KvctlError('not_open', {
+      finding: 'expected one promotion at a time, but another one is under way',
+      next: [[{ kind: 'status' }]],
+      message: `expected one promotion at a time: ask again when ${suggest('status')} shows a leader`,
+    });
   try {
     const statusMs = Math.max(POLL_TIMEOUT_MS, Math.min(timeoutMs * (isDryRun ? 1 : STATUS_SHARE), NODE_STATUS_TIMEOUT_MS));
     const before = await survey(context, { candidate, force, gather, statusMs }, servers.all);
@@ -81,10 +85,9 @@ async function replacePrimary(context: Context, opening: Opening, order: Takeove
   });
   await tryWithin(Math.max(0, deadline - time.now()) + OPEN_MS, opening.advance(), time);
   if (leadership.phase.name !== 'open') {
-    const finding = `${servers.idOf(candidate)} was promoted, but takes no writes yet`;
-    throw new KvctlError('not_open', `${finding}: the promotion goes on, and ${suggest('status')} shows what it waits for`, {
-      goes_on: true,
-    });
+    const finding = `${servers.idOf(candidate)} was promoted, but takes no writes yet: the promotion goes on`;
+    const message = `${finding}, and ${suggest('status')} shows what it waits for`;
+    throw new KvctlError('not_open', { finding, next: [[{ kind: 'status' }]], message }, { goes_on: true });
   }
   const promoted = engine.appliesLogOnPromotion ? await servers.tryObserve(candidate, NODE_STATUS_TIMEOUT_MS) : null;
   const recovered = ((promoted ?? inherited).head % EPOCH_SIZE) - ((before.observations[candidate]?.head ?? 0) % EPOCH_SIZE);

@@ -15,11 +15,12 @@ export function requireLeader({ leadership, config, servers }: Context, node: nu
 }
 
 export function notOpenError(context: Context): KvctlError {
-  const isOutdated = context.leadership.phase.name === 'outdated';
-  const why = isOutdated
-    ? `${whyOutdated(context)}: ${suggest('status')} shows which promotion keeps them`
-    : `${context.servers.title} is changing it: ask again`;
-  return new KvctlError('not_open', `expected a primary that takes writes, but ${why}`, isOutdated ? { missing: [] } : {});
+  const expected = 'expected a primary that takes writes, but';
+  if (context.leadership.phase.name !== 'outdated')
+    return new KvctlError('not_open', `${expected} ${context.servers.title} is changing it: ask again`);
+  const finding = `${expected} ${whyOutdated(context)}`;
+  const message = `${finding}: ${suggest('status')} shows which promotion keeps them`;
+  return new KvctlError('not_open', { finding, next: [[{ kind: 'status' }]], message }, { missing: [] });
 }
 
 /** Throws `invalid_quorum`. */

@@ -77,7 +77,7 @@ test('there is no leader: a node that would lose nothing goes before one that mu
   `);
   expect(adviceFor({ leader: null, candidacy: 'impossible', n1: ['paused'] })).toMatchInlineSnapshot(`
     "every write fails: there is no leader
-    resume n1 with \`kvctl resume -n lab n1\`, or check whether a node can be promoted with \`kvctl promote -n lab n2 --dry-run\`"
+    resume n1 with \`kvctl resume -n lab n1\`"
   `);
 });
 

@@ -1,0 +1,188 @@
+/**
+ * Follows the advice for seeded bad states, on the real protocol in simulated time. test/e2e/follow-advice.test.ts does the same with the
+ * command line and processes. KVCTL_ROUNDS=5000 runs more seeds.
+ */
+import { expect, test } from 'vitest';
+import { parseAction } from '../../../src/cluster/model/action-text.ts';
+import {
+  type Availability,
+  type Candidacy,
+  conditionOf,
+  diagnose,
+  formatDiagnosis,
+  refinePlans,
+  withPartitions,
+} from '../../../src/cluster/model/diagnosis.ts';
+import { type CoreNode, digestOf, processOf } from '../../../src/cluster/simulation/stepped-cluster.ts';
+import { ASK_MS, TimedCluster } from '../../../src/cluster/simulation/timed-cluster.ts';
+import { pairsOf } from '../../../src/cluster/spec/runtime-settings.ts';
+import { formatAdvice } from '../../../src/lib/next-step-text.ts';
+import { Prng } from '../../../src/lib/prng.ts';
+import type { PromoteResult } from '../../../src/store/core/message.ts';
+import { MemoryStore } from '../../../src/store/node/store/memory.ts';
+import { drawFaults, followAdvice, pick, type Terminal, type Typed } from '../../support/follow-advice.ts';
+
+const SEEDS = Number(process.env['KVCTL_ROUNDS'] ?? 250);
+const COMMANDS = { option: '', hasProcesses: true };
+/** Longer than the timeout of a call between nodes, and the pause before the next one. */
+const SETTLE_MS = 7_000;
+
+function isBlank(node: CoreNode): boolean {
+  return processOf(node) === 'running' && node.replica.follower.isBlank;
+}
+
+class SimulatedTerminal implements Terminal {
+  readonly nodes: readonly string[];
+  readonly #cluster: TimedCluster;
+  readonly #promotions = new Map<number, PromoteResult>();
+  /** The directions that are cut, like `n1 n2`. The page's own action cuts whole nodes, and the command line links. */
+  readonly #cuts = new Set<string>();
+  /** What the state file records. */
+  #recorded = { leader: 'n1', quorum: 1 };
+
+  constructor(followers: number, seed: number) {
+    const delays = { all: { kind: 'uniform', min: 0, max: 200 }, perNode: new Map() } as const;
+    this.#cluster = new TimedCluster({ followers, quorum: 1, delays, seed, failoverMs: 0, rate: 0 });
+    this.nodes = this.#cluster.core.nodes.map(({ id }) => id);
+    this.#cluster.core.watchers.push((_, effect) => {
+      if (effect.t === 'promoteReply' && effect.id < 0) this.#promotions.set(effect.id, effect.result);
+    });
+    this.#cluster.advanceTo(1_000);
+  }
+
+  async type(line: string): Promise<Typed> {
+    const [command, selector = this.nodes.join()] = line.split(' ');
+    const { core } = this.#cluster;
+    if (command === 'status') return { isOk: true, text: this.#advice() };
+    if (command === 'put' || command === 'quorum') return this.#act(line);
+    if (command === 'promote') {
+      const node = core.node(selector);
+      if (processOf(node) !== 'running') return { isOk: false, text: '' };
+      const result = this.#promote(node, line.includes('--force'), line.includes('--dry-run'));
+      if (result.ok) return { isOk: true, text: '' };
+      const next = refinePlans(result.next ?? [], this.#conditions());
+      return { isOk: false, text: formatAdvice({ finding: result.finding ?? result.message, next }, COMMANDS) };
+    }
+    const named = selector.split(',');
+    if (command === 'partition' || command === 'heal') {
+      if (line !== 'heal' && named.some((id) => processOf(core.node(id)) !== 'running')) return { isOk: false, text: '' };
+      for (const [a, b] of pairsOf(this.nodes, line === 'heal' ? [] : [named]))
+        for (const link of [`${a} ${b}`, `${b} ${a}`]) this.#cuts[command === 'heal' ? 'delete' : 'add'](link);
+      return this.#sendCuts();
+    }
+    for (const id of named) {
+      if (line.includes('--purge')) {
+        this.#act(`kill ${id}`);
+        Object.assign(core.node(id), { store: new MemoryStore(digestOf), hard: null });
+      }
+      this.#act(`${command} ${id}`);
+    }
+    return this.#sendCuts();
+  }
+
+  #sendCuts(): Typed {
+    const { core } = this.#cluster;
+    for (const node of core.nodes) {
+      const others = this.nodes.filter((id) => id !== node.id);
+      const nodes = new Map(others.map((id) => [id, { cut: this.#cuts.has(`${node.id} ${id}`) ? ('both' as const) : null }]));
+      core.drive(node, { t: 'setNetwork', change: { nodes } });
+    }
+    return { isOk: true, text: '' };
+  }
+
+  async isWritable(): Promise<boolean> {
+    this.#cluster.advanceTo(this.#cluster.now + SETTLE_MS);
+    return this.#act('put').isOk;
+  }
+
+  async hasLostWrites(): Promise<boolean> {
+    return this.#cluster.lost.length > 0;
+  }
+
+  #act(line: string): Typed {
+    const action = parseAction(line);
+    let typed: Typed | undefined;
+    this.#cluster.act(action.ok ? action.value : expect.fail(action.message), (outcome) => {
+      typed = { isOk: outcome.ok, text: outcome.ok ? '' : outcome.message };
+    });
+    return this.#await(() => typed);
+  }
+
+  #await<T>(result: () => T | undefined): T {
+    while (result() === undefined) this.#cluster.next(Number.POSITIVE_INFINITY);
+    const { leader } = this.#cluster;
+    if (leader?.replica.leader) this.#recorded = { leader: leader.id, quorum: leader.replica.leader.quorum };
+    return result() as T;
+  }
+
+  #promote(node: CoreNode, isForced: boolean, isDryRun: boolean): PromoteResult {
+    // The simulation's own dry runs would replace this one.
+    this.#cluster.advanceTo(ASK_MS * Math.ceil(this.#cluster.now / ASK_MS) + 1);
+    const id = -1 - this.#promotions.size;
+    this.#cluster.core.drive(node, {
+      t: 'promote',
+      id,
+      isForced,
+      isDryRun,
+      gathers: true,
+      quorum: null,
+      timeoutMs: isDryRun ? 20 : 10_000,
+    });
+    return this.#await(() => this.#promotions.get(id));
+  }
+
+  #candidacyOf(node: CoreNode): Candidacy | null {
+    if (this.#cluster.leader !== null || processOf(node) !== 'running') return null;
+    const result = this.#promote(node, false, true);
+    if (result.ok) return { kind: 'safe' };
+    return { kind: result.code === 'not_lossless' && this.#promote(node, true, true).ok ? 'unsafe' : 'impossible', why: '' };
+  }
+
+  #conditions(): Availability[] {
+    const { core, leader } = this.#cluster;
+    const signals = { isCut: false, isAnswering: true, isStreaming: true };
+    const nodes = core.nodes.map((node) => ({
+      id: node.id,
+      condition: conditionOf({ ...signals, process: processOf(node) }),
+      isBlank: isBlank(node),
+    }));
+    return withPartitions(nodes, leader?.id ?? null, this.#cuts);
+  }
+
+  #advice(): string {
+    const { core, leader } = this.#cluster;
+    const nodes = this.#conditions().map((seen) => {
+      const node = core.node(seen.id);
+      return { ...seen, candidacy: this.#candidacyOf(node), isBlank: isBlank(node) };
+    });
+    const seen = {
+      nodes,
+      leader: leader?.id ?? null,
+      lastLeader: this.#recorded.leader,
+      quorum: this.#recorded.quorum,
+      store: 'sqlite',
+    } as const;
+    const diagnosis = diagnose(seen);
+    return diagnosis === null ? '' : formatDiagnosis(seen, diagnosis, COMMANDS).advice;
+  }
+}
+
+test('the advice leads to a successful write, without a circle, and without a loss that it did not announce', {
+  timeout: 30_000 + 300 * SEEDS,
+}, async () => {
+  const advised = new Set<string>();
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    const prng = new Prng(seed);
+    const terminal = new SimulatedTerminal(1 + prng.int(5), seed);
+    const faults = drawFaults(prng, terminal.nodes);
+    for (const fault of faults) {
+      await terminal.type('put');
+      await terminal.type(fault);
+    }
+    if (await terminal.isWritable()) continue;
+    const question = pick(prng, ['status', `promote ${pick(prng, terminal.nodes)}`]);
+    const commands = await followAdvice(terminal, prng, [question], [`seed ${seed}, ${terminal.nodes.length} nodes: ${faults.join('; ')}`]);
+    for (const line of commands) advised.add(line.replace(/ [n\d,]+/, ''));
+  }
+  expect([...advised]).toEqual(expect.arrayContaining(['restart', 'resume', 'heal', 'quorum', 'promote', 'promote --force']));
+});

@@ -1,0 +1,73 @@
+/** Each place must accept the form in which it shows a next step. */
+import { expect, test } from 'vitest';
+import { loadScenario } from '../../src/bench/scenario/loader.ts';
+import { TRAITS } from '../../src/cluster/model/action.ts';
+import { COMMANDS } from '../../src/commands.ts';
+import { KvctlError } from '../../src/lib/errors.ts';
+import { encodePlans, type NextStep } from '../../src/lib/next-step.ts';
+import { formatPlans, type Place } from '../../src/lib/next-step-text.ts';
+import { promoteRequest, quorumRequest } from '../../src/store/api/api.ts';
+import { errorOf } from '../../src/store/client/response.ts';
+import { parse } from '../cli/parse.ts';
+
+const STEPS: readonly NextStep[] = [
+  ...(['restart', 'resume', 'accept'] as const).map((kind) => ({ kind, nodes: 'n2,n3' })),
+  ...(['refill', 'ask'] as const).map((kind) => ({ kind, nodes: 'n2' })),
+  ...(['wait', 'renew', 'status'] as const).map((kind) => ({ kind })),
+  ...[false, true].flatMap((isForced): NextStep[] => [
+    { kind: 'quorum', quorum: 1, isForced },
+    { kind: 'promote', nodes: 'n2', isForced, isAlone: false },
+    { kind: 'purge', nodes: 'n2', isForced },
+  ]),
+  { kind: 'promote', nodes: 'n2', isForced: true, isAlone: true },
+  { kind: 'heal', groups: [] },
+  { kind: 'heal', groups: ['n2,n3'] },
+];
+const PLANS = STEPS.map((step) => [step]);
+
+const shownAt = (place: Place, pattern = /`([^`]+)`/g): string[] =>
+  [...formatPlans(PLANS, place).matchAll(pattern)].map(([, text = '']) => text);
+const received = (body: object): KvctlError => errorOf({ method: 'PUT', url: 'http://n1', path: '/kv/a' }, 503, JSON.stringify(body));
+
+test.each([
+  { option: ' -n two', hasProcesses: true, commands: 17 },
+  { option: ' --leader http://127.0.0.1:8000', hasProcesses: false, commands: 10 },
+])('the commands for the cluster of$option select it, and work on it', async ({ commands, ...place }) => {
+  expect(shownAt(place)).toHaveLength(commands);
+  for (const line of shownAt(place)) {
+    const words = line.split(' ').slice(1);
+    await parse(words);
+    expect(line).toContain(place.option);
+    if (!place.hasProcesses) expect(COMMANDS[words[0] ?? '']?.isLocal, line).toBeUndefined();
+  }
+});
+
+test('a scenario accepts its steps', () => {
+  const loaded = loadScenario(`name: advised\nsteps:\n- ${shownAt('scenario').join('\n- ')}`);
+  expect(loaded.ok ? loaded.value.scenario.steps.length : loaded.message).toBe(8);
+});
+
+test('a page names only its buttons', () => {
+  const buttons = (['restart', 'resume', 'promote', 'heal'] as const).map((kind) => TRAITS[kind].button);
+  expect(new Set(shownAt('page', /button (\w+)/g))).toEqual(new Set(buttons));
+  expect(formatPlans(PLANS, 'page')).not.toMatch(/force|`/);
+});
+
+test('a node accepts the bodies of the requests', () => {
+  const requests = encodePlans(PLANS).flatMap(([step]) => (step?.request?.body ? step.request : []));
+  expect(requests).toHaveLength(7);
+  for (const { path, body } of requests) expect((path === '/admin/quorum' ? quorumRequest : promoteRequest).parse(body)).toEqual(body);
+});
+
+test('a client receives the steps that a node has sent', () => {
+  const sent = new KvctlError('not_open', { finding: 'no leader', next: PLANS });
+  expect(received(sent.toBody())).toMatchObject({ finding: 'no leader', next: PLANS });
+});
+
+test.each([
+  { action: 'restart', nodes: ['n2; echo'] },
+  { action: 'of-a-newer-kvctl', nodes: ['n2'] },
+])('the step %o of a response becomes no command', (step) => {
+  const body = { error: 'not_open', message: 'no leader; do this', definite: true, detail: {}, finding: 'no leader', next: [[step]] };
+  expect(received(body)).toMatchObject({ message: body.message, next: [] });
+});
