@@ -39,7 +39,7 @@ async function downAndUp(): Promise<void> {
 async function readCopy(database: Database, directory: string): Promise<string> {
   const [, section = ''] = readFileSync(join(packageRoot, 'docs', 'repair.md'), 'utf8').split(`**${traitsOf(database).title}.**`);
   const [, script] = section.split(/```(?:sh)?\n/);
-  return (await execa('sh', ['-ec', `trap 'rm -rf "$work"' EXIT\n${script}`], { env: { COPY: directory, work: '' } })).stdout;
+  return (await execa('sh', ['-c', `${script}`], { env: { COPY: directory } })).stdout;
 }
 
 function testReplacedData(database: Database): void {

@@ -27,6 +27,9 @@ const EXCEPTIONS = {
   'has tables ahead of a truncated log': {
     mariadb: 'Its tables do not recover from the binary log, so such a node may fail, and then needs the --purge that it names.',
   },
+  'fails after a crash within DDL': {
+    mariadb: 'The recovery of such a replica logs the statement with a GTID of its own, so the suite kills no replica at that moment.',
+  },
   'has no connections to a role': {
     kvctl: 'Its clients send single HTTP requests, and choose the node themselves.',
   },

@@ -6,6 +6,7 @@
 import { describe, expect, test } from 'vitest';
 import { within } from '../../../src/io/wait.ts';
 import { Prng } from '../../../src/lib/prng.ts';
+import { until } from '../../cluster/sandbox.ts';
 import { type Cluster, PATIENT, sharedCluster } from './cluster.ts';
 import { has, STORES, type Store } from './exceptions.ts';
 import { OPEN_SESSION, type Session } from './sessions.ts';
@@ -91,7 +92,7 @@ class Round {
         cluster.steps.push('the application deletes all data');
         load = app.startLoad();
       }
-      if (this.#reader !== null && this.#prng.next() < 0.5) await cluster.execute(leader, ...others.change);
+      if (this.#reader !== null && this.#prng.next() < 0.5) await this.#changeSchema(others.change, cutOff);
       await load.advance(5 + this.#prng.int(20));
       await this.#inject(fault, followers, restore);
       this.#reader?.close();
@@ -188,6 +189,19 @@ class Round {
       if (statuses.some((status) => status?.is_blocked)) this.#reader?.close();
     }
     return promotion;
+  }
+
+  async #changeSchema(statements: readonly string[], cutOff: readonly string[]): Promise<void> {
+    const cluster = this.#cluster;
+    await cluster.execute(cluster.leader, ...statements);
+    if (!has(cluster.store, 'fails after a crash within DDL')) return;
+    const [{ gtid }] = (await cluster.execute(cluster.leader, 'select @@gtid_binlog_pos as gtid')) as [{ gtid: string }];
+    for (const id of cluster.followers.filter((each) => !cutOff.includes(each))) {
+      await until(`${id} has applied the change, or says why not`, async () => {
+        const [{ result }] = (await cluster.execute(id, `select master_gtid_wait('${gtid}', 0.2) as result`)) as [{ result: number }];
+        return result === 0 || (await cluster.statusOf(id)).waiting_for !== null;
+      });
+    }
   }
 
   #mayNeedPurge(fault: Fault): boolean {
