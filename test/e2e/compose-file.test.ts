@@ -76,11 +76,11 @@ test('a name, options of another cluster, and a copy of the file in another dire
   expect((await home.kvctl(['put', 'a', '1'], { cwd })).stderr).toMatch(/^kvctl: no cluster "default" is known.*--leader/);
 });
 
-test('while n1 is down, the other containers are used, and a program on its port gets no request', async () => {
+test('while n1 is down, the other containers are used, and a program on its port gets no write and no token', async () => {
   await followAdviceOf('kill leader');
   const requests: string[] = [];
-  const stranger = createServer(({ method, url }, response) => {
-    requests.push(`${method} ${url}`);
+  const stranger = createServer(({ method, url, headers }, response) => {
+    requests.push(`${method} ${url} ${headers.authorization ?? 'without a token'}`);
     response.end();
   });
   await expect.poll(() => isPortFree(firstPort)).toBe(true);
@@ -90,7 +90,7 @@ test('while n1 is down, the other containers are used, and a program on its port
   for (const line of ['status', 'promote n2', 'put a 1', 'del a', 'list', 'network --delay 5', 'quorum 3'])
     expect(await kvctl(line), line).toMatchObject({ exitCode: 0, stderr: expect.stringContaining(note) });
   expect((await kvctl('parity')).stdout).toMatch(/^n1 +unreachable/m);
-  expect(requests).toEqual([]);
+  expect(requests.filter((request) => request !== 'GET /health without a token')).toEqual([]);
 });
 
 test('down prints the command that removes the containers', async () => {

@@ -2,7 +2,7 @@
  * The cluster that a user has started with `docker compose up` and kvctl's Compose file.
  *
  * Invariant: ports and token come from Docker's records of this file's containers. The port of a container that does not run gets no
- * request, and no write or token is sent before a node has identified itself as its container.
+ * write and no token, and neither is sent before a node has identified itself as its container.
  */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
