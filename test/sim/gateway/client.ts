@@ -40,7 +40,9 @@ export class Client {
       this.#session = { server: primary, starts: primary.starts, gateway };
     }
     const [key, { server }] = [`a${++this.#writes}`, this.#session];
-    const commit = () => this.#cluster.commit(server, key, flavor === 'redis' ? this.#checker.quorum : server.quorum);
+    // Without WAIT, nothing protects a write to a deposed Redis that resumes before it gets its fence.
+    const waitedFor = (): number => Math.max(this.#checker.quorum, Number(server !== this.#cluster.primary));
+    const commit = () => this.#cluster.commit(server, key, flavor === 'redis' ? waitedFor() : server.quorum);
     const record = await server.call(commit, false).catch(() => null);
     if (record === null || gateway !== this.#cluster.gateway) this.#session = null;
     else this.#checker.writeAcknowledged(key, 0);

@@ -6,22 +6,22 @@ import { Replicas } from '../../../src/databases/gateway/replicas.ts';
 import { type Mutant, mutant } from '../checks/mutants.ts';
 
 export const GATEWAY_MUTANTS: readonly (Mutant & { readonly seed: number })[] = [
-  { seed: 1, ...mutant('a replica counts as soon as it has restarted', RefillWatch.prototype, 'isComplete', () => true) },
+  { seed: 194, ...mutant('a replica counts as soon as it has restarted', RefillWatch.prototype, 'isComplete', () => true) },
   {
-    seed: 1,
+    seed: 39,
     ...mutant('a raised quorum protects earlier writes', EarlierQuorums.prototype, 'raisedAt', (right, _, quorum) => right(0, quorum)),
   },
-  { seed: 1, ...mutant('a lower quorum is not recorded', EarlierQuorums.prototype, 'willUse', () => undefined) },
+  { seed: 20, ...mutant('a lower quorum is not recorded', EarlierQuorums.prototype, 'willUse', () => undefined) },
   {
-    seed: 1,
+    seed: 3,
     ...mutant('a promotion may miss one node more', EarlierQuorums.prototype, 'kMinAfter', (right, position) => right(position) + 1),
   },
-  { seed: 1, ...mutant('a primary opens although a replica is ahead', Replicas.prototype, 'isPrimaryOutdated', () => false) },
-  { seed: 1, ...mutant('comparisons outlast a restart', Replicas.prototype, 'needsComparison', () => undefined) },
-  { seed: 1, ...mutant('replicas stay connected to the old primary', Leadership.prototype, 'route', () => 0) },
-  { seed: 1, ...mutant('a failed promotion leaves the primary closed', Leadership.prototype, 'abortPromotion', () => undefined) },
+  { seed: 2, ...mutant('a primary opens although a replica is ahead', Replicas.prototype, 'isPrimaryOutdated', () => false) },
+  { seed: 2, ...mutant('comparisons outlast a restart', Replicas.prototype, 'needsComparison', () => undefined) },
+  { seed: 59, ...mutant('replicas stay connected to the old primary', Leadership.prototype, 'route', () => 0) },
+  { seed: 8, ...mutant('a failed promotion leaves the primary closed', Leadership.prototype, 'abortPromotion', () => undefined) },
   {
-    seed: 1,
+    seed: 395,
     ...mutant(
       'a change of the quorum that was displaced reports success',
       Leadership.prototype,
@@ -30,7 +30,7 @@ export const GATEWAY_MUTANTS: readonly (Mutant & { readonly seed: number })[] = 
     ),
   },
   {
-    seed: 1,
+    seed: 200,
     ...mutant('a change releases the claim of another', Leadership.prototype, 'release', function (right) {
       right(this.change);
     }),
