@@ -1,4 +1,4 @@
-/** test/e2e/upgrade.test.ts tries more cases, with one released commit. */
+/** test/e2e/databases/upgrade.test.ts tries more cases, with one released commit. */
 import { expect, onTestFinished, test } from 'vitest';
 import { Installation } from '../support/installation.ts';
 import { hasCommit, pack, packOfToday } from '../support/packed.ts';

@@ -16,7 +16,7 @@ import { volumesOf } from '../compose/containers.ts';
 import { dockerInfo } from '../compose/docker.ts';
 import { composeDriver } from '../compose/driver.ts';
 import type { Driver, StartedNode, StartOptions } from '../driver.ts';
-import { endGateway, startGateway, untilListening } from './process-driver.ts';
+import { endGateway, startGateway, untilListening } from './gateway-process.ts';
 import { primaryOf, requireRefill, requireTerm, startRefilled } from './reseed.ts';
 
 /** After this time the others are started without the primary, in ms. The code that waits for all nodes then reports what is missing. */

@@ -1,4 +1,4 @@
-/** What the commands say of a cluster whose data Redis keeps. test/e2e/engines.test.ts has the other databases, and what they do under faults. */
+/** What the commands say of a cluster whose data Redis keeps. test/e2e/databases/engines.test.ts has the other databases, and what they do under faults. */
 import { cliFixture, namesOfNodes } from '../../../cli/fixture.ts';
 import { goldenTests } from '../../../support/datadriven/golden-tests.ts';
 import { COMPARED_BY, MEASURED, VERSIONS } from '../../../support/datadriven/masks.ts';

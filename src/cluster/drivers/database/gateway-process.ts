@@ -1,0 +1,81 @@
+import { resolveEntry } from '#entry';
+import { isListening } from '../../../io/listening.ts';
+import { sameProcess } from '../../../io/process.ts';
+import { until } from '../../../io/wait.ts';
+import { KvctlError, NODE_EXIT_PORT_TAKEN } from '../../../lib/errors.ts';
+import { rolePortsOf } from '../../spec/node-plan.ts';
+import { type ClusterState, GATEWAY } from '../../state/state-file.ts';
+import type { StartedNode, StartOptions } from '../driver.ts';
+import { tailLog } from '../log-files.ts';
+import { endProcesses, spawnNode } from '../process/spawn.ts';
+import { requireTerm, termFileOf } from './reseed.ts';
+
+/** How long the gateway may take to listen, in ms. It loads its modules first. */
+const GATEWAY_MS = 20_000;
+const GATEWAY_GRACE_MS = 2_000;
+const POLL_MS = 10;
+const LAST_LINES = 10;
+
+/** Returns null if the gateway runs already. Throws `io` if it is not known which node is the primary. */
+export async function startGateway(
+  state: ClusterState,
+  all: StartOptions['nodes'],
+  paths: StartOptions['paths'],
+  onStarted: StartOptions['onStarted'],
+): Promise<StartedNode | null> {
+  const { spec, token, created_at, gateway, nodes } = state;
+  requireTerm(state, paths);
+  if (gateway !== undefined && sameProcess(gateway) !== null) return null;
+  const { stateFile, directory, logRoot } = paths;
+  const portsOf = (name: string) => all.map(({ environment }) => environment[name]).join(',');
+  const rolePorts = rolePortsOf({ nodes });
+  const environment = {
+    ENGINE: spec.store,
+    NODES: all.map(({ id, url }) => `${id}=${url}`).join(','),
+    ENGINE_PORTS: portsOf('PORT'),
+    LINK_PORTS: portsOf('LINK_PORT'),
+    PEER_PORTS: portsOf('PEER_PORT'),
+    ROLE_PORTS: `${rolePorts.leader},${rolePorts.replica}`,
+    WRITE_QUORUM: `${spec.quorum}`,
+    DELAY: spec.delay,
+    SEED: `${spec.seed}`,
+    LINEAGE: `${spec.store} ${created_at}`,
+    CLUSTER_TOKEN: token,
+    MANAGED_CLUSTER: spec.name,
+    IS_TEMPORARY: `${state.owner !== undefined}`,
+    STATE_FILE: stateFile,
+    TERM_FILE: termFileOf(paths),
+  };
+  const command = {
+    id: GATEWAY,
+    environment,
+    log: `${logRoot}/${GATEWAY}.log`,
+    data_dir: null,
+    cwd: directory,
+    entry: resolveEntry('databases/gateway/main'),
+  };
+  return spawnNode(command, (identity) => onStarted(GATEWAY, identity));
+}
+
+/** Throws `port_taken` or `not_ready`, with the end of the gateway's log. */
+export async function untilListening(
+  gateway: StartedNode | null,
+  { nodes }: ClusterState,
+  { logRoot }: StartOptions['paths'],
+): Promise<void> {
+  if (gateway === null) return;
+  const log = `${logRoot}/${GATEWAY}.log`;
+  const areListening = async () => (await Promise.all(nodes.map(({ port }) => isListening(port)))).every(Boolean);
+  const seen = await until(async () => (await gateway.exit()) ?? ((await areListening()) && 'listening'), {
+    withinMs: GATEWAY_MS,
+    everyMs: POLL_MS,
+  });
+  if (seen === 'listening') return;
+  const words = tailLog({ id: GATEWAY, log }, LAST_LINES).lines.map(({ text }) => text);
+  const code = seen?.exitCode === NODE_EXIT_PORT_TAKEN ? 'port_taken' : 'not_ready';
+  throw new KvctlError(code, `expected the gateway of the cluster to listen; the end of its log, ${log}:\n${words.join('\n')}`, { log });
+}
+
+export async function endGateway({ gateway }: ClusterState): Promise<void> {
+  if (gateway !== undefined) await endProcesses([gateway], GATEWAY_GRACE_MS);
+}

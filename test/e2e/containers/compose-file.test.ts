@@ -1,0 +1,99 @@
+/** Starts docker-compose.yml in a copy of the sources, and uses the containers as README.md does. The tests continue each other. */
+import { once } from 'node:events';
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { join } from 'node:path';
+import { execa } from 'execa';
+import { afterAll, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { packageRoot } from '#entry';
+import { isPortFree } from '../../../src/cluster/drivers/ports.ts';
+import { runHere } from '../../cli/here.ts';
+import { Home, MEASURED } from '../../cli/kvctl.ts';
+import { belongingsOf, composeCommand, docker } from '../../support/docker.ts';
+import { claimPorts } from '../../support/port-claims.ts';
+import { requireDocker } from '../../support/require.ts';
+
+const SOURCES = ['docker-compose.yml', 'Dockerfile', '.dockerignore', 'package.json', 'package-lock.json', 'tsconfig.json'];
+const DIRECTORIES = ['docker', 'scripts', 'bin', 'src', 'scenarios', 'lessons', 'docs'];
+
+/** It is also the directory of the Compose file. */
+const home = new Home();
+const project = `kvctl-clone-${process.pid}`;
+const note = `using the containers of Compose project "${project}"\n`;
+let firstPort = 0;
+
+const kvctl = (line: string) => runHere(home, line.split(' '));
+
+function shell(line: string): Promise<unknown> {
+  const [file = '', ...words] = line.replace(/^docker compose/, `${composeCommand()?.join(' ')}`).split(' ');
+  return execa(file, words, { cwd: home.path });
+}
+
+/** Runs the command of Compose that a command of kvctl prints. */
+async function followAdviceOf(line: string): Promise<void> {
+  const { marked } = await kvctl(line);
+  await shell(/`(docker[ -]compose [^`]+)`/.exec(marked)?.[1] ?? expect.fail(marked));
+}
+
+beforeEach((context) => requireDocker(context));
+
+afterAll(async () => {
+  if (firstPort !== 0) {
+    await shell('docker compose down --volumes --timeout 1');
+    docker('rmi', '--no-prune', project);
+  }
+  home[Symbol.dispose]();
+});
+
+test('the commands of README.md use the containers, with the ports, the token and the delays of .env', { timeout: 600_000 }, async () => {
+  for (const path of [...SOURCES, ...DIRECTORIES]) cpSync(join(packageRoot, path), join(home.path, path), { recursive: true });
+  firstPort = 10 * Math.ceil(claimPorts(16) / 10);
+  const variables = [`COMPOSE_PROJECT_NAME=${project}`, `KVCTL_IMAGE=${project}`, `PORT_PREFIX=${firstPort / 10}`];
+  variables.push(`NPM_CONFIG_REGISTRY=${(await execa('npm', ['config', 'get', 'registry'])).stdout}`);
+  writeFileSync(join(home.path, '.env'), [...variables, 'CLUSTER_TOKEN=secret-of-this-test', 'MAX_DELAY_MS=20'].join('\n'));
+  const [block = ''] = /^docker compose up[^`]+/m.exec(readFileSync(join(packageRoot, 'README.md'), 'utf8')) ?? [];
+  const [up = '', ...lines] = block.trim().split('\n');
+  await shell(up);
+  let output = '';
+  for (const line of lines.filter((each) => each.startsWith('kvctl '))) {
+    const { exitCode, stdout, stderr } = await home.kvctl(line.split(' ').slice(1));
+    expect(MEASURED, `${line}\n${stdout}${stderr}`).toContain(exitCode);
+    expect(stderr.split(note), line).toHaveLength(2);
+    output += stderr + stdout;
+  }
+  expect(output).toMatch(
+    /greeting: written.*\nhello\n.*quorum 3 → 2.*running: 1 leader.*delay 0-20 ms.*all 5 matched.*5 of 5 followers are in sync/s,
+  );
+  expect(await (await fetch(`http://127.0.0.1:${firstPort}/status`)).json()).toMatchObject({ write_quorum: 2 });
+});
+
+test('a name, options of another cluster, and a copy of the file in another directory do not select the containers', async () => {
+  expect((await kvctl('put -n default a 1')).stderr).toContain('no cluster "default" is known');
+  expect((await kvctl('bench --followers 2 --dry-run')).stdout).toContain('temporary');
+  const cwd = join(home.path, 'copy');
+  mkdirSync(cwd);
+  for (const file of ['docker-compose.yml', '.env']) cpSync(join(home.path, file), join(cwd, file));
+  expect((await home.kvctl(['put', 'a', '1'], { cwd })).stderr).toMatch(/^kvctl: no cluster "default" is known.*--leader/);
+});
+
+test('while n1 is down, the other containers are used, and a program on its port gets no write and no token', async () => {
+  await followAdviceOf('kill leader');
+  const requests: string[] = [];
+  const stranger = createServer(({ method, url, headers }, response) => {
+    requests.push(`${method} ${url} ${headers.authorization ?? 'without a token'}`);
+    response.end();
+  });
+  await expect.poll(() => isPortFree(firstPort)).toBe(true);
+  await once(stranger.listen(firstPort, '127.0.0.1'), 'listening');
+  onTestFinished(() => void stranger.close());
+  expect((await kvctl('put a 1')).stderr).toMatch(/`docker[ -]compose -p \S+ restart n1`/);
+  for (const line of ['status', 'promote n2', 'put a 1', 'del a', 'list', 'network --delay 5', 'quorum 3'])
+    expect(await kvctl(line), line).toMatchObject({ exitCode: 0, stderr: expect.stringContaining(note) });
+  expect((await kvctl('parity')).stdout).toMatch(/^n1 +unreachable/m);
+  expect(requests.filter((request) => request !== 'GET /health without a token')).toEqual([]);
+});
+
+test('down prints the command that removes the containers', async () => {
+  await followAdviceOf('down --purge');
+  expect(belongingsOf(project)).toEqual([]);
+});

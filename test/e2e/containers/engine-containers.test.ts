@@ -1,0 +1,97 @@
+/**
+ * Real databases in containers. The official images are not to be had everywhere, so where one is missing,
+ * Debian's packages stand in for it under its name.
+ */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { clusterPaths } from '../../../src/cluster/state/paths.ts';
+import { DATABASES } from '../../../src/databases/databases.ts';
+import { ENGINES } from '../../../src/store/api/store.ts';
+import { succeed } from '../../cli/here.ts';
+import { Home } from '../../cli/kvctl.ts';
+import { freePorts } from '../../cluster/sandbox.ts';
+import { belongingsOf, docker, whyNoDocker } from '../../support/docker.ts';
+import { requireOrSkip } from '../../support/require.ts';
+import { CLIENTS, catchUp } from '../databases/application-clients.ts';
+
+const STAND_IN = 'kvctl-test-engines';
+/** It has the users, directories and paths of the official images, as far as kvctl uses them. */
+const DOCKERFILE = `FROM node:24-slim
+RUN apt-get update && apt-get install -y --no-install-recommends postgresql redis-server etcd-server mariadb-server
+RUN install -d -o postgres /var/lib/postgresql/data && install -d -o redis /data && ln -s /usr/bin/etcd /usr/local/bin/etcd
+ENV PATH=$PATH:/usr/lib/postgresql/15/bin
+COPY docker-entrypoint.sh /usr/local/bin/
+ENTRYPOINT ["docker-entrypoint.sh"]
+`;
+/** That of PostgreSQL's image creates the database. Those of the others run the command, as this one does. */
+const ENTRYPOINT = `#!/bin/bash
+set -e
+if [ "$1" = postgres ] && [ ! -s "$PGDATA/PG_VERSION" ]; then
+  eval "initdb --username=postgres --pwfile=<(printf '%s\\n' \\"\\$POSTGRES_PASSWORD\\") $POSTGRES_INITDB_ARGS"
+fi
+exec "$@"
+`;
+
+const missing = whyNoDocker();
+const home = new Home();
+const standIns: string[] = [];
+
+beforeEach((ctx) => requireOrSkip(ctx, 'docker', missing === null, missing ?? ''));
+beforeAll(() => {
+  if (missing !== null) return;
+  const absent = Object.values(DATABASES)
+    .map(({ server }) => server.image)
+    .filter((image) => docker('images', '--quiet', image).stdout === '');
+  if (absent.length === 0) return;
+  const directory = join(home.path, 'image');
+  mkdirSync(directory);
+  writeFileSync(join(directory, 'Dockerfile'), DOCKERFILE);
+  writeFileSync(join(directory, 'docker-entrypoint.sh'), ENTRYPOINT, { mode: 0o755 });
+  const { exitCode, stderr } = docker('build', '--quiet', '--network', 'host', '--tag', STAND_IN, directory);
+  expect(exitCode, stderr).toBe(0);
+  for (const image of absent) docker('tag', STAND_IN, image);
+  standIns.push(...absent);
+}, 600_000);
+afterAll(async () => {
+  if (missing === null) for (const engine of ENGINES) await home.kvctl(['down', '--purge', '-n', engine]);
+  // They must not look like the official ones.
+  if (standIns.length > 0) docker('rmi', ...standIns);
+  home[Symbol.dispose]();
+});
+
+/** These tests show only what containers can break; engines.test.ts tests the verbs with databases that run as processes. */
+test.each(ENGINES)('%s in containers goes on with its data', { timeout: 400_000 }, async (engine) => {
+  const run = (verb: string, ...args: string[]) => succeed(home, verb, '-n', engine, ...args);
+  const up = ['up', '--wait-timeout', '100s'] as const;
+  // Its ports are its own, so that no other cluster takes them while it is down.
+  const port = `${await freePorts(12)}`;
+  const cluster = ['--target', 'compose', '--followers', engine === 'etcd' ? '2' : '1', '--delay', '0', '--port', port];
+  expect(await run(...up, '--engine', engine, ...cluster)).toContain('in the volumes');
+  await run('put', 'a', '1', '--timeout', '20s');
+  if (engine === 'postgres' || engine === 'mariadb') {
+    // In a container of PostgreSQL a script decides whether an old primary needs a copy of the new one's data: this one does, for a write that only it has.
+    await run('partition', 'n2');
+    expect((await home.kvctl(['put', '-n', engine, 'a', '0', '--timeout', '500ms'])).exitCode).not.toBe(0);
+    await run('kill', 'n1');
+    await run('heal');
+    await run('promote', 'n2');
+    await run('restart', 'n1', '--wait-timeout', '100s');
+    await run('put', 'a', '2', '--timeout', '20s');
+  }
+  // It gets its data from the others, which etcd's members first have to take in again (failure 98).
+  if (engine === 'etcd') await run('restart', 'n3', '--purge', '--wait-timeout', '100s');
+  await run('down');
+  await run(...up);
+  await run('parity', '--wait', '30s');
+  expect(await run('get', 'a', '--node', 'n1')).toBe(['postgres', 'mariadb'].includes(engine) ? '2\n' : '1\n');
+  if (engine !== 'etcd') {
+    const { DATABASE_URL, REPLICA_DATABASE_URL, KVCTL_URL } = JSON.parse(await run('env', '-o', 'json')).variables;
+    const [primary, replica] = [await CLIENTS[engine](DATABASE_URL), await CLIENTS[engine](REPLICA_DATABASE_URL)];
+    await primary.migrate();
+    await primary.add('Ä');
+    expect([(await catchUp(KVCTL_URL)).status, await replica.has('Ä'), (await replica.lower?.('Ä')) ?? 'ä']).toEqual([200, true, 'ä']);
+  }
+  await run('down', '--purge');
+  expect(belongingsOf(clusterPaths(engine, home.path).project)).toEqual([]);
+});

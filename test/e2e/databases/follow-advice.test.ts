@@ -1,0 +1,54 @@
+/** Follows the advice of `put`, `status`, `up` and `promote` on processes of each engine. KVCTL_ROUNDS=20 runs more seeds, from KVCTL_SEED on. */
+import { expect, test } from 'vitest';
+import { until } from '../../../src/io/wait.ts';
+import { Prng } from '../../../src/lib/prng.ts';
+import { ENGINES } from '../../../src/store/api/store.ts';
+import { runHere, succeed } from '../../cli/here.ts';
+import type { Home } from '../../cli/kvctl.ts';
+import { freePorts } from '../../cluster/sandbox.ts';
+import { drawFaults, followAdvice, pick, type Terminal } from '../../support/follow-advice.ts';
+import { requireEngine } from '../../support/require.ts';
+import { homeOfTest } from '../home-per-test.ts';
+
+const ROUNDS = Number(process.env['KVCTL_ROUNDS'] ?? 2);
+const SEED = Number(process.env['KVCTL_SEED'] ?? 1);
+const NODES = ['n1', 'n2', 'n3'];
+/** How long a leader may take to reach a node that has returned. */
+const RECONNECT_MS = 20_000;
+
+function terminalOf(home: Home, key: string): Terminal {
+  const type: Terminal['type'] = async (line) => {
+    const { exitCode, stdout, stderr } = await runHere(home, line.split(' '));
+    return { isOk: exitCode === 0, text: stdout + stderr };
+  };
+  const hasNoTrouble = async (): Promise<boolean> => JSON.parse(await succeed(home, 'status', '-o', 'json')).trouble === null;
+  return {
+    nodes: NODES,
+    type,
+    isWritable: async () =>
+      (await until(hasNoTrouble, { withinMs: RECONNECT_MS, everyMs: 500 })) === true && (await type('put probe 1 --timeout 60s')).isOk,
+    hasLostWrites: async () => (await type(`get ${key}`)).text !== 'kept\n',
+  };
+}
+
+test.for(['kvctl', ...ENGINES] as const)(
+  '%s: the advice leads to a successful write',
+  { timeout: 200_000 * (1 + ROUNDS) },
+  async (engine, context) => {
+    if (engine !== 'kvctl') requireEngine(context, engine);
+    const home = homeOfTest();
+    const options = `--engine ${engine} --followers 2 --quorum 1 --delay 0 --port ${await freePorts(20)} --wait-timeout 100s`;
+    await succeed(home, 'up', ...options.split(' '));
+    // The round before the first seed has a dead leader. Each round begins with the faults that the advice has left.
+    for (let seed = SEED - 1; seed < SEED + ROUNDS; seed++) {
+      const prng = new Prng(seed).fork(engine);
+      const terminal = terminalOf(home, `key-${seed}`);
+      const faults = seed < SEED ? ['kill leader'] : drawFaults(prng, NODES);
+      const question = seed < SEED ? 'up' : pick(prng, ['put probe 1', 'status', 'up', `promote ${pick(prng, NODES)} --wait-timeout 10s`]);
+      expect(await terminal.type(`put key-${seed} kept --timeout 60s`)).toMatchObject({ isOk: true });
+      const story = [`seed ${seed}`];
+      for (const fault of faults) story.push(`$ kvctl ${fault}\n${(await terminal.type(fault)).text}`);
+      await followAdvice(terminal, prng, [question], story);
+    }
+  },
+);

@@ -1,0 +1,97 @@
+/** With `kvctl exec --hold`, a replica applies nothing until `POST /catch-up`. The test takes the place of the command. */
+import { once } from 'node:events';
+import { expect, onTestFinished, test } from 'vitest';
+import type { EngineName } from '../../../src/store/api/store.ts';
+import { succeed } from '../../cli/here.ts';
+import { NODE } from '../../cli/kvctl.ts';
+import { requireEngine } from '../../support/require.ts';
+import { OPEN_SESSION } from '../contract/sessions.ts';
+import { home, homePerTest } from '../home-per-test.ts';
+import { CLIENTS, catchUp, type Notes } from './application-clients.ts';
+
+homePerTest();
+
+const ROUNDS = 200;
+const PRINT_AND_WAIT =
+  'console.log(JSON.stringify(Object.fromEntries(Object.entries(process.env).filter(([name]) => /^KVCTL_|_URL$/.test(name))))); process.stdin.resume()';
+
+/** Returns the variables of a command that runs until the end of the test. */
+async function variablesOfExec(engine: EngineName): Promise<(name: string) => string> {
+  const child = home.start(['exec', '--engine', engine, '--hold', '--wait-timeout', '100s', '--', NODE, '--eval', PRINT_AND_WAIT]);
+  const ended = once(child, 'exit');
+  onTestFinished(async () => {
+    child.stdin?.end();
+    await ended;
+  });
+  const [line] = await Promise.race([once(child.stdout as NodeJS.ReadableStream, 'data'), ended]);
+  const variables = JSON.parse(`${line}`);
+  return (name) => variables[name];
+}
+
+test.for(['postgres', 'mariadb', 'redis'] as const)(
+  '%s: a hold lasts through a blocked replay, an outage of the replica, and a promotion',
+  async (engine, ctx) => {
+    requireEngine(ctx, engine);
+    const variable = await variablesOfExec(engine);
+    const connect = (name: string): Promise<Notes> => CLIENTS[engine](variable(name));
+    const kvctl = (...words: string[]): Promise<string> => succeed(home, ...words, '-n', variable('KVCTL_NAME'));
+    const release = async (): Promise<void> => {
+      const response = await catchUp(variable('KVCTL_URL'));
+      expect(response.status, await response.text()).toBe(200);
+    };
+    const expectHeld = async (text: string): Promise<void> => {
+      const [primary, replica] = [await connect('DATABASE_URL'), await connect('REPLICA_DATABASE_URL')];
+      await primary.add(text);
+      await expect.poll(async () => (await replica.isLagging?.()) ?? true).toBe(true);
+      // This command polls all nodes, and takes much longer than replication would.
+      await kvctl('status');
+      expect(await replica.has(text), text).toBe(false);
+      await release();
+      expect(await replica.has(text), text).toBe(true);
+    };
+
+    const [primary, replica] = [await connect('DATABASE_URL'), await connect('N2_DATABASE_URL')];
+    await primary.migrate();
+    await release();
+    const found = { before: 0, after: 0 };
+    for (let round = 0; round < ROUNDS; round++) {
+      await primary.add(`${round}`);
+      found.before += Number(await replica.has(`${round}`));
+      await release();
+      found.after += Number(await replica.has(`${round}`));
+    }
+    expect(found).toEqual({ before: 0, after: ROUNDS });
+    await expectHeld('at first');
+
+    if (engine !== 'redis') {
+      const [writer, reader] = [
+        await OPEN_SESSION[engine](variable('DATABASE_URL')),
+        await OPEN_SESSION[engine](variable('N2_DATABASE_URL')),
+      ];
+      onTestFinished(() => writer.close());
+      await writer.prepare();
+      await release();
+      await reader.run('begin');
+      await reader.all();
+      await writer.clear(0);
+      const response = await fetch(`${variable('KVCTL_URL')}/catch-up?timeout_ms=1500`, { method: 'POST' });
+      expect(await response.json()).toMatchObject({ error: 'not_caught_up', message: expect.stringContaining('n2 is blocked by session') });
+      expect(await kvctl('status')).toMatch(/n2 +follower +blocked/);
+      reader.close();
+      await release();
+      await expectHeld('after a blocked replay');
+    }
+
+    expect(await kvctl('kill', 'n2')).toContain('REPLICA_DATABASE_URL now leads to the primary, too; N2_DATABASE_URL');
+    await expect(connect('N2_DATABASE_URL')).rejects.toThrow('ECONNREFUSED');
+    await release();
+    await kvctl('restart', 'n2');
+    await expectHeld('after a restart');
+
+    await primary.add('held at the promotion');
+    await kvctl('promote', 'n2');
+    await kvctl('restart', 'n1');
+    expect(await (await connect('N2_DATABASE_URL')).has('held at the promotion')).toBe(true);
+    await expectHeld('after a promotion');
+  },
+);
