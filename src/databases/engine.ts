@@ -120,8 +120,8 @@ export interface EngineStatus {
   readonly log?: string;
   /** Whether it receives the log of a source. */
   readonly isStreaming: boolean;
-  /** True if the nodes have elected it as their primary. */
-  readonly isElected?: boolean;
+  /** The Raft term for which it was elected, if it still considers itself the leader. */
+  readonly electedIn?: number;
   /** True if it may lack writes that it has acknowledged, because it has not recovered or received them again. */
   readonly mayHaveLostWrites?: boolean;
   /** True if it will never apply, or pass on, what it has received beyond `position`. It may still acknowledge writes. */
@@ -189,6 +189,8 @@ export interface PrimaryControl {
    * aside, unless the source is known to contain them. If that fails, `whyReplicaIsStuck` says so.
    */
   keepData?(node: number, source: number): Promise<void>;
+  /** Sets the log of a node aside whose replay has failed, because its promotion discards what it has not applied. */
+  keepUnapplied?(node: number): Promise<void>;
   /** Returns which sessions block the replay of a replica, with the statement that ends them; null if none does. Only reads. */
   whyReplayIsBlocked?(node: number): Promise<string | null>;
   /** Stops a primary that was fenced, in engines where it cannot become a replica. */

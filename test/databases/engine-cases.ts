@@ -65,6 +65,13 @@ export async function runEngineCases({ flavor, gateway, engine, time, signal, st
       gateway.changeNetwork(0, { nodes: { '*': { loss: 0 } } });
       await eventually('n2 has the write', async () => (await engine.status(1)).head > head);
     },
+    'setting the same quorum again repairs a server that has lost it': async () => {
+      await engine.setQuorum?.(0, 0);
+      await gateway.setQuorum(1);
+      cut(0, '*', true);
+      expect(await write(0, FUTILE_MS)).toBe('unknown');
+      cut(0, '*', false);
+    },
     'a frozen server keeps its incarnation, and responds when it resumes': async () => {
       const incarnation = await control.incarnationOf(2);
       await signal(2, 'SIGSTOP');

@@ -36,6 +36,7 @@ interface MemberStatus {
   readonly version: string;
   /** Absent or 0 during an election. */
   readonly leader?: string;
+  readonly raftTerm?: string;
 }
 
 interface KeyValue {
@@ -261,14 +262,14 @@ export class EtcdEngine implements Engine {
   }
 
   async status(node: number): Promise<EngineStatus> {
-    const { header, leader } = await this.#memberStatus(node);
+    const { header, leader, raftTerm = '0' } = await this.#memberStatus(node);
     const head = Number(header.revision ?? 0);
     return {
       head,
       position: head,
       received: head,
       isStreaming: leader !== undefined && leader !== '0',
-      isElected: leader === header.member_id,
+      ...(leader === header.member_id && { electedIn: Number(raftTerm) }),
     };
   }
 

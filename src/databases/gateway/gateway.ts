@@ -150,7 +150,7 @@ export class Gateway {
 
   async #admitsReplica(node: number): Promise<boolean> {
     if (!(await admitsReplica(this.#context, this.#opening, node).catch(() => false))) return false;
-    this.#context.replicas.connects(node);
+    if (!this.#context.network.isCut(node, this.roles.source)) this.#context.replicas.connects(node);
     this.#monitor.wake([node]);
     return true;
   }

@@ -17,7 +17,8 @@
  *
  * Invariants:
  * - At most one change is under way. It claims the leadership before it reads anything, and only it can release its claim.
- * - A promotion takes place when its term is durable. Before that it has changed nothing here, and afterwards it is never undone.
+ * - A promotion takes place when its term is durable. Until then epoch, primary and quorum stay, and afterwards it is never undone.
+ *   A primary that has retired before an abort stays down until it is restarted.
  * - A verdict counts only for the phase object in which its observation began.
  */
 import { assert } from '../../lib/assert.ts';
@@ -26,7 +27,7 @@ import { type Roles, UNKNOWN_POSITION } from '../engine.ts';
 import type { Stored } from '../record-file.ts';
 import type { Term } from './term.ts';
 
-/** `incarnation` is that of the primary's server (`PrimaryControl.incarnationOf`); null until it has responded. */
+/** `incarnation` is that of the primary's server (`PrimaryControl.incarnationOf`); null until it has responded, which it did at `since`. */
 export type Phase =
   | { readonly name: 'opening'; readonly incarnation: string | null; readonly since: Ms }
   | { readonly name: 'outdated' | 'installing' | 'open'; readonly incarnation: string }
@@ -35,7 +36,7 @@ export type Phase =
 
 /**
  * With an open primary: draining, fencing, catching up, retiring. Without one: detaching, catching up, retiring. Only PostgreSQL
- * retires. etcd: draining, handing over.
+ * retires. etcd: draining if its leader responds, then handing over.
  */
 export type PromotionStep =
   /** The gateway admits no write, and waits for those that are under way. */
@@ -65,6 +66,8 @@ export class Leadership {
   #phase: Phase = { name: 'opening', incarnation: null, since: 0 };
   #change: Change | null = null;
   #route = 0;
+  /** The highest term of etcd that was seen. A deposed leader claims an earlier one until it hears of its successor. */
+  #raftTerm = 0;
 
   constructor(file: Stored<Term>, quorum: number, onChange: () => void) {
     this.#file = file;
@@ -86,7 +89,7 @@ export class Leadership {
     return this.#phase.name === 'promoting' && 'source' in this.#phase.step ? this.#phase.step : null;
   }
 
-  /** See `Term.inherited`. */
+  /** The position with which the primary was promoted; null once it has opened. */
   get inherited(): number | null {
     return this.#term.inherited ?? null;
   }
@@ -147,8 +150,10 @@ export class Leadership {
   }
 
   /** The file keeps the node that was promoted last, which leads again after the next start. */
-  elected(seen: Phase, primary: number): void {
-    if (seen !== this.#phase || seen.name !== 'open' || primary === this.#term.primary) return;
+  elected(seen: Phase, primary: number, raftTerm: number): void {
+    if (seen !== this.#phase || seen.name !== 'open' || raftTerm < this.#raftTerm) return;
+    this.#raftTerm = raftTerm;
+    if (primary === this.#term.primary) return;
     this.#term = { ...this.#term, primary };
     this.#enter({ ...seen });
   }

@@ -62,12 +62,13 @@ export async function renewed(servers: Servers, node: number, goal: Observation)
   return now.log === goal.log || now.incarnation !== goal.incarnation ? goal : now;
 }
 
-async function followerLogOf({ servers, replicas }: Context, index: number, goal: Observation): Promise<FollowerLog> {
+async function followerLogOf({ servers, replicas, hold }: Context, index: number, goal: Observation): Promise<FollowerLog> {
   const node = servers.idOf(index);
   const seen = await servers.observe(index, NODE_STATUS_TIMEOUT_MS).catch((error: Error) => error);
   if (seen instanceof Error) return { node, state: isRefused(seen.cause) ? 'stopped' : 'unknown', error: null };
-  // A position counts only in a log that the primary continues.
-  if (replicas.mayFollow(index) && seen.isComplete && hasApplied(seen, goal)) return { node, state: 'applied', error: null };
+  // A position counts only in a log that the primary continues. A replica that still connects would not be held afterwards.
+  const counts = replicas.mayFollow(index) && seen.isComplete && !(hold.isOn && replicas.isConnecting(index));
+  if (counts && hasApplied(seen, goal)) return { node, state: 'applied', error: null };
   const error = await servers.whyReplicaIsStuck(index, goal.position - seen.position);
   return { node, state: error === null ? 'behind' : 'failed', error };
 }

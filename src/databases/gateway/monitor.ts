@@ -123,7 +123,7 @@ export class Monitor {
     const { leadership, servers, replicas, reconciler } = this.#context;
     const { phase, roles, route } = leadership;
     const seen = await servers.tryObserve(node);
-    if (seen?.isElected) leadership.elected(phase, node);
+    if (seen?.electedIn !== undefined) leadership.elected(phase, node, seen.electedIn);
     else if (node === roles.primary) this.wake(servers.except(node));
     if (!seen?.isStreaming) return replicas.hasStreamed(node, route);
     replicas.streams(node, route);

@@ -65,7 +65,7 @@ export async function promote(context: Context, opening: Opening, candidate: num
     return await whileReleased(context, 'promotion', async () => {
       const outcome = isLeading ? unchanged : await replacePrimary(context, opening, order, before);
       leadership.release(claim);
-      if (quorum !== leadership.quorum) await changeQuorum(context, quorum);
+      if (isLeading) await changeQuorum(context, quorum);
       const others = servers.except(candidate).filter((node) => !outcome.missing.includes(node));
       return responseOf(context, order, { ...outcome, missing: [...outcome.missing, ...(await awaitFollowers(context, others))] }, false);
     });

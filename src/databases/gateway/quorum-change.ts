@@ -26,7 +26,7 @@ export async function changeQuorum(context: Context, quorum: number): Promise<nu
   try {
     quorums.willUse(quorum);
     if (engine.setQuorum !== undefined)
-      await servers.awaitResponse(roles.primary, deadline - time.now(), reconciler.reconcile(roles.primary));
+      await servers.awaitResponse(roles.primary, deadline - time.now(), reconciler.enforce(roles.primary));
     if (!leadership.commitQuorum(change)) throw notOpenError(context);
   } finally {
     leadership.release(change);

@@ -67,6 +67,12 @@ export class Reconciler {
     return this.reconcile(node);
   }
 
+  /** Like `reconcile`, and sends the setting even if it seems to be in force, because an administrator may have changed it. */
+  enforce(node: number): Promise<void> {
+    this.#progressOf(node).isUncertain = true;
+    return this.reconcile(node);
+  }
+
   /** Returns the role that the server is known to have; null while it changes. */
   roleOf(node: number): ServerRole | null {
     const { role, isUncertain } = this.#progressOf(node);

@@ -54,7 +54,7 @@ export class Takeover {
     if (engine.control?.retire !== undefined && candidate !== this.#oldPrimary) await this.#retire(transfer);
     const seen = await this.#observeUnchanged(candidate, assessment);
     quorums.willUse(quorum);
-    leadership.commitPromotion(candidate, seen, quorum);
+    leadership.commitPromotion(candidate, { ...seen, position: seen.hasReplayFailed ? seen.position : seen.received }, quorum);
     replicas.promoted(candidate);
     return { assessment, candidate: seen };
   }
@@ -115,7 +115,8 @@ export class Takeover {
   async #awaitReplay(assessment: Assessment): Promise<void> {
     const { servers, engine } = this.#context;
     const { candidate } = this.#order;
-    if (assessment.observations[candidate]?.hasReplayFailed) return;
+    if (assessment.observations[candidate]?.hasReplayFailed)
+      return engine.control?.keepUnapplied?.(candidate).catch(({ message }: Error) => Promise.reject(this.#notPromotedError(message)));
     const isReplayed = async (): Promise<boolean> => {
       const { position, received } = await this.#observeUnchanged(candidate, assessment);
       return position >= received || (engine.appliesLogOnPromotion === true && (await servers.whyReplayIsBlocked(candidate)) === null);

@@ -91,6 +91,7 @@ export class MariadbEngine implements Engine {
   readonly control: PrimaryControl = {
     incarnationOf: (node) => this.#connections.incarnationOf(node),
     compareLog: (node, other) => this.#compareLog(node, other),
+    keepUnapplied: (node) => this.#replaced.keep(node),
     pausesReplay: true,
     setHeld: (node, isHeld) => this.#connections.withControl(node, (server) => (this.#appliers[node] as Applier).setHeld(server, isHeld)),
     whyReplayIsBlocked: async (node) =>
@@ -121,8 +122,7 @@ export class MariadbEngine implements Engine {
 
   async lead(node: number, { epoch, quorum, requireWanted }: LeadOrder): Promise<void> {
     await this.#connections.withControl(node, async (server) => {
-      const { isReadOnly, hasReplayFailed } = await roleOf(server);
-      if (hasReplayFailed) await this.#replaced.keep(node);
+      const { isReadOnly } = await roleOf(server);
       requireWanted();
       if (isReadOnly) await becomePrimary(server, epoch, quorum, (last) => this.#gaps.nextAfter(last, epoch));
       else await setQuorum(server, quorum);
@@ -259,6 +259,7 @@ export class MariadbEngine implements Engine {
       const isConfigured = link?.port === port;
       if (isConfigured && link.state !== 'stopped' && link.state !== 'rejected') return;
       // Starting both threads again discards what it has not applied.
+      if (hasReplayFailed && !hasDiverged) await this.#replaced.keep(node);
       if (hasDiverged || hasReplayFailed) onDiscard();
       if (hasDiverged && !(await discardData(server, () => this.#replaced.keep(node)))) return;
       if (hasDiverged || !isConfigured) await becomeReplica(server, port, this.#options.password);
