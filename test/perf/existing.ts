@@ -87,11 +87,12 @@ function otherWriters(installation: Installation, count: number, prng: Prng): As
 const totals = { right: 0, noisy: 0, wrong: 0, dash: 0, missing: 0, repeated: 0 };
 
 interface Round {
-  /** Infinite for a dash. */
   readonly printed: number;
   readonly real: number;
   readonly noise: number;
 }
+
+const DASH: Round = { printed: Number.POSITIVE_INFINITY, real: Number.POSITIVE_INFINITY, noise: 0 };
 
 function verdictOf(rounds: readonly Round[], isPlain: boolean): keyof typeof totals {
   const printed = Math.min(...rounds.map((round) => round.printed));
@@ -134,11 +135,13 @@ async function examine(seed: number): Promise<void> {
     for (const { name, mean, instructions } of printedRows(stdout)) {
       const rounds = results.get(name) ?? [];
       if (rounds.length > 0 && !isMissed(rounds)) continue;
+      if (mean === '-') {
+        results.set(name, [...rounds, DASH]);
+        continue;
+      }
       await installation.apply(instructions);
-      const times = await amongOthers(() =>
-        timeWrites(() => installation.open(port), load, mean === '-' && !isPlain ? BATCHES.count : WRITES),
-      );
-      const printed = mean === '-' ? Number.POSITIVE_INFINITY : Number(mean.replace('~', ''));
+      const times = await amongOthers(() => timeWrites(() => installation.open(port), load, WRITES));
+      const printed = Number(mean.replace('~', ''));
       results.set(name, [...rounds, { printed, real: average(times), noise: noiseOf(times) }]);
     }
   }
@@ -146,8 +149,8 @@ async function examine(seed: number): Promise<void> {
     const verdict = verdictOf(rounds, isPlain);
     totals[verdict] += 1;
     if (rounds.length > 1) totals.repeated += 1;
-    const pairs = rounds.map(
-      ({ printed, real, noise }) => `kvctl ${Number.isFinite(printed) ? printed : '-'}, real ${real.toFixed(1)} ± ${noise.toFixed(1)}`,
+    const pairs = rounds.map(({ printed, real, noise }) =>
+      Number.isFinite(printed) ? `kvctl ${printed}, real ${real.toFixed(1)} ± ${noise.toFixed(1)}` : '-',
     );
     console.log(`  ${verdict.padEnd(8)}${name.padEnd(18)}${pairs.join('; ')}`);
   }

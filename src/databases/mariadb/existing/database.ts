@@ -15,7 +15,6 @@ import {
   type FoundDatabase,
   HANG_MS,
   type Lags,
-  NEAR_MS,
   openError,
   type Review,
   type ServerStatus,
@@ -140,7 +139,7 @@ export class MariadbDatabase implements ExternalDatabase {
     const ownMs = this.#survey.replicas.find((each) => each.id === id)?.replica.roundTripMs ?? 0;
     if (shortestLagMs - ownMs > Math.max(DETOUR.ms, DETOUR.share * ownMs))
       return `kvctl reaches ${id} faster than the commits do, so it cannot time the way back to the primary`;
-    return isConcurrent && ownMs > NEAR_MS ? `${id} is too far away to follow several writes at a time` : undefined;
+    return isConcurrent ? 'polling the replicas cannot time several writes at once' : undefined;
   }
 
   async review(signal: AbortSignal): Promise<Review> {
