@@ -13,6 +13,7 @@ import { describeFailure, stackOf } from './errors.ts';
 import { selectRemote } from './options/remote.ts';
 import { printText, sanitize } from './output/terminal.ts';
 import { commandOptions, createProgram, type GlobalOptions, overview } from './program.ts';
+import { shortenHelp } from './short-help.ts';
 import { Interrupts } from './signals.ts';
 import { afterDashes } from './suggestions.ts';
 
@@ -33,6 +34,7 @@ export async function main(args: readonly string[], commands: CommandTable): Pro
     const { describe, run } = await entry.load();
     command = chosen;
     describe(chosen);
+    if (args.find((arg) => arg === '-h' || arg === '--help') === '-h') shortenHelp(chosen);
     chosen.action(async () => {
       context = await createContext(program, entry, interrupts);
       interrupts.isGraceful = entry.cleansUp ?? false;

@@ -1,15 +1,17 @@
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { createProgram } from '../../src/cli/program.ts';
+import { SHORT_HELP, shortenHelp } from '../../src/cli/short-help.ts';
 import { COMMANDS } from '../../src/commands.ts';
 import { setInvocation } from '../../src/lib/suggested-command.ts';
 
 afterEach(() => vi.unstubAllEnvs());
 
 /** Returns the help of a command, or of kvctl itself, as a terminal of this width shows it. */
-async function helpOf(name: string | null, columns: number): Promise<string> {
+async function helpOf(name: string | null, columns: number, isShort = false): Promise<string> {
   const program = createProgram(COMMANDS);
   const command = program.commands.find((each) => each.name() === name) ?? program;
   if (name !== null) (await COMMANDS[name]!.load()).describe(command);
+  if (isShort) shortenHelp(command);
   let help = '';
   command.configureOutput({ writeOut: (text) => (help += text), getOutHelpWidth: () => columns }).outputHelp();
   return help;
@@ -23,6 +25,13 @@ test('docs/help.txt has the help of every command', async () => {
     pages.push(`$ kvctl ${name === null ? '' : `${name} `}--help\n${text.trimEnd()}\n`);
   }
   await expect(pages.join('\n\n')).toMatchFileSnapshot('../../docs/help.txt');
+});
+
+test.each(Object.entries(SHORT_HELP))('-h of %s fits a screen, and shows only options that exist', async (name, [options, ...lines]) => {
+  const [short, long] = [await helpOf(name, 80, true), await helpOf(name, 80)];
+  expect(short.split('\n').length, short).toBeLessThanOrEqual(24);
+  expect(short.match(/(?<=^ {2}--)\S+/gm)).toEqual(options.split(' '));
+  for (const option of lines.join(' ').match(/--\w\S*/g) ?? []) expect(long).toContain(`  ${option} `);
 });
 
 test('every help page says how to start kvctl, and fits a terminal of 80 columns with its examples', async () => {
