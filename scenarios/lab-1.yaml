@@ -1,9 +1,8 @@
 # yaml-language-server: $schema=scenario.schema.json
 name: lab-1
 why: >-
-  A FastAPI service in memory, with a race. It makes 100 writes, 10 in flight, delays of 0 to 1000 ms in whole milliseconds. The lab's example reports 234 ms at write quorum 3.
-  Five independent delays need 500 ms, so this value is impossible. The lab's service also lets a late old write overwrite a newer one. Therefore this scenario
-  compares the replicas at every quorum.
+  Quorums 1 to 5, with the data in memory. It makes 100 writes, 10 in flight, with delays of 0 to 1000 ms, and compares the replicas at every
+  quorum. A write at quorum 3 waits for the third of five independent delays, which takes 500 ms on average.
 cluster:
   followers: 5
   quorum: 1

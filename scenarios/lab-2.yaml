@@ -3,7 +3,7 @@ name: lab-2
 why: >-
   The default load of `kvctl bench`. It makes 100 writes, 10 in flight, on 10 keys, at every write quorum from 1 to 5, with delays of 0 to 1000 ms.
   Each higher quorum adds a sixth of a second to the mean latency, as the k-th smallest of five uniform delays predicts:
-  166.7, 333.3, 500, 666.7, 833.3 ms. The lab itself reported 190.66, 337.99, 476.58, 682.95, 849.97 ms.
+  166.7, 333.3, 500, 666.7, 833.3 ms.
 cluster:
   followers: 5
   quorum: 3

@@ -1,9 +1,8 @@
 # yaml-language-server: $schema=scenario.schema.json
 name: lab-3
 why: >-
-  Threads in Flask, with delays of 10 to 150 ms. It makes 120 writes on 15 keys from 12 clients at every quorum, then 150 writes on 25 keys from 8.
-  The lab's latency does not increase with the quorum (259.50, 298.94, 267.55, 249.21, 229.70 ms), because its executor waits for all workers
-  at every quorum. A leader that waits only for its quorum needs 33, 57, 80, 103 and 127 ms. The chart shows this.
+  Quorums 1 to 5, with delays of 10 to 150 ms. It makes 120 writes on 15 keys from 12 clients at every quorum, then 150 writes on 25 keys from 8.
+  A leader that waits only for its quorum needs 33, 57, 80, 103 and 127 ms. One that always waits for all followers has a flat curve.
 cluster:
   followers: 5
   quorum: 5

@@ -8,7 +8,7 @@ import { oneLine } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { examples } from '../options/parsers.ts';
 
-const GROUPS = ['Begin with', 'Five solutions of the lab assignment', 'Faults and anomalies'] as const;
+const GROUPS = ['Begin with', 'Experiments of the lab assignment', 'Faults and anomalies'] as const;
 
 export function describe(command: Command): void {
   command.addHelpText('after', examples('kvctl scenarios', 'kvctl run lab-2', 'kvctl run lab-2 --dry-run'));
@@ -49,5 +49,5 @@ function estimateOf(ms: number | null): string {
 
 function groupOf(name: string): (typeof GROUPS)[number] {
   if (name === 'quick') return 'Begin with';
-  return name.startsWith('lab-') ? 'Five solutions of the lab assignment' : 'Faults and anomalies';
+  return name.startsWith('lab-') ? 'Experiments of the lab assignment' : 'Faults and anomalies';
 }
