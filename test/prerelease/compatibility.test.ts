@@ -94,7 +94,7 @@ async function record(commit: string | undefined, store: Store): Promise<Transcr
     const token = (await kvctl('token')).stdout.trim();
     const run = async (step: string): Promise<string[]> => {
       if (step.startsWith('SET')) {
-        const [, url = ''] = /\bREDIS_URL='?([^'\s]+)/.exec((await kvctl('env')).stdout) ?? [];
+        const [, url = ''] = /\bDATABASE_URL='?([^'\s]+)/.exec((await kvctl('env')).stdout) ?? [];
         expect((await finished(spawn('redis-cli', ['-u', url, ...step.split(' ')]))).stdout).toBe('OK\n');
         return [];
       }
