@@ -107,3 +107,18 @@ test('a sweep without a majority shows which quorums fail, and a later load name
   const [, advised] = /add `expect: (.*)`/.exec(stdout) ?? [];
   expect((await runHere(home, ['run', file, '--dry-run', '--set', `expect=${advised}`])).stdout).toContain('sweep quorum=2: failed>0');
 });
+
+test('a paused and a partitioned follower are no spares, and do not come back; an unmeasured `lost` names its remedy', async () => {
+  const home = homeOfTest();
+  const [file, out] = [join(home.path, 'away.yaml'), join(home.path, 'run')];
+  const steps = ['partition: n2', 'pause: n3', 'load: { writes: 3 }', 'resume: n3'];
+  const cluster = '{ followers: 3, quorum: 0, store: memory, delay: 1 }';
+  writeFileSync(file, `{ name: away, cluster: ${cluster}, steps: [${steps}], expect: { all: [lost==0, median==med] } }`);
+  const { stdout, exitCode } = await runHere(home, ['run', file, '--initial-warmup', '0', '--no-report', '--out', out]);
+  const { sweeps }: RunResult = JSON.parse(readFileSync(join(out, 'summary.json'), 'utf8'));
+  expect.soft(sweeps[0]?.results[0]?.may_be_away).toBe(1);
+  expect.soft(stdout).not.toContain('came back');
+  expect.soft(stdout).toContain('✓ median==med');
+  expect.soft(stdout).toContain('move the fault into `during`');
+  expect(exitCode).toBe(99);
+});

@@ -38,7 +38,7 @@ export const METRICS: readonly Metric[] = [
   { csv: 'ci95_high_ms', value: (row) => row.ci95_ms?.[1] ?? null },
   {
     csv: 'median_latency_ms',
-    names: ['med'],
+    names: ['med', 'median'],
     isLatency: true,
     isOfReads: true,
     value: (row) => row.median_latency_ms,
@@ -105,8 +105,8 @@ export function halfInterval({ ci95_ms: interval }: Pick<QuorumResult, 'ci95_ms'
 }
 
 /** Returns how many more followers can fail without stopping writes. */
-export function toleratedOutagesIn(row: Pick<QuorumResult, 'quorum' | 'parity_at_last_ack'>): number {
-  return toleratedOutages(row.quorum, followersOf(row) - row.parity_at_last_ack.unreachable);
+export function toleratedOutagesIn(row: Pick<QuorumResult, 'quorum' | 'parity_at_last_ack' | 'cut_off'>): number {
+  return toleratedOutages(row.quorum, followersOf(row) - row.parity_at_last_ack.unreachable - (row.cut_off ?? 0));
 }
 
 /** Returns the number of followers of the row's cluster, including those that were down. */

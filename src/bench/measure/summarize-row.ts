@@ -47,6 +47,7 @@ interface RowInput {
   /** True if messages were lost or a disk was slowed: the model has one network delay per follower, and neither of these. */
   readonly isBeyondModel: boolean;
   readonly parityAtLastAck: ParityTotals;
+  readonly cutOff?: QuorumResult['cut_off'];
   readonly parityMethod?: QuorumResult['parity_method'];
   /** Time from the last answer until all replicas were equal; null if that took too long. */
   readonly settleMs: Ms | null;
@@ -84,6 +85,7 @@ export function summarizeRow(run: RowInput): QuorumResult {
   const reordering = run.hasOwnTrace ? reorderingOf(run.samples, run.trace) : undefined;
   const failures = writes.filter((sample) => !sample.ok);
   const failuresByCode = Map.groupBy(failures, ({ error }) => error ?? 'unknown');
+  const cutOff = run.cutOff ? { cut_off: run.cutOff } : {};
   const figures = {
     quorum: run.quorum,
     ...requestCounts(writes),
@@ -118,8 +120,9 @@ export function summarizeRow(run: RowInput): QuorumResult {
     ...(reordering && { reordering }),
     parity_at_last_ack: run.parityAtLastAck,
     ...(run.parityMethod === undefined ? {} : { parity_method: run.parityMethod }),
+    ...cutOff,
     // The number of followers that may be down while writes still succeed.
-    may_be_away: toleratedOutagesIn({ quorum: run.quorum, parity_at_last_ack: run.parityAtLastAck }),
+    may_be_away: toleratedOutagesIn({ quorum: run.quorum, parity_at_last_ack: run.parityAtLastAck, ...cutOff }),
     settle_ms: run.settleMs,
     // The names of the percentiles that rest on too few samples to be reliable.
     thin: [

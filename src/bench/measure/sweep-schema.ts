@@ -92,6 +92,8 @@ const row = reads.extend({
   not_set: z.string().optional(),
   /** The earlier step of a scenario that has left the quorum of this row. */
   quorum_from: z.string().optional(),
+  /** The number of followers that responded to kvctl, but were partitioned from the leader; absent if there were none. */
+  cut_off: count.optional(),
   /** How many followers may fail before writes with this quorum stop; absent in runs of older versions. */
   may_be_away: count.optional(),
   /** From the last response until all replicas were in sync; null if they were not in time. Without a trace it is an upper bound. */

@@ -120,7 +120,7 @@ export function waitMetrics(figures: WaitMetrics): Lookup {
 }
 
 const HIGHER_WHEN_SLOW = [
-  ...['mean', 'avg', 'med', 'min', 'max', 'p', 'overhead', 'overhead_p99', 'replication', 'replication_p95'],
+  ...['mean', 'avg', 'med', 'median', 'min', 'max', 'p', 'overhead', 'overhead_p99', 'replication', 'replication_p95'],
   ...['settle', 'failed_max', 'gap', 'reads_mean', 'reads_p95', 'distance'],
 ];
 /** A read that is sent late is less often stale. */
@@ -150,7 +150,7 @@ export function idealMetrics(row: QuorumResult, trace: readonly WriteTrace[], of
     rate: offeredRate ?? (floorMs === 0 ? null : (row.writes_per_s * (row.avg_latency_ms ?? 0)) / floorMs),
   };
   return (name, argument) =>
-    (name === 'p' || name === 'med') && floors.length > 0 ? percentile(floors, argument ?? 50) : (figures[name] ?? null);
+    ['p', 'med', 'median'].includes(name) && floors.length > 0 ? percentile(floors, argument ?? 50) : (figures[name] ?? null);
 }
 
 /** Returns true if a faster machine could have met the threshold. No figure gets better than `ideal`, and a time without an end stays so. */

@@ -47,10 +47,12 @@ function latencyRows(
   const facts = tableFacts(sweeps, options);
   const rows = sweeps.flatMap(({ results }) => results);
   const hasUnreachable = facts.showsProtection && rows.some(({ parity_at_last_ack: { unreachable } }) => unreachable > 0);
+  const hasCutOff = facts.showsProtection && rows.some((row) => row.cut_off !== undefined);
   const hasOpenOutage = facts.isDisturbed && rows.some(({ gap }) => gap?.is_over === false);
   const notes = [
     ...(options.legend == null ? [] : [options.legend]),
     ...(hasUnreachable ? ['Unreachable followers are already subtracted from those that may be down.'] : []),
+    ...(hasCutOff ? ['Partitioned followers are already subtracted from those that may be down.'] : []),
     ...(hasOpenOutage ? [`${OPEN_MARK} no write succeeded from then until the load ended`] : []),
     ...remarks,
     ...thinLegend(rows),

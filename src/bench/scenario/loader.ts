@@ -34,7 +34,7 @@ export function loadScenario(text: string, overrides: readonly string[] = []): R
   if (!source.ok) return source;
   const where = (path: Path) => `${formatPath(path)} (${source.value.placeOf(path)})`;
   const parsed = scenarioSchema.safeParse(withUsualSpelling(withoutExtensions(source.value.data)), WITH_FIELDS);
-  const mistakes = [...(parsed.error?.issues ?? []).flatMap((issue) => explain(issue, source.value, [])), ...lostSelectors(source.value)];
+  const mistakes = [...explainAll(parsed.error?.issues ?? [], source.value, []), ...lostSelectors(source.value)];
   if (parsed.success && mistakes.length === 0) {
     const warnings = source.value
       .respelledNumbers()
@@ -59,10 +59,19 @@ function withoutExtensions(data: unknown): unknown {
 interface Mistake {
   readonly path: Path;
   readonly message: string;
+  /** The fields that an unknown one may stand for. */
+  readonly insteadOf?: readonly Path[];
 }
 
 type Issue = z.core.$ZodIssue;
 type UnionIssue = Extract<Issue, { code: 'invalid_union' }>;
+
+/** Leaves out a missing field if an unknown one stands in its place, because that is one mistake. */
+function explainAll(issues: readonly Issue[], source: YamlSource, base: Path): Mistake[] {
+  const mistakes = issues.flatMap((issue) => explain(issue, source, base));
+  const replaced = new Set(mistakes.flatMap(({ insteadOf = [] }) => insteadOf.map((path) => formatPath(path))));
+  return mistakes.filter(({ path }) => valueAt(source.data, path) !== undefined || !replaced.has(formatPath(path)));
+}
 
 function explain(issue: Issue, source: YamlSource, base: Path): Mistake[] {
   const path = [...base, ...(issue.path as (string | number)[])];
@@ -71,10 +80,7 @@ function explain(issue: Issue, source: YamlSource, base: Path): Mistake[] {
     // The step is a sweep with a mistake in it. Because a sweep has the member `load`, too, zod reports it as a load with an unknown
     // member.
     const isSweep = isStep(path) && issue.keys.includes('sweep');
-    if (isSweep)
-      return (STEPS.sweep.safeParse(withUsualSpelling(got), WITH_FIELDS).error?.issues ?? []).flatMap((inner) =>
-        explain(inner, source, path),
-      );
+    if (isSweep) return explainAll(STEPS.sweep.safeParse(withUsualSpelling(got), WITH_FIELDS).error?.issues ?? [], source, path);
     return issue.keys.map((key) => unknownField(path, key, got, issue.message.split(',')));
   }
   if (issue.code === 'invalid_union') return explainUnion(issue, source, path, got);
@@ -86,13 +92,20 @@ function explain(issue: Issue, source: YamlSource, base: Path): Mistake[] {
 }
 
 function unknownField(path: Path, key: string, holder: unknown, allowed: readonly string[]): Mistake {
-  const mistake = (hint: string): Mistake => ({ path: [...path, key], message: `unknown field ${JSON.stringify(key)}: ${hint}` });
+  const mistake = (hint: string, insteadOf: readonly string[] = []): Mistake => ({
+    path: [...path, key],
+    message: `unknown field ${JSON.stringify(key)}: ${hint}`,
+    insteadOf: insteadOf.map((field) => [...path, field]),
+  });
   const meant = meantField(key, allowed);
-  if (meant !== null) return mistake(`kvctl calls it ${meant}${exampleAt([...path, meant])}`);
+  if (meant !== null) return mistake(`kvctl calls it ${meant}${exampleAt([...path, meant])}`, [meant]);
   // YAML ends a text at a comma within { }, as in `{ delay: 0-1000,n2=5 }`.
   if (/^[\w.-]+=/.test(key) || (/^\d/.test(key) && valueAt(holder, [key]) === null))
     return mistake('a text with a comma needs quotes within { }, and a list is written [1, 3, 5]');
   const fields = `the fields here are ${allowed.filter((field) => field !== '$schema').join(', ')}`;
+  // If no field is known, the whole form was guessed, and an example shows the required fields.
+  const example = allowed.some((field) => valueAt(holder, [field]) !== undefined) ? '' : exampleAt(path);
+  if (example !== '') return mistake(`${fields}${example}`, allowed);
   return mistake(isStep(path) && key === 'expect' ? `${fields}. Thresholds are at the top level${exampleAt([key])}` : fields);
 }
 
@@ -123,11 +136,11 @@ function explainUnion(issue: UnionIssue, source: YamlSource, path: Path, got: un
       return [{ path, message: `expected ${one} of ${members.join(', ')}, got ${given}` }];
     }
     // The forms in the schema have the same order as these members.
-    return (issue.errors[members.indexOf(meant)] ?? []).flatMap((inner) => explain(inner, source, path));
+    return explainAll(issue.errors[members.indexOf(meant)] ?? [], source, path);
   }
   const best = issue.errors.toSorted((a, b) => misfit(a) - misfit(b))[0] ?? [];
   if (misfit(best) >= NO_FIT) return [{ path, message: `expected ${expectedBy(issue)}, got ${show(got)}${exampleAt(path)}` }];
-  return best.flatMap((inner) => explain(inner, source, path));
+  return explainAll(best, source, path);
 }
 
 /** Returns the members of which exactly one must be present and decides what the others may be; null if there are none at this place. */

@@ -27,6 +27,8 @@ test.each<[string, string, RegExp]>([
   ['aliases of aliases', `a: &a [x,x,x,x,x,x,x,x,x]\n${ALIASES}`, /^expected YAML with few and known aliases, got: Excessive alias count/],
   ['brackets without end', '['.repeat(20_000), /^line 1: expected YAML, got: /],
   ['a megabyte', 'x: 1\n'.repeat(2 ** 18), /^expected a file of at most 131072 characters, got 1310720$/],
+  ['a required field under another name', `${SMALLEST}  - parity: { wait: 10s }`, /^.*unknown field "wait": kvctl calls it within$/],
+  ['a key as the name of a field', `${SMALLEST}  - put: { greeting: hi }`, /^.*unknown field "greeting": .*`put: \{ key: a, value: 1 \}`$/],
   ['fifty mistakes', `${SMALLEST}${Array.from({ length: 50 }, (_, i) => `f${i}: 1\n`).join('')}`, /^(f\d+ .*\n){20}and 30 more mistakes$/],
 ])('%s is refused', (_name, text, message) => {
   expect(loadScenario(text)).toEqual({ ok: false, message: expect.stringMatching(message) });

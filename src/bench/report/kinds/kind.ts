@@ -45,6 +45,11 @@ export function missedExpectations({ expectations, verdict }: RunResult): Expect
   return expectations.filter(({ is_met: isMet, got }) => !isMet && (got !== null || verdict !== 'interrupted'));
 }
 
+const UNCOUNTED_LOSS: Line = {
+  text: "`lost` needs kvctl's own store, a fault during the load, and a leader after it: move the fault into `during`, or check a key with a `get` step",
+  tone: 'doubtful',
+};
+
 /** Returns one line for each threshold that is met, and one for each row that misses one. */
 export function expectationBlocks(result: RunResult): Block[] {
   const missed = new Set(missedExpectations(result));
@@ -62,6 +67,8 @@ export function expectationBlocks(result: RunResult): Block[] {
         }),
     ];
   });
+  if (result.kind === 'run' && [...missed].some(({ threshold, got }) => got === null && /\blost\b/.test(threshold)))
+    lines.push(UNCOUNTED_LOSS);
   return lines.length === 0 ? [] : [{ kind: 'list', title: 'Expectations', lines }];
 }
 

@@ -85,8 +85,11 @@ export function loadVerdict(result: RunResult, showsCaveats = true): Line | null
     return verdictLine(result, `${length} of ${count(expectations.length, 'expectation')} ${length === 1 ? 'is' : 'are'} not met`);
   }
   const rows = result.sweeps.flatMap(({ results }) => results);
-  const { length } = rows.filter(({ caveats }) => caveats.length > 0);
+  const doubted = rows.filter(({ caveats }) => caveats.length > 0);
+  const { length } = doubted;
   if (verdict !== 'inconclusive' || length === 0 || !showsCaveats || rows.some((row) => hasFailedWrites(row, result)))
     return verdictLine(result);
-  return verdictLine(result, `${count(length, 'mean')} ${length === 1 ? 'is' : 'are'} not reliable; the reason is below the latency table`);
+  const subject = count(length, doubted.every((row) => row.avg_latency_ms !== null) ? 'mean' : 'row');
+  const next = result.kind === 'run' ? 'to accept that, add `accept_inconclusive: true`' : 'the reason is below the latency table';
+  return verdictLine(result, `${subject} ${length === 1 ? 'is' : 'are'} not reliable; ${next}`);
 }

@@ -60,6 +60,8 @@ interface StateBefore {
 interface StateAfter {
   /** What other clients or a failover have changed during the load. */
   readonly changes: readonly Caveat[];
+  /** The followers that a partition separated from the leader when the load ended. */
+  readonly partitioned: readonly string[];
   /** Has an entry if a CPU quota slowed the load. */
   readonly throttling: readonly Caveat[];
   readonly readings: { readonly first: ReplicaReading; readonly final: FinalReading };
@@ -230,6 +232,7 @@ class RowMeasurement {
       othersBusy: after.busy.othersBusy,
       ...rowLocking(this.#context, this.#step),
       parityAtLastAck: parity.totals,
+      cutOff: parity.atLastAck.filter(({ node, status }) => status !== 'unreachable' && after.partitioned.includes(node)).length,
       parityMethod: parity.method,
       settleMs: parity.settleMs,
       isBeyondModel: this.#isBeyondModel,
@@ -299,10 +302,11 @@ async function readStateAfter(
   { settings, leaders, before, load }: Pick<Observations, 'settings' | 'leaders' | 'load'> & { readonly before: StateBefore },
 ): Promise<StateAfter> {
   const { cluster } = context;
+  const partitioned = partitionedFollowers(context, step, before);
   const unplannedChanges = async (): Promise<readonly Caveat[]> => {
     if (step.during.length > 0) return [];
     if (leaders.length > 1) return [{ code: 'leader_changed', nodes: leaders.slice(1) }];
-    return changesSince(cluster, settings, before.network).catch(() => []);
+    return changesSince(cluster, settings, before.network, context.control.faults.unavailable).catch(() => []);
   };
   // The requests are concurrent, because any wait would give the followers time to catch up before the first comparison.
   const [status, first, changes] = await Promise.all([
@@ -316,6 +320,7 @@ async function readStateAfter(
   const machine = await readMachineTimes(cluster);
   return {
     changes,
+    partitioned,
     throttling: throttlingBetween(before.machine, machine),
     readings: { first, final },
     busy: {
@@ -323,6 +328,17 @@ async function readStateAfter(
       othersBusy: othersBetween(before.machine, machine),
     },
   };
+}
+
+/** Only the leader knows the partitions that a running cluster had before the run. */
+function partitionedFollowers(
+  { cluster: { leader, followers }, control: { settings } }: StepContext,
+  { during }: MeasureStep,
+  { network }: StateBefore,
+): string[] {
+  const wasCut = (id: string): boolean => network.nodes[id]?.is_partitioned === true || network.nodes[id]?.one_way != null;
+  const isCut = (id: string): boolean => settings.isCut(leader.id, id) || settings.isCut(id, leader.id);
+  return followers.map(({ id }) => id).filter((id) => isCut(id) || (during.length === 0 && wasCut(id)));
 }
 
 function countAcknowledged(samples: readonly Sample[]): number {

@@ -50,10 +50,15 @@ export async function readRowSettings(cluster: ExperimentCluster, down: Readonly
   return { quorum, facts, delays, up };
 }
 
-/** Returns what another user has changed since these settings were in force. */
-export async function changesSince(cluster: ExperimentCluster, { quorum, up }: RowSettings, network: NetworkResponse): Promise<Caveat[]> {
+/** Returns what another user has changed since these settings were in force. `down` is as for `readRowSettings`. */
+export async function changesSince(
+  cluster: ExperimentCluster,
+  { quorum, up }: RowSettings,
+  network: NetworkResponse,
+  down: ReadonlySet<string>,
+): Promise<Caveat[]> {
   const [{ quorum: now, up: upNow }, networkNow] = await Promise.all([
-    readRowSettings(cluster),
+    readRowSettings(cluster, down),
     cluster.client.network(cluster.leader.url),
   ]);
   const returned = [...upNow.keys()].filter((id) => !up.has(id));

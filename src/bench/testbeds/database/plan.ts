@@ -104,6 +104,7 @@ const COMMIT_METRICS = [
   'mean',
   'avg',
   'med',
+  'median',
   'min',
   'max',
   'p',
