@@ -7,7 +7,13 @@ test('an error of the API carries its status, and says whether the write is cert
   for (const [code, { status, definite }] of Object.entries(API_ERRORS)) {
     const error = new KvctlError(code as ErrorCode, 'expected this, got that', { key: 'a' });
     expect([error.status, error.exitCode]).toEqual([status, 1]);
-    expect(errorBody.parse(error.toBody())).toEqual({ error: code, message: 'expected this, got that', definite, detail: { key: 'a' } });
+    expect(errorBody.parse(error.toBody())).toEqual({
+      next: [],
+      error: code,
+      message: 'expected this, got that',
+      definite,
+      detail: { key: 'a' },
+    });
   }
 });
 

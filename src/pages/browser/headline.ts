@@ -124,7 +124,7 @@ function noLeader({ cluster, feed, nowMs, source }: FactsOfCluster): PageHeadlin
       `${promotion.isForced ? 'acknowledged writes may be lost' : 'no acknowledged write is lost'}.`;
     return alarm(finding, `Promote another node${recovery === '' ? '' : `, or ${recovery}`}. ${risk}`);
   }
-  if (!steps.some((step) => step.kind === 'ask')) {
+  if (available < majorityOf(nodes.length) && !steps.some((step) => step.kind === 'ask')) {
     return alarm(
       finding,
       `${capitalised(recovery)}: only ${available} of ${nodes.length} nodes are available, too few to promote another leader.`,

@@ -30,7 +30,7 @@ export const GATEWAY_MUTANTS: readonly (Mutant & { readonly seed: number })[] = 
     ),
   },
   {
-    seed: 200,
+    seed: 1872,
     ...mutant('a change releases the claim of another', Leadership.prototype, 'release', function (right) {
       right(this.change);
     }),
