@@ -7,6 +7,7 @@ import { type Command, Option } from 'commander';
 import { promote } from '../../cluster/admin/change-settings.ts';
 import { diagnoseNodes } from '../../cluster/inspect/advice.ts';
 import { type Cluster, optionOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
+import { replacedDataOf } from '../../cluster/inspect/replaced-data.ts';
 import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
 import { quorumCaveat, traitsOf } from '../../databases/traits.ts';
 import { suggest } from '../../lib/suggested-command.ts';
@@ -73,7 +74,7 @@ export async function run(context: Context, options: PromoteOptions, selector: s
     table: () =>
       [
         outcome(paint),
-        ...(phase === 'open' ? [] : adviceOnCopies(answer, storeOf(cluster))),
+        ...(phase === 'open' ? [] : adviceOnCopies(answer, cluster)),
         ...(trouble === null ? [] : [paint('red', trouble.finding), trouble.advice]),
       ].join('\n'),
     json: answer,
@@ -82,18 +83,22 @@ export async function run(context: Context, options: PromoteOptions, selector: s
   for (const rollback of rollbacks) context.out.warn(rollback);
 }
 
-function adviceOnCopies({ dry_run: isDryRun, missing, responders }: PromoteResponse, store: StoreName): string[] {
-  const { title, copiesOldLeader } = traitsOf(store);
+function adviceOnCopies({ dry_run: isDryRun, missing, responders }: PromoteResponse, cluster: Cluster): string[] {
+  const { title, copiesOldLeader } = traitsOf(storeOf(cluster));
   if (!copiesOldLeader || isDryRun || missing.length === 0) return [];
   return [
     `${title}'s old primary follows only with a new copy of the data: ${suggest(`restart ${missing.join(',')}`)} makes one`,
+    ...missing
+      .flatMap((id) => replacedDataOf(cluster, id) ?? [])
+      .map((copy) => `that restart may replace the earlier data in ${copy}: move them elsewhere to keep them`),
     ...(responders.length === 1 ? ['while no follower runs, REPLICA_DATABASE_URL leads to the leader'] : []),
   ];
 }
 
 function fateOfLostWrites(cluster: Cluster): string {
-  const { hasGateway, successor } = traitsOf(storeOf(cluster));
+  const { hasGateway, successor, copiesOldLeader } = traitsOf(storeOf(cluster));
   if (!hasGateway) return `${suggest('list --rolled-back --node NODE')} shows what a node kept of them`;
+  if (cluster.target === 'compose' && copiesOldLeader) return `a node sets them aside when it rejoins, and ${suggest('logs')} shows where`;
   const isKept = cluster.target === 'local' && cluster.owner === undefined && successor !== 'elected';
   return isKept ? `a node sets them aside when it rejoins, and ${suggest('status')} shows where` : 'a node discards them when it rejoins';
 }

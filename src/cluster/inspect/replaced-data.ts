@@ -14,7 +14,7 @@ export function replacedDataOf(cluster: Cluster, node: string): string | null {
 }
 
 export function formatReplacedData(node: string, directory: string): string {
-  return `${node} may have had writes that the leader lacks; its earlier data are kept in ${directory}`;
+  return `${node} may have had writes that the leader lacks; its earlier data are kept in ${directory} until its next copy replaces them: move them elsewhere to keep them`;
 }
 
 /** Returns a warning for each copy, once. */

@@ -68,7 +68,7 @@ if [ -n "$theirs" ]; then
     until copy; do again || exit; done
     if [ -e "$PGDATA" ]; then
       rm -rf "$PGDATA.replaced" && mv "$PGDATA" "$PGDATA.replaced" || exit
-      echo "the earlier data of this node are kept in $PGDATA.replaced"
+      echo "the earlier data of this node are kept in $PGDATA.replaced until its next copy replaces them, as after any promotion that retires it: move them elsewhere to keep them"
     fi
     mv "$PGDATA.draft" "$PGDATA" || exit
   fi

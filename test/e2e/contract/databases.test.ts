@@ -52,16 +52,20 @@ function testReplacedData(database: Database): void {
     await cluster.must('heal');
     await cluster.must('promote', first, '--force');
     const copy = `${cluster.dataDirOf(leader)}.replaced`;
-    expect((await cluster.run('restart', leader, ...PATIENT)).marked).toContain('its earlier data are kept in');
+    expect((await cluster.run('restart', leader, ...PATIENT)).marked).toMatch(
+      /its earlier data are kept in \S+ until its next copy replaces them/,
+    );
     expect(await cluster.rowOf(leader)).toMatchObject({ replaced_data: copy });
     const remaining = database === 'redis' ? 'keys orders' : `select 1 from information_schema.tables where table_name = 'orders'`;
     expect(await cluster.execute(leader, remaining)).toEqual([]);
 
-    // Promotions that lose nothing do not replace the copy.
-    for (const id of [leader, first]) {
-      await cluster.must('promote', id);
-      await cluster.mend();
-    }
+    await cluster.must('promote', leader);
+    await cluster.mend();
+    const { marked } = await cluster.run('promote', first);
+    expect(marked).toContain(`${first} leads now`);
+    // PostgreSQL may log a record of its own before it stops, and is then set aside although no write was lost.
+    if (database === 'postgres') expect(marked).toMatch(/that restart may replace the earlier data in \S+\.replaced/);
+    else await cluster.mend();
     expect(await readCopy(database, copy)).toContain('order-17');
     await cluster.must('restart', leader, '--purge', ...PATIENT);
     expect(existsSync(copy)).toBe(false);
