@@ -1,6 +1,6 @@
 /** Says what to type if kvctl has not started the cluster: the command of Compose for its containers, or else --leader. */
 import type { Command } from 'commander';
-import { findComposeCluster, findComposeProject } from '../cluster/inspect/compose-cluster.ts';
+import { findComposeCluster, findComposeProjects } from '../cluster/inspect/compose-cluster.ts';
 import { resolveNodes } from '../cluster/inspect/resolve-nodes.ts';
 import { KvctlError } from '../lib/errors.ts';
 import { suggest } from '../lib/suggested-command.ts';
@@ -27,12 +27,15 @@ export async function composeAdvice(
   { purge, signal, follow }: LocalOptions,
   selectors: readonly string[] = [],
 ): Promise<string | null> {
-  const project = mayUseCompose(context) ? await findComposeProject(process.cwd()) : null;
-  if (project === null) return null;
+  const projects = mayUseCompose(context) ? await findComposeProjects(process.cwd()) : [];
+  const [project] = projects;
+  if (project === undefined) return null;
+  const findingOf = (name: string): string => `Compose has started cluster "${name}"`;
+  if (command === 'down')
+    return projects.map((each) => `${findingOf(each.name)}: stop it with \`${each.command} down${purge ? ' --volumes' : ''}\``).join('\n');
   const line = (...words: readonly string[]): string => `\`${[project.command, ...words].join(' ')}\``;
   const idsIn = (state: string): string[] => project.containers.filter(({ process }) => process === state).map(({ id }) => id);
-  const finding = `Compose has started cluster "${project.name}"`;
-  if (command === 'down') return `${finding}: stop it with ${line(purge ? 'down --volumes' : 'down')}`;
+  const finding = findingOf(project.name);
   const cluster = await findComposeCluster(process.cwd(), context.signal);
   if (cluster === null) {
     const start = line(idsIn('paused').length > 0 ? 'unpause' : 'start');

@@ -5,6 +5,7 @@
 
 import { observeNodes } from '../cluster/drivers/select-driver.ts';
 import { accessTo, type Cluster, discover, failoverMsOf, type RemoteCluster, reach } from '../cluster/inspect/cluster-ref.ts';
+import type { ComposeShape } from '../cluster/inspect/compose-cluster.ts';
 import { requireLeader, waitForLeader } from '../cluster/inspect/leader.ts';
 import type { Leadership } from '../cluster/inspect/leader-rules.ts';
 import { resolveNodes } from '../cluster/inspect/resolve-nodes.ts';
@@ -52,11 +53,11 @@ export function mayUseCompose({ isClusterNamed, clusterName }: Context): boolean
 const announced = new WeakSet<Context>();
 
 /** Returns the running containers of the Compose file in the current directory, and says so once; null if they are not to be used. */
-export async function composeClusterOf(context: Context, fits: (cluster: Cluster) => boolean = () => true): Promise<RemoteCluster | null> {
+export async function composeClusterOf(context: Context, fits?: (shape: ComposeShape) => boolean): Promise<RemoteCluster | null> {
   if (!mayUseCompose(context)) return null;
   const { findComposeCluster } = await import('../cluster/inspect/compose-cluster.ts');
-  const cluster = await findComposeCluster(process.cwd(), context.signal);
-  if (cluster === null || !fits(cluster)) return null;
+  const cluster = await findComposeCluster(process.cwd(), context.signal, fits);
+  if (cluster === null) return null;
   if (!announced.has(context)) context.out.note(`using the containers of Compose project "${cluster.name}"`);
   announced.add(context);
   return cluster;

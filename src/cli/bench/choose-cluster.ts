@@ -86,18 +86,24 @@ async function restoreFirst({ out }: Context, cluster: Cluster): Promise<void> {
 async function runningCluster(context: Context, options: ClusterChoiceOptions): Promise<Cluster | null> {
   if (context.remote !== null) return clusterOf(context);
   const state = readState(clusterPaths(context.clusterName));
-  if (state === null) return composeClusterOf(context, (cluster) => differencesOf(cluster, options).length === 0);
+  if (state === null) return composeClusterOf(context, (shape) => differencesOf({ ...shape, target: 'remote' }, options).length === 0);
   return (await isRunning(state)) ? state : null;
 }
 
-function differencesOf(cluster: Cluster, { followers, store, port, target: wanted }: ClusterChoiceOptions): string[] {
-  const { target, nodes } = cluster;
-  const firstPort = target === 'remote' ? undefined : nodes[0]?.port;
+interface ClusterShape {
+  readonly target: Cluster['target'];
+  readonly followers: number;
+  readonly store: string;
+  readonly firstPort?: number | undefined;
+}
+
+function differencesOf(cluster: ClusterShape, { followers, store, port, target: wanted }: ClusterChoiceOptions): string[] {
+  const { target, firstPort } = cluster;
   const found: string[] = [];
   if (wanted !== undefined && wanted !== target) found.push(`its target is ${target}, asked for ${wanted}`);
-  if (followers !== undefined && followers !== nodes.length - 1)
-    found.push(`it has ${count(nodes.length - 1, 'follower')}, asked for ${followers}`);
-  if (store !== undefined && store !== storeOf(cluster)) found.push(`its store is ${storeOf(cluster)}, asked for ${store}`);
+  if (followers !== undefined && followers !== cluster.followers)
+    found.push(`it has ${count(cluster.followers, 'follower')}, asked for ${followers}`);
+  if (store !== undefined && store !== cluster.store) found.push(`its store is ${cluster.store}, asked for ${store}`);
   if (port !== undefined && port !== firstPort) {
     found.push(firstPort === undefined ? '--port cannot be used with --leader' : `its first port is ${firstPort}, asked for ${port}`);
   }
@@ -105,8 +111,9 @@ function differencesOf(cluster: Cluster, { followers, store, port, target: wante
 }
 
 function requireFit(cluster: Cluster, options: ClusterChoiceOptions): void {
-  const { name, target } = cluster;
-  const found = differencesOf(cluster, options);
+  const { name, target, nodes } = cluster;
+  const firstPort = target === 'remote' ? undefined : nodes[0]?.port;
+  const found = differencesOf({ target, followers: nodes.length - 1, store: storeOf(cluster), firstPort }, options);
   if (found.length === 0) return;
   const leave = 'leave these options out to measure it as it is';
   const advice =

@@ -32,19 +32,33 @@ export function composeFileOfKvctl(directory: string): string | null {
   return FILES.map((name) => join(directory, name)).find(isOfKvctl) ?? null;
 }
 
-/** Returns null without that file, without containers of it, or without Docker. Throws `usage` if several projects run. */
-export async function findComposeProject(directory: string): Promise<UserProject | null> {
+/** Returns the projects that run, or else one that is stopped; none without that file, without containers of it, or without Docker. */
+export async function findComposeProjects(directory: string): Promise<UserProject[]> {
   const file = composeFileOfKvctl(directory);
-  if (file === null || !(process.env['PATH'] ?? '').split(delimiter).some((place) => existsSync(join(place, 'docker')))) return null;
+  if (file === null || !(process.env['PATH'] ?? '').split(delimiter).some((place) => existsSync(join(place, 'docker')))) return [];
   const { projectsOf } = await import('../drivers/compose/user-project.ts');
   const projects = await projectsOf(file).catch((error: unknown) => {
     if (error instanceof KvctlError) return [];
     throw error;
   });
   const running = projects.filter((project) => runningIn(project).length > 0);
-  if (running.length <= 1) return running[0] ?? projects[0] ?? null;
-  const choices = running.map((project) => `--leader ${runningIn(project)[0]?.url} for ${project.name}`);
-  throw new KvctlError('usage', `${running.length} projects of ${file} run: choose one with ${choices.join(', or ')}`);
+  return running.length > 0 ? running : projects.slice(0, 1);
+}
+
+/** What Docker's records say about a cluster, without a request to a node. */
+export interface ComposeShape {
+  readonly followers: number;
+  readonly store: string;
+  readonly failoverMs: number;
+}
+
+function shapeOf({ containers }: UserProject): ComposeShape {
+  const variable = (name: string): string => containers[0]?.environment.get(name)?.trim() ?? '';
+  return {
+    followers: variable('NODES').split(',').length - 1,
+    store: variable('STORE') || 'sqlite',
+    failoverMs: Number(variable('FAILOVER_MS')),
+  };
 }
 
 type RunningContainer = NodeContainer & { readonly url: string };
@@ -53,9 +67,18 @@ function runningIn({ containers }: UserProject): RunningContainer[] {
   return containers.filter((container): container is RunningContainer => container.process === 'running' && container.url !== null);
 }
 
-/** Returns null if no container runs. Throws `unreachable` if the containers do not respond at their ports. */
-export async function findComposeCluster(directory: string, signal: AbortSignal): Promise<RemoteCluster | null> {
-  const project = await findComposeProject(directory);
+/** Returns null if no project runs that fits. Throws `usage` if several do, and `unreachable` if the containers do not respond at their ports. */
+export async function findComposeCluster(
+  directory: string,
+  signal: AbortSignal,
+  fits: (shape: ComposeShape) => boolean = () => true,
+): Promise<RemoteCluster | null> {
+  const projects = (await findComposeProjects(directory)).filter((each) => fits(shapeOf(each)));
+  if (projects.length > 1) {
+    const choices = projects.map((each) => `--leader ${runningIn(each)[0]?.url} for ${each.name}`);
+    throw new KvctlError('usage', `${projects.length} projects of the Compose file run: choose one with ${choices.join(', or ')}`);
+  }
+  const [project = null] = projects;
   const running = project === null ? [] : runningIn(project);
   if (project === null || running.length === 0) return null;
   const { name, command, containers } = project;

@@ -17,7 +17,7 @@ import { examples, integer, pagePort, path, usage } from '../../cli/options/pars
 import { composeClusterOf } from '../../cli/target.ts';
 import { portTaken } from '../../cluster/drivers/ports.ts';
 import { type Cluster, discover, failoverMsOf } from '../../cluster/inspect/cluster-ref.ts';
-import { findComposeCluster } from '../../cluster/inspect/compose-cluster.ts';
+import { type ComposeShape, findComposeCluster } from '../../cluster/inspect/compose-cluster.ts';
 import { isRunning } from '../../cluster/inspect/liveness.ts';
 import { removeTemporary, up } from '../../cluster/lifecycle/up-down-restart.ts';
 import { DashboardFeed } from '../../cluster/model/dashboard-feed.ts';
@@ -200,9 +200,9 @@ async function chooseCluster(
     const cluster = await discover(remote);
     return { name: clusterName, isOwn: false, find: () => cluster };
   }
-  const fits = (cluster: Cluster): boolean => failoverMs === undefined || failoverMs === failoverMsOf(cluster);
+  const fits = (shape: ComposeShape): boolean => failoverMs === undefined || failoverMs === shape.failoverMs;
   const ofCompose = lesson === null && port === undefined ? await composeClusterOf(context, fits) : null;
-  if (ofCompose !== null) return { name: ofCompose.name, isOwn: false, find: followContainers(ofCompose, signal) };
+  if (ofCompose !== null) return { name: ofCompose.name, isOwn: false, find: followContainers(ofCompose, signal, fits) };
   const state = readState(clusterPaths(clusterName));
   if (lesson === null && state !== null && (await isRunning(state))) {
     if (failoverMs !== undefined && failoverMs !== failoverMsOf(state)) {
@@ -228,12 +228,12 @@ async function chooseCluster(
 }
 
 /** Returns the cluster as Docker last reported it, and asks again in the background, because containers are stopped and started. */
-function followContainers(first: Cluster, signal: AbortSignal): () => Cluster | null {
+function followContainers(first: Cluster, signal: AbortSignal, fits: (shape: ComposeShape) => boolean): () => Cluster | null {
   let latest: Cluster | null = first;
   let dueMs = 0;
   const refresh = async (): Promise<void> => {
     dueMs = Number.POSITIVE_INFINITY;
-    latest = await findComposeCluster(process.cwd(), signal).catch(() => null);
+    latest = await findComposeCluster(process.cwd(), signal, fits).catch(() => null);
     dueMs = performance.now() + CONTAINER_POLL_MS;
   };
   return () => {

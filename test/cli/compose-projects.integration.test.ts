@@ -1,0 +1,33 @@
+/** Projects of the Compose file that kvctl cannot use. A script reports them in place of Docker, and no node listens on their port. */
+import { cpSync, writeFileSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+import { expect, test } from 'vitest';
+import { packageRoot } from '#entry';
+import { freePorts } from '../cluster/sandbox.ts';
+import { Home } from './kvctl.ts';
+
+test.each([
+  ['two projects', ['one', 'two'], 'choose one with --leader'],
+  ['a project on another machine', ['one'], 'if Docker runs on another machine'],
+])('with %s, down names the command of Compose, and a bench of another cluster gets a temporary one', async (_, names, refusal) => {
+  using home = new Home();
+  const published = { HostIp: '127.0.0.1', HostPort: `${await freePorts(1)}` };
+  const containers = names.map((name) => ({
+    State: { Status: 'running', StartedAt: '2020-01-01T00:00:00Z' },
+    Config: {
+      Env: ['NODE_ID=n1', 'PORT=8000', 'NODES=n1=http://n1:8000,n2=http://n2:8000'],
+      Labels: { 'com.docker.compose.project': name, 'com.docker.compose.service': 'n1' },
+    },
+    NetworkSettings: { Ports: { '8000/tcp': [published] } },
+  }));
+  const script = `#!/bin/sh\nif [ "$1" = ps ]; then echo 'id\t${home.path}\tcompose.yaml'; else echo '${JSON.stringify(containers)}'; fi`;
+  writeFileSync(join(home.path, 'docker'), script, { mode: 0o755 });
+  cpSync(join(packageRoot, 'docker-compose.yml'), join(home.path, 'compose.yaml'));
+  const kvctl = (line: string) => home.kvctl(line.split(' '), { env: { PATH: `${home.path}${delimiter}${process.env['PATH']}` } });
+
+  const { exitCode, stdout } = await kvctl('down');
+  expect([exitCode, stdout.match(/(?<=compose -p )\w+(?= down)/g)]).toEqual([0, names]);
+  for (const option of ['--followers 2', '--store memory'])
+    expect(await kvctl(`bench ${option} --dry-run`)).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('temporary') });
+  expect((await kvctl('bench --followers 1 --dry-run')).stderr).toContain(refusal);
+});
