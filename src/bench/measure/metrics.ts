@@ -47,7 +47,7 @@ export const METRICS: readonly Metric[] = [
   { csv: 'p99_latency_ms', isOfReads: true, value: (row) => row.p99_latency_ms },
   { csv: 'p999_latency_ms', isOfReads: true, value: (row) => row.p999_latency_ms ?? null },
   { csv: 'max_latency_ms', names: ['max'], isLatency: true, value: (row) => row.max_latency_ms },
-  { csv: 'writes_per_s', names: ['rate'], needsWrites: true, value: (row) => row.writes_per_s },
+  { csv: 'writes_per_s', names: ['rate'], needsWrites: true, value: throughputIn },
   { csv: 'model_ms', names: ['model'], isLatency: true, value: (row) => row.model_ms },
   { csv: 'floor_ms', names: ['floor'], isLatency: true, value: (row) => row.floor_ms },
   {
@@ -91,7 +91,7 @@ export const METRICS: readonly Metric[] = [
   { csv: 'lost', names: ['lost'], value: (row) => row.lost ?? null },
   // 0 where the gap was not over, and would have been longer in a longer load.
   { csv: 'gap_is_over', value: (row) => (row.gap == null ? null : Number(row.gap.is_over)) },
-  { csv: 'may_be_away', value: (row) => row.may_be_away ?? toleratedOutagesIn(row) },
+  { csv: 'may_be_away', value: toleratedOutagesIn },
 ];
 
 /** Returns the row of the reads, whose metrics are among those of the writes. */
@@ -104,9 +104,19 @@ export function halfInterval({ ci95_ms: interval }: Pick<QuorumResult, 'ci95_ms'
   return interval === null ? null : (interval[1] - interval[0]) / 2;
 }
 
+/** Returns true for a row of an existing database whose writes succeeded, and whose times are left out. */
+export function isUntimed(row: QuorumResult): boolean {
+  return row.successes > 0 && row.avg_latency_ms === null;
+}
+
+/** Returns the writes per second; null if they are not known. The member of the row is always a number. */
+export function throughputIn(row: QuorumResult): number | null {
+  return isUntimed(row) ? null : row.writes_per_s;
+}
+
 /** Returns how many more followers can fail without stopping writes. */
-export function toleratedOutagesIn(row: Pick<QuorumResult, 'quorum' | 'parity_at_last_ack' | 'cut_off'>): number {
-  return toleratedOutages(row.quorum, followersOf(row) - row.parity_at_last_ack.unreachable - (row.cut_off ?? 0));
+export function toleratedOutagesIn(row: Pick<QuorumResult, 'quorum' | 'parity_at_last_ack' | 'cut_off' | 'may_be_away'>): number {
+  return row.may_be_away ?? toleratedOutages(row.quorum, followersOf(row) - row.parity_at_last_ack.unreachable - (row.cut_off ?? 0));
 }
 
 /** Returns the number of followers of the row's cluster, including those that were down. */

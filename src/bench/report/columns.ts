@@ -1,5 +1,5 @@
 /** The one list of columns for the tables of loads. To add a column, add an entry that names the tables in which it appears. */
-import { halfInterval, toleratedOutagesIn } from '../measure/metrics.ts';
+import { halfInterval, throughputIn, toleratedOutagesIn } from '../measure/metrics.ts';
 import type { QuorumTradeoffs } from '../measure/result-schema.ts';
 import { percent, signed } from './format.ts';
 import type { SweptRow } from './sweep.ts';
@@ -87,7 +87,7 @@ const COLUMNS: readonly Column[] = [
   { heading: 'p99', ...percentile('p99_latency_ms'), tables: ['latency', 'reads'], priority: 'medium', isBrief: true },
   { heading: 'p99.9', ...percentile('p999_latency_ms'), tables: ['details', 'reads'], priority: 'wide' },
   { heading: 'max', ...MS, tables: ['details'], priority: 'wide', value: of((row) => row.max_latency_ms) },
-  { heading: 'writes', ...COUNT, unit: '/s', tables: ['latency'], priority: 'medium', value: of((row) => row.writes_per_s) },
+  { heading: 'writes', ...COUNT, unit: '/s', tables: ['latency'], priority: 'medium', value: of(throughputIn) },
   {
     heading: 'increase',
     ...MS,

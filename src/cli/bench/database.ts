@@ -72,7 +72,7 @@ async function run(context: Context, options: DatabaseRequest): Promise<number> 
   const { found, levels } = await inspect(address);
   if (!isForecast) requireWritable(found);
   const planned = planDatabase({ found, load, seed, rows: rowsOf(found, options), levels, initialWarmUp: options.initialWarmUp });
-  const limited = withLimits(planned, options.failOn, (threshold) => subjectsOf(found, planned, threshold));
+  const limited = withLimits(planned, options.failOn, (threshold) => subjectsOf(found, planned, threshold, options.quorums ?? []));
   const unmeasured = (found.topology?.replicas ?? []).slice(found.replicas.length).map((replica) => ({ ...replica, isOptional: true }));
   // Zones of hidden replicas cannot be checked. The output names what hides them, and has no setting.
   const zones = found.hidesReplicas ? undefined : options.zones;

@@ -10,6 +10,7 @@ import {
   rowsOfSamples,
   rowsOfTrials,
 } from '../../bench/measure/compare-runs.ts';
+import { isUntimed } from '../../bench/measure/metrics.ts';
 import { classify } from '../../bench/report/classify.ts';
 import { comparisonSentence, comparisonTable, parityComparisonSentence, parityComparisonTable } from '../../bench/report/comparison.ts';
 import { markdownTable } from '../../bench/report/formats/markdown.ts';
@@ -137,7 +138,9 @@ function comparabilityWarnings(
 ): string[] {
   const unmatched = own.filter(({ row }) => !others.some((other) => other.row === row));
   const missing = unmatched.length === 0 ? [] : [`the other run lacks ${listRowNames(unmatched)}`];
-  return [...saved.remarks, ...missing].map((remark) => `${name}: ${remark}`);
+  const untimed = saved.result.sweeps.flatMap(({ results }) => results.filter(isUntimed));
+  const skipped = untimed.length === 0 ? [] : [`not compared, because not timed: ${listRowNames(untimed)}`];
+  return [...saved.remarks, ...missing, ...skipped].map((remark) => `${name}: ${remark}`);
 }
 
 /** Returns the reasons for which rows of the runs are unreliable. One that both runs have in the same rows is given once. */

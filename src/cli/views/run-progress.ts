@@ -157,7 +157,7 @@ function endingOf(step: PlannedStep, text: string, result: RunResult): Ending {
 }
 
 function summaryOf(label: string, row: QuorumResult): string {
-  if (row.avg_latency_ms === null) return `${label}: no write succeeded`;
+  if (row.avg_latency_ms === null) return `${label}: ${row.successes === 0 ? 'no write succeeded' : 'not timed'}`;
   const failed = row.fails === 0 ? '' : `, ${row.fails} failed`;
   return `${label}: mean ${formatMs(row.avg_latency_ms)}, ${row.writes_per_s.toFixed(1)} writes/s${failed}`;
 }

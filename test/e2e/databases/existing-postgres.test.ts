@@ -157,6 +157,36 @@ test('a distant kvctl measures the present setting, applies limits to it, and ti
   expect(stdout).not.toMatch(/recommend/i);
 });
 
+test('a quorum that was asked for and cannot be timed fails a limit, and has no throughput', async () => {
+  using route = await twoWayLink(server.port, 10);
+  const load = ['--writes', '3', '--initial-warmup', '0', '--quorums', '1'];
+  const { stdout, stderr, exitCode } = await bench(urlOf('bench', route.port), ...load, '--expect', 'mean<60000', '-o', 'csv');
+  expect([exitCode, resultOf().expectations.filter(({ is_met }) => !is_met)]).toMatchObject([99, [{ step: 'quorum=1' }]]);
+  expect(stderr).not.toContain('no write succeeded');
+  const [heading = [], , untimed] = stdout.split('\n').map((line) => line.split(','));
+  expect(untimed?.[heading.indexOf('writes_per_s')]).toBe('');
+  expect(await home.kvctl(['compare', 'latest', 'latest'])).toMatchObject({
+    exitCode: 0,
+    stdout: expect.stringContaining('quorum=0'),
+    stderr: expect.stringContaining('not timed: quorum=1'),
+  });
+});
+
+test('Ctrl-C before the first write was followed calls no standby silent', async () => {
+  const far = server.links[1]!;
+  far.isCut = true;
+  onTestFinished(() => {
+    far.isCut = false;
+  });
+  const child = home.start(['bench', '--database', urlOf(), '--duration', '60s', '-o', 'json'], { env: { PGPASSWORD: PASSWORD } });
+  const ended = finished(child);
+  await isWriting();
+  child.kill('SIGINT');
+  const { stdout } = await ended;
+  expect(JSON.parse(stdout), stdout).toHaveProperty('database.topology.replicas.1.name', 'near');
+  expect(JSON.parse(stdout)).not.toHaveProperty('database.topology.replicas.1.is_silent');
+});
+
 test('a standby that stores nothing is no spare', async () => {
   await waitFor('ANY 1 (near, far)');
   const far = server.links[1]!;

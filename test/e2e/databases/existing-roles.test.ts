@@ -39,6 +39,6 @@ test('a learner of etcd does not count for the majority', async (ctx) => {
 
   const { stdout, stderr } = await home.kvctl(['bench', '--database', `http://127.0.0.1:${etcd.ports[0]}`, '--writes', '5', '-o', 'json']);
   // With four voters, a write would wait for two followers.
-  expect(JSON.parse(stdout).results, stderr).toMatchObject([{ quorum: 1, successes: 5 }]);
+  expect(JSON.parse(stdout).results, stderr).toMatchObject([{ quorum: 1, successes: 5, may_be_away: 1 }]);
   expect(JSON.parse(stdout).database.replicas).toHaveLength(2);
 });

@@ -1,5 +1,5 @@
 /** Bar charts of throughput, of the state of the replicas at the last answer, and of how long no write succeeded. */
-import { followersOf } from '../../measure/metrics.ts';
+import { followersOf, isUntimed } from '../../measure/metrics.ts';
 import { figure, ms } from '../format.ts';
 import { PARAMETERS, type SweptRow, workloadText } from '../sweep.ts';
 import { type Facts, NEARLY_EQUAL } from '../sweep-analysis.ts';
@@ -10,11 +10,12 @@ import { type ChartSpec, COLOR, COLORS, type Panel, TEXT, UPRIGHT_TITLE } from '
 const MIN_WORDED_BAR = 66;
 
 export function throughput(facts: Facts): Panel {
-  const bars = facts.rows.map(({ x, writes_per_s: rate }) => ({ x, height: rate, text: figure(rate), color: COLORS.measured }));
+  const textOf = (row: SweptRow): string => (isUntimed(row) ? '-' : figure(row.writes_per_s));
+  const bars = facts.rows.map((row) => ({ x: row.x, height: row.writes_per_s, text: textOf(row), color: COLORS.measured }));
   return {
     title: throughputFinding(facts),
     subtitle: [workloadText(facts.result)],
-    alt: altOf('Acknowledged writes per second', facts, (row) => figure(row.writes_per_s)),
+    alt: altOf('Acknowledged writes per second', facts, textOf),
     draw: (width) => barChart(facts, width, bars, 'acknowledged writes per second'),
   };
 }

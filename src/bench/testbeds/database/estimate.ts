@@ -56,7 +56,7 @@ export function estimate({ database, writes: all, isConcurrent }: Observation, {
     : unknown(doubt);
 }
 
-/** Returns the row with its numbers of requests, and without any figure that follows from their times. */
+/** Returns the row with its numbers of requests, and without any figure that follows from their times (`isUntimed`). */
 export function withoutTimes(row: QuorumResult): QuorumResult {
   return {
     ...row,

@@ -116,8 +116,16 @@ const COMMIT_METRICS = [
   'reads_p95',
 ];
 
-/** Returns the steps to which a limit applies that names none: those that have its metrics, including the commits of the present setting. */
-export function subjectsOf(found: FoundDatabase, { steps }: DatabasePlan, threshold: Threshold): readonly string[] {
+/**
+ * Returns the steps to which a limit applies that names none: those that have its metrics, including the commits of the present setting.
+ * @param named the quorums that the user asked for, which fail a limit if they lack its metrics
+ */
+export function subjectsOf(
+  found: FoundDatabase,
+  { steps }: DatabasePlan,
+  threshold: Threshold,
+  named: readonly number[],
+): readonly string[] {
   const usesOnly = (names: readonly string[]): boolean => {
     const used: string[] = [];
     judge(threshold, (name) => used.push(name));
@@ -126,7 +134,7 @@ export function subjectsOf(found: FoundDatabase, { steps }: DatabasePlan, thresh
   const present = found.topology?.present;
   const isSubject = ({ method, value, quorum }: DatabaseStep): boolean => {
     if (method === 'level') return present !== undefined && value === measuredLevelOf(present) && usesOnly(COMMIT_METRICS);
-    return basisOf(found, quorum) !== 'none' || usesOnly(COUNTS);
+    return named.includes(quorum) || basisOf(found, quorum) !== 'none' || usesOnly(COUNTS);
   };
   // A limit without any row would look like a success.
   return steps.filter(steps.some(isSubject) ? isSubject : ({ method }) => method !== 'level').map(({ step }) => step);

@@ -41,8 +41,8 @@ interface Findings extends Observation {
   readonly levels: readonly Level[];
   /** By quorum, for the fastest of all replicas. */
   readonly rows: ReadonlyMap<number, SettingLatency>;
-  /** The ids of the replicas that had the last write which was followed to all of them. */
-  readonly storing: readonly string[];
+  /** The ids of the replicas that had the last write which was followed to all of them. Null if none was, as on etcd. */
+  readonly storing: readonly string[] | null;
   readonly review: Review;
 }
 
@@ -50,7 +50,8 @@ interface Findings extends Observation {
 export function withDatabase(result: RunResult, plan: DatabasePlan, findings: Findings): RunResult {
   const { rows, levels, review, storing } = findings;
   const database = databaseResult(plan, findings);
-  const spares = storing.filter((id) => !review.stopped.some((each) => each.id === id)).length;
+  const candidates = storing ?? database.replicas.map(({ id }) => id);
+  const spares = candidates.filter((id) => !review.stopped.some((each) => each.id === id)).length;
   const revised = (row: QuorumResult): QuorumResult => ({
     ...(rows.get(row.quorum)?.ms === null ? withoutTimes(row) : row),
     may_be_away: Math.max(0, spares - row.quorum),
@@ -74,7 +75,7 @@ function databaseResult(plan: DatabasePlan, findings: Findings): DatabaseResult 
   const quorums = plan.steps.filter(({ method }) => method !== 'level').map(({ quorum }) => quorum);
   const held = quorums.filter((quorum) => quorum > 0).map((quorum) => ({ quorum, shares: heldAt(timed, quorum) }));
   const topology = database.found.topology && completed(database.found.topology, plan, findings);
-  const notApplying = (findings.review.notApplying ?? []).filter((id) => findings.storing.includes(id));
+  const notApplying = (findings.review.notApplying ?? []).filter((id) => findings.storing?.includes(id));
   return {
     address,
     version,
@@ -132,7 +133,7 @@ function completed(
   const stateOf = (id: string): Partial<TopologyReplica> => {
     if (review.stopped.some((each) => each.id === id)) return { condition: 'not connected' };
     const isFollowed = database.found.replicas.some((each) => each.id === id);
-    if (isFollowed ? !storing.includes(id) : review.notStoring?.includes(id)) return { is_silent: true };
+    if (isFollowed ? storing !== null && !storing.includes(id) : review.notStoring?.includes(id)) return { is_silent: true };
     return review.notApplying?.includes(id) ? { condition: 'not applying' } : {};
   };
   return {

@@ -45,8 +45,8 @@ export class DatabaseTestbed implements Testbed {
   /** The writes that waited for no replica, with the time until each replica had stored them. */
   #observedWrites: readonly ObservedWrite[] = [];
   readonly #rows = new Map<number, SettingLatency>();
-  /** The replicas that had the last write which was followed to all of them. */
-  #storing: readonly string[] = [];
+  /** The replicas that had the last write which was followed to all of them; null until one was. */
+  #storing: readonly string[] | null = null;
   /** Null until the run may have written. */
   #review: Review | null = null;
   #writeCount = 0;
@@ -157,8 +157,8 @@ export class DatabaseTestbed implements Testbed {
   }
 
   async #readLags(isStored: boolean, count?: number): Promise<Lags> {
-    if (!isStored) return new Map();
-    const lags: Lags = (await this.#database.lags?.(this.#signal, count)) ?? new Map();
+    if (!isStored || this.#database.lags === undefined) return new Map();
+    const lags = await this.#database.lags(this.#signal, count);
     if (count === undefined && !this.#signal.aborted) this.#storing = [...lags.keys()].filter((id) => lags.get(id) !== null);
     return lags;
   }
