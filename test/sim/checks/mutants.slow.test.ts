@@ -9,13 +9,22 @@ const SEEDS = 200;
 /** Where the search begins for mistakes that few seeds show. For the others it begins with 1. */
 const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'what comes while the candidate stores what it has is taken for stored': 48,
-  'all nodes that miss their leader look around at the same moment': 180,
+  'all nodes that miss their leader look around at the same moment': 193,
   'a node that has restarted is taken for complete': 46,
-  'a lost record is not sent again': 50,
-  "a birth's fence counts all nodes that respond": 97,
-  'candidates are compared by seq alone, whatever epoch they reached': 48,
+  'a lost record is not sent again': 55,
+  "a birth's fence counts all nodes that respond": 127,
+  'candidates are compared by seq alone, whatever epoch they reached': 58,
   'who promised an epoch to the one who lost refuses the one who won it': 101,
   'a write after a forced lower quorum reports no risk': 16,
+  'another incarnation is not forgotten': 49,
+  'a stranger keeps a blank node from being filled': 49,
+  'one responder fewer is taken for enough': 84,
+  'a node has no commit mark': 27,
+  'the smallest need is forgotten at the opening': 84,
+  'what is above the boundary is rolled back, not what the lineage lacks': 116,
+  'a node takes over although the others hear the leader': 15,
+  'a leader that shuts down waits until every follower has everything': 140,
+  'a change that some nodes have stored is reported as refused for certain': 35,
 };
 const OPTIONS = { events: DEFAULT_EVENTS, followers: null, faults: null };
 
