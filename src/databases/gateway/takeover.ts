@@ -106,9 +106,11 @@ export class Takeover {
     const isPlanned = source === this.#oldPrimary;
     const why = (await this.#whyNotReplaying(candidate)) ?? (isPlanned ? null : await this.#whyNotReplaying(source));
     if (why !== null) throw this.#notPromotedError(why);
-    const [id, other] = servers.idsOf([candidate, source]);
-    const advice = isPlanned ? 'ask again' : `ask again, or promote ${other}`;
-    throw new KvctlError('not_open', `expected ${id} to receive in time what only ${other} has: ${advice}`);
+    const other = servers.idOf(source);
+    const finding = `expected ${servers.idOf(candidate)} to receive in time what only ${other} has`;
+    if (isPlanned) throw new KvctlError('not_open', `${finding}: ask again`);
+    const next = [[{ kind: 'promote', nodes: other, isForced: !assessment.isLossless }]] as const;
+    throw new KvctlError('not_open', { finding, next, message: `${finding}: ask again, or promote ${other}` });
   }
 
   /** Returns once the candidate has applied what it has received, because the commit cannot be undone. */
