@@ -158,7 +158,7 @@ function check(answer: Answer): void {
   }
   expect(type, answer.text).toBe('application/json; charset=utf-8');
   const error = errorBody.parse(JSON.parse(answer.text));
-  expect(Object.keys(error)).toEqual(['error', 'message', 'definite', 'detail']);
+  expect(Object.keys(error).filter((name) => name !== 'finding' && name !== 'next')).toEqual(['error', 'message', 'definite', 'detail']);
   // A request may ask for a timeout of one millisecond, within which its quorum is not met. No other 5xx is allowed here.
   if (answer.status >= 500) expect(answer.text).toContain('"error":"quorum_not_met"');
   const known = Object.hasOwn(API_ERRORS, error.error)

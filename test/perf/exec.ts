@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import { median } from './cluster.ts';
+import { median, withRange } from './cluster.ts';
 import { kvctl } from './command.ts';
 
 const ROUNDS = 7;
@@ -55,7 +55,7 @@ try {
     debian.push((await execa('pg_virtualenv', ['true'])).durationMs);
   }
   const [ownMs, debianMs] = [median(own), median(debian)];
-  console.log(`kvctl exec ${ownMs.toFixed(0)} ms, pg_virtualenv ${debianMs.toFixed(0)} ms: ratio ${(ownMs / debianMs).toFixed(2)}`);
+  console.log(`kvctl exec ${withRange(own, 0)} ms, pg_virtualenv ${withRange(debian, 0)} ms: ratio ${(ownMs / debianMs).toFixed(2)}`);
   for (const engine of ['postgres', 'mariadb', 'redis'])
     for (const lag of WAYS_TO_LAG) {
       const { stdout } = await exec(['--engine', engine, ...lag], process.execPath, '--input-type=module', '--eval', WRITING);

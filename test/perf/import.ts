@@ -8,7 +8,7 @@ import { parseArgs } from 'node:util';
 import { execaNode } from 'execa';
 import { packageRoot } from '#entry';
 import { clusterPaths } from '../../src/cluster/state/paths.ts';
-import { median, WRITE_CONNECTIONS, withCluster } from './cluster.ts';
+import { WRITE_CONNECTIONS, withCluster, withRange } from './cluster.ts';
 import { kvctlWriter, requirePrograms } from './writers.ts';
 
 const WARM_SECONDS = 10;
@@ -37,7 +37,7 @@ await withCluster({ followers: 5, quorum: 3, delay: '0' }, async ({ state, leade
     }
   }
   for (const [checkout, own] of Map.groupBy(rounds, (each) => each.checkout)) {
-    const [rate, ratio] = [median(own.map((each) => each.rate)), median(own.map((each) => each.rate / each.reference))];
-    console.log(`${checkout}: ${rate.toFixed(0)} keys/s, ${ratio.toFixed(2)} of wrk`);
+    const [rates, ratios] = [own.map((each) => each.rate), own.map((each) => each.rate / each.reference)];
+    console.log(`${checkout}: ${withRange(rates, 0)} keys/s, ${withRange(ratios, 2)} of wrk`);
   }
 });

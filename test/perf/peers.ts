@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { down, up } from '../../src/cluster/lifecycle/up-down-restart.ts';
 import { parseSpec } from '../../src/cluster/spec/spec.ts';
-import { median, withCleanup } from './cluster.ts';
+import { withCleanup, withRange } from './cluster.ts';
 import { startDatabase } from './databases.ts';
 import { etcdWriter, kvctlWriter, postgresWriter, redisWriter, requirePrograms, type Writer } from './writers.ts';
 
@@ -80,16 +80,16 @@ async function start(system: string): Promise<Writer> {
   return system === 'etcd' ? etcdWriter(directory, database) : postgresWriter(directory, database);
 }
 
-/** Prints the median over the rounds, and behind the databases how much more kvctl took, as the median of the ratios of each round. */
+/** Prints the rates of the rounds, and then the ratios of kvctl to the databases in each round. */
 function print(systems: readonly string[], rates: ReadonlyMap<string, readonly number[]>): void {
-  const write = (cells: readonly string[]) => process.stdout.write(`${cells.map((cell) => cell.padStart(12)).join('')}\n`);
+  const write = (cells: readonly string[]) => process.stdout.write(`${cells.map((cell) => cell.padStart(21)).join('')}\n`);
   write(['connections', ...sizes.map(String)]);
-  const cellsOf = (cell: (size: number) => number, digits: number) => sizes.map((size) => cell(size).toFixed(digits));
+  const cellsOf = (cell: (size: number) => readonly number[], digits: number) => sizes.map((size) => withRange(cell(size), digits));
   const of = (system: string, size: number) => rates.get(`${system} ${size}`) ?? [];
-  for (const system of systems) write([system, ...cellsOf((size) => median(of(system, size)), 0)]);
+  for (const system of systems) write([system, ...cellsOf((size) => of(system, size), 0)]);
   for (const [ours, theirs] of COMPARED) {
     if (!systems.includes(ours) || !systems.includes(theirs)) continue;
-    const ratio = (size: number) => median(of(ours, size).map((rate, round) => rate / (of(theirs, size)[round] as number)));
+    const ratio = (size: number) => of(ours, size).map((rate, round) => rate / (of(theirs, size)[round] as number));
     process.stdout.write(`${ours} as a multiple of ${theirs}:\n`);
     write(['', ...cellsOf(ratio, 2)]);
   }
