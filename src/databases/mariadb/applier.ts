@@ -15,6 +15,8 @@ const START = 'start slave sql_thread';
 
 export class Applier {
   readonly #connect: () => Promise<Connection>;
+  /** It stays open, because each catch-up ends with a stop. */
+  #helper: Connection | null = null;
   #isHeld = false;
   #isStopping = false;
 
@@ -35,8 +37,13 @@ export class Applier {
     const state = await applierStateOf(server);
     if (!isHeld && state === 'stopped') await server.query(START);
     if (!isHeld || state !== 'running') return;
-    const stopped = this.#stop(await this.#connect());
+    if (!this.#helper?.isOpen) this.#helper = await this.#connect();
+    const stopped = this.#stop(this.#helper);
     while ((await within(POLL_MS, stopped)) === null) if ((await blockingSessions(server)).length > 0) return;
+  }
+
+  close(): void {
+    this.#helper?.close();
   }
 
   async #stop(helper: Connection): Promise<void> {
@@ -49,7 +56,6 @@ export class Applier {
       } while (this.#isHeld);
     } finally {
       this.#isStopping = false;
-      helper.close();
     }
   }
 }

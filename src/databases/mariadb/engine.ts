@@ -238,6 +238,7 @@ export class MariadbEngine implements Engine {
   }
 
   close(): void {
+    for (const applier of this.#appliers) applier.close();
     this.#connections.close();
   }
 
