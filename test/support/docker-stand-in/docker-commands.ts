@@ -111,7 +111,12 @@ export const DOCKER_COMMANDS: Readonly<Record<string, Handler<Engine>>> = {
   inspect: read({ format: VALUE }, (engine, { format }, ids) =>
     ids.map((id) => {
       const { state, exitCode, program } = engine.container(id);
-      return fill(format, { '.State.Status': state, '.State.ExitCode': exitCode, '.State.OOMKilled': program?.isOutOfMemory ?? false });
+      return fill(format, {
+        'json .State': JSON.stringify({ Status: state }),
+        '.State.Status': state,
+        '.State.ExitCode': exitCode,
+        '.State.OOMKilled': program?.isOutOfMemory ?? false,
+      });
     }),
   ),
   stats: read({ 'no-stream': FLAG, format: VALUE }, (engine, { format }, ids) =>
