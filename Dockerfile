@@ -30,9 +30,8 @@ ENV NODE_ENV=production HOST=0.0.0.0 DATA_DIR=/data
 USER node
 WORKDIR /app
 EXPOSE 8000
-# Failures in the first two minutes do not count: until then a node may be starting. docker/health says why it paces itself. At other times:
-# docker exec CONTAINER /app/health
-HEALTHCHECK --start-period=2m --interval=2s --timeout=310s --retries=1 CMD ["/app/health", "--pace", "300"]
+# A check costs the engine some 0.2 s of a core, so a shorter interval would disturb benchmarks. Failures of a starting node do not count.
+HEALTHCHECK --start-period=2m --interval=30s --timeout=10s --retries=2 CMD ["/app/health"]
 ENTRYPOINT ["/usr/local/bin/tini", "--"]
 CMD ["node", "--disable-warning=ExperimentalWarning", "/app/node/main.js"]
 

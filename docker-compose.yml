@@ -10,6 +10,8 @@
 
 x-node: &node
   image: "${KVCTL_IMAGE:-kvctl-node}"
+  # n1 builds or pulls the image for all nodes.
+  pull_policy: never
   # A killed node stays down, so that its absence can be observed.
   restart: "no"
   mem_limit: "${NODE_MEMORY:-1g}"
@@ -56,6 +58,7 @@ x-environment: &environment
 services:
   n1:
     <<: *node
+    pull_policy: missing
     # Only one service builds the image that all use: builders that make six of one name at once can collide.
     build:
       context: .

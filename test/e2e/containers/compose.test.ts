@@ -102,7 +102,7 @@ describe('a cluster of containers', () => {
     expect(docker('exec', '--env', 'PORT=8001', containerOf('n2'), '/app/health').exitCode).toBe(1);
   });
 
-  test('shows a node that hangs as unhealthy, and as healthy when it answers again', async () => {
+  test('becomes healthy, and fails its health check while the node hangs', async () => {
     const health = () => docker('inspect', '--format', '{{.State.Health.Status}}', containerOf('n2')).stdout;
     // The first process of the container has the same command line.
     const signal = (name: string) =>
@@ -115,11 +115,12 @@ describe('a cluster of containers', () => {
         [[ $each != /proc/1 && $(tr '\\0' ' ' <$each/cmdline) == node*main.js* ]] && kill -${name} "\${each#/proc/}"
       done; true`,
       );
-    await until('n2 is healthy', () => health() === 'healthy', 30_000, 500);
+    await until('n2 is healthy', () => health() === 'healthy', 90_000, 500);
+    const [, ...check] = JSON.parse(docker('inspect', '--format', '{{json .Config.Healthcheck.Test}}', containerOf('n2')).stdout);
     signal('STOP');
-    await until('n2 is unhealthy', () => health() === 'unhealthy', 60_000, 500);
+    const whileHanging = docker('exec', containerOf('n2'), ...check).exitCode;
     signal('CONT');
-    await until('n2 is healthy again', () => health() === 'healthy', 30_000, 500);
+    expect([whileHanging, docker('exec', containerOf('n2'), ...check).exitCode]).toEqual([1, 0]);
   });
 
   test('has followers that name the leader by a URL that is one outside, too', async () => {

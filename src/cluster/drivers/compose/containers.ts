@@ -4,7 +4,6 @@
  */
 import { closeSync } from 'node:fs';
 import { openForAppending } from '../../../io/private-files.ts';
-import { until } from '../../../io/wait.ts';
 import type { ClusterState, NodeState, ObservedNode, ProcessState } from '../../state/state-file.ts';
 import { docker } from './docker.ts';
 
@@ -13,8 +12,6 @@ export const ASK_MS = 15_000;
 /** Time limit of a call that changes a group of containers, in ms. */
 export const CHANGE_MS = 60_000;
 const LOGS_MS = 60_000;
-/** How long a new container may take to reach its long health check. */
-const HEALTH_POLLING = { withinMs: 15_000, everyMs: 200 };
 
 export const PROJECT_LABEL = 'com.docker.compose.project';
 export const VOLUME_LABEL = 'com.docker.compose.volume';
@@ -62,17 +59,6 @@ export async function exitOf(id: string): Promise<{ exitCode: number } | null> {
   const text = await docker(['inspect', '--format', '{{.State.Status}} {{.State.ExitCode}}', id], { timeoutMs: ASK_MS });
   const [status, exitCode] = text.split(' ');
   return status === 'exited' || status === 'dead' ? { exitCode: Number(exitCode) } : null;
-}
-
-/**
- * Returns when no health check is about to start, because Docker can hang for good if it pauses a container at that moment. After its
- * first seconds, a healthy node has one check that sleeps for minutes (docker/health). Any other container is paused anyway.
- */
-export async function awaitLongHealthCheck(id: string): Promise<void> {
-  const ask = (...args: string[]): Promise<string> => docker([...args, id], { timeoutMs: ASK_MS });
-  const isQuiet = async (): Promise<boolean> =>
-    !/"Status":"(?:starting|healthy)"/.test(await ask('inspect', '--format', '{{json .State}}')) || (await ask('top')).includes('sleep');
-  await until(() => isQuiet().catch(() => true), HEALTH_POLLING);
 }
 
 /** Takes containers off their network, or puts them back under the names by which the other nodes know them. */

@@ -21,7 +21,6 @@ import { renderEngineFile } from '../database/compose-file.ts';
 import type { Driver, DriverOptions, NodeExit, StartedNode, StartOptions } from '../driver.ts';
 import { renderClusterFile } from './compose-file.ts';
 import {
-  awaitLongHealthCheck,
   CHANGE_MS,
   exitOf,
   hasVolumes,
@@ -62,7 +61,6 @@ export const composeDriver: Driver = {
   kill,
   setPaused: async (alive, isPaused) => {
     const ids = containerIds(alive.filter(({ state }) => (state === 'paused') !== isPaused));
-    if (isPaused) await Promise.all(ids.map(awaitLongHealthCheck));
     if (ids.length > 0) await docker([isPaused ? 'pause' : 'unpause', ...ids], { timeoutMs: CHANGE_MS });
   },
   setConnected,

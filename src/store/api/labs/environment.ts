@@ -7,7 +7,9 @@
  * Invariant: STORE, DATA_DIR and HOST stay as they are given. The lab is often a guess, and a wrong guess must not move the data of a node
  * into memory or open its port to the network. In a container, the image sets HOST and DATA_DIR.
  */
+
 import { parseJson } from '../../../lib/text.ts';
+import { parseDuration } from '../../../lib/units.ts';
 import { LAB_ENVIRONMENTS } from './all.ts';
 import type { LabDelay, LabEnvironment } from './lab-environment.ts';
 import { contradictions, type Environment, hasLabDelays, isGiven, recognise, variableOfLeader } from './recognise.ts';
@@ -56,13 +58,19 @@ export function translateEnvironment(given: Environment): Translation {
 function translateDelays(dialect: string, given: Environment): Pick<Translation, 'environment' | 'givenAs' | 'errors'> {
   const names = ['MIN_DELAY', 'MAX_DELAY'].filter((name) => isGiven(given, name));
   const ofDialect = LAB_ENVIRONMENTS.find(({ name, delay }) => name === dialect && delay.min === 'MIN_DELAY')?.delay.unit;
-  const { expected, toMs } = UNITS[ofDialect ?? (names.some((name) => given[name]?.includes('.')) ? 's' : 'whole ms')];
-  const msOf = (name: string): string | null => toMs(given[name] ?? '');
+  const { expected, toMs } = UNITS[ofDialect ?? (names.some((name) => /^\d*\.\d*$/.test(given[name] ?? '')) ? 's' : 'whole ms')];
+  const msOf = (name: string): string | null => durationInMs(given[name]) ?? toMs(given[name] ?? '');
   return {
     environment: { ...given, ...Object.fromEntries(names.map((name) => [`${name}_MS`, msOf(name) ?? ''])) },
     givenAs: new Map(names.map((name) => [`${name}_MS`, name])),
     errors: names.flatMap((name) => (msOf(name) === null ? `${name}: expected ${expected}, got ${JSON.stringify(given[name])}` : [])),
   };
+}
+
+/** Returns null unless the text has its own unit, like `500ms`, which takes precedence over that of a lab. */
+function durationInMs(text = ''): string | null {
+  const duration = parseDuration(text);
+  return duration.ok ? `${Number(duration.value.toFixed(6))}` : null;
 }
 
 function translate(lab: LabEnvironment, by: string, given: Environment): Pick<Translation, 'environment' | 'givenAs' | 'errors'> {
@@ -82,7 +90,7 @@ function translate(lab: LabEnvironment, by: string, given: Environment): Pick<Tr
   };
   const { expected, toMs } = UNITS[delay.unit];
   const delayIn = (name: string, fallback: string): string => {
-    const ms = toMs(given[name] || fallback);
+    const ms = durationInMs(given[name]) ?? toMs(given[name] || fallback);
     if (ms === null) wrong(name, expected);
     // The error is already reported. An empty variable counts as not set, so that it is not reported again.
     return ms ?? '';

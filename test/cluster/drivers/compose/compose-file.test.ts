@@ -10,6 +10,7 @@ import { parseEnvironment } from '../../../../src/store/node/config.ts';
 interface Service {
   readonly [member: string]: unknown;
   readonly environment: Readonly<Record<string, string | null>>;
+  readonly pull_policy?: string;
   readonly ports: readonly string[];
   readonly volumes?: readonly string[];
 }
@@ -39,7 +40,7 @@ function clusterFile(input: ClusterSpecInput = {}): string {
 }
 
 /** Returns a service without the parts in which the two files may differ: the image and how it is built, empty variables, and who manages it. */
-function comparable({ image: _image, build: _build, environment, ...rest }: Service): object {
+function comparable({ image: _image, build: _build, pull_policy: _policy, environment, ...rest }: Service): object {
   return {
     ...rest,
     environment: Object.fromEntries(
@@ -92,6 +93,8 @@ test.each([
   [{ MAX_DELAY_MS: '0.5' }, 0, 0.5],
   [{ MIN_DELAY: '10', MAX_DELAY: '50' }, 10, 50],
   [{ MIN_DELAY: '0.0001', MAX_DELAY: '1' }, 0.1, 1000],
+  [{ MIN_DELAY: '0.1s', MAX_DELAY: '500' }, 100, 500],
+  [{ DIALECT: 'lab-3', MAX_DELAY: '500ms' }, 0, 500],
   [{ DIALECT: 'lab-3', MAX_DELAY: '2' }, 0, 2000],
 ])('with %o, the nodes of docker-compose.yml delay messages by %d to %d ms', (variables, min, max) => {
   for (const { environment } of Object.values(read(PACKAGE_FILE, variables).services))
