@@ -12,7 +12,7 @@ import { DEFAULT_WAIT_MS, type LaunchOptions, restart, type UpOutcome } from './
 
 export interface WritableOutcome extends UpOutcome {
   readonly restarted: readonly string[];
-  /** Null unless a pause or a partition prevents writes. */
+  /** Null unless a pause, a partition or the loss of a leader's memory prevents writes. */
   readonly trouble: DiagnosisText | null;
 }
 
@@ -26,7 +26,7 @@ const POLL_MS = 100;
 /** How long a leader may take to reach a follower that has just returned. */
 const RECONNECT_MS = 5_000;
 
-/** Throws `not_ready`, with the next steps, if writes fail for another reason than a pause or a partition. */
+/** Throws `not_ready`, with the next steps, if writes fail for a reason that `trouble` does not cover. */
 export async function makeWritable(outcome: UpOutcome, options: LaunchOptions): Promise<WritableOutcome> {
   const { name, cut } = outcome.state;
   if (!outcome.isAlreadyRunning && cut === undefined) return { ...outcome, restarted: [], trouble: null };
@@ -34,7 +34,7 @@ export async function makeWritable(outcome: UpOutcome, options: LaunchOptions): 
   const restarted = before.trouble === null ? [] : nodesToStart(before);
   if (restarted.length > 0) await restart(name, restarted, options);
   const { state, status, trouble } = restarted.length === 0 ? before : await examine(name, options);
-  if (trouble !== null && !hasPauseOrCut(state, status))
+  if (trouble !== null && !hasPauseOrCut(state, status) && !hasEmptiedLeader(state, status))
     throw new KvctlError('not_ready', `cluster "${name}" runs, but ${trouble.finding}`).shownAt(commandsFor(state), trouble.next);
   const stopped = outcome.stopped.filter((id) => !restarted.includes(id));
   return { ...outcome, state: status.leader === null ? state : withLeader(state, status.leader), stopped, restarted, trouble };
@@ -51,7 +51,12 @@ function examine(name: string, { home, signal, waitTimeoutMs = DEFAULT_WAIT_MS }
   const isFinal = ({ state, status, trouble }: Examination): boolean => {
     if (trouble === null) return true;
     if (trouble.next[0]?.[0]?.kind === 'wait') return false;
-    return hasPauseOrCut(state, status) || status.nodes.some((row) => row.state === 'stopped') || performance.now() > reconnectedMs;
+    const haveAllResponded = status.nodes.every((row) => row.state !== 'unreachable');
+    return (
+      hasPauseOrCut(state, status) ||
+      status.nodes.some((row) => row.state === 'stopped') ||
+      (haveAllResponded && performance.now() > reconnectedMs)
+    );
   };
   return pollFor(look, isFinal, { withinMs: waitTimeoutMs, everyMs: POLL_MS, signal });
 }
@@ -62,13 +67,23 @@ function hasPauseOrCut({ cut, target }: ClusterState, { nodes }: ClusterStatus):
   return cut !== undefined || nodes.some(({ state, cut_from: others }) => states.includes(state) || Boolean(others?.length));
 }
 
-/** Returns none if the nodes would wait in vain for one that is paused, cut off or damaged. */
+/** A stopped leader of the memory store would start empty, and must not lead the others. Only a promotion helps. */
+function hasEmptiedLeader(state: ClusterState, status: ClusterStatus): boolean {
+  return state.spec.store === 'memory' && status.nodes.some((row) => row.node === lastLeaderOf(state, status) && row.state === 'stopped');
+}
+
+function lastLeaderOf(state: ClusterState, status: ClusterStatus): string | undefined {
+  return status.last_leader ?? state.nodes.find(({ role }) => role === 'leader')?.id;
+}
+
+/** Returns none if the nodes would wait in vain for one that is paused, cut off, damaged or empty. */
 function nodesToStart({ state, status }: Examination): string[] {
+  if (hasEmptiedLeader(state, status)) return [];
   const nodes = conditionsOf(state, status);
   const startable = nodes.filter(({ condition, isCut }, index) => condition === 'stopped' && !isCut && !status.nodes[index]?.damage);
   const usable = [...startable, ...nodes.filter(isAvailable)];
   const { successor } = traitsOf(state.spec.store);
-  const leader = status.last_leader ?? state.nodes.find(({ role }) => role === 'leader')?.id;
+  const leader = lastLeaderOf(state, status);
   const mayLead = successor === 'elected' || status.failover !== null || usable.some(({ id }) => id === leader);
   const needsVotes = successor !== 'any' && !status.nodes.some(({ phase }) => phase === 'open');
   const needed = Math.max((status.write_quorum ?? state.spec.quorum) + 1, needsVotes ? majorityOf(nodes.length) : 0);
