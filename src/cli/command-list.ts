@@ -8,6 +8,8 @@ export interface CommandTraits {
   readonly cleansUp?: boolean;
   /** True if the command works on processes and files of this machine. Such a command refuses --leader. */
   readonly isLocal?: boolean;
+  /** True if Compose has a command that does the same to its containers (no-cluster.ts). */
+  readonly hasComposeEquivalent?: boolean;
   /** True if the command does not work on the cluster of -n or --leader. */
   readonly hasNoCluster?: boolean;
   /** True if the command deletes data or stops nodes. No typo is corrected to such a command. */
@@ -23,17 +25,18 @@ const HELP = 'Help';
 
 const CLEANS_UP = { cleansUp: true } as const;
 const LOCAL = { isLocal: true } as const;
+const ON_PROCESSES = { ...LOCAL, hasComposeEquivalent: true } as const;
 const NO_CLUSTER = { hasNoCluster: true } as const;
 const DESTRUCTIVE = { isDestructive: true } as const;
 
 export const COMMAND_LIST = {
   up: { group: LIFE, summary: 'start a cluster: one leader and its followers', ...LOCAL, ...CLEANS_UP },
   down: { group: LIFE, summary: 'stop one cluster or all; data are kept, unless --purge', ...LOCAL, ...CLEANS_UP, ...DESTRUCTIVE },
-  restart: { group: LIFE, summary: 'restart stopped nodes; they keep their data', ...LOCAL, ...CLEANS_UP, ...DESTRUCTIVE },
+  restart: { group: LIFE, summary: 'restart stopped nodes; they keep their data', ...ON_PROCESSES, ...CLEANS_UP, ...DESTRUCTIVE },
   ls: { group: LIFE, summary: 'list the clusters on this machine', ...LOCAL, ...NO_CLUSTER },
   status: { group: LIFE, summary: 'show roles, versions and lag of every node' },
-  logs: { group: LIFE, summary: 'show the logs of the nodes', ...LOCAL },
-  token: { group: LIFE, summary: 'print the token for requests to /admin', ...LOCAL },
+  logs: { group: LIFE, summary: 'show the logs of the nodes', ...ON_PROCESSES },
+  token: { group: LIFE, summary: 'print the token for requests to /admin', ...ON_PROCESSES },
   exec: { group: LIFE, summary: 'run a command against a temporary cluster', ...LOCAL, ...CLEANS_UP, ...NO_CLUSTER },
   env: { group: LIFE, summary: 'print the variables that connect an application', ...LOCAL },
   promote: { group: LIFE, summary: 'make another node the leader', ...DESTRUCTIVE },
@@ -58,9 +61,9 @@ export const COMMAND_LIST = {
   'check-history': { group: JUDGE, summary: 'check whether a recorded history is linearizable', ...NO_CLUSTER },
   chaos: { group: JUDGE, summary: 'inject faults under load and check consistency', ...LOCAL, ...CLEANS_UP, ...NO_CLUSTER },
 
-  kill: { group: FAULTS, summary: 'kill nodes (SIGKILL)', ...LOCAL, ...DESTRUCTIVE },
-  pause: { group: FAULTS, summary: 'pause nodes (SIGSTOP)', ...LOCAL, ...DESTRUCTIVE },
-  resume: { group: FAULTS, summary: 'resume paused nodes (SIGCONT)', ...LOCAL },
+  kill: { group: FAULTS, summary: 'kill nodes (SIGKILL)', ...ON_PROCESSES, ...DESTRUCTIVE },
+  pause: { group: FAULTS, summary: 'pause nodes (SIGSTOP)', ...ON_PROCESSES, ...DESTRUCTIVE },
+  resume: { group: FAULTS, summary: 'resume paused nodes (SIGCONT)', ...ON_PROCESSES },
   partition: { group: FAULTS, summary: 'cut the network between nodes', ...DESTRUCTIVE },
   heal: { group: FAULTS, summary: 'undo partitions' },
 

@@ -40,6 +40,8 @@ export async function main(args: readonly string[], commands: CommandTable): Pro
       interrupts.isGraceful = entry.cleansUp ?? false;
       if (entry.cleansUp) keepModules();
       const options = commandOptions(program, chosen) as never;
+      // The command itself reports a state file that cannot be read.
+      if (entry.hasComposeEquivalent) await (await import('./target.ts')).stoppedClusterOf(context).catch(() => null);
       const attempt = async () => (await run(context as Context, options, ...(chosen.processedArgs as never[]))) ?? EXIT.ok;
       exitCode = await attempt().catch(async (error: unknown) => {
         if (!(error instanceof KvctlError) || error.code !== 'no_cluster') return afterUpgrade(error, context as Context, attempt);

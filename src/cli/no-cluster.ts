@@ -1,11 +1,11 @@
 /** Says what to type if kvctl has not started the cluster: the command of Compose for its containers, or else --leader. */
 import type { Command } from 'commander';
-import { findComposeCluster, findComposeProjects } from '../cluster/inspect/compose-cluster.ts';
+import { findComposeCluster } from '../cluster/inspect/compose-cluster.ts';
 import { resolveNodes } from '../cluster/inspect/resolve-nodes.ts';
 import { KvctlError } from '../lib/errors.ts';
 import { suggest } from '../lib/suggested-command.ts';
+import { composeProjectsOf } from './compose-target.ts';
 import type { Context } from './context.ts';
-import { mayUseCompose } from './target.ts';
 
 interface LocalOptions {
   readonly purge?: boolean;
@@ -27,7 +27,7 @@ export async function composeAdvice(
   { purge, signal, follow }: LocalOptions,
   selectors: readonly string[] = [],
 ): Promise<string | null> {
-  const projects = mayUseCompose(context) ? await findComposeProjects(process.cwd()) : [];
+  const projects = await composeProjectsOf(context);
   const [project] = projects;
   if (project === undefined) return null;
   const findingOf = (name: string): string => `Compose has started cluster "${name}"`;
@@ -36,7 +36,7 @@ export async function composeAdvice(
   const line = (...words: readonly string[]): string => `\`${[project.command, ...words].join(' ')}\``;
   const idsIn = (state: string): string[] => project.containers.filter(({ process }) => process === state).map(({ id }) => id);
   const finding = findingOf(project.name);
-  const cluster = await findComposeCluster(process.cwd(), context.signal);
+  const cluster = await findComposeCluster(process.cwd(), { signal: context.signal });
   if (cluster === null) {
     const start = line(idsIn('paused').length > 0 ? 'unpause' : 'start');
     return `${finding}, but no node runs: see ${line('logs')}, or continue with ${start}`;

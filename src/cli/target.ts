@@ -4,13 +4,12 @@
  */
 
 import { observeNodes } from '../cluster/drivers/select-driver.ts';
-import { accessTo, type Cluster, discover, failoverMsOf, type RemoteCluster, reach } from '../cluster/inspect/cluster-ref.ts';
-import type { ComposeShape } from '../cluster/inspect/compose-cluster.ts';
+import { accessTo, type Cluster, discover, failoverMsOf, reach } from '../cluster/inspect/cluster-ref.ts';
 import { requireLeader, waitForLeader } from '../cluster/inspect/leader.ts';
 import type { Leadership } from '../cluster/inspect/leader-rules.ts';
 import { resolveNodes } from '../cluster/inspect/resolve-nodes.ts';
 import { clusterPaths } from '../cluster/state/paths.ts';
-import { loadState, type ObservedNode, readState } from '../cluster/state/state-file.ts';
+import { type ClusterState, loadState, type ObservedNode, readState } from '../cluster/state/state-file.ts';
 import { KvctlError } from '../lib/errors.ts';
 import { KvClient } from '../store/client/kv-client.ts';
 import type { Context } from './context.ts';
@@ -27,6 +26,8 @@ export interface TargetNode {
 }
 
 interface Wanted {
+  /** By default `clusterOf` the command. */
+  readonly cluster?: Cluster;
   /** Selects one node; by default the leader. */
   readonly selector?: string | undefined;
   /**
@@ -38,37 +39,37 @@ interface Wanted {
   readonly readFrom?: (id: string) => string;
 }
 
-/** Returns the cluster. Throws `no_cluster`, and for a cluster elsewhere the errors of `discover`. */
-export async function clusterOf(context: Context): Promise<Cluster> {
-  if (context.remote !== null) return discover(context.remote);
-  return (await composeClusterOf(context)) ?? loadState(context.clusterName);
+/**
+ * Returns the named cluster; else the default one if it runs; else the running containers of the Compose file; else the stopped
+ * default one. Throws `no_cluster`, and for a cluster elsewhere the errors of `discover`.
+ */
+export async function clusterOf(context: Context, timeoutMs?: number): Promise<Cluster> {
+  if (context.remote !== null) return discover(context.remote, timeoutMs);
+  const state = readState(clusterPaths(context.clusterName));
+  if (context.isClusterNamed || (state !== null && !(await isStopped(state)))) return state ?? loadState(context.clusterName);
+  const { composeClusterOf } = await import('./compose-target.ts');
+  return (await composeClusterOf(context, { timeoutMs })) ?? loadState(context.clusterName);
 }
 
-/** Returns true if no cluster is named, and kvctl has none of the default name. */
-export function mayUseCompose({ isClusterNamed, clusterName }: Context): boolean {
-  return !isClusterNamed && readState(clusterPaths(clusterName)) === null;
+/** Returns the default cluster if it is selected and stopped, for a command that works in that state. Names any running containers. */
+export async function stoppedClusterOf(context: Context): Promise<ClusterState | null> {
+  const state = context.isClusterNamed ? null : readState(clusterPaths(context.clusterName));
+  if (state === null || !(await isStopped(state))) return null;
+  await (await import('./compose-target.ts')).noteUnusedContainers(context);
+  return state;
 }
 
-/** The commands that have said which containers they use. */
-const announced = new WeakSet<Context>();
-
-/** Returns the running containers of the Compose file in the current directory, and says so once; null if they are not to be used. */
-export async function composeClusterOf(context: Context, fits?: (shape: ComposeShape) => boolean): Promise<RemoteCluster | null> {
-  if (!mayUseCompose(context)) return null;
-  const { findComposeCluster } = await import('../cluster/inspect/compose-cluster.ts');
-  const cluster = await findComposeCluster(process.cwd(), context.signal, fits);
-  if (cluster === null) return null;
-  if (!announced.has(context)) context.out.note(`using the containers of Compose project "${cluster.name}"`);
-  announced.add(context);
-  return cluster;
+async function isStopped(cluster: ClusterState): Promise<boolean> {
+  return (await observeNodes(cluster)).every(({ state }) => state === 'stopped');
 }
 
 /**
  * Returns the cluster, one of its nodes, and a client for it. Throws `no_cluster`; `node_failed` if there is no leader or the
  * node does not run; `usage` if the selector does not mean exactly one node; `unreachable` for a node elsewhere.
  */
-export async function targetNodeOf(context: Context, { selector = 'leader', left, readFrom }: Wanted = {}): Promise<TargetNode> {
-  const cluster = await clusterOf(context);
+export async function targetNodeOf(context: Context, wanted: Wanted = {}): Promise<TargetNode> {
+  const { selector = 'leader', left, readFrom } = wanted;
+  const cluster = wanted.cluster ?? (await clusterOf(context, left?.()));
   const leader = async () => [await requireLeader(cluster, await awaitFailover(context, cluster, left?.()))];
   const ids = await (selector === 'leader' ? leader() : resolveNodes(cluster, selector)).catch(async (error: unknown) => {
     throw readFrom === undefined ? error : await withFollower(error, cluster, readFrom);
@@ -93,11 +94,13 @@ export async function targetNodeOf(context: Context, { selector = 'leader', left
   return { cluster, client, node };
 }
 
-/** Waits for an automatic failover, if one is under way, and says so. */
-export function awaitFailover({ out, signal }: Context, cluster: Cluster, withinMs = failoverTimeoutMs(cluster)): Promise<Leadership> {
+/** Waits for a slow leader, or for an automatic failover that is under way, and says so. */
+export function awaitFailover({ out, signal }: Context, cluster: Cluster, timeoutMs?: number): Promise<Leadership> {
   return waitForLeader(cluster, {
     during: 'failover',
-    withinMs,
+    withinMs: timeoutMs ?? failoverTimeoutMs(cluster),
+    timeoutMs,
+    onRetry: (nodes) => out.once('note', `waiting for a response from ${nodes.join(', ')}`),
     everyMs: POLL_MS,
     signal,
     reload: () => (cluster.target === 'remote' ? cluster : loadState(cluster.name)),
@@ -120,7 +123,9 @@ export function failoverTimeoutMs(cluster: Cluster): number {
 /** Without a leader nothing can be written, but any node that runs can be read: adds the command for that to the error. */
 async function withFollower(error: unknown, cluster: Cluster, readFrom: (id: string) => string): Promise<unknown> {
   if (!(error instanceof KvctlError) || error.code !== 'node_failed' || cluster.target === 'remote') return error;
-  const running = (await observeNodes(cluster)).find(({ state }) => state === 'running');
+  const running = (await observeNodes(cluster)).find(
+    ({ node, state }) => state === 'running' && ![error.detail.missing].flat().includes(node.id),
+  );
   if (running === undefined) return error;
   const advice = `followers can still be read: \`${readFrom(running.node.id)}\``;
   return new KvctlError(

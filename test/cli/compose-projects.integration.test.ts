@@ -31,3 +31,16 @@ test.each([
     expect(await kvctl(`bench ${option} --dry-run`)).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('temporary') });
   expect((await kvctl('bench --followers 1 --dry-run')).stderr).toContain(refusal);
 });
+
+test.each([
+  ['warn', 'permission denied while trying to connect to the Docker daemon socket', 1],
+  ['do not warn', 'Cannot connect to the Docker daemon at unix:///var/run/docker.sock', 0],
+])('commands %s if Docker responds with "%s"', async (_, refusal, warnings) => {
+  using home = new Home();
+  writeFileSync(join(home.path, 'docker'), `#!/bin/sh\necho '${refusal}' >&2; exit 1`, { mode: 0o755 });
+  cpSync(join(packageRoot, 'docker-compose.yml'), join(home.path, 'compose.yaml'));
+  for (const line of ['put a 1', 'bench --dry-run', 'down']) {
+    const { stderr } = await home.kvctl(line.split(' '), { env: { PATH: `${home.path}${delimiter}${process.env['PATH']}` } });
+    expect(stderr.match(/^warning: .*Docker/gm) ?? [], line).toHaveLength(warnings);
+  }
+});

@@ -5,6 +5,7 @@ import type { ClusterChoice } from '../../bench/plan/plan.ts';
 import { openRunningCluster, restoreAfterKilled, viewRunningCluster } from '../../bench/testbeds/cluster/open-cluster.ts';
 import { ClusterTestbed } from '../../bench/testbeds/cluster/testbed.ts';
 import { type Cluster, storeOf } from '../../cluster/inspect/cluster-ref.ts';
+import type { ComposeShape } from '../../cluster/inspect/compose-cluster.ts';
 import { isRunning } from '../../cluster/inspect/liveness.ts';
 import { DEFAULT_NAME } from '../../cluster/spec/names.ts';
 import { type ClusterSpecInput, parseDelayOption, parseSpec } from '../../cluster/spec/spec.ts';
@@ -15,10 +16,11 @@ import type { DelayPlan } from '../../lib/delay-plan.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { count } from '../../lib/text.ts';
+import { composeClusterOf, noteUnusedContainers } from '../compose-target.ts';
 import type { Context } from '../context.ts';
 import { temporaryName } from '../experiment/temporary-name.ts';
 import { usage } from '../options/parsers.ts';
-import { clusterOf, composeClusterOf } from '../target.ts';
+import { clusterOf } from '../target.ts';
 
 export type ClusterChoiceOptions = Pick<ClusterSpecInput, 'followers' | 'delay' | 'store' | 'port' | 'seed' | 'target'>;
 
@@ -86,8 +88,11 @@ async function restoreFirst({ out }: Context, cluster: Cluster): Promise<void> {
 async function runningCluster(context: Context, options: ClusterChoiceOptions): Promise<Cluster | null> {
   if (context.remote !== null) return clusterOf(context);
   const state = readState(clusterPaths(context.clusterName));
-  if (state === null) return composeClusterOf(context, (shape) => differencesOf({ ...shape, target: 'remote' }, options).length === 0);
-  return (await isRunning(state)) ? state : null;
+  const local = state !== null && (await isRunning(state)) ? state : null;
+  const fits = (shape: ComposeShape): boolean => differencesOf({ ...shape, target: 'remote' }, options).length === 0;
+  const containers = local === null ? await composeClusterOf(context, { fits }) : null;
+  if (containers === null) await noteUnusedContainers(context);
+  return local ?? containers;
 }
 
 interface ClusterShape {

@@ -1,4 +1,5 @@
 /** `kvctl down`: stops a cluster, or all of this machine. It is not an error if nothing runs. */
+
 import type { Command } from 'commander';
 import { type DownOutcome, down } from '../../cluster/lifecycle/up-down-restart.ts';
 import { DEFAULT_NAME, nameOption } from '../../cluster/spec/names.ts';
@@ -7,6 +8,7 @@ import { hasState, listNames, readState } from '../../cluster/state/state-file.t
 import { sameProcess } from '../../io/process.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
+import { noteUnusedContainers } from '../compose-target.ts';
 import type { Context } from '../context.ts';
 import { examples, usage } from '../options/parsers.ts';
 
@@ -29,6 +31,7 @@ export async function run(context: Context, options: DownOptions): Promise<void>
   const name = context.clusterName;
   const outcome = await stop(context, name, options);
   const advice = outcome.store === null ? await (await import('../no-cluster.ts')).composeAdvice(context, 'down', options) : null;
+  if (advice === null) await noteUnusedContainers(context);
   context.out.result({ table: () => advice ?? sentence(name, outcome), json: rowOf(name, outcome) });
 }
 
@@ -51,6 +54,7 @@ async function stopAll(context: Context, options: DownOptions): Promise<void> {
   const rows = stopped.map(({ name, outcome }) => rowOf(name, outcome));
   const lines = stopped.map(({ name, outcome }) => sentence(name, outcome));
   out.result({ table: () => (lines.length === 0 ? 'no cluster was stopped' : lines.join('\n')), json: { clusters: rows }, rows });
+  await noteUnusedContainers(context);
   const [error, ...others] = errors;
   for (const other of others) out.warn(other.message);
   if (error !== undefined) throw error;

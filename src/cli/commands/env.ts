@@ -31,7 +31,7 @@ export async function run(context: Context, { admin: isAdmin = false }: EnvOptio
   const access = accessOf(state.spec.store);
   if (isAdmin && access === null)
     throw usage(`--admin: expected a cluster of PostgreSQL, MariaDB or Redis; ${suggest('token')} prints the token of others`);
-  const { node: leader } = await targetNodeOf(context);
+  const { node: leader } = await targetNodeOf(context, { cluster: state });
   await prepareApplication(state, leader, CATCH_UP_MS, context.signal).catch((error: unknown) => {
     if (!(error instanceof KvctlError) || error.code !== 'not_caught_up') throw error;
     out.warn(`not every follower has the database yet: ${error.message}`);

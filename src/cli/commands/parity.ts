@@ -2,8 +2,10 @@
  * `kvctl parity`: compares every replica with the leader. Rows are only read if digests differ, or with --full. Lag is not a
  * fault, unless --wait asks for equal replicas.
  */
+
 import type { Command } from 'commander';
-import { adviceFor, type Cluster, optionOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
+import { adviceFor, areProcessesKnown, type Cluster, optionOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
+import { inspectNodes } from '../../cluster/inspect/node-reports.ts';
 import { clusterStatus, conditionOfRow } from '../../cluster/inspect/status.ts';
 import type { ParityReason, ParityRow } from '../../cluster/model/parity-schema.ts';
 import { hasCaughtUp, isUnread } from '../../cluster/model/replica-diff.ts';
@@ -149,9 +151,15 @@ function isDatabase(cluster: Cluster): boolean {
   return isEngine(storeOf(cluster));
 }
 
-function compareOnce({ cluster, client, node: leader }: TargetNode, isFull: boolean): Promise<ParityRow[]> {
+async function compareOnce({ cluster, client, node: leader }: TargetNode, isFull: boolean): Promise<ParityRow[]> {
   const compare = isFull ? compareReplicas : compareDigests;
-  return compare(client, { leader, followers: cluster.nodes.filter(({ id }) => id !== leader.id), isRemote: cluster.target === 'remote' });
+  const nodes = (await inspectNodes(cluster)).map(({ id, url, process, isDisconnected }) => ({
+    id,
+    url,
+    isRunning: areProcessesKnown(cluster) && process === 'running' && !isDisconnected,
+  }));
+  const followers = nodes.filter(({ id }) => id !== leader.id);
+  return compare(client, { leader: { ...leader, isRunning: true }, followers, isRemote: cluster.target === 'remote' });
 }
 
 /** Returns the followers that lag and that the leader does not reach. Unlike other lag, theirs does not end by itself. */

@@ -16,7 +16,7 @@ import type { Context } from '../context.ts';
 import { examples, usage } from '../options/parsers.ts';
 import type { CommandResult } from '../output/output.ts';
 import type { Style } from '../output/terminal.ts';
-import { clusterOf } from '../target.ts';
+import { clusterOf, stoppedClusterOf } from '../target.ts';
 
 const STYLES: Readonly<Record<NodeRow['state'], Style>> = {
   running: 'green',
@@ -86,7 +86,7 @@ export async function run(context: Context, { wide = false, watch = false }: Sta
 }
 
 async function fetchStatus(context: Context, isWide: boolean): Promise<CommandResult> {
-  const cluster = await clusterOf(context);
+  const cluster = (await stoppedClusterOf(context)) ?? (await clusterOf(context));
   const status = await clusterStatus(cluster);
   const [diagnosis, leftovers] = await Promise.all([diagnoseStatus(cluster, status), killedRunLeftovers(cluster)]);
   const rollbacks = status.nodes.flatMap(({ node, unseen_rollbacks: unseen }) =>

@@ -75,6 +75,7 @@ export class Output {
   readonly #progress: ProgressStyle;
   readonly #stdout: NodeJS.WriteStream;
   readonly #stderr: NodeJS.WriteStream;
+  readonly #printedOnce = new Set<string>();
   #hasResult = false;
 
   constructor(options: OutputOptions, process: Pick<NodeJS.Process, 'stdout' | 'stderr' | 'env'>) {
@@ -193,6 +194,12 @@ export class Output {
   /** Prints a warning on stderr, even with --quiet. Its further lines are indented, so that they cannot pass for another warning. */
   warn(text: string): void {
     this.#printToStderr(`${this.#paintStderr('yellow', 'warning:')} ${text.replace(/\n(?=\S)/g, '\n  ')}`);
+  }
+
+  /** Prints a note or a warning unless it was printed before, for code that a command runs repeatedly. */
+  once(kind: 'note' | 'warn', text: string): void {
+    if (!this.#printedOnce.has(text)) this[kind](text);
+    this.#printedOnce.add(text);
   }
 
   /** Prints the error that ended the command. If JSON was asked for and no result was printed, stdout gets the error as a document. */

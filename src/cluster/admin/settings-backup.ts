@@ -78,7 +78,7 @@ export async function killedRunLeftovers(cluster: Cluster): Promise<{ readonly f
 }
 
 async function currentSettings(cluster: Cluster): Promise<Settings | null> {
-  const { leader } = await findLeader(cluster, ANSWER_MS);
+  const { leader } = await findLeader(cluster, { timeoutMs: ANSWER_MS });
   const node = cluster.nodes.find(({ id }) => id === leader?.node);
   return node === undefined
     ? null

@@ -7,6 +7,7 @@ import { type ErrorCode, type ErrorDetail, KvctlError } from '../../lib/errors.t
 import type { Plans } from '../../lib/next-step.ts';
 import { formatPlans } from '../../lib/next-step-text.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
+import { parseVersion } from '../../store/core/version.ts';
 import {
   type Availability,
   type DiagnosisText,
@@ -15,6 +16,7 @@ import {
   refinePlans,
   type SeenCluster,
   type SeenDamage,
+  withoutForcedPromotion,
   withPartitions,
 } from '../model/diagnosis.ts';
 import type { ClusterState } from '../state/state-file.ts';
@@ -82,8 +84,11 @@ export async function withRefinedSteps(error: KvctlError, cluster: Cluster, next
   if (next.length === 0) return error;
   // Force cannot replace the votes of a majority in etcd.
   const isElected = traitsOf(storeOf(cluster)).successor === 'elected';
-  const possible = next.filter((steps) => !isElected || !steps.some((step) => step.kind === 'promote' && step.isForced));
-  return error.shownAt(commandsFor(cluster), refinePlans(possible, conditionsOf(cluster, await clusterStatus(cluster))));
+  const status = await clusterStatus(cluster);
+  const isLeaderSlow =
+    cluster.target === 'local' && status.nodes.some(({ node, state }) => node === status.last_leader && state === 'unreachable');
+  const possible = isElected || isLeaderSlow ? withoutForcedPromotion(next) : next;
+  return error.shownAt(commandsFor(cluster), refinePlans(possible, conditionsOf(cluster, status)));
 }
 
 /** Returns the condition of each node, with the partitions that nodes report, and for the others the state file. */
@@ -117,8 +122,15 @@ async function seenCluster(cluster: Cluster, status: ClusterStatus, changed: rea
     quorum: quorum ?? (cluster.target === 'remote' ? 0 : cluster.spec.quorum),
     ...(kMin !== null && { kMin }),
     store: storeOf(cluster),
+    isFirstStart: isFirstStart(cluster, status),
     hasSuccessor: failover !== null && failover.waiting_for === null,
   };
+}
+
+/** Without a state file, a first start is assumed while no node that responds has joined an epoch. */
+function isFirstStart(cluster: Cluster, { nodes }: ClusterStatus): boolean {
+  if (cluster.target !== 'remote') return cluster.born_at === null;
+  return nodes.every(({ head, is_blank: isBlank }) => head === null || (isBlank === true && parseVersion(head)?.epoch === 0));
 }
 
 /** The state file notes who led after the last command that changed it. */

@@ -14,7 +14,7 @@ import type { CommandsFor } from '../../lib/suggested-command.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import type { Access } from '../../store/client/handshake-agent.ts';
-import { KvClient } from '../../store/client/kv-client.ts';
+import { DEFAULT_TIMEOUT_MS, KvClient } from '../../store/client/kv-client.ts';
 import { nameOption } from '../spec/names.ts';
 import { specFailoverMs } from '../spec/spec.ts';
 import type { ClusterState, NodeAddress, ProcessState } from '../state/state-file.ts';
@@ -63,9 +63,22 @@ export type Cluster = ClusterState | RemoteCluster;
 /** How long a remote node may take to answer, in ms. It may be far away, or behind a slow tunnel. */
 export const REMOTE_RESPONSE_TIMEOUT_MS = 3_000;
 
+/** Returns true if kvctl can tell a slow node from one that is paused or down. */
+export function areProcessesKnown(cluster: Cluster): boolean {
+  return cluster.target !== 'remote' || cluster.compose !== undefined;
+}
+
+/** Returns how long a command without --timeout waits for a node that counts as running, in ms. */
+export function responseTimeoutOf(cluster: Cluster): number {
+  return areProcessesKnown(cluster) ? DEFAULT_TIMEOUT_MS : REMOTE_RESPONSE_TIMEOUT_MS;
+}
+
 /** Asks the node at the URL for the other nodes. Throws `unreachable`, and `usage` if `nodeUrls` names an unknown node. */
-export async function discover({ url, token, nodeUrls, option = ` --leader ${url}` }: RemoteAddress): Promise<RemoteCluster> {
-  const answer = await ask(url).catch((error: unknown) => {
+export async function discover(
+  { url, token, nodeUrls, option = ` --leader ${url}` }: RemoteAddress,
+  timeoutMs?: number,
+): Promise<RemoteCluster> {
+  const answer = await ask(url, timeoutMs).catch((error: unknown) => {
     throw unreachable(
       error,
       (reason) =>
@@ -112,7 +125,7 @@ export async function reach(cluster: RemoteCluster, id: string): Promise<NodeSta
       [{ kind: condition === 'paused' ? 'resume' : 'restart', nodes: id }],
     ]);
   const { url } = cluster.nodes.find((node) => node.id === id) as NodeAddress;
-  const answer = await ask(url).catch((error: unknown) => {
+  const answer = await ask(url, responseTimeoutOf(cluster)).catch((error: unknown) => {
     throw unreachable(error, (reason) => `expected to reach ${id} at ${url}, got ${reason}: ${adviceFor([id])}`);
   });
   if (isNodeOf(cluster.lineage, id, answer)) return answer;
@@ -161,8 +174,8 @@ export function failoverMsOf(cluster: Cluster): number {
   return cluster.target === 'remote' ? cluster.failoverMs : specFailoverMs(cluster.spec);
 }
 
-function ask(url: string): Promise<NodeStatus> {
-  return new KvClient({ timeoutMs: REMOTE_RESPONSE_TIMEOUT_MS }).status(url);
+function ask(url: string, timeoutMs = REMOTE_RESPONSE_TIMEOUT_MS): Promise<NodeStatus> {
+  return new KvClient({ timeoutMs }).status(url);
 }
 
 /** Adds the address and advice to a network error. Other errors are returned as they are, because they explain themselves. */

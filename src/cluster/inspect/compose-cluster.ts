@@ -4,23 +4,29 @@
  * Invariant: ports and token come from Docker's records of this file's containers. The port of a container that does not run gets no
  * write and no token, and neither is sent before a node has identified itself as its container.
  */
+
 import { existsSync, readFileSync, statSync } from 'node:fs';
-import { delimiter, join } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import { pollFor } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { majorityOf } from '../../lib/majority.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
+import { DEFAULT_TIMEOUT_MS } from '../../store/client/kv-client.ts';
 import type { NodeContainer, UserProject } from '../drivers/compose/user-project.ts';
 import { REMOTE_RESPONSE_TIMEOUT_MS, type RemoteCluster } from './cluster-ref.ts';
+import { whyStuck } from './leader.ts';
 import { askNodes } from './leader-rules.ts';
 
-/** The file of the repository, and that of a release. */
-const FILES = ['compose.yaml', 'docker-compose.yml'];
-/** `docker compose up -d` returns before the nodes listen, and before they have a leader. */
-const START_MS = 20_000;
-const POLL_MS = 100;
+/** The names that Compose looks for. */
+const FILES = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml'];
+/** How long after the start of its container a node may still be starting: the start period of the image's health check. */
+const START_MS = 120_000;
+/** The same for a leader that may wait in vain, because a container does not run. */
+const PARTIAL_START_MS = 20_000;
+/** Each poll starts two processes of Docker. */
+const POLLING = { everyMs: 200, slowingToMs: 1_000 };
 
-/** Returns the path of kvctl's Compose file, or of a copy, in this directory; null if there is none. */
+/** Returns the Compose file that Compose finds in this directory or above it, if it is kvctl's or a copy; otherwise null. */
 export function composeFileOfKvctl(directory: string): string | null {
   const isOfKvctl = (file: string): boolean => {
     try {
@@ -29,17 +35,25 @@ export function composeFileOfKvctl(directory: string): string | null {
       return false;
     }
   };
-  return FILES.map((name) => join(directory, name)).find(isOfKvctl) ?? null;
+  const files = FILES.map((name) => join(directory, name)).filter((file) => existsSync(file));
+  if (files.length > 0) return files.find(isOfKvctl) ?? null;
+  return dirname(directory) === directory ? null : composeFileOfKvctl(dirname(directory));
 }
 
-/** Returns the projects that run, or else one that is stopped; none without that file, without containers of it, or without Docker. */
-export async function findComposeProjects(directory: string): Promise<UserProject[]> {
+/**
+ * Returns the projects that run, or else one that is stopped; none without that file, without containers of it, or without Docker.
+ * @param onRefusal called if containers may run, but Docker does not list them
+ */
+export async function findComposeProjects(directory: string, onRefusal?: (error: KvctlError) => void): Promise<UserProject[]> {
   const file = composeFileOfKvctl(directory);
-  if (file === null || !(process.env['PATH'] ?? '').split(delimiter).some((place) => existsSync(join(place, 'docker')))) return [];
+  const hasDocker = (place: string): boolean => ['docker', 'docker.exe'].some((name) => existsSync(join(place, name)));
+  if (file === null || !(process.env['PATH'] ?? '').split(delimiter).some(hasDocker)) return [];
   const { projectsOf } = await import('../drivers/compose/user-project.ts');
+  const { isEngineDown } = await import('../drivers/compose/docker.ts');
   const projects = await projectsOf(file).catch((error: unknown) => {
-    if (error instanceof KvctlError) return [];
-    throw error;
+    if (!(error instanceof KvctlError)) throw error;
+    if (!isEngineDown(error)) onRefusal?.(error);
+    return [];
   });
   const running = projects.filter((project) => runningIn(project).length > 0);
   return running.length > 0 ? running : projects.slice(0, 1);
@@ -63,28 +77,60 @@ function shapeOf({ containers }: UserProject): ComposeShape {
 
 type RunningContainer = NodeContainer & { readonly url: string };
 
-function runningIn({ containers }: UserProject): RunningContainer[] {
+export function runningIn({ containers }: UserProject): RunningContainer[] {
   return containers.filter((container): container is RunningContainer => container.process === 'running' && container.url !== null);
 }
 
-/** Returns null if no project runs that fits. Throws `usage` if several do, and `unreachable` if the containers do not respond at their ports. */
-export async function findComposeCluster(
-  directory: string,
-  signal: AbortSignal,
-  fits: (shape: ComposeShape) => boolean = () => true,
-): Promise<RemoteCluster | null> {
-  const projects = (await findComposeProjects(directory)).filter((each) => fits(shapeOf(each)));
+export interface ComposeQuery {
+  readonly signal: AbortSignal;
+  readonly fits?: ((shape: ComposeShape) => boolean) | undefined;
+  /** Limits the wait for nodes that are starting or slow. */
+  readonly timeoutMs?: number | undefined;
+  readonly onRefusal?: (error: KvctlError) => void;
+  /** Called with the progress of each poll that finds the nodes still starting. */
+  readonly onWait?: (progress: string) => void;
+}
+
+interface Observation {
+  readonly project: UserProject;
+  readonly answers: readonly NodeStatus[];
+}
+
+async function observeProject(directory: string, query: ComposeQuery): Promise<Observation | null> {
+  const { signal, fits = () => true, timeoutMs = DEFAULT_TIMEOUT_MS, onRefusal } = query;
+  const projects = (await findComposeProjects(directory, onRefusal)).filter((each) => fits(shapeOf(each)));
   if (projects.length > 1) {
     const choices = projects.map((each) => `--leader ${runningIn(each)[0]?.url} for ${each.name}`);
     throw new KvctlError('usage', `${projects.length} projects of the Compose file run: choose one with ${choices.join(', or ')}`);
   }
-  const [project = null] = projects;
-  const running = project === null ? [] : runningIn(project);
-  if (project === null || running.length === 0) return null;
+  const [project] = projects;
+  if (project === undefined || runningIn(project).length === 0) return null;
+  const answers = await askNodes(runningIn(project), { timeoutMs: Math.min(timeoutMs, REMOTE_RESPONSE_TIMEOUT_MS), signal });
+  if (answers.length > 0 || timeoutMs <= REMOTE_RESPONSE_TIMEOUT_MS || signal.aborted) return { project, answers };
+  return { project, answers: await askNodes(runningIn(project), { timeoutMs: timeoutMs - REMOTE_RESPONSE_TIMEOUT_MS, signal }) };
+}
+
+/**
+ * Waits for nodes that are starting, because `docker compose up -d` returns before they listen. Returns null if no project runs that
+ * fits. Throws `usage` if several do, and `unreachable` if the containers do not respond at their ports.
+ */
+export async function findComposeCluster(directory: string, query: ComposeQuery): Promise<RemoteCluster | null> {
+  const { signal, timeoutMs: withinMs = START_MS, onWait } = query;
+  const isFinal = (observed: Observation | null): boolean => {
+    if (observed === null || !isStarting(observed)) return true;
+    onWait?.(`${observed.answers.length} of ${runningIn(observed.project).length} nodes respond`);
+    return false;
+  };
+  const observed = await pollFor(() => observeProject(directory, query), isFinal, { ...POLLING, withinMs, signal });
+  signal.throwIfAborted();
+  if (observed === null) return null;
+  const { project, answers } = observed;
   const { name, command, containers } = project;
-  const withinMs = Math.min(START_MS, Math.max(...running.map(({ startedAt }) => startedAt + START_MS - Date.now()), 0));
-  const ask = () => askNodes(running, { timeoutMs: REMOTE_RESPONSE_TIMEOUT_MS });
-  const answers = await pollFor(ask, (some) => haveStarted(some, running.length), { withinMs, everyMs: POLL_MS, signal });
+  const running = runningIn(project);
+  if (isStarting(observed) && !answers.some(({ phase }) => phase === 'open')) {
+    const finding = `the containers of Compose project "${name}" are still starting`;
+    throw new KvctlError('unreachable', `${finding}: try again, or see \`${command} logs\``);
+  }
   const [entry] = answers;
   if (entry === undefined || !answers.every((answer) => running.some((container) => isFrom(container, answer)))) {
     const finding = `the containers of Compose project "${name}" run, but ${entry ? 'other nodes' : 'they do not'} respond at their ports on 127.0.0.1`;
@@ -105,13 +151,22 @@ export async function findComposeCluster(
   };
 }
 
-/** Returns true if all running nodes respond, and a node that can lead them reaches them. */
-function haveStarted(answers: readonly NodeStatus[], running: number): boolean {
-  const isReady = ({ phase, members, replicas, cut_from: cut = [] }: NodeStatus): boolean => {
-    if (cut.length > 0 || running < majorityOf(members.length)) return true;
-    return phase === 'open' && replicas.filter(({ is_up: isUp }) => isUp).length >= running - 1;
+/** Returns true if a container is new, and not all running nodes respond, or a node that can lead them does not reach them yet. */
+function isStarting({ project, answers }: Observation): boolean {
+  const running = runningIn(project);
+  const ageMs = Date.now() - Math.max(...running.map(({ startedAt }) => startedAt));
+  if (answers.length < running.length) return ageMs < START_MS;
+  if (answers.some(({ cut_from: cut = [], failure }) => cut.length > 0 || failure)) return false;
+  const isConnecting = (leader: NodeStatus): boolean => {
+    const { phase, members, replicas } = leader;
+    if (running.length < majorityOf(members.length) || whyStuck(leader, answers) !== null) return false;
+    // An empty leader of the memory store needs a promotion.
+    if (leader.store === 'memory' && phase === 'looking' && leader.is_blank && answers.some(({ is_blank: isBlank }) => !isBlank))
+      return false;
+    if (phase === 'open' && replicas.filter(({ is_up: isUp }) => isUp).length >= running.length - 1) return false;
+    return ageMs < (running.length === members.length ? START_MS : PARTIAL_START_MS);
   };
-  return answers.length === running && answers.filter(({ role }) => role === 'leader').every(isReady);
+  return answers.filter(({ role }) => role === 'leader').some(isConnecting);
 }
 
 /** The ports are not those of this machine if Docker runs on another one. A node of an older image does not report its container. */

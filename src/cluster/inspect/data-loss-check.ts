@@ -17,12 +17,9 @@ import { observeNodes } from '../drivers/select-driver.ts';
 import { nameOption } from '../spec/names.ts';
 import type { ClusterState, ObservedNode } from '../state/state-file.ts';
 import { plansForLeader } from './advice.ts';
-import { commandsFor } from './cluster-ref.ts';
+import { commandsFor, responseTimeoutOf } from './cluster-ref.ts';
 import { askNodes } from './leader-rules.ts';
 import { openLeader } from './preconditions.ts';
-
-/** How long a node may take to say whether it has data, in ms. */
-const ANSWER_MS = 1_500;
 
 interface Others {
   /** The nodes that keep their data. */
@@ -78,8 +75,8 @@ async function lookAtOthers(state: ClusterState, ids: readonly string[], leader:
     return { holders: [leader.node, ...replicas].filter((id) => !ids.includes(id)), silent: [] };
   }
   const others = (await observeNodes(state)).filter(({ node }) => !ids.includes(node.id));
-  const running = others.filter((each) => each.state === 'running').map(({ node }) => node);
-  const answers = await askNodes(running, { timeoutMs: ANSWER_MS });
+  const running = others.filter((each) => each.state === 'running' && each.container?.isConnected !== false).map(({ node }) => node);
+  const answers = await askNodes(running, { timeoutMs: responseTimeoutOf(state) });
   const kept = await Promise.all(others.map(async (each) => ((await keepsData(each)) ? each.node.id : [])));
   const answering = answers.filter(({ is_blank: isBlank }) => !isBlank).map(({ node }) => node);
   return {

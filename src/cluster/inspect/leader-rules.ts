@@ -7,6 +7,7 @@
  */
 
 import { traitsOf } from '../../databases/traits.ts';
+import type { KvctlError } from '../../lib/errors.ts';
 import { majorityOf, promotionOf } from '../../lib/majority.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { NodeStatus, ReplicaStatus } from '../../store/api/api.ts';
@@ -23,12 +24,18 @@ export interface StatusQuery {
    * ask all nodes does not rely on it, because the leader may have been cut off a moment ago.
    */
   readonly isRemote?: boolean | undefined;
+  /** Called for each request that fails. */
+  readonly onError?: (id: string, error: KvctlError) => void;
+  /** Ends the requests, as if they had failed. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 export interface Leadership {
   readonly leader: NodeStatus | null;
   /** The nodes that had answered when the leader was certain. Without a leader, all nodes that answer. */
   readonly answers: readonly NodeStatus[];
+  /** Set if the leader is unknown, because these running nodes have not responded in time. */
+  readonly timedOut?: { readonly nodes: readonly string[]; readonly afterMs: Ms };
 }
 
 /** A leader sends heartbeats at least twice a second. */
@@ -42,20 +49,23 @@ export async function findLeaderAmong(nodes: readonly NodeAddress[], query: Stat
 /** Returns the status of each node that answers, or as soon as they are enough, of those that have. */
 export async function askNodes(
   nodes: readonly NodeAddress[],
-  { timeoutMs, lineage = null }: StatusQuery,
+  { timeoutMs, lineage = null, onError, signal }: StatusQuery,
   areEnough: (answers: readonly NodeStatus[]) => boolean = () => false,
 ): Promise<NodeStatus[]> {
   const client = new KvClient({ timeoutMs });
   const answers: NodeStatus[] = [];
   const enough = Promise.withResolvers<void>();
   const ask = async ({ id, url }: NodeAddress): Promise<void> => {
-    const answer = await client.status(url).catch(() => null);
+    const answer = await client.status(url).catch((error: KvctlError) => void onError?.(id, error));
     // Another program may listen at that address, or a node of another cluster.
-    if (answer === null || !isNodeOf(lineage, id, answer)) return;
+    if (answer === undefined || !isNodeOf(lineage, id, answer)) return;
     answers.push(answer);
     if (areEnough(answers)) enough.resolve();
   };
+  const stop = (): void => enough.resolve();
+  signal?.addEventListener('abort', stop);
   await Promise.race([Promise.all(nodes.map(ask)), enough.promise]);
+  signal?.removeEventListener('abort', stop);
   await client.close();
   return [...answers];
 }

@@ -1,43 +1,91 @@
 /** Finds, awaits and watches the leader of a cluster, on this machine or elsewhere. leader-rules.ts decides which node that is. */
+
 import { type PollOptions, pollFor, sleep } from '../../io/wait.ts';
-import { KvctlError } from '../../lib/errors.ts';
+import { type ErrorCode, KvctlError } from '../../lib/errors.ts';
 import { majorityOf } from '../../lib/majority.ts';
 import { suggest } from '../../lib/suggested-command.ts';
-import type { Ms } from '../../lib/units.ts';
+import { formatMs, type Ms } from '../../lib/units.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
+import { isTimeout } from '../../store/client/response.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import { nameOption } from '../spec/names.ts';
 import { type ClusterState, lacksGateway, type NodeAddress } from '../state/state-file.ts';
 import {
   adviceFor,
+  areProcessesKnown,
   type Cluster,
+  commandsFor,
   failoverMsOf,
   optionOf,
   REMOTE_RESPONSE_TIMEOUT_MS,
   type RemoteCluster,
-  remoteProcessOf,
+  responseTimeoutOf,
 } from './cluster-ref.ts';
 import { certainLeader, explainMissingFailover, findLeaderAmong, type Leadership, newestOf, reportedLeaderOf } from './leader-rules.ts';
+import { type InspectedNode, inspectNodes } from './node-reports.ts';
 
-/** Timeout for the status of a node of this machine. A node that hangs causes a delay only if it is the leader. */
+/** Timeout of the first request for the status of a local node. Each further request may take as long as all before it. */
 const STATUS_TIMEOUT_MS: Ms = 1_500;
+const RETRY_MS: Ms = 100;
 
-/** Asks all running nodes once which one leads. */
-export async function findLeader(cluster: Cluster, withinMs: Ms = Number.POSITIVE_INFINITY): Promise<Leadership> {
-  if (cluster.target === 'remote') {
-    const running = cluster.nodes.filter(({ id }) => remoteProcessOf(cluster, id) === 'running');
-    const timeoutMs = Math.min(withinMs, REMOTE_RESPONSE_TIMEOUT_MS);
-    return findLeaderAmong(running, { timeoutMs, lineage: cluster.lineage, isRemote: true });
+export interface LeaderQuery {
+  /** How long to ask running nodes that do not respond; by default `responseTimeoutOf` the cluster. */
+  readonly timeoutMs?: Ms | undefined;
+  readonly signal?: AbortSignal | undefined;
+  /** Called before these nodes are asked again. */
+  readonly onRetry?: ((nodes: readonly string[]) => void) | undefined;
+}
+
+/** Asks the running nodes which one leads, and again while the result depends on one that is slow or still starting. */
+export async function findLeader(cluster: Cluster, query: LeaderQuery = {}): Promise<Leadership> {
+  const { timeoutMs = responseTimeoutOf(cluster), signal, onRetry } = query;
+  const firstTimeoutMs = cluster.target === 'remote' ? REMOTE_RESPONSE_TIMEOUT_MS : STATUS_TIMEOUT_MS;
+  const startMs = performance.now();
+  const elapsedMs = (): Ms => performance.now() - startMs;
+  for (;;) {
+    const attemptMs = Math.min(Math.max(MIN_ATTEMPT_MS, timeoutMs - elapsedMs()), Math.max(firstTimeoutMs, elapsedMs()));
+    const { silent, ...found } = await askOnce(cluster, attemptMs, signal);
+    signal?.throwIfAborted();
+    const awaited = awaitedNodes(found, silent);
+    if (awaited.length === 0) return found;
+    if (elapsedMs() + RETRY_MS >= timeoutMs) return { ...found, timedOut: { nodes: awaited, afterMs: timeoutMs } };
+    onRetry?.(awaited);
+    await sleep(RETRY_MS, signal);
   }
-  return findLeaderAmong(await runningNodes(cluster), { timeoutMs: Math.min(withinMs, STATUS_TIMEOUT_MS) });
 }
 
-async function runningNodes(cluster: ClusterState): Promise<NodeAddress[]> {
-  return (await observeNodes(cluster)).filter(({ state }) => state === 'running').map(({ node }) => node);
+/** `silent` has the nodes that have not responded, but may do so later. */
+async function askOnce(cluster: Cluster, timeoutMs: Ms, signal?: AbortSignal): Promise<Leadership & { readonly silent: string[] }> {
+  const running = await runningNodes(cluster);
+  const errors = new Map<string, KvctlError>();
+  const found = await findLeaderAmong(running, {
+    timeoutMs,
+    signal,
+    onError: (id, error) => errors.set(id, error),
+    ...(cluster.target === 'remote' && { lineage: cluster.lineage, isRemote: true }),
+  });
+  const mayRespond = ({ id, isDisconnected }: InspectedNode): boolean => {
+    const error = errors.get(id);
+    if (error === undefined || isDisconnected) return false;
+    // A closed port means that the node is starting only if its process has just been seen.
+    return cluster.target === 'remote' ? isTimeout(error) : error.detail.reason !== undefined && !lacksGateway(cluster);
+  };
+  return { ...found, silent: running.filter(mayRespond).map(({ id }) => id) };
 }
 
-export interface LeaderWait extends PollOptions {
+/** Returns the silent nodes that may lead, or whose votes a candidate may need. */
+function awaitedNodes({ leader, answers }: Leadership, silent: readonly string[]): readonly string[] {
+  if (leader !== null) return leader.phase === 'open' ? [] : silent;
+  const lastLeader = newestOf(answers)?.leader ?? null;
+  return silent.filter((id) => lastLeader === null || id === lastLeader);
+}
+
+async function runningNodes(cluster: Cluster): Promise<InspectedNode[]> {
+  return (await inspectNodes(cluster)).filter(({ process }) => process === 'running');
+}
+
+export interface LeaderWait extends PollOptions, LeaderQuery {
   /**
    * `failover` waits only while an automatic failover may still succeed. `start` also waits for nodes that were just started, and for a
    * node that is opening its epoch.
@@ -49,18 +97,19 @@ export interface LeaderWait extends PollOptions {
   readonly onWait?: () => void;
 }
 
-/** The shortest timeout of an attempt during a failover, however little time is left. */
+/** The shortest timeout of an attempt, however little time is left. */
 const MIN_ATTEMPT_MS: Ms = 200;
 
 /** Returns when a leader accepts writes, when none can be expected any more, or when the time is over. */
 export async function waitForLeader(cluster: Cluster, wait: LeaderWait): Promise<Leadership> {
   const deadlineMs = performance.now() + wait.withinMs;
   const leftMs = () => deadlineMs - performance.now();
+  const timeoutMs = wait.timeoutMs ?? responseTimeoutOf(cluster);
   let firstMissMs = Number.POSITIVE_INFINITY;
   let onWait = wait.onWait;
   const attempt = async (current: Cluster) => {
     const begunMs = performance.now();
-    const found = await findLeader(current, wait.during === 'failover' ? Math.max(MIN_ATTEMPT_MS, leftMs()) : undefined);
+    const found = await findLeader(current, { ...wait, timeoutMs: timeoutMs - Math.round(wait.withinMs - leftMs()) });
     if (found.leader?.phase === 'open') return { found, isFinal: true };
     firstMissMs = Math.min(firstMissMs, performance.now());
     const reported = current.target === 'remote' ? reportedLeaderOf(found.answers) : null;
@@ -72,7 +121,7 @@ export async function waitForLeader(cluster: Cluster, wait: LeaderWait): Promise
     return { found, isFinal: false };
   };
   const first = await attempt(cluster);
-  if (first.isFinal) return first.found;
+  if (first.isFinal || leftMs() <= 0) return first.found;
   const retry = () => attempt(wait.reload?.() ?? cluster);
   return (await pollFor(retry, ({ isFinal }) => isFinal, { ...wait, withinMs: leftMs() })).found;
 }
@@ -128,9 +177,10 @@ export function watchLeader(nodes: readonly NodeAddress[], watch: WatchOptions, 
 }
 
 /** Returns the id of the leader. Throws `node_failed` if there is none, and `unreachable` for a leader elsewhere that does not answer. */
-export async function requireLeader(cluster: Cluster, { leader, answers }: Leadership): Promise<string> {
+export async function requireLeader(cluster: Cluster, { leader, answers, timedOut }: Leadership): Promise<string> {
   if (leader !== null) return leader.node;
-  if (cluster.target !== 'remote' || cluster.compose !== undefined) {
+  if (areProcessesKnown(cluster)) {
+    if (timedOut !== undefined) throw noResponseError(cluster, 'node_failed', timedOut);
     const expected = `expected a leader in cluster "${cluster.name}", but`;
     const why = cluster.target === 'remote' ? null : await whyNoNodeResponds(cluster);
     if (why !== null) throw new KvctlError('node_failed', `${expected} ${why}`);
@@ -139,7 +189,7 @@ export async function requireLeader(cluster: Cluster, { leader, answers }: Leade
   const last = newestOf(answers)?.leader;
   const silent = cluster.nodes.find(({ id }) => id === last && !answers.some(({ node }) => node === id));
   if (silent !== undefined) {
-    if (silent.id === cluster.entry) await requireOneNode(cluster);
+    if (cluster.target === 'remote' && silent.id === cluster.entry) await requireOneNode(cluster);
     const reported = reportedLeaderOf(answers);
     const message =
       reported?.node === silent.id
@@ -150,6 +200,12 @@ export async function requireLeader(cluster: Cluster, { leader, answers }: Leade
   const asked = cluster.nodes.flatMap(({ id }) => (answers.some(({ node }) => node === id) ? [id] : []));
   const what = `none of the nodes that answer (${asked.join(', ')}) leads: ${suggest('status', optionOf(cluster))} shows what each says`;
   throw new KvctlError('node_failed', `expected a leader, but ${what}`, { asked });
+}
+
+/** Returns the error for running nodes that have not responded. It advises no change, because they may only be slow. */
+export function noResponseError(cluster: Cluster, code: ErrorCode, { nodes, afterMs }: NonNullable<Leadership['timedOut']>): KvctlError {
+  const finding = `${nodes.join(', ')} ${nodes.length === 1 ? 'runs' : 'run'}, but did not respond within ${formatMs(afterMs)}`;
+  return new KvctlError(code, finding, { missing: nodes }).shownAt(commandsFor(cluster), [[{ kind: 'status' }]]);
 }
 
 /**

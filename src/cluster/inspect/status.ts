@@ -13,7 +13,7 @@ import { observeNodes } from '../drivers/select-driver.ts';
 import { conditionOf, type NodeCondition } from '../model/diagnosis.ts';
 import { clusterPaths, stateHome } from '../state/paths.ts';
 import { type ClusterState, listNames, type ObservedNode, type ProcessState, readableStates, readCopy } from '../state/state-file.ts';
-import { accessTo, type Cluster, failoverMsOf, REMOTE_RESPONSE_TIMEOUT_MS } from './cluster-ref.ts';
+import { accessTo, areProcessesKnown, type Cluster, failoverMsOf, REMOTE_RESPONSE_TIMEOUT_MS } from './cluster-ref.ts';
 import {
   askNodes,
   explainMissingFailover,
@@ -110,7 +110,7 @@ export async function clusterStatus(cluster: Cluster): Promise<ClusterStatus> {
   const leader = leaderOf(statuses);
   const isRemote = cluster.target === 'remote';
   // The containers of Compose all publish their ports, so a leader that does not respond there is down.
-  const reported = isRemote && cluster.compose === undefined && leader === null ? reportedLeaderOf(statuses) : null;
+  const reported = !areProcessesKnown(cluster) && leader === null ? reportedLeaderOf(statuses) : null;
   const newest = newestOf(statuses);
   const kMins = statuses.flatMap(({ k_min: kMin }) => kMin ?? []);
   return {
@@ -154,13 +154,14 @@ function reportedByOthers(id: string, leader: NodeStatus | null, reported: Repor
 
 /** Returns the status of each node that responds. The others are retried with a longer timeout, unless they are known to be down. */
 async function fetchStatuses(cluster: Cluster, running: readonly InspectedNode[]): Promise<NodeStatus[]> {
-  if (cluster.target === 'remote') return askNodes(running, { timeoutMs: REMOTE_RESPONSE_TIMEOUT_MS, lineage: cluster.lineage });
-  const quick = await askNodes(running, { timeoutMs: QUICK_TIMEOUT_MS });
+  const lineage = cluster.target === 'remote' ? cluster.lineage : null;
+  if (!areProcessesKnown(cluster)) return askNodes(running, { timeoutMs: REMOTE_RESPONSE_TIMEOUT_MS, lineage });
+  const quick = await askNodes(running, { timeoutMs: QUICK_TIMEOUT_MS, lineage });
   const leader = leaderOf(quick);
   // A link that is cut on purpose says nothing about the node at its end.
   const downLinks = leader?.replicas.filter(({ node, is_up }) => !is_up && !leader.cut_from?.includes(node)) ?? [];
   const slow = running.filter(({ id, isDisconnected }) => !isDisconnected && ![...quick, ...downLinks].some(({ node }) => node === id));
-  return slow.length === 0 ? quick : [...quick, ...(await askNodes(slow, { timeoutMs: SLOW_TIMEOUT_MS }))];
+  return slow.length === 0 ? quick : [...quick, ...(await askNodes(slow, { lineage, timeoutMs: SLOW_TIMEOUT_MS }))];
 }
 
 /** Adds the failure and the partitions of a node to its status. Only databases and the nodes of an older kvctl need more requests for them. */

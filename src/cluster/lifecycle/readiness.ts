@@ -41,6 +41,8 @@ export interface ReadinessOptions extends DriverOptions {
 const POLL_MS = 25;
 /** How long a node may take to answer a status request, in ms. A node that is starting is slow. */
 const STATUS_TIMEOUT_MS = 1_000;
+/** The same after a poll that timed out without finding the leader. A paused node makes each poll take this long. */
+const SLOW_STATUS_TIMEOUT_MS = 5_000;
 /** How long to wait for the exit code of a process that is gone, in ms. */
 const EXIT_CODE_WAIT_MS = 2_000;
 /** How many lines of a failed node's log an error message shows. */
@@ -50,7 +52,7 @@ const LAST_LINES = 20;
 export async function waitUntilReady(initial: ReadinessOptions): Promise<string> {
   const deadlineMs = performance.now() + initial.timeoutMs;
   const startedPids = new Map(initial.state.nodes.map(({ id, pid }) => [id, pid]));
-  const client = new KvClient({ timeoutMs: STATUS_TIMEOUT_MS });
+  let client = new KvClient({ timeoutMs: STATUS_TIMEOUT_MS });
   let options = initial;
   let snapshot: Snapshot = { leader: null, missing: [], statuses: [] };
   while (true) {
@@ -59,7 +61,10 @@ export async function waitUntilReady(initial: ReadinessOptions): Promise<string>
     // Another command may have restarted the leader meanwhile, so read its new pid.
     options = withCurrentState(options);
     const stepBefore = describeStep(snapshot.leader);
+    const askedMs = performance.now();
     snapshot = await pollNodes(client, options, snapshot.leader);
+    if (snapshot.leader === null && performance.now() - askedMs >= 0.9 * STATUS_TIMEOUT_MS)
+      client = new KvClient({ timeoutMs: SLOW_STATUS_TIMEOUT_MS });
     if (snapshot.leader !== null && snapshot.missing.length === 0) {
       await throwIfEnded(options, startedPids);
       return snapshot.leader.node;
@@ -258,7 +263,7 @@ async function isCutOff(state: ClusterState, id: string, leader: NodeStatus | nu
   const url = state.nodes.find((node) => (leader === null ? node.role === 'leader' : node.id === leader.node))?.url;
   if (url === undefined) return false;
   // The first administrative call loads code, which takes a busy machine a while.
-  const network = await new KvClient({ ...accessTo(state), timeoutMs: 5 * STATUS_TIMEOUT_MS }).network(url).catch(() => null);
+  const network = await new KvClient({ ...accessTo(state), timeoutMs: SLOW_STATUS_TIMEOUT_MS }).network(url).catch(() => null);
   const link = network?.nodes[id];
   return link !== undefined && (link.is_partitioned || link.one_way !== null);
 }

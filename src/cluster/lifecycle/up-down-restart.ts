@@ -116,7 +116,7 @@ export async function up(spec: ClusterSpec, options: LaunchOptions = {}): Promis
     // A quorum that differs from the one in the state file counts as asked for, too.
     const isQuorumExplicit = options.isQuorumExplicit || existing?.spec.quorum !== spec.quorum;
     if (existing !== null && hasRunningNodes(await observeForChange(existing))) {
-      const running = await withQuorumInForce(existing);
+      const running = await withQuorumInForce(existing, options);
       requireSame(running, isQuorumExplicit ? spec : { ...spec, quorum: running.spec.quorum });
       return reuseRunning(running, paths, options);
     }
@@ -172,7 +172,7 @@ async function startAndConfigure(planned: ClusterState, request: ClusterStart, o
   if (reused === null) return recordReady(started.state, leader, paths);
   // Nodes with data have stored a quorum, which takes precedence over their environment.
   if (isQuorumExplicit) await setSpecQuorum(started.state, leader);
-  return recordReady(await withQuorumInForce(started.state), leader, paths);
+  return recordReady(await withQuorumInForce(started.state, options), leader, paths);
 }
 
 function isNotReady(error: unknown): boolean {
@@ -196,7 +196,13 @@ async function waitForSurvivors(
   // Without failover, no other node takes the leader's place.
   if (!isLeaderRunning && failoverMsOf(state) === 0) return;
   onStep?.('a node failed: waiting until the others are ready');
-  const found = await waitForLeader(state, { during: 'start', withinMs: leftMs(), everyMs: LEADER_POLL_MS, signal }).catch(() => null);
+  const found = await waitForLeader(state, {
+    during: 'start',
+    withinMs: leftMs(),
+    timeoutMs: leftMs(),
+    everyMs: LEADER_POLL_MS,
+    signal,
+  }).catch(() => null);
   if (found?.leader?.phase !== 'open' || leftMs() === 0) return;
   const others = idsIn(await observeNodes(state), 'running').filter((id) => wanted.includes(id));
   await waitUntilReady({ state, wanted: others, started: [], stoppedAt, timeoutMs: leftMs(), signal, onStep }).catch(() => null);
@@ -420,8 +426,8 @@ function recordReady(state: ClusterState, leader: string, paths: ClusterPaths): 
 }
 
 /** Returns the state with the quorum that the nodes have in force, which an administrator may have changed over HTTP. */
-async function withQuorumInForce(state: ClusterState): Promise<ClusterState> {
-  const { leader } = await findLeader(state);
+async function withQuorumInForce(state: ClusterState, { waitTimeoutMs, signal }: LaunchOptions): Promise<ClusterState> {
+  const { leader } = await findLeader(state, { timeoutMs: waitTimeoutMs, signal });
   return leader?.phase === 'open' ? { ...state, spec: { ...state.spec, quorum: leader.write_quorum } } : state;
 }
 
@@ -441,7 +447,7 @@ async function reuseRunning(existing: ClusterState, paths: ClusterPaths, options
     return { state: recordReady(started.state, leader, paths), isAlreadyRunning: true, stopped, paused };
   }
   // The state file may name an earlier leader, because a failover does not update it.
-  const { leader } = await findLeader(existing);
+  const { leader } = await findLeader(existing, { timeoutMs: options.waitTimeoutMs, signal: options.signal });
   return { state: leader === null ? existing : withLeader(existing, leader.node), isAlreadyRunning: true, stopped, paused };
 }
 

@@ -80,6 +80,8 @@ export interface SeenCluster {
   readonly store: StoreName;
   /** True if another node takes over by itself when the leader is gone, and none has said why it cannot. */
   readonly hasSuccessor?: boolean;
+  /** True if the cluster has never had a leader. The first one needs every node, and no promotion. */
+  readonly isFirstStart?: boolean;
 }
 
 export interface Diagnosis {
@@ -145,7 +147,7 @@ function intactNodes<Node extends DataState>(nodes: readonly Node[]): readonly N
 /** Returns null if the cluster can take writes. */
 export function diagnose(cluster: SeenCluster): Diagnosis | null {
   const { leader, nodes, quorum, store } = cluster;
-  if (leader === null) return markLastLeader(diagnoseNoLeader(cluster), cluster.lastLeader);
+  if (leader === null) return markLastLeader(withoutPrematurePromotion(diagnoseNoLeader(cluster), cluster), cluster.lastLeader);
   const followers = nodes.filter(({ id }) => id !== leader);
   const available = reachableFollowers(cluster).length;
   if (quorum <= available) return null;
@@ -165,6 +167,20 @@ export function diagnose(cluster: SeenCluster): Diagnosis | null {
   const refill: readonly NextStep[] = mayRefill ? [{ kind: 'refill', nodes: leader }] : [];
   const plans = [recoverySteps, refill, areBlanksBlocked ? [] : lowerQuorumSteps(cluster, available)];
   return { kind: 'too few', available, unresponsiveLeader: null, plans: plans.filter((plan) => plan.length > 0) };
+}
+
+/** A leader that is paused or does not respond may still have every write, so force is advised only once it is known to be gone. */
+function withoutPrematurePromotion(diagnosis: Diagnosis, { nodes, lastLeader, isFirstStart }: SeenCluster): Diagnosis {
+  const mayReturn = nodes.some(({ id, condition }) => id === (lastLeader ?? id) && (condition === 'unreachable' || condition === 'paused'));
+  if (!isFirstStart && !mayReturn) return diagnosis;
+  const plans = isFirstStart ? [] : withoutForcedPromotion(diagnosis.plans);
+  if (plans.length > 0) return { ...diagnosis, plans };
+  const recovery = bringBack(nodes.filter((node) => !isAvailable(node)));
+  return { ...diagnosis, plans: [recovery.length > 0 ? recovery : [{ kind: 'status' }]] };
+}
+
+export function withoutForcedPromotion(plans: Plans): Plans {
+  return plans.filter((steps) => !steps.some((step) => step.kind === 'promote' && step.isForced));
 }
 
 function markLastLeader(diagnosis: Diagnosis, lastLeader: string | null): Diagnosis {

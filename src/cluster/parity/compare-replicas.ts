@@ -28,9 +28,14 @@ import {
 import type { NodeAddress } from '../state/state-file.ts';
 import { Lockstep } from './lockstep-reader.ts';
 
+interface Replica extends NodeAddress {
+  /** True if its process was seen to run. It is then not paused, and gets the whole timeout of a request. */
+  readonly isRunning?: boolean;
+}
+
 export interface Replicas {
-  readonly leader: NodeAddress;
-  readonly followers: readonly NodeAddress[];
+  readonly leader: Replica;
+  readonly followers: readonly Replica[];
   /** True if followers may be unreachable from here although they run. The leader then reports on them. */
   readonly isRemote?: boolean | undefined;
 }
@@ -258,8 +263,8 @@ async function fetchReplicationState(
 }
 
 /** Throws `node_failed` if the node is only a candidate: writes that it lacks would be mistaken for writes made between the dumps. */
-async function readLeader<Read>({ id, url }: NodeAddress, read: () => Promise<Read>): Promise<Read> {
-  const client = new KvClient({ timeoutMs: LEADER_HEALTH_TIMEOUT_MS });
+async function readLeader<Read>({ id, url, isRunning }: Replica, read: () => Promise<Read>): Promise<Read> {
+  const client = new KvClient(isRunning ? {} : { timeoutMs: LEADER_HEALTH_TIMEOUT_MS });
   // The health check only makes this fail in time if the leader is paused or unhealthy.
   const [found, status] = await Promise.all([read(), client.status(url).catch(() => null), client.health(url)]);
   if (status?.phase !== 'looking' && status?.phase !== 'fencing') return found;
@@ -268,12 +273,12 @@ async function readLeader<Read>({ id, url }: NodeAddress, read: () => Promise<Re
 
 /** Returns what `read` finds, or the row of a follower that is not a replica of this leader or cannot be read. */
 async function readFollower<Read extends DumpHeader>(
-  follower: NodeAddress,
+  follower: Replica,
   leader: DumpHeader | Promise<DumpHeader>,
   read: () => Promise<Read>,
 ): Promise<Read | ParityRow> {
   const { id, url } = follower;
-  if (!(await respondsToHealthCheck(url))) return unreachableRow(id, url);
+  if (!(await respondsToHealthCheck(url, follower.isRunning))) return unreachableRow(id, url);
   const found = await read().catch((error: KvctlError) => rowForReadFailure(follower, error));
   return isParityRow(found) || isReplicaOf(await leader, found, id) ? found : unreachableRow(id, url);
 }
@@ -289,8 +294,8 @@ async function rowForReadFailure({ id, url }: NodeAddress, { message, detail }: 
   return unknownRow(id, url, detail.reason ?? message);
 }
 
-function respondsToHealthCheck(url: string): Promise<boolean> {
-  return new KvClient({ timeoutMs: HEALTH_TIMEOUT_MS }).health(url).then(
+function respondsToHealthCheck(url: string, isRunning = false): Promise<boolean> {
+  return new KvClient(isRunning ? {} : { timeoutMs: HEALTH_TIMEOUT_MS }).health(url).then(
     () => true,
     () => false,
   );

@@ -130,6 +130,11 @@ function noLeader({ cluster, feed, nowMs, source }: FactsOfCluster): PageHeadlin
       `${capitalised(recovery)}: only ${available} of ${nodes.length} nodes are available, too few to promote another leader.`,
     );
   }
+  if (nodes.some(({ candidacy }) => candidacy?.kind === 'unsafe'))
+    return alarm(
+      finding,
+      `${capitalised(recovery)}. With ${available} of ${nodes.length} nodes available, a promotion may lose acknowledged writes.`,
+    );
   return alarm(finding, `${recovery === '' ? '' : `${capitalised(recovery)}. `}The other nodes are asked whether one of them can lead.`);
 }
 

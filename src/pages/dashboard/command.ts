@@ -10,11 +10,11 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
+import { composeClusterOf, noteUnusedContainers } from '../../cli/compose-target.ts';
 import type { Context } from '../../cli/context.ts';
 import { openPage } from '../../cli/open-page.ts';
 import { failoverOption, failoverSetting } from '../../cli/options/failover.ts';
 import { examples, integer, pagePort, path, usage } from '../../cli/options/parsers.ts';
-import { composeClusterOf } from '../../cli/target.ts';
 import { portTaken } from '../../cluster/drivers/ports.ts';
 import { type Cluster, discover, failoverMsOf } from '../../cluster/inspect/cluster-ref.ts';
 import { type ComposeShape, findComposeCluster } from '../../cluster/inspect/compose-cluster.ts';
@@ -201,9 +201,10 @@ async function chooseCluster(
     return { name: clusterName, isOwn: false, find: () => cluster };
   }
   const fits = (shape: ComposeShape): boolean => failoverMs === undefined || failoverMs === shape.failoverMs;
-  const ofCompose = lesson === null && port === undefined ? await composeClusterOf(context, fits) : null;
-  if (ofCompose !== null) return { name: ofCompose.name, isOwn: false, find: followContainers(ofCompose, signal, fits) };
   const state = readState(clusterPaths(clusterName));
+  const ofCompose = state === null && lesson === null && port === undefined ? await composeClusterOf(context, { fits }) : null;
+  if (ofCompose !== null) return { name: ofCompose.name, isOwn: false, find: followContainers(ofCompose, signal, fits) };
+  if (lesson === null) await noteUnusedContainers(context);
   if (lesson === null && state !== null && (await isRunning(state))) {
     if (failoverMs !== undefined && failoverMs !== failoverMsOf(state)) {
       const why = `cluster "${clusterName}" runs already, ${failoverMsOf(state) === 0 ? 'without it' : `with ${failoverMsOf(state)}ms`}`;
@@ -233,7 +234,7 @@ function followContainers(first: Cluster, signal: AbortSignal, fits: (shape: Com
   let dueMs = 0;
   const refresh = async (): Promise<void> => {
     dueMs = Number.POSITIVE_INFINITY;
-    latest = await findComposeCluster(process.cwd(), signal, fits).catch(() => null);
+    latest = await findComposeCluster(process.cwd(), { signal, fits }).catch(() => null);
     dueMs = performance.now() + CONTAINER_POLL_MS;
   };
   return () => {

@@ -86,7 +86,7 @@ export interface ListOptions {
 
 /** Additional time for the response after the node's own deadline, in ms. */
 const RESPONSE_GRACE_MS = 2_000;
-const DEFAULT_TIMEOUT_MS = 30_000;
+export const DEFAULT_TIMEOUT_MS = 30_000;
 export const IDLE_CONNECTION_MS = 1_000;
 const AGENT_OPTIONS = { keepAlive: true, timeout: IDLE_CONNECTION_MS };
 /** Number of writes in one page of the trace. With five followers a page has about 100 KB of JSON. */

@@ -70,6 +70,11 @@ export function isRefusedConnection({ code, cause }: KvctlError): boolean {
   );
 }
 
+/** Returns true if a server may still respond to the call: the connection was neither refused nor closed. */
+export function isTimeout({ cause }: KvctlError): boolean {
+  return (cause as NodeJS.ErrnoException | undefined)?.code === 'ETIMEDOUT';
+}
+
 function foreign(call: Call, status: number, body: string, why: string): KvctlError {
   const start = body.length > 80 ? `${body.slice(0, 80)}…` : body;
   return new KvctlError(

@@ -37,6 +37,8 @@ const behaviour = z.strictObject({
   /** It is a leader that streams to the others. */
   leads: z.boolean().default(false),
   silent: z.boolean().default(false),
+  /** The number of requests that get no response, although their connections stay open. */
+  ignores: z.number().default(0),
   slow_ms: z.number().default(0),
   /** If set, a promotion succeeds unless its timeout is shorter: the other nodes take this long to respond to the pre-vote. */
   pre_vote_ms: z.number().optional(),
@@ -60,8 +62,22 @@ goldenTests(import.meta, async () => {
   const scriptOf =
     (node: string): Script =>
     async ({ method, target, body }, response) => {
-      const { leads, silent, slow_ms: slowMs, pre_vote_ms: preVoteMs, sick, links, refuses, ...own } = says[node] ?? behaviour.parse({});
+      const {
+        leads,
+        silent,
+        ignores,
+        slow_ms: slowMs,
+        pre_vote_ms: preVoteMs,
+        sick,
+        links,
+        refuses,
+        ...own
+      } = says[node] ?? behaviour.parse({});
       if (silent) return void response.destroy();
+      if (says[node] !== undefined && ignores > 0) {
+        says[node].ignores -= 1;
+        return;
+      }
       if (slowMs > 0) await delay(slowMs);
       const others = IDS.filter((id) => id !== node);
       const replicas = others.map((id) => ({ ...STREAMS, node: id, ...links[id] }));

@@ -73,7 +73,7 @@ test('there is no leader: a node that would lose nothing goes before one that mu
   `);
   expect(adviceFor({ leader: null, candidacy: 'unsafe', n1: ['paused'] })).toMatchInlineSnapshot(`
     "every write fails: there is no leader
-    resume n1 with \`kvctl resume -n lab n1\`, or make another node lead with \`kvctl promote -n lab n2 --force\`, which may lose acknowledged writes"
+    resume n1 with \`kvctl resume -n lab n1\`"
   `);
   expect(adviceFor({ leader: null, candidacy: 'impossible', n1: ['paused'] })).toMatchInlineSnapshot(`
     "every write fails: there is no leader
@@ -239,4 +239,9 @@ test('a node that lost the end of its log does not count. If force is needed, it
     "every write fails: there is no leader
     make another node lead with \`kvctl promote -n lab n2 --force\`, which may lose acknowledged writes"
   `);
+});
+
+test.each(['unreachable', 'paused'] as const)('force is not advised while the last leader is %s', (condition) => {
+  expect(adviceFor({ leader: null, candidacy: 'unsafe', n1: ['stopped'] })).toContain('--force');
+  expect(adviceFor({ leader: null, candidacy: 'unsafe', n1: [condition] })).toMatch(/\n[^`]*`kvctl (restart|resume) -n lab n1`$/);
 });

@@ -1,4 +1,5 @@
 /** Starts docker-compose.yml in a copy of the sources, and uses the containers as README.md does. The tests continue each other. */
+
 import { once } from 'node:events';
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -7,6 +8,7 @@ import { execa } from 'execa';
 import { afterAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { packageRoot } from '#entry';
 import { isPortFree } from '../../../src/cluster/drivers/ports.ts';
+import { writeClusterState } from '../../cli/cluster-state.ts';
 import { runHere } from '../../cli/here.ts';
 import { Home, MEASURED } from '../../cli/kvctl.ts';
 import { belongingsOf, composeCommand, docker } from '../../support/docker.ts';
@@ -24,9 +26,9 @@ let firstPort = 0;
 
 const kvctl = (line: string) => runHere(home, line.split(' '));
 
-function shell(line: string): Promise<unknown> {
+async function shell(line: string): Promise<string> {
   const [file = '', ...words] = line.replace(/^docker compose/, `${composeCommand()?.join(' ')}`).split(' ');
-  return execa(file, words, { cwd: home.path });
+  return (await execa(file, words, { cwd: home.path, all: true })).all;
 }
 
 /** Runs the command of Compose that a command of kvctl prints. */
@@ -50,10 +52,10 @@ test('the commands of README.md use the containers, with the ports, the token an
   firstPort = 10 * Math.ceil(claimPorts(16) / 10);
   const variables = [`COMPOSE_PROJECT_NAME=${project}`, `KVCTL_IMAGE=${project}`, `PORT_PREFIX=${firstPort / 10}`];
   variables.push(`NPM_CONFIG_REGISTRY=${(await execa('npm', ['config', 'get', 'registry'])).stdout}`);
-  writeFileSync(join(home.path, '.env'), [...variables, 'CLUSTER_TOKEN=secret-of-this-test', 'MAX_DELAY_MS=20'].join('\n'));
+  writeFileSync(join(home.path, '.env'), [...variables, 'CLUSTER_TOKEN=secret-of-this-test', 'MAX_DELAY=20ms'].join('\n'));
   const [block = ''] = /^docker compose up[^`]+/m.exec(readFileSync(join(packageRoot, 'README.md'), 'utf8')) ?? [];
   const [up = '', ...lines] = block.trim().split('\n');
-  await shell(up);
+  expect(await shell(up)).not.toMatch(/\b(Pulling|Error)\b/);
   let output = '';
   for (const line of lines.filter((each) => each.startsWith('kvctl '))) {
     const { exitCode, stdout, stderr } = await home.kvctl(line.split(' ').slice(1));
@@ -74,6 +76,18 @@ test('a name, options of another cluster, and a copy of the file in another dire
   mkdirSync(cwd);
   for (const file of ['docker-compose.yml', '.env']) cpSync(join(home.path, file), join(cwd, file));
   expect((await home.kvctl(['put', 'a', '1'], { cwd })).stderr).toMatch(/^kvctl: no cluster "default" is known.*--leader/);
+});
+
+test('in a subdirectory, the containers come before a stopped cluster, and commands that work on that cluster name them', async () => {
+  writeClusterState(home.path, 'default', ['n1']);
+  const inSubdirectory = (line: string) => home.kvctl(line.split(' '), { cwd: join(home.path, 'docs') });
+  for (const line of ['put a 1', 'bench --dry-run'])
+    expect(await inSubdirectory(line), line).toMatchObject({ exitCode: 0, stderr: expect.stringContaining(note) });
+  for (const line of ['status', 'kill n1', 'down --purge'])
+    expect(await inSubdirectory(line), line).toMatchObject({
+      exitCode: 0,
+      stderr: expect.stringContaining('not using the running containers'),
+    });
 });
 
 test('while n1 is down, the other containers are used, and a program on its port gets no write and no token', async () => {

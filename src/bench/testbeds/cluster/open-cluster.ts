@@ -12,7 +12,7 @@ import { backUpSettings, dropSettingsBackup, type SettingsBefore, settingsBefore
 import { seldomUsedPort } from '../../../cluster/drivers/ports.ts';
 import { observeNodes } from '../../../cluster/drivers/select-driver.ts';
 import { accessTo, type Cluster, failoverMsOf, optionOf, storeOf } from '../../../cluster/inspect/cluster-ref.ts';
-import { findLeader, requireLeader } from '../../../cluster/inspect/leader.ts';
+import { findLeader, noResponseError, requireLeader } from '../../../cluster/inspect/leader.ts';
 import { recoveryHints, rethrowWithHint } from '../../../cluster/inspect/liveness.ts';
 import { type LaunchOptions, removeTemporary, up } from '../../../cluster/lifecycle/up-down-restart.ts';
 import { decodeLinks, encodeLinks, linksFrom } from '../../../cluster/spec/runtime-settings.ts';
@@ -205,6 +205,7 @@ async function requireOpenLeader(cluster: Cluster): Promise<NodeAddress> {
   const node = cluster.nodes.find(({ id }) => id === leader?.node);
   if (leader?.phase === 'open' && node !== undefined) return { id: node.id, url: node.url };
   if (cluster.target === 'remote') await requireLeader(cluster, found);
+  if (found.timedOut !== undefined) throw noResponseError(cluster, 'not_ready', found.timedOut);
   const what = leader === null ? 'there is no leader' : `${leader.node} does not accept writes yet`;
   const status = `${suggest('status', optionOf(cluster))} shows why`;
   const advice =

@@ -39,7 +39,7 @@ export interface CommandOptions {
 /** Timeout of a read-only command of Docker or Compose, in ms. docker-compose 1.29 takes half a second even on an idle machine. */
 const QUERY_TIMEOUT_MS = 15_000;
 /** These patterns match the messages of Docker 20 to 28 and of both versions of Compose. `dockerError` defines their precedence. */
-const PERMISSION_DENIED = /permission denied .*docker (?:daemon|api)|PermissionError/is;
+const PERMISSION_DENIED = /permission denied .*docker (?:daemon|api)|PermissionError|docker\w{0,30}: Access is denied/is;
 const DAEMON_UNREACHABLE =
   /cannot connect to the docker daemon|failed to connect to the docker api|error during connect|couldn't connect to docker daemon|error while fetching server api version/i;
 /** The engine refuses Docker or Compose because one of them is too old for the other. */
@@ -255,6 +255,11 @@ export function dockerError(words: string): KvctlError | null {
   if (DAEMON_UNREACHABLE.test(words))
     return refusal(orLocal(`${expected} it does not run: start it (Docker Desktop, or \`sudo systemctl start docker\`)`));
   return null;
+}
+
+/** Returns true for the error of an engine that does not run, and so has no running containers. */
+export function isEngineDown({ cause }: KvctlError): boolean {
+  return typeof cause === 'string' && DAEMON_UNREACHABLE.test(cause) && !PERMISSION_DENIED.test(cause);
 }
 
 /** Returns the command's name for messages, for example `docker network connect`: without options, ids and names. */

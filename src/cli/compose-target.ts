@@ -1,0 +1,44 @@
+/** Finds the containers of the Compose file for a command, and says on stderr whether it uses them, or why Docker does not list them. */
+import type { RemoteCluster } from '../cluster/inspect/cluster-ref.ts';
+import { type ComposeQuery, findComposeCluster, findComposeProjects, runningIn } from '../cluster/inspect/compose-cluster.ts';
+import type { KvctlError } from '../lib/errors.ts';
+import type { Context } from './context.ts';
+
+/** Returns the running containers; null if there are none that fit, or if the user has named another cluster. */
+export async function composeClusterOf(
+  context: Context,
+  query: Pick<ComposeQuery, 'fits' | 'timeoutMs'> = {},
+): Promise<RemoteCluster | null> {
+  const { isClusterNamed, out, signal } = context;
+  if (isClusterNamed) return null;
+  const cluster = await findComposeCluster(process.cwd(), {
+    ...query,
+    signal,
+    onRefusal: (error) => warnOfRefusal(context, error),
+    onWait: (progress) => out.once('note', `waiting for the containers to start: ${progress}`),
+  });
+  if (cluster !== null) out.once('note', `using the containers of Compose project "${cluster.name}"`);
+  return cluster;
+}
+
+/** Returns the projects of the Compose file; none if the user has named another cluster. */
+export async function composeProjectsOf(context: Context): ReturnType<typeof findComposeProjects> {
+  return context.isClusterNamed ? [] : findComposeProjects(process.cwd(), (error) => warnOfRefusal(context, error));
+}
+
+/** Names the running containers, for a command that works on another cluster. */
+export async function noteUnusedContainers(context: Context): Promise<void> {
+  for (const project of await composeProjectsOf(context)) {
+    const [first] = runningIn(project);
+    if (first === undefined) continue;
+    const ways = `\`${project.command}\` controls them, and \`--leader ${first.url}\` selects them`;
+    context.out.once('note', `not using the running containers of Compose project "${project.name}": ${ways}`);
+  }
+}
+
+function warnOfRefusal({ out }: Context, { finding }: KvctlError): void {
+  out.once(
+    'warn',
+    `cannot look for the containers of the Compose file: ${finding}\nIf they run, add \`--leader http://127.0.0.1:8000\`, with the port of n1.`,
+  );
+}
