@@ -140,7 +140,7 @@ export function hasApplied({ position, log }: EngineStatus, source: EngineStatus
  * - `ahead`: it has records that the other one lacks, and no promotion has given them up.
  * - `unknown`: the logs have no part in common by which to tell. The node may follow, but its data are kept before they are replaced.
  */
-export type Standing = 'contained' | 'replaced' | 'ahead' | 'unknown';
+export type LogRelation = 'contained' | 'replaced' | 'ahead' | 'unknown';
 
 export interface Roles {
   /** The node that takes the writes. */
@@ -154,10 +154,10 @@ export interface LeadOrder {
   readonly epoch: number;
   readonly quorum: number;
   /** Throws if the node is to have another role by now. Call it after each wait, because a frozen server can resume at any time. */
-  readonly requireWanted: () => void;
+  readonly throwIfSuperseded: () => void;
 }
 
-export interface MaintenanceHooks extends Pick<LeadOrder, 'requireWanted'> {
+export interface MaintenanceHooks extends Pick<LeadOrder, 'throwIfSuperseded'> {
   /** Call it before the node discards records that it may have acknowledged. */
   readonly onDiscard: () => void;
 }
@@ -173,7 +173,7 @@ export interface PrimaryControl {
   /** Returns a text that changes when the node's server starts again. It asks the server only if the connection to it was lost. */
   incarnationOf(node: number): Promise<string>;
   /** Rejects while one of the two does not respond, or still reads its log. */
-  compareLog(node: number, other: number): Promise<Standing>;
+  compareLog(node: number, other: number): Promise<LogRelation>;
   /**
    * Ends the writes of the primary, also on open connections, until the next `lead`. When it returns, the primary's position
    * includes every write that was acknowledged, and replicas can still read its log.

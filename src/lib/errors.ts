@@ -114,8 +114,29 @@ export type InternalErrorCode = keyof typeof INTERNAL_ERRORS;
 export type CliErrorCode = keyof typeof CLI_ERRORS;
 export type ErrorCode = ApiErrorCode | InternalErrorCode | CliErrorCode;
 
-/** Facts about an error. The members that decisions read are typed, with the codes that have them. */
-export interface ErrorDetail {
+/** Facts about an error. The type is closed, so that a misspelt member does not compile. */
+export type ErrorDetail = DecisiveDetail & { readonly [member in ReportedMember]?: unknown };
+
+/** The members that are passed on to users and their programs, and that need no type here. */
+type ReportedMember =
+  // Of a request
+  | ('url' | 'method' | 'path' | 'host' | 'got' | 'asked' | 'text' | 'bytes' | 'max_bytes' | 'message')
+  // Of a key
+  | ('key' | 'version' | 'expected' | 'min_version' | 'holds' | 'is_pending')
+  // Of a node
+  | ('node' | 'nodes' | 'node_id' | 'role' | 'phase' | 'epoch' | 'leader' | 'leader_url')
+  | ('waiting' | 'waiting_for' | 'waiting_reads' | 'waiting_writes')
+  // Of a quorum
+  | ('followers' | 'follower_acks' | 'required' | 'recorded' | 'majority' | 'write_quorum' | 'k_min' | 'lossless_for_quorum')
+  // Of a cluster, its files and its processes
+  | ('name' | 'known' | 'original' | 'differences' | 'file' | 'log' | 'pid' | 'pids' | 'port' | 'exit_code')
+  | ('command' | 'looked_for' | 'advice');
+
+/** The members that decisions read, with the codes that have them. */
+type DecisiveDetail = {
+  /** `io`: the code of the system's error, and the state file that cannot be parsed. */
+  readonly code?: string | null | undefined;
+  readonly damaged?: string | undefined;
   /** `not_open`: the promotion goes on after its timeout. */
   readonly goes_on?: boolean | undefined;
   /** `not_open`, `not_lossless`: the nodes that responded to a candidate. */
@@ -145,8 +166,7 @@ export interface ErrorDetail {
   readonly output?: string | undefined;
   /** `node_failed`: only Compose 2 accepts the file. */
   readonly needs_newer_compose?: boolean | undefined;
-  readonly [member: string]: unknown;
-}
+};
 
 export interface ErrorBody {
   readonly error: ApiErrorCode | InternalErrorCode;

@@ -37,6 +37,8 @@ function goalOf(step: NextStep): string {
       return `make ${nodes} fill the others`;
     case 'purge':
       return `delete the damaged data of ${nodes}`;
+    case 'reseed':
+      return `copy the leader's data again`;
     case 'accept':
       return `accept the damaged data of ${nodes}`;
     case 'ask':
@@ -52,6 +54,7 @@ function goalOf(step: NextStep): string {
 
 function consequenceOf(step: NextStep): string {
   if (isUnsafePromotion(step)) return ', which may lose acknowledged writes';
+  if (step.kind === 'reseed') return ', which sets the earlier data aside';
   if (step.kind === 'accept') return ', which may return wrong values';
   return step.kind === 'renew' ? ': no node has data any more' : '';
 }
@@ -71,12 +74,12 @@ function meansOf(step: NextStep, place: Place): string | null {
 
 function terminalMeans(step: NextStep, { option, hasProcesses, compose }: CommandsFor): string | null {
   const ids = idsOfStep(step);
-  if (hasProcesses || !['restart', 'resume', 'purge', 'accept', 'renew'].includes(step.kind)) {
+  if (hasProcesses || !['restart', 'resume', 'reseed', 'purge', 'accept', 'renew'].includes(step.kind)) {
     const commands = commandsOf(step).map((words) => suggest(words, option));
     return `with ${commands.join(' and ')}`;
   }
   if (step.kind === 'accept') return null;
-  if (step.kind === 'purge' || step.kind === 'renew') return 'where it runs';
+  if (step.kind === 'reseed' || step.kind === 'purge' || step.kind === 'renew') return 'where it runs';
   if (compose !== undefined) return `with \`${compose} ${step.kind === 'resume' ? 'unpause' : 'restart'} ${ids.join(' ')}\``;
   // Without their processes, kvctl cannot tell nodes that are down from nodes that are cut off.
   return `if ${ids.length > 1 ? 'they are' : 'it is'} down`;
@@ -85,24 +88,27 @@ function terminalMeans(step: NextStep, { option, hasProcesses, compose }: Comman
 /** Returns the commands of kvctl that take the step, without the program and the cluster. */
 export function commandsOf(step: NextStep): string[] {
   const force = isUnsafePromotion(step) || ('isForced' in step && step.isForced) ? ' --force' : '';
+  const nodes = idsOfStep(step).join();
   switch (step.kind) {
     case 'restart':
     case 'resume':
-      return [`${step.kind} ${step.nodes}`];
+      return [`${step.kind} ${nodes}`];
     case 'heal':
-      return [['heal', ...step.groups].join(' ')];
+      return [`heal ${nodes}`.trimEnd()];
+    case 'reseed':
+      return [`restart ${nodes}`];
     case 'quorum':
       return [`quorum ${step.quorum}${force}`];
     case 'promote':
-      return [`promote ${step.nodes}${force}${step.isAlone ? ' --gather none' : ''}`];
+      return [`promote ${nodes}${force}${step.isAlone ? ' --gather none' : ''}`];
     case 'refill':
-      return [`promote ${step.nodes}${force}`];
+      return [`promote ${nodes}${force}`];
     case 'purge':
-      return [`restart ${step.nodes} --purge${force}`];
+      return [`restart ${nodes} --purge${force}`];
     case 'accept':
-      return [`restart ${step.nodes} --force`];
+      return [`restart ${nodes} --force`];
     case 'ask':
-      return [`promote ${step.nodes} --dry-run`];
+      return [`promote ${nodes} --dry-run`];
     case 'renew':
       return ['down', 'up'];
     case 'status':
@@ -123,7 +129,7 @@ function scenarioStep(step: NextStep): string | null {
 /** The button Promote asks for a confirmation if force is needed. */
 function pageMeans(step: NextStep): string | null {
   if (step.kind === 'quorum') return step.isForced ? null : `to ${step.quorum}`;
-  if (step.kind === 'promote') return step.isAlone ? null : `with the button Promote of ${step.nodes}`;
+  if (step.kind === 'promote') return step.isAlone ? null : `with the button Promote of ${step.nodes.join()}`;
   const buttons: Partial<Record<NextStep['kind'], string>> = { restart: 'Restart', resume: 'Resume', heal: 'Heal' };
   return step.kind in buttons ? `with the button ${buttons[step.kind]}` : null;
 }

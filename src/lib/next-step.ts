@@ -3,11 +3,13 @@
  * `encodePlans` in an HTTP response.
  */
 
-/** Makes nodes available again. In every step, `nodes` and a group are comma-separated ids. */
-export type Recovery =
-  | { readonly kind: 'restart' | 'resume'; readonly nodes: string }
-  /** Without a group, all links are restored. */
-  | { readonly kind: 'heal'; readonly groups: readonly [] | readonly [string] };
+type Ids = readonly string[];
+
+/** Makes nodes available again. A `heal` without nodes restores all links. */
+export interface Recovery {
+  readonly kind: 'restart' | 'resume' | 'heal';
+  readonly nodes: Ids;
+}
 
 export type NextStep =
   | Recovery
@@ -16,19 +18,21 @@ export type NextStep =
   /** `isForced`: acknowledged writes may be lost. `isAlone`: forced, and with only the node's own data. */
   | {
       readonly kind: 'promote';
-      readonly nodes: string;
+      readonly nodes: Ids;
       readonly isForced?: boolean;
       readonly isAlone?: boolean;
       readonly isLastLeader?: true;
     }
   /** The leader opens a new epoch by force, so that nodes without data need not wait for others. */
-  | { readonly kind: 'refill'; readonly nodes: string }
+  | { readonly kind: 'refill'; readonly nodes: Ids }
   /** The nodes delete their data, and a leader fills them again. */
-  | { readonly kind: 'purge'; readonly nodes: string; readonly isForced: boolean }
+  | { readonly kind: 'purge'; readonly nodes: Ids; readonly isForced: boolean }
+  /** A restart of these nodes, in which the stuck replicas among them set their data aside and get those of the leader. */
+  | { readonly kind: 'reseed'; readonly nodes: Ids }
   /** The nodes go on with their damaged data. */
-  | { readonly kind: 'accept'; readonly nodes: string }
+  | { readonly kind: 'accept'; readonly nodes: Ids }
   /** A dry run of a promotion, which shows why the node cannot lead. */
-  | { readonly kind: 'ask'; readonly nodes: string }
+  | { readonly kind: 'ask'; readonly nodes: Ids }
   /** `wait`: the nodes elect a leader by themselves. `renew`: recreate a cluster in which no node has data. */
   | { readonly kind: 'wait' | 'renew' | 'status' };
 
@@ -53,9 +57,8 @@ export interface EncodedStep {
   readonly request?: { readonly method: string; readonly path: string; readonly body?: object };
 }
 
-export function idsOfStep(step: NextStep): string[] {
-  if (step.kind === 'heal') return step.groups[0]?.split(',') ?? [];
-  return 'nodes' in step ? step.nodes.split(',') : [];
+export function idsOfStep(step: NextStep): Ids {
+  return 'nodes' in step ? step.nodes : [];
 }
 
 export function encodePlans(plans: Plans): EncodedStep[][] {
@@ -86,13 +89,13 @@ export function decodePlans(plans: readonly (readonly EncodedStep[])[]): Plans {
   return plans.map((steps) => steps.map(decodeStep)).filter((steps) => steps.every((step) => step !== null));
 }
 
-function decodeStep({ action: kind, nodes: ids, quorum, force: isForced = false, gather }: EncodedStep): NextStep | null {
-  const nodes = ids.join();
+function decodeStep({ action: kind, nodes, quorum, force: isForced = false, gather }: EncodedStep): NextStep | null {
   if (kind === 'wait' || kind === 'renew' || kind === 'status') return { kind };
   if (kind === 'quorum') return quorum === undefined ? null : { kind, quorum, isForced };
-  if (kind === 'heal') return { kind, groups: nodes === '' ? [] : [nodes] };
-  if (nodes === '') return null;
+  if (kind === 'heal') return { kind, nodes };
+  if (nodes.length === 0) return null;
   if (kind === 'promote') return { kind, nodes, isForced, isAlone: gather === 'none' };
   if (kind === 'purge') return { kind, nodes, isForced };
-  return kind === 'restart' || kind === 'resume' || kind === 'refill' || kind === 'accept' || kind === 'ask' ? { kind, nodes } : null;
+  const plain = (['restart', 'resume', 'refill', 'reseed', 'accept', 'ask'] as const).find((known) => known === kind);
+  return plain === undefined ? null : { kind: plain, nodes };
 }

@@ -97,7 +97,7 @@ export async function runEngineCases({ flavor, gateway, engine, time, signal, st
     'a fenced primary rejects writes until it leads again': async () => {
       await control.fence(0);
       expect(await write(0, PATIENT_MS, 0)).not.toBe('acknowledged');
-      await engine.lead(0, { epoch: 1, quorum: 1, requireWanted: () => undefined });
+      await engine.lead(0, { epoch: 1, quorum: 1, throwIfSuperseded: () => undefined });
       await settle();
       expect(await write(0)).toBe('acknowledged');
     },

@@ -91,7 +91,7 @@ async function end(server: ChildProcess, signal: NodeJS.Signals): Promise<void> 
 /** Returns when all replicas receive the primary's log, and each write waits for `quorum` of them. */
 async function untilReady(engine: Engine, count: number, quorum: number): Promise<void> {
   const isReady = async () => {
-    const hooks = { requireWanted: () => undefined, onDiscard: () => undefined };
+    const hooks = { throwIfSuperseded: () => undefined, onDiscard: () => undefined };
     await engine.lead(0, { epoch: 1, quorum: 0, ...hooks });
     const replicas = Array.from({ length: count - 1 }, (_, index) => index + 1);
     for (const node of replicas) await engine.control?.maintain(node, { primary: 0, source: 0, epoch: 1 }, hooks);

@@ -66,7 +66,7 @@ export async function noLeaderError(cluster: Cluster, code: ErrorCode, finding: 
  */
 export async function adviceOnDamage(cluster: Cluster, changed: readonly string[]): Promise<string | null> {
   const seen = await seenCluster(cluster, await clusterStatus(cluster), changed);
-  const purge = { kind: 'purge', nodes: changed.join(), isForced: false } as const;
+  const purge = { kind: 'purge', nodes: changed, isForced: false } as const;
   const ways = seen.leader === null ? (diagnose(seen)?.plans ?? []) : [[purge]];
   return ways.flat().some(({ kind }) => kind === 'accept') ? null : formatPlans(ways, commandsFor(cluster));
 }

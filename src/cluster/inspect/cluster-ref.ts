@@ -122,7 +122,7 @@ export async function reach(cluster: RemoteCluster, id: string): Promise<NodeSta
   const condition = remoteProcessOf(cluster, id);
   if (condition === 'stopped' || condition === 'paused')
     throw new KvctlError('unreachable', `${id} is ${condition}`, { node: id }).shownAt(commandsFor(cluster), [
-      [{ kind: condition === 'paused' ? 'resume' : 'restart', nodes: id }],
+      [{ kind: condition === 'paused' ? 'resume' : 'restart', nodes: [id] }],
     ]);
   const { url } = cluster.nodes.find((node) => node.id === id) as NodeAddress;
   const answer = await ask(url, responseTimeoutOf(cluster)).catch((error: unknown) => {

@@ -9,7 +9,6 @@ import type { Advice, NextStep, Plans, Recovery } from '../../lib/next-step.ts';
 import { formatPlans } from '../../lib/next-step-text.ts';
 import type { CommandsFor } from '../../lib/suggested-command.ts';
 import type { StoreName } from '../../store/api/store.ts';
-import { nodesOf } from './action.ts';
 
 /**
  * `cut off`: no message passes between the node and the leader, or only in one direction.
@@ -164,7 +163,7 @@ export function diagnose(cluster: SeenCluster): Diagnosis | null {
   if (needed.some(isDamaged)) recoverySteps.push(...purgeSteps(nodes, true));
   // The new epoch of a refill needs a majority, too.
   const mayRefill = areBlanksBlocked && nodes.filter(isAvailable).length >= majorityOf(nodes.length);
-  const refill: readonly NextStep[] = mayRefill ? [{ kind: 'refill', nodes: leader }] : [];
+  const refill: readonly NextStep[] = mayRefill ? [{ kind: 'refill', nodes: [leader] }] : [];
   const plans = [recoverySteps, refill, areBlanksBlocked ? [] : lowerQuorumSteps(cluster, available)];
   return { kind: 'too few', available, unresponsiveLeader: null, plans: plans.filter((plan) => plan.length > 0) };
 }
@@ -185,7 +184,7 @@ export function withoutForcedPromotion(plans: Plans): Plans {
 
 function markLastLeader(diagnosis: Diagnosis, lastLeader: string | null): Diagnosis {
   const marked = (step: NextStep): NextStep =>
-    step.kind === 'promote' && step.nodes === lastLeader ? { ...step, isLastLeader: true } : step;
+    step.kind === 'promote' && step.nodes[0] === lastLeader ? { ...step, isLastLeader: true } : step;
   return { ...diagnosis, plans: diagnosis.plans.map((steps) => steps.map(marked)) };
 }
 
@@ -238,17 +237,17 @@ function isDamaged({ damage }: SeenNode): boolean {
 function plansForDamage({ nodes, lastLeader, quorum, kMin = quorum }: SeenCluster): Plans {
   const damaged = nodes.filter(isDamaged);
   const safe = nodes.find(({ candidacy }) => candidacy?.kind === 'safe');
-  if (safe !== undefined) return [[{ kind: 'promote', nodes: safe.id, isForced: false }, ...purgeSteps(nodes, true)]];
+  if (safe !== undefined) return [[{ kind: 'promote', nodes: [safe.id], isForced: false }, ...purgeSteps(nodes, true)]];
   const absent = nodes.filter((node) => !isAvailable(node) && !isDamaged(node));
   if (absent.length > 0) return [bringBack(absent)];
   const candidates = intactNodes(nodes);
   const next = candidates.find(({ id }) => id === lastLeader) ?? candidates[0];
-  const refill: readonly NextStep[] = next === undefined ? [] : [...purgeSteps(nodes, false), { kind: 'refill', nodes: next.id }];
+  const refill: readonly NextStep[] = next === undefined ? [] : [...purgeSteps(nodes, false), { kind: 'refill', nodes: [next.id] }];
   // An acknowledged write is on its leader and on at least kMin followers.
   const hasEveryWrite = next !== undefined && (next.id === lastLeader || nodes.length - candidates.length <= kMin);
   if (hasEveryWrite && !damaged.some(({ damage }) => damage?.isAhead)) return [refill];
   const acceptable = damaged.filter(({ damage }) => damage?.isAcceptable).map(({ id }) => id);
-  const accept: readonly NextStep[] = acceptable.length === 0 ? [] : [{ kind: 'accept', nodes: acceptable.join() }];
+  const accept: readonly NextStep[] = acceptable.length === 0 ? [] : [{ kind: 'accept', nodes: acceptable }];
   return [accept, refill].filter((plan) => plan.length > 0);
 }
 
@@ -256,7 +255,7 @@ function plansForDamage({ nodes, lastLeader, quorum, kMin = quorum }: SeenCluste
 function purgeSteps(nodes: readonly SeenNode[], hasLeader: boolean): readonly NextStep[] {
   const kept = nodes.filter((node) => !isDamaged(node) && !node.isBlank).length;
   const isForced = !hasLeader || (kept < majorityOf(nodes.length) && nodes.length > 2);
-  return [{ kind: 'purge', nodes: nodes.flatMap((node) => (isDamaged(node) ? node.id : [])).join(), isForced }];
+  return [{ kind: 'purge', nodes: nodes.flatMap((node) => (isDamaged(node) ? node.id : [])), isForced }];
 }
 
 /** Too few nodes have data to elect a leader. One of them has to be forced, as soon as a majority runs and can be refilled from it. */
@@ -270,7 +269,7 @@ function forcedRefillSteps(cluster: SeenCluster, returning: readonly SeenNode[])
   const unavailable = nodes.filter((node) => !isAvailable(node) && node !== next);
   const missing = Math.max(majorityOf(nodes.length), quorum + 1) - nodes.filter((node) => isAvailable(node) || node === next).length;
   const recoverySteps = bringBack([...(isAvailable(next) ? [] : [next]), ...unavailable.slice(0, Math.max(0, missing))]);
-  return [...recoverySteps, { kind: 'promote', nodes: next.id, isForced: true }];
+  return [...recoverySteps, { kind: 'promote', nodes: [next.id], isForced: true }];
 }
 
 /**
@@ -289,9 +288,9 @@ function byPreference({ nodes, lastLeader }: SeenCluster): readonly SeenNode[] {
 function recommendPromotion(cluster: SeenCluster): readonly NextStep[] {
   const select = (kind: Candidacy['kind']) => byPreference(cluster).find(({ candidacy }) => candidacy?.kind === kind);
   const next = select('safe') ?? select('unsafe');
-  if (next !== undefined) return [{ kind: 'promote', nodes: next.id, isForced: next.candidacy?.kind === 'unsafe' }];
+  if (next !== undefined) return [{ kind: 'promote', nodes: [next.id], isForced: next.candidacy?.kind === 'unsafe' }];
   const first = intactNodes(cluster.nodes)[0] ?? cluster.nodes.find(isAvailable);
-  return first === undefined ? [] : [{ kind: 'ask', nodes: first.id }];
+  return first === undefined ? [] : [{ kind: 'ask', nodes: [first.id] }];
 }
 
 /** Where a majority decides who leads, a lower quorum is in force once a majority has stored it. */
@@ -304,13 +303,14 @@ function lowerQuorumSteps({ nodes, store }: SeenCluster, available: number): rea
 /** Returns the steps that make these nodes available, in this order: a paused node would miss a heal, and a restart waits for the links. */
 export function bringBack(unavailable: readonly Availability[]): Recovery[] {
   const select = (...conditions: readonly NodeCondition[]) =>
-    unavailable.flatMap(({ id, condition }) => (conditions.includes(condition) ? id : [])).join();
+    unavailable.flatMap(({ id, condition }) => (conditions.includes(condition) ? id : []));
+  const healsAll = unavailable.some(({ isCut }) => isCut);
   const steps: readonly Recovery[] = [
     { kind: 'resume', nodes: select('paused') },
-    { kind: 'heal', groups: unavailable.some(({ isCut }) => isCut) ? [] : [select('cut off')] },
+    { kind: 'heal', nodes: healsAll ? [] : select('cut off') },
     { kind: 'restart', nodes: select('stopped', 'unreachable') },
   ];
-  return steps.filter((step) => nodesOf(step) !== '');
+  return steps.filter(({ kind, nodes }) => nodes.length > 0 || (kind === 'heal' && healsAll));
 }
 
 /**

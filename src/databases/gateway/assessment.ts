@@ -1,7 +1,6 @@
 /** Decides what a promotion would keep, from the observations of one moment. A log has no holes, so the longest one contains all others. */
 import { KvctlError } from '../../lib/errors.ts';
 import type { Plans } from '../../lib/next-step.ts';
-import { suggest } from '../../lib/suggested-command.ts';
 import { keepsAllWrites, losslessQuorum } from '../../store/core/durability.ts';
 import { UNKNOWN_POSITION } from '../engine.ts';
 import type { Observation } from './servers.ts';
@@ -66,15 +65,14 @@ type IdsOf = (nodes: readonly number[]) => string[];
 /** @param quorum the present one */
 export function notLosslessError({ candidate, gather }: Candidacy, assessment: Assessment, quorum: number, idsOf: IdsOf): KvctlError {
   const why = gather === 'none' ? 'other nodes may have more writes' : describeRisk(assessment, quorum, idsOf);
-  const advice = assessment.diverged.length > 0 ? `${suggest('status')} shows how to choose` : 'start what is missing';
   const finding = `expected to lose no acknowledged write, but ${why}`;
   const missing = idsOf(assessment.unreachable);
   const canReturn = assessment.diverged.length === 0 && missing.length > 0;
   const next: Plans = [
-    [canReturn ? { kind: 'restart', nodes: missing.join() } : { kind: 'status' }],
-    [{ kind: 'promote', nodes: idsOf([candidate]).join(), isForced: true, isAlone: gather === 'none' }],
+    [canReturn ? { kind: 'restart', nodes: missing } : { kind: 'status' }],
+    [{ kind: 'promote', nodes: idsOf([candidate]), isForced: true, isAlone: gather === 'none' }],
   ];
-  return new KvctlError('not_lossless', { finding, next, message: `${finding}: ${advice}, or go on with --force` }, { missing });
+  return new KvctlError('not_lossless', { finding, next }, { missing });
 }
 
 function describeRisk({ observations, unreachable, incomplete, diverged, kMin }: Assessment, quorum: number, idsOf: IdsOf): string {

@@ -50,7 +50,7 @@ export function shouldBeHeld({ hold, replicas, leadership }: GatewayState, node:
 export function desiredLink({ leadership, network, replicas, hold }: GatewayState, node: number): LinkState {
   const { primary, source } = leadership.roles;
   return {
-    delayMs: replicas.hasStreamed(node, leadership.route) ? network.delayOf(node, primary) : 0,
+    delayMs: replicas.hasStreamed(node, leadership.linkGeneration) ? network.delayOf(node, primary) : 0,
     loss: network.lossOf(node),
     isCut: network.isCut(node, source),
     isDelaySkipped: hold.skipsDelays,

@@ -65,7 +65,7 @@ export class Leadership {
   #quorum: number;
   #phase: Phase = { name: 'opening', incarnation: null, since: 0 };
   #change: Change | null = null;
-  #route = 0;
+  #linkGeneration = 0;
   /** The highest term of etcd that was seen. A deposed leader claims an earlier one until it hears of its successor. */
   #raftTerm = 0;
 
@@ -104,8 +104,8 @@ export class Leadership {
   }
 
   /** Grows whenever the connections of all replicas have to end. */
-  get route(): number {
-    return this.#route;
+  get linkGeneration(): number {
+    return this.#linkGeneration;
   }
 
   /** Returns false if another change is under way. A promotion displaces a change of the quorum, which may wait for a dead primary. */
@@ -161,7 +161,7 @@ export class Leadership {
   advancePromotion(step: PromotionStep): void {
     assert(this.#change?.kind === 'promotion', 'a promotion claims the leadership first');
     const { name, incarnation } = this.#phase;
-    if (step.name === 'detaching' || ('source' in step && step.source !== this.roles.source)) this.#route += 1;
+    if (step.name === 'detaching' || ('source' in step && step.source !== this.roles.source)) this.#linkGeneration += 1;
     this.#enter({ name: 'promoting', step, incarnation: name === 'opening' || name === 'outdated' ? null : incarnation });
   }
 
@@ -170,14 +170,14 @@ export class Leadership {
     assert(this.#phase.name === 'promoting', 'only a promotion that has begun can commit');
     this.#save({ primary: candidate, epoch: this.#term.epoch + 1, ...(position !== UNKNOWN_POSITION && { inherited: position }) });
     this.#quorum = quorum;
-    this.#route += 1;
+    this.#linkGeneration += 1;
     this.#enter({ name: 'installing', incarnation });
   }
 
   abortPromotion(): void {
     const { name, incarnation } = this.#phase;
     if (name !== 'promoting') return;
-    if (this.roles.source !== this.#term.primary) this.#route += 1;
+    if (this.roles.source !== this.#term.primary) this.#linkGeneration += 1;
     this.#enter(incarnation === null ? { name: 'opening', incarnation, since: 0 } : { name: 'installing', incarnation });
   }
 

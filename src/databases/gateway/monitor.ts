@@ -121,27 +121,27 @@ export class Monitor {
   /** Follows the elections of etcd. */
   async #pollMember(node: number): Promise<boolean> {
     const { leadership, servers, replicas, reconciler } = this.#context;
-    const { phase, roles, route } = leadership;
+    const { phase, roles, linkGeneration } = leadership;
     const seen = await servers.tryObserve(node);
     if (seen?.electedIn !== undefined) leadership.elected(phase, node, seen.electedIn);
     else if (node === roles.primary) this.wake(servers.except(node));
-    if (!seen?.isStreaming) return replicas.hasStreamed(node, route);
-    replicas.streams(node, route);
+    if (!seen?.isStreaming) return replicas.hasStreamed(node, linkGeneration);
+    replicas.streams(node, linkGeneration);
     reconciler.reconcileLinks();
     return true;
   }
 
   async #pollReplica(node: number): Promise<boolean> {
     const { leadership, servers, replicas, refills, reconciler, hold, network } = this.#context;
-    const { phase, roles, route } = leadership;
+    const { phase, roles, linkGeneration } = leadership;
     const isComplete = refills.isComplete(node, await servers.incarnationOf(node));
-    if (isComplete && replicas.mayFollow(node) && replicas.isStreaming(node, route) && !hold.isOn) return true;
+    if (isComplete && replicas.mayFollow(node) && replicas.isStreaming(node, linkGeneration) && !hold.isOn) return true;
     const seen = await servers.observe(node, NODE_STATUS_TIMEOUT_MS);
     const isStreaming = (await this.#recordRefill(node, seen)) && seen.isStreaming;
     // A hold lasts while the replica could not connect anyway.
     const primary = await servers.awaitResponse(roles.primary, NODE_STATUS_TIMEOUT_MS, servers.incarnationOf(roles.primary));
     if (phase !== leadership.phase || primary !== phase.incarnation) return false;
-    if (isStreaming) replicas.streams(node, route);
+    if (isStreaming) replicas.streams(node, linkGeneration);
     else if (!network.isCut(node, roles.primary)) replicas.connects(node);
     reconciler.reconcileLinks();
     await reconciler.reconcile(node);

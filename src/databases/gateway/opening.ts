@@ -6,7 +6,7 @@
 import { within } from '../../io/wait.ts';
 import { list } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
-import type { Standing } from '../engine.ts';
+import type { LogRelation } from '../engine.ts';
 import type { Context } from './context.ts';
 import type { Phase } from './leadership.ts';
 
@@ -89,12 +89,12 @@ export class Opening {
     const { engine, leadership, replicas, servers } = this.#context;
     const { primary } = leadership.roles;
     // A standby of PostgreSQL may reject queries until it has received more of the log.
-    const needsLog = (error: unknown): Standing | null => (this.#asking.has(node) && engine.isServerError(error) ? 'unknown' : null);
-    const standing = await (engine.control?.compareLog(node, primary).catch(needsLog) ?? 'contained');
+    const needsLog = (error: unknown): LogRelation | null => (this.#asking.has(node) && engine.isServerError(error) ? 'unknown' : null);
+    const relation = await (engine.control?.compareLog(node, primary).catch(needsLog) ?? 'contained');
     const incarnation = await servers.incarnationOf(primary).catch(() => null);
     if (phase !== leadership.phase) return;
     this.#comparisons.delete(node);
-    if (standing !== null && incarnation === phase.incarnation) replicas.compared(node, standing, phase.name === 'open');
+    if (relation !== null && incarnation === phase.incarnation) replicas.compared(node, relation, phase.name === 'open');
   }
 
   /** Returns what the primary waits for; null if it does not. */

@@ -1,7 +1,6 @@
 /** Serves a request for a promotion: claims the leadership, assesses the risk (survey.ts), takes over (takeover.ts), and reports. */
 import { tryWithin, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
-import { suggest } from '../../lib/suggested-command.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { PromoteRequest, PromoteResponse } from '../../store/api/api.ts';
 import { EPOCH_SIZE } from '../engine.ts';
@@ -50,7 +49,6 @@ export async function promote(context: Context, opening: Opening, candidate: num
     throw new KvctlError('not_open', {
       finding: 'expected one promotion at a time, but another one is under way',
       next: [[{ kind: 'status' }]],
-      message: `expected one promotion at a time: ask again when ${suggest('status')} shows a leader`,
     });
   try {
     const statusMs = Math.max(POLL_TIMEOUT_MS, Math.min(timeoutMs * (isDryRun ? 1 : STATUS_SHARE), NODE_STATUS_TIMEOUT_MS));
@@ -86,8 +84,7 @@ async function replacePrimary(context: Context, opening: Opening, order: Takeove
   await tryWithin(Math.max(0, deadline - time.now()) + OPEN_MS, opening.advance(), time);
   if (leadership.phase.name !== 'open') {
     const finding = `${servers.idOf(candidate)} was promoted, but takes no writes yet: the promotion goes on`;
-    const message = `${finding}, and ${suggest('status')} shows what it waits for`;
-    throw new KvctlError('not_open', { finding, next: [[{ kind: 'status' }]], message }, { goes_on: true });
+    throw new KvctlError('not_open', { finding, next: [[{ kind: 'status' }]] }, { goes_on: true });
   }
   const promoted = engine.appliesLogOnPromotion ? await servers.tryObserve(candidate, NODE_STATUS_TIMEOUT_MS) : null;
   const recovered = ((promoted ?? inherited).head % EPOCH_SIZE) - ((before.observations[candidate]?.head ?? 0) % EPOCH_SIZE);
@@ -105,12 +102,12 @@ async function replacePrimary(context: Context, opening: Opening, order: Takeove
 
 /** Returns the nodes that do not follow the primary in time. */
 async function awaitFollowers({ leadership, replicas, servers, network, engine, time }: Context, nodes: number[]): Promise<number[]> {
-  const { roles, route } = leadership;
+  const { roles, linkGeneration } = leadership;
   const withinMs = FOLLOW_MS + Math.max(0, ...nodes.map((node) => network.delayOf(node, roles.primary)));
   // If the engine rolls back, a streaming replica always converges. Otherwise one may stream briefly, fail and reconnect forever.
   const goal = engine.rollsBack ? null : await servers.tryObserve(roles.primary, NODE_STATUS_TIMEOUT_MS);
   const follows = async (node: number): Promise<boolean> => {
-    const seen = replicas.isStreaming(node, route) ? await servers.tryObserve(node) : null;
+    const seen = replicas.isStreaming(node, linkGeneration) ? await servers.tryObserve(node) : null;
     return seen?.isComplete === true && (goal === null ? seen.isStreaming : seen.position >= goal.position);
   };
   const polling = { withinMs, everyMs: POLL_MS, slowingToMs: 4 * POLL_MS, time };

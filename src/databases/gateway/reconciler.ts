@@ -26,14 +26,14 @@ export class Reconciler {
   readonly #engine: Engine;
   readonly #links: readonly Link[];
   readonly #servers: readonly Progress[];
-  #route: number;
+  #linkGeneration: number;
   #seeding: object | null = null;
 
   constructor(state: GatewayState, engine: Engine, links: readonly Link[]) {
     this.#state = state;
     this.#engine = engine;
     this.#links = links;
-    this.#route = state.leadership.route;
+    this.#linkGeneration = state.leadership.linkGeneration;
     this.#servers = links.map((_, node) => {
       const passes = new SingleFlight(() => this.#pass(node));
       return { passes, role: null, incarnation: '', isUncertain: false, isMaintenanceDue: false };
@@ -42,18 +42,18 @@ export class Reconciler {
 
   /** Takes effect at once. */
   reconcileLinks(): void {
-    const { route } = this.#state.leadership;
+    const { linkGeneration } = this.#state.leadership;
     const { seeding } = this.#state.network;
     for (const [node, link] of this.#links.entries()) {
       // This comes first. Otherwise a link that is no longer cut would deliver what it has of the old source.
-      if (route !== this.#route) link.reset();
+      if (linkGeneration !== this.#linkGeneration) link.reset();
       if (seeding !== this.#seeding) link.seed(hash53(seeding.seed, `${node}`));
       const { delayMs, loss, isCut, isDelaySkipped } = desiredLink(this.#state, node);
       Object.assign(link, { delayMs, loss, isDelaySkipped });
       if (link.isCut !== isCut) link.isCut = isCut;
       if (this.#engine.control?.pausesReplay === false) link.setHeld(shouldBeHeld(this.#state, node));
     }
-    [this.#route, this.#seeding] = [route, seeding];
+    [this.#linkGeneration, this.#seeding] = [linkGeneration, seeding];
   }
 
   /** Returns when the server has a role that was desired after this call. Waits for a frozen server without limit. */
@@ -85,7 +85,7 @@ export class Reconciler {
     if (incarnation !== server.incarnation) Object.assign(server, { incarnation, role: null });
     const role = desiredRole(this.#state, node);
     if (role === null) return;
-    const requireWanted = (): void => {
+    const throwIfSuperseded = (): void => {
       if (!isSameRole(desiredRole(this.#state, node), role)) throw new Error('its role has changed');
     };
     const isNew = !isSameRole(server.role, role);
@@ -93,12 +93,12 @@ export class Reconciler {
     server.isMaintenanceDue = false;
     if (isNew) {
       server.role = null;
-      await this.#take(node, role, requireWanted);
+      await this.#take(node, role, throwIfSuperseded);
     }
     if (isMaintained && role.name !== 'retired') {
-      requireWanted();
+      throwIfSuperseded();
       const onDiscard = (): void => this.#state.refills.forget(node);
-      await this.#engine.control?.maintain(node, this.#state.leadership.roles, { requireWanted, onDiscard });
+      await this.#engine.control?.maintain(node, this.#state.leadership.roles, { throwIfSuperseded, onDiscard });
     }
     if (!isNew && !server.isUncertain && settingOf(server.role) === settingOf(role)) {
       // Repairing the replication may have started a replay.
@@ -111,7 +111,7 @@ export class Reconciler {
     Object.assign(server, { role, isUncertain: false });
   }
 
-  async #take(node: number, role: ServerRole, requireWanted: () => void): Promise<void> {
+  async #take(node: number, role: ServerRole, throwIfSuperseded: () => void): Promise<void> {
     const { control } = this.#engine;
     if (role.name === 'fenced') await control?.fence(node);
     if (role.name === 'retired') await control?.retire?.(node);
@@ -119,7 +119,7 @@ export class Reconciler {
     if (role.name !== 'primary' || (control === null && this.#state.leadership.phase.name === 'open')) return;
     if (control !== null && role.incarnation !== this.#progressOf(node).incarnation) throw new Error('it has started again');
     this.#state.quorums.willUse(role.quorum);
-    await this.#engine.lead(node, { epoch: role.epoch, quorum: role.quorum, requireWanted });
+    await this.#engine.lead(node, { epoch: role.epoch, quorum: role.quorum, throwIfSuperseded });
   }
 
   async #set(node: number, role: ServerRole): Promise<void> {

@@ -1,6 +1,5 @@
 /** The reasons for which several kinds of requests are refused before they change anything. */
 import { KvctlError } from '../../lib/errors.ts';
-import { suggest } from '../../lib/suggested-command.ts';
 import { quorumLimit } from '../traits.ts';
 import type { Context, Member } from './context.ts';
 import { whyOutdated } from './opening.ts';
@@ -19,8 +18,7 @@ export function notOpenError(context: Context): KvctlError {
   if (context.leadership.phase.name !== 'outdated')
     return new KvctlError('not_open', `${expected} ${context.servers.title} is changing it: ask again`);
   const finding = `${expected} ${whyOutdated(context)}`;
-  const message = `${finding}: ${suggest('status')} shows which promotion keeps them`;
-  return new KvctlError('not_open', { finding, next: [[{ kind: 'status' }]], message }, { missing: [] });
+  return new KvctlError('not_open', { finding, next: [[{ kind: 'status' }]] }, { missing: [] });
 }
 
 /** Throws `invalid_quorum`. */

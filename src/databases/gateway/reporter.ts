@@ -138,7 +138,8 @@ export class Reporter {
     const { replicas, leadership, hold, reconciler } = this.#context;
     const role = reconciler.roleOf(node);
     return (
-      replicas.isStreaming(node, leadership.route) && (!hold.isOn || hold.isReleased || (role?.name === 'replica' && role.isHeld === true))
+      replicas.isStreaming(node, leadership.linkGeneration) &&
+      (!hold.isOn || hold.isReleased || (role?.name === 'replica' && role.isHeld === true))
     );
   }
 

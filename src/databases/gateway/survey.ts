@@ -1,7 +1,7 @@
 /** Collects the observations on which a promotion is assessed (assessment.ts). It only reads. */
 import { tryWithin } from '../../io/wait.ts';
 import type { Ms } from '../../lib/units.ts';
-import { type Standing, UNKNOWN_POSITION } from '../engine.ts';
+import { type LogRelation, UNKNOWN_POSITION } from '../engine.ts';
 import { type Assessment, assess, type Candidacy, notLosslessError } from './assessment.ts';
 import type { Context } from './context.ts';
 import { NODE_STATUS_TIMEOUT_MS, type Observation } from './servers.ts';
@@ -38,8 +38,8 @@ async function findDiverged(context: Context, order: SurveyOrder, { observations
   const fits = (node: number): boolean => node === primary || replicas.mayFollow(node);
   const isKnown = (node: number): boolean => node !== primary && (observations[node]?.received ?? UNKNOWN_POSITION) !== UNKNOWN_POSITION;
   const doubtful = servers.except(source).filter((node) => isLossless && isKnown(node) && !(fits(node) && fits(source)));
-  const standings = await Promise.all(doubtful.map((node) => compare(context, order, node, source)));
-  return doubtful.filter((_, index) => standings[index] === 'ahead');
+  const relations = await Promise.all(doubtful.map((node) => compare(context, order, node, source)));
+  return doubtful.filter((_, index) => relations[index] === 'ahead');
 }
 
 /** A node without a position may still have the most, and a forced promotion should keep that. */
@@ -50,13 +50,13 @@ async function sourceOfForced(context: Context, order: SurveyOrder, assessment: 
   if (order.gather === 'none' || source === primary || diverged.includes(source)) return source;
   for (const [node, seen] of observations.entries()) {
     if (seen?.received !== UNKNOWN_POSITION || [source, primary, ...diverged].includes(node)) continue;
-    const standing = await compare(context, order, node, source);
+    const relation = await compare(context, order, node, source);
     const lead = seen.head - (observations[source]?.head ?? 0);
-    if (standing === 'ahead' || (standing === 'unknown' && (lead > 0 || (lead === 0 && node === order.candidate)))) source = node;
+    if (relation === 'ahead' || (relation === 'unknown' && (lead > 0 || (lead === 0 && node === order.candidate)))) source = node;
   }
   return source;
 }
 
-async function compare({ engine, time }: Context, { statusMs }: SurveyOrder, node: number, other: number): Promise<Standing> {
+async function compare({ engine, time }: Context, { statusMs }: SurveyOrder, node: number, other: number): Promise<LogRelation> {
   return (engine.control && (await tryWithin(statusMs, engine.control.compareLog(node, other), time))) ?? 'unknown';
 }

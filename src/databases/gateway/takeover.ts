@@ -109,8 +109,8 @@ export class Takeover {
     const other = servers.idOf(source);
     const finding = `expected ${servers.idOf(candidate)} to receive in time what only ${other} has`;
     if (isPlanned) throw new KvctlError('not_open', `${finding}: ask again`);
-    const next = [[{ kind: 'promote', nodes: other, isForced: !assessment.isLossless }]] as const;
-    throw new KvctlError('not_open', { finding, next, message: `${finding}: ask again, or promote ${other}` });
+    const next = [[{ kind: 'promote', nodes: [other], isForced: !assessment.isLossless }]] as const;
+    throw new KvctlError('not_open', { finding, next });
   }
 
   /** Returns once the candidate has applied what it has received, because the commit cannot be undone. */

@@ -118,7 +118,9 @@ export class Writer {
   #floorMs(quorum: number): Ms | null {
     const { leadership, servers, replicas, network } = this.#context;
     const { primary } = leadership.roles;
-    const reached = servers.except(primary).filter((node) => replicas.hasStreamed(node, leadership.route) && !network.isCut(node, primary));
+    const reached = servers
+      .except(primary)
+      .filter((node) => replicas.hasStreamed(node, leadership.linkGeneration) && !network.isCut(node, primary));
     const delays = reached.map((node) => network.delayOf(node, primary)).sort((a, b) => a - b);
     return quorum === 0 ? 0 : (delays[quorum - 1] ?? null);
   }

@@ -20,6 +20,7 @@ import {
   type EngineWrite,
   EPOCH_SIZE,
   type LeadOrder,
+  type LogRelation,
   type MaintenanceHooks,
   type PrimaryControl,
   type ReadOptions,
@@ -27,7 +28,6 @@ import {
   requireManagedServer,
   SCAN_ROWS,
   type ScanResult,
-  type Standing,
   unknownOutcome,
   type WriteOutcome,
 } from '../engine.ts';
@@ -120,10 +120,10 @@ export class MariadbEngine implements Engine {
     });
   }
 
-  async lead(node: number, { epoch, quorum, requireWanted }: LeadOrder): Promise<void> {
+  async lead(node: number, { epoch, quorum, throwIfSuperseded }: LeadOrder): Promise<void> {
     await this.#connections.withControl(node, async (server) => {
       const { isReadOnly } = await roleOf(server);
-      requireWanted();
+      throwIfSuperseded();
       if (isReadOnly) await becomePrimary(server, epoch, quorum, (last) => this.#gaps.nextAfter(last, epoch));
       else await setQuorum(server, quorum);
     });
@@ -138,7 +138,7 @@ export class MariadbEngine implements Engine {
     await stepDown(server, helper).finally(() => helper.close());
   }
 
-  async #compareLog(node: number, other: number): Promise<Standing> {
+  async #compareLog(node: number, other: number): Promise<LogRelation> {
     // The node is asked first, because the other one may be a primary that writes.
     const { received } = await this.#roleOf(node);
     const { received: end } = await this.#roleOf(other);
@@ -243,14 +243,14 @@ export class MariadbEngine implements Engine {
   }
 
   /** A replica keeps its link port when the source changes, because the link leads to the present one. */
-  async #maintain(node: number, { primary, source }: Roles, { requireWanted, onDiscard }: MaintenanceHooks): Promise<void> {
+  async #maintain(node: number, { primary, source }: Roles, { throwIfSuperseded, onDiscard }: MaintenanceHooks): Promise<void> {
     if (node === primary || node === source) return;
     const before = await this.#roleOf(node);
     if (before.isReadOnly && before.link?.state === 'streaming') return;
     const target = (await tryWithin(SOURCE_MS, this.#roleOf(source)))?.position ?? 0;
     await this.#connections.withControl(node, async (server) => {
       const { isReadOnly, position, hasReplayFailed, link } = await roleOf(server, this.#appliers[node]?.isHeld);
-      requireWanted();
+      throwIfSuperseded();
       // A source rejects a replica if it lacks the replica's last transaction. A source that was behind may still receive it.
       // If the source was in a later epoch and lacked it anyway, a promotion has given it up, and the replica must start over.
       const hasDiverged = link?.state === 'rejected' && epochOf(this.#catchUpTargets.get(node) ?? 0) > epochOf(position);

@@ -23,6 +23,7 @@ import {
   type EngineWrite,
   EPOCH_SIZE,
   type LeadOrder,
+  type LogRelation,
   type MaintenanceHooks,
   type PrimaryControl,
   type ReadOptions,
@@ -30,7 +31,6 @@ import {
   requireManagedServer,
   SCAN_ROWS,
   type ScanResult,
-  type Standing,
   unknownOutcome,
   type WriteOutcome,
 } from '../engine.ts';
@@ -129,20 +129,20 @@ export class PostgresEngine implements Engine {
     });
   }
 
-  async lead(node: number, { epoch, quorum, requireWanted }: LeadOrder): Promise<void> {
+  async lead(node: number, { epoch, quorum, throwIfSuperseded }: LeadOrder): Promise<void> {
     await this.#configure(node, { default_transaction_read_only: 'off', synchronous_standby_names: this.#standbyNames(quorum, node) });
-    requireWanted();
+    throwIfSuperseded();
     await this.#query(node, 'select pg_promote() where pg_is_in_recovery()');
-    requireWanted();
+    throwIfSuperseded();
     await this.#query(node, TABLE);
     const first = (epoch - 1) * EPOCH_SIZE;
     await this.#query(node, `select setval('kv_seq', ${first} + last_value % ${EPOCH_SIZE}) from kv_seq where last_value < ${first}`);
   }
 
   /** A standby connects by itself, through its link to the present source. A deposed primary that still runs is stopped. */
-  async #maintain(node: number, { primary, source }: Roles, { requireWanted }: MaintenanceHooks): Promise<void> {
+  async #maintain(node: number, { primary, source }: Roles, { throwIfSuperseded }: MaintenanceHooks): Promise<void> {
     if (node === primary || node === source || (await this.#query(node, 'select where pg_is_in_recovery()')).length > 0) return;
-    requireWanted();
+    throwIfSuperseded();
     await this.#query(node, SHUT_DOWN);
   }
 
@@ -154,7 +154,7 @@ export class PostgresEngine implements Engine {
     await this.#query(node, FLUSH);
   }
 
-  #compareLog(node: number, other: number): Promise<Standing> {
+  #compareLog(node: number, other: number): Promise<LogRelation> {
     return compareWal(
       (text, values) => this.#query(node, text, values),
       (text, values) => this.#query(other, text, values),

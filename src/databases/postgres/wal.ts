@@ -2,7 +2,7 @@
  * Compares the logs of two servers. Their LSNs are not enough: a primary that lost the end of its log writes other records at the same
  * LSNs, and a standby would append them to those that it has.
  */
-import { EPOCH_SIZE, type Standing } from '../engine.ts';
+import { EPOCH_SIZE, type LogRelation } from '../engine.ts';
 
 type Query = <Row extends object>(text: string, values?: readonly unknown[]) => Promise<Row[]>;
 
@@ -31,7 +31,7 @@ const COMPARED_BYTES = 1024;
 const CANNOT_CONNECT_NOW = '57P03';
 
 /** See `PrimaryControl.compareLog`. Rejects with an error of the server only if the node accepts no connections yet. */
-export function compareWal(node: Query, other: Query): Promise<Standing> {
+export function compareWal(node: Query, other: Query): Promise<LogRelation> {
   const fail = (cause: Error): never => {
     throw new Error(cause.message, { cause });
   };
@@ -42,7 +42,7 @@ export function compareWal(node: Query, other: Query): Promise<Standing> {
   );
 }
 
-async function compare(node: Query, other: Query): Promise<Standing> {
+async function compare(node: Query, other: Query): Promise<LogRelation> {
   // The node is asked first, because the other one may be a primary that writes.
   const [ours] = (await node<LogEnd>(LOG_END)) as [LogEnd];
   if (ours.received === null) throw new Error('it still reads its log');

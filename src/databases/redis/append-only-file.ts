@@ -10,7 +10,7 @@
 import { existsSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Standing } from '../engine.ts';
+import type { LogRelation } from '../engine.ts';
 
 const MARK_KEY = 'kvctl:mark';
 /** Writes its argument into the log, and leaves no key. */
@@ -101,7 +101,7 @@ export function addSections(sections: Section[], file: Buffer, writes: ReadonlyS
 }
 
 /** See `PrimaryControl.compareLog`. */
-export function compareFiles(ours: AppendOnlyFile, theirs: AppendOnlyFile): Standing {
+export function compareFiles(ours: AppendOnlyFile, theirs: AppendOnlyFile): LogRelation {
   if (ours.isBlank) return 'contained';
   const [end, theirFirst, theirLast] = [ours.sections.at(-1), theirs.sections[0], theirs.sections.at(-1)];
   if (end === undefined) return theirs.isBlank ? 'ahead' : 'unknown';

@@ -22,13 +22,13 @@ import {
   EPOCH_SIZE,
   hasApplied,
   type LeadOrder,
+  type LogRelation,
   type MaintenanceHooks,
   type PrimaryControl,
   type ReadOptions,
   type Roles,
   requireManagedServer,
   type ScanResult,
-  type Standing,
   UNKNOWN_POSITION,
   unknownOutcome,
   type WriteOutcome,
@@ -141,10 +141,10 @@ export class RedisEngine implements Engine {
     });
   }
 
-  async lead(node: number, { epoch, requireWanted }: LeadOrder): Promise<void> {
+  async lead(node: number, { epoch, throwIfSuperseded }: LeadOrder): Promise<void> {
     await this.#connections.withControl(node, async (client) => {
       const { isMaster } = await reportOf(client);
-      requireWanted();
+      throwIfSuperseded();
       if (!isMaster) await becomeFencedMaster(client);
       const report = await reportOf(client);
       const { log } = report;
@@ -260,12 +260,12 @@ export class RedisEngine implements Engine {
   }
 
   /** A server also rewrites its file by itself, when that has grown or when it gets a copy, and then needs a new mark. */
-  async #maintain(node: number, roles: Roles, { requireWanted }: MaintenanceHooks): Promise<void> {
+  async #maintain(node: number, roles: Roles, { throwIfSuperseded }: MaintenanceHooks): Promise<void> {
     const report = await this.#connections.withControl(node, async (client) => {
       const before = await this.#recordLog(node, client);
       // Only a master serves replicas without a link of its own, so the source of a promotion becomes one.
       if (node === roles.primary || (node === roles.source) === before.isMaster) return before;
-      requireWanted();
+      throwIfSuperseded();
       if (before.isMaster) await client.sendCommand(['REPLICAOF', '127.0.0.1', `${this.#options.linkPorts[node]}`]);
       else await becomeFencedMaster(client);
       this.#masters.delete(node);
@@ -290,7 +290,7 @@ export class RedisEngine implements Engine {
     return master?.session === session ? master.log : log;
   }
 
-  async #compareLog(node: number, other: number): Promise<Standing> {
+  async #compareLog(node: number, other: number): Promise<LogRelation> {
     // The node is asked first, because the other one may be a primary that writes.
     const [ours, theirs] = [await this.#report(node), await this.#report(other)];
     if (ours.log === theirs.log) return ours.offset <= theirs.offset ? 'contained' : 'ahead';

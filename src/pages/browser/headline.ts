@@ -1,6 +1,5 @@
 /** The sentence above the picture: what is happening, and why. It is made from the state alone, like the explanations of the reports. */
 
-import { nodesOf } from '../../cluster/model/action.ts';
 import type { ShownCluster, ShownNode } from '../../cluster/model/dashboard-protocol.ts';
 import { bringBack, diagnose, isAvailable } from '../../cluster/model/diagnosis.ts';
 import { quorumLimit, traitsOf } from '../../databases/traits.ts';
@@ -103,7 +102,7 @@ function noLeader({ cluster, feed, nowMs, source }: FactsOfCluster): PageHeadlin
   const promotion = steps.find((step) => step.kind === 'promote');
   if (promotion !== undefined && options.every((option) => option.length > 1 && option.includes(promotion))) {
     const risk = promotion.isForced ? ' by force. Acknowledged writes may be lost.' : '.';
-    return alarm(finding, `${capitalised(recovery)}, then promote ${promotion.nodes}${risk}`);
+    return alarm(finding, `${capitalised(recovery)}, then promote ${list(promotion.nodes)}${risk}`);
   }
   const endangered = columnsAt(feed, cluster, nowMs).filter(
     ({ fate, has }) => fate === 'acknowledged' && !nodes.some((node, index) => has[index] && isAvailable(node)),
@@ -144,7 +143,7 @@ function returnedLeaderText(leader: string, nodes: readonly ShownNode[]): string
   const missing = needed - nodes.filter((node) => isAvailable(node) && !node.isBlank).length;
   const unavailable = nodes.filter((node) => !isAvailable(node));
   if (missing <= 0 || unavailable.length === 0) return `${leader} is running again. It contacts the other nodes before it leads.`;
-  const kinds = bringBack(unavailable).map((step) => `${step.kind} ${list(nodesOf(step)?.split(',') ?? []).replace(' and ', ' or ')}`);
+  const kinds = bringBack(unavailable).map((step) => `${step.kind} ${list(step.nodes).replace(' and ', ' or ')}`);
   const options = missing === unavailable.length ? recoveryText(bringBack(unavailable)) : kinds.join(', or ');
   const many = missing === 1 || missing === unavailable.length ? '' : `. ${missing} of them must return`;
   return `${leader} is back, but needs ${needed} of ${nodes.length} nodes: ${options}${many}.`;
@@ -171,7 +170,7 @@ function quorumUnavailable(cluster: ShownCluster): PageHeadline | null {
 /** Returns what brings nodes back, like `restart n1 and n2`; an empty text if none is needed. */
 function recoveryText(steps: readonly NextStep[]): string {
   const isReturn = (step: NextStep): step is Recovery => ['restart', 'resume', 'heal'].includes(step.kind);
-  return list(steps.filter(isReturn).map((step) => `${step.kind} ${list(nodesOf(step)?.split(',') ?? [])}`));
+  return list(steps.filter(isReturn).map((step) => `${step.kind} ${list(step.nodes)}`));
 }
 
 function isLeaderCut({ nodes, leader }: ShownCluster): boolean {

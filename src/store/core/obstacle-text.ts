@@ -156,11 +156,11 @@ function unreachableNodes({ missing, blank, outdated }: Assessment): NodeId[] {
 }
 
 function start(nodes: readonly NodeId[]): Plans {
-  return nodes.length === 0 ? [] : [[{ kind: 'restart', nodes: nodes.join() }]];
+  return nodes.length === 0 ? [] : [[{ kind: 'restart', nodes }]];
 }
 
 function promotion(nodeId: NodeId, isForced = false): readonly NextStep[] {
-  return [{ kind: 'promote', nodes: nodeId, isForced }];
+  return [{ kind: 'promote', nodes: [nodeId], isForced }];
 }
 
 function startOrForce(nodeId: NodeId, assessment: Assessment): Plans {

@@ -6,10 +6,10 @@ import {
   EPOCH_SIZE,
   isRefused,
   type LeadOrder,
+  type LogRelation,
   type MaintenanceHooks,
   type PrimaryControl,
   type Roles,
-  type Standing,
   unknownOutcome,
   type WriteOutcome,
 } from '../../../src/databases/engine.ts';
@@ -52,9 +52,9 @@ export class ModelEngine implements Engine {
     };
   }
 
-  async lead(node: number, { epoch, quorum, requireWanted }: LeadOrder): Promise<void> {
+  async lead(node: number, { epoch, quorum, throwIfSuperseded }: LeadOrder): Promise<void> {
     await this.#call(node, () => undefined);
-    requireWanted();
+    throwIfSuperseded();
     await this.#change('lead', node, (server) => {
       if (server.isBlocked && server.applied < server.log.length) throw new Error('it has not applied its log');
       const { flavor } = this.#cluster;
@@ -103,13 +103,13 @@ export class ModelEngine implements Engine {
   readonly scan = hasNoRows;
   readonly list = hasNoRows;
 
-  async #maintain(node: number, { primary, source }: Roles, { requireWanted, onDiscard }: MaintenanceHooks): Promise<void> {
+  async #maintain(node: number, { primary, source }: Roles, { throwIfSuperseded, onDiscard }: MaintenanceHooks): Promise<void> {
     const { flavor } = this.#cluster;
     if (node === primary || (node === source && flavor !== 'redis')) return;
     const wanted = node === source ? 'primary' : 'replica';
     const { role, rejectedIn, epoch } = await this.#call(node, ({ role, rejectedIn, epoch }) => ({ role, rejectedIn, epoch }));
     if (role === wanted && rejectedIn === 0) return;
-    requireWanted();
+    throwIfSuperseded();
     if (rejectedIn > epoch) onDiscard();
     await this.#change('role', node, (server) => {
       if (flavor === 'postgres') return server.kill();
@@ -125,7 +125,7 @@ export class ModelEngine implements Engine {
     return `${starts}`;
   }
 
-  async #compareLog(node: number, other: number): Promise<Standing> {
+  async #compareLog(node: number, other: number): Promise<LogRelation> {
     const last = await this.#call(node, ({ log }) => log.at(-1));
     return this.#call(other, (server) => {
       if (last === undefined || server.has(last)) return 'contained';

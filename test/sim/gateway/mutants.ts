@@ -18,7 +18,7 @@ export const GATEWAY_MUTANTS: readonly (Mutant & { readonly seed: number })[] = 
   },
   { seed: 2, ...mutant('a primary opens although a replica is ahead', Replicas.prototype, 'isPrimaryOutdated', () => false) },
   { seed: 2, ...mutant('comparisons outlast a restart', Replicas.prototype, 'needsComparison', () => undefined) },
-  { seed: 59, ...mutant('replicas stay connected to the old primary', Leadership.prototype, 'route', () => 0) },
+  { seed: 59, ...mutant('replicas stay connected to the old primary', Leadership.prototype, 'linkGeneration', () => 0) },
   { seed: 8, ...mutant('a failed promotion leaves the primary closed', Leadership.prototype, 'abortPromotion', () => undefined) },
   {
     seed: 395,
