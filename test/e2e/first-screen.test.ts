@@ -78,7 +78,7 @@ async function checkedRun(words: readonly string[], scenario?: object): Promise<
     expectCells(latencies, loads.map(latencyCells));
     expectCells(printedRows(text, 'Parity: keys that were out of date at the last acknowledgement'), loads.map(parityCells));
     const [, late = '0', wrong = '0', values = sum('values')] =
-      /Otherwise, (\S+) out-of-order messages? would have (?:left (\S+) of (\S+) values wrong|set)/.exec(text) ?? [];
+      /Without versions, (\S+) late messages? would have (?:left (\S+) of (\S+) values wrong|set)/.exec(text) ?? [];
     expect([late, wrong, values]).toEqual([sum('late'), sum('wrong'), sum('values')]);
   }
   if (sum('late') !== '0') {

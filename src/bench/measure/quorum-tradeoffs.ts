@@ -36,7 +36,8 @@ export interface MeasuredCost {
 }
 
 export interface ForecastCost extends Pick<MeasuredCost, 'quorum' | 'waitsFor'> {
-  readonly forecastMs: number;
+  /** Null if too few followers are available for the quorum. */
+  readonly forecastMs: number | null;
 }
 
 export interface TradeoffsInput {

@@ -157,8 +157,8 @@ export interface MeasureStep extends StepBase {
   readonly quorumFrom?: string;
   /** The simulated delays, and the highest loss, that the plan expects to be in force. */
   readonly network?: { readonly delay: string; readonly loss: number };
-  /** Mean latency that the simulated delays alone cause at this quorum while all followers are up. */
-  readonly modelMs: Ms;
+  /** Mean latency that the simulated delays alone cause at this quorum while all followers are up. Null without the leader, or with too few followers. */
+  readonly modelMs: Ms | null;
 }
 
 /**

@@ -1,8 +1,8 @@
 /**
  * Collects the steps of a plan, checks them against the cluster, and estimates how long each takes.
  *
- * Mistakes in nodes, quorums and delays are refused here, before anything starts. The estimates use the delays and quorums that the plan
- * itself sets, but not its faults: a step that cannot work because of an earlier fault fails when it runs.
+ * Mistakes in nodes, quorums and delays are refused here, before anything starts. The estimates use the delays, quorums and faults that the
+ * plan itself sets. A step that cannot work because of an earlier fault fails when it runs.
  */
 
 import { type Action, describeAction, TRAITS } from '../../cluster/model/action.ts';
@@ -66,6 +66,8 @@ export class Planner {
   #leader = 'n1';
   /** The settings after all steps so far. */
   #settings: Settings = settingsWith(0, new Map());
+  /** The nodes that are down or paused after all steps so far, or that the leader of a running cluster does not reach. */
+  readonly #unavailable = new Map<string, 'down' | 'paused'>();
   #store: MeasuredStore;
   /** The number of steps that only prepare the first cluster; null if that cluster must be started as it is. */
   #setupSteps: number | null = null;
@@ -83,6 +85,7 @@ export class Planner {
       const { leader, nodes } = cluster.view;
       const ids = nodes.map(({ id }) => id);
       this.#leader = leader;
+      for (const id of cluster.view.unreachable) this.#unavailable.set(id, 'down');
       this.#settings = settingsWith(0, delaysByNode(this.#initialDelays, ids));
     }
     if (delay !== null) this.#apply({ kind: 'network', change: { nodes: 'followers', delay, loss: null } });
@@ -134,10 +137,12 @@ export class Planner {
       if (!checked.ok) return checked;
       this.#apply(action);
     }
-    const prediction = { quorum: this.quorum, network: this.#network(), modelMs: this.latencyMs(this.quorum) };
-    const latencyMs = prediction.modelMs + REQUEST_OVERHEAD_MS;
+    const delayMs = this.latencyMs(this.quorum);
+    const isWritable = this.quorum <= this.#delays().length && !this.#unavailable.has(this.#leader);
+    const prediction = { quorum: this.quorum, network: this.#network(), modelMs: isWritable ? delayMs : null };
+    const latencyMs = delayMs + REQUEST_OVERHEAD_MS;
     const loadMs = expectedLoadMs(load, latencyMs) + this.#faultOverheadMs(load, latencyMs);
-    const settlingMs = Math.max(0, this.settlingMs() - prediction.modelMs);
+    const settlingMs = Math.max(0, this.settlingMs() - delayMs);
     const warmUpMs = (load.warmup / load.concurrency) * latencyMs;
     const untilLastActionMs = Math.max(loadMs, ...during.map(({ atMs }) => atMs));
     const expectedMs = ROW_OVERHEAD_MS + warmUpMs + untilLastActionMs + settlingMs;
@@ -280,6 +285,7 @@ export class Planner {
   #resetCluster(followers: number, quorum: number): void {
     this.#settings = settingsWith(quorum, delaysByNode(this.#initialDelays, nodeIds(followers)));
     this.#leader = 'n1';
+    this.#unavailable.clear();
   }
 
   #network(): NonNullable<MeasureStep['network']> {
@@ -288,8 +294,11 @@ export class Planner {
     return { delay, loss: Math.max(0, ...links.map(([, { loss }]) => loss)) };
   }
 
+  /** Returns the delays of the followers that can acknowledge a write. */
   #delays(): readonly Distribution[] {
-    return this.followers.flatMap((id) => this.#settings.links.get(id)?.delay ?? []);
+    const { cut, links } = this.#settings;
+    const isCutOff = (id: string): boolean => cut.get(`${this.#leader} ${id}`) === true || cut.get(`${id} ${this.#leader}`) === true;
+    return this.followers.filter((id) => !this.#unavailable.has(id) && !isCutOff(id)).flatMap((id) => links.get(id)?.delay ?? []);
   }
 
   /**
@@ -311,6 +320,12 @@ export class Planner {
       return selected.ok ? selected.value : [];
     };
     this.#settings = applyAction(this.#settings, action, select);
+    for (const id of 'nodes' in action ? select(action.nodes) : []) {
+      const fault = this.#unavailable.get(id);
+      if (action.kind === 'kill' || action.kind === 'disk') this.#unavailable.set(id, 'down');
+      if (action.kind === 'pause') this.#unavailable.set(id, fault ?? 'paused');
+      if (action.kind === 'restart' || (action.kind === 'resume' && fault === 'paused')) this.#unavailable.delete(id);
+    }
     if (action.kind === 'promote') this.#leader = select(action.nodes)[0] ?? this.#leader;
   }
 }

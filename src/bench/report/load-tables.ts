@@ -67,7 +67,7 @@ export function quorumLegend({ cluster: { store } }: BenchResult): string | null
 }
 
 const QUORUM_LEGENDS = {
-  fails: 'Quorum k waits for k followers. With fewer up, new writes fail; old ones stay.',
+  fails: 'At quorum k, a write waits for k followers, and fails if fewer are up.',
   waits: 'Quorum k waits for the k fastest followers. With fewer up, new commits hang.',
   'waits for a time': 'Quorum k waits for the k fastest followers. With fewer up, commits go on unprotected after a timeout.',
   'is kept':

@@ -21,10 +21,10 @@ export function raceOf(rows: readonly QuorumResult[]): Reordering | null {
 
 /** Follows the sentence that the followers matched because they ignore older versions. */
 export function raceSentence({ out_of_order: late, values, wrong_values: wrong }: Reordering): string {
-  const messages = `${whole(late)} out-of-order message${late === 1 ? '' : 's'}`;
+  const messages = `${whole(late)} late message${late === 1 ? '' : 's'}`;
   return wrong === 0
-    ? `Otherwise, ${messages} would have set values back for a time.`
-    : `Otherwise, ${messages} would have left ${whole(wrong)} of ${whole(values)} values wrong.`;
+    ? `Without versions, ${messages} would have set values back for a time.`
+    : `Without versions, ${messages} would have left ${whole(wrong)} of ${whole(values)} values wrong.`;
 }
 
 export function explainRace({ messages, out_of_order: late }: Reordering): string {

@@ -13,7 +13,7 @@ import { nameRows, rowsInAxisOrder, type SweptRow } from './sweep.ts';
 export type MeasuredRow = SweptRow & { readonly avg_latency_ms: number };
 
 /**
- * How the mean latency changes from the first compared row to the last.
+ * How the mean latency changes from the first measured row to the last.
  *
  * In a sweep of the quorum, `flat` means that the mean does not change although this run is precise enough to show the change that the
  * delays predict, or that the delays predict none; `undecided` means that the noise is too large to tell. In a sweep of anything else,
@@ -31,11 +31,11 @@ export interface Facts {
   readonly rows: readonly SweptRow[];
   readonly measured: readonly MeasuredRow[];
   /**
-   * The rows on which trend, change and conclusion are based. In a sweep of the quorum these are the rows whose mean can be trusted, if
+   * The rows on which exceptions and explanations are based. In a sweep of the quorum these are the rows whose mean can be trusted, if
    * there are at least two of them; otherwise all measured rows.
    */
   readonly compared: readonly MeasuredRow[];
-  /** True if the mean of a compared row cannot be trusted, and matters for the change. Then nothing is explained by these rows. */
+  /** True if the trend depends on a mean that cannot be trusted. Then nothing is explained by these rows. */
   readonly isUnreliable: boolean;
   /**
    * The two rows whose difference is the change: the first and the last on the axis, or those with the lowest and the highest mean if the
@@ -88,13 +88,10 @@ export function factsOf(result: BenchResult): Facts {
   const measured = rows.filter((row): row is MeasuredRow => row.avg_latency_ms !== null);
   const trusted = measured.filter((row) => row.verdict === 'ok');
   const compared = isQuorumSweep && trusted.length >= 2 ? trusted : measured;
-  const ends = endsOf(compared);
-  const changeMs = ends === null ? 0 : ends[1].avg_latency_ms - ends[0].avg_latency_ms;
-  const noiseMs = ends === null ? Number.POSITIVE_INFINITY : noiseOf(...ends);
-  const expectedChangeMs = ends === null ? null : expectedChange(...ends);
-  const expectsRise = expectedChangeMs !== null && expectedChangeMs > SAME_MODEL * (ends?.[1].model_ms ?? 0);
-  const change = { compared, changeMs, noiseMs, expectedChangeMs, expectsRise };
+  const change = changeAcross(measured);
   const trend = isQuorumSweep ? quorumTrend(change) : trendAcross(change);
+  const { ends, changeMs, noiseMs, expectedChangeMs, expectsRise } = change;
+  const isUnconfirmed = isQuorumSweep && quorumTrend(changeAcross(compared)) !== trend;
   return {
     result,
     isQuorumSweep,
@@ -102,7 +99,7 @@ export function factsOf(result: BenchResult): Facts {
     rows,
     measured,
     compared,
-    isUnreliable: compared.some((row) => row.verdict !== 'ok' && (isQuorumSweep || !isNegligible(row, changeMs))),
+    isUnreliable: isUnconfirmed || compared.some((row) => row.verdict !== 'ok' && (isQuorumSweep || !isNegligible(row, changeMs))),
     ends,
     name: (named) => nameRows(parameter, named),
     trend,
@@ -120,7 +117,16 @@ function isNegligible(row: MeasuredRow, changeMs: number): boolean {
   return row.fails === 0 && row.dropped === 0 && row.avg_latency_ms < NEARLY_EQUAL * Math.abs(changeMs);
 }
 
-type FactChange = Pick<Facts, 'compared' | 'changeMs' | 'noiseMs' | 'expectedChangeMs' | 'expectsRise'>;
+type FactChange = Pick<Facts, 'compared' | 'changeMs' | 'noiseMs' | 'expectedChangeMs' | 'expectsRise' | 'ends'>;
+
+function changeAcross(compared: readonly MeasuredRow[]): FactChange {
+  const ends = endsOf(compared);
+  const changeMs = ends === null ? 0 : ends[1].avg_latency_ms - ends[0].avg_latency_ms;
+  const noiseMs = ends === null ? Number.POSITIVE_INFINITY : noiseOf(...ends);
+  const expectedChangeMs = ends === null ? null : expectedChange(...ends);
+  const expectsRise = expectedChangeMs !== null && expectedChangeMs > SAME_MODEL * (ends?.[1].model_ms ?? 0);
+  return { compared, ends, changeMs, noiseMs, expectedChangeMs, expectsRise };
+}
 
 function quorumTrend({ compared, changeMs: change, noiseMs: noise, expectedChangeMs: expected, expectsRise }: FactChange): Trend {
   if (compared.length < 2) return compared.length === 0 ? 'none' : 'single';

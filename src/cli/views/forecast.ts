@@ -24,9 +24,13 @@ export function showForecast(out: Output, plan: ClusterExperiment, description: 
     quorum,
     model_ms: modelMs,
     // By Little's law, in a closed loop.
-    most_writes_per_s: isOpenLoop(load) || modelMs === 0 ? null : (load.concurrency * 1000) / modelMs,
+    most_writes_per_s: isOpenLoop(load) || !modelMs ? null : (load.concurrency * 1000) / modelMs,
   }));
-  const cells = rows.map(({ row, model_ms: modelMs, most_writes_per_s: most }) => [row, formatMs(modelMs), most && Math.round(most)]);
+  const cells = rows.map(({ row, model_ms: modelMs, most_writes_per_s: most }) => [
+    row,
+    modelMs === null ? null : formatMs(modelMs),
+    most && Math.round(most),
+  ]);
   const tables = forecastTradeoffs(plan);
   const [first] = tables.map((tradeoffs) => {
     const { text: sentence, reason } = explainRecommendation(tradeoffs);
@@ -47,11 +51,17 @@ export function showForecast(out: Output, plan: ClusterExperiment, description: 
 
 /** Returns the tradeoffs of each table of quorums. Several databases have one each, because the same delays can lead to another advice. */
 function forecastTradeoffs(plan: ClusterExperiment): readonly QuorumTradeoffs[] {
+  const [delay, followers] = plannedDelays(plan);
+  const reachable = followers.filter((id) => plan.testbed.kind === 'temporary' || !plan.testbed.view.unreachable.includes(id));
   return plan.sweeps.flatMap(({ parameter, store }, index) => {
     if (parameter !== 'quorum') return [];
     const costs = rowsOf(plan)
       .filter(({ sweep }) => sweep === index)
-      .map(({ quorum, modelMs }) => ({ quorum, forecastMs: modelMs, waitsFor: slowFollower(quorum, ...plannedDelays(plan)) }));
+      .map(({ quorum, modelMs }) => ({
+        quorum,
+        forecastMs: modelMs,
+        waitsFor: modelMs === null ? null : slowFollower(quorum, delay, reachable),
+      }));
     // With one follower, the choice is between asynchronous and synchronous replication.
     const asynchronous = followerCount(plan.testbed) === 1 && traitsOf(store).onlyQuorum === null ? [{ quorum: 0, forecastMs: 0 }] : [];
     return (

@@ -70,7 +70,10 @@ export function planDocument(plan: ClusterExperiment) {
 function describeStep(step: Step, index: number, steps: readonly Step[]): string[] {
   if (step.kind !== 'measure') return [`${step.step}: ${step.title}`];
   const isFirst = steps.findIndex((each) => each.kind === 'measure' && each.sweep === step.sweep) === index;
-  const model = ` (the delays alone cost ${formatMs(step.modelMs)}, by the model)`;
+  const model =
+    step.modelMs === null
+      ? ' (no prediction, because of the earlier faults)'
+      : ` (the delays alone cost ${formatMs(step.modelMs)}, by the model)`;
   const during = step.during.map(({ atMs, action }) => `  at ${formatMs(atMs)}: ${describeAction(action)}`);
   return [`${step.step}${model}`, `  ${describeSettings(step)}`, ...(isFirst ? [`  ${describeLoad(step.load)}`] : []), ...during];
 }

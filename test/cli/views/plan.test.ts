@@ -77,3 +77,17 @@ test('the minimal scenario of `run --help` is valid, and needs no `why`', () => 
   const { plan, scenario } = planned(text);
   expect(describeScenario(plan, scenario).slice(0, 2)).toEqual(['scenario  my', expect.stringMatching(/^cluster .* 5 followers/)]);
 });
+
+test.each([
+  ['{ kill: n2 }', 300],
+  ['{ pause: n2 }', 300],
+  ['{ partition: n2 }', 300],
+  ['{ kill: n2 }, { restart: n2 }', 10],
+  ['{ pause: n2 }, { resume: n2 }', 10],
+  ['{ kill: followers }', null],
+])('after the steps %s, the predicted latency is %s', (steps, modelMs) => {
+  const { plan } = planned(
+    `name: x\ncluster: { followers: 2, quorum: 1, delay: "300,n2=10" }\nsteps: [${steps}, { load: { writes: 20 } }]`,
+  );
+  expect(planDocument(plan).steps.at(-1)?.model_ms).toEqual(modelMs && expect.closeTo(modelMs));
+});

@@ -1,7 +1,7 @@
 /** The line chart of latency against the write quorum, or against another parameter of a sweep. */
 import { capitalised } from '../../../lib/text.ts';
 import { halfInterval } from '../../measure/metrics.ts';
-import { describeStep } from '../explain/latency.ts';
+import { caveatSuffix, describeStep } from '../explain/latency.ts';
 import { ms, short } from '../format.ts';
 import { PARAMETERS, workloadText } from '../sweep.ts';
 import type { Facts, MeasuredRow } from '../sweep-analysis.ts';
@@ -13,7 +13,13 @@ import { endLabels, intervalBars, lines, pointLabels, type Series } from './seri
 export function latencyVsQuorum(facts: Facts): Panel {
   return {
     title: latencyFinding(facts),
-    subtitle: [workloadText(facts.result), 'shaded: 95 % interval of the mean · model: what the k-th fastest of the delays alone takes'],
+    subtitle: [
+      workloadText(facts.result),
+      'shaded: 95 % interval of the mean · model: expected delay of the k-th fastest follower',
+      ...(facts.measured.some(({ verdict }) => verdict !== 'ok')
+        ? [`${CAVEAT_MARK} marks a mean that is not reliable; the report gives the reason`]
+        : []),
+    ],
     alt: latencyAlt(facts),
     draw: (width, height) => drawLatency(facts, width, height),
   };
@@ -116,7 +122,7 @@ function findingAcross(facts: Facts, first: MeasuredRow, last: MeasuredRow): str
   switch (facts.trend) {
     case 'rising':
     case 'falling':
-      return `From ${from} to ${to} latency ${facts.changeMs > 0 ? 'rises' : 'falls'} by ${ms(Math.abs(facts.changeMs))}${but}`;
+      return `From ${from} to ${to} latency ${facts.changeMs > 0 ? 'rises' : 'falls'} by ${ms(Math.abs(facts.changeMs))}${caveatSuffix(facts, [first, last])}${but}`;
     case 'undecided':
       return `This run does not show whether latency changes from ${from} to ${to}`;
     default:

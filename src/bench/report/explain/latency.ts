@@ -1,7 +1,9 @@
 /** Sentences about latency: the conclusion of a sweep, and why the latency rises with the quorum. */
+
 import { capitalised, count, list } from '../../../lib/text.ts';
 import { ms, msRange } from '../format.ts';
 import { type Facts, type MeasuredRow, NEARLY_EQUAL, type SweepStep } from '../sweep-analysis.ts';
+import { CAVEAT_MARK } from '../table.ts';
 
 /** Returns how the latency changes, and then what limits that statement: failed writes and exceptions. */
 export function explainConclusion(facts: Facts): readonly [string, ...string[]] {
@@ -57,8 +59,13 @@ function conclusion(facts: Facts): string {
 }
 
 /** Returns `86.0 ms at quorum 1`. */
-function meanText({ name }: Facts, row: MeasuredRow): string {
-  return `${ms(row.avg_latency_ms)} at ${name([row])}`;
+function meanText(facts: Facts, row: MeasuredRow): string {
+  return `${ms(row.avg_latency_ms)}${caveatSuffix(facts, [row])} at ${facts.name([row])}`;
+}
+
+/** Marks a figure of a quorum sweep that rests on an unreliable mean, unless the whole statement is called inconclusive. */
+export function caveatSuffix({ isQuorumSweep, isUnreliable }: Facts, rows: readonly MeasuredRow[]): string {
+  return isQuorumSweep && !isUnreliable && rows.some(({ verdict }) => verdict !== 'ok') ? ` (${CAVEAT_MARK})` : '';
 }
 
 /** Returns the change that the delays predict, if the run would have shown it. */

@@ -3,7 +3,7 @@ import { count } from '../../../lib/text.ts';
 import type { RunResult } from '../../measure/result-schema.ts';
 import { describeGot } from '../../measure/run-verdict.ts';
 import { type Headline, headlineFrom } from '../document.ts';
-import { concludeSweep, explainStale, explainSteps, mainSweep } from '../explain/run.ts';
+import { concludeSweep, explainStale, explainSteps } from '../explain/run.ts';
 import { findingOf } from '../situations.ts';
 import { missedExpectations } from './kind.ts';
 
@@ -41,8 +41,14 @@ function findingsOf(result: RunResult): readonly string[] {
   }
   if (stale.length > 0) return stale.map((reads) => `${stale.length === 1 ? '' : `Quorum ${reads.quorum}: `}${explainStale(reads)[0]}`);
   const disturbed = findings.map(({ text }) => text);
-  const main = mainSweep(result);
-  const swept = main === undefined ? sweeps.filter(({ results }) => results.length > 1) : [main];
+  const withSeveralRows = sweeps.filter(({ results }) => results.length > 1);
+  const ofQuorums = withSeveralRows.filter(({ sweep }) => sweep.parameter === 'quorum');
+  const swept = ofQuorums.length > 0 ? ofQuorums : withSeveralRows;
   const single = disturbed.length > 0 ? [] : sweeps.filter(({ results }) => results.length > 0);
-  return [...disturbed, ...(swept.length > 0 ? swept : single).flatMap((sweep) => concludeSweep(result, sweep))];
+  const concluded = swept.length > 0 ? swept : single;
+  const conclusions = concluded.flatMap((sweep) => {
+    const [conclusion, ...limits] = concludeSweep(result, sweep);
+    return [concluded.length === 1 ? conclusion : `${sweep.name}: ${conclusion}`, ...limits];
+  });
+  return [...disturbed, ...conclusions];
 }

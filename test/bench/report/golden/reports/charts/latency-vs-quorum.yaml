@@ -3,7 +3,7 @@ title:
   text: From quorum 1 to quorum 3 latency rises by 133 ms
   subtitle:
     - 40 writes per quorum · 10 at a time · 5 followers · delay 0-400 ms · sqlite
-    - "shaded: 95 % interval of the mean · model: what the k-th fastest of the delays alone takes"
+    - "shaded: 95 % interval of the mean · model: expected delay of the k-th fastest follower"
 width: 600
 height: 320
 encoding:
