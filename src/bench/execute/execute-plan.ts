@@ -76,6 +76,8 @@ export type StepProgress =
   | { readonly phase: 'settling' | 'waiting' | 'acting'; readonly text: string };
 
 export type ExperimentEvent =
+  /** Progress while the testbed starts. */
+  | { readonly kind: 'opening'; readonly text: string }
   /** The testbed is ready, and the first step begins. */
   | { readonly kind: 'ready' }
   /** `step` is null before the first step. */

@@ -1,7 +1,7 @@
 /** Chooses the cluster that `kvctl bench` measures: the one that runs, or one that is made for the run. */
 
-import type { MeasureOptions } from '../../bench/measure-run.ts';
 import type { ClusterChoice } from '../../bench/plan/plan.ts';
+import type { Experiment } from '../../bench/run-experiment.ts';
 import { openRunningCluster, restoreAfterKilled, viewRunningCluster } from '../../bench/testbeds/cluster/open-cluster.ts';
 import { ClusterTestbed } from '../../bench/testbeds/cluster/testbed.ts';
 import { type Cluster, storeOf } from '../../cluster/inspect/cluster-ref.ts';
@@ -24,8 +24,8 @@ import { clusterOf } from '../target.ts';
 
 export type ClusterChoiceOptions = Pick<ClusterSpecInput, 'followers' | 'delay' | 'store' | 'port' | 'seed' | 'target'>;
 
-/** `open` is absent for a cluster that is made for the run. */
-interface ChosenCluster extends Pick<MeasureOptions, 'open'> {
+/** `openTestbed` is absent for a cluster that is made for the run. */
+interface ChosenCluster extends Pick<Experiment, 'openTestbed'> {
   readonly cluster: ClusterChoice;
   readonly seed: number;
   /** The delay to set on a running cluster during the run; null to leave it. */
@@ -63,7 +63,7 @@ async function useRunning(context: Context, cluster: Cluster, options: ClusterCh
     cluster: { kind: 'running', view },
     seed: options.seed ?? view.seed,
     delay: options.delay === undefined ? null : parseDelayOption(options.delay),
-    open: (plan) => ClusterTestbed.open(plan, () => openRunningCluster(cluster)),
+    openTestbed: (plan) => ClusterTestbed.open(plan, () => openRunningCluster(cluster)),
   };
 }
 

@@ -10,7 +10,7 @@ import { suggest } from '../../lib/suggested-command.ts';
 import { list } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { runRepeatedly } from '../experiment/repeat-runs.ts';
-import { type ExperimentOptions, runExperiment } from '../experiment/run-experiment.ts';
+import { type ExperimentOptions, runAndPrint } from '../experiment/run-and-print.ts';
 import { temporaryName } from '../experiment/temporary-name.ts';
 import { storesOf } from '../options/engine.ts';
 import { withLimits } from '../options/fail-on.ts';
@@ -58,7 +58,7 @@ async function run(context: Context, { runs, isForecast, ...experiment }: Cluste
     context.out.result(showForecast(context.out, plan, [...describePlan(plan, runs), ...afterwards(experiment)], runs));
     return EXIT.ok;
   }
-  if (runs === 1) return runExperiment(context, experiment);
+  if (runs === 1) return runAndPrint(context, experiment);
   return runRepeatedly(context, experiment, runs, (seed) => describePlan({ ...plan, seed }));
 }
 
@@ -71,7 +71,7 @@ function unreachableWarnings(plan: ClusterExperiment): string[] {
 }
 
 /** Returns the plan and, for a running cluster, how to open it. */
-async function planRun(context: Context, options: BenchOptions): Promise<Pick<ClusterRequest, 'plan' | 'open'>> {
+async function planRun(context: Context, options: BenchOptions): Promise<Pick<ClusterRequest, 'plan' | 'openTestbed'>> {
   const { engine: engines = [], followers: sizes = [] } = options;
   if (engines.length > 1) return { plan: planEngineComparison(context, options) };
   if (sizes.length > 1) return { plan: planSizeComparison(context, options) };

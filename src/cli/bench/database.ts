@@ -14,7 +14,7 @@ import type { Zones } from '../../lib/zones.ts';
 import { MEASURED_DATABASES } from '../../store/api/store.ts';
 import type { Context } from '../context.ts';
 import { runRepeatedly } from '../experiment/repeat-runs.ts';
-import { type ExperimentOptions, runExperiment } from '../experiment/run-experiment.ts';
+import { type ExperimentOptions, runAndPrint } from '../experiment/run-and-print.ts';
 import { type RowLimit, withLimits } from '../options/fail-on.ts';
 import { orUsage, usage } from '../options/parsers.ts';
 import { withZones } from '../options/zones.ts';
@@ -90,9 +90,9 @@ async function run(context: Context, options: DatabaseRequest): Promise<number> 
     description,
     out,
     openReport,
-    open: async (repeated) => new DatabaseTestbed({ ...plan, seed: repeated.seed }, await openExisting(address)),
+    openTestbed: async (repeated) => new DatabaseTestbed({ ...plan, seed: repeated.seed }, await openExisting(address)),
   };
-  return runs === 1 ? runExperiment(context, experiment) : runRepeatedly(context, experiment, runs);
+  return runs === 1 ? runAndPrint(context, experiment) : runRepeatedly(context, experiment, runs);
 }
 
 async function inspect(address: Address): Promise<Pick<ExternalDatabase, 'found' | 'levels'>> {

@@ -3,7 +3,7 @@ import { describeDurability, planDurability } from '../../bench/plan/command-pla
 import { parseSpec } from '../../cluster/spec/spec.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import type { Context } from '../context.ts';
-import { type ExperimentOptions, runExperiment } from '../experiment/run-experiment.ts';
+import { type ExperimentOptions, runAndPrint } from '../experiment/run-and-print.ts';
 import { temporaryName } from '../experiment/temporary-name.ts';
 import { orUsage, usage } from '../options/parsers.ts';
 import { firstCluster, withImpliedOptions } from './cluster-options.ts';
@@ -14,7 +14,7 @@ export const DURABILITY_MODE: BenchMode<ExperimentOptions> = {
   selectedBy: '--durability',
   options: [...CLUSTER_OPTIONS, 'durability', 'trials', 'quorums', 'seed', 'out', 'open'],
   prepare,
-  run: runExperiment,
+  run: runAndPrint,
 };
 
 async function prepare(context: Context, given: BenchOptions): Promise<ExperimentOptions> {

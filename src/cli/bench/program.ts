@@ -6,7 +6,7 @@ import { EXIT } from '../../lib/errors.ts';
 import type { Context } from '../context.ts';
 import { opening, type ProgramLoad, planProgram } from '../experiment/bench-program.ts';
 import { runRepeatedly } from '../experiment/repeat-runs.ts';
-import { type ExperimentOptions, runExperiment } from '../experiment/run-experiment.ts';
+import { type ExperimentOptions, runAndPrint } from '../experiment/run-and-print.ts';
 import { type RowLimit, withLimits } from '../options/fail-on.ts';
 import { type Program, programOf } from '../options/program.ts';
 import { afterwards } from '../views/plan.ts';
@@ -61,6 +61,6 @@ async function run(context: Context, request: ProgramRequest): Promise<number> {
     context.out.result({ table: () => description.join('\n'), json: { ...planned.about, expected_ms: plan.expectedMs } });
     return EXIT.ok;
   }
-  const experiment: ExperimentOptions = { plan, description, out, openReport, open: opening(planned) };
-  return runs === 1 ? runExperiment(context, experiment) : runRepeatedly(context, experiment, runs);
+  const experiment: ExperimentOptions = { plan, description, out, openReport, openTestbed: opening(planned) };
+  return runs === 1 ? runAndPrint(context, experiment) : runRepeatedly(context, experiment, runs);
 }

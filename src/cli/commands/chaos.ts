@@ -9,7 +9,7 @@ import { EXIT } from '../../lib/errors.ts';
 import { fail, type Result } from '../../lib/result.ts';
 import { formatMs, parseDuration } from '../../lib/units.ts';
 import type { Context } from '../context.ts';
-import { runExperiment } from '../experiment/run-experiment.ts';
+import { runAndPrint } from '../experiment/run-and-print.ts';
 import { temporaryName } from '../experiment/temporary-name.ts';
 import { engineNamed, PROMOTING_ENGINES, storeOption } from '../options/engine.ts';
 import { failoverOption, failoverSetting } from '../options/failover.ts';
@@ -104,7 +104,7 @@ export async function run(context: Context, options: ChaosCommandOptions): Promi
     return EXIT.ok;
   }
   const { waitTimeout, out: folder } = options;
-  return runExperiment(context, { plan, description: [table()], waitTimeout, out: folder });
+  return runAndPrint(context, { plan, description: [table()], waitTimeout, out: folder });
 }
 
 /** Throws `usage`. */

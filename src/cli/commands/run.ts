@@ -6,7 +6,7 @@ import { planScenario } from '../../bench/scenario/plan-scenario.ts';
 import { parseSpec } from '../../cluster/spec/spec.ts';
 import { EXIT, KvctlError } from '../../lib/errors.ts';
 import type { Context } from '../context.ts';
-import { runExperiment } from '../experiment/run-experiment.ts';
+import { runAndPrint } from '../experiment/run-and-print.ts';
 import { temporaryName } from '../experiment/temporary-name.ts';
 import { duration, examples, integer, path, repeatable, usage } from '../options/parsers.ts';
 import { initialWarmUpOption, withInitialWarmUp } from '../options/warm-up.ts';
@@ -78,7 +78,7 @@ export async function run(context: Context, options: RunOptions, nameOrPath: str
     out.result({ table: () => lines.join('\n'), json: planDocument(plan), rows: planDocument(plan).steps });
     return EXIT.ok;
   }
-  return runExperiment(context, { plan, description: announceScenario(plan), ...how });
+  return runAndPrint(context, { plan, description: announceScenario(plan), ...how });
 }
 
 /** Throws `invalid_scenario`. */

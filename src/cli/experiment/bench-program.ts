@@ -1,7 +1,7 @@
 /** Plans the measurement of the user's own program, for `bench`, `parity` and `compare`. */
 import { basename, resolve } from 'node:path';
-import type { MeasureOptions } from '../../bench/measure-run.ts';
 import { checkLoad, type LoadOptions } from '../../bench/plan/load.ts';
+import type { Experiment } from '../../bench/run-experiment.ts';
 import { type LabPlan, type LabPlanOptions, planLab } from '../../bench/testbeds/program/plan.ts';
 import { LabTestbed } from '../../bench/testbeds/program/testbed.ts';
 import { ASSIGNED_DELAY, type Lab, type LabOptions, openLab, readLab, startLab } from '../../labs/lab.ts';
@@ -35,7 +35,7 @@ export interface PlannedProgram {
 }
 
 /** Returns how a run opens the program. */
-export function opening({ about, checkArgs, start }: PlannedProgram): NonNullable<MeasureOptions['open']> {
+export function opening({ about, checkArgs, start }: PlannedProgram): NonNullable<Experiment['openTestbed']> {
   return async ({ seed }, { signal = new AbortController().signal, onStep = () => undefined }) =>
     new LabTestbed({ ...about, checkArgs, seed }, await start({ signal, onStep }));
 }

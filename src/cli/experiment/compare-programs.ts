@@ -7,6 +7,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describePlan, planExperiment } from '../../bench/plan/command-plans.ts';
 import { LAB_LOAD } from '../../bench/plan/load.ts';
+import { runExperiment } from '../../bench/run-experiment.ts';
 import { RUN_FILES } from '../../bench/run-folder/layout.ts';
 import { findRun } from '../../bench/run-folder/reader.ts';
 import { describeLab } from '../../bench/testbeds/program/plan.ts';
@@ -15,7 +16,8 @@ import { findComposeFile } from '../../labs/source-files.ts';
 import type { Context } from '../context.ts';
 import { orUsage, usage } from '../options/parsers.ts';
 import { opening, planProgram } from './bench-program.ts';
-import { type ExperimentOptions, measureVisibly } from './run-experiment.ts';
+import type { ExperimentOptions } from './run-and-print.ts';
+import { createRunContext } from './run-context.ts';
 import { temporaryName } from './temporary-name.ts';
 
 const KVCTL = 'kvctl';
@@ -33,7 +35,8 @@ export async function runsOf(context: Context, names: readonly [string, string])
   const followers = Math.min(...planned.flatMap((each) => (each === null ? [] : [each.followers])));
   const runs: string[] = [];
   for (const each of planned) {
-    const { folder } = await measureVisibly(context, each?.experiment ?? ownNodes(followers));
+    const experiment = each?.experiment ?? ownNodes(followers);
+    const { folder } = await runExperiment(experiment, createRunContext(context, experiment.plan, experiment.args));
     context.signal.throwIfAborted();
     runs.push(folder);
   }
@@ -63,7 +66,7 @@ async function planOf(context: Context, root: string): Promise<{ readonly follow
   const { about, plan } = planned;
   return {
     followers: about.followers.length,
-    experiment: { plan, description: describeLab(about, plan), open: opening(planned), args: ['bench', root] },
+    experiment: { plan, description: describeLab(about, plan), openTestbed: opening(planned), args: ['bench', root] },
   };
 }
 

@@ -4,19 +4,21 @@
  * Each run has its own seed, and with it other delays. With the same delays, the interval would leave out their sampling noise,
  * which is most of the difference between two runs. Run i of two series has the same seed, so that `kvctl compare` can pair them.
  */
+
 import { join } from 'node:path';
 import { type Spread, spreadOf } from '../../bench/measure/run-variance.ts';
 import { describeUnmet, unmetOf } from '../../bench/measure/run-verdict.ts';
-import type { MeasuredRun } from '../../bench/measure-run.ts';
 import { estimatedQuorums } from '../../bench/report/existing-database.ts';
 import { markdownTable } from '../../bench/report/formats/markdown.ts';
 import { repeatedParityTable } from '../../bench/report/parity-table.ts';
 import { type ColumnDefinition, type Table, tableOf } from '../../bench/report/table.ts';
+import { type FinishedRun, runExperiment } from '../../bench/run-experiment.ts';
 import { reportPath } from '../../bench/run-folder/write-report.ts';
 import { EXIT, KvctlError } from '../../lib/errors.ts';
 import type { Context } from '../context.ts';
 import { openPage } from '../open-page.ts';
-import { type ExperimentOptions, measureVisibly } from './run-experiment.ts';
+import type { ExperimentOptions } from './run-and-print.ts';
+import { createRunContext } from './run-context.ts';
 
 const COLUMNS: readonly ColumnDefinition<Spread>[] = [
   { heading: 'row', value: ({ row }) => row },
@@ -39,14 +41,15 @@ export async function runRepeatedly(
   describe: (seed: number) => readonly string[] = () => options.description,
 ): Promise<number> {
   const { out, signal } = context;
-  const runs: MeasuredRun[] = [];
+  const runs: FinishedRun[] = [];
   let failure: KvctlError | null = null;
   for (let run = 1; run <= times && !signal.aborted; run++) {
     out.note(`run ${run} of ${times}`);
     const folder = options.out === undefined ? undefined : join(options.out, `${run}`);
     try {
       const plan = { ...options.plan, seed: seedOfRun(options.plan.seed, run) };
-      const measured = await measureVisibly(context, { ...options, plan, description: describe(plan.seed), out: folder });
+      const experiment = { ...options, plan, description: describe(plan.seed), out: folder };
+      const measured = await runExperiment(experiment, createRunContext(context, plan, options.args));
       runs.push(measured);
       for (const expectation of unmetOf(measured.result)) out.warn(`run ${run}: threshold failed: ${describeUnmet(expectation)}`);
       if (measured.error !== null) out.warn(`run ${run}: ${measured.error.message}`);

@@ -6,7 +6,7 @@ import type { LoadedScenario } from '../../bench/scenario/loader.ts';
 import { describeAction } from '../../cluster/model/action.ts';
 import { oneLine } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
-import type { ExperimentOptions } from '../experiment/run-experiment.ts';
+import type { ExperimentOptions } from '../experiment/run-and-print.ts';
 
 /** Returns the plan in words, and what the file expects in the file's own. */
 export function describeScenario(plan: ClusterExperiment, { expect = {} }: LoadedScenario['scenario']): string[] {

@@ -5,12 +5,12 @@
  * nor prevent the cluster from being removed.
  */
 
-import type { ExperimentEvent, PlanOutcome, StepProgress } from '../../bench/execute/execute-plan.ts';
+import type { ExperimentEvent, StepProgress } from '../../bench/execute/execute-plan.ts';
 import type { QuorumResult, RunResult } from '../../bench/measure/result-schema.ts';
 import { hasUnexpectedFailure } from '../../bench/measure/run-verdict.ts';
-import type { ExperimentHooks } from '../../bench/measure-run.ts';
 import { type ExperimentPlan, isOnCluster, type Step as PlannedStep } from '../../bench/plan/plan.ts';
 import { warmUpOf } from '../../bench/plan/warm-up.ts';
+import type { RunObserver } from '../../bench/run-experiment.ts';
 import type { ProgressText } from '../../io/progress.ts';
 import { count, visible } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
@@ -21,33 +21,6 @@ import type { ShownStep } from '../output/progress.ts';
 const REDRAW_MS = 100;
 /** The expected duration is not shown for shorter steps. */
 const MIN_TOLD_MS = 1_000;
-
-/** Starts the run, shows its progress, and returns its outcome. Throws the errors of `start`. */
-export async function showExperiment(
-  out: Output,
-  plan: ExperimentPlan,
-  start: (hooks: ExperimentHooks) => Promise<PlanOutcome>,
-): Promise<PlanOutcome> {
-  const board = new ProgressBoard(out);
-  const outcome = start(board.hooks());
-  const steps = stepsOf(plan, board, outcome);
-  // The outcome contains the error. Here the list only stops.
-  await out.steps(steps).catch(() => undefined);
-  return outcome;
-}
-
-function stepsOf(plan: ExperimentPlan, board: ProgressBoard, outcome: Promise<PlanOutcome>): ShownStep[] {
-  const [opening, closing] = setupAndTeardown(plan);
-  return [
-    { title: opening, run: (progress) => board.follow(OPENING, progress, outcome) },
-    ...warmUpTitles(plan).map((title) => ({ title, run: (progress: ProgressText) => board.follow(WARM_UP, progress, outcome) })),
-    ...plan.steps.map((step) => ({
-      title: titleOf(step),
-      run: (progress: ProgressText) => board.follow(step.step, progress, outcome),
-    })),
-    { title: closing, run: async () => void (await outcome) },
-  ];
-}
 
 /** Existing databases and users' programs have no warm-up before the first step. */
 function warmUpTitles(plan: ExperimentPlan): string[] {
@@ -85,7 +58,9 @@ interface Ending {
   readonly status: 'done' | 'failed';
 }
 
-class ProgressBoard {
+export class RunProgress implements RunObserver {
+  readonly #runEnded = Promise.withResolvers<Ending['status']>();
+  #drawing: Promise<void> = Promise.resolve();
   readonly #finished = new Map<Phase, PromiseWithResolvers<Ending | null>>();
   #current: { name: Phase; progress: ProgressText } | null = null;
   #drawnMs = 0;
@@ -95,17 +70,28 @@ class ProgressBoard {
     this.#out = out;
   }
 
-  hooks(): ExperimentHooks {
-    return {
-      onEvent: (event) => this.#onEvent(event),
-      onClusterStep: (text) => this.#detail(OPENING, text),
-    };
+  onStart(plan: ExperimentPlan): void {
+    const [setup, teardown] = setupAndTeardown(plan);
+    const lineFor = (phase: Phase, title: string): ShownStep => ({ title, run: (progress) => this.#follow(phase, progress) });
+    const lines = [
+      lineFor(OPENING, setup),
+      ...warmUpTitles(plan).map((title) => lineFor(WARM_UP, title)),
+      ...plan.steps.map((step) => lineFor(step.step, titleOf(step))),
+      { title: teardown, run: () => this.#runEnded.promise },
+    ];
+    // The command reports the error of the run. Here the list only stops.
+    this.#drawing = this.#out.steps(lines).catch(() => undefined);
+  }
+
+  onEnd(status: Ending['status']): Promise<void> {
+    this.#runEnded.resolve(status);
+    return this.#drawing;
   }
 
   /** Waits until the step has finished. Throws if the run ends before that. */
-  async follow(name: Phase, progress: ProgressText, outcome: Promise<PlanOutcome>): Promise<Ending['status']> {
+  async #follow(name: Phase, progress: ProgressText): Promise<Ending['status']> {
     this.#current = { name, progress };
-    const cut = outcome.then(() => {
+    const cut = this.#runEnded.promise.then(() => {
       throw new Error('the experiment ended early');
     });
     // Both may have happened already. A finished step must win, so it comes first.
@@ -114,7 +100,8 @@ class ProgressBoard {
     return ending?.status ?? 'done';
   }
 
-  #onEvent(event: ExperimentEvent): void {
+  onEvent(event: ExperimentEvent): void {
+    if (event.kind === 'opening') return this.#detail(OPENING, event.text);
     if (event.kind === 'ready') {
       this.#ended(OPENING).resolve(null);
       return this.#ended(WARM_UP).resolve(null);

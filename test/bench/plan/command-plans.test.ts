@@ -83,7 +83,7 @@ function planText(kind: string, { quorums: text, running, load, faults = null, f
       : { kind: 'running', view: view(running) };
   const plan = planExperiment({ cluster, quorums, delay: delays.value, seed: 1, load: whole });
   if (!plan.ok) return plan.message;
-  const waits = rowsOf(plan.value).map(({ quorum, modelMs }) => `${quorum}: ${modelMs.toFixed(0)} ms`);
+  const waits = rowsOf(plan.value).map(({ quorum, modelMs }) => `${quorum}: ${modelMs?.toFixed(0)} ms`);
   return [...describePlan(plan.value), `waits by quorum: ${waits.join(', ')}`].join('\n');
 }
 

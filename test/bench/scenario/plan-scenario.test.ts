@@ -57,7 +57,7 @@ function stepText(each: Step): string {
     return [...parts, ...(said.length === 0 ? [] : [jsonOf(Object.fromEntries(said))])].join('\n  ');
   }
   const { load, modelMs, quorum, set, during, isSplit = false } = each;
-  parts.push(`quorum ${quorum} waits ${modelMs.toFixed(1)} ms`);
+  parts.push(`quorum ${quorum} waits ${modelMs?.toFixed(1)} ms`);
   if (JSON.stringify(load) !== JSON.stringify(LAB_LOAD)) parts.push(describeLoad(load));
   if (set.quorum !== null) parts.push(`sets quorum ${set.quorum}`);
   if (set.network !== null) parts.push(`sets ${describeAction({ kind: 'network', change: set.network })}`);

@@ -9,7 +9,7 @@ import { DURABILITY_MODE } from '../../../src/cli/bench/durability.ts';
 import type { BenchOptions } from '../../../src/cli/bench/options.ts';
 import * as bench from '../../../src/cli/commands/bench.ts';
 import type { Context } from '../../../src/cli/context.ts';
-import { type ExperimentOptions, runExperiment } from '../../../src/cli/experiment/run-experiment.ts';
+import { type ExperimentOptions, runAndPrint } from '../../../src/cli/experiment/run-and-print.ts';
 import { Output } from '../../../src/cli/output/output.ts';
 import type { ShownStep } from '../../../src/cli/output/progress.ts';
 import { recorder } from '../../support/recorder.ts';
@@ -60,7 +60,7 @@ export async function watch(home: Home, optionsOf: (context: Context) => Promise
   onTestFinished(() => void vi.unstubAllEnvs());
   const folder = mkdtempSync(join(home.path, 'run-'));
   const { context, said } = watchedContext(signal);
-  const exitCode = await runExperiment(context, { ...(await optionsOf(context)), description: [], out: folder, report: false });
+  const exitCode = await runAndPrint(context, { ...(await optionsOf(context)), description: [], out: folder, report: false });
   const textOf = (file: string) => readFileSync(join(folder, file), 'utf8').trimEnd();
   const linesOf = <T>(file: string): T[] => JSON.parse(`[${textOf(file).replaceAll('\n', ',')}]`);
   const result: RunResult = JSON.parse(textOf('summary.json'));

@@ -1,0 +1,149 @@
+/** Takes a run from its plan to its report. The caller observes the progress, and prints the result. */
+
+import { leftOverNames } from '../cluster/state/state-file.ts';
+import { nodeEntry } from '../io/installation.ts';
+import type { ProgressOutput } from '../io/progress.ts';
+import { EXIT, type KvctlError } from '../lib/errors.ts';
+import { suggest } from '../lib/suggested-command.ts';
+import type { Sample } from '../store/client/sample.ts';
+import { type ExecuteOptions, type ExperimentEvent, executePlan, type PlanOutcome, type Testbed } from './execute/execute-plan.ts';
+import { addTradeoffs } from './measure/add-tradeoffs.ts';
+import type { RunResult } from './measure/result-schema.ts';
+import { hasFindings } from './measure/run-verdict.ts';
+import { clusterAfter, type ExperimentPlan } from './plan/plan.ts';
+import { withHeadline } from './report/report.ts';
+import { RUN_FILES } from './run-folder/layout.ts';
+import { writeReport } from './run-folder/write-report.ts';
+import { keepNodeLogs, keepStep, openFolder, type RunFolder } from './run-folder/writer.ts';
+import { type OpenOptions, startTemporaryCluster } from './testbeds/cluster/open-cluster.ts';
+import { ClusterTestbed } from './testbeds/cluster/testbed.ts';
+
+/** Receives the progress of a run, and has no influence on it. */
+export interface RunObserver {
+  onStart(plan: ExperimentPlan): void;
+  onEvent(event: ExperimentEvent): void;
+  /** Resolves when the observer has written its last output. */
+  onEnd(status: 'done' | 'failed'): Promise<void>;
+}
+
+/** A run gets these from the command that started it. */
+export interface RunContext {
+  readonly out: Pick<ProgressOutput, 'note' | 'warn'>;
+  readonly observer: RunObserver;
+  /** The command line that repeats the run with the same delays. */
+  readonly command: string;
+  /** True if the tables in the Markdown are to have all their columns. */
+  readonly isWide: boolean;
+  readonly signal: AbortSignal;
+}
+
+export interface Experiment {
+  readonly plan: ExperimentPlan;
+  /** The plan in words, one line per fact. */
+  readonly description: readonly string[];
+  /** Opens what the plan runs on; by default a temporary cluster. */
+  readonly openTestbed?: (plan: ExperimentPlan, options: OpenOptions) => Promise<Testbed>;
+  /** How long nodes may take to be ready, in ms. */
+  readonly waitTimeout?: number | undefined;
+  /** The directory for the run; by default a new one below `runs/`. */
+  readonly out?: string | undefined;
+  /** False if only the data is to be kept. */
+  readonly report?: boolean | undefined;
+}
+
+/** A run whose folder is complete. */
+export interface FinishedRun {
+  readonly result: RunResult;
+  /** Absolute path of the run folder. */
+  readonly folder: string;
+  readonly hasReport: boolean;
+  readonly exitCode: number;
+  /** The error that ended the run early; null if none did, or if the user ended it. */
+  readonly error: KvctlError | null;
+}
+
+type SamplesByRow = Map<string, readonly Sample[]>;
+
+/** Throws the errors of starting a cluster, and `io` if the results cannot be stored. */
+export async function runExperiment(experiment: Experiment, context: RunContext): Promise<FinishedRun> {
+  const { plan, openTestbed = openTemporaryTestbed, waitTimeout: waitTimeoutMs } = experiment;
+  const { out, observer, signal } = context;
+  warnOfLeftOverClusters(out);
+  const folder = await openFolder(plan, experiment.out, context.command);
+  out.note(experiment.description.join('\n'));
+
+  const samples: SamplesByRow = new Map();
+  const onEvent = (event: ExperimentEvent): void => observer.onEvent(event);
+  const onStep = (text: string): void => onEvent({ kind: 'opening', text });
+  let outcome: PlanOutcome;
+  observer.onStart(plan);
+  try {
+    const testbed = await openTestbed(plan, { signal, waitTimeoutMs, onStep, entry: nodeEntry() });
+    outcome = await executePlan(plan, testbed, { signal, onEvent, ...storageIn(folder, samples) });
+  } catch (error) {
+    await observer.onEnd('failed');
+    await folder.fail(error, signal.aborted);
+    throw error;
+  }
+  await observer.onEnd('done');
+
+  const { error, remarks, isInterrupted } = outcome;
+  const result = withHeadline(addTradeoffs(outcome.result, samples));
+  const exitCode = isInterrupted ? EXIT.interrupted : exitCodeOf(result, error);
+  // The result is stored before anything is drawn, because drawing may fail.
+  await folder.finish(result, isInterrupted, { exit_code: exitCode, error: error?.toBody() ?? null, remarks });
+  for (const remark of remarks) out.warn(remark);
+
+  const wantsReport = experiment.report !== false && hasFindings(result);
+  const resultWithCharts = wantsReport ? await tryWriteReport(context, folder, result, samples) : null;
+  return { result: resultWithCharts ?? result, folder: folder.run.dir, hasReport: resultWithCharts !== null, exitCode, error };
+}
+
+/** Such a cluster still uses the processors, which disturbs the measurement. */
+function warnOfLeftOverClusters(out: RunContext['out']): void {
+  for (const name of leftOverNames())
+    out.warn(`cluster "${name}" is left over from a run that was killed: ${suggest('down --purge', ` -n ${name}`)} removes it`);
+}
+
+/** Stores the raw data of each step in the run folder, and collects the samples for the analysis. */
+function storageIn({ run }: RunFolder, samples: SamplesByRow): Pick<ExecuteOptions, 'folder' | 'keep' | 'keepLogs'> {
+  return {
+    folder: run.dir,
+    keep: async (data, resultSoFar) => {
+      await keepStep(run, data, resultSoFar);
+      if (data.samples !== undefined) samples.set(data.row, data.samples);
+    },
+    keepLogs: (cluster) => keepNodeLogs(cluster, run),
+  };
+}
+
+/** Writes the report, and stores and returns the result with the names of its charts. After a failure, warns and returns null. */
+async function tryWriteReport(
+  { out, isWide }: RunContext,
+  folder: RunFolder,
+  result: RunResult,
+  samples: SamplesByRow,
+): Promise<RunResult | null> {
+  try {
+    const written = await writeReport(folder.run, { ...folder, result }, samples, isWide);
+    await folder.run.writeJson(RUN_FILES.summary, written.result);
+    for (const failure of written.failures) out.warn(failure);
+    return written.result;
+  } catch (error) {
+    out.warn(`the report was not written: ${error instanceof Error ? error.message : String(error)}`);
+    return null;
+  }
+}
+
+/** Returns the exit code of a verdict. If an error ended the run, the exit code is that of the error. */
+export function exitCodeOf({ verdict }: Pick<RunResult, 'verdict'>, error: Pick<KvctlError, 'exitCode'> | null): number {
+  return verdict === 'failed' ? (error?.exitCode ?? EXIT.error) : EXIT[verdict];
+}
+
+async function openTemporaryTestbed(plan: ExperimentPlan, options: OpenOptions): Promise<Testbed> {
+  const { testbed } = plan;
+  if (testbed.kind !== 'temporary') throw new Error(`a plan for a ${testbed.kind} testbed needs the option \`openTestbed\``);
+  return ClusterTestbed.open(plan, (rebuild) =>
+    startTemporaryCluster(rebuild === null ? testbed.spec : clusterAfter(testbed.spec, rebuild), options),
+  );
+}

@@ -1,0 +1,32 @@
+/** Runs a plan for `bench`, `run` and `chaos`, shows its progress, and prints the result. */
+
+import { describeUnmet, unmetOf } from '../../bench/measure/run-verdict.ts';
+import { type Experiment, runExperiment } from '../../bench/run-experiment.ts';
+import { reportPath } from '../../bench/run-folder/write-report.ts';
+import { EXIT } from '../../lib/errors.ts';
+import type { Context } from '../context.ts';
+import { openPage } from '../open-page.ts';
+import { showRun } from '../views/run.ts';
+import { createRunContext } from './run-context.ts';
+
+export interface ExperimentOptions extends Experiment {
+  readonly openReport?: boolean | undefined;
+  /** The words after `kvctl` that repeat this run alone; by default those of this process. */
+  readonly args?: readonly string[];
+}
+
+/** Returns the exit code. Throws the errors of starting a cluster, and `io` if the results cannot be stored. */
+export async function runAndPrint(context: Context, options: ExperimentOptions): Promise<number> {
+  const { out } = context;
+  const { error, exitCode, ...view } = await runExperiment(options, createRunContext(context, options.plan, options.args));
+  // An empty line separates the result from the list of steps.
+  if (out.format === 'table') out.note('');
+  out.result(showRun(out, view));
+  // The result lists the expectations and the error that ended the run, so warnings are only for a result that is redirected or in another format.
+  const isListed = out.format === 'table' && out.isTty;
+  if (exitCode !== EXIT.interrupted && !isListed)
+    for (const expectation of unmetOf(view.result)) out.warn(`threshold failed: ${describeUnmet(expectation)}`);
+  if (error !== null && !(isListed && view.result.verdict === 'failed')) out.failure(error);
+  if (options.openReport && view.hasReport) await openPage(context, reportPath(view.folder));
+  return exitCode;
+}

@@ -1,0 +1,51 @@
+import type { ExperimentPlan } from '../../bench/plan/plan.ts';
+import type { RunContext } from '../../bench/run-experiment.ts';
+import { withoutPassword } from '../../databases/address.ts';
+import { formatDelayMap } from '../../lib/delay-plan.ts';
+import { programName } from '../../lib/suggested-command.ts';
+import { shellWord } from '../../lib/text.ts';
+import { isEngine } from '../../store/api/store.ts';
+import type { Context } from '../context.ts';
+import { RunProgress } from '../views/run-progress.ts';
+
+/** @param args the words after `kvctl` that repeat this run alone; by default those of this process */
+export function createRunContext(
+  { out, signal }: Context,
+  plan: ExperimentPlan,
+  args: readonly string[] = process.argv.slice(2),
+): RunContext {
+  return { out, observer: new RunProgress(out), command: reproducingCommand(args, plan), isWide: out.isWide, signal };
+}
+
+function reproducingCommand(args: readonly string[], plan: ExperimentPlan): string {
+  // The directory of --out has this run in it, and is refused the next time. Of several runs each has a seed of its own.
+  const others = without(args, '--out', '--runs', '--seed', '--database');
+  // An address may have a password.
+  const database = lastValueOf(args, '--database');
+  const address = database === undefined ? [] : ['--database', withoutPassword(database)];
+  return [programName(), ...[...others, ...address, ...settingsOfCluster(args, plan), '--seed', `${plan.seed}`].map(shellWord)].join(' ');
+}
+
+/** Returns the options that a running cluster made unnecessary, and that a reader without this cluster needs. */
+function settingsOfCluster(args: readonly string[], { testbed }: ExperimentPlan): string[] {
+  if (testbed.kind !== 'running') return [];
+  const { nodes, delays, store } = testbed.view;
+  const unless = (names: readonly string[], ...words: readonly string[]): readonly string[] =>
+    names.some((name) => lastValueOf(args, name) !== undefined) ? [] : words;
+  return [
+    ...unless(['--followers'], '--followers', `${nodes.length - 1}`),
+    ...(delays.size === 0 ? [] : unless(['--delay', '--ping'], '--delay', formatDelayMap(delays))),
+    ...(store === 'sqlite' ? [] : unless(['--store', '--engine'], isEngine(store) ? '--engine' : '--store', store)),
+  ];
+}
+
+/** Returns the last value that an option was given, which is the one that holds. */
+function lastValueOf(args: readonly string[], name: string): string | undefined {
+  const index = args.findLastIndex((arg) => arg === name || arg.startsWith(`${name}=`));
+  return args[index] === name ? args[index + 1] : args[index]?.slice(name.length + 1);
+}
+
+function without(args: readonly string[], ...names: readonly string[]): readonly string[] {
+  const isOne = (arg = '') => names.includes(arg);
+  return args.filter((arg, index) => !isOne(arg.replace(/=.*/s, '')) && !isOne(args[index - 1]));
+}
