@@ -7,7 +7,8 @@ export const PROGRAMS = {
   'node/store/sqlite-worker': 'store/node/store/sqlite-worker',
   'bench/chaos/judge-worker': 'bench/checker/judge-worker',
   'cluster/launcher': 'cluster/drivers/process/launcher',
-  'io/exec-alone': 'io/exec-alone',
+  'cluster/watchdog': 'cluster/lifecycle/watchdog-main',
+  'io/exec-alone': 'io/host/linux-exec-alone',
   'cluster/engine/exec': 'databases/exec',
   'databases/gateway/main': 'databases/gateway/main',
 };

@@ -2,7 +2,7 @@
  * Handles Ctrl-C, SIGTERM, and SIGHUP, which comes when the terminal is closed. They end a command at once, unless it has something to put
  * back (`isGraceful`). Such a command is told by the signal, and the next interrupt ends it.
  */
-import { readFileSync } from 'node:fs';
+import { host } from '../io/host/host.ts';
 import { EXIT } from '../lib/errors.ts';
 
 /**
@@ -10,9 +10,6 @@ import { EXIT } from '../lib/errors.ts';
  * one.
  */
 const SAME_KEYSTROKE_MS = 500;
-
-/** How a file was opened, as Linux shows it: only for writing. */
-const O_WRONLY = 1;
 
 /** How often a command that has something to put back looks whether `npx` is still there. */
 const LOOK_MS = 500;
@@ -68,7 +65,7 @@ export class Interrupts {
   #endWithParent(): void {
     const parent = process.ppid;
     const timer = setInterval(() => {
-      if (process.ppid === parent) return;
+      if (!host.hasParentEnded(parent)) return;
       clearInterval(timer);
       this.#onInterrupt('SIGTERM');
     }, LOOK_MS);
@@ -76,7 +73,7 @@ export class Interrupts {
   }
 
   #onInterrupt(name: 'SIGINT' | 'SIGTERM' | 'SIGHUP'): void {
-    if (name === 'SIGHUP' && isUnderNohup()) return;
+    if (name === 'SIGHUP' && host.isUnderNohup()) return;
     const nowMs = performance.now();
     if (this.receiver !== null) {
       const isRepeat = nowMs - (this.#forwardedAtMs.get(name) ?? Number.NEGATIVE_INFINITY) <= SAME_KEYSTROKE_MS;
@@ -94,19 +91,5 @@ export class Interrupts {
     this.#firstAtMs = nowMs;
     this.#announce(`interrupted: ${this.cleanUpMessage}`);
     this.#controller.abort();
-  }
-}
-
-/**
- * Returns true if `nohup` has started this process, so that it continues when the terminal is closed. nohup ignores SIGHUP, but
- * Node resets that before any module is loaded. Another sign remains: nohup of Linux replaces a terminal as stdin with a file
- * that can only be written.
- */
-export function isUnderNohup(): boolean {
-  try {
-    const [, flags = ''] = /^flags:.*(\d)$/m.exec(readFileSync('/proc/self/fdinfo/0', 'utf8')) ?? [];
-    return (Number(flags) & 3) === O_WRONLY;
-  } catch {
-    return false;
   }
 }

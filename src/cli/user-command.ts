@@ -1,12 +1,12 @@
 /** Runs a user's command in the foreground, as a shell would. */
+
 import { constants } from 'node:os';
 import { execa } from 'execa';
 import { inheritedStdio } from '#entry';
-import { processGroupOf } from '../io/process.ts';
+import { host } from '../io/host/host.ts';
 import { KvctlError } from '../lib/errors.ts';
 import type { Context } from './context.ts';
 import { GroupWitness } from './group-witness.ts';
-import { isUnderNohup } from './signals.ts';
 
 const EXIT_CANNOT_RUN = 126;
 const EXIT_NOT_FOUND = 127;
@@ -23,14 +23,14 @@ export async function runUserCommand(
   variables: Readonly<Record<string, string | undefined>>,
 ): Promise<number> {
   // Node restores the default action of an ignored signal in the programs that it starts.
-  const prefix = isUnderNohup() && !process.stdout.isTTY ? ['nohup'] : [];
+  const prefix = host.isUnderNohup() && !process.stdout.isTTY ? ['nohup'] : [];
   const [file = '', ...args] = [...prefix, ...command];
   const witness = new GroupWitness(prefix);
   const stdio = inheritedStdio() as ['inherit', 'inherit', 'inherit'];
   const child = execa(file, args, { stdio, env: variables, reject: false, forceKillAfterDelay: false });
   context.forwardSignals(async (signal, isRepeat) => {
     // A command like `timeout` leaves kvctl's group.
-    const hasArrived = (await witness.hasReceived(signal)) && processGroupOf(child.pid ?? 0) === processGroupOf(process.pid);
+    const hasArrived = (await witness.hasReceived(signal)) && host.processGroupOf(child.pid ?? 0) === host.processGroupOf(process.pid);
     if (!hasArrived && !isRepeat) child.kill(signal);
   });
   const { exitCode, signal, code, originalMessage } = await child;

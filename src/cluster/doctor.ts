@@ -2,12 +2,13 @@
  * Checks whether this machine can run a cluster, and measure one. Each check says what it found and what to do about it. Nothing is
  * changed; the file written to test the disk is removed.
  */
+
 import { closeSync, fsyncSync, mkdirSync, mkdtempSync, openSync, rmSync, writeSync } from 'node:fs';
 import { availableParallelism, cpus } from 'node:os';
 import { join } from 'node:path';
 import { versionOf } from '../databases/programs.ts';
-import { readCpuQuota } from '../io/cpu-quota.ts';
 import { adviceOn } from '../io/file-error.ts';
+import { host } from '../io/host/host.ts';
 import { oldestNode } from '../io/installation.ts';
 import { ANOTHER_HOME } from '../io/private-files.ts';
 import { sleep } from '../io/wait.ts';
@@ -21,7 +22,7 @@ import { ENGINES } from '../store/api/store.ts';
 import { killedRunLeftovers } from './admin/settings-backup.ts';
 import { dockerVersion, findCompose, requireCompatibleCompose } from './drivers/compose/docker.ts';
 import { abandonedProjects } from './drivers/compose/submission-projects.ts';
-import { busyPorts, ownerOf } from './drivers/ports.ts';
+import { busyPorts } from './drivers/ports.ts';
 import { observeNodes } from './drivers/select-driver.ts';
 import { diagnoseNodes } from './inspect/advice.ts';
 import { nameOption } from './spec/names.ts';
@@ -88,7 +89,7 @@ export function checkNode(version = process.versions.node, oldest = oldestNode()
   );
 }
 
-export function checkCores(machineCores = cpus().length, quota = readCpuQuota(), usable = availableParallelism()): DoctorCheck {
+export function checkCores(machineCores = cpus().length, quota = host.cpuQuota(), usable = availableParallelism()): DoctorCheck {
   const available = Math.min(machineCores, usable);
   const isLimited = quota !== null && quota.processors < machineCores;
   const cores = isLimited ? Number(quota.processors.toPrecision(2)) : available;
@@ -188,7 +189,7 @@ export function judgePorts(first: number, busy: readonly number[]): DoctorCheck 
   const range = `${first} to ${first + NODES - 1}`;
   if (busy.length === 0) return check('ports', 'ok', `ports ${range} are free`, null, 0);
   const owners = busy.map((port) => {
-    const owner = ownerOf(port);
+    const owner = host.portOwner(port);
     return owner === null ? `${port}` : `${port} (pid ${owner.pid})`;
   });
   return check(

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type * as z from 'zod/mini';
 import { replaceDurably } from '../io/draft.ts';
 import { replaceFile } from '../io/private-files.ts';
-import { readText } from '../io/process.ts';
+import { readText } from '../io/read-text.ts';
 import { parseJson } from '../lib/text.ts';
 
 export interface Stored<T> {

@@ -1,6 +1,7 @@
 /** Commands for programs that may outlive kvctl, such as a browser or a server that a user's command starts. */
+
 import { resolveEntry } from '#entry';
-import { inheritedFiles } from './inherited-files.ts';
+import { host } from './host/host.ts';
 
 type Command = readonly [file: string, ...args: string[]];
 
@@ -9,6 +10,6 @@ type Command = readonly [file: string, ...args: string[]];
  * the time to start Node.
  */
 export function outlivingCommand(command: Command): Command {
-  if (inheritedFiles().length === 0) return command;
+  if (host.inheritedFiles().length === 0) return command;
   return [process.execPath, '--disable-warning=ExperimentalWarning', resolveEntry('io/exec-alone'), ...command];
 }

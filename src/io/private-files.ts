@@ -1,6 +1,8 @@
 /** Creates, replaces and removes files in kvctl's own directories. Each error says how to use another one. */
+
 import { mkdirSync, openSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { whenReleased } from './busy-files.ts';
 import { replaceWhole } from './draft.ts';
 import { attempt } from './file-error.ts';
 
@@ -13,7 +15,7 @@ export function makePrivateDirectory(path: string): void {
 
 /** Removes a file, or a directory with everything in it. It is not an error if there is none. Throws `io`. */
 export function removePath(path: string): void {
-  attempt(`expected to remove ${path}`, () => rmSync(path, { recursive: true, force: true }), ANOTHER_HOME);
+  attempt(`expected to remove ${path}`, () => whenReleased(() => rmSync(path, { recursive: true, force: true })), ANOTHER_HOME);
 }
 
 /** Replaces a file atomically by a rename, with mode 0600. On a full disk the old file stays as it was. Throws `io`. */

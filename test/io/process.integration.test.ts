@@ -1,19 +1,10 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { execaSync } from 'execa';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import {
-  findChildren,
-  findProcess,
-  PS_PARENTS,
-  parseChildren,
-  parseHardware,
-  parseProcStat,
-  parsePsLine,
-  sameProcess,
-  signalProcess,
-} from '../../src/io/process.ts';
+import { parseProcStat } from '../../src/io/host/linux.ts';
+import { macos, parseHardware, parsePsLine } from '../../src/io/host/macos.ts';
+import { findChildren, findProcess, sameProcess, signalProcess } from '../../src/io/process.ts';
 import { until } from '../cluster/sandbox.ts';
 
 function startSleeper(): ChildProcess & { pid: number } {
@@ -75,7 +66,7 @@ test('the children of a process are found, with and without /proc', async () => 
   const [line] = (await once(parent.stdout, 'data')) as [Buffer];
   expect(children()).toHaveLength(2);
   expect(children()).toContain(Number(line.toString()));
-  const byPs = parseChildren(execaSync('ps', PS_PARENTS).stdout, parent.pid as number);
+  const byPs = macos.childrenOf(parent.pid as number);
   expect(byPs.sort()).toEqual(children().sort());
 });
 

@@ -4,11 +4,13 @@
  *
  * Whenever the process dies, each file is either complete or absent. Only the NDJSON files grow line by line.
  */
+
 import { constants } from 'node:fs';
-import { lstat, mkdir, open, readdir, rename, rm, symlink, writeFile } from 'node:fs/promises';
-import { basename, dirname, join, resolve } from 'node:path';
+import { lstat, mkdir, open, readdir, rm, writeFile } from 'node:fs/promises';
+import { dirname, join, resolve } from 'node:path';
 import { draftOf, replaceWhole } from '../../io/draft.ts';
 import { fileError } from '../../io/file-error.ts';
+import { host } from '../../io/host/host.ts';
 import type { KvctlError } from '../../lib/errors.ts';
 
 /**
@@ -115,11 +117,8 @@ export class RunDirectory {
   async finish(): Promise<void> {
     if (this.#root === null) return;
     const latest = join(this.#root, LATEST);
-    const temporary = join(this.#root, `.${LATEST}.${basename(this.dir)}`);
     try {
-      await rm(temporary, { force: true });
-      await symlink(basename(this.dir), temporary);
-      await rename(temporary, latest);
+      host.linkDirectory(latest, this.dir);
     } catch (error) {
       throw unusable(latest, error);
     }

@@ -1,6 +1,7 @@
 /**
  * What kvctl writes over when it is told where to write: its own pages and reports. Files of the user stay as they are, whatever was typed.
  */
+
 import {
   accessSync,
   closeSync,
@@ -19,6 +20,7 @@ import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { replaceWhole } from '../../io/draft.ts';
 import { attempt, fileError } from '../../io/file-error.ts';
+import { host } from '../../io/host/host.ts';
 import { until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { REPORT_FILE } from '../report/files.ts';
@@ -70,7 +72,7 @@ export async function writePage(option: string, file: string, text: string, sign
 /** In a shared directory, another user could make a link that chooses which file of this user is replaced. */
 function isForeignLink(file: string): boolean {
   const found = lstatSync(file);
-  return found.isSymbolicLink() && found.uid !== process.getuid?.();
+  return found.isSymbolicLink() && host.isForeign(found);
 }
 
 /** Without O_NONBLOCK, opening a pipe blocks this process, and its signal handlers, until another program reads it. */

@@ -8,7 +8,7 @@
  * cluster's lock. Every method may throw KvctlError.
  */
 
-import type { ProcessIdentity } from '../../io/process.ts';
+import type { ProcessIdentity } from '../../io/host/types.ts';
 import type { ClusterPlan, NodePlan } from '../spec/node-plan.ts';
 import type { ClusterSpec } from '../spec/spec.ts';
 import type { ClusterPaths } from '../state/paths.ts';

@@ -5,11 +5,9 @@
  * 127.0.0.1 while another listens on all addresses, and because a port may be in use by a socket that does not listen.
  */
 
-import { readdirSync, readlinkSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { execaSync } from 'execa';
+import { host } from '../../io/host/host.ts';
 import { isListening } from '../../io/listening.ts';
-import { readText } from '../../io/process.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { DEFAULT_BASE_PORT } from '../spec/spec.ts';
 
@@ -74,63 +72,13 @@ export async function choosePorts(options: PortOptions): Promise<number> {
  * describes the kvctl node that was given this port, if any.
  */
 export function portTaken(port: number, advice: string, ours?: string): KvctlError {
-  const owner = ownerOf(port);
+  const owner = host.portOwner(port);
   const who = [ours, owner === null ? undefined : `${owner.command} (pid ${owner.pid})`].filter((part) => part !== undefined).join(', ');
-  const got = who === '' ? 'another process has it, one of another user probably' : `${who} has it`;
+  const got = who === '' ? host.hiddenPortOwner : `${who} has it`;
   return new KvctlError('port_taken', `expected port ${port} to be free, but ${got}: ${advice}`, {
     port,
     pid: owner?.pid ?? null,
   });
-}
-
-interface PortOwner {
-  readonly pid: number;
-  readonly command: string;
-}
-
-/** Returns the process that listens on a port, or null if this user cannot see it. */
-export function ownerOf(port: number): PortOwner | null {
-  return process.platform === 'linux' ? ownerByProc(port) : ownerByLsof(port);
-}
-
-/** Reads proc(5): /proc/net/tcp lists sockets by inode (address in field 1, state 0A for LISTEN in field 3, inode in field 9). */
-function ownerByProc(port: number): PortOwner | null {
-  const hexPort = port.toString(16).toUpperCase().padStart(4, '0');
-  const inodes = new Set<string>();
-  for (const file of ['/proc/net/tcp', '/proc/net/tcp6']) {
-    for (const line of readText(file).split('\n').slice(1)) {
-      const fields = line.trim().split(/\s+/);
-      if (fields[1]?.endsWith(`:${hexPort}`) && fields[3] === '0A' && fields[9] !== undefined) inodes.add(`socket:[${fields[9]}]`);
-    }
-  }
-  if (inodes.size === 0) return null;
-  const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
-  const pid = pids.find((candidate) => openFiles(candidate).some((target) => inodes.has(target)));
-  if (pid === undefined) return null;
-  const command = readText(`/proc/${pid}/cmdline`).split('\0').join(' ').trim() || readText(`/proc/${pid}/comm`).trim();
-  return { pid: Number(pid), command: command.slice(0, 100) };
-}
-
-function openFiles(pid: string): string[] {
-  try {
-    return readdirSync(`/proc/${pid}/fd`).map((fd) => {
-      try {
-        return readlinkSync(`/proc/${pid}/fd/${fd}`);
-      } catch {
-        return '';
-      }
-    });
-  } catch {
-    return [];
-  }
-}
-
-/** lsof's `-Fpc` prints one field per line, `p<pid>` before `c<command>`. */
-function ownerByLsof(port: number): PortOwner | null {
-  const { stdout } = execaSync('lsof', ['-nP', `-iTCP:${port}`, '-sTCP:LISTEN', '-Fpc'], { reject: false });
-  const pid = /^p(\d+)$/m.exec(stdout ?? '')?.[1];
-  const command = /^c(.+)$/m.exec(stdout ?? '')?.[1];
-  return pid === undefined ? null : { pid: Number(pid), command: command ?? 'a process' };
 }
 
 function canListen(port: number): Promise<boolean> {

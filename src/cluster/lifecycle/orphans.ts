@@ -1,10 +1,10 @@
 /** Guards the data of a cluster whose state file is missing. Its nodes may still run, and nothing else records their processes. */
+
 import { existsSync, readdirSync } from 'node:fs';
 import { basename } from 'node:path';
-import { processesUsing } from '../../io/directory-users.ts';
+import { host } from '../../io/host/host.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
-import { shellWord } from '../../lib/text.ts';
 import { nameOption } from '../spec/names.ts';
 import type { ClusterPaths } from '../state/paths.ts';
 import { hasNodeData } from '../state/state-file.ts';
@@ -16,11 +16,11 @@ import { hasNodeData } from '../state/state-file.ts';
 export function requireNoOrphans(paths: ClusterPaths, { purge, isRecorded }: { purge: boolean; isRecorded: boolean }): void {
   const { directory, dataRoot, stateFile } = paths;
   if (!existsSync(dataRoot) || readdirSync(dataRoot).length === 0) return;
-  const pids = processesUsing(directory);
+  const pids = host.processesUsing(directory);
   const missing = `the state file ${stateFile} is missing`;
   if (pids === null) {
     if (!purge || isRecorded || hasNodeData(paths)) return;
-    const advice = `stop the database servers of this cluster, then run \`rm -r ${shellWord(directory)}\``;
+    const advice = `stop the database servers of this cluster, then run \`rm -r ${host.quoteForShell(directory)}\``;
     throw new KvctlError('node_failed', `${missing}, so it is unknown whether the data are in use: ${advice}`);
   }
   if (pids.length === 0) return;

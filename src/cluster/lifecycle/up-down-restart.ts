@@ -16,8 +16,9 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { traitsOf } from '../../databases/traits.ts';
+import type { ProcessIdentity } from '../../io/host/types.ts';
 import { removePath } from '../../io/private-files.ts';
-import { type ProcessIdentity, thisMachine } from '../../io/process.ts';
+import { thisMachine } from '../../io/process.ts';
 import { until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';

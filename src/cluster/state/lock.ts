@@ -5,12 +5,12 @@
  * files are created and removed only while holding a second lock, the gate, whose own file is never removed. Without it, two processes
  * could each lock a different file of the same name.
  */
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
 import { attempt } from '../../io/file-error.ts';
 import { type FileLock, notedPid, takeLock } from '../../io/file-lock.ts';
-import { ANOTHER_HOME, makePrivateDirectory } from '../../io/private-files.ts';
+import { ANOTHER_HOME, makePrivateDirectory, removePath } from '../../io/private-files.ts';
 import { until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { LOCK_FILE } from '../../store/node/store/directory.ts';
@@ -36,8 +36,9 @@ export async function withLock<T>(path: string, options: LockOptions, work: () =
     return await work();
   } finally {
     behindGate(path, () => {
-      for (const file of [path, holderFile(path)]) rmSync(file, { force: true });
+      // Windows cannot remove an open file.
       lock.close();
+      for (const file of [path, holderFile(path)]) removePath(file);
     });
   }
 }

@@ -9,11 +9,12 @@
  *   <home>/checks/<hash>.json         results of `kvctl check`, one file for each submission
  *   <home>/check-secret               identifies the containers that `kvctl check` started from this home
  */
+
 import { createHash } from 'node:crypto';
 import { realpathSync, statSync } from 'node:fs';
-import { userInfo } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { attempt } from '../../io/file-error.ts';
+import { host } from '../../io/host/host.ts';
 import { ANOTHER_HOME } from '../../io/private-files.ts';
 import { KvctlError } from '../../lib/errors.ts';
 
@@ -33,27 +34,13 @@ export interface ClusterPaths {
   readonly portsLock: string;
 }
 
-/**
- * Returns the absolute state directory: `$KVCTL_HOME`, else `$XDG_STATE_HOME/kvctl`, else
- * `~/.local/state/kvctl`. Empty variables count as unset.
- */
+/** Returns the absolute state directory: `$KVCTL_HOME`, else `kvctl` in that of the system. Empty variables count as unset. */
 export function stateHome(environment: NodeJS.ProcessEnv = process.env): string {
   const own = environment['KVCTL_HOME'];
-  // Shells expand `~` only without quotes, and other programs not at all.
-  if (own) return resolve(/^~(?:\/|$)/.test(own) ? `${userHome(environment)}${own.slice(1)}` : own);
-  const xdg = environment['XDG_STATE_HOME'];
-  // The XDG specification says that a relative path is to be ignored.
-  return join(xdg?.startsWith('/') ? xdg : join(userHome(environment), '.local', 'state'), 'kvctl');
-}
-
-/**
- * Returns `$HOME`, or the system's directory for this user: a service manager may set an empty one, which would mean the current
- * directory.
- */
-function userHome({ HOME: home }: NodeJS.ProcessEnv): string {
-  if (home?.startsWith('/')) return home;
   try {
-    return userInfo().homedir;
+    if (!own) return join(host.stateDirectory(environment), 'kvctl');
+    // Shells expand `~` only without quotes, and other programs not at all.
+    return resolve(/^~(?:[/\\]|$)/.test(own) ? `${host.homeDirectory(environment)}${own.slice(1)}` : own);
   } catch (error) {
     throw new KvctlError(
       'io',
@@ -97,7 +84,7 @@ export function realPath(path: string): string {
  */
 export function requirePrivateHome(home: string): void {
   const found = attempt(`expected to look at ${home}`, () => statSync(home, { throwIfNoEntry: false }), ANOTHER_HOME);
-  if (found === undefined || (found.uid === process.getuid?.() && (found.mode & 0o002) === 0)) return;
+  if (found === undefined || !(host.isForeign(found) || host.isWritableForAll(found))) return;
   const got = `one of uid ${found.uid} with mode ${(found.mode & 0o7777).toString(8)}`;
   throw new KvctlError(
     'io',

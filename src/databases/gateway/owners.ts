@@ -1,7 +1,8 @@
 /** Tells whether the ports of a database that kvctl started still belong to it. While a node is down, any program may take them. */
+
 import { readFileSync } from 'node:fs';
+import { host } from '../../io/host/host.ts';
 import { findProcess } from '../../io/process.ts';
-import { isStillOpen, listeningSocketOf, type OpenSocket } from '../../store/handshake/socket-owner.ts';
 
 export type OwnsPort = (node: number, port: number) => boolean;
 
@@ -10,18 +11,9 @@ export type OwnsPort = (node: number, port: number) => boolean;
  * for containers, which have no process there, and outside of Linux, where checking would take longer than connecting.
  */
 export function ownersIn(stateFile: string): OwnsPort {
-  /** By process and port. As long as the socket is open, no other program can have the port. */
-  const listening = new Map<string, OpenSocket>();
   return (node, port) => {
     const pid = pidIn(stateFile, node);
-    if (pid === null || process.platform !== 'linux') return true;
-    const key = `${pid} ${port}`;
-    const known = listening.get(key);
-    if (known !== undefined && isStillOpen(known)) return true;
-    const found = listeningSocketOf(pid, port);
-    if (found === null) return false;
-    listening.set(key, found);
-    return true;
+    return pid === null || host.mayListen(pid, port);
   };
 }
 

@@ -1,7 +1,7 @@
 /** Finds start-up files of psql that connect to another server. Source: PostgreSQL's manual on psql, "Files". */
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { readText } from '../../io/process.ts';
+import { readText } from '../../io/read-text.ts';
 
 const CONNECT = /^[ \t]*\\(?:c|connect)[ \t]/m;
 

@@ -6,7 +6,7 @@
 
 import { join } from 'node:path';
 import { execaSync } from 'execa';
-import { readText } from '../../io/process.ts';
+import { readText } from '../../io/read-text.ts';
 
 export interface Segment {
   readonly key: number;

@@ -11,7 +11,7 @@ import { packageRoot } from '#entry';
 import { realPath, stateHome } from '../../cluster/state/paths.ts';
 import { commitOf, readVersion } from '../../io/installation.ts';
 import { replaceFile } from '../../io/private-files.ts';
-import { readText } from '../../io/process.ts';
+import { readText } from '../../io/read-text.ts';
 import { isTemporary } from '../../labs/grading-error.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { parseJson } from '../../lib/text.ts';

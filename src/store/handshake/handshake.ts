@@ -5,13 +5,14 @@
  * A node proves it by `GET /proof` (proof.ts). For a released node without that call, the operating system must show that it was
  * started with the token. All of this uses the connection of the request, so no other program can take the port in between.
  */
+
 import type { Socket } from 'node:net';
+import { host } from '../../io/host/host.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { parseJson } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import { DIALECT_HEADER, NATIVE } from '../api/dialect-header.ts';
 import { checkProof, NO_TOKEN, newChallenge, PROOF_PATH } from './proof.ts';
-import { isLocal, isStartedWith } from './socket-owner.ts';
 
 export interface ExpectedNode {
   readonly token: string;
@@ -75,15 +76,21 @@ export async function handshake(socket: Socket, expected: ExpectedNode): Promise
     ? (parseJson((await ask(socket, '/status', expected)).body) as { readonly pid?: unknown } | null | undefined)?.pid
     : null;
   for (const candidate of [pid, told]) {
-    if (isHere && typeof candidate === 'number' && (await isStartedWith(token, candidate, socket))) return withToken;
+    if (isHere && typeof candidate === 'number' && (await host.isPeerStartedWith(`CLUSTER_TOKEN=${token}`, candidate, socket)))
+      return withToken;
   }
   if (isTrusted(isHere)) return withToken;
   const why = "which cannot prove that it knows the cluster's token: start the node again with this kvctl";
   throw new UnverifiedPeerError(`expected ${name} at ${url}, got an older kvctl or another program, ${why}`);
 }
 
+/** Returns true if both ends of the connection are on this machine, and for a connection that was closed, which has no addresses. */
+function isLocal({ remoteAddress = '127.0.0.1', localAddress }: Pick<Socket, 'remoteAddress' | 'localAddress'>): boolean {
+  return remoteAddress === localAddress || /^(?:::ffff:)?127\./.test(remoteAddress);
+}
+
 /** Sends a GET without anything secret. Throws if the response is not complete in time, or does not come from a node. */
-function ask(socket: Socket, path: string, { url, host, timeoutMs }: ExpectedNode): Promise<{ status: number; body: string }> {
+function ask(socket: Socket, path: string, { url, host: hostHeader, timeoutMs }: ExpectedNode): Promise<{ status: number; body: string }> {
   return new Promise((resolve, reject) => {
     let bytes: Buffer = Buffer.alloc(0);
     const settle = (end: () => void) => {
@@ -102,7 +109,7 @@ function ask(socket: Socket, path: string, { url, host, timeoutMs }: ExpectedNod
     };
     const timer = setTimeout(() => fail(new Error('no answer in time')), timeoutMs);
     socket.on('readable', read).on('error', fail).on('close', close);
-    socket.write(`GET ${path} HTTP/1.1\r\nhost: ${host ?? new URL(url).host}\r\n${DIALECT_HEADER}: ${NATIVE}\r\n\r\n`);
+    socket.write(`GET ${path} HTTP/1.1\r\nhost: ${hostHeader ?? new URL(url).host}\r\n${DIALECT_HEADER}: ${NATIVE}\r\n\r\n`);
   });
 }
 

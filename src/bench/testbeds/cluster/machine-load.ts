@@ -2,8 +2,10 @@
  * Reports what else slowed a load on this machine: a busy leader, the processor time of other programs, and the CPU limit of a container.
  * In a container with a limit, the other programs belong to others and are left out.
  */
+
 import { cpus } from 'node:os';
-import { type CpuQuota, readCpuQuota } from '../../../io/cpu-quota.ts';
+import { host } from '../../../io/host/host.ts';
+import type { CpuQuota } from '../../../io/host/types.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { KvClient } from '../../../store/client/kv-client.ts';
 import type { Caveat } from '../../measure/caveats.ts';
@@ -41,7 +43,7 @@ export async function readMachineTimes({
   const loops = (await Promise.all(nodes.map(ask))).flat();
   const { user, system } = process.cpuUsage();
   const busyMs = cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys + times.irq, 0);
-  const quota = readCpuQuota();
+  const quota = host.cpuQuota();
   return { atMs: performance.now(), busyMs, quota, ownMs: new Map([[GENERATOR, (user + system) / 1000], ...loops]) };
 }
 

@@ -10,6 +10,7 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
 import { execa } from 'execa';
 import { packageRoot } from '#entry';
+import { host } from '../../../io/host/host.ts';
 import type { DriverOptions } from '../driver.ts';
 import { IMAGE } from './compose-file.ts';
 import { docker } from './docker.ts';
@@ -23,8 +24,11 @@ const CHECKOUT = [
   'src/store/handshake',
   'src/io/alarm.ts',
   'src/io/clock.ts',
+  'src/io/file-error.ts',
   'src/io/file-lock.ts',
+  'src/io/host',
   'src/io/log.ts',
+  'src/io/read-text.ts',
   'src/lib',
   'src/store/node',
 ];
@@ -64,9 +68,8 @@ export async function ensureImage({ signal, onStep }: DriverOptions, root: strin
 /** Returns the files of the image as a tar archive, because Docker may see other files than this process. */
 async function archiveOf(root: string): Promise<Uint8Array> {
   // On macOS, tar would store extended attributes in a file and a header of their own. Docker then takes the archive for a Dockerfile.
-  const options = process.platform === 'darwin' ? ['--no-xattrs'] : [];
   const env = { COPYFILE_DISABLE: '1' };
-  const { stdout } = await execa('tar', [...options, '-cf', '-', '-C', root, ...filesOf(root)], {
+  const { stdout } = await execa('tar', [...host.plainTarOptions, '-cf', '-', '-C', root, ...filesOf(root)], {
     encoding: 'buffer',
     stdin: 'ignore',
     env,

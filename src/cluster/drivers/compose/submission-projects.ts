@@ -5,10 +5,13 @@
  * this machine, and has ended. Other processes that share the engine (of other users, machines and containers) may be invisible
  * from here, so their projects stay.
  */
+
 import { createHash, randomBytes } from 'node:crypto';
 import { join } from 'node:path';
+import { host } from '../../../io/host/host.ts';
 import { replaceFile } from '../../../io/private-files.ts';
-import { findProcess, readText, thisMachine } from '../../../io/process.ts';
+import { findProcess, thisMachine } from '../../../io/process.ts';
+import { readText } from '../../../io/read-text.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { realPath, stateHome } from '../../state/paths.ts';
 import { PROJECT_LABEL } from './containers.ts';
@@ -82,8 +85,8 @@ function secretFile(home: string): string {
 
 /** Identifies the state directory and the machine. A Mac has another name in another network, and a number that stays. */
 function ownerDigest(secret: string): string {
-  const { host, id } = thisMachine();
-  return digest(secret, process.platform === 'darwin' && id !== '' ? '' : host, id);
+  const { host: name, id } = thisMachine();
+  return digest(secret, host.isRenamedByNetwork && id !== '' ? '' : name, id);
 }
 
 /** Pids are reused, so the start time belongs to the name. Returns an empty text if there is no such process. */

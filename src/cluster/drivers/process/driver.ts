@@ -2,8 +2,9 @@
  * The driver for clusters of processes on this machine. Each node's data is a directory, and its log is a file.
  */
 import { existsSync, readdirSync } from 'node:fs';
+import type { ProcessIdentity } from '../../../io/host/types.ts';
 import { removePath } from '../../../io/private-files.ts';
-import { findProcess, type ProcessIdentity, signalProcess } from '../../../io/process.ts';
+import { findProcess, signalProcess } from '../../../io/process.ts';
 import { until } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { suggest } from '../../../lib/suggested-command.ts';

@@ -4,11 +4,14 @@
  * Invariant: a node does nothing before it is in the state file. kvctl writes a byte to the pipe once it has recorded the process. If
  * kvctl was killed before that, the pipe just closes and this process ends; otherwise a node would run that no command knows of.
  */
+
 import { closeSync, readSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
+import { host } from '../../../io/host/host.ts';
 
 const PIPE = 3;
 
+host.register();
 const isNoted = readSync(PIPE, Buffer.alloc(1)) === 1;
 closeSync(PIPE);
 // kvctl names the files that it has passed on. Others belong to V8 or a library, which would write into the next file with their number.

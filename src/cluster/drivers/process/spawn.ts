@@ -12,9 +12,10 @@ import { closeSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
 import { execa } from 'execa';
 import { compileCache, resolveEntry } from '#entry';
-import { inheritedFiles } from '../../../io/inherited-files.ts';
+import { host } from '../../../io/host/host.ts';
+import type { ProcessIdentity } from '../../../io/host/types.ts';
 import { makePrivateDirectory, openForAppending } from '../../../io/private-files.ts';
-import { findProcess, findProcesses, type ProcessIdentity, signalProcess } from '../../../io/process.ts';
+import { findProcess, findProcesses, signalProcess } from '../../../io/process.ts';
 import { until } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { NodePlan } from '../../spec/node-plan.ts';
@@ -28,10 +29,11 @@ interface NodeCommand extends Pick<NodePlan, 'id' | 'environment' | 'log' | 'dat
   readonly cwd: string;
 }
 
-/** The variables that are passed on from the shell, because every program needs them. */
+/** The variables that are passed on from the shell, because every program needs them. On Windows, Node adds SystemRoot and others. */
 const INHERITED = ['PATH', 'HOME', 'TZ', 'LANG', 'LC_ALL', 'TMPDIR'];
 const NODE_FLAGS = ['--disable-warning=ExperimentalWarning'];
 const POLL_MS = 10;
+const REGISTER_MS = 60_000;
 
 /**
  * Starts one node, and lets it begin once `note` has recorded its process; if `note` fails, the process ends by itself (launcher.ts).
@@ -44,9 +46,10 @@ export async function spawnNode(command: NodeCommand, note: (identity: ProcessId
   try {
     const program = command.entry ?? resolveEntry('node/main');
     // Descriptor 3 becomes the pipe.
-    const inherited = inheritedFiles().flatMap((descriptor) => (descriptor > 3 ? `${descriptor}` : []));
+    const inherited = host.inheritedFiles().flatMap((descriptor) => (descriptor > 3 ? `${descriptor}` : []));
     const child = execa(process.execPath, [...NODE_FLAGS, resolveEntry('cluster/launcher'), program, ...inherited], {
       detached: true,
+      windowsHide: true,
       // execa takes any descriptor, although its types end at 9.
       stdio: ['ignore', log as 3, log as 3, 'pipe'],
       cwd: command.cwd,
@@ -68,8 +71,12 @@ export async function spawnNode(command: NodeCommand, note: (identity: ProcessId
     // The process may have been killed already.
     pipe.on('error', () => {});
     try {
-      // A process that has ended already stays a zombie until Node has reported its end, so its start time can usually still be read.
-      note({ pid, start_time: findProcess(pid)?.start_time ?? 'ended at once' });
+      // On Windows, the process is found only after the launcher has registered it.
+      const startTime = () => findProcess(pid)?.start_time ?? (end === null ? null : 'ended at once');
+      const start_time = await until(startTime, { withinMs: REGISTER_MS, everyMs: POLL_MS });
+      if (start_time === null)
+        throw new KvctlError('node_failed', `${command.id} did not start within ${REGISTER_MS / 1000} s: see ${command.log}`);
+      note({ pid, start_time });
       pipe.write('.');
     } finally {
       pipe.end(() => pipe.destroy());

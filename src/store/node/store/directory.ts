@@ -3,10 +3,12 @@
  *
  * The lock is on a separate small file, because a dump must be able to open the data file (sqlite-commits.ts).
  */
-import { mkdir, open, rename, writeFile } from 'node:fs/promises';
-import { dirname, join, resolve } from 'node:path';
+
+import { mkdir, rename, writeFile } from 'node:fs/promises';
+import { dirname, join, resolve, toNamespacedPath } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type FileLock, notedPid, takeLock } from '../../../io/file-lock.ts';
+import { host } from '../../../io/host/host.ts';
 import { remedyFor } from './file-errors.ts';
 import { reasonOf, StoreError } from './store-error.ts';
 
@@ -42,21 +44,11 @@ export async function replaceFile(file: string, text: string): Promise<void> {
   const draft = `${file}.new`;
   await writeFile(draft, text, { mode: 0o600, flush: true });
   await rename(draft, file);
-  await syncDirectory(dirname(file));
-}
-
-/** Makes changes of names in a directory durable. Without this, a new or renamed file may be lost in a power failure. */
-export async function syncDirectory(directory: string): Promise<void> {
-  const handle = await open(directory, 'r');
-  try {
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
+  await host.syncDirectory(dirname(file));
 }
 
 /** The system has no file descriptor left, or another program has locked the file. Clients that disconnect give theirs back. */
-const TRANSIENT = ['EMFILE', 'ENFILE', 'EBUSY', 'EAGAIN'];
+const TRANSIENT = ['EMFILE', 'ENFILE', 'EBUSY', 'EAGAIN', ...host.busyFileCodes];
 const TRANSIENT_MS = 10_000;
 const RETRY_MS = 20;
 
@@ -77,10 +69,10 @@ async function makeDirectory(dataDir: string): Promise<void> {
   try {
     const firstMade = await mkdir(dataDir, { recursive: true });
     if (firstMade === undefined) return;
-    const stop = dirname(resolve(firstMade));
+    const stop = toNamespacedPath(dirname(resolve(firstMade)));
     for (let parent = dirname(resolve(dataDir)); ; parent = dirname(parent)) {
-      await syncDirectory(parent);
-      if (parent === stop) return;
+      await host.syncDirectory(parent);
+      if (toNamespacedPath(parent) === stop || parent === dirname(parent)) return;
     }
   } catch (error) {
     throw unwritable(dataDir, error);

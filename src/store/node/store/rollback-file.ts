@@ -6,13 +6,15 @@
  *
  * Each line ends with a checksum of the text before it. Lines of an older kvctl have none.
  */
+
 import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';
+import { host } from '../../../io/host/host.ts';
 import { LineSplitter } from '../../../lib/line-splitter.ts';
 import type { KvRecord, Replacement } from '../../core/record.ts';
 import { formatVersion, parseVersion } from '../../core/version.ts';
 import { withText } from './checksum.ts';
-import { syncDirectory, untilFilesOpen } from './directory.ts';
+import { untilFilesOpen } from './directory.ts';
 import { storageError } from './file-errors.ts';
 import { type RolledBack, withoutRepeats } from './store.ts';
 import { StoreError } from './store-error.ts';
@@ -47,7 +49,7 @@ export class RollbackFile {
     } finally {
       await handle.close();
     }
-    await syncDirectory(this.#directory);
+    await host.syncDirectory(this.#directory);
   }
 
   /**

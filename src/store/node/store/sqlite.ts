@@ -5,13 +5,15 @@
  * commit that is durable. Early releases of Node 24 print an ExperimentalWarning for `node:sqlite`, unless they are started with
  * --disable-warning=ExperimentalWarning.
  */
+
 import { join } from 'node:path';
 import type { FileLock } from '../../../io/file-lock.ts';
+import { host } from '../../../io/host/host.ts';
 import type { Commit, RecordPage, ScanRange } from '../../core/message.ts';
 import type { Content, KvRecord, OpenedEpochs, Position, ProgressTable } from '../../core/record.ts';
 import { maxVersion, type Version } from '../../core/version.ts';
 import { CommitMark } from './commit-mark.ts';
-import { lockDirectory, syncDirectory } from './directory.ts';
+import { lockDirectory } from './directory.ts';
 import type { DiskFault } from './disk-fault.ts';
 import { storageError } from './file-errors.ts';
 import { RollbackFile } from './rollback-file.ts';
@@ -46,7 +48,7 @@ export async function openSqliteStore(options: SqliteOptions): Promise<SqliteSto
     commits = await SqliteCommits.open(file, options.hasWriterThread, options.fault ?? null);
     mark = new CommitMark(options.dataDir, decodePosition(commits.reader.nodeRow()));
     const unseen = await UnseenRollbacks.load(options.dataDir);
-    await syncDirectory(options.dataDir);
+    await host.syncDirectory(options.dataDir);
     return new SqliteStore(file, { lock, commits, mark, rollbacks: new RollbackFile(options.dataDir), unseen });
   } catch (error) {
     await commits?.close();

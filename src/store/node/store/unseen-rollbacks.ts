@@ -4,11 +4,13 @@
  *
  * Invariant: a version is durable here before its row is rolled back. A rollback that is repeated after a crash counts once.
  */
+
 import { appendFile, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { host } from '../../../io/host/host.ts';
 import type { Replacement } from '../../core/record.ts';
 import { formatVersion, parseVersion } from '../../core/version.ts';
-import { replaceFile, syncDirectory, untilFilesOpen } from './directory.ts';
+import { replaceFile, untilFilesOpen } from './directory.ts';
 import { storageError } from './file-errors.ts';
 
 const UNSEEN_FILE = 'rolled-back.unseen';
@@ -49,7 +51,7 @@ export class UnseenRollbacks {
       // This makes a line invalid that a crash has cut off.
       await appendFile(this.#file, `-\n${linesOf(versions)}`, { mode: 0o600, flush: true });
       for (const version of versions) this.#versions.add(version);
-      await syncDirectory(dirname(this.#file));
+      await host.syncDirectory(dirname(this.#file));
     });
   }
 

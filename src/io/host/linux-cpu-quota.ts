@@ -4,24 +4,22 @@
  *
  * Source: "CPU" in the kernel's documentation of cgroup v2, and "CFS Bandwidth Control".
  */
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 
-export interface CpuQuota {
-  /** For example 0.2 for a fifth of a processor. */
-  readonly processors: number;
-  /** Since the limit was set: periods in which a process ran, and those that used up the limit, so that all processes had to wait. */
-  readonly periods: number;
-  readonly throttled: number;
-}
+import { join } from 'node:path';
+import { readText } from '../read-text.ts';
+import type { CpuQuota } from './types.ts';
 
 /** Returns the smallest limit; null without one. `root` is another directory in tests. */
 export function readCpuQuota(root = '/'): CpuQuota | null {
-  const groups = (readText(join(root, 'proc/self/cgroup')) ?? '').split('\n').flatMap((line) => {
-    const [, controllers = '', path = ''] = /^\d+:([^:]*):(.*)$/.exec(line) ?? [];
-    if (controllers === '' && path !== '') return withParents(path).map((each) => quotaOfV2(join(root, 'sys/fs/cgroup', each)));
-    return controllers.split(',').includes('cpu') ? withParents(path).map((each) => quotaOfV1(join(root, 'sys/fs/cgroup/cpu', each))) : [];
-  });
+  const groups = readText(join(root, 'proc/self/cgroup'))
+    .split('\n')
+    .flatMap((line) => {
+      const [, controllers = '', path = ''] = /^\d+:([^:]*):(.*)$/.exec(line) ?? [];
+      if (controllers === '' && path !== '') return withParents(path).map((each) => quotaOfV2(join(root, 'sys/fs/cgroup', each)));
+      return controllers.split(',').includes('cpu')
+        ? withParents(path).map((each) => quotaOfV1(join(root, 'sys/fs/cgroup/cpu', each)))
+        : [];
+    });
   const found = groups.filter((quota) => quota !== null).sort((a, b) => a.processors - b.processors);
   return found[0] ?? null;
 }
@@ -33,27 +31,19 @@ function withParents(path: string): readonly string[] {
 }
 
 function quotaOfV2(directory: string): CpuQuota | null {
-  const [quota, period] = (readText(join(directory, 'cpu.max')) ?? '').split(' ').map(Number);
+  const [quota, period] = readText(join(directory, 'cpu.max')).split(' ').map(Number);
   return quotaOf(quota, period, directory);
 }
 
 function quotaOfV1(directory: string): CpuQuota | null {
-  const [quota, period] = ['cpu.cfs_quota_us', 'cpu.cfs_period_us'].map((name) => Number(readText(join(directory, name)) ?? Number.NaN));
+  const [quota, period] = ['cpu.cfs_quota_us', 'cpu.cfs_period_us'].map((name) => Number(readText(join(directory, name))));
   return quotaOf(quota, period, directory);
 }
 
 /** The quota is `max` or -1 if there is no limit. */
 function quotaOf(quota = Number.NaN, period = Number.NaN, directory: string): CpuQuota | null {
   if (!(quota > 0 && period > 0)) return null;
-  const statistics = readText(join(directory, 'cpu.stat')) ?? '';
+  const statistics = readText(join(directory, 'cpu.stat'));
   const numberOf = (name: string) => Number(new RegExp(`^${name} (\\d+)$`, 'm').exec(statistics)?.[1] ?? 0);
   return { processors: quota / period, periods: numberOf('nr_periods'), throttled: numberOf('nr_throttled') };
-}
-
-function readText(path: string): string | null {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch {
-    return null;
-  }
 }

@@ -3,9 +3,10 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
-import { findInode, isStartedWith } from '../../../src/store/handshake/socket-owner.ts';
+import { findInode, isPeerStartedWith } from '../../../src/io/host/linux-sockets.ts';
 
 const TOKEN = 'a-token-of-this-test';
+const VARIABLE = `CLUSTER_TOKEN=${TOKEN}`;
 /** Prints its port. It accepts no connection before a line arrives. */
 const SERVER = `
   const server = require('node:net').createServer({ pauseOnConnect: true }, (socket) => console.log('accepted'));
@@ -36,19 +37,19 @@ describe('on Linux', () => {
     const { child, pid, port } = await listen({ ADDRESS, CLUSTER_TOKEN: TOKEN });
     child.kill('SIGSTOP');
     const socket = await connectTo(port);
-    expect(await isStartedWith(TOKEN, pid, socket)).toBe(true);
+    expect(await isPeerStartedWith(VARIABLE, pid, socket)).toBe(true);
     const accepted = once(child.stdout as NonNullable<typeof child.stdout>, 'data');
     child.kill('SIGCONT');
     await accepted;
-    expect(await isStartedWith(TOKEN, pid, socket)).toBe(true);
+    expect(await isPeerStartedWith(VARIABLE, pid, socket)).toBe(true);
   });
 
   test('a process with another token, and one that has the token but not the connection, are not', async () => {
     const [node, stranger] = [await listen({ CLUSTER_TOKEN: TOKEN }), await listen({ CLUSTER_TOKEN: `${TOKEN}-2` })];
     const socket = await connectTo(stranger.port);
-    expect(await isStartedWith(TOKEN, stranger.pid, socket)).toBe(false);
-    expect(await isStartedWith(TOKEN, node.pid, socket)).toBe(false);
-    expect(await isStartedWith(TOKEN, 2 ** 30, socket)).toBe(false);
+    expect(await isPeerStartedWith(VARIABLE, stranger.pid, socket)).toBe(false);
+    expect(await isPeerStartedWith(VARIABLE, node.pid, socket)).toBe(false);
+    expect(await isPeerStartedWith(VARIABLE, 2 ** 30, socket)).toBe(false);
   });
 });
 

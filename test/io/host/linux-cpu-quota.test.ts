@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import { readCpuQuota } from '../../src/io/cpu-quota.ts';
+import { readCpuQuota } from '../../../src/io/host/linux-cpu-quota.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'kvctl-quota-'));
 afterEach(() => rmSync(root, { recursive: true, force: true }));

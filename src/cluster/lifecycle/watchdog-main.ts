@@ -1,0 +1,8 @@
+/** The process of watchdog.ts. It runs Node with its own arguments when its stdin closes, which is when the owner has ended. */
+import { once } from 'node:events';
+import { execa } from 'execa';
+import { retryUntilSuccess } from '../../io/wait.ts';
+
+await once(process.stdin.resume(), 'end');
+// A program like initdb may still be writing to the directory.
+await retryUntilSuccess(() => execa(process.execPath, process.argv.slice(2), { stdio: 'ignore' }), { withinMs: 15_000, everyMs: 1_000 });

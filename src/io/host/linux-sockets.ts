@@ -1,0 +1,81 @@
+/** Finds the processes of TCP sockets: /proc/net/tcp lists the sockets by inode, and a process has the inode among its open files. */
+import type { Socket } from 'node:net';
+import { readText } from '../read-text.ts';
+import { allPids, findOpenFile, isStillOpen, type OpenFile } from './linux-open-files.ts';
+import type { PortOwner } from './types.ts';
+
+const ESTABLISHED = '01';
+const LISTENING = '0A';
+
+export function portOwner(port: number): PortOwner | null {
+  const rows = rowsOf(tableOfConnections()).filter(([, own, , state]) => state === LISTENING && own?.endsWith(`:${hex(port, 4)}`));
+  if (rows.length === 0) return null;
+  const sockets = rows.map((row) => `socket:[${row[9]}]`);
+  const pid = allPids().find((candidate) => findOpenFile(candidate, (target) => sockets.includes(target)) !== null);
+  if (pid === undefined) return null;
+  const command = readText(`/proc/${pid}/cmdline`).split('\0').join(' ').trim() || readText(`/proc/${pid}/comm`).trim();
+  return { pid, command: command.slice(0, 100) };
+}
+
+/** By process and port, because a search takes 50 ms on a busy machine. As long as the socket is open, no other program can have the port. */
+const listeners = new Map<string, OpenFile>();
+
+export function mayListen(pid: number, port: number): boolean {
+  const key = `${pid} ${port}`;
+  const known = listeners.get(key);
+  if (known !== undefined && isStillOpen(known)) return true;
+  const found = findSocket(pid, findListener(rowsOf(tableOfConnections()), endOf('127.0.0.1', port)));
+  if (found !== null) listeners.set(key, found);
+  return found !== null;
+}
+
+export async function isPeerStartedWith(variable: string, pid: number, socket: Socket): Promise<boolean> {
+  const isPeer = findSocket(pid, findInode(tableOfConnections(), socket)) !== null;
+  return isPeer && readText(`/proc/${pid}/environ`).split('\0').includes(variable);
+}
+
+function findSocket(pid: number, inode: string | null): OpenFile | null {
+  return inode === null ? null : findOpenFile(pid, (target) => target === `socket:[${inode}]`);
+}
+
+function tableOfConnections(): string {
+  return readText('/proc/net/tcp') + readText('/proc/net/tcp6');
+}
+
+/**
+ * Returns the inode of the other end's socket from the text of /proc/net/tcp and tcp6; null if it is not there. The second field
+ * is the address of that end, the third that of this one, then comes the state, and the tenth is the inode (proc_pid_net(5)).
+ * Until the process accepts the connection, the inode is 0, and the connection belongs to the listening socket.
+ */
+export function findInode(
+  table: string,
+  { localAddress, localPort, remoteAddress, remotePort }: Pick<Socket, 'localAddress' | 'localPort' | 'remoteAddress' | 'remotePort'>,
+): string | null {
+  const [near, far] = [endOf(localAddress, localPort), endOf(remoteAddress, remotePort)];
+  const rows = rowsOf(table);
+  const accepted = rows.find(([, own, other, state]) => state === ESTABLISHED && own?.endsWith(far) && other?.endsWith(near))?.[9] ?? null;
+  return accepted === '0' ? findListener(rows, far) : accepted;
+}
+
+function rowsOf(table: string): string[][] {
+  return table.split('\n').map((line) => line.trim().split(/\s+/));
+}
+
+/** Returns the inode of the socket that listens at this end, or else on this port of all addresses. */
+function findListener(rows: readonly (readonly string[])[], end: string): string | null {
+  const listening = rows.filter(([, , , state]) => state === LISTENING);
+  const everywhere = new RegExp(`^0+${end.slice(end.indexOf(':'))}$`);
+  const found = listening.find(([, own]) => own?.endsWith(end)) ?? listening.find(([, own = '']) => everywhere.test(own));
+  return found?.[9] ?? null;
+}
+
+/** Returns how an address and port end in /proc/net/tcp, and in tcp6, where an IPv4 address has a prefix. Of IPv6 only ::1 is known. */
+function endOf(address = '', port = 0): string {
+  const bytes = address.replace('::ffff:', '').split('.').reverse();
+  const host = address === '::1' ? '00000000000000000000000001000000' : bytes.map((byte) => hex(Number(byte), 2)).join('');
+  return `${host}:${hex(port, 4)}`;
+}
+
+function hex(number: number, digits: number): string {
+  return number.toString(16).toUpperCase().padStart(digits, '0');
+}
