@@ -1,6 +1,6 @@
 // What `kvctl check` keeps a submission from doing to the machine and to other submissions, in real containers.
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { afterAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { packageRoot } from '#entry';
 import type { DoctorCheck } from '../../../src/cluster/doctor.ts';
@@ -82,6 +82,10 @@ test('a submission gets no variable of the caller, and Docker chooses its addres
     'networks: { default: { ipam: { config: [{ subnet: 10.213.0.0/24 }] } } }',
   );
   vi.stubEnv('KVCTL_HOME', home.path);
+  // Docker may have Compose only as a plugin in the user's configuration.
+  const plugins = docker('info', '--format', '{{range .ClientInfo.Plugins}}{{println .Path}}{{end}}').stdout.split('\n');
+  mkdirSync(join(home.path, 'private'));
+  writeFileSync(join(home.path, 'private', 'config.json'), JSON.stringify({ cliPluginsExtraDirs: plugins.map((path) => dirname(path)) }));
   vi.stubEnv('HOME', join(home.path, 'private'));
   vi.stubEnv('DOCKER_CONFIG', join(home.path, 'private'));
   onTestFinished(() => void vi.unstubAllEnvs());
