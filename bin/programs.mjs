@@ -9,6 +9,7 @@ export const PROGRAMS = {
   'cluster/launcher': 'cluster/drivers/process/launcher',
   'cluster/watchdog': 'cluster/lifecycle/watchdog-main',
   'io/exec-alone': 'io/host/linux-exec-alone',
+  'io/open-browser': 'io/open-browser',
   'cluster/engine/exec': 'databases/exec',
   'databases/gateway/main': 'databases/gateway/main',
 };

@@ -3,12 +3,8 @@
 import { resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { execa } from 'execa';
+import { resolveEntry } from '#entry';
 import type { Context } from './context.ts';
-
-const OPENERS: Partial<Record<NodeJS.Platform, readonly [command: string, ...args: string[]]>> = {
-  darwin: ['open'],
-  win32: ['cmd', '/c', 'start', ''],
-};
 
 /** An opener that has not failed by then has found a browser, and may run as long as that, in ms. */
 const FAILURE_MS = 3_000;
@@ -20,13 +16,11 @@ const FAILURE_MS = 3_000;
 export async function openPage({ out, signal }: Context, page: string, shown = page): Promise<void> {
   if (signal.aborted) return;
   const { outlivingCommand } = await import('../io/outliving-command.ts');
-  const [command, ...options] = OPENERS[process.platform] ?? ['xdg-open'];
-  const [file, ...args] = outlivingCommand([command, ...options, URL.canParse(page) ? page : resolve(page)]);
+  const [file, ...args] = outlivingCommand([process.execPath, resolveEntry('io/open-browser'), URL.canParse(page) ? page : resolve(page)]);
   // The browser must outlive kvctl, and its many messages must not appear on stderr. It starts in another directory, because it
   // would keep the present one from being unmounted.
   const opener = execa(file, args, { detached: true, stdio: 'ignore', cwd: '/', reject: false });
-  // xdg-open says by its exit code that it found no browser.
   const isOpened = await Promise.race([opener.then(({ failed }) => !failed), delay(FAILURE_MS, true, { ref: false })]);
   opener.nodeChildProcess.unref();
-  if (!isOpened) out.warn(`nothing on this machine opens pages: open ${shown} yourself`);
+  if (!isOpened) out.warn(`could not start a browser: open ${shown} yourself, or set BROWSER to the program of one`);
 }

@@ -73,11 +73,11 @@ test('a server that the command of `check --start-cmd` starts', async () => {
 });
 
 test('a browser, which does not keep the working directory either', async () => {
-  const [opener, ready] = [join(home.path, 'xdg-open'), join(home.path, 'ready')];
+  const [opener, ready] = [join(home.path, 'browser'), join(home.path, 'ready')];
   // A browser stays. This one ends when the test removes its directory.
   const browser = `pwd >${ready}.part; echo "$1" >>${ready}.part; mv ${ready}.part ${ready}; while [ -e ${ready} ]; do sleep 0.1; done`;
   writeFileSync(opener, `#!/bin/sh\n${browser}\n`, { mode: 0o755 });
-  const env = { PATH: `${home.path}:${process.env['PATH']}`, KVCTL_WARM_UP_WRITES: '10' };
+  const env = { BROWSER: opener, KVCTL_WARM_UP_WRITES: '10' };
   const bench = ['bench', '--followers', '1', '--delay', '0', '--quorums', '1', '--writes', '10', '--out', 'run', '--open'];
   const ran = await runLocked(bench, env);
   await expect.poll(() => existsSync(ready), { message: ran.stderr }).toBe(true);

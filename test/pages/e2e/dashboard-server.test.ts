@@ -146,9 +146,9 @@ describe('on a cluster that runs', () => {
   test.skipIf(process.platform === 'darwin')(
     '--open gives the browser an address, because it may see other files, and no token, which others could see',
     async () => {
-      const [opener, given] = [join(home.path, 'xdg-open'), join(home.path, 'given')];
+      const [opener, given] = [join(home.path, 'browser'), join(home.path, 'given')];
       writeFileSync(opener, `#!/bin/sh\nprintf %s "$*" >${given}.part && mv ${given}.part ${given}\n`, { mode: 0o755 });
-      const env = { PATH: `${home.path}:${process.env['PATH']}` };
+      const env = { BROWSER: `no-such-browser:${opener} %s` };
       const child = home.start(['dashboard', '--open', '--port', `${await freePorts(1)}`, '-o', 'json'], { env });
       const ended = finished(child);
       try {
